@@ -9,6 +9,7 @@ import { encodeChunk, packValues, schemaOf, splitChunks, type Labels, type Repor
 import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
 import type { FlushMark, Missing, StorageTarget } from '@ringwatch/replica';
 import { MemoryTarget, ReplicaBench } from '@ringwatch/replica/fake';
+import { MemoryPages } from '@ringwatch/samples';
 import { onTestFinished } from 'vitest';
 import type { ChunkCache } from './cache/chunk-cache.ts';
 import { LocalReader } from './port/local-reader.ts';
@@ -47,10 +48,11 @@ export class QueryBench {
   readonly routed: RoutedReader;
   /** The gaps that catching up reports. */
   behind: Missing[] = [];
-  /** Changes each chunk that a store returns. */
+  /** Changes each chunk and each page of samples that a store returns. */
   tamper = (chunk: Buffer): Buffer => chunk;
   /** The pages that the stores have returned. */
   pagesRead = 0;
+  samplePagesRead = 0;
   retentionSeconds = RETENTION_SECONDS;
   /** The retention with which the chunks were written. Default: the current retention. */
   lifetimeSeconds: number | undefined;
@@ -147,17 +149,33 @@ export class QueryBench {
 
   #targetOf(store: MemoryTarget, kind: StoreKind): StorageTarget {
     let mark: FlushMark | undefined;
+    const samples = new MemoryPages({ nowMs: () => this.now * 1_000 });
     return {
       id: store.id,
       scope: kind === 'local' ? 'local' : 'shared',
       retentionMs: () => this.retentionSeconds * 1_000,
       write: (reports) => store.write(reports),
-      forget: (hostIds) => store.forget(hostIds),
+      forget: (hostIds) => store.forget(hostIds).then(() => samples.forget(hostIds)),
       identity: () => store.identity(),
       point: (hostId, timestamp) => store.point(hostId, timestamp),
       range: (hostId, start, end, limit) => store.range(hostId, start, end, limit),
       ...(kind !== 'raw' && { chunks: (hostId, range) => this.#pageOf(store, hostId, range) }),
+      ...(kind !== 'raw' && this.#sampleMethodsOf(store, samples)),
       ...(kind === 'local' && { recall: async () => mark, remember: (_, kept) => void (mark = kept) }),
+    };
+  }
+
+  /** The methods fail while `store` does. */
+  #sampleMethodsOf(store: MemoryTarget, samples: MemoryPages): Pick<StorageTarget, 'writeSamples' | 'pages'> {
+    return {
+      writeSamples: (hosts, options) => store.identity().then(() => samples.writeSamples(hosts, options)),
+      pages: async (hostId, range) => {
+        await store.identity();
+        const stored = await samples.pages(hostId, range);
+        this.samplePagesRead += stored.pages.length;
+        const pages = stored.pages.map((page) => ({ ...page, bytes: this.tamper(Buffer.from(page.bytes)) }));
+        return { ...stored, pages };
+      },
     };
   }
 

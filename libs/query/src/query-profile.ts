@@ -8,7 +8,16 @@ import type { SummaryBatch } from './port/summary-batch.ts';
 export class QueryProfile {
   readonly #startedMs: number;
   readonly #reads: Partial<Record<ReadKind, { count: number; waitMs: number }>> = {};
-  readonly #tiers = { logReports: 0, rawReports: 0, chunks: 0, chunkBytes: 0, summaries: 0, rollupHours: 0 };
+  readonly #tiers = {
+    logReports: 0,
+    rawReports: 0,
+    chunks: 0,
+    chunkBytes: 0,
+    summaries: 0,
+    rollupHours: 0,
+    pages: 0,
+    pageBytes: 0,
+  };
   readonly #chunkCache = { hits: 0, misses: 0 };
   #resultCache: object | undefined;
   #queuedMs = 0;
@@ -112,7 +121,9 @@ export class QueryProfile {
     tiers.chunkBytes += bytes.length;
     this.#chunkCache.hits += chunkCache?.hits ?? 0;
     this.#chunkCache.misses += chunkCache?.misses ?? 0;
-    for (const { chunkBytes, runs } of hosts) {
+    for (const { chunkBytes, runs, imported } of hosts) {
+      tiers.pages += imported?.pages.length ?? 0;
+      tiers.pageBytes += imported?.bytes.length ?? 0;
       tiers.chunks += chunkBytes.length;
       for (const { rank, rows } of runs)
         tiers[rank === RowRank.log || rank === RowRank.logLate ? 'logReports' : 'rawReports'] += rows;

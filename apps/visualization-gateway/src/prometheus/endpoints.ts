@@ -85,7 +85,7 @@ export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
   },
   metadata: {
     operationId: 'Metadata',
-    summary: 'Lists the metrics of the last hour with their types',
+    summary: 'Lists metrics with their types, help texts and units',
     optional: ['metric', 'limit', 'timeout'],
     request: (given) => ({ kind: 'metadata', name: given.text('metric'), limit: given.limit(true) }),
   },
@@ -107,6 +107,12 @@ export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
     listing: 'rules',
   },
   alerts: { operationId: 'Alerts', summary: 'Lists the pending and firing alerts', listing: 'alerts' },
+  'status/tsdb': {
+    operationId: 'TsdbStatus',
+    summary: 'Lists the metrics, labels and hosts that have the most active imported series',
+    optional: ['limit', 'timeout'],
+    request: (given) => ({ kind: 'tsdb_status', limit: given.limit() }),
+  },
   'status/buildinfo': {
     operationId: 'BuildInfo',
     summary: 'Returns the Prometheus version whose API the gateway implements',

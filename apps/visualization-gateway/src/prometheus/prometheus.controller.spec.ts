@@ -75,6 +75,7 @@ test.each([
   ['labels', '', { selectors: [] }],
   ['label/U__a_2e_b/values', 'limit=2', { kind: 'label_values', name: 'a.b', limit: 2 }],
   ['metadata', 'metric=m&limit=-1', { name: 'm', limit: 0 }],
+  ['status/tsdb', 'limit=5', { kind: 'tsdb_status', limit: 5 }],
   ['format_query', 'query=a', { expression: 'a' }],
 ])('%s sends its parameters and the scope of the token to a broker', async (path, form, expected) => {
   const success = { status: 200, body: { status: 'success', data: [] } };

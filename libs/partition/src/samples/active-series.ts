@@ -125,6 +125,7 @@ export class ActiveSeries {
     this.#count(table, 1);
     if (isCopy) return;
     observeSamples(host, group, this.state.timeMs);
+    if (table.hasHostName && host.samples !== undefined) host.samples.hasHostName = true;
     const until = Math.ceil(group.lastMs / 1_000);
     const [lastIndex, lastUntil] = this.steps.at(-1) ?? [0, Number.NEGATIVE_INFINITY];
     if (until <= lastUntil) return;

@@ -22,6 +22,8 @@ const out = new ByteWriter();
 export class SeriesTable {
   /** The index of the trim entry that last freed a number. Numbers that were read before it may be wrong. */
   freedIndex = 0;
+  /** Whether a key that this object has added may have the label `host_name`. */
+  hasHostName = false;
   #keyLength = 0;
   /** By number. Undefined for a free number. */
   readonly #keys: (string | undefined)[] = [];
@@ -157,6 +159,7 @@ export class SeriesTable {
     this.#keys[number] = key;
     this.#numbers.set(key, number);
     this.#keyLength += key.length;
+    this.hasHostName ||= key.includes('host_name="');
     this.#savedKeys = undefined;
     return number;
   }

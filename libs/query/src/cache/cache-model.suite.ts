@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { QueryRequest } from '@ringwatch/contracts';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import type { Report } from '@ringwatch/metrics';
+import { submitSamples } from '../imported/sample-bench.suite.ts';
 import type { PartitionReader } from '../port/partition-reader.ts';
 import { RemoteReader, serveRead } from '../port/remote-reader.ts';
 import { runPrometheusQuery } from '../promql/prometheus-query.ts';
@@ -36,6 +37,7 @@ export class CacheModel {
   readonly chunks: ChunkCache;
   /** The reader of the cached queries. A test may wrap it. */
   reader: PartitionReader;
+  readonly #hasPages: boolean;
   readonly #random: SeededRandom;
   readonly #queries: Partial<QueryRequest>[];
   readonly #roles = new Map<string, string>();
@@ -44,6 +46,7 @@ export class CacheModel {
 
   constructor(seed: number, kind: StoreKind) {
     this.#random = new SeededRandom(seed);
+    this.#hasPages = kind !== 'raw';
     this.bench = new QueryBench(kind);
     // With the short retention, reports expire near the start of the queries' ranges as time passes.
     this.bench.retentionSeconds = seed % 3 === 2 ? 7_800 : HISTORY_SECONDS + 3_600;
@@ -83,12 +86,19 @@ export class CacheModel {
     const [hostId, partition] = [this.#pick(HOSTS), this.#below(PARTITIONS)];
     const late = (): Promise<void> =>
       bench.submit(this.#report(hostId, Math.floor(bench.now) - this.#below(HISTORY_SECONDS)));
+    // With `host_name`, the series belongs to another host than its `instance` suggests.
+    const lateSample = (): Promise<void> => {
+      const labels = { __name__: 'load', instance: hostId, host_name: this.#pick(['', 'a-9', 'b-1']) };
+      const timeMs = Math.floor(bench.now * 1_000) - this.#below(7_000_000);
+      return submitSamples(bench, [[labels, timeMs, this.#below(4) === 0 ? 'stale' : this.#below(1_000)]]);
+    };
     const changes: Record<string, () => Promise<unknown>> = {
       late,
       lateAgain: late,
       lateAndFlushed: () => late().then(() => bench.advance(3)),
       lateWhileFailing: () => this.#whileFailing(hostId, late),
       report: () => bench.submit(this.#report(hostId, bench.now)),
+      ...(this.#hasPages && { lateSample, trimmedSample: () => lateSample().then(() => bench.advance(75)) }),
       wait: () => bench.advance(3),
       trim: () => bench.advance(75),
       relabel: () => {

@@ -2,9 +2,9 @@
 import { createHash } from 'node:crypto';
 import { reachOf, type Expression } from '@ringwatch/promql';
 import { REVISION_SECONDS } from '@ringwatch/replica/internal';
-import { INSTANCE } from '../port/host-labels.ts';
 import { REVISION_WINDOWS_MAX, type RevisionsRequest } from '../port/revision-reads.ts';
-import { listedValues, SeriesFilter } from '../port/series-filter.ts';
+import { reportHostsOf, sampleHostsOf, unionOf } from '../port/selector-hosts.ts';
+import { SeriesFilter } from '../port/series-filter.ts';
 import { UP } from '../promql/up-series.ts';
 
 export interface StepRange {
@@ -48,11 +48,11 @@ export class RangePlan {
     readonly query: RangeQuery,
     readonly fromMs: number,
     readonly toMs: number,
-    hostIds: readonly string[] | undefined,
+    hosts: Pick<RevisionsRequest, 'hostIds' | 'addsSampleHosts'>,
   ) {
     this.steps = Math.floor((query.endMs - query.startMs) / query.stepMs) + 1;
     const [firstWindow, endWindow] = this.windowsOf({ first: 0, last: this.steps - 1 });
-    this.revisionsRequest = { firstWindow, windows: endWindow - firstWindow, scope: query.scope, hostIds };
+    this.revisionsRequest = { firstWindow, windows: endWindow - firstWindow, scope: query.scope, ...hosts };
   }
 
   /** @returns the plan, or the reason why the query bypasses the cache. */
@@ -66,12 +66,13 @@ export class RangePlan {
     // `up` depends on the host's current interval, and on reports long before the lookback.
     if (reaches.some(({ matchers }) => new SeriesFilter(matchers).matchesName(UP)))
       return 'the expression selects the computed series up';
-    const listed = reaches.map(({ matchers }) => listedValues(matchers, INSTANCE));
+    const ofSamples = unionOf(reaches.map(({ matchers }) => sampleHostsOf(matchers)));
+    const hostIds = unionOf([...reaches.map(({ matchers }) => reportHostsOf(matchers)), ofSamples ?? []]);
     const plan = new RangePlan(
       query,
       reaches.reduce((least, { fromMs }) => Math.min(least, fromMs), Infinity) - MARGIN_MS,
       reaches.reduce((most, { toMs }) => Math.max(most, toMs), -Infinity) + MARGIN_MS,
-      listed.includes(undefined) ? undefined : [...new Set(listed.flatMap((hostIds) => hostIds ?? []))],
+      { hostIds, addsSampleHosts: ofSamples === undefined },
     );
     const { windows } = plan.revisionsRequest;
     return windows > 0 && windows <= REVISION_WINDOWS_MAX ? plan : 'the query reads too long a range';

@@ -2,8 +2,8 @@
  * Keeps the evaluated steps of PromQL range queries, in one entry per query and hour.
  *
  * 1. A query first reads the current revisions through the read port. A cached step is reused only if none of
- *    the windows that it read has changed or expired, so the result has every report that was acknowledged
- *    before the query began.
+ *    the windows that it read has changed or expired, so the result has every report and sample that was
+ *    acknowledged before the query began.
  * 2. Revisions are read before the data. A concurrent write therefore invalidates the new entry.
  * 3. The key includes the caller's scope.
  * 4. A result with gaps, staleness, warnings or infos is never cached, because those describe a whole range.
@@ -160,7 +160,8 @@ async function readRevisions(
   let all: RevisionsBatch | undefined;
   const bases: string[] = [];
   try {
-    for await (const batch of context.probe('revisions', request, request.hostIds)) {
+    const hostIds = request.addsSampleHosts === true ? undefined : request.hostIds;
+    for await (const batch of context.probe('revisions', request, hostIds)) {
       if (batch.gaps.length > 0) return undefined;
       // Each broker that serves some of the partitions sends one batch, in any order. A base names the
       // replicas that it covers, so the revisions of another replica never validate an entry.

@@ -5,6 +5,8 @@
 import { chunkSchemaHash } from '@ringwatch/metrics';
 import { declaredRows, haveSameSchema } from '@ringwatch/metrics/internal';
 import { ChunkTable, type ChunkRun, type RowRun } from '@ringwatch/top-k/internal';
+import type { ImportedHost } from '../imported/imported-decoder.ts';
+import { sizeOfPart } from '../imported/imported-part.ts';
 import type { ScanBatch, ScannedHost, ScannedSchema } from '../port/scan-batch.ts';
 import type { QueryContext } from '../query-context.ts';
 import {
@@ -44,12 +46,15 @@ interface Selection<T> {
 
 type Run = { readonly schema: ScannedSchema } & (Omit<ChunkRun, 'sources'> | Omit<RowRun, 'sources'>);
 
-/** As `scanColumns`. Use each table before the next, which displaces it from the kernel's memory. */
+/**
+ * As `scanColumns`. Use each table before the next, which displaces it from the kernel's memory. A host's
+ * imported series come before its reports, and are not decoded.
+ */
 export async function* scanTables<T>(
   context: QueryContext,
   scan: ColumnScan<T>,
   unit: 'ms' | 's' = 'ms',
-): AsyncGenerator<DecodedTable<T> | HostColumns<T>> {
+): AsyncGenerator<DecodedTable<T> | HostColumns<T> | ImportedHost> {
   const { selectorOf, keysOf: _keysOf, ...request } = scan;
   const schemas = new Map<string, ScannedSchema>();
   let [parts, heldBytes] = [[] as Part[], 0];
@@ -62,7 +67,10 @@ export async function* scanTables<T>(
       parts.push({ batch, host, byte, cell });
       for (const size of host.chunkBytes) byte += size;
       for (const { schema, rows } of host.runs) cell += rows * rowWidth(schemas.get(schema) as ScannedSchema);
+      if (host.imported !== undefined) context.checkMemory((heldBytes += sizeOfPart(host.imported)));
       if (!host.isLast) continue;
+      if (parts[0]?.host.imported !== undefined)
+        yield { host, imported: parts.flatMap((part) => part.host.imported ?? []), nowMs: batch.nowMs };
       const select = selectorOf(host);
       const runs = parts.some((part) => part.host.mayConflict) ? undefined : runsOf(parts, schemas, scan);
       let isMerged = runs === undefined;
@@ -97,7 +105,7 @@ export async function* scanSamples(
       const { host, tags, table } = decoded;
       const columns = tags.map((key, column) => ({ key, tag: key, values: table.values(column) }));
       yield { host, times: table.timestamps(), intervals: undefined, columns };
-    } else yield decoded;
+    } else if ('times' in decoded) yield decoded;
   }
 }
 

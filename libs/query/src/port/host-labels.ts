@@ -1,11 +1,13 @@
 /** How a host's id and labels become labels of its series. */
 import { isSystemHost } from '@ringwatch/kernel';
-import type { Labels as HostLabels, SeriesKey } from '@ringwatch/metrics';
+import { parseSeriesKey, type Labels as HostLabels, type SeriesKey } from '@ringwatch/metrics';
 import { labelsOf, type HostRecord } from '@ringwatch/partition';
 import { METRIC_NAME, type Labels } from '@ringwatch/promql';
 
 export const INSTANCE = 'instance';
 const JOB = { name: 'job', value: 'ringwatch', systemValue: 'ringwatch-system' };
+/** The values of `job` that the series of reports have. */
+export const REPORT_JOBS: readonly string[] = [JOB.value, JOB.systemValue];
 /** Prometheus gives this prefix to a scraped label that clashes with a target label. */
 const EXPORTED = 'exported_';
 
@@ -21,6 +23,15 @@ export function cachedLabelsOf(host: HostRecord): HostLabels {
   const labels = labelsOf(host) ?? {};
   decodedLabels.set(host, { bytes: new Uint8Array(labelBytes), labels });
   return labels;
+}
+
+/** A key that an earlier release stored may not be valid today; it then counts as a plain metric name. */
+export function parseStoredKey(key: string): SeriesKey {
+  try {
+    return parseSeriesKey(key);
+  } catch {
+    return { name: key, labels: [] };
+  }
 }
 
 /** The labels that all series of a host carry: `instance`, `job` and the host's own labels. */

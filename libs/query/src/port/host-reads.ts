@@ -59,6 +59,8 @@ export interface CohortsBatch extends BatchCompleteness {
   readonly cohorts: readonly Cohort[];
   /** The current labels of each host, if the request needs them. */
   readonly hostLabels?: readonly (readonly [hostId: string, labels: Labels])[];
+  /** Whether any of the hosts has imported series. */
+  readonly hasSamples?: boolean;
   /** The width of the windows that have summaries. Undefined if every partition has stopped. */
   readonly windowSeconds: number | undefined;
   readonly nowMs: number;
@@ -113,17 +115,27 @@ export async function* readCohorts(request: CohortsRequest, read: LocalRead): As
   const select = new MetricSelection(request.metrics);
   const cohorts = new CohortSet();
   const hostLabels: [string, Labels][] = [];
+  let hasSamples = false;
   const nowMs = request.nowMs ?? read.replicas[0]?.nowMs ?? read.clock.nowMs();
   for (const replica of read.replicas) {
     for (const [i, host] of (await matchingHosts(request, replica, read)).entries()) {
       if (i % HOSTS_PER_STEP === 0) await read.pause();
       const samplesPerSecond = (selectedWidth(host, select) * 1_000) / intervalOf(host);
       cohorts.add({ hostIds: [host.hostId], expiry: read.expiryOf(replica, host, nowMs), samplesPerSecond });
+      hasSamples ||= host.samples !== undefined;
       if (request.needsLabels === true) hostLabels.push([host.hostId, labelsOf(host) ?? {}]);
     }
   }
   const windowSeconds = read.replicas[0]?.fleet.windowSeconds;
-  yield { cohorts: cohorts.all, hostLabels, windowSeconds, nowMs, gaps: read.gaps, stalenessMs: 0 };
+  yield {
+    cohorts: cohorts.all,
+    hostLabels,
+    hasSamples,
+    windowSeconds,
+    nowMs,
+    gaps: read.gaps,
+    stalenessMs: 0,
+  };
 }
 
 /** Merges cohorts whose reports expire at the same times. */

@@ -1,51 +1,26 @@
 /** The scan of partitions that this broker hosts. It runs on the main thread and only copies bytes. */
-import { HostScope } from '@ringwatch/access';
 import type { HostRecord } from '@ringwatch/partition';
-import { MissingParts, type Missing, type Replica } from '@ringwatch/replica';
+import { MissingParts, type Replica } from '@ringwatch/replica';
 import type { Scan, ScanPart } from '@ringwatch/replica/internal';
-import { expiredGaps } from '../retention/expiry.ts';
-import { cachedLabelsOf, targetLabels } from './host-labels.ts';
-import { hostsOf } from './host-reads.ts';
+import { ImportedScan, type ImportedScanPart } from '../imported/imported-scan.ts';
+import { KeyFilter } from '../imported/key-filter.ts';
+import { expiredGaps, expiredUntil } from '../retention/expiry.ts';
 import type { LocalRead } from './local-reader.ts';
 import type { ScanBatch, ScanRequest } from './scan-batch.ts';
 import { newestOf, ScanBatcher } from './scan-batcher.ts';
+import { HOSTS_PER_STEP, ScanHosts } from './scan-hosts.ts';
 import { SeriesFilter } from './series-filter.ts';
 
 /** Partitions that are started ahead of their turn, to hide the latency of a shared store. */
 const PARTITIONS_AHEAD = 3;
-const HOSTS_PER_STEP = 64;
 
 export async function* scanLocally(request: ScanRequest, read: LocalRead): AsyncGenerator<ScanBatch> {
   const { byPartition, pause, clock } = read;
-  const filter = new SeriesFilter(request.matchers);
-  const batcher = new ScanBatcher(filter, request.content);
+  const scan = new LocalScan(request, read);
+  const { batcher, chunkCache } = scan;
   batcher.addGaps(read.gaps);
-  const chunkCache = { hits: 0, misses: 0 };
-  const partsOf = async function* (replica: Replica): AsyncGenerator<ScanPart> {
-    const hosts = await selectHosts(replica, request, filter, pause);
-    if (request.content === 'latest') return yield* latestParts(hosts, request);
-    if (request.content !== 'schemas' && request.ignoresExpiry !== true)
-      batcher.addGaps(await expiredRanges(replica, hosts, request, read));
-    const columnsOf: Scan['columnsOf'] =
-      request.content === 'schemas' ? () => [] : (schema) => filter.columnsOf(schema);
-    const { start, end, steps } = request;
-    // `up` needs the hosts that went silent before the range, too.
-    const active = request.content === 'samples' ? hosts.filter((host) => newestOf(host) >= start) : hosts;
-    const cached = read.chunkCache?.begin(replica, chunkCache);
-    const wants = steps && isTouchedBy(steps);
-    const parts = replica.scan({
-      hosts: active,
-      start,
-      end,
-      wants,
-      columnsOf,
-      pause,
-      cacheOf: cached?.cacheOf,
-    });
-    yield* cached?.confirming(parts) ?? parts;
-  };
   const sources = Array.from(byPartition, async function* ([partition, replica]) {
-    yield* partsOf(replica);
+    yield* scan.partsOf(replica);
     if (read.isRouted) yield { kind: 'partition', partition } as const;
   });
   for await (const part of concatAhead(sources)) {
@@ -53,6 +28,8 @@ export async function* scanLocally(request: ScanRequest, read: LocalRead): Async
       const isLast = part.partition === read.partitions.at(-1);
       yield { ...batcher.take(clock.nowMs()), completes: part.partition, ...(isLast && { chunkCache }) };
     } else if (part.kind === 'end') batcher.addGaps(part.gaps, part.stalenessMs);
+    else if (part.kind === 'imported') batcher.addImported(part.host, part.imported);
+    else if (part.kind === 'close') batcher.closeHost(part.host);
     else if (request.content === 'latest') batcher.addSchemas(part.host, part.schemas, true);
     else batcher.add(part);
     if (batcher.isFull) yield batcher.take(clock.nowMs());
@@ -61,23 +38,77 @@ export async function* scanLocally(request: ScanRequest, read: LocalRead): Async
   if (!read.isRouted) yield { ...batcher.take(clock.nowMs()), chunkCache };
 }
 
-async function selectHosts(
-  replica: Replica,
-  { hostIds, exceptHostIds, scope: patterns }: ScanRequest,
-  filter: SeriesFilter,
-  pause: Scan['pause'],
-): Promise<HostRecord[]> {
-  const scope = patterns === undefined ? HostScope.ALL : new HostScope(patterns);
-  const delivered = new Set(exceptHostIds);
-  const candidates = hostIds === undefined ? [...replica.state.hosts.values()] : hostsOf(replica, hostIds);
-  const hosts: HostRecord[] = [];
-  for (const [i, host] of candidates.entries()) {
-    if (i % HOSTS_PER_STEP === 0) await pause();
-    if (delivered.has(host.hostId) || !scope.has(host.hostId)) continue;
-    if (!filter.hasLabelMatchers || filter.mayMatchHost(targetLabels(host.hostId, cachedLabelsOf(host))))
-      hosts.push(host);
+class LocalScan {
+  readonly batcher: ScanBatcher;
+  readonly chunkCache = { hits: 0, misses: 0 };
+  readonly #filter: SeriesFilter;
+  readonly #hosts: ScanHosts;
+  readonly #wants: Scan['wants'];
+  #keyFilter: KeyFilter | undefined;
+
+  constructor(
+    private readonly request: ScanRequest,
+    private readonly read: LocalRead,
+  ) {
+    this.#filter = new SeriesFilter(request.matchers);
+    this.batcher = new ScanBatcher(this.#filter, request.content);
+    this.#hosts = new ScanHosts(request, this.#filter, read.pause);
+    this.#wants = request.steps && isTouchedBy(request.steps);
   }
-  return hosts;
+
+  async *partsOf(replica: Replica): AsyncGenerator<ImportedScanPart> {
+    const { request, read } = this;
+    const { content, start, sources } = request;
+    const reporting = await this.#hosts.withReports(replica);
+    await this.#addExpiry(replica, reporting);
+    // `up` needs the hosts that went silent before the range, too.
+    const active = content === 'samples' ? reporting.filter((host) => newestOf(host) >= start) : reporting;
+    const reports = this.#reportParts(replica, active);
+    const importing = await this.#hosts.withSamples(replica);
+    if (importing.length === 0) return yield* reports;
+    const filter = (this.#keyFilter ??= new KeyFilter(request.matchers));
+    const imported = new ImportedScan({ replica, request, filter, wants: this.#wants, pause: read.pause });
+    const recent = importing.filter(({ samples }) => (samples?.lastMs ?? 0) / 1_000 >= start);
+    yield* imported.interleave(recent, active, reports);
+    // With `samples`, the caller may have rollups of the metric, so other hosts' samples are no gap of it.
+    const hasExpired = (host: HostRecord): boolean =>
+      (host.samples?.firstMs ?? 0) / 1_000 < expiredUntil(read.expiryOf(replica, host, replica.nowMs));
+    await this.#addExpiry(replica, sources === 'samples' ? imported.matched : importing, hasExpired);
+  }
+
+  async *#reportParts(replica: Replica, hosts: readonly HostRecord[]): AsyncGenerator<ScanPart> {
+    const { request, read } = this;
+    if (request.content === 'latest') return yield* latestParts(hosts, request);
+    const cached = read.chunkCache?.begin(replica, this.chunkCache);
+    const parts = replica.scan({
+      hosts,
+      start: request.start,
+      end: request.end,
+      wants: this.#wants,
+      columnsOf: request.content === 'schemas' ? () => [] : (schema) => this.#filter.columnsOf(schema),
+      pause: read.pause,
+      cacheOf: cached?.cacheOf,
+    });
+    yield* cached?.confirming(parts) ?? parts;
+  }
+
+  /** Reports the parts of the scanned range in which data of any of the hosts may have expired. */
+  async #addExpiry(
+    replica: Replica,
+    hosts: readonly HostRecord[],
+    counts?: (host: HostRecord) => boolean,
+  ): Promise<void> {
+    const { request, read } = this;
+    if (request.content === 'latest' || request.content === 'schemas' || request.ignoresExpiry === true)
+      return;
+    const { nowMs } = replica;
+    const gaps = new MissingParts();
+    for (const [i, host] of hosts.entries()) {
+      if (i % HOSTS_PER_STEP === 0) await read.pause();
+      if (counts?.(host) !== false) gaps.add(expiredGaps(read.expiryOf(replica, host, nowMs), request));
+    }
+    this.batcher.addGaps(gaps.all);
+  }
 }
 
 function* latestParts(hosts: readonly HostRecord[], { start, end }: ScanRequest): Generator<ScanPart> {
@@ -95,22 +126,6 @@ function* latestParts(hosts: readonly HostRecord[], { start, end }: ScanRequest)
       isLast: true,
     };
   }
-}
-
-/** The parts of the scanned range in which reports of any of the hosts may have expired. */
-async function expiredRanges(
-  replica: Replica,
-  hosts: readonly HostRecord[],
-  range: ScanRequest,
-  { expiryOf, pause }: LocalRead,
-): Promise<readonly Missing[]> {
-  const { nowMs } = replica;
-  const gaps = new MissingParts();
-  for (const [i, host] of hosts.entries()) {
-    if (i % HOSTS_PER_STEP === 0) await pause();
-    gaps.add(expiredGaps(expiryOf(replica, host, nowMs), range));
-  }
-  return gaps.all;
 }
 
 /** Returns whether any step needs data of the window [from, to). */

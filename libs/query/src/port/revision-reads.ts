@@ -1,6 +1,7 @@
 /** The read `revisions`, which validates cached results without reading any report. */
 import { createHash, randomUUID } from 'node:crypto';
 import { HostScope } from '@ringwatch/access';
+import { xxh32 } from '@ringwatch/hash-ring';
 import type { Missing, Replica } from '@ringwatch/replica';
 import { HistoryCheck, REVISION_SECONDS, type History } from '@ringwatch/replica/internal';
 import { expiredUntil, type TimeRange } from '../retention/expiry.ts';
@@ -14,6 +15,8 @@ export interface RevisionsRequest {
   /** As in a scan. */
   readonly scope?: readonly string[] | undefined;
   readonly hostIds?: readonly string[] | undefined;
+  /** Adds every host that has imported series to `hostIds`. */
+  readonly addsSampleHosts?: boolean;
 }
 
 /**
@@ -72,12 +75,19 @@ export async function* readRevisions(
 
 async function describeHosts(
   replica: Replica,
-  { scope: patterns, hostIds, firstWindow, windows }: RevisionsRequest,
+  { scope: patterns, hostIds, addsSampleHosts, firstWindow, windows }: RevisionsRequest,
   { expiryOf, pause }: LocalRead,
 ): Promise<{ base: unknown; expiredUntil: number; gaps: Missing[] }> {
   const { state, targets, refused, nowMs } = replica;
   const scope = patterns === undefined ? HostScope.ALL : new HostScope(patterns);
   const hosts = hostIds?.flatMap((hostId) => state.hosts.get(hostId) ?? []) ?? [...state.hosts.values()];
+  // An old host can join this set while a deletion keeps the set's size, so the base covers the ids.
+  let addedIds = 0;
+  for (const host of hostIds !== undefined && addsSampleHosts === true ? state.hosts.values() : []) {
+    if (host.samples === undefined || !scope.has(host.hostId)) continue;
+    hosts.push(host);
+    addedIds += xxh32(host.hostId);
+  }
   const stores = new Map<History['target'], readonly [History, hostId: string]>();
   // A new host or a change of labels raises `lastChange`. Without those, a deletion lowers `count`.
   let [count, lastChange, until] = [0, 0, -Infinity];
@@ -94,7 +104,7 @@ async function describeHosts(
   const marks = Array.from(stores.values(), ([history]) => storeStamp(history));
   const checks = Array.from(stores.values(), (store) => checkStore(replica, ...store, range));
   return {
-    base: [count, lastChange, state.routes.since, refused.count, marks],
+    base: [count, lastChange, addedIds, state.routes.since, refused.count, marks],
     expiredUntil: until,
     gaps: (await Promise.all(checks)).flat(),
   };

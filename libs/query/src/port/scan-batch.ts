@@ -2,6 +2,7 @@
 import type { Labels } from '@ringwatch/metrics';
 import type { Matcher } from '@ringwatch/promql';
 import type { RowRank } from '@ringwatch/replica/internal';
+import type { ImportedPart } from '../imported/imported-part.ts';
 import type { BatchCompleteness } from './partition-reader.ts';
 
 export interface ScanRequest {
@@ -17,17 +18,20 @@ export interface ScanRequest {
   /** The hosts that another replica has delivered before a failover. */
   readonly exceptHostIds?: readonly string[] | undefined;
   /**
-   * The scan applies the matchers of the metric name and of host labels. The decoder applies the matchers of
-   * series labels.
+   * For reports, the scan applies the matchers of the metric name and of host labels, and the decoder applies
+   * the matchers of series labels. For imported series, the scan applies all matchers.
    */
   readonly matchers: readonly Matcher[];
   /**
    * - `samples`: the data of the selected columns.
    * - `reports`: as `samples`, and also the timestamps of reports that have no selected column.
    * - `schemas`: only the schemas that each host used. Stored history counts by whole windows.
-   * - `latest`: only the schema of each host's latest report, if that is in the range. No store is read.
+   * - `latest`: only the schema of each host's latest report, if that is in the range, and the keys of its
+   *   active imported series. No store is read.
    */
   readonly content: 'samples' | 'reports' | 'schemas' | 'latest';
+  /** `all` adds the imported series, and `samples` reads only them. Undefined: only reports. */
+  readonly sources?: 'all' | 'samples' | undefined;
   /** True if an expired range is not a gap, because the caller may have other sources for it. */
   readonly ignoresExpiry?: boolean;
 }
@@ -67,6 +71,10 @@ export interface ScannedHost {
   readonly schemas: readonly string[];
   /** True if rows with different content may share a timestamp. */
   readonly mayConflict: boolean;
+  /** A part has either reports or imported series. The imported series come first. */
+  readonly imported?: ImportedPart;
+  /** In the last part: the scan has not read the host's reports. */
+  readonly skipsReports?: true;
   readonly isLast: boolean;
 }
 

@@ -4,6 +4,7 @@ import { upgradeSeriesKey } from '@ringwatch/metrics/internal';
 import { intervalOf, type HostRecord } from '@ringwatch/partition';
 import type { Missing } from '@ringwatch/replica';
 import type { HostPart, RowRun } from '@ringwatch/replica/internal';
+import { sizeOfPart, type ImportedPart } from '../imported/imported-part.ts';
 import { cachedLabelsOf } from './host-labels.ts';
 import type { ScanBatch, ScannedHost, ScannedSchema, ScanRequest } from './scan-batch.ts';
 import type { SeriesFilter } from './series-filter.ts';
@@ -13,6 +14,7 @@ const BATCH_BYTES = 512 * 1024;
 /** The estimated size of a host's and of a series key's objects. */
 const HOST_BYTES = 1_000;
 const KEY_BYTES = 100;
+const NO_REPORTS = { chunkBytes: [], runs: [], schemas: [], storeEnd: 0, mayConflict: false };
 
 export class ScanBatcher {
   readonly #sentSchemas = new Set<string>();
@@ -42,14 +44,17 @@ export class ScanBatcher {
   addSchemas(host: HostRecord, schemas: readonly Schema[], isLast: boolean): void {
     for (const schema of schemas) this.#addSchema(schema);
     const hashes = [...new Set(schemas.map(({ hash }) => hash))];
-    this.#addHost(host, {
-      chunkBytes: [],
-      runs: [],
-      schemas: hashes,
-      storeEnd: 0,
-      mayConflict: false,
-      isLast,
-    });
+    this.#addHost(host, { ...NO_REPORTS, schemas: hashes, isLast });
+  }
+
+  addImported(host: HostRecord, imported: ImportedPart): void {
+    this.#addHost(host, { ...NO_REPORTS, imported, isLast: false });
+    this.#size += sizeOfPart(imported);
+  }
+
+  /** Ends a host whose reports the scan does not read. */
+  closeHost(host: HostRecord): void {
+    this.#addHost(host, { ...NO_REPORTS, skipsReports: true, isLast: true });
   }
 
   add(part: HostPart): void {

@@ -1,12 +1,15 @@
 /** The read `partitions`, which returns the status of one replica of each partition. */
 import type { DeletedHost } from '@ringwatch/partition';
 import { MissingParts, type Missing } from '@ringwatch/replica';
+import type { MetricMetadata } from '@ringwatch/samples';
 import type { LocalRead } from './local-reader.ts';
 import type { BatchCompleteness, PartitionReader } from './partition-reader.ts';
 
 export interface StatusRequest {
   /** Also returns the audit records of deleted hosts. */
   readonly needsDeletions?: boolean;
+  /** Also returns the senders' metadata of this metric family, or of all families for an empty string. */
+  readonly metadataOf?: string;
   /** Skips the wait for Raft's read index. The read then needs no quorum, and a replica may be behind. */
   readonly allowsStale?: boolean;
 }
@@ -37,6 +40,8 @@ export interface PartitionStatus extends ReplicaHosting {
 
 export interface StatusBatch extends BatchCompleteness {
   readonly statuses: readonly PartitionStatus[];
+  /** Without repeats. Partitions may describe a family differently. */
+  readonly metadata?: readonly MetricMetadata[];
 }
 
 export async function* readStatuses(request: StatusRequest, read: LocalRead): AsyncGenerator<StatusBatch> {
@@ -54,7 +59,22 @@ export async function* readStatuses(request: StatusRequest, read: LocalRead): As
       deletions: request.needsDeletions === true ? state.deletions : undefined,
     });
   }
-  yield { statuses, gaps: read.gaps, stalenessMs: 0 };
+  const { metadataOf } = request;
+  const metadata = metadataOf === undefined ? undefined : await distinctMetadata(metadataOf, read);
+  yield { statuses, ...(metadata && { metadata }), gaps: read.gaps, stalenessMs: 0 };
+}
+
+async function distinctMetadata(name: string, { replicas, pause }: LocalRead): Promise<MetricMetadata[]> {
+  const byName = new Map<string, MetricMetadata[]>();
+  for (const { state } of replicas) {
+    await pause();
+    for (const one of name === '' ? state.metadata.values() : [state.metadata.get(name) ?? []].flat()) {
+      const known = byName.get(one.name) ?? [];
+      if (!known.some(({ type, help, unit }) => type === one.type && help === one.help && unit === one.unit))
+        byName.set(one.name, [...known, one]);
+    }
+  }
+  return [...byName.values()].flat();
 }
 
 export interface PartitionStatuses {

@@ -6,7 +6,6 @@ import {
   evaluate,
   format,
   LimitError,
-  METRIC_NAME,
   parse,
   parseSelector,
   type Matcher,
@@ -14,12 +13,14 @@ import {
 } from '@ringwatch/promql';
 import type { Missing } from '@ringwatch/replica';
 import type { StepRange } from '../cache/range-plan.ts';
+import { tsdbStatus } from '../imported/cardinality.ts';
 import type { QueryContext } from '../query-context.ts';
 import { limitFault } from '../query-limits.ts';
+import { listMetadata } from './metadata-listing.ts';
 import { JsonWriter } from './result-json.ts';
-import { ReportSeriesSource } from './select-series.ts';
+import { ScanSeriesSource } from './select-series.ts';
 import { SeriesIndex } from './series-index.ts';
-import { listLabelNames, listLabelValues, listMetadata, listSeries } from './series-listings.ts';
+import { listLabelNames, listLabelValues, listSeries } from './series-listings.ts';
 
 export interface PrometheusResult {
   /** The JSON of the response's `data`, in pieces of at most 1 MiB. */
@@ -28,8 +29,6 @@ export interface PrometheusResult {
 }
 
 export const SELECTORS_MAX = 100;
-/** `/metadata` has no range. It describes the metrics of this many seconds. */
-const METADATA_SECONDS = 3_600;
 /** The end of an unbounded range, in Unix seconds. */
 const END_OF_TIME = 2 ** 40;
 const LOOKBACK_MS = 300_000;
@@ -78,7 +77,7 @@ function evaluateRequest(request: QueryRequest, context: QueryContext): Promise<
   const lookbackMs = request.lookbackMs > 0 ? Math.round(request.lookbackMs) : LOOKBACK_MS;
   const evaluateAt = (time: number | StepRange): Promise<QueryResult> =>
     evaluate(expression, {
-      source: new ReportSeriesSource(context, scope),
+      source: new ScanSeriesSource(context, scope),
       time,
       lookbackMs,
       limits,
@@ -101,12 +100,13 @@ function evaluateRequest(request: QueryRequest, context: QueryContext): Promise<
 async function runListing(run: Run): Promise<void> {
   const { request, context, out } = run;
   const { kind, name, limit } = request;
-  const indexOf = (selectors: (readonly Matcher[])[], startMs = request.startMs ?? 0): SeriesIndex =>
+  const scope = request.onlyHosts?.patterns;
+  const indexOf = (selectors: (readonly Matcher[])[]): SeriesIndex =>
     new SeriesIndex(context, {
       selectors: selectors.length === 0 ? [[]] : selectors,
-      start: Math.max(0, startMs / 1_000),
+      start: Math.max(0, (request.startMs ?? 0) / 1_000),
       end: Math.min(END_OF_TIME, ((request.endMs ?? Infinity) + 1) / 1_000),
-      scope: request.onlyHosts?.patterns,
+      scope,
     });
   if (request.selectors.length > SELECTORS_MAX)
     throw invalid(`the query has ${request.selectors.length} selectors, and the limit is ${SELECTORS_MAX}`);
@@ -120,10 +120,11 @@ async function runListing(run: Run): Promise<void> {
     case 'label_values':
       return out.writeList(truncate(run, await listLabelValues(indexOf(selectors), name)));
     case 'metadata': {
-      const named: Matcher[][] = name === '' ? [] : [[{ name: METRIC_NAME, type: '=', value: name }]];
-      const entries = await listMetadata(indexOf(named, Date.now() - METADATA_SECONDS * 1_000));
+      const entries = await listMetadata(context, { name, scope, end: END_OF_TIME });
       return out.write(JSON.stringify(Object.fromEntries(entries.slice(0, limit || undefined))));
     }
+    case 'tsdb_status':
+      return out.write(JSON.stringify(await tsdbStatus(context, scope, limit)));
   }
   if (kind === '') throw new Fault('invalid_argument', 'the query has no kind; set `kind`');
   throw new Fault('unimplemented', `this broker has no query of the kind ${JSON.stringify(kind)}`);

@@ -1,5 +1,5 @@
-/** `select` for PromQL: the series of the reports that match label matchers, and the computed `up`. */
-import { parseSeriesKey, type SeriesKey } from '@ringwatch/metrics';
+/** `select` for PromQL: the matching series of reports, the imported series, and the computed `up`. */
+import type { SeriesKey } from '@ringwatch/metrics';
 import {
   METRIC_NAME,
   type Labels,
@@ -10,9 +10,12 @@ import {
 } from '@ringwatch/promql';
 import { scanColumns, type ColumnScan, type HostColumns } from '../columns/scan-columns.ts';
 import { scanTables, type DecodedTable } from '../columns/scan-tables.ts';
-import { INSTANCE, seriesLabels, targetLabels } from '../port/host-labels.ts';
+import { ImportedDecoder, type ImportedHost } from '../imported/imported-decoder.ts';
+import { TwinSeries } from '../imported/twin-series.ts';
+import { INSTANCE, parseStoredKey, seriesLabels, targetLabels } from '../port/host-labels.ts';
 import type { ScannedHost } from '../port/scan-batch.ts';
-import { listedValues, SeriesFilter } from '../port/series-filter.ts';
+import { hostsOfSelector, intersectionOf, reportHostsOf, type HostIds } from '../port/selector-hosts.ts';
+import { SeriesFilter } from '../port/series-filter.ts';
 import type { QueryContext } from '../query-context.ts';
 import { copiedSeries, labelledTable, seriesOf } from './host-series.ts';
 import { UP, upReachMs, upSeries, type UpReport } from './up-series.ts';
@@ -25,51 +28,76 @@ const UP_MARGIN_SECONDS = 180;
 const UP_SEARCH_SECONDS = 3_600;
 export const UP_KEY: SeriesKey = { name: UP, labels: [] };
 
-export class ReportSeriesSource implements SeriesSource {
+export interface SourceOptions {
+  /** Restricts all selectors to these hosts. */
+  readonly hostIds?: HostIds;
+  /** Default: `all`. */
+  readonly sources?: 'all' | 'samples';
+  /** Called with the host of each selected series or table, and with the labels of an imported series. */
+  readonly onSelected?: (hostId: string, imported?: Labels) => void;
+}
+
+export class ScanSeriesSource implements SeriesSource {
   readonly #keys = new Map<string, SeriesKey>();
 
   /** @param scope the host id patterns that the caller may read; undefined for all hosts. */
   constructor(
     private readonly context: QueryContext,
     private readonly scope: readonly string[] | undefined,
+    private readonly options: SourceOptions = {},
   ) {}
 
   async *select(request: SelectRequest): AsyncGenerator<readonly Series[]> {
-    const filter = new SeriesFilter(request.matchers);
     let [batch, samples] = [[] as Series[], 0];
-    for (const hosts of [this.#reported(request, filter), this.#up(request, filter)]) {
-      for await (const ofHost of hosts) {
-        for (const series of ofHost) {
-          if (series.timestamps.length === 0) continue;
-          batch.push(series);
-          samples += series.timestamps.length;
-          if (samples < BATCH_SAMPLES) continue;
-          yield batch;
-          [batch, samples] = [[], 0];
-        }
+    for await (const input of this.#inputs(request)) {
+      for (const series of 'table' in input ? copiedSeries(input) : input) {
+        if (series.timestamps.length === 0) continue;
+        batch.push(series);
+        samples += series.timestamps.length;
+        if (samples < BATCH_SAMPLES) continue;
+        yield batch;
+        [batch, samples] = [[], 0];
       }
     }
     if (batch.length > 0) yield batch;
   }
 
   async *selectTables(request: SelectRequest): AsyncGenerator<readonly (SeriesTable | Series)[]> {
-    const filter = new SeriesFilter(request.matchers);
-    for await (const decoded of this.#scanSamples(request, filter)) {
-      if ('table' in decoded) yield [labelledTable(decoded)];
-      else for (const series of seriesOf(decoded)) yield [series];
+    for await (const input of this.#inputs(request)) {
+      if ('table' in input) yield [labelledTable(input)];
+      else if (Array.isArray(input)) yield input as Series[];
+      else for (const series of input) yield [series];
     }
-    for await (const series of this.#up(request, filter)) yield [...series];
   }
 
-  async *#reported(request: SelectRequest, filter: SeriesFilter): AsyncGenerator<Iterable<Series>> {
-    for await (const decoded of this.#scanSamples(request, filter))
-      yield 'table' in decoded ? copiedSeries(decoded) : seriesOf(decoded);
+  async *#inputs(request: SelectRequest): AsyncGenerator<DecodedTable<SeriesKey> | Iterable<Series>> {
+    const { context, options } = this;
+    const filter = new SeriesFilter(request.matchers);
+    const twins = new TwinSeries((bytes) => context.checkMemory(bytes));
+    for await (const decoded of this.#scanSamples(request, filter)) {
+      const { host } = decoded;
+      const released = twins.enter(host.hostId);
+      if (released.length > 0) yield released;
+      if ('imported' in decoded) {
+        for await (const group of new ImportedDecoder(context, decoded, request).groups()) {
+          for (const { labels } of group) options.onSelected?.(host.hostId, labels);
+          yield twins.hold(host, group);
+        }
+        continue;
+      }
+      options.onSelected?.(host.hostId);
+      if (!('table' in decoded)) yield twins.merge(seriesOf(decoded));
+      else yield twins.isHolding ? twins.merge(copiedSeries(decoded)) : decoded;
+    }
+    yield twins.enter(undefined);
+    for await (const series of this.#up(request, filter)) yield twins.merge(series);
+    yield twins.remainingUps();
   }
 
   #scanSamples(
     request: SelectRequest,
     filter: SeriesFilter,
-  ): AsyncIterable<DecodedTable<SeriesKey> | HostColumns<SeriesKey>> {
+  ): AsyncIterable<DecodedTable<SeriesKey> | HostColumns<SeriesKey> | ImportedHost> {
     const { steps, endMs } = request;
     const selectorOf = ({ hostId, labels }: ScannedHost) => {
       let target: Labels | undefined;
@@ -81,7 +109,8 @@ export class ReportSeriesSource implements SeriesSource {
     };
     const hint = steps && { last: endMs / 1_000, every: steps.everyMs / 1_000, width: steps.widthMs / 1_000 };
     return scanTables(this.context, {
-      ...this.#scanOf(request),
+      ...this.#scanOf(request, hostsOfSelector(request.matchers)),
+      sources: this.options.sources ?? 'all',
       steps: hint,
       content: 'samples',
       selectorOf,
@@ -89,11 +118,11 @@ export class ReportSeriesSource implements SeriesSource {
   }
 
   async *#up(request: SelectRequest, filter: SeriesFilter): AsyncGenerator<Iterable<Series>> {
-    if (!filter.matchesName(UP)) return;
+    if (!filter.matchesName(UP) || this.options.sources === 'samples') return;
     const { startMs, endMs } = request;
     const matchers = [...request.matchers, { name: METRIC_NAME, type: '=', value: UP } as const];
     const whole = {
-      ...this.#scanOf(request),
+      ...this.#scanOf(request, reportHostsOf(matchers)),
       matchers,
       content: 'reports',
       selectorOf: () => selectUp,
@@ -135,15 +164,25 @@ export class ReportSeriesSource implements SeriesSource {
   }
 
   #computeUp(labels: Labels, reports: readonly UpReport[], startMs: number, endMs: number): Series {
+    this.options.onSelected?.(labels[INSTANCE] as string);
     const series = upSeries(labels, reports, startMs, endMs);
     this.context.countSamples(Math.max(0, series.values.length - reports.length));
     return series;
   }
 
   /** Sample times are rounded to milliseconds, so the scan reaches half a millisecond further. */
-  #scanOf({ matchers, startMs, endMs }: SelectRequest): Omit<ColumnScan<never>, 'content' | 'selectorOf'> {
+  #scanOf(
+    { matchers, startMs, endMs }: SelectRequest,
+    hostIds: HostIds,
+  ): Omit<ColumnScan<never>, 'content' | 'selectorOf'> {
     const [start, end] = [Math.max(0, (startMs - 0.5) / 1_000), (endMs + 0.5) / 1_000];
-    return { start, end, matchers, scope: this.scope, hostIds: listedValues(matchers, INSTANCE) };
+    return {
+      start,
+      end,
+      matchers,
+      scope: this.scope,
+      hostIds: intersectionOf(hostIds, this.options.hostIds),
+    };
   }
 
   #parse(key: string): SeriesKey {
@@ -154,15 +193,6 @@ export class ReportSeriesSource implements SeriesSource {
 }
 
 const UP_REPORT_BYTES = 64;
-
-/** A key that an earlier release stored may not be valid today; it then counts as a plain metric name. */
-export function parseStoredKey(key: string): SeriesKey {
-  try {
-    return parseSeriesKey(key);
-  } catch {
-    return { name: key, labels: [] };
-  }
-}
 
 function selectUp(key: string): true | undefined {
   return key === UP ? true : undefined;

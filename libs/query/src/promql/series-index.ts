@@ -1,11 +1,13 @@
 /** Lists the label sets of series from their schemas, without decoding any sample. */
 import type { SeriesKey } from '@ringwatch/metrics';
 import { METRIC_NAME, type Labels, type Matcher } from '@ringwatch/promql';
-import { INSTANCE, seriesLabels, targetLabels } from '../port/host-labels.ts';
+import { labelsOfKey } from '../imported/key-labels.ts';
+import { INSTANCE, parseStoredKey, seriesLabels, targetLabels } from '../port/host-labels.ts';
 import type { ScannedHost, ScanRequest } from '../port/scan-batch.ts';
-import { listedValues, SeriesFilter } from '../port/series-filter.ts';
+import { hostsOfSelector, reportHostsOf, sampleHostsOf, type HostIds } from '../port/selector-hosts.ts';
+import { SeriesFilter } from '../port/series-filter.ts';
 import type { QueryContext } from '../query-context.ts';
-import { parseStoredKey, UP_KEY } from './select-series.ts';
+import { UP_KEY } from './select-series.ts';
 import { UP, upReachMs } from './up-series.ts';
 
 /** The work that building one label set counts as. */
@@ -20,11 +22,22 @@ export interface IndexQuery {
   readonly scope: readonly string[] | undefined;
 }
 
-/** The matching series of one host: the host's labels, and the keys that they combine with. */
+/** The matching series of one host's reports: the host's labels, and the keys that they combine with. */
 export interface IndexedHost {
   readonly target: Labels;
   readonly keys: readonly SeriesKey[];
 }
+
+/** The label sets of some matching imported series. A series may occur again. */
+export interface IndexedImports {
+  readonly imported: readonly Labels[];
+}
+
+type Indexed = IndexedHost | IndexedImports;
+export type Sources = 'all' | 'reports' | 'samples';
+
+const HOSTS_OF = { all: hostsOfSelector, reports: reportHostsOf, samples: sampleHostsOf };
+const LABEL_SETS_PER_STEP = 256;
 
 export class SeriesIndex {
   readonly #keys = new Map<string, SeriesKey>([[UP, UP_KEY]]);
@@ -35,39 +48,49 @@ export class SeriesIndex {
   ) {}
 
   /** Yields each host that has a matching series, once per selector. */
-  async *hosts(): AsyncGenerator<IndexedHost> {
-    for (const matchers of this.query.selectors) yield* this.#scan(matchers, 'schemas');
+  async *hosts(sources: Sources = 'all'): AsyncGenerator<Indexed> {
+    for (const matchers of this.query.selectors) yield* this.#scan(matchers, 'schemas', sources);
   }
 
-  /** The ids of the hosts that have a matching series. For most hosts the latest report proves that. */
+  /** The values of the label `instance`. For most hosts, the latest report proves that a series matches. */
   async instances(): Promise<Set<string>> {
     const found = new Set<string>();
     for (const matchers of this.query.selectors) {
       const others = new Set<string>();
-      const collect = async (hosts: AsyncIterable<IndexedHost>): Promise<void> => {
-        for await (const { target } of hosts) found.add(target[INSTANCE] as string);
+      const collect = async (hosts: AsyncIterable<Indexed>): Promise<void> => {
+        for await (const host of hosts)
+          for (const labels of 'imported' in host ? host.imported : [host.target])
+            found.add(labels[INSTANCE] ?? '');
       };
-      await collect(this.#scan(matchers, 'latest', undefined, ({ hostId }) => others.add(hostId)));
+      await collect(this.#scan(matchers, 'latest', 'reports', undefined, ({ hostId }) => others.add(hostId)));
       const hostIds = [...others].filter((hostId) => !found.has(hostId));
-      if (hostIds.length > 0) await collect(this.#scan(matchers, 'schemas', hostIds));
+      if (hostIds.length > 0) await collect(this.#scan(matchers, 'schemas', 'reports', hostIds));
+      await collect(this.#scan(matchers, 'schemas', 'samples'));
     }
+    found.delete('');
     return found;
   }
 
   async *#scan(
     matchers: readonly Matcher[],
     content: ScanRequest['content'],
-    hostIds = listedValues(matchers, INSTANCE),
+    sources: Sources,
+    hostIds: HostIds = HOSTS_OF[sources](matchers),
     onHost?: (host: ScannedHost) => void,
-  ): AsyncGenerator<IndexedHost> {
+  ): AsyncGenerator<Indexed> {
     const { start, end, scope } = this.query;
     const filter = new SeriesFilter(matchers);
     const [schemas, used] = [new Map<string, readonly SeriesKey[]>(), new Set<string>()];
-    for await (const batch of this.context.read(
-      'scan',
-      { start, end, scope, matchers, content, hostIds },
+    const request = {
+      start,
+      end,
+      scope,
+      matchers,
+      content,
       hostIds,
-    )) {
+      ...(sources !== 'reports' && { sources }),
+    };
+    for await (const batch of this.context.read('scan', request, hostIds)) {
       if (batch.discardsOpenHost === true) used.clear();
       for (const { hash, keys } of batch.schemas)
         schemas.set(
@@ -76,7 +99,8 @@ export class SeriesIndex {
         );
       for (const host of batch.hosts) {
         for (const hash of host.schemas) used.add(hash);
-        if (!host.isLast) continue;
+        if (host.imported !== undefined) yield* this.#labelSetsOf(host.imported.keys);
+        if (!host.isLast || host.skipsReports === true) continue;
         onHost?.(host);
         const lists = [...used].map((hash) => schemas.get(hash) ?? []);
         const isUp =
@@ -94,6 +118,14 @@ export class SeriesIndex {
         await this.context.checkpoint(candidates.length * (isDecided ? 1 : LABELS_WORK));
         if (keys.length > 0) yield { target, keys };
       }
+    }
+  }
+
+  async *#labelSetsOf(keys: readonly string[]): AsyncGenerator<IndexedImports> {
+    for (let from = 0; from < keys.length; from += LABEL_SETS_PER_STEP) {
+      const imported = keys.slice(from, from + LABEL_SETS_PER_STEP).map(labelsOfKey);
+      await this.context.checkpoint(imported.length * LABELS_WORK);
+      yield { imported };
     }
   }
 

@@ -1,9 +1,9 @@
-/** The listings of the Prometheus API: series, label names, label values and metadata. */
-import { isCounter, type SeriesKey } from '@ringwatch/metrics';
-import { compareText, METRIC_NAME, sortByLabels, type Labels } from '@ringwatch/promql';
+/** The listings of the Prometheus API: series, label names and label values. */
+import type { SeriesKey } from '@ringwatch/metrics';
+import { compareText, formatLabels, METRIC_NAME, sortByLabels, type Labels } from '@ringwatch/promql';
 import { INSTANCE, seriesLabels } from '../port/host-labels.ts';
 import type { QueryContext } from '../query-context.ts';
-import type { SeriesIndex } from './series-index.ts';
+import type { SeriesIndex, Sources } from './series-index.ts';
 
 const LABELS_WORK = 100;
 
@@ -13,20 +13,19 @@ export async function listSeries(
   context: QueryContext,
   limit: number,
 ): Promise<Labels[]> {
-  const [series, seen] = [[] as Labels[], new Map<string, Set<SeriesKey>>()];
-  for await (const { target, keys } of index.hosts()) {
-    const known = seen.get(target[INSTANCE] as string) ?? new Set();
-    seen.set(target[INSTANCE] as string, known);
-    for (const key of keys) {
-      if (known.has(key) || series.length > limit) continue;
-      known.add(key);
+  const series = new Map<string, Labels>();
+  for await (const host of index.hosts()) {
+    const all = 'imported' in host ? host.imported : host.keys.map((key) => seriesLabels(host.target, key));
+    for (const labels of all) {
+      const key = formatLabels(labels);
+      if (series.has(key) || series.size > limit) continue;
       context.countSeries(1);
-      series.push(seriesLabels(target, key));
+      series.set(key, labels);
     }
-    if (series.length > limit) break;
-    await context.checkpoint(keys.length * LABELS_WORK);
+    if (series.size > limit) break;
+    await context.checkpoint(all.length * LABELS_WORK);
   }
-  return sortByLabels(series, (labels) => labels);
+  return sortByLabels([...series.values()], (labels) => labels);
 }
 
 export async function listLabelNames(index: SeriesIndex): Promise<string[]> {
@@ -45,19 +44,29 @@ export async function listLabelValues(index: SeriesIndex, name: string): Promise
   return [...values].sort(compareText);
 }
 
-/** Reports carry no help text or unit. The type follows from the name. */
-export async function listMetadata(index: SeriesIndex): Promise<[string, object[]][]> {
-  const names = await listLabelValues(index, METRIC_NAME);
-  return names.map((name) => [name, [{ type: isCounter(name) ? 'counter' : 'gauge', help: '', unit: '' }]]);
+export async function listMetricNames(index: SeriesIndex, sources: Sources): Promise<Set<string>> {
+  const names = new Set<string>();
+  await forEachDistinct(index, (labels) => names.add(labels[METRIC_NAME] ?? ''), sources);
+  names.delete('');
+  return names;
 }
 
 /**
  * Visits enough series to see every label of every series. The labels that a key contributes depend only on
  * the names of the host's labels, so a key is visited once for all hosts that have the same names.
  */
-async function forEachDistinct(index: SeriesIndex, visit: (labels: Labels) => void): Promise<void> {
+async function forEachDistinct(
+  index: SeriesIndex,
+  visit: (labels: Labels) => void,
+  sources?: Sources,
+): Promise<void> {
   const seenByNames = new Map<string, Set<SeriesKey>>();
-  for await (const { target, keys } of index.hosts()) {
+  for await (const host of index.hosts(sources)) {
+    if ('imported' in host) {
+      for (const labels of host.imported) visit(labels);
+      continue;
+    }
+    const { target, keys } = host;
     const names = JSON.stringify(Object.keys(target));
     const seen = seenByNames.get(names) ?? new Set();
     seenByNames.set(names, seen);

@@ -2,10 +2,9 @@
 import type { Range } from '@ringwatch/contracts';
 import type { SeriesKey } from '@ringwatch/metrics';
 import type { Labels } from '@ringwatch/promql';
-import { seriesLabels, targetLabels } from '../port/host-labels.ts';
+import { parseStoredKey, seriesLabels, targetLabels } from '../port/host-labels.ts';
 import { CohortSet, type Cohort, type CohortsBatch, type CohortsRequest } from '../port/host-reads.ts';
 import { HOUR_SECONDS, ROLLUP_SECONDS } from '../port/rollup-reads.ts';
-import { parseStoredKey } from '../promql/select-series.ts';
 import type { QueryContext } from '../query-context.ts';
 import { invalid } from './query-checks.ts';
 
@@ -25,6 +24,8 @@ export class HostSelection {
   readonly windowSeconds: number;
   /** Unix seconds. */
   readonly now: number;
+  /** Whether any of the hosts has imported series. */
+  readonly hasSamples: boolean;
   readonly #hostLabels: ReadonlyMap<string, Labels>;
   readonly #keys = new Map<string, SeriesKey>();
 
@@ -34,6 +35,7 @@ export class HostSelection {
     this.cohorts = cohorts.all;
     this.windowSeconds = batches.find((batch) => batch.windowSeconds)?.windowSeconds ?? WINDOW_SECONDS;
     this.now = (batches[0]?.nowMs ?? 0) / 1_000;
+    this.hasSamples = batches.some((batch) => batch.hasSamples === true);
     this.#hostLabels = new Map(batches.flatMap((batch) => batch.hostLabels ?? []));
   }
 

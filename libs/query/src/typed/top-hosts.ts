@@ -19,8 +19,13 @@ export async function topHosts(request: TopHostsRequest, context: QueryContext):
     if (series === undefined) byHost.set(hostId, (series = new ValueSet()));
     series.add(value);
   };
-  const pruned = await reduceSummaries(query, context, add);
-  const messages = pruned === undefined ? await reducePromql(query, context, add) : [];
+  const messages: string[] = [];
+  const addImported = async (): Promise<ReadonlySet<string>> => {
+    messages.push(...(await reducePromql(query, context, add, 'samples')));
+    return new Set(byHost.keys());
+  };
+  const pruned = await reduceSummaries(query, context, { add, addImported });
+  if (pruned === undefined) messages.push(...(await reducePromql(query, context, add)));
   const all = Array.from(byHost, ([hostId, series]) => ({ hostId, value: series.combine(query.together) }));
   // The heap resolves ties by index.
   const hosts = all

@@ -1,12 +1,12 @@
 /** Reduces the series of a Top-K query by evaluating it as PromQL. */
 import { isSystemHost } from '@ringwatch/kernel';
-import { evaluate, format, LimitError, parse, type Matcher } from '@ringwatch/promql';
-import { INSTANCE, targetLabels } from '../port/host-labels.ts';
-import { ReportSeriesSource } from '../promql/select-series.ts';
+import { evaluate, format, LimitError, parse } from '@ringwatch/promql';
+import { ScanSeriesSource, type SourceOptions } from '../promql/select-series.ts';
 import type { QueryContext } from '../query-context.ts';
 import { limitFault } from '../query-limits.ts';
 import { selectHosts } from './host-selection.ts';
 import { invalid } from './query-checks.ts';
+import { SeriesOwners } from './series-owners.ts';
 import type { TopFunction, TopQuery } from './top-request.ts';
 
 /** An expression is sampled at most this many times in the range, at a whole number of seconds. */
@@ -18,12 +18,16 @@ export async function reducePromql(
   query: TopQuery,
   context: QueryContext,
   add: (hostId: string, value: number) => void,
+  sources: SourceOptions['sources'] = 'all',
 ): Promise<string[]> {
   const { limits, signal } = context;
   const { text, timeMs } = promqlOf(query);
   const wanted = await labelledHosts(query, context);
+  const owners = new SeriesOwners();
+  // An expression may combine the wanted hosts with others, so only a selector is restricted to them.
+  const hostIds = wanted && 'matchers' in query.source ? [...wanted] : undefined;
   const { value, warnings, infos } = await evaluate(parse(text), {
-    source: new ReportSeriesSource(context, query.scope),
+    source: new ScanSeriesSource(context, query.scope, { hostIds, sources, onSelected: owners.record }),
     time: timeMs,
     limits,
     signal,
@@ -32,7 +36,7 @@ export async function reducePromql(
     throw error instanceof LimitError ? limitFault(limits, error.limit, error.needed) : error;
   });
   for (const { labels, values } of 'series' in value ? value.series : []) {
-    const hostId = labels[INSTANCE];
+    const hostId = owners.hostOf(labels);
     if (hostId === undefined) {
       const remedy = 'keep the label, as in sum by (instance) (…)';
       throw invalid('expr_invalid', `expr returns a series without the label instance; ${remedy}`);
@@ -54,7 +58,7 @@ async function labelledHosts(
   return new Set(cohorts.flatMap(({ hostIds }) => hostIds));
 }
 
-function promqlOf({ source, range, labels, function: name }: TopQuery): { text: string; timeMs: number } {
+function promqlOf({ source, range, function: name }: TopQuery): { text: string; timeMs: number } {
   const [startMs, endMs] = [Math.round(range.start * 1_000), Math.round(range.end * 1_000)];
   const rangeMs = Math.max(1, endMs - startMs);
   if ('expression' in source) {
@@ -63,7 +67,7 @@ function promqlOf({ source, range, labels, function: name }: TopQuery): { text: 
     const text = name === 'last' ? inner : callOf(name, `(${inner})[${rangeMs}ms:${stepSeconds}s]`);
     return { text, timeMs: endMs };
   }
-  const matchers = [...source.matchers, ...hostMatchers(labels)].map(
+  const matchers = source.matchers.map(
     ({ name: label, type, value }) => JSON.stringify(label) + type + JSON.stringify(value),
   );
   // A PromQL range excludes its start and includes its end, so it must end one millisecond earlier.
@@ -73,12 +77,4 @@ function promqlOf({ source, range, labels, function: name }: TopQuery): { text: 
 function callOf(name: TopFunction, range: string): string {
   if (name === 'p95') return `quantile_over_time(0.95, ${range})`;
   return name === 'rate' ? `rate(${range})` : `${name}_over_time(${range})`;
-}
-
-/** Matchers that let the scan skip other hosts. A label that PromQL renames or drops gets none. */
-function hostMatchers(labels: TopQuery['labels']): Matcher[] {
-  const reserved = targetLabels('', {});
-  return Object.entries(labels)
-    .filter(([name, value]) => value !== '' && /^[a-z]\w*$/i.test(name) && !(name in reserved))
-    .map(([name, value]) => ({ name, type: '=', value }));
 }

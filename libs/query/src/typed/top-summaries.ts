@@ -7,6 +7,8 @@
  * 2. That gives each host a worst and a best possible value. The k-th best of the worst values is the
  *    threshold: at least k hosts reach it.
  * 3. The candidates are the hosts that may reach the threshold. Only their edges are scanned.
+ *
+ * Imported series have no summaries. PromQL reduces them, and a host that has any is never pruned.
  */
 import { formatSeriesKey, isCounter, summarisedAs } from '@ringwatch/metrics';
 import { METRIC_NAME } from '@ringwatch/promql';
@@ -42,6 +44,12 @@ interface Selection {
   readonly selects: (hostId: string, key: string) => boolean;
 }
 
+interface TopSink {
+  readonly add: (hostId: string, value: number) => void;
+  /** Adds the values of the imported series, before any call of `add`. @returns their hosts. */
+  readonly addImported: () => Promise<ReadonlySet<string>>;
+}
+
 /**
  * Passes the value of each series of each candidate to `add`.
  * @returns the number of other hosts that have a value, or undefined if summaries cannot serve the query.
@@ -49,7 +57,7 @@ interface Selection {
 export async function reduceSummaries(
   query: TopQuery,
   context: QueryContext,
-  add: (hostId: string, value: number) => void,
+  { add, addImported }: TopSink,
 ): Promise<number | undefined> {
   const { source, range, labels, scope } = query;
   // PromQL computes `up` from the times of reports.
@@ -73,7 +81,9 @@ export async function reduceSummaries(
     !needsLabels || filter.matches(hosts.labelsOf(hostId, key));
   const fleet = new FleetBounds(context, query, { metrics, inner, windowSeconds, selects });
   for (const cohort of hosts.cohorts) await fleet.readSummaries(cohort);
-  const candidates = await fleet.candidates();
+  // The host of an imported series need not be its `instance`.
+  const importing = hosts.hasSamples || hostIds !== undefined ? await addImported() : new Set<string>();
+  const candidates = await fleet.candidates(importing);
   for (const cohort of hosts.cohorts) await fleet.scanEdges(cohort, candidates);
   for (const { hostId, series } of candidates) for (const { value } of series) add(hostId, value);
   return fleet.hostCount - candidates.length;
@@ -120,14 +130,14 @@ class FleetBounds {
   }
 
   /** Includes every host without finite bounds, so each host that is left out has a finite value. */
-  async candidates(): Promise<HostSeries[]> {
+  async candidates(unbounded: ReadonlySet<string>): Promise<HostSeries[]> {
     const { k, order } = this.query;
     const hosts = [...this.#hosts.values()];
     const side = order === 'top' ? 1 : -1;
     const [worst, best] = [new Float64Array(hosts.length), new Float64Array(hosts.length)];
-    for (const [i, { series }] of hosts.entries()) {
+    for (const [i, { hostId, series }] of hosts.entries()) {
       const [from, to] = [this.#boundOf(series, side === 1 ? -1 : 1), this.#boundOf(series, side)];
-      const isBounded = Number.isFinite(from) && Number.isFinite(to);
+      const isBounded = Number.isFinite(from) && Number.isFinite(to) && !unbounded.has(hostId);
       worst[i] = isBounded ? side * from : -Infinity;
       best[i] = isBounded ? side * to : Infinity;
       const pause = this.context.checkpoint(series.length * HOST_WORK);

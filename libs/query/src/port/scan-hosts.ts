@@ -1,0 +1,68 @@
+/** Chooses the hosts of a partition whose reports, and whose imported series, a scan must read. */
+import { HostScope } from '@ringwatch/access';
+import type { HostRecord } from '@ringwatch/partition';
+import type { Replica } from '@ringwatch/replica';
+import type { Scan } from '@ringwatch/replica/internal';
+import { cachedLabelsOf, targetLabels } from './host-labels.ts';
+import { hostsOf } from './host-reads.ts';
+import type { ScanRequest } from './scan-batch.ts';
+import { reportHostsOf, sampleHostsOf, type HostIds } from './selector-hosts.ts';
+import type { SeriesFilter } from './series-filter.ts';
+
+export const HOSTS_PER_STEP = 64;
+
+export class ScanHosts {
+  readonly #scope: HostScope;
+  readonly #delivered: ReadonlySet<string>;
+  readonly #reportHostIds: HostIds;
+  readonly #sampleHostIds: HostIds;
+  /** The hosts that can have a matching series without the label `host_name`. Undefined: any host. */
+  readonly #unnamedHostIds: ReadonlySet<string> | undefined;
+
+  constructor(
+    { scope, exceptHostIds, hostIds, matchers, sources }: ScanRequest,
+    private readonly filter: SeriesFilter,
+    private readonly pause: Scan['pause'],
+  ) {
+    this.#scope = scope === undefined ? HostScope.ALL : new HostScope(scope);
+    this.#delivered = new Set(exceptHostIds);
+    this.#reportHostIds = sources === 'samples' ? [] : (hostIds ?? reportHostsOf(matchers));
+    this.#sampleHostIds = sources === undefined ? [] : (hostIds ?? sampleHostsOf(matchers));
+    const unnamed = sampleHostsOf([{ name: 'host_name', type: '=', value: '' }, ...matchers]);
+    this.#unnamedHostIds = unnamed && new Set(unnamed);
+  }
+
+  withReports(replica: Replica): Promise<HostRecord[]> {
+    const { filter } = this;
+    const hostIds = this.#reportHostIds;
+    return this.#select(
+      hostIds === undefined ? [...replica.state.hosts.values()] : hostsOf(replica, hostIds),
+      (host) =>
+        hasReports(host) &&
+        (!filter.hasLabelMatchers || filter.mayMatchHost(targetLabels(host.hostId, cachedLabelsOf(host)))),
+    );
+  }
+
+  withSamples(replica: Replica): Promise<HostRecord[]> {
+    const hostIds = this.#sampleHostIds;
+    const all = hostIds === undefined ? [...replica.state.hosts.values()] : hostsOf(replica, hostIds);
+    return this.#select(
+      all.filter(({ samples }) => samples !== undefined),
+      ({ hostId, samples }) => samples?.hasHostName === true || this.#unnamedHostIds?.has(hostId) !== false,
+    );
+  }
+
+  async #select(all: readonly HostRecord[], accepts: (host: HostRecord) => boolean): Promise<HostRecord[]> {
+    const hosts: HostRecord[] = [];
+    for (const [i, host] of all.entries()) {
+      if (i % HOSTS_PER_STEP === 0) await this.pause();
+      if (!this.#delivered.has(host.hostId) && this.#scope.has(host.hostId) && accepts(host))
+        hosts.push(host);
+    }
+    return hosts;
+  }
+}
+
+function hasReports({ samples, latestSchema }: HostRecord): boolean {
+  return samples === undefined || latestSchema !== undefined;
+}

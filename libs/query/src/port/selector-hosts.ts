@@ -1,0 +1,46 @@
+/** The hosts that can have a series of a selector. Each function returns undefined for "any host". */
+import { compileMatcher, type Matcher } from '@ringwatch/promql';
+import { hostOfSeries } from '@ringwatch/samples';
+import { INSTANCE, REPORT_JOBS } from './host-labels.ts';
+import { listedValues } from './series-filter.ts';
+
+export type HostIds = readonly string[] | undefined;
+
+/** The labels that `hostOfSeries` reads, in its order of precedence. */
+const HOST_LABELS = ['host_name', INSTANCE, 'host', 'job'];
+const HOST_WITHOUT_LABELS = hostOfSeries(() => undefined);
+
+export function reportHostsOf(matchers: readonly Matcher[]): HostIds {
+  const tests = matchers.filter(({ name }) => name === 'job').map(compileMatcher);
+  return REPORT_JOBS.some((job) => tests.every((test) => test(job))) ? listedValues(matchers, INSTANCE) : [];
+}
+
+/**
+ * A label determines the host only if the matchers rule out all labels of higher precedence. For example,
+ * `{instance="a:9100"}` also matches a series with `host_name="b"`, which belongs to the host `b`.
+ */
+export function sampleHostsOf(matchers: readonly Matcher[]): HostIds {
+  const hostIds = new Set<string>();
+  for (const name of HOST_LABELS) {
+    const values = listedValues(matchers, name);
+    if (values === undefined) return undefined;
+    const hosts = values.map((value) => hostOfSeries((label) => (label === name ? value : undefined)));
+    for (const [i, hostId] of hosts.entries()) if (values[i] !== '' || name === 'job') hostIds.add(hostId);
+    if (!hosts.includes(HOST_WITHOUT_LABELS)) break;
+  }
+  return [...hostIds];
+}
+
+export function hostsOfSelector(matchers: readonly Matcher[]): HostIds {
+  return unionOf([reportHostsOf(matchers), sampleHostsOf(matchers)]);
+}
+
+export function unionOf(lists: readonly HostIds[]): HostIds {
+  return lists.includes(undefined) ? undefined : [...new Set(lists.flatMap((hostIds) => hostIds ?? []))];
+}
+
+export function intersectionOf(a: HostIds, b: HostIds): HostIds {
+  if (a === undefined || b === undefined) return a ?? b;
+  const inB = new Set(b);
+  return a.filter((hostId) => inB.has(hostId));
+}
