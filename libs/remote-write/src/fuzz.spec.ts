@@ -1,5 +1,6 @@
 /** Fuzzes the decoder against a model, and proves with planted bugs that the fuzzer finds them. */
 import { Fault } from '@ringwatch/kernel';
+import { FakeClock } from '@ringwatch/kernel/fake';
 import { canonicalSeriesKey, parseSeriesKey } from '@ringwatch/metrics';
 import { hostOfSeries } from '@ringwatch/samples';
 import fc from 'fast-check';
@@ -72,14 +73,18 @@ function fuzz(
   Decoder: typeof WriteDecoder,
   parameters: Pick<fc.Parameters, 'seed' | 'numRuns' | 'endOnFailure'>,
 ): void {
-  const [decoder, other] = [new Decoder(), new Decoder()];
+  const clock = new FakeClock();
+  const [decoder, other] = [new Decoder(clock), new Decoder(clock)];
   const property = fc.property(request, edits, ([version, all], changes) => {
     const bytes = encodeRequest(version, all);
-    const decoded = decoder.decode(snappy.compress(bytes), version);
-    expect({ rows: rowsOf(decoded), refused: decoded.invalid?.count ?? 0 }).toEqual(modelOf(all));
+    for (const pass of ['first', 'cached']) {
+      const decoded = decoder.decode(snappy.compress(bytes), version);
+      const refused = decoded.invalid?.count ?? 0;
+      expect({ pass, rows: rowsOf(decoded), refused }).toEqual({ pass, ...modelOf(all) });
+    }
     for (const body of [corrupt(snappy.compress(bytes), changes), snappy.compress(corrupt(bytes, changes))]) {
       const outcome = outcomeOf(decoder, body, version);
-      // The two decoders have seen different requests, so bytes that leak from their buffers differ.
+      // The two decoders have seen different requests, so their caches and buffers differ.
       expect(outcomeOf(other, body, version)).toEqual(outcome);
       for (const [hostId, key] of typeof outcome === 'string' ? [] : outcome)
         expect([hostId, key]).toEqual([hostOfKey(key), canonicalSeriesKey(key)]);
@@ -89,14 +94,14 @@ function fuzz(
 }
 
 test('valid requests match the model, and corrupt ones yield only canonical keys or a fault', () => {
-  expect(() => fuzz(WriteDecoder, { numRuns: 1_500 })).not.toThrow();
+  expect(() => fuzz(WriteDecoder, { numRuns: 1_000 })).not.toThrow();
 });
 
 test.each<PlantedBug>([
   ['plain-key.ts', 'byte === BACKSLASH || ', ''],
   ['plain-key.ts', 'if (sign === 0) return -1;', ''],
   ['plain-key.ts', 'return aLength - bLength;', 'return bLength - aLength;'],
-  ['host-cache.ts', "return isDecisive ? hostId : '';", 'return hostId;'],
+  ['fingerprint.ts', 'view.getUint8(at++)', '0 * at++'],
   ['proto-reader.ts', 'bits >>> 4', 'bits >>> 3'],
   ['snappy.ts', 'offset < 4', 'offset < 1'],
   ['snappy.ts', 'offset > to || ', ''],

@@ -45,10 +45,17 @@ export class LabelSpans {
         return span;
     return -1;
   }
+
+  /** Returns the value of the label with this ASCII name. */
+  get(bytes: Buffer, name: string): string | undefined {
+    const span = this.find(bytes, name);
+    const { spans } = this;
+    return span < 0 ? undefined : bytes.toString('utf8', spans[span + VALUE_FROM], spans[span + VALUE_TO]);
+  }
 }
 
 /** Compares a byte range with a Latin-1 string. */
-export function isText(bytes: Buffer, from: number, to: number, text: string): boolean {
+function isText(bytes: Buffer, from: number, to: number, text: string): boolean {
   if (to - from !== text.length) return false;
   for (let i = 0; i < text.length; i++) if (bytes[from + i] !== text.charCodeAt(i)) return false;
   return true;

@@ -1,7 +1,7 @@
 /**
  * Writes the canonical key of a series straight from the bytes of its labels. This is the fast path: it
  * creates one string per series and nothing per label. It declines every series that is invalid or has a name
- * that needs quotes, and general-series.ts handles those.
+ * that needs quotes, and general-key.ts handles those.
  */
 import { isUtf8 } from 'node:buffer';
 import { SAMPLE_KEY_BYTES_MAX } from '@ringwatch/samples';
@@ -26,13 +26,11 @@ const key = Buffer.allocUnsafeSlow(2 * SAMPLE_KEY_BYTES_MAX + 4 * LABELS_MAX);
 /** The spans of the labels other than `__name__`, sorted by name. */
 const order = new Int32Array(LABELS_MAX);
 
-/**
- * @param labels with a `size` of at most `SAMPLE_KEY_BYTES_MAX`.
- * @returns undefined if the series needs the general path.
- */
+/** @returns undefined if the series needs the general path. */
 export function plainKeyOf(bytes: Buffer, labels: LabelSpans): string | undefined {
   const { spans } = labels;
-  const nameSpan = labels.end > SPAN * LABELS_MAX ? -1 : labels.find(bytes, '__name__');
+  if (labels.size > SAMPLE_KEY_BYTES_MAX || labels.end > SPAN * LABELS_MAX) return undefined;
+  const nameSpan = labels.find(bytes, '__name__');
   const count = nameSpan < 0 ? -1 : sortLabels(bytes, labels, nameSpan);
   if (count < 0) return undefined;
   const nameFrom = spans[nameSpan + VALUE_FROM] as number;

@@ -27,43 +27,58 @@ export function readV1(builder: RequestBuilder): void {
   }
 }
 
+/** The bytes from the first label field of a series to the end of its last. */
+const labelRange = new Int32Array(2);
+
+/** The labels are parsed only if the cache does not know their bytes. */
 function readSeries(builder: RequestBuilder): void {
   const { reader } = builder;
   builder.beginSeries();
+  let from = -1;
+  let to = -1;
   while (reader.hasField) {
+    const start = reader.at;
     const tag = reader.varint();
-    if (tag === LABEL) readLabel(builder);
-    else if (tag === SAMPLE) builder.readSample();
-    else if (tag === EXEMPLAR || tag === HISTOGRAM) {
+    if (tag === SAMPLE) builder.readSample();
+    else if (tag === LABEL) {
+      if (from < 0) from = start;
+      to = reader.at = reader.fieldEnd();
+    } else if (tag === EXEMPLAR || tag === HISTOGRAM) {
       reader.at = reader.fieldEnd();
       if (tag === EXEMPLAR) builder.exemplars++;
       else builder.histograms++;
     } else reader.skip(tag, SERIES_FIELDS);
   }
-  builder.endSeries();
+  labelRange[0] = from;
+  labelRange[1] = to;
+  if (builder.addKnownSeries(labelRange, 2)) return;
+  const { problem } = reader;
+  reader.problem = undefined;
+  for (reader.at = from; reader.at < to && reader.hasField;) {
+    const tag = reader.varint();
+    if (tag === LABEL) readLabel(builder);
+    else reader.skip(tag, 0);
+  }
+  reader.problem ??= problem;
+  builder.addNewSeries();
 }
 
 function readLabel({ reader, labels }: RequestBuilder): void {
-  const { bytes, at } = reader;
-  // The usual label is shorter than 128 bytes and has its two fields in order.
-  const end = at + 1 + (bytes[at] as number);
-  if (end <= reader.end && end - at <= 0x80 && end - at >= 5 && bytes[at + 1] === NAME) {
-    const nameTo = at + 3 + (bytes[at + 2] as number);
-    if (nameTo + 2 <= end && bytes[nameTo] === VALUE && nameTo + 2 + (bytes[nameTo + 1] as number) === end) {
-      labels.add(at + 3, nameTo, nameTo + 2, end);
-      reader.at = end;
-      return;
-    }
-  }
   const outerEnd = reader.enter();
-  let [nameFrom, nameTo, valueFrom, valueTo] = [0, 0, 0, 0];
+  let nameFrom = 0;
+  let nameTo = 0;
+  let valueFrom = 0;
+  let valueTo = 0;
   while (reader.hasField) {
     const tag = reader.varint();
-    if (tag === NAME || tag === VALUE) {
-      const to = reader.fieldEnd();
-      if (tag === NAME) [nameFrom, nameTo] = [reader.at, to];
-      else [valueFrom, valueTo] = [reader.at, to];
-      reader.at = to;
+    if (tag === NAME) {
+      nameTo = reader.fieldEnd();
+      nameFrom = reader.at;
+      reader.at = nameTo;
+    } else if (tag === VALUE) {
+      valueTo = reader.fieldEnd();
+      valueFrom = reader.at;
+      reader.at = valueTo;
     } else reader.skip(tag, LABEL_FIELDS);
   }
   reader.leave(outerEnd);

@@ -90,7 +90,9 @@ class SeriesReader {
       } else reader.skip(tag, SERIES_FIELDS);
     }
     if (this.#nameRef >= 0) reader.fail('labels_refs has an odd length');
-    if (builder.endSeries() && (this.#type !== 0 || this.#helpRef + this.#unitRef > 0)) this.#addMetadata();
+    const { spans, end } = builder.labels;
+    const isValid = builder.addKnownSeries(spans, end) || builder.addNewSeries();
+    if (isValid && (this.#type !== 0 || this.#helpRef + this.#unitRef > 0)) this.#addMetadata();
   }
 
   #readRef(): number {

@@ -2,17 +2,19 @@
 import { Fault } from '@ringwatch/kernel';
 import { preview } from '@ringwatch/metrics/internal';
 import {
+  hostOfSeries,
   RequestBudget,
   SAMPLE_KEY_BYTES_MAX,
   SampleBatch,
   type MetricMetadata,
   type SampleRequest,
 } from '@ringwatch/samples';
-import { describeLabels, generalSeriesOf, type Refusal } from './general-series.ts';
-import type { HostCache } from './host-cache.ts';
+import type { Fingerprint } from './fingerprint.ts';
+import { describeLabels, generalKeyOf, type Refusal } from './general-key.ts';
 import type { LabelSpans } from './label-spans.ts';
 import { plainKeyOf } from './plain-key.ts';
 import { fieldsOf, FIXED64, tagOf, VARINT, type ProtoReader } from './proto-reader.ts';
+import type { SeriesCache } from './series-cache.ts';
 
 const VALUE = tagOf(1, FIXED64);
 const TIMESTAMP = tagOf(2, VARINT);
@@ -39,11 +41,13 @@ export class RequestBuilder {
   readonly #timesMs: number[] = [];
   readonly #valueOffsets: number[] = [];
   #samples = 0;
+  #hasFingerprint = false;
 
   constructor(
     readonly reader: ProtoReader,
     readonly labels: LabelSpans,
-    private readonly hosts: HostCache,
+    private readonly fingerprint: Fingerprint,
+    private readonly cache: SeriesCache,
   ) {}
 
   beginSeries(): void {
@@ -71,11 +75,26 @@ export class RequestBuilder {
   }
 
   /**
-   * Adds the current series, or refuses it. A protobuf error inside the series is cleared, because the
-   * series' length still locates the next one.
+   * Adds the current series if the cache has it. Otherwise the caller fills `labels` and calls
+   * {@link addNewSeries}.
+   * @param ranges up to `end`, the byte ranges that determine the series' labels.
+   */
+  addKnownSeries(ranges: Int32Array, end: number): boolean {
+    const { reader, fingerprint, cache } = this;
+    this.#hasFingerprint = reader.problem === undefined && fingerprint.compute(reader.view, ranges, end);
+    const entry = this.#hasFingerprint ? cache.find(fingerprint.lanes) : -1;
+    if (entry < 0) return false;
+    const key = cache.keyOf(entry);
+    this.budget.charge(this.#samples === 0 ? 1 : 0, key.length);
+    return this.#add(key, cache.hostOf(entry));
+  }
+
+  /**
+   * Validates the current series, and adds or refuses it. A protobuf error inside the series is cleared,
+   * because the series' length still locates the next one.
    * @returns whether the series is valid.
    */
-  endSeries(): boolean {
+  addNewSeries(): boolean {
     const { reader, labels } = this;
     const { bytes, problem } = reader;
     this.budget.charge(this.#samples === 0 ? 1 : 0, Math.min(labels.size, SAMPLE_KEY_BYTES_MAX));
@@ -86,10 +105,11 @@ export class RequestBuilder {
         return malformedFault(`series ${this.#seriesNumber}${shown}`, problem);
       });
     }
-    const key = labels.size <= SAMPLE_KEY_BYTES_MAX ? plainKeyOf(bytes, labels) : undefined;
-    if (key !== undefined) return this.#add(key, this.hosts.hostOf(bytes, labels));
-    const series = generalSeriesOf(bytes, labels);
-    return typeof series === 'function' ? this.#refuse(series) : this.#add(series.key, series.hostId);
+    const key = plainKeyOf(bytes, labels) ?? generalKeyOf(bytes, labels);
+    if (typeof key !== 'string') return this.#refuse(key);
+    const hostId = hostOfSeries((name) => labels.get(bytes, name));
+    if (this.#hasFingerprint) this.cache.add(this.fingerprint.lanes, key, hostId);
+    return this.#add(key, hostId);
   }
 
   /** Records and clears a protobuf error outside a series. @returns whether there was one. */

@@ -1,10 +1,12 @@
+import type { Clock } from '@ringwatch/kernel';
 import type { SampleRequest } from '@ringwatch/samples';
-import { HostCache } from './host-cache.ts';
+import { Fingerprint } from './fingerprint.ts';
 import { LabelSpans } from './label-spans.ts';
 import { ProtoReader } from './proto-reader.ts';
 import { readV1 } from './read-v1.ts';
 import { readV2 } from './read-v2.ts';
 import { RequestBuilder } from './request-builder.ts';
+import { SeriesCache } from './series-cache.ts';
 import { uncompress } from './snappy.ts';
 import type { WriteVersion } from './write-protocol.ts';
 
@@ -12,12 +14,20 @@ import type { WriteVersion } from './write-protocol.ts';
 const INFLATED_BYTES_MAX = 32 * 1024 * 1024;
 /** Requests up to this size reuse one buffer. */
 const SCRATCH_BYTES = 2 * 1024 * 1024;
+/** Twice the longest useful scrape interval. */
+const SWEEP_MS = 10 * 60_000;
 
 /** Decodes remote_write requests. An instance holds buffers and a cache, so create one and reuse it. */
 export class WriteDecoder {
   readonly #scratch = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
   readonly #labels = new LabelSpans();
-  readonly #hosts = new HostCache();
+  readonly #fingerprint = new Fingerprint();
+  readonly #cache = new SeriesCache();
+  #sweptMs: number;
+
+  constructor(private readonly clock: Pick<Clock, 'monotonicMs'>) {
+    this.#sweptMs = clock.monotonicMs();
+  }
 
   /**
    * Returns the valid series of a snappy-compressed body. Malformed protobuf and invalid labels are reported
@@ -25,8 +35,12 @@ export class WriteDecoder {
    * @throws {Fault} `invalid_argument`: `body_too_large`, `malformed_snappy`, `too_many_samples`.
    */
   decode(body: Uint8Array, version: WriteVersion): SampleRequest {
+    if (this.clock.monotonicMs() - this.#sweptMs >= SWEEP_MS) {
+      this.#cache.sweep();
+      this.#sweptMs = this.clock.monotonicMs();
+    }
     const reader = new ProtoReader(uncompress(body, INFLATED_BYTES_MAX, this.#scratch));
-    const builder = new RequestBuilder(reader, this.#labels, this.#hosts);
+    const builder = new RequestBuilder(reader, this.#labels, this.#fingerprint, this.#cache);
     if (version === 1) readV1(builder);
     else readV2(builder);
     return builder.finish();

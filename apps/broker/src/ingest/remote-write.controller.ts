@@ -1,5 +1,6 @@
 import { Body, Controller, HttpCode, Post, Req, Res } from '@nestjs/common';
 import { FairIngest } from '@ringwatch/ingest';
+import { systemClock } from '@ringwatch/kernel/system';
 import {
   WRITE_BODY_BYTES_MAX,
   WriteDecoder,
@@ -32,7 +33,7 @@ export class RemoteWriteController {
   ): Promise<void> {
     void reply.headers(writtenHeaders(0));
     const version = writeVersionOf(raw.headers);
-    const request = (this.#decoder ??= new WriteDecoder()).decode(body, version);
+    const request = (this.#decoder ??= new WriteDecoder(systemClock)).decode(body, version);
     const result = await this.ingest.storeSamples(request, this.reporters.of(raw));
     void reply.headers(writtenHeaders(result.written));
     const fault = writeFaultOf(version, request, result);

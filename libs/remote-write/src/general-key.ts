@@ -3,13 +3,8 @@ import { isUtf8 } from 'node:buffer';
 import { Fault } from '@ringwatch/kernel';
 import { formatSeriesKey } from '@ringwatch/metrics';
 import { hasControls, preview } from '@ringwatch/metrics/internal';
-import { hostOfSeries, keyTooLongFault, SAMPLE_KEY_BYTES_MAX } from '@ringwatch/samples';
+import { keyTooLongFault, SAMPLE_KEY_BYTES_MAX } from '@ringwatch/samples';
 import { SPAN, type LabelSpans } from './label-spans.ts';
-
-export interface Series {
-  readonly key: string;
-  readonly hostId: string;
-}
 
 /** Creates the fault of an invalid series. Faults are expensive, and only the first is reported. */
 export type Refusal = () => Fault;
@@ -17,7 +12,7 @@ export type Refusal = () => Fault;
 const NAME_LABEL = '__name__';
 const SHOWN_CHARS_MAX = 300;
 
-export function generalSeriesOf(bytes: Buffer, labels: LabelSpans): Series | Refusal {
+export function generalKeyOf(bytes: Buffer, labels: LabelSpans): string | Refusal {
   if (labels.isOverfull || labels.size > SAMPLE_KEY_BYTES_MAX)
     return () => keyTooLongFault(describeLabels(bytes, labels));
   const refusal =
@@ -40,8 +35,7 @@ export function generalSeriesOf(bytes: Buffer, labels: LabelSpans): Series | Ref
   if (name === undefined) return refusal(`it has no label ${NAME_LABEL}`);
   if (!isValidName(name)) return refusal(`the metric name ${NAME_RULE}`);
   values.delete(NAME_LABEL);
-  const key = formatSeriesKey(name, Object.fromEntries(values));
-  return { key, hostId: hostOfSeries((label) => values.get(label)) };
+  return formatSeriesKey(name, Object.fromEntries(values));
 }
 
 const NAME_RULE = 'is empty, is __proto__ or has a control character';
