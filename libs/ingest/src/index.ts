@@ -5,5 +5,5 @@ export { toItemFault } from './item-fault.ts';
 export { LeaderCheck, submitChecked, submitSamplesChecked } from './leader-checks.ts';
 export type { SampleResult } from './sample-writer.ts';
 export { SystemIngest } from './system-ingest.ts';
-export type { IngestPartitions, IngestSettings, IngestState, SampleOutcome, SampleWrite } from './ports.ts';
+export type { IngestPartitions, IngestSettings, IngestState } from './ports.ts';
 export { countLive, ReporterLimits, unrestrictedReporter, type Reporter } from './reporter-limits.ts';

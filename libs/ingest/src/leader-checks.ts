@@ -5,8 +5,7 @@
 import { Fault } from '@ringwatch/kernel';
 import type { Schema, Selection } from '@ringwatch/metrics';
 import { ReportStatus, type PartitionState } from '@ringwatch/partition';
-import type { Outcome, Replica } from '@ringwatch/replica';
-import type { SampleOutcome, SampleWrite } from './ports.ts';
+import type { Outcome, Replica, SampleOutcome, SampleWrite } from '@ringwatch/replica';
 
 /** The bits of a request for checks. */
 export const LeaderCheck = {
@@ -48,11 +47,10 @@ export async function submitChecked(
 
 /** Submits the samples of the hosts that pass `checks`. Only `knownHost` applies to samples. */
 export async function submitSamplesChecked(
-  leader: Pick<Replica, 'state'> & { submitSamples?(write: SampleWrite): Promise<SampleOutcome> },
+  leader: Pick<Replica, 'state' | 'submitSamples'>,
   write: SampleWrite,
   checks: number,
 ): Promise<SampleOutcome> {
-  if (leader.submitSamples === undefined) throw new Fault('unavailable', 'the log does not accept samples');
   if (!(checks & LeaderCheck.knownHost)) return leader.submitSamples(write);
   const isKnown = (hostId: string): boolean => leader.state.hosts.get(hostId) !== undefined;
   const fault = new Fault('not_found', 'the host is new', { reason: HOST_UNKNOWN });

@@ -13,6 +13,8 @@ import type { IngestPartitions, IngestSettings } from './ports.ts';
 export const schema = schemaOf(['load1', 'mem']);
 const quotas = { newHostsPerHourMax: 1_000, newSchemasPerHostHourMax: 100 };
 const RETENTION_MS = 15 * 86_400_000;
+/** A leader accepts samples only if its store does. These specs never read them back. */
+const writeSamples = async () => ({ written: 0, duplicates: 0, conflicts: 0, expired: 0 });
 
 export const SETTINGS: IngestSettings = {
   current: { limits: DEFAULT_LIMITS },
@@ -36,7 +38,7 @@ export class MemoryIngest {
       logger: silentLogger,
       state: new PartitionState(quotas),
       log,
-      target: new MemoryTarget(),
+      target: Object.assign(new MemoryTarget(), { writeSamples }),
       cache: new EntryCache(),
       defer: (run) => void clock.after(0, run),
       settings: () => quotas,

@@ -1,21 +1,7 @@
 /** The interfaces that the write path needs from its host process. */
-import type { Fault } from '@ringwatch/kernel';
 import type { Limits, Selection } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
-import type { Outcome } from '@ringwatch/replica';
-import type { HostSamples, MetricMetadata } from '@ringwatch/samples';
-
-export interface SampleWrite {
-  readonly hosts: readonly HostSamples[];
-  readonly metadata: readonly MetricMetadata[];
-  readonly isDerived?: boolean;
-}
-
-export interface SampleOutcome {
-  readonly index: number;
-  readonly accepted: number;
-  readonly refusals: readonly { readonly hostId: string; readonly count: number; readonly fault: Fault }[];
-}
+import type { Outcome, SampleOutcome, SampleWrite } from '@ringwatch/replica';
 
 /** The part of a partition's replicated state that admission checks read. */
 export type IngestState = Pick<PartitionState, 'timeMs' | 'hosts' | 'schemas'>;

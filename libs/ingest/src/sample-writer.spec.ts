@@ -1,12 +1,12 @@
 import { HostScope } from '@ringwatch/access';
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
+import type { SampleOutcome, SampleWrite } from '@ringwatch/replica';
 import { SampleBatch, type SampleRequest } from '@ringwatch/samples';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { createIngest } from './create-ingest.ts';
-import { SETTINGS } from './memory-ingest.suite.ts';
-import type { SampleOutcome, SampleWrite } from './ports.ts';
-import { unrestrictedReporter } from './reporter-limits.ts';
+import { MemoryIngest, SETTINGS } from './memory-ingest.suite.ts';
+import { unrestrictedReporter, type Reporter } from './reporter-limits.ts';
 
 type Sample = readonly [hostId: string, key: string, ageMs?: number];
 
@@ -177,4 +177,32 @@ test('metadata goes to the partition of its name, and again only after a change 
   expect(partitions.submitted).toMatchObject(
     ['one', 'two', 'two'].map((help) => ({ partition: 1, metadata: [{ help }] })),
   );
+});
+
+test("a client's quota of new hosts does not count the hosts that the leader knows", async () => {
+  const { clock, partitions, replica } = new MemoryIngest();
+  onTestFinished(async () => void (await Promise.all([replica.stop(0), clock.advance(100)])));
+  const { ingest } = createIngest({
+    partitions,
+    settings: SETTINGS,
+    clock,
+    brokers: () => 1,
+    onResult: () => undefined,
+  });
+  const store = async (reporter: Reporter, ...hostIds: string[]) => {
+    const stored = ingest.storeSamples(
+      requestOf(
+        clock,
+        hostIds.map((hostId) => [hostId, 'up']),
+      ),
+      reporter,
+    );
+    for (let round = 0; round < 3; round++) await clock.advance(400);
+    return stored;
+  };
+  await store(ANYONE, 'known');
+  // One broker allows 1.25 times the quota, rounded up.
+  const result = await store({ ...ANYONE, limits: { newHostsPerHour: 1 } }, 'x', 'known', 'y', 'z');
+  expect(result).toMatchObject({ written: 3, refused: 1, firstFault: { reason: 'new_hosts_quota' } });
+  expect(['y', 'z'].map((hostId) => replica.state.hosts.get(hostId) !== undefined)).toEqual([true, false]);
 });

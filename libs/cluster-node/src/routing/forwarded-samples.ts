@@ -1,8 +1,9 @@
 /** Converts sample writes and their outcomes to and from the messages of `PeerService.ForwardSamples`. */
 import { faultCodeOf } from '@ringwatch/broker-client';
 import type { ForwardSamplesReply, ForwardSamplesRequest, ItemFault } from '@ringwatch/contracts';
-import { toItemFault, type SampleOutcome, type SampleWrite } from '@ringwatch/ingest';
+import { toItemFault } from '@ringwatch/ingest';
 import { Fault } from '@ringwatch/kernel';
+import type { SampleOutcome, SampleWrite } from '@ringwatch/replica';
 import { decodeSampleBatch, encodeSampleBatch } from '@ringwatch/samples';
 import { Redirect } from './leader-finder.ts';
 

@@ -6,13 +6,7 @@ import type {
   Part,
   PartOutcome,
 } from '@ringwatch/contracts';
-import {
-  submitChecked,
-  submitSamplesChecked,
-  toItemFault,
-  type SampleOutcome,
-  type SampleWrite,
-} from '@ringwatch/ingest';
+import { submitChecked, submitSamplesChecked, toItemFault } from '@ringwatch/ingest';
 import { Fault, toFault } from '@ringwatch/kernel';
 import {
   Block,
@@ -24,7 +18,7 @@ import {
   type Selection,
 } from '@ringwatch/metrics';
 import type { NodeId } from '@ringwatch/raft';
-import type { HostStorage, Outcome, Replica } from '@ringwatch/replica';
+import type { HostStorage, Outcome, Replica, SampleOutcome, SampleWrite } from '@ringwatch/replica';
 import type { HostDeletion } from '../hosting/partitions.ts';
 import { toForwardReply, writeOfRequest } from './forwarded-samples.ts';
 

@@ -23,6 +23,7 @@ import { Block, encodeBlock, packValues, schemaOf, SchemaTable, type Selection }
 import { PartitionState } from '@ringwatch/partition';
 import { EntryCache, Replica } from '@ringwatch/replica';
 import { MemoryReplicaLog, MemoryTarget } from '@ringwatch/replica/fake';
+import { HostSamples } from '@ringwatch/samples';
 import { afterEach, expect, test } from 'vitest';
 import { PeerChannels } from './peer-channels.ts';
 import { Peers } from './peers.ts';
@@ -34,6 +35,9 @@ const GRPC_CODES: Readonly<Record<string, number>> = { not_found: 5, unavailable
 const closers: (() => unknown)[] = [];
 afterEach(() => Promise.all(closers.splice(0).map(async (close) => close())));
 
+/** A leader accepts samples only if its store does. These specs never read them back. */
+const writeSamples = async () => ({ written: 0, duplicates: 0, conflicts: 0, expired: 0 });
+
 function newReplica(): Replica {
   const log = new MemoryReplicaLog();
   const replica = new Replica({
@@ -42,7 +46,7 @@ function newReplica(): Replica {
     logger: silentLogger,
     state: new PartitionState(QUOTAS),
     log,
-    target: new MemoryTarget(),
+    target: Object.assign(new MemoryTarget(), { writeSamples }),
     cache: new EntryCache(),
     defer: (run) => void setImmediate(run),
     settings: () => QUOTAS,
@@ -260,4 +264,19 @@ test('a broker learns the leader and the applied index of a partition that it ne
     .poll(leaders, SOON)
     .toEqual({ clusterId: 'c', addresses: [cluster.addressOf(4)], leaders: [1] });
   expect(writes.appliedIndexOf(0)).toBeGreaterThan(0);
+});
+
+test('samples follow a redirect to the leader, which returns unknown hosts on request', async () => {
+  const cluster = await Cluster.start();
+  cluster.leader = 4;
+  const host = new HostSamples('a');
+  host.add('up', systemClock.nowMs(), 1);
+  const submit = (checks: number) =>
+    cluster.node(1).writes.submitSamples(0, { hosts: [host], metadata: [] }, checks);
+  const refusals = [{ hostId: 'a', count: 1, fault: { reason: 'host_unknown' } }];
+  expect(await submit(LeaderCheck.knownHost)).toMatchObject({ accepted: 0, refusals });
+  cluster.leader = 3;
+  expect(await submit(0)).toMatchObject({ accepted: 1, refusals: [] });
+  expect(cluster.node(1).directory.leaderOf(0)?.nodeId).toBe(3);
+  expect(cluster.replica.state.hosts.get('a')).toBeDefined();
 });

@@ -1,10 +1,9 @@
 /** Sends writes and host administration to the leaders of their partitions: this broker, or any other. */
 import { PARTIAL_PLACEMENT_VERSION, SAMPLES_VERSION } from '@ringwatch/cluster';
-import type { SampleOutcome, SampleWrite } from '@ringwatch/ingest';
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { Selection } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
-import type { Outcome } from '@ringwatch/replica';
+import type { Outcome, SampleOutcome, SampleWrite } from '@ringwatch/replica';
 import type { HostDeletion } from '../hosting/partitions.ts';
 import { outcomeOfReply, toForwardRequest } from './forwarded-samples.ts';
 import { LeaderFinder, type LeaderFinderOptions } from './leader-finder.ts';
