@@ -15,7 +15,7 @@ import {
 import { followAccess, openConfigReader, type ConfigReader } from '@ringwatch/config-store';
 import { credentialsCheck } from '@ringwatch/config-store/internal';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
-import { SystemIngest } from '@ringwatch/ingest';
+import { FairIngest, SystemIngest } from '@ringwatch/ingest';
 import { Fault, sleep } from '@ringwatch/kernel';
 import { acquireFileLock, systemClock } from '@ringwatch/kernel/system';
 import { LIMITS_CEILING } from '@ringwatch/metrics';
@@ -44,7 +44,7 @@ import {
 import { bootstrap, tokenInterceptor, type RunningApp } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates, ROLES, type Certificates, type Role } from '@ringwatch/tls';
 import { channelCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
-import { startEvaluation } from './alerting/start-evaluation.ts';
+import { prepareEvaluation } from './alerting/start-evaluation.ts';
 import { BrokerModule, ROUTE_RIGHTS } from './broker.module.ts';
 import { BrokerStatus } from './status/broker-status.ts';
 import { publishRaft } from './status/raft-metrics.ts';
@@ -114,11 +114,9 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   if (hasOthers(config)) exitOnRollback(membership, onBroken);
   const opening = { config, certificates, membership, legacyFolder, settings, clock, logger, onBroken };
   const opened = await openStorage(service, opening);
-  const { partitions, control, store, history, peers, migration } = opened;
+  const { partitions, control, history, peers, migration } = opened;
   commitSettings(service, settings, control, consul);
-  const name = processNameOf(config, certificates?.current.member.name);
-  const status = new BrokerStatus(name, partitions, store, settings);
-  status.publish(metrics, readiness);
+  const status = publishStatus(service, opened, settings, certificates);
   const { member, others, foundBy, nodeId, before, clearFormerCluster } = membership;
   const retention = await openRetentionHistory({ dataDir, settings, clock, logger });
   const identity = { self: member.id, credentials: channelCredentials(certificates) };
@@ -139,7 +137,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const findConfigSync = async (): Promise<string | undefined> => directory?.findConfigSync(formatHostPort);
   const parts = { partitions, control, view, recovery, ...backup, clients, reporters, findConfigSync };
   const shared = { process: service, ...parts, history, readPath, loads: openLoads(service, opened, others) };
-  const ruleListing = startEvaluation({ ...shared, ...identity, reader });
+  const { ruleListing, start: startEvaluation } = prepareEvaluation({ ...shared, ...identity, reader });
   const running = await bootstrap({
     module: BrokerModule.of({ ...shared, ...identity, ruleListing, settings, status, clock, httpPort }),
     config,
@@ -160,8 +158,21 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   });
   port = Number(new URL(running.http).port);
   membership.advertise(running);
+  startEvaluation(running.app.get(FairIngest));
   reportSelf(service, running.app.get(SystemIngest), certificates);
   return running;
+}
+
+function publishStatus(
+  { config, metrics, readiness }: ServiceProcess<BrokerConfig>,
+  { partitions, store }: OpenedPartitions,
+  settings: OpenPartitionsOptions['settings'],
+  certificates: Certificates | undefined,
+): BrokerStatus {
+  const name = processNameOf(config, certificates?.current.member.name);
+  const status = new BrokerStatus(name, partitions, store, settings);
+  status.publish(metrics, readiness);
+  return status;
 }
 
 /** Reports a rollback to the other brokers before the exit, so that `ringwatch members` can name it. */

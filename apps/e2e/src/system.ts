@@ -12,11 +12,13 @@ export function appMain(app: string): string {
 }
 
 /**
- * Turns self-reports off for every process that starts from now on, because they add hosts, keys and log
- * entries at unpredictable times. Older releases ignore the variable, and a flag overrides it.
+ * Turns self-reports and the `ALERTS` series off for every process that starts from now on, because they add
+ * hosts, keys and log entries at unpredictable times. Older releases ignore the variables, and a flag
+ * overrides them.
  */
 export function turnOffSelfReports(): void {
   process.env['RINGWATCH_SELF_REPORT_INTERVAL_MS'] = '0';
+  process.env['RINGWATCH_ALERT_SERIES'] = 'false';
 }
 
 const INSTALL = { strace: ensureStrace, chromium: ensureChromium };

@@ -1,6 +1,6 @@
 export { BUILT_IN_RULES, builtInRulesEvery } from './built-in-rules.ts';
 export { ClusterWatch, type ClusterHealth } from './cluster-watch.ts';
-export type { AlertLog, RuleSource, RunRuleQuery } from './evaluation/ports.ts';
+export type { AlertLog, RuleSource, RunRuleQuery, WriteSamples } from './evaluation/ports.ts';
 export { NOT_DURABLE, RuleEvaluator } from './evaluation/rule-evaluator.ts';
 export { encodeRules } from './evaluation/rules-json.ts';
 export type { AlertLabels, AlertNotice, Rule } from './rule.ts';

@@ -20,6 +20,9 @@ export interface RuleDocument {
   readonly annotations?: AlertLabels | undefined;
   readonly limit?: number | undefined;
   readonly disabled?: boolean | undefined;
+  /** The metric name of a recording rule. Such a rule ignores the field `severity`. */
+  readonly record?: string | undefined;
+  readonly order?: number | undefined;
 }
 
 /** A document as a configuration reader lists it. A deleted document has no value. */
@@ -32,7 +35,7 @@ export interface RuleDefaults {
   readonly builtIn: readonly Rule[];
   /** The interval of a rule whose document sets none. Default: 15 s. */
   readonly intervalMs?: number;
-  /** The limit of a rule whose document sets none. Default: 1,000 alerts. */
+  /** The limit of an alerting rule whose document sets none. Default: 1,000 alerts. */
   readonly limit?: number;
 }
 
@@ -40,7 +43,7 @@ export interface RuleDefaults {
 export interface RuleProblem {
   /** The path of the field, such as `['labels', 'team']`. */
   readonly path: readonly string[];
-  /** The position within the field's text. The detail starts with it. */
+  /** The position within the field's text. The detail of a syntax error starts with it. */
   readonly position: Position;
   readonly detail: string;
   readonly reason: string;
@@ -49,16 +52,26 @@ export interface RuleProblem {
 const DEFAULT_GROUP = 'default';
 const DEFAULT_INTERVAL_MS = 15_000;
 const DEFAULT_LIMIT = 1_000;
+const DEFAULT_RECORDING_LIMIT = 100_000;
+const ALERTING_FIELDS = ['name', 'forMs', 'keepFiringForMs', 'summary', 'annotations'] as const;
+const START: Position = { line: 1, column: 1 };
 const SEVERITIES = ['info', 'warning', 'critical'] as const;
 
 function checkExpression(text: string): void {
   const type = typeOf(parse(text));
   if (type === 'vector' || type === 'scalar') return;
   const name = type === 'string' ? 'string' : 'range vector';
-  throw new ParseError({ line: 1, column: 1 }, `a rule needs an instant vector or a scalar, not a ${name}`);
+  throw new ParseError(START, `a rule needs an instant vector or a scalar, not a ${name}`);
 }
 
-/** Returns the first error of the expression and of each template. */
+function alertingFieldsIn(document: RuleDocument): RuleProblem[] {
+  const detail = 'only an alerting rule has this field; remove it from the recording rule';
+  return ALERTING_FIELDS.filter((field) => document[field] !== undefined).map((field) => {
+    return { path: [field], position: START, detail, reason: 'invalid_recording_rule' };
+  });
+}
+
+/** Returns the first error of the expression and of each template, and each field that does not apply. */
 export function problemsOf(document: RuleDocument): RuleProblem[] {
   const problems: RuleProblem[] = [];
   const check = (path: readonly string[], text: string, compile: (text: string) => unknown): void => {
@@ -70,6 +83,7 @@ export function problemsOf(document: RuleDocument): RuleProblem[] {
     }
   };
   check(['expression'], document.expression, checkExpression);
+  if (document.record !== undefined) return [...problems, ...alertingFieldsIn(document)];
   check(['summary'], document.summary ?? '', compileTemplate);
   for (const field of ['labels', 'annotations'] as const) {
     for (const [name, text] of Object.entries(document[field] ?? {}))
@@ -90,9 +104,10 @@ export function checkRuleDocument(document: RuleDocument): void {
 
 /** Returns the rule of one document, even if it is disabled. */
 export function ruleOf(key: string, document: RuleDocument, defaults: RuleDefaults): Rule {
-  const replaced = defaults.builtIn.find((rule) => rule.key === key);
+  const { summary, annotations, record, order } = document;
+  const isRecording = record !== undefined;
+  const replaced = isRecording ? undefined : defaults.builtIn.find((rule) => rule.key === key);
   const { severity = document.severity, ...labels } = document.labels ?? {};
-  const { summary, annotations } = document;
   const broken = describe(problemsOf(document));
   return {
     key,
@@ -106,6 +121,13 @@ export function ruleOf(key: string, document: RuleDocument, defaults: RuleDefaul
     annotations: { ...(summary !== undefined && { summary }), ...annotations },
     limit: document.limit ?? replaced?.limit ?? defaults.limit ?? DEFAULT_LIMIT,
     isBuiltIn: false,
+    ...(isRecording && {
+      isRecording,
+      name: record,
+      labels: document.labels ?? {},
+      limit: document.limit ?? DEFAULT_RECORDING_LIMIT,
+    }),
+    ...(order !== undefined && { order }),
     ...(broken !== '' && { broken }),
   };
 }
@@ -132,7 +154,8 @@ export function documentOf(
 ): RuleDocument {
   const { severity: given = '', ...others } = rule.labels;
   const severity = SEVERITIES.find((known) => known === given);
-  const labels = severity === undefined ? { ...others, severity: given } : others;
+  const alertLabels = severity === undefined ? { ...others, severity: given } : others;
+  const labels = rule.isRecording ? rule.labels : alertLabels;
   const { summary, ...annotations } = rule.annotations;
   return {
     expression: rule.expression,
@@ -140,7 +163,8 @@ export function documentOf(
     ...(rule.forMs > 0 && { forMs: rule.forMs }),
     ...(Object.keys(labels).length > 0 && { labels }),
     ...(summary !== undefined && { summary }),
-    ...(rule.name !== rule.key && { name: rule.name }),
+    ...(rule.isRecording ? { record: rule.name } : rule.name !== rule.key && { name: rule.name }),
+    ...(rule.order !== undefined && { order: rule.order }),
     ...(rule.group !== DEFAULT_GROUP && { group: rule.group }),
     ...(rule.intervalMs !== undefined && { intervalMs: rule.intervalMs }),
     ...(rule.keepFiringForMs > 0 && { keepFiringForMs: rule.keepFiringForMs }),

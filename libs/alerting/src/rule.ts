@@ -2,22 +2,25 @@
 
 export type AlertLabels = Readonly<Record<string, string>>;
 
-/** An alerting rule with all defaults applied. */
+/** An alerting or recording rule with all defaults applied. */
 export interface Rule {
   /** Unique among all rules: the key of the rule's document, or the name of a built-in rule. */
   readonly key: string;
-  /** The label `alertname`. Several rules may share it. */
+  /** The label `alertname`, or the metric name of a recording rule. Several rules may share it. */
   readonly name: string;
+  readonly isRecording?: true;
   readonly group: string;
+  /** The position in a group that has a recording rule. Default: 0. */
+  readonly order?: number;
   readonly intervalMs: number;
   /** PromQL. */
   readonly expression: string;
   readonly forMs: number;
   readonly keepFiringForMs: number;
-  /** The values of labels and annotations are templates. */
+  /** The values of labels and annotations are templates, except in a recording rule. */
   readonly labels: AlertLabels;
   readonly annotations: AlertLabels;
-  /** An evaluation that yields more alerts fails. */
+  /** An evaluation that yields more alerts or series fails. */
   readonly limit: number;
   readonly isBuiltIn: boolean;
   /** Why the rule cannot be evaluated. A broken rule is listed, and affects no other rule. */
@@ -35,4 +38,9 @@ export interface AlertNotice {
   readonly endsAtMs: number;
   /** The rule's expression, for the link to its chart. */
   readonly expression: string;
+}
+
+/** Orders the rules of a group. A stable sort keeps the configuration's order among equal positions. */
+export function byOrder(a: Rule, b: Rule): number {
+  return (a.order ?? 0) - (b.order ?? 0);
 }

@@ -206,8 +206,25 @@ const alertRule = z
       .min(1)
       .max(RULE_ALERTS_MAX)
       .optional()
-      .describe('An evaluation that yields more alerts fails'),
+      .describe('An evaluation that yields more alerts or series fails'),
     disabled: z.boolean().optional().describe('If true, the rule is not evaluated'),
+    record: z
+      .string()
+      .regex(
+        /^(?!__proto__$)[^\p{C}\p{Zl}\p{Zp}{}]{1,256}$/u,
+        'expected a metric name of 1 to 256 characters, without braces',
+      )
+      .optional()
+      .describe(
+        'Makes this a recording rule, which stores its result under this metric name and ignores severity',
+      ),
+    order: z
+      .number()
+      .int()
+      .min(0)
+      .max(COUNT_MAX)
+      .optional()
+      .describe('The position in a group that has a recording rule; lower numbers are evaluated first'),
   })
   .meta({
     examples: [{ expression: 'load1 > 8', forMs: 60_000, severity: 'warning', labels: { team: 'web' } }],

@@ -7,8 +7,12 @@ export const evaluationConfig = z.object({
   evaluateRules: z
     .boolean()
     .default(true)
-    .describe('Evaluate alerting rules while this broker leads the control group; set it on all brokers'),
-  ruleIntervalMs: durationMsField(15_000, 'Evaluation interval of alerting rules that set no interval', {
+    .describe('Evaluate rules while this broker leads the control group; set it on all brokers'),
+  alertSeries: z
+    .boolean()
+    .default(true)
+    .describe('Store pending and firing alerts as the series ALERTS; set it on all brokers'),
+  ruleIntervalMs: durationMsField(15_000, 'Evaluation interval of rules that set no interval', {
     minMs: 100,
     maxMs: 3_600_000,
   }),

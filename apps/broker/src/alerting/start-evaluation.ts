@@ -1,9 +1,10 @@
-/** Wires the rule evaluator to the control group, the configuration, the query thread and the notifier. */
+/** Wires the rule evaluator to the control group, the configuration, queries, writes and the notifier. */
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import { Notifier, RuleEvaluator, type AlertLog } from '@ringwatch/alerting';
 import { ALERTING_VERSION } from '@ringwatch/cluster';
 import type { ControlGroup } from '@ringwatch/cluster-node';
 import type { ConfigReader } from '@ringwatch/config-store';
+import type { FairIngest } from '@ringwatch/ingest';
 import { systemRandom as random } from '@ringwatch/kernel/system';
 import type { ServiceProcess } from '@ringwatch/service';
 import { postJson, publishNotifier, receiversOf } from '@ringwatch/service/internal';
@@ -12,6 +13,7 @@ import { ConfiguredRules } from './configured-rules.ts';
 import type { EvaluationConfig } from './evaluation-config.ts';
 import { RuleListing } from './rule-listing.ts';
 import { ruleQueryOf } from './rule-query.ts';
+import { ruleWriteOf } from './rule-write.ts';
 
 export interface EvaluationParts {
   readonly process: ServiceProcess<EvaluationConfig>;
@@ -21,7 +23,13 @@ export interface EvaluationParts {
   readonly credentials: ChannelCredentials;
 }
 
-export function startEvaluation(parts: EvaluationParts): RuleListing {
+export interface Evaluation {
+  readonly ruleListing: RuleListing;
+  /** Call it once the write path exists. */
+  readonly start: (ingest: FairIngest) => void;
+}
+
+export function prepareEvaluation(parts: EvaluationParts): Evaluation {
   const { control, reader, readPath, credentials } = parts;
   const { config, logger, lifecycle, metrics } = parts.process;
   const [{ clock }, { externalUrl }, receivers] = [readPath, config, receiversOf(config)];
@@ -30,15 +38,18 @@ export function startEvaluation(parts: EvaluationParts): RuleListing {
   const log = alertLogOf(control);
   const source = new ConfiguredRules(reader, config.ruleIntervalMs);
   const query = ruleQueryOf(readPath.thread);
-  const evaluator = new RuleEvaluator({ log, source, query, notifier, clock, logger });
+  let ingest: FairIngest;
+  const writes = { write: ruleWriteOf(() => ingest), hasAlertSeries: config.alertSeries };
+  const evaluator = new RuleEvaluator({ log, source, query, ...writes, notifier, clock, logger });
   publishEvaluation(metrics, evaluator);
-  if (config.evaluateRules) {
-    void evaluator.run();
-    lifecycle.signal.addEventListener('abort', () => evaluator.stop(), { once: true });
-  }
-  const listing = new RuleListing(config.evaluateRules ? evaluator : undefined, control, credentials);
-  lifecycle.on('close', 'rule listing', () => listing.close());
-  return listing;
+  lifecycle.signal.addEventListener('abort', () => evaluator.stop(), { once: true });
+  const ruleListing = new RuleListing(config.evaluateRules ? evaluator : undefined, control, credentials);
+  lifecycle.on('close', 'rule listing', () => ruleListing.close());
+  const start = (writePath: FairIngest): void => {
+    ingest = writePath;
+    if (config.evaluateRules) void evaluator.run();
+  };
+  return { ruleListing, start };
 }
 
 function alertLogOf(control: ControlGroup): AlertLog {
@@ -59,12 +70,17 @@ function alertLogOf(control: ControlGroup): AlertLog {
 
 function publishEvaluation(metrics: ServiceProcess['metrics'], evaluator: RuleEvaluator): void {
   const counters = [
-    ['ringwatch_rule_evaluations_total', 'Evaluations of alerting rules', 'evaluated'],
+    ['ringwatch_rule_evaluations_total', 'Evaluations of alerting and recording rules', 'evaluated'],
     ['ringwatch_rule_evaluation_failures_total', 'Evaluations that failed or had a partial result', 'failed'],
     [
       'ringwatch_rule_evaluations_missed_total',
       'Evaluations skipped because earlier ones ran late',
       'missed',
+    ],
+    [
+      'ringwatch_alert_series_write_failures_total',
+      'Evaluations whose ALERTS series were not stored completely',
+      'alertWritesFailed',
     ],
   ] as const;
   for (const [name, help, count] of counters) metrics.counter(name, help, [], () => evaluator.counts[count]);

@@ -24,7 +24,8 @@ interface Alert {
 interface Rule {
   readonly name: string;
   readonly lastError?: string;
-  readonly alerts: readonly Alert[];
+  /** Absent in a recording rule. */
+  readonly alerts?: readonly Alert[];
 }
 
 interface RulesResponse {
@@ -46,7 +47,7 @@ export function addAlertsCommand(program: Command, { api }: CommandContext): voi
       const { rules, warnings } = await readRules(await gatewayOf(flags, api));
       for (const warning of warnings) process.stderr.write(`warning: ${tableCell(warning)}\n`);
       const alerts = rules
-        .flatMap((rule) => rule.alerts)
+        .flatMap((rule) => rule.alerts ?? [])
         .filter(({ state }) => flags.firing !== true || state === 'firing')
         .sort((a, b) => urgencyOf(a) - urgencyOf(b) || a.activeAt.localeCompare(b.activeAt));
       if (flags.json === true)

@@ -44,3 +44,14 @@ test('a disabled rule stays disabled', () => {
   const disabled = stored.map((one) => ({ ...one, value: { ...one.value, disabled: true } }));
   expect(planImport([rule('Load', 'x')], disabled).rules[0]?.value.disabled).toBe(true);
 });
+
+test('a recording rule replaces neither an alert nor a built-in rule of its name', () => {
+  const sources = ['Load', 'HostOffline', 'job:load1:max'].map((record) => {
+    const source = rule(record, 'load1');
+    return { ...source, document: { ...source.document, record } };
+  });
+  const plan = planImport(sources, stored);
+  expect(actionsOf(plan)).toEqual(['created Load.3', 'created HostOffline.2', 'created job_load1_max']);
+  expect(plan.rules.map(({ value }) => value)).toEqual(sources.map(({ document }) => document));
+  expect(planImport(sources, storedBy(plan)).rules.every(({ action }) => action === 'unchanged')).toBe(true);
+});

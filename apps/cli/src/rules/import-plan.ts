@@ -1,6 +1,6 @@
 /**
- * Assigns document keys to the rules of files. A rule is identified by its group and its name, so a repeated
- * import changes nothing, and a rule never overwrites its namesake in another group.
+ * Assigns document keys to the rules of files. A rule is identified by its group, type and name, so a
+ * repeated import changes nothing, and a rule never overwrites its namesake in another group.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { BUILT_IN_RULES, ruleOf, type RuleDocument } from '@ringwatch/alerting';
@@ -23,24 +23,28 @@ export interface ImportPlan {
 /** Leaves room for a suffix within the 128 characters of a key. */
 const STEM_CHARS_MAX = 120;
 
+const isBuiltInKey = (key: string): boolean => BUILT_IN_RULES.some((rule) => rule.key === key);
+
 function valueAt(key: string, { name, group, document }: FileRule, stored?: StoredRule): RuleDocument {
   return {
     ...document,
-    ...(name !== key && { name }),
+    ...(name !== key && document.record === undefined && { name }),
     // Without a group, the document would inherit that of the built-in rule.
-    ...(BUILT_IN_RULES.some((rule) => rule.key === key) && { group }),
+    ...(isBuiltInKey(key) && { group }),
     ...(stored?.value.disabled === true && { disabled: true }),
   };
 }
 
-function freeKey(name: string, taken: ReadonlySet<string>): string {
+/** A recording rule never gets the key of a built-in rule, which it would replace. */
+function freeKey({ name, document }: FileRule, taken: ReadonlySet<string>): string {
   const stem =
     name
       .replaceAll(/[^\w.-]+/g, '_')
       .replace(/^[_.-]+/, '')
       .slice(0, STEM_CHARS_MAX) || 'rule';
+  const isReserved = (key: string): boolean => document.record !== undefined && isBuiltInKey(key);
   let key = stem;
-  for (let count = 2; taken.has(key); count++) key = `${stem}.${count}`;
+  for (let count = 2; taken.has(key) || isReserved(key); count++) key = `${stem}.${count}`;
   return key;
 }
 
@@ -58,6 +62,7 @@ export function planImport(sources: readonly FileRule[], stored: readonly Stored
     for (const source of sources.filter((one) => !matches.has(one))) {
       for (const [one, { name, group }] of unmatched) {
         if (name !== source.name || group !== source.group || !fits(source, one)) continue;
+        if (one.value.record !== source.document.record) continue;
         matches.set(source, one);
         unmatched.delete(one);
         break;
@@ -67,7 +72,7 @@ export function planImport(sources: readonly FileRule[], stored: readonly Stored
   const taken = new Set(stored.map(({ key }) => key));
   const rules = sources.map((source): PlannedRule => {
     const match = matches.get(source);
-    const key = match?.key ?? freeKey(source.name, taken);
+    const key = match?.key ?? freeKey(source, taken);
     taken.add(key);
     const action = match === undefined ? 'created' : isEqual(source, match) ? 'unchanged' : 'updated';
     return { source, key, value: valueAt(key, source, match), action };

@@ -1,12 +1,11 @@
 /** `ringwatch rules check` and `ringwatch rules import`. */
-import { parse, selectorsOf } from '@ringwatch/promql';
 import { Failure } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
 import { plural } from '../plural.ts';
 import type { ConfigSyncFlags } from '../config/find-config-sync.ts';
 import { asLines } from '../terminal.ts';
 import { planImport, type PlannedRule } from './import-plan.ts';
-import { readRuleFiles, type RuleFiles } from './rule-file.ts';
+import { readRuleFiles, titleOf, type RuleFiles } from './rule-file.ts';
 import { builtInRule, StoredRules } from './stored-rules.ts';
 
 type Print = CommandContext['print'];
@@ -27,30 +26,14 @@ export async function readValidFiles(
   throw new Failure(`found ${plural(errors.length, 'error')}${outcome}`);
 }
 
-/** Also warns about each alert that reads the series of a skipped rule. */
-function skippedLines({ skipped, rules }: RuleFiles): string[] {
-  const recorded = new Set(skipped.map(({ record }) => record));
-  const warnings = rules.flatMap(({ file, line, name: alert, document }) => {
-    const names = new Set(selectorsOf(parse(document.expression)).map(({ name = '' }) => name));
-    return [...names]
-      .filter((name) => recorded.has(name))
-      .map(
-        (name) =>
-          `${file}:${line}: warning: ${alert} reads ${name}, which is not recorded; use its expression`,
-      );
-  });
-  return [
-    ...skipped.map(({ file, line, record }) => `${file}:${line}: skipped the recording rule ${record}`),
-    ...warnings,
-  ];
-}
-
 export async function checkRules(files: readonly string[], print: Print): Promise<void> {
   const result = await readValidFiles(files, print);
-  print(
-    result,
-    asLines([...skippedLines(result), `${plural(result.rules.length, 'alerting rule')}, no errors`]),
-  );
+  const recording = result.rules.filter(({ document }) => document.record !== undefined).length;
+  const counts = [
+    plural(result.rules.length - recording, 'alerting rule'),
+    ...(recording > 0 ? [plural(recording, 'recording rule')] : []),
+  ];
+  print(result, `${counts.join(', ')}, no errors\n`);
 }
 
 /** Plans first, so that an error names the rule's file and line. */
@@ -63,7 +46,7 @@ async function writeAll(
   const [error] = await stored.validate(changes);
   if (error !== undefined) {
     const source = changes.find(({ key }) => key === error.key)?.source;
-    const location = source && `${source.file}:${source.line}: alert ${source.name}`;
+    const location = source && `${source.file}:${source.line}: ${titleOf(source)}`;
     const detail = [location, error.field, error.detail].filter(Boolean).join(': ');
     throw new Failure(`${detail}; nothing was imported`);
   }
@@ -96,9 +79,8 @@ export async function importRules(
       const note = replacesBuiltIn ? ', which replaces the built-in rule' : '';
       return action === 'unchanged' ? [] : [`${action} ${key}${note}${disabled ? ' (disabled)' : ''}`];
     }),
-    ...skippedLines(result),
     ...plan.leftover.map((key) => `kept ${key}, which is in an imported group but in none of the files`),
-    `${counts.join(', ')}, ${result.skipped.length} skipped${dryRun ? '; dry run: nothing was written' : ''}`,
+    `${counts.join(', ')}${dryRun ? '; dry run: nothing was written' : ''}`,
   ];
-  print({ dryRun, rules, skipped: result.skipped, leftover: plan.leftover }, asLines(lines));
+  print({ dryRun, rules, leftover: plan.leftover }, asLines(lines));
 }

@@ -55,14 +55,19 @@ async function selectRules(
   }
   if (flags.file !== undefined) {
     const { rules } = await readValidFiles([flags.file], print);
-    const selected = rules.filter((rule) => name === undefined || rule.name === name);
+    const selected = rules.filter(
+      (rule) => rule.document.record === undefined && (name ?? rule.name) === rule.name,
+    );
     if (selected.length > 0) return selected.map((rule) => ruleOf(rule.name, rule.document, DEFAULTS));
     throw new Failure(`${flags.file} has no alerting rule${name === undefined ? '' : ` named "${name}"`}`);
   }
   if (name === undefined) throw new Failure('name a stored rule, or pass --file or --expr', EXIT.usage);
   if (/\.ya?ml$/i.test(name) && existsSync(name))
     throw new Failure(`${name} is a file; pass it with --file`, EXIT.usage);
-  return [{ ...(await StoredRules.read(flags)).get(name), isBuiltIn: false }];
+  const rule = (await StoredRules.read(flags)).get(name);
+  if (rule.isRecording)
+    throw new Failure(`${name} is a recording rule, which never fires; use "ringwatch query"`, EXIT.usage);
+  return [{ ...rule, isBuiltIn: false }];
 }
 
 async function previewThrough(gateway: BrokerApi, rule: Rule, range: Range): Promise<RulePreview> {

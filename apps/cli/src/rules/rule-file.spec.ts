@@ -26,16 +26,34 @@ const errorsOf = (text: string): string[] =>
   parseRuleFile('a.yml', text).errors.map(({ line, message }) => `${line}: ${message}`);
 
 test.each(['\n', '\r\n', '\r'])('group fields, merge keys and unquoted scalars are read (%j)', (newline) => {
-  const { rules, skipped, errors } = parseRuleFile('a.yml', FILE.replaceAll('\n', newline));
+  const { rules, errors } = parseRuleFile('a.yml', FILE.replaceAll('\n', newline));
   expect(errors).toEqual([]);
-  expect(skipped).toEqual([{ file: 'a.yml', line: 7, record: 'job:load1:max' }]);
   const common = { group: 'node', intervalMs: 30_000, limit: 50, forMs: 5_400_000, keepFiringForMs: 300_000 };
   const texts = { summary: '{{ $value }}', annotations: { runbook_url: '' } };
   const labels = { team: 'infra', version: '1.10', paged: 'true', severity: 'page' };
   expect(rules.map(({ document }) => document)).toEqual([
-    { ...common, ...texts, expression: 'load1 > 8', severity: 'warning', labels },
-    { ...common, ...texts, expression: '1', severity: 'critical', labels: { team: 'infra' } },
+    {
+      group: 'node',
+      intervalMs: 30_000,
+      limit: 50,
+      order: 0,
+      record: 'job:load1:max',
+      expression: 'max(load1)',
+      severity: 'critical',
+      labels: { team: 'infra', severity: 'critical' },
+    },
+    { ...common, ...texts, order: 1, expression: 'load1 > 8', severity: 'warning', labels },
+    { ...common, ...texts, order: 2, expression: '1', severity: 'critical', labels: { team: 'infra' } },
   ]);
+});
+
+test.each([
+  ['record: "a{b}", expr: up', /^1: record a\{b\}: record: expected a metric name/],
+  ['record: a, expr: up, for: 1m', /^1: record a: for: only an alerting rule/],
+  ['record: a, expr: up, annotations: { summary: x }', /^1: record a: annotations.summary: only an alerting/],
+  ['record: a, expr: "up[1m]"', /^1: record a: expr: .*range vector/],
+])('the recording rule { %s } is refused', (rule, pattern) => {
+  expect(errorsOf(`groups: [{ name: g, rules: [{ ${rule} }] }]`)).toEqual([expect.stringMatching(pattern)]);
 });
 
 test('all errors are reported at once, with their lines', () => {
@@ -93,7 +111,7 @@ test.each([
 });
 
 test('aliases cannot multiply a small file beyond the limit', () => {
-  const group = `&g { name: a, rules: [&r { record: a }${', *r'.repeat(500)}] }`;
+  const group = `&g { name: a, rules: [&r { expr: a }${', *r'.repeat(500)}] }`;
   const text = `groups: [${group}${', *g'.repeat(500)}]`;
   expect(errorsOf(text).join()).toContain('limit of 100000 values');
 });

@@ -21,8 +21,6 @@ export interface FileRule extends Place {
 
 export interface RuleFiles {
   readonly rules: FileRule[];
-  /** The recording rules. */
-  readonly skipped: (Place & { readonly record: string })[];
   /** `line` is absent if the file cannot be read. */
   readonly errors: { readonly file: string; readonly line?: number; readonly message: string }[];
 }
@@ -48,8 +46,13 @@ const FILE_NAMES: Readonly<Record<string, string>> = {
   group: 'name',
 };
 
+/** Names a rule as its file does: `alert HighLoad` or `record job:load1:max`. */
+export function titleOf({ name, document }: Pick<FileRule, 'name' | 'document'>): string {
+  return `${document.record === undefined ? 'alert' : 'record'} ${name}`;
+}
+
 class RuleFileParser {
-  readonly result: RuleFiles = { rules: [], skipped: [], errors: [] };
+  readonly result: RuleFiles = { rules: [], errors: [] };
   readonly #file: string;
   readonly #tree: YamlTree;
 
@@ -78,7 +81,13 @@ class RuleFileParser {
       if (group.name === '') tree.fail(entry.line, 'a group needs a name');
       else if (names.has(group.name)) tree.fail(entry.line, `the group name "${group.name}" is repeated`);
       names.add(group.name);
-      for (const rule of tree.list(group.fields.get('rules'), 'rules')) this.#readRule(rule, group);
+      const rules = tree
+        .list(group.fields.get('rules'), 'rules')
+        .flatMap((rule) => this.#readRule(rule, group) ?? []);
+      // Only recording rules make the order matter. Without them, moving a rule changes no document.
+      const isOrdered = rules.some(({ document }) => document.record !== undefined);
+      for (const [order, rule] of rules.entries())
+        this.result.rules.push(isOrdered ? { ...rule, document: { ...rule.document, order } } : rule);
     }
   }
 
@@ -101,17 +110,19 @@ class RuleFileParser {
     };
   }
 
-  #readRule(entry: Entry, group: Group): void {
+  #readRule(entry: Entry, group: Group): FileRule | undefined {
     const [tree, place] = [this.#tree, { file: this.#file, line: entry.line }];
     const fields = tree.fields(entry, 'a rule');
     this.#checkNames(fields, RULE_FIELDS);
-    const [name, record] = [
+    const [alert, record] = [
       tree.text(fields.get('alert'), 'alert'),
       tree.text(fields.get('record'), 'record'),
     ];
-    if ((name === '') === (record === ''))
-      return tree.fail(entry.line, 'a rule needs either "alert" or "record"');
-    if (record !== '') return void this.result.skipped.push({ ...place, record });
+    if ((alert === '') === (record === '')) {
+      tree.fail(entry.line, 'a rule needs either "alert" or "record"');
+      return undefined;
+    }
+    const name = alert || record;
     const labels = new Map([...group.labels, ...tree.fields(fields.get('labels'), 'labels')]);
     const annotations = tree.fields(fields.get('annotations'), 'annotations');
     const texts = (entries: Fields, kind: string): Record<string, string> =>
@@ -119,6 +130,7 @@ class RuleFileParser {
     const document = documentOf({
       key: name,
       name,
+      ...(record !== '' && { isRecording: true }),
       group: group.name === '' ? 'default' : group.name,
       // Trailing white space depends only on the style of a YAML block.
       expression: tree.text(fields.get('expr'), 'expr').trimEnd(),
@@ -130,18 +142,21 @@ class RuleFileParser {
       intervalMs: group.intervalMs > 0 ? group.intervalMs : undefined,
       limit: group.limit > 0 ? group.limit : undefined,
     });
-    for (const { path, textLine, detail } of errorsOf({ ...document, name })) {
+    for (const { path, textLine, detail } of errorsOf(record === '' ? { ...document, name } : document)) {
       const [field = '', key] = path[0] === 'summary' ? ['annotations', 'summary'] : path;
       const fileName = FILE_NAMES[field] ?? field;
       const inner = key === undefined ? undefined : (field === 'labels' ? labels : annotations).get(key);
       const at = inner ?? fields.get(fileName) ?? group.fields.get(fileName) ?? entry;
-      const subject = [`alert ${name}`, key === undefined ? fileName : `${fileName}.${key}`].filter(Boolean);
+      const subject = [
+        titleOf({ name, document }),
+        key === undefined ? fileName : `${fileName}.${key}`,
+      ].filter(Boolean);
       tree.fail(
         textLine === undefined ? at.line : tree.lineWithin(at, textLine),
         [...subject, detail].join(': '),
       );
     }
-    this.result.rules.push({ ...place, name, group: group.name, document });
+    return { ...place, name, group: group.name, document };
   }
 
   #checkNames(fields: Fields, known: readonly string[]): void {
@@ -193,12 +208,11 @@ export async function readRuleFiles(files: readonly string[]): Promise<RuleFiles
       results.push(parseRuleFile(file, decodeText(await readFile(file), { source: file })));
     } catch (error) {
       const errors = [{ file, message: `cannot read the file: ${toFault(error).detail}` }];
-      results.push({ rules: [], skipped: [], errors });
+      results.push({ rules: [], errors });
     }
   }
   return {
     rules: results.flatMap(({ rules }) => rules),
-    skipped: results.flatMap(({ skipped }) => skipped),
     errors: results.flatMap(({ errors }) => errors),
   };
 }

@@ -1,4 +1,4 @@
-/** `ringwatch rules`: manages alerting rules. */
+/** `ringwatch rules`: manages alerting and recording rules. */
 import { Option, type Command } from 'commander';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
@@ -15,7 +15,9 @@ const flagsOf = (command: Command): ConfigSyncFlags => command.optsWithGlobals<C
 
 export function addRulesCommands(program: Command, context: CommandContext): void {
   const { print } = context;
-  const rules = program.command('rules').description('check, import, preview and manage alerting rules');
+  const rules = program
+    .command('rules')
+    .description('check, import, preview and manage alerting and recording rules');
   const add = (usage: string, description: string): Command =>
     rules
       .command(usage)
@@ -25,7 +27,7 @@ export function addRulesCommands(program: Command, context: CommandContext): voi
     .command('check <files...>')
     .description('validate Prometheus rule files, without a running system')
     .action((files: string[]) => checkRules(files, print));
-  add('import <files...>', 'store the alerting rules of Prometheus rule files')
+  add('import <files...>', 'store the rules of Prometheus rule files')
     .option('--dry-run', 'list the changes and write nothing')
     .action((files: string[], _: unknown, command: Command) => importRules(files, flagsOf(command), print));
   add('preview [rule]', 'show when a stored rule, the rules of a file or an expression would have fired')
@@ -58,11 +60,11 @@ export function addRulesCommands(program: Command, context: CommandContext): voi
 
 function listRules(stored: StoredRules, print: Print): void {
   const [rules, { unreadable }] = [stored.list(), stored];
-  const rows = rules.map(({ key, group, labels, state, origin }) =>
-    [key, group, labels['severity'] ?? '-', state, origin].map(tableCell),
+  const rows = rules.map(({ key, group, labels, state, origin, isRecording, name }) =>
+    [key, group, labels['severity'] ?? '-', state, origin, isRecording ? name : '-'].map(tableCell),
   );
   const broken = rules.flatMap((rule) => (rule.broken === undefined ? [] : [`${rule.key}: ${rule.broken}`]));
-  const header = ['KEY', 'GROUP', 'SEVERITY', 'STATE', 'ORIGIN'];
+  const header = ['KEY', 'GROUP', 'SEVERITY', 'STATE', 'ORIGIN', 'RECORDS'];
   print({ rules, unreadable }, table([header, ...rows]) + asLines([...broken, ...unreadable]));
 }
 

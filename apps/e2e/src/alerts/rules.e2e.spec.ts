@@ -176,7 +176,7 @@ test('600 rules of 1 KB are imported once, and not at all if one is invalid', as
   await expect.poll(count, WAIT).toBe(600);
 });
 
-test('check warns about a skipped recording, and preview about a selector without series', async () => {
+test('check counts recording rules, and preview warns about a selector without series', async () => {
   const file = join(mkdtempSync(join(tmpdir(), 'ringwatch-rules-')), 'team.yml');
   const rules = [
     { record: 'job:load', expr: 'sum(load1)' },
@@ -184,7 +184,7 @@ test('check warns about a skipped recording, and preview about a selector withou
   ];
   writeFileSync(file, JSON.stringify({ groups: [{ name: 'team', rules }] }));
   expect((await ringwatch('rules', 'check', file)).stdout).toContain(
-    'Busy reads job:load, which is not recorded',
+    '1 alerting rule, 1 recording rule, no errors',
   );
   const preview = () =>
     cli('rules', 'preview', '--file', file, '--gateway', system.url, '--start', 'now-10m');

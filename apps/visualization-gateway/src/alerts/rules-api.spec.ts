@@ -7,7 +7,7 @@ import { RulesApi } from './rules-api.ts';
 
 const rule = (name: string) => ({ name, alerts: [{ labels: { alertname: name } }] });
 const groups = [
-  { name: 'one', file: 'built-in', rules: [rule('A'), rule('B')] },
+  { name: 'one', file: 'built-in', rules: [rule('A'), rule('B'), { name: 'r' }] },
   { name: 'two', file: 'alert-rules', rules: [rule('C')] },
 ];
 
@@ -28,11 +28,11 @@ function setUp() {
 }
 
 test.each([
-  ['', 'A B C RingwatchNoBrokerReachable RingwatchQuorumLost'],
+  ['', 'A B r C RingwatchNoBrokerReachable RingwatchQuorumLost'],
   ['rule_name[]=B&rule_name[]=C', 'B C'],
   ['rule_group[]=one&type=alert', 'A B'],
   ['file[]=alert-rules', 'C'],
-  ['type=record', ''],
+  ['type=record', 'r'],
 ])('/rules?%s lists %s', async (query, names) => {
   const { data } = await setUp().get('rules', query);
   expect(data.groups.flatMap(({ rules }) => rules.map(({ name }) => name)).join(' ')).toBe(names);
@@ -41,7 +41,8 @@ test.each([
 test('/alerts lists the alerts of all rules, and /rules can omit them', async () => {
   const { get } = setUp();
   expect((await get('alerts')).data.alerts.map(({ labels }) => labels.alertname)).toEqual(['A', 'B', 'C']);
-  expect((await get('rules', 'exclude_alerts=true')).data.groups[0]!.rules[0]!.alerts).toEqual([]);
+  const { rules } = (await get('rules', 'exclude_alerts=true')).data.groups[0]!;
+  expect(rules).toEqual([{ name: 'A', alerts: [] }, { name: 'B', alerts: [] }, { name: 'r' }]);
   await expect(get('rules', 'type=other')).rejects.toThrow('use alert or record');
 });
 

@@ -9,7 +9,13 @@ import { invalidParameter, type Parameters } from '../prometheus/parameters.ts';
 interface Group {
   readonly name: string;
   readonly file: string;
-  readonly rules: readonly { readonly name: string; readonly alerts: readonly object[] }[];
+  readonly rules: readonly Rule[];
+}
+
+interface Rule {
+  readonly name: string;
+  /** Absent in a recording rule. */
+  readonly alerts?: readonly object[];
 }
 
 export interface RulesRequest {
@@ -30,7 +36,7 @@ export class RulesApi {
     const { groups: all, warnings } = await this.#read(request);
     const data =
       narrow === undefined
-        ? { alerts: all.flatMap(({ rules }) => rules.flatMap(({ alerts }) => alerts)) }
+        ? { alerts: all.flatMap(({ rules }) => rules.flatMap(({ alerts = [] }) => alerts)) }
         : { groups: narrow(all) };
     return { status: 'success', data, ...(warnings.length > 0 && { warnings }) };
   }
@@ -68,11 +74,14 @@ function filterOf(parameters: Parameters): (groups: readonly Group[]) => Group[]
   };
   const [isRule, isGroup, isFile] = [accepts('rule_name[]'), accepts('rule_group[]'), accepts('file[]')];
   const withoutAlerts = parameters.flag('exclude_alerts');
+  const hasType = ({ alerts }: Rule): boolean => type !== (alerts === undefined ? 'alert' : 'record');
   return (groups) =>
     groups.flatMap((group) => {
-      if (type === 'record' || !isGroup(group.name) || !isFile(group.file)) return [];
-      const named = group.rules.filter(({ name }) => isRule(name));
-      const rules = withoutAlerts ? named.map((rule) => ({ ...rule, alerts: [] })) : named;
+      if (!isGroup(group.name) || !isFile(group.file)) return [];
+      const named = group.rules.filter((rule) => hasType(rule) && isRule(rule.name));
+      const rules = withoutAlerts
+        ? named.map((rule) => ({ ...rule, ...(rule.alerts && { alerts: [] }) }))
+        : named;
       return rules.length === 0 ? [] : [{ ...group, rules }];
     });
 }

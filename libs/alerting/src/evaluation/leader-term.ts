@@ -1,24 +1,35 @@
 /** Evaluates the rules and sends their alerts while this broker leads the control group in one Raft term. */
-import { Semaphore, toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
+import { Fault, Semaphore, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { Notifier } from '../notifier.ts';
 import type { Rule } from '../rule.ts';
 import { AlertSender } from './alert-sender.ts';
 import { ALERT_LIMITS, AlertStore, type AlertLimits } from './alert-store.ts';
-import type { AlertLog, RuleSource, RunRuleQuery } from './ports.ts';
+import type {
+  AlertLog,
+  RuleQuery,
+  RuleQueryResult,
+  RuleSource,
+  RunRuleQuery,
+  WriteSamples,
+} from './ports.ts';
 import { RuleRunner } from './rule-runner.ts';
-import { RuleSchedule, type DueRules } from './rule-schedule.ts';
+import { RuleSchedule, type Step } from './rule-schedule.ts';
+import { RuleSeries, unrecordedGaps } from './rule-series.ts';
 
 /** Rule queries in flight, besides one slow query. */
 const QUERIES_MAX = 2;
 /** An expression whose last query took longer waits in a queue of its own, where it delays no fast rule. */
 const SLOW_QUERY_MS = 1_000;
-/** How often the alerts of removed rules are checked. */
+/** How often the alerts and series of removed rules are checked. */
 const RETIRE_EVERY_MS = 1_000;
 
 export interface EvaluatorOptions {
   readonly log: AlertLog;
   readonly source: RuleSource;
   readonly query: RunRuleQuery;
+  readonly write: WriteSamples;
+  /** If false, `ALERTS` is not written. Default: true. */
+  readonly hasAlertSeries?: boolean;
   readonly notifier: Pick<Notifier, 'send' | 'clear'>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -30,6 +41,8 @@ export interface EvaluationCounts {
   evaluated: number;
   failed: number;
   missed: number;
+  /** Evaluations whose `ALERTS` series were not stored completely. */
+  alertWritesFailed: number;
 }
 
 export interface LastEvaluation {
@@ -39,6 +52,12 @@ export interface LastEvaluation {
   readonly fault: Fault | undefined;
 }
 
+interface QueryOutcome extends RuleQuery {
+  /** The monotonic time at which the query started. */
+  readonly startMs: number;
+  readonly result: RuleQueryResult | Fault;
+}
+
 export class LeaderTerm {
   readonly store: AlertStore;
   /** By rule key. */
@@ -46,8 +65,9 @@ export class LeaderTerm {
   readonly #schedule = new RuleSchedule();
   readonly #runner: RuleRunner;
   readonly #sender: AlertSender;
+  readonly #series: RuleSeries;
   readonly #queues = { fast: new Semaphore(QUERIES_MAX), slow: new Semaphore(1) };
-  /** The expressions that are queued or being evaluated. */
+  /** The tasks that are queued or being evaluated. */
   readonly #running = new Set<string>();
   readonly #slow = new Set<string>();
   /** The keys of the rules whose alerts are being committed. */
@@ -67,6 +87,7 @@ export class LeaderTerm {
     this.store = new AlertStore(log, limits);
     this.#runner = new RuleRunner(this.store, source, clock, this.#end.signal);
     this.#sender = new AlertSender(this.store);
+    this.#series = new RuleSeries(this.store, options, counts);
   }
 
   get isOver(): boolean {
@@ -80,9 +101,9 @@ export class LeaderTerm {
     this.#retireRemovedRules();
     void this.#send();
     let nextMs = Infinity;
-    for (const [expression, dueMs] of this.#schedule.dueTimes(nowMs)) {
+    for (const [task, dueMs] of this.#schedule.dueTimes(nowMs)) {
       if (dueMs > nowMs) nextMs = Math.min(nextMs, dueMs);
-      else if (!this.#running.has(expression)) void this.#enqueue(expression);
+      else if (!this.#running.has(task)) void this.#run(task);
     }
     return nextMs - nowMs;
   }
@@ -107,37 +128,59 @@ export class LeaderTerm {
   }
 
   #retireRemovedRules(): void {
-    const { clock, logger } = this.options;
+    const { clock, logger, source } = this.options;
     if (clock.monotonicMs() < this.#retireAtMs) return;
     this.#retireAtMs = clock.monotonicMs() + RETIRE_EVERY_MS;
+    this.#series.endRemoved((key) => this.#schedule.ruleOf(key) === undefined && source.isCurrent(key));
     for (const rule of this.store.keys) {
-      if (this.#schedule.ruleOf(rule) !== undefined || this.#writing.has(rule)) continue;
+      const current = this.#schedule.ruleOf(rule);
+      if ((current !== undefined && !current.isRecording) || this.#writing.has(rule)) continue;
       this.#write(rule, () => this.#runner.retire(rule)).catch((error: unknown) =>
         logger.debug({ rule, fault: toFault(error).detail }, 'cannot resolve the alerts of a removed rule'),
       );
     }
   }
 
-  async #enqueue(expression: string): Promise<void> {
-    const queue = this.#slow.has(expression) ? this.#queues.slow : this.#queues.fast;
-    this.#running.add(expression);
-    await queue.run(async () => {
-      if (this.isOver) return;
-      await this.#evaluate(expression, this.#schedule.take(expression, this.options.clock.nowMs()));
-    });
-    this.#running.delete(expression);
+  /** Never rejects. Only queries hold a slot, so neither a long group nor a write blocks other rules. */
+  async #run(task: string): Promise<void> {
+    this.#running.add(task);
+    // The evaluation time is chosen after the wait for a slot, so that a queued task reads current data.
+    const { timeMs, steps, first } = await this.#queueOf(this.#schedule.firstExpressionOf(task)).run(
+      async () => {
+        const due = this.#schedule.take(task, this.options.clock.nowMs());
+        this.counts.missed += due.missed;
+        return { ...due, first: due.steps[0] && (await this.#query(due.steps[0], due.timeMs)) };
+      },
+    );
+    const unrecorded = new Set<string>();
+    for (const rules of steps) {
+      const outcome =
+        (rules === steps[0] ? first : undefined) ??
+        (await this.#queueOf(rules[0].expression).run(() => this.#query(rules, timeMs)));
+      await this.#evaluate(rules, outcome, unrecorded);
+    }
+    this.#running.delete(task);
+  }
+
+  #queueOf(expression: string): Semaphore {
+    return this.#slow.has(expression) ? this.#queues.slow : this.#queues.fast;
   }
 
   /** Never rejects. */
-  async #evaluate(expression: string, { timeMs, rules, missed }: DueRules): Promise<void> {
-    if (rules.length === 0) return;
-    const { clock, query } = this.options;
-    this.counts.missed += missed;
-    const startMs = clock.monotonicMs();
+  async #query(rules: Step, timeMs: number): Promise<QueryOutcome> {
+    const [{ clock, query }, [{ expression }]] = [this.options, rules];
     const samplesMax = 1 + rules.reduce((most, { limit }) => Math.max(most, limit), 0);
-    const result = await query({ expression, timeMs, samplesMax }, this.#end.signal).catch(toFault);
+    const [request, startMs] = [{ expression, timeMs, samplesMax }, clock.monotonicMs()];
+    if (this.isOver) return { ...request, startMs, result: new Fault('unavailable', 'the term has ended') };
+    const result = await query(request, this.#end.signal).catch(toFault);
     if (clock.monotonicMs() - startMs > SLOW_QUERY_MS) this.#slow.add(expression);
     else this.#slow.delete(expression);
+    return { ...request, startMs, result };
+  }
+
+  /** @param unrecorded the metrics whose recording rules have failed in this run of the task. */
+  async #evaluate(rules: Step, outcome: QueryOutcome, unrecorded: Set<string>): Promise<void> {
+    const [{ clock }, { expression, timeMs, samplesMax, startMs, result }] = [this.options, outcome];
     for (const { key } of rules) {
       if (this.isOver) return;
       // The rule may have been changed or removed during the query.
@@ -146,11 +189,22 @@ export class LeaderTerm {
       if (rule?.expression !== expression || rule.broken !== undefined || this.#writing.has(key)) continue;
       if (rule.limit >= samplesMax) continue;
       const fault =
-        result instanceof Error
-          ? result
-          : await this.#write(key, () => this.#runner.apply(rule, timeMs, result)).catch(toFault);
+        result instanceof Error ? result : await this.#apply(rule, timeMs, result, unrecorded).catch(toFault);
       this.#record(key, { expression, timeMs, durationMs: clock.monotonicMs() - startMs, fault });
+      if (rule.isRecording && fault !== undefined) unrecorded.add(rule.name);
+      if (!rule.isRecording && !this.isOver) this.#series.publishAlerts(key, timeMs);
     }
+  }
+
+  async #apply(
+    rule: Rule,
+    timeMs: number,
+    { samples, gaps }: RuleQueryResult,
+    unrecorded: ReadonlySet<string>,
+  ): Promise<undefined> {
+    const result = { samples, gaps: [...gaps, ...unrecordedGaps(rule.expression, unrecorded)] };
+    if (rule.isRecording) return this.#series.record(rule, timeMs, result);
+    return this.#write(rule.key, () => this.#runner.apply(rule, timeMs, result));
   }
 
   async #write(key: string, write: () => Promise<void>): Promise<undefined> {

@@ -1,5 +1,7 @@
 /** The interfaces through which the evaluator reaches the broker. The simulation implements them too. */
 import type { AlertsChange, RuleAlerts } from '@ringwatch/cluster/internal';
+import type { Fault } from '@ringwatch/kernel';
+import type { SampleBatch } from '@ringwatch/samples';
 import type { RuleSample } from '../rule-state.ts';
 import type { Rule } from '../rule.ts';
 
@@ -38,3 +40,9 @@ export interface RuleQueryResult {
 }
 
 export type RunRuleQuery = (query: RuleQuery, signal: AbortSignal) => Promise<RuleQueryResult>;
+
+/**
+ * Stores samples that rules derive. Resolves once queries return them, with the fault of the first sample
+ * that was refused permanently. Rejects if a retry may succeed.
+ */
+export type WriteSamples = (batch: SampleBatch) => Promise<Fault | undefined>;

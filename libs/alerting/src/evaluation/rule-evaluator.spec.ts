@@ -1,75 +1,8 @@
-import { silentLogger, sleep } from '@ringwatch/kernel';
-import { FakeClock } from '@ringwatch/kernel/fake';
-import { expect, onTestFinished, test } from 'vitest';
-import { stateOf } from '../rule-state.ts';
-import type { AlertNotice, Rule } from '../rule.ts';
-import { ALERT_LIMITS, type AlertLimits } from './alert-store.ts';
-import { ControlModel, ControlReplica } from './control-model.suite.ts';
-import type { RuleQuery } from './ports.ts';
-import { RuleEvaluator } from './rule-evaluator.ts';
+import { expect, test } from 'vitest';
+import { Bench } from './bench.suite.ts';
 import { TAKEOVER_HOLD_MS } from './rule-runner.ts';
 import { encodeRules } from './rules-json.ts';
 import { testRule } from './test-rule.suite.ts';
-
-/** Longer than one interval of a test rule. */
-const ROUND_MS = 6_000;
-
-/** One leader at a time, over a shared control group. */
-class Bench {
-  readonly clock = new FakeClock();
-  readonly group = new ControlModel(this.clock);
-  readonly sent: AlertNotice[] = [];
-  readonly queries: RuleQuery[] = [];
-  hosts = ['a'];
-  gaps: string[] = [];
-  isConfigured = true;
-  durationMsOf = (_expression: string): number => 1;
-  evaluator: RuleEvaluator;
-
-  constructor(
-    public rules: readonly Rule[],
-    private readonly limits: Partial<AlertLimits> = {},
-  ) {
-    this.evaluator = this.startLeader();
-  }
-
-  isCurrent = (): boolean => this.isConfigured;
-
-  startLeader(): RuleEvaluator {
-    const [{ clock }, log] = [this, new ControlReplica(this.group)];
-    const query = async (request: RuleQuery) => {
-      this.queries.push(request);
-      await sleep(clock, this.durationMsOf(request.expression));
-      return { samples: this.hosts.map((instance) => ({ labels: { instance }, value: 7 })), gaps: this.gaps };
-    };
-    const notifier = { send: (alerts: readonly AlertNotice[]) => this.sent.push(...alerts), clear: () => 0 };
-    const limits = { ...ALERT_LIMITS, ...this.limits };
-    const evaluator = new RuleEvaluator({
-      log,
-      source: this,
-      query,
-      notifier,
-      clock,
-      logger: silentLogger,
-      limits,
-    });
-    this.group.elect(log);
-    void evaluator.run();
-    onTestFinished(() => evaluator.stop());
-    return (this.evaluator = evaluator);
-  }
-
-  /** Advances the clock. @returns the committed alerts of all rules, as `host state`. */
-  async after(ms = ROUND_MS): Promise<string[]> {
-    await this.clock.advance(ms);
-    const alerts = [...this.group.state.alerts.values()].flatMap((rule) => [...rule.alerts.values()]);
-    return alerts.map((alert) => `${alert.labels['instance']} ${stateOf(alert)}`);
-  }
-
-  get reasons(): (string | undefined)[] {
-    return this.evaluator.statuses.map(({ last }) => last?.fault?.reason);
-  }
-}
 
 test('only transitions are committed, and a firing alert is sent every minute', async () => {
   const bench = new Bench([
@@ -78,7 +11,7 @@ test('only transitions are committed, and a firing alert is sent every minute', 
   expect(await bench.after(150_000)).toEqual(['a firing']);
   expect(bench.group.entries).toHaveLength(1);
   expect(bench.sent.map(({ annotations }) => annotations['summary'])).toEqual(['a: 7', 'a: 7', 'a: 7']);
-  expect(bench.evaluator.counts).toEqual({ evaluated: 30, failed: 0, missed: 0 });
+  expect(bench.evaluator.counts).toEqual({ evaluated: 30, failed: 0, missed: 0, alertWritesFailed: 0 });
   expect(bench.evaluator.countAlerts('firing')).toBe(1);
 });
 

@@ -28,7 +28,7 @@ export interface RuleStatus {
 }
 
 export class RuleEvaluator {
-  readonly counts: EvaluationCounts = { evaluated: 0, failed: 0, missed: 0 };
+  readonly counts: EvaluationCounts = { evaluated: 0, failed: 0, missed: 0, alertWritesFailed: 0 };
   readonly #end = new AbortController();
   #term: LeaderTerm | undefined;
 

@@ -1,13 +1,15 @@
 /**
- * The evaluation times of the rules. A rule is evaluated at multiples of its interval, shifted by a hash of
- * its expression. The shift spreads the load, is equal on all brokers, and makes rules with an identical
- * expression due together, so that they share one query.
+ * The evaluation times of the rules, which are scheduled in tasks. A group that has a recording rule is one
+ * task, whose rules run in order. The other rules form one task per expression, and share its query.
+ *
+ * A rule is evaluated at multiples of its interval, shifted by a hash of its group or expression. The shift
+ * spreads the load, is equal on all brokers, and makes the rules of a task due together.
  */
 import { xxh32 } from '@ringwatch/hash-ring';
-import type { Rule } from '../rule.ts';
+import { byOrder, type Rule } from '../rule.ts';
 
 /** A new rule, and every rule of a new leader, is first evaluated within this time. */
-const FIRST_DELAY_MS_MAX = 15_000;
+export const FIRST_DELAY_MS_MAX = 15_000;
 
 interface Scheduled {
   readonly rule: Rule;
@@ -15,43 +17,53 @@ interface Scheduled {
   dueMs: number;
 }
 
+/** Rules that share one query. */
+export type Step = readonly [Rule, ...Rule[]];
+
 export interface DueRules {
   readonly timeMs: number;
-  readonly rules: readonly Rule[];
+  /** In evaluation order. */
+  readonly steps: readonly Step[];
   /** The evaluations that were skipped because the previous evaluation or the queue took too long. */
   readonly missed: number;
 }
 
 export class RuleSchedule {
   #byKey = new Map<string, Scheduled>();
-  #byExpression = new Map<string, Scheduled[]>();
+  #byTask = new Map<string, Scheduled[]>();
 
   ruleOf(key: string): Rule | undefined {
     return this.#byKey.get(key)?.rule;
+  }
+
+  firstExpressionOf(task: string): string {
+    return this.#byTask.get(task)?.[0]?.rule.expression ?? '';
   }
 
   /** Replaces the rules. Broken rules are known, but never due. */
   update(rules: readonly Rule[], nowMs: number): void {
     const before = this.#byKey;
     this.#byKey = new Map();
-    this.#byExpression = new Map();
-    for (const rule of rules) {
-      const { key, expression, intervalMs } = rule;
-      const [known, shiftMs] = [before.get(key), xxh32(expression)];
+    this.#byTask = new Map();
+    const orderedGroups = new Set(rules.filter(({ isRecording }) => isRecording).map(({ group }) => group));
+    for (const rule of rules.toSorted(byOrder)) {
+      const { key, group, expression, intervalMs } = rule;
+      const [kind, name] = orderedGroups.has(group) ? ['group', group] : ['expression', expression];
+      const [task, known, shiftMs] = [`${kind} ${name}`, before.get(key), xxh32(name)];
       const isSame = known?.shiftMs === shiftMs && known.rule.intervalMs === intervalMs;
       const isKept = isSame && known.rule.broken === undefined;
       const scheduled = { rule, shiftMs, dueMs: isKept ? known.dueMs : firstDueMs(rule, shiftMs, nowMs) };
       this.#byKey.set(key, scheduled);
       if (rule.broken !== undefined) continue;
-      const sharing = this.#byExpression.get(expression) ?? [];
-      this.#byExpression.set(expression, sharing);
+      const sharing = this.#byTask.get(task) ?? [];
+      this.#byTask.set(task, sharing);
       sharing.push(scheduled);
     }
   }
 
-  /** Yields each expression with the earliest time at which one of its rules is due. */
-  *dueTimes(nowMs: number): Generator<readonly [expression: string, dueMs: number]> {
-    for (const [expression, sharing] of this.#byExpression) {
+  /** Yields each task with the earliest time at which one of its rules is due. */
+  *dueTimes(nowMs: number): Generator<readonly [task: string, dueMs: number]> {
+    for (const [task, sharing] of this.#byTask) {
       let dueMs = Infinity;
       for (const scheduled of sharing) {
         const { rule, shiftMs } = scheduled;
@@ -59,13 +71,13 @@ export class RuleSchedule {
         if (scheduled.dueMs > nowMs + rule.intervalMs) scheduled.dueMs = firstDueMs(rule, shiftMs, nowMs);
         dueMs = Math.min(dueMs, scheduled.dueMs);
       }
-      yield [expression, dueMs];
+      yield [task, dueMs];
     }
   }
 
-  /** Returns the rules of an expression that are due, and schedules their next evaluation. */
-  take(expression: string, nowMs: number): DueRules {
-    const due = (this.#byExpression.get(expression) ?? []).filter(({ dueMs }) => dueMs <= nowMs);
+  /** Returns the rules of a task that are due, and schedules their next evaluation. */
+  take(task: string, nowMs: number): DueRules {
+    const due = (this.#byTask.get(task) ?? []).filter(({ dueMs }) => dueMs <= nowMs);
     let [timeMs, missed] = [0, 0];
     for (const scheduled of due) {
       const { intervalMs } = scheduled.rule;
@@ -74,8 +86,20 @@ export class RuleSchedule {
       timeMs = Math.max(timeMs, latestMs, scheduled.dueMs);
       scheduled.dueMs = latestMs + intervalMs;
     }
-    return { timeMs, rules: due.map(({ rule }) => rule), missed };
+    return { timeMs, steps: stepsOf(due.map(({ rule }) => rule)), missed };
   }
+}
+
+/** Neighbours with one expression share a step, unless a recording rule may change its result. */
+function stepsOf(rules: readonly Rule[]): Step[] {
+  const steps: [Rule, ...Rule[]][] = [];
+  for (const rule of rules) {
+    const step = steps.at(-1);
+    const previous = step?.at(-1);
+    if (previous?.expression === rule.expression && previous.isRecording !== true) step?.push(rule);
+    else steps.push([rule]);
+  }
+  return steps;
 }
 
 /** The latest evaluation time that is not after `nowMs`. */

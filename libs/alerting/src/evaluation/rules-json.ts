@@ -1,6 +1,7 @@
 /** Encodes rules and alerts as the field `data` of Prometheus' `/api/v1/rules`. */
 import { compareText } from '@ringwatch/promql';
 import { stateOf, type Alert } from '../rule-state.ts';
+import { byOrder } from '../rule.ts';
 import type { RuleStatus } from './rule-evaluator.ts';
 
 export interface RulesJsonOptions {
@@ -24,8 +25,9 @@ export function encodeRules(
     if (stateOf(alert) === 'resolved') return false;
     return mayRead === undefined || (instance !== undefined && mayRead(instance));
   };
-  const listed = statuses.map((status) => {
-    const alerts = [...status.alerts.values()].filter(isVisible);
+  const ordered = statuses.toSorted((a, b) => byOrder(a.rule, b.rule));
+  const listed = ordered.map((status) => {
+    const alerts = status.rule.isRecording ? [] : [...status.alerts.values()].filter(isVisible);
     return { status, alerts, json: ruleJson(status, alerts, mayRead !== undefined) };
   });
   const groups = groupsJson(listed);
@@ -34,7 +36,7 @@ export function encodeRules(
     for (const { alerts, json } of listed) {
       for (const alert of alerts.filter((one) => stateOf(one) === state).map(alertJson)) {
         freeBytes -= Buffer.byteLength(JSON.stringify(alert)) + 1;
-        if (freeBytes >= 0) json.alerts.push(alert);
+        if (freeBytes >= 0) json.alerts?.push(alert);
         else omitted++;
       }
     }
@@ -65,23 +67,31 @@ function groupsJson(listed: readonly { readonly status: RuleStatus; readonly jso
     });
 }
 
-function ruleJson({ rule, last }: RuleStatus, alerts: readonly Alert[], hidesErrors: boolean) {
+function ruleJson(
+  { rule, last }: RuleStatus,
+  alerts: readonly Alert[],
+  hidesErrors: boolean,
+): Record<string, unknown> & { readonly alerts?: object[] } {
   const lastError = rule.broken ?? (last?.fault && (hidesErrors ? HIDDEN_ERROR : last.fault.detail));
-  const activeState = alerts.some((alert) => stateOf(alert) === 'firing') ? 'firing' : 'pending';
   const health = last === undefined ? 'unknown' : 'ok';
-  return {
-    state: alerts.length === 0 ? 'inactive' : activeState,
+  const common = {
     name: rule.name,
     query: rule.expression,
-    duration: rule.forMs / 1_000,
-    keepFiringFor: rule.keepFiringForMs / 1_000,
     labels: rule.labels,
-    annotations: rule.annotations,
-    alerts: [] as object[],
     health: lastError === undefined ? health : 'err',
     ...(lastError !== undefined && { lastError }),
     evaluationTime: (last?.durationMs ?? 0) / 1_000,
     lastEvaluation: last === undefined ? NEVER : timeText(last.timeMs),
+  };
+  if (rule.isRecording) return { ...common, type: 'recording' };
+  const activeState = alerts.some((alert) => stateOf(alert) === 'firing') ? 'firing' : 'pending';
+  return {
+    state: alerts.length === 0 ? 'inactive' : activeState,
+    ...common,
+    duration: rule.forMs / 1_000,
+    keepFiringFor: rule.keepFiringForMs / 1_000,
+    annotations: rule.annotations,
+    alerts: [],
     type: 'alerting',
   };
 }

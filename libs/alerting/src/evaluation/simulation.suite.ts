@@ -149,7 +149,10 @@ export class AlertSimulation {
         real.send(alerts);
       },
     };
-    const options = { log: replica, source, query: this.#query, notifier, clock, logger };
+    // No `ALERTS` write succeeds, and notifications must not depend on that.
+    const write = (): Promise<never> =>
+      sleep(clock, 60_000).then(() => Promise.reject(new Fault('unavailable', 'no leader')));
+    const options = { log: replica, source, query: this.#query, write, notifier, clock, logger };
     const evaluator = new RuleEvaluator(this.rewire(options));
     void evaluator.run();
     return { replica, evaluator };

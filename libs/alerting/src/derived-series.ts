@@ -1,0 +1,53 @@
+/**
+ * The series that one evaluation of a rule produces, with the names and labels that Prometheus gives them.
+ */
+import { Fault } from '@ringwatch/kernel';
+import { formatSeriesKey } from '@ringwatch/metrics';
+import { METRIC_NAME } from '@ringwatch/promql';
+import { hostOfSeries } from '@ringwatch/samples';
+import { stateOf, type Alerts, type RuleSample } from './rule-state.ts';
+import type { AlertLabels, Rule } from './rule.ts';
+
+/** The host and the value of each series, by canonical series key. */
+export type DerivedSeries = ReadonlyMap<string, { readonly hostId: string; readonly value: number }>;
+
+/**
+ * Returns the series of a recording rule. Its labels override the sample's, and an empty value removes one.
+ * @throws {Fault} `out_of_range` above the rule's limit; `failed_precondition` if two series have equal
+ *   labels.
+ */
+export function recordedSeries(rule: Rule, samples: readonly RuleSample[]): DerivedSeries {
+  if (samples.length > rule.limit) {
+    const detail =
+      `the rule yields more series than its limit of ${rule.limit}; ` +
+      'aggregate or narrow the expression, or raise the limit';
+    throw new Fault('out_of_range', detail, { reason: 'series_limit' });
+  }
+  const series = new Map<string, { hostId: string; value: number }>();
+  for (const { labels, value } of samples) {
+    const { key, hostId } = identify(rule.name, { ...labels, ...rule.labels });
+    if (series.has(key)) {
+      const detail = `the rule yields the series ${key} more than once; keep a label that distinguishes them`;
+      throw new Fault('failed_precondition', detail, { reason: 'duplicate_series' });
+    }
+    series.set(key, { hostId, value });
+  }
+  return series;
+}
+
+/** Returns one `ALERTS` series with the value 1 for each pending or firing alert. */
+export function alertSeries(alerts: Alerts): DerivedSeries {
+  const series = new Map<string, { hostId: string; value: number }>();
+  for (const alert of alerts.values()) {
+    const alertstate = stateOf(alert);
+    if (alertstate === 'resolved') continue;
+    const { key, hostId } = identify('ALERTS', { ...alert.labels, alertstate });
+    series.set(key, { hostId, value: 1 });
+  }
+  return series;
+}
+
+function identify(name: string, all: AlertLabels): { readonly key: string; readonly hostId: string } {
+  const { [METRIC_NAME]: _, ...labels } = all;
+  return { key: formatSeriesKey(name, labels), hostId: hostOfSeries((label) => labels[label]) };
+}

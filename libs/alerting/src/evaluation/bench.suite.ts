@@ -1,0 +1,97 @@
+import { silentLogger, sleep, type Fault } from '@ringwatch/kernel';
+import { FakeClock } from '@ringwatch/kernel/fake';
+import type { SampleBatch } from '@ringwatch/samples';
+import { onTestFinished } from 'vitest';
+import { stateOf, type RuleSample } from '../rule-state.ts';
+import type { AlertNotice, Rule } from '../rule.ts';
+import { ALERT_LIMITS, type AlertLimits } from './alert-store.ts';
+import { ControlModel, ControlReplica } from './control-model.suite.ts';
+import type { RuleQuery } from './ports.ts';
+import { RuleEvaluator } from './rule-evaluator.ts';
+
+export interface WrittenSample {
+  readonly hostId: string;
+  readonly key: string;
+  readonly timeMs: number;
+  readonly value: number | 'stale';
+}
+
+export function samplesIn({ hosts }: SampleBatch): WrittenSample[] {
+  return hosts.flatMap((host) =>
+    host.keys.map((key, at) => {
+      const value = host.isStaleAt(at) ? 'stale' : (host.values[at] as number);
+      return { hostId: host.hostId, key, timeMs: host.timesMs[at] as number, value };
+    }),
+  );
+}
+
+/** Longer than one interval of a test rule. */
+const ROUND_MS = 6_000;
+
+/** One leader at a time, over a shared control group. */
+export class Bench {
+  readonly clock = new FakeClock();
+  readonly group = new ControlModel(this.clock);
+  readonly sent: AlertNotice[] = [];
+  readonly queries: RuleQuery[] = [];
+  readonly written: WrittenSample[] = [];
+  hosts = ['a'];
+  gaps: string[] = [];
+  isConfigured = true;
+  durationMsOf = (_expression: string): number => 1;
+  samplesOf = (_query: RuleQuery): RuleSample[] =>
+    this.hosts.map((instance) => ({ labels: { instance }, value: 7 }));
+  /** Runs before each write, and can delay or fail it. */
+  beforeWrite = (): Promise<void> => sleep(this.clock, 1);
+  evaluator: RuleEvaluator;
+
+  constructor(
+    public rules: readonly Rule[],
+    private readonly limits: Partial<AlertLimits> = {},
+  ) {
+    this.evaluator = this.startLeader();
+  }
+
+  isCurrent = (): boolean => this.isConfigured;
+
+  startLeader(): RuleEvaluator {
+    const [{ clock }, log] = [this, new ControlReplica(this.group)];
+    const query = async (request: RuleQuery) => {
+      this.queries.push(request);
+      await sleep(clock, this.durationMsOf(request.expression));
+      return { samples: this.samplesOf(request), gaps: this.gaps };
+    };
+    const write = async (batch: SampleBatch): Promise<Fault | undefined> => {
+      await this.beforeWrite();
+      this.written.push(...samplesIn(batch));
+      return undefined;
+    };
+    const notifier = { send: (alerts: readonly AlertNotice[]) => this.sent.push(...alerts), clear: () => 0 };
+    const limits = { ...ALERT_LIMITS, ...this.limits };
+    const evaluator = new RuleEvaluator({
+      log,
+      source: this,
+      query,
+      write,
+      notifier,
+      clock,
+      logger: silentLogger,
+      limits,
+    });
+    this.group.elect(log);
+    void evaluator.run();
+    onTestFinished(() => evaluator.stop());
+    return (this.evaluator = evaluator);
+  }
+
+  /** Advances the clock. @returns the committed alerts of all rules, as `host state`. */
+  async after(ms = ROUND_MS): Promise<string[]> {
+    await this.clock.advance(ms);
+    const alerts = [...this.group.state.alerts.values()].flatMap((rule) => [...rule.alerts.values()]);
+    return alerts.map((alert) => `${alert.labels['instance']} ${stateOf(alert)}`);
+  }
+
+  get reasons(): (string | undefined)[] {
+    return this.evaluator.statuses.map(({ last }) => last?.fault?.reason);
+  }
+}
