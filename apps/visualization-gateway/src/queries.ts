@@ -7,6 +7,7 @@
 import type { HostScope } from '@ringwatch/access';
 import { describeMissing, type BrokerQueries, type ClientUses } from '@ringwatch/broker-client';
 import {
+  HostSource,
   HostStatus,
   type AggregateHostsReply,
   type Aggregation,
@@ -55,6 +56,8 @@ const WIRE_STATUS = {
   offline: HostStatus.OFFLINE,
 } as const;
 
+const WIRE_SOURCE = { samples: HostSource.SAMPLES, both: HostSource.BOTH } as const;
+
 export type QueryBrokers = Pick<
   BrokerQueries,
   | 'getMetrics'
@@ -97,9 +100,15 @@ export class Queries {
     const { after, limit, status } = query;
     const labels = Object.fromEntries(query.label.map(splitLabel));
     const wanted = status === undefined ? HostStatus.UNSPECIFIED : WIRE_STATUS[status];
-    const request = { after, limit, labels, status: wanted, ...this.#narrowing };
+    const source = query.source && { source: WIRE_SOURCE[query.source] };
+    const request = { after, limit, labels, status: wanted, ...source, ...this.#narrowing };
     const reply = this.#checkNarrowed(await withPublicFault(this.#brokers.listHosts(request, { signal })));
-    return hostsResponseOf(reply, this.#latest);
+    // An older broker ignores the filter, and has no samples.
+    const isIgnored = source !== undefined && reply.hosts.some((one) => one.source === undefined);
+    return hostsResponseOf(
+      isIgnored ? { ...reply, hosts: [], nextAfter: '', total: 0 } : reply,
+      this.#latest,
+    );
   }
 
   /** @throws {Fault} `host_not_found`, `host_not_permitted`. */
@@ -279,10 +288,8 @@ function hostsResponseOf(
   };
 }
 
-function toHostResponse(
-  { hostId, status, firstSeenMs, lastSeenMs, intervalMs, labels, latestTimestamp, clockWentBackFrom }: Host,
-  clocks: Clocks,
-): HostResponse {
+function toHostResponse(wire: Host, clocks: Clocks): HostResponse {
+  const { hostId, status, firstSeenMs, lastSeenMs, intervalMs, labels, latestTimestamp } = wire;
   return {
     hostId,
     status: statusName(status),
@@ -291,7 +298,9 @@ function toHostResponse(
     intervalMs,
     labels,
     latestTimestamp,
-    ...clockOf(hostId, clocks, clockWentBackFrom),
+    ...clockOf(hostId, clocks, wire.clockWentBackFrom),
+    ...(wire.source === HostSource.SAMPLES && { source: 'samples' }),
+    ...(wire.source === HostSource.BOTH && { source: 'both' }),
   };
 }
 

@@ -3,7 +3,7 @@ import { RIGHTS } from '@ringwatch/access';
 import { FAULT_CODES } from '@ringwatch/kernel';
 import { z } from 'zod';
 import { explain } from './cache/cache-parameters.ts';
-import { hostId, status } from './rest-schemas.ts';
+import { hostId, hostSource, status } from './rest-schemas.ts';
 
 const completeness = {
   partial: z.boolean().meta({ description: 'True if data is missing' }),
@@ -28,12 +28,15 @@ export const host = z
   .object({
     hostId,
     status,
-    firstSeen: z.number().meta({ description: 'When its first report arrived, Unix seconds' }),
-    lastSeen: z.number().meta({ description: 'When its newest report arrived, Unix seconds' }),
+    firstSeen: z.number().meta({ description: 'When its first data arrived, Unix seconds' }),
+    lastSeen: z.number().meta({ description: 'When its newest data arrived, Unix seconds' }),
     intervalMs: z.number(),
     labels,
-    latestTimestamp: z.number().meta({ description: 'The timestamp of its latest report, in Unix seconds' }),
+    latestTimestamp: z
+      .number()
+      .meta({ description: 'The timestamp of its latest report, or else sample, in Unix seconds' }),
     clockWentBackFrom,
+    source: hostSource.optional(),
   })
   .meta({ id: 'Host' });
 

@@ -103,6 +103,10 @@ const labelFilter = repeatable(z.string().regex(LABEL, 'expected name=value'), L
     example: ['rack=r7'],
   });
 
+export const hostSource = z
+  .enum(['samples', 'both'])
+  .meta({ description: 'The host has sent only samples, or both reports and samples' });
+
 export const hostsQuery = z.strictObject({
   after: z
     .string()
@@ -111,6 +115,7 @@ export const hostsQuery = z.strictObject({
     .meta({ description: 'Returns the page after this host id' }),
   limit: limitOf(HOSTS_LIMIT_DEFAULT, HOSTS_LIMIT_MAX),
   status: status.optional(),
+  source: hostSource.optional(),
   label: labelFilter,
 });
 

@@ -48,6 +48,7 @@ export {
   GetRulesRequest,
   Host,
   HostPatterns,
+  HostSource,
   HostStatus,
   Idle,
   ListHostsReply,

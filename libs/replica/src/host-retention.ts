@@ -3,10 +3,11 @@
  * last hourly rollup has expired. With an explicit retention it stays listed until it is deleted.
  *
  * Listing is computed at read time and is not part of the replicated state. Only deletions are logged. System
- * hosts, and hosts that have only results of rules, are never listed.
+ * hosts, pseudo-hosts such as `job:batch`, and hosts that have only results of rules are never listed.
  */
 import { isSystemHost } from '@ringwatch/kernel';
 import type { HostRecord, PartitionState } from '@ringwatch/partition';
+import { isPseudoHost } from '@ringwatch/samples';
 
 const DAY_MS = 86_400_000;
 const LISTED_MS = 15 * DAY_MS;
@@ -57,6 +58,7 @@ export class HostRetention {
   }
 }
 
-function isListedSince({ hostId, lastSeenMs, samples }: HostRecord, sinceMs: number): boolean {
+function isListedSince({ hostId, lastSeenMs, latestSchema, samples }: HostRecord, sinceMs: number): boolean {
+  if (latestSchema === undefined && isPseudoHost(hostId)) return false;
   return lastSeenMs >= sinceMs && samples?.isDerived !== true && !isSystemHost(hostId);
 }

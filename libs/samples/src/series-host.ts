@@ -6,12 +6,20 @@
 /** Returns the value of a series' label, or undefined or '' if the series lacks it. */
 export type LabelLookup = (name: string) => string | undefined;
 
+const PSEUDO_HOST_PREFIX = 'job:';
 const PORT = /:\d+$/;
 
 /** Returns `host_name`, else `instance` without its port, else `host`, else `job:` and the label `job`. */
 export function hostOfSeries(label: LabelLookup): string {
   const instance = label('instance') ?? '';
-  return label('host_name') || withoutPort(instance) || label('host') || `job:${label('job') ?? ''}`;
+  return (
+    label('host_name') || withoutPort(instance) || label('host') || PSEUDO_HOST_PREFIX + (label('job') ?? '')
+  );
+}
+
+/** Returns true for an id that {@link hostOfSeries} gives to series that name no machine. */
+export function isPseudoHost(hostId: string): boolean {
+  return hostId.startsWith(PSEUDO_HOST_PREFIX);
 }
 
 /** Only `name:port` and `[address]:port` have a port. The colons of a bare IPv6 address or a URL stay. */

@@ -1,10 +1,11 @@
 /** The reads `hosts` and `cohorts`, which use the host tables only. They omit system hosts. */
 import { HostScope } from '@ringwatch/access';
-import { HostStatus as WireStatus, type Host } from '@ringwatch/contracts';
+import { HostSource, HostStatus as WireStatus, type Host } from '@ringwatch/contracts';
 import { isSystemHost } from '@ringwatch/kernel';
 import { MetricSelection, type Labels } from '@ringwatch/metrics';
 import { intervalOf, labelsOf, latestOf, statusOf, type HostRecord } from '@ringwatch/partition';
 import type { Replica } from '@ringwatch/replica';
+import { isPseudoHost } from '@ringwatch/samples';
 import type { Expiry } from '../retention/expiry.ts';
 import type { LocalRead } from './local-reader.ts';
 import { packReports, type PackedReports } from './packed-reports.ts';
@@ -18,6 +19,9 @@ export interface HostFilter {
   /** A host must currently have all of these labels. */
   readonly labels?: Labels | undefined;
   readonly status?: WireStatus | undefined;
+  readonly source?: HostSource | undefined;
+  /** Omits the machines that have only results of rules, such as the `ALERTS` of a deleted host. */
+  readonly omitsDerived?: boolean;
   /** Omits the hosts that have been silent for too long to be listed. */
   readonly onlyListed?: boolean;
 }
@@ -181,19 +185,29 @@ async function matchingHosts(filter: HostFilter, replica: Replica, read: LocalRe
 
 function matcherOf(filter: HostFilter, { nowMs, hostRetention }: Replica): (host: HostRecord) => boolean {
   const scope = filter.scope === undefined ? HostScope.ALL : new HostScope(filter.scope);
-  const { status = WireStatus.UNSPECIFIED } = filter;
+  const { status = WireStatus.UNSPECIFIED, source = HostSource.UNSPECIFIED, omitsDerived } = filter;
   const wanted = Object.entries(filter.labels ?? {});
   return (host) => {
     if (isSystemHost(host.hostId) || !scope.has(host.hostId)) return false;
     if (filter.onlyListed === true && !hostRetention.isListed(host)) return false;
     if (status !== WireStatus.UNSPECIFIED && WIRE_STATUS[statusOf(host, nowMs)] !== status) return false;
+    if (source !== HostSource.UNSPECIFIED && sourceOf(host) !== source) return false;
+    if (omitsDerived === true && host.samples?.isDerived === true && !isPseudoHost(host.hostId)) return false;
     if (wanted.length === 0) return true;
     const labels = labelsOf(host) ?? {};
     return wanted.every(([name, value]) => Object.hasOwn(labels, name) && labels[name] === value);
   };
 }
 
+/** Results of rules do not set `aliveMs`, so a reporting host with an alert has no source. */
+function sourceOf({ latestSchema, samples }: HostRecord): HostSource | undefined {
+  if (samples === undefined) return undefined;
+  if (latestSchema === undefined) return HostSource.SAMPLES;
+  return samples.aliveMs > 0 ? HostSource.BOTH : undefined;
+}
+
 function toWireHost(host: HostRecord, nowMs: number): Host {
+  const source = sourceOf(host);
   return {
     hostId: host.hostId,
     status: WIRE_STATUS[statusOf(host, nowMs)],
@@ -201,7 +215,9 @@ function toWireHost(host: HostRecord, nowMs: number): Host {
     lastSeenMs: host.lastSeenMs,
     intervalMs: intervalOf(host),
     labels: labelsOf(host) ?? {},
-    latestTimestamp: host.latestTimestamp,
+    latestTimestamp:
+      source === HostSource.SAMPLES ? (host.samples?.lastMs ?? 0) / 1_000 : host.latestTimestamp,
+    ...(source !== undefined && { source }),
     clockWentBackFrom: host.clockWentBackFrom,
   };
 }

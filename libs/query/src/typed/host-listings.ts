@@ -33,9 +33,10 @@ export interface HostPage {
 }
 
 export async function listHosts(request: ListHostsRequest, context: QueryContext): Promise<ListHostsReply> {
-  const { after, limit, labels, status, onlyHosts } = request;
+  const { after, limit, labels, status, source, onlyHosts } = request;
   const onlyListed = request.includeUnlisted !== true;
-  const read = { after, limit, labels, status, onlyListed, scope: scopeOf(onlyHosts), needsTotal: true };
+  const filter = { labels, status, source, onlyListed, scope: scopeOf(onlyHosts) };
+  const read = { after, limit, ...filter, needsTotal: true };
   const { hosts, nextAfter, total } = await readHostPage(context, read);
   return {
     hosts,
@@ -49,7 +50,12 @@ export async function listHosts(request: ListHostsRequest, context: QueryContext
 /** @throws {Fault} `not_found`; `unavailable` if the broker may be behind, which a `Host` cannot state. */
 export async function getHost({ hostId }: GetHostRequest, context: QueryContext): Promise<Host> {
   await checkQueriedHost(hostId, context);
-  const { hosts } = await readHostPage(context, { hostIds: [hostId], after: '', limit: 1 });
+  const { hosts } = await readHostPage(context, {
+    hostIds: [hostId],
+    omitsDerived: true,
+    after: '',
+    limit: 1,
+  });
   checkReachable(context.gaps);
   // A gap in the history affects only hosts that are not known yet.
   const gap = context.gaps.find(({ what }) => what === 'recent' || hosts.length === 0);

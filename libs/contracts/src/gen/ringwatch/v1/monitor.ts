@@ -41,6 +41,22 @@ export namespace HostStatus {
   export type OFFLINE = typeof HostStatus.OFFLINE;
 }
 
+/** The kinds of data that a host has sent. Series that rules derive do not count. */
+export const HostSource = {
+  UNSPECIFIED: 0,
+  /** SAMPLES - Samples, and no reports. */
+  SAMPLES: 1,
+  BOTH: 2,
+} as const;
+
+export type HostSource = typeof HostSource[keyof typeof HostSource];
+
+export namespace HostSource {
+  export type UNSPECIFIED = typeof HostSource.UNSPECIFIED;
+  export type SAMPLES = typeof HostSource.SAMPLES;
+  export type BOTH = typeof HostSource.BOTH;
+}
+
 export interface GetRulesRequest {
   /** Restricts the alerts to those whose label `instance` matches one of these patterns. */
   readonly onlyHosts?:
@@ -399,7 +415,11 @@ export interface Host {
    * The highest timestamp (Unix seconds) seen before the host's clock went back. Absent once reports pass it
    * again.
    */
-  readonly clockWentBackFrom?: number | undefined;
+  readonly clockWentBackFrom?:
+    | number
+    | undefined;
+  /** Absent if the host has sent no samples. With samples only, the times above are those of its samples. */
+  readonly source?: HostSource | undefined;
 }
 
 export interface Host_LabelsEntry {
@@ -431,7 +451,11 @@ export interface ListHostsRequest {
     | HostPatterns
     | undefined;
   /** Includes hosts that have left the listings after 15 days of silence, but whose data is still kept. */
-  readonly includeUnlisted?: boolean | undefined;
+  readonly includeUnlisted?:
+    | boolean
+    | undefined;
+  /** Selects only hosts with this source. Older brokers ignore it. */
+  readonly source?: HostSource | undefined;
 }
 
 export interface ListHostsRequest_LabelsEntry {
@@ -2925,6 +2949,7 @@ function createBaseHost(): Host {
     labels: {},
     latestTimestamp: 0,
     clockWentBackFrom: undefined,
+    source: undefined,
   };
 }
 
@@ -2953,6 +2978,9 @@ export const Host: MessageFns<Host> = {
     }
     if (message.clockWentBackFrom !== undefined) {
       writer.uint32(65).double(message.clockWentBackFrom);
+    }
+    if (message.source !== undefined) {
+      writer.uint32(72).int32(message.source);
     }
     return writer;
   },
@@ -3035,6 +3063,14 @@ export const Host: MessageFns<Host> = {
             }
 
             message.clockWentBackFrom = reader.double();
+            continue;
+          }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.source = reader.int32() as any;
             continue;
           }
         }
@@ -3200,7 +3236,15 @@ export const GetHostRequest: MessageFns<GetHostRequest> = {
 };
 
 function createBaseListHostsRequest(): ListHostsRequest {
-  return { after: "", limit: 0, labels: {}, status: 0, onlyHosts: undefined, includeUnlisted: undefined };
+  return {
+    after: "",
+    limit: 0,
+    labels: {},
+    status: 0,
+    onlyHosts: undefined,
+    includeUnlisted: undefined,
+    source: undefined,
+  };
 }
 
 export const ListHostsRequest: MessageFns<ListHostsRequest> = {
@@ -3222,6 +3266,9 @@ export const ListHostsRequest: MessageFns<ListHostsRequest> = {
     }
     if (message.includeUnlisted !== undefined) {
       writer.uint32(48).bool(message.includeUnlisted);
+    }
+    if (message.source !== undefined) {
+      writer.uint32(56).int32(message.source);
     }
     return writer;
   },
@@ -3288,6 +3335,14 @@ export const ListHostsRequest: MessageFns<ListHostsRequest> = {
             }
 
             message.includeUnlisted = reader.bool();
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.source = reader.int32() as any;
             continue;
           }
         }
