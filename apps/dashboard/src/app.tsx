@@ -18,6 +18,10 @@ import { TopView } from './top/top-view.tsx';
 const AlertsView = lazyView('Alerts', async () => (await import('./alerts/alerts-view.tsx')).AlertsView);
 const ClusterView = lazyView('Brokers', async () => (await import('./cluster/cluster-view.tsx')).ClusterView);
 const SystemView = lazyView('System', async () => (await import('./system/system-view.tsx')).SystemView);
+const CardinalityView = lazyView(
+  'Cardinality',
+  async () => (await import('./samples/cardinality-view.tsx')).CardinalityView,
+);
 const ConfigurationView = lazyView(
   'Configuration',
   async () => (await import('./configuration/configuration-view.tsx')).ConfigurationView,
@@ -50,6 +54,8 @@ function View({ route: here }: { readonly route: Route }): JSX.Element {
       return <HostView key={here.hostId} route={here} />;
     case 'cluster':
       return <ClusterView />;
+    case 'cardinality':
+      return <CardinalityView />;
     case 'top':
       return <TopView route={here} />;
     case 'explore':
@@ -71,6 +77,8 @@ function titleOf(here: Route): string {
       return `${shownName(here.hostId)} · ringwatch`;
     case 'cluster':
       return 'Brokers · ringwatch';
+    case 'cardinality':
+      return 'Cardinality · ringwatch';
     case 'top':
       return 'Top hosts · ringwatch';
     case 'explore':

@@ -20,6 +20,7 @@ export type Route =
   | FleetRoute
   | HostRoute
   | ClusterRoute
+  | CardinalityRoute
   | TopRoute
   | ExploreRoute
   | AlertsRoute
@@ -71,11 +72,17 @@ export interface HostRoute extends ChartsRoute {
   readonly range: Range;
   /** Whether the charts of system details are open. */
   readonly details: boolean;
+  /** Filters the charts of imported series by metric name. */
+  readonly find?: string | undefined;
 }
 
 /** The brokers page, which has no options or charts. */
 export interface ClusterRoute extends ChartsRoute {
   readonly page: 'cluster';
+}
+
+export interface CardinalityRoute extends ChartsRoute {
+  readonly page: 'cardinality';
 }
 
 export interface TopRoute extends ChartsRoute, TopParams {
@@ -126,7 +133,9 @@ export const CLUSTER: ClusterRoute = {
   refusedTime: undefined,
   tables: [],
 };
+export const CARDINALITY: CardinalityRoute = { ...CLUSTER, page: 'cardinality' };
 const CLUSTER_PATH = '/cluster';
+const CARDINALITY_PATH = '/cardinality';
 const TOP_PATH = '/top';
 const EXPLORE_PATH = '/explore';
 const ALERTS_PATH = '/alerts';
@@ -149,6 +158,7 @@ const GIVEN_SHOWN = 40;
 /** Parses a URL into a route. Unknown paths lead to the fleet. */
 export function parseRoute(path: string, search: string): Route {
   if (path === CLUSTER_PATH) return CLUSTER;
+  if (path === CARDINALITY_PATH) return CARDINALITY;
   const query = new URLSearchParams(search);
   if (path === CONFIGURATION_PATH)
     return { ...CLUSTER, page: 'configuration', ...parseConfigurationParams(query) };
@@ -170,6 +180,7 @@ export function parseRoute(path: string, search: string): Route {
       range: keyOf(RANGES, query.get('range')) ?? DEFAULT_RANGE,
       ...chartsOf(query),
       details: query.get('details') === 'open',
+      find: query.get('find') || undefined,
     };
   }
   const page = Number(query.get('page'));
@@ -196,6 +207,7 @@ export function formatRoute(route: Route): string {
 
 function pathOf(route: Route): string {
   if (route.page === 'cluster') return CLUSTER_PATH;
+  if (route.page === 'cardinality') return CARDINALITY_PATH;
   if (route.page === 'configuration') return withQuery(CONFIGURATION_PATH, configurationQueryOf(route));
   const query = new URLSearchParams();
   if (route.page === 'top' || route.page === 'explore') {
@@ -211,6 +223,7 @@ function pathOf(route: Route): string {
     if (route.range !== DEFAULT_RANGE) query.set('range', route.range);
     addFrozen(query, route.frozen);
     if (route.details) query.set('details', 'open');
+    if (route.find) query.set('find', route.find);
     addChartViews(query, route);
     if (!UNSAFE_IN_PATH.test(route.hostId))
       return withQuery(`/hosts/${encodeURIComponent(route.hostId)}`, query);

@@ -29,7 +29,17 @@ const HASHED_MAX_AGE = 'public, max-age=31536000, immutable';
 const PATH_PREFIX = /^(\/[\w.~%-]+)+$/;
 
 /** The routes that the dashboard renders in the browser. */
-const VIEWS = ['/', '/hosts/*', '/cluster', '/top', '/explore', '/alerts', '/system', '/configuration'];
+const VIEWS = [
+  '/',
+  '/hosts/*',
+  '/cluster',
+  '/top',
+  '/explore',
+  '/alerts',
+  '/system',
+  '/configuration',
+  '/cardinality',
+];
 
 /** True when `dashboardDir` holds a built page. */
 export function hasPage(dashboardDir: string): boolean {

@@ -18,7 +18,9 @@ const LEVELS = ['critical', 'warning', 'info'] as const;
 /** Returns firing before pending alerts, each by severity, and then the newest first. */
 export function activeAlerts(groups: readonly RuleGroup[]): ActiveAlert[] {
   const alerts = groups.flatMap(({ rules }) =>
-    rules.flatMap((rule) => (rule.alerts ?? []).map((alert) => activeAlertOf(alert, rule))),
+    rules.flatMap((rule) =>
+      rule.type === 'recording' ? [] : (rule.alerts ?? []).map((alert) => activeAlertOf(alert, rule)),
+    ),
   );
   const rank = ({ state, level }: ActiveAlert): number =>
     (state === 'firing' ? 0 : LEVELS.length) + LEVELS.indexOf(level);

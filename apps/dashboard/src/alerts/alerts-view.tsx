@@ -1,6 +1,5 @@
 /** The page of the firing and pending alerts, and of the rules. */
 import type { JSX } from 'preact';
-import { useRef } from 'preact/hooks';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import { QueryNotes } from '../chart/query-notes.tsx';
 import { lastSeconds } from '../chart/query-steps.ts';
@@ -8,6 +7,7 @@ import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
 import { formatTime } from '../format/units.ts';
 import { navigate, RANGES, type AlertsRoute } from '../route.ts';
+import { FindField } from '../shell/find-field.tsx';
 import { shownName } from '../shell/shown-name.ts';
 import { alertMatches, type ActiveAlert } from './active-alerts.ts';
 import { AlertCard } from './alert-card.tsx';
@@ -63,25 +63,9 @@ export function AlertsView({ route }: { readonly route: AlertsRoute }): JSX.Elem
 }
 
 function Filter({ route }: { readonly route: AlertsRoute }): JSX.Element {
-  // One search adds one history entry.
-  const isTyping = useRef(false);
-  const onInput = (find: string): void => {
-    navigate({ ...route, find }, isTyping.current ? 'replace' : 'push');
-    isTyping.current = true;
-  };
   return (
     <div class="toolbar alert-filter">
-      <label class="field">
-        <span>Find</span>
-        <input
-          type="search"
-          spellcheck={false}
-          placeholder="Name, label=value or annotation"
-          value={route.find}
-          onInput={(event) => onInput(event.currentTarget.value)}
-          onBlur={() => (isTyping.current = false)}
-        />
-      </label>
+      <FindField route={route} placeholder="Name, label=value or annotation" />
       {route.host !== undefined && (
         <button type="button" class="button" onClick={() => navigate({ ...route, host: undefined })}>
           Show all hosts, not only <bdi>{shownName(route.host)}</bdi>

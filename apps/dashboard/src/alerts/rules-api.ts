@@ -11,6 +11,7 @@ export interface Alert {
 }
 
 export interface AlertRule {
+  readonly type?: 'alerting';
   readonly name: string;
   readonly query: string;
   /** The rule's `for`, in seconds. */
@@ -23,9 +24,13 @@ export interface AlertRule {
   readonly lastError?: string;
 }
 
+export interface RecordingRule extends Pick<AlertRule, 'name' | 'query' | 'labels' | 'health' | 'lastError'> {
+  readonly type: 'recording';
+}
+
 export interface RuleGroup {
   readonly name: string;
-  readonly rules: readonly AlertRule[];
+  readonly rules: readonly (AlertRule | RecordingRule)[];
 }
 
 export interface RuleListing {
@@ -38,8 +43,8 @@ interface RulesResponse {
   readonly warnings?: readonly string[];
 }
 
-/** Returns the alerting rules with the alerts that the viewer may read. @throws {Problem} */
+/** Returns all rules, with the alerts that the viewer may read. @throws {Problem} */
 export async function getRules(signal: AbortSignal): Promise<RuleListing> {
-  const { data, warnings = [] } = await getJson<RulesResponse>(`${PROMETHEUS_API}/rules?type=alert`, signal);
+  const { data, warnings = [] } = await getJson<RulesResponse>(`${PROMETHEUS_API}/rules`, signal);
   return { groups: data.groups, warnings };
 }

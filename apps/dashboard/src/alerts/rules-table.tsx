@@ -4,12 +4,14 @@ import { EXPLORE, formatRoute, navigate } from '../route.ts';
 import { followLink } from '../shell/host-link.tsx';
 import { shownName } from '../shell/shown-name.ts';
 import { alertMatches, hasWords, labelPairs } from './active-alerts.ts';
-import type { AlertRule, RuleGroup } from './rules-api.ts';
+import type { Alert, RuleGroup } from './rules-api.ts';
 
 export interface RulesTableProps {
   readonly groups: readonly RuleGroup[];
   readonly find: string;
 }
+
+type Rule = RuleGroup['rules'][number];
 
 const RULES_MAX = 500;
 const HEALTH = {
@@ -24,8 +26,12 @@ export function RulesTable({ groups, find }: RulesTableProps): JSX.Element {
     .flatMap(({ name: group, rules }) => rules.map((rule) => ({ group, rule })))
     .filter(
       ({ group, rule }) =>
-        hasWords(find, [group, `alertname=${rule.name}`, rule.query, ...labelPairs(rule.labels)]) ||
-        rule.alerts?.some((alert) => alertMatches(alert, find)),
+        hasWords(find, [
+          group,
+          rule.type === 'recording' ? `record=${rule.name}` : `alertname=${rule.name}`,
+          rule.query,
+          ...labelPairs(rule.labels),
+        ]) || alertsOf(rule).some((alert) => alertMatches(alert, find)),
     )
     .sort((a, b) => Number(b.rule.health === 'err') - Number(a.rule.health === 'err'));
   return (
@@ -41,7 +47,7 @@ export function RulesTable({ groups, find }: RulesTableProps): JSX.Element {
       {rows.length > 0 && (
         <div class="card table-card">
           <table class="rules-table">
-            <caption class="visually-hidden">Alerting rules and their health</caption>
+            <caption class="visually-hidden">Rules and their health</caption>
             <thead>
               <tr>
                 <th scope="col">Rule</th>
@@ -64,19 +70,27 @@ export function RulesTable({ groups, find }: RulesTableProps): JSX.Element {
   );
 }
 
-function RuleRow({ group, rule }: { readonly group: string; readonly rule: AlertRule }): JSX.Element {
+function alertsOf(rule: Rule): readonly Alert[] {
+  return rule.type === 'recording' ? [] : (rule.alerts ?? []);
+}
+
+function RuleRow({ group, rule }: { readonly group: string; readonly rule: Rule }): JSX.Element {
   const [health, colour] = HEALTH[rule.health];
   const counts = (['firing', 'pending'] as const).flatMap((state) => {
-    const count = rule.alerts?.filter((alert) => alert.state === state).length ?? 0;
+    const count = alertsOf(rule).filter((alert) => alert.state === state).length;
     return count === 0 ? [] : [`${count} ${state}`];
   });
+  const forSeconds = rule.type === 'recording' ? 0 : rule.duration;
   const to = { ...EXPLORE, queries: [rule.query] };
   return (
     <tr>
-      <th scope="row">{shownName(rule.name)}</th>
+      <th scope="row">
+        {shownName(rule.name)}
+        {rule.type === 'recording' && <span class="badge">recording</span>}
+      </th>
       <td class={`status-text ${colour}`}>{health}</td>
       <td class="active">{counts.join(', ')}</td>
-      <td class="muted detail">{rule.duration > 0 && formatAge(rule.duration * 1_000)}</td>
+      <td class="muted detail">{forSeconds > 0 && formatAge(forSeconds * 1_000)}</td>
       <td class="muted detail">{shownName(group)}</td>
       <td class="expression">
         {rule.query.trim() !== '' && (

@@ -28,11 +28,16 @@ export function selectorOf(name: string, ...matchers: readonly string[]): string
   return matchers.length === 0 ? name : `${name}{${matchers.join(', ')}}`;
 }
 
+/** Escapes text for a regular expression. */
+export function literalPattern(text: string): string {
+  return text.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
+}
+
 /** Returns matchers that together select exactly these hosts. Long lists need several. */
 export function instanceMatchers(hostIds: readonly string[]): string[] {
   const patterns: string[] = [];
   for (const hostId of hostIds) {
-    const escaped = hostId.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
+    const escaped = literalPattern(hostId);
     const last = patterns.at(-1);
     if (last === undefined || last.length + escaped.length >= PATTERN_CHARACTERS_MAX) patterns.push(escaped);
     else patterns[patterns.length - 1] = `${last}|${escaped}`;

@@ -6,7 +6,7 @@ import { PastNote } from '../host/past-note.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
 import { live } from '../live/live-state.ts';
 import { navigate, type FleetRoute } from '../route.ts';
-import { EmptyFleet } from '../shell/empty-fleet.tsx';
+import { lazyPart } from '../shell/lazy-view.tsx';
 import { shownName } from '../shell/shown-name.ts';
 import { Waiting } from '../shell/waiting.tsx';
 import { compileFind } from './find-hosts.ts';
@@ -24,6 +24,9 @@ import { TrendCharts } from './trend-charts.tsx';
 import { useFleet } from './use-fleet.ts';
 import { onlyWithMetric, useShownHosts } from './use-shown-hosts.ts';
 
+const SampleFleet = lazyPart(async () => (await import('../samples/sample-hosts.tsx')).SampleFleet);
+const SampleHosts = lazyPart(async () => (await import('../samples/sample-hosts.tsx')).SampleHosts);
+
 /** Up to this many hosts, the page also shows their charts. */
 const FEW_HOSTS = 12;
 /** Cards of a small fleet, in CSS pixels. */
@@ -40,7 +43,7 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
   const { hosts } = root;
   const all = store.hosts();
   if (all.length === 0 && frozen === undefined) {
-    return live.state.value.phase === 'empty' ? <EmptyFleet /> : <Waiting what="the fleet" />;
+    return live.state.value.phase === 'empty' ? <SampleFleet route={route} /> : <Waiting what="the fleet" />;
   }
   const scale = scaleOf(store.metric, hosts);
   const change = (part: Partial<FleetRoute>, how?: 'replace'): void => {
@@ -85,6 +88,7 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
       {route.view === 'table' && hosts.length > 0 && (
         <FleetTable store={store} hosts={hosts} route={route} change={change} />
       )}
+      {frozen === undefined && <SampleHosts route={route} />}
     </main>
   );
 }

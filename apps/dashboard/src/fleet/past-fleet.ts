@@ -4,6 +4,7 @@
  * 1. Each host's last two reports are replayed in order, so that rates can be computed.
  * 2. A host without a report was offline if it had reported earlier and the response is complete. If the
  *    response is partial, its status is unknown, so it is omitted and counted.
+ * 3. Hosts that have only samples are omitted, as in the live map.
  */
 import { signal } from '@preact/signals';
 import type { KnownHost, PastReport } from '../live/rest.ts';
@@ -15,7 +16,7 @@ export interface PastResponses {
   /** Newest first within each host. */
   readonly reports: readonly PastReport[];
   readonly missing: readonly string[];
-  readonly known: readonly KnownHost[];
+  readonly known: readonly Omit<KnownHost, 'status' | 'lastSeen'>[];
 }
 
 export interface PastFleet {
@@ -30,7 +31,9 @@ export function pastFleet(metric: FleetMetric, at: number, answers: PastResponse
   const time = { nowMs: signal(at * 1_000), isPast: true };
   const store = new FleetStore(metric, () => ({ cutOffSinceMs: undefined, heardAtMs: Infinity }), time);
   const reported = new Set(reports.map(({ hostId }) => hostId));
-  const silent = known.filter(({ hostId, firstSeen }) => firstSeen <= at && !reported.has(hostId));
+  const silent = known.filter(
+    ({ hostId, firstSeen, source }) => source !== 'samples' && firstSeen <= at && !reported.has(hostId),
+  );
   const shown = [...reports, ...(missing.length === 0 ? silent : [])];
   const hosts = shown.map(({ hostId, intervalMs = 0, labels = {} }) => ({
     host: hostId,

@@ -33,7 +33,7 @@ export function DeleteHost({ hostId }: { readonly hostId: string }): JSX.Element
       >
         <h2 id="delete-title">Delete this host?</h2>
         <p class="dialog-text">
-          <b dir="auto">{shownName(hostId)}</b> and all its reports will be deleted. If it reports again, it
+          <b dir="auto">{shownName(hostId)}</b> and all its data will be deleted. If it sends data again, it
           reappears without its history.
         </p>
         {state instanceof Problem && (

@@ -5,6 +5,7 @@ import { HostAlerts } from '../alerts/alert-marks.tsx';
 import { rateWindow } from '../chart/promql-text.ts';
 import { stepFor } from '../chart/query-steps.ts';
 import { navigate, RANGES, type HostRoute } from '../route.ts';
+import { lazyPart } from '../shell/lazy-view.tsx';
 import { shownName } from '../shell/shown-name.ts';
 import { Waiting } from '../shell/waiting.tsx';
 import { Chart } from './chart.tsx';
@@ -23,15 +24,20 @@ import { RefusedTime } from '../chart/refused-time.tsx';
 import { SeriesIndex } from './series-index.ts';
 import { systemPanels } from './system-panels.ts';
 import { useChartData } from './use-chart-data.ts';
-import { useHostMissing } from './use-host-missing.ts';
+import { useKnownHost } from './use-known-host.ts';
+
+const SampleHostView = lazyPart(async () => (await import('../samples/sample-host-view.tsx')).SampleHostView);
+const SeriesCharts = lazyPart(async () => (await import('../samples/series-charts.tsx')).SeriesCharts);
 
 export function HostView({ route }: { route: HostRoute }): JSX.Element {
   const { shown, asked } = useChartData(route);
   const { reader, live, span } = shown;
   const panels = usePanels(live, reader.window);
   void live.changed.value; // Read so that the first point replaces the waiting page.
-  const missing = useHostMissing(route.hostId, live.newest === undefined);
-  if (live.newest === undefined && missing) return <MissingHost hostId={route.hostId} />;
+  const known = useKnownHost(route.hostId, live.newest !== undefined);
+  if (live.newest === undefined && known === 'missing') return <MissingHost hostId={route.hostId} />;
+  const sampled = known !== 'missing' && known?.source !== undefined ? known : undefined;
+  if (live.newest === undefined && sampled) return <SampleHostView route={route} host={sampled} />;
   const empty = reader.window.newest === undefined && shown.past.value.state === 'loading';
   if (live.newest === undefined || empty) return <Waiting what={shownName(route.hostId)} />;
   const past = asked.past.value;
@@ -69,6 +75,7 @@ export function HostView({ route }: { route: HostRoute }): JSX.Element {
         <HostSections keys={panels.sectionKeys} reader={reader} chart={chart} />
       )}
       {panels.details.length > 0 && <Details route={route} panels={panels.details} chart={chart} />}
+      {sampled && <SeriesCharts route={route} hasReports />}
       <PausedBar />
     </main>
   );

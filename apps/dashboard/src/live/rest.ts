@@ -40,13 +40,12 @@ const UNAUTHENTICATED = 401;
 const SESSION = '/api/v1/session';
 const SIGN_IN_MS = 10_000;
 
-/** Returns true if a host with this name has reported. @throws {Problem} if the request fails. */
-export async function isKnownHost(hostId: string, signal: AbortSignal): Promise<boolean> {
+/** Returns undefined if no host has this name. @throws {Problem} if the request fails. */
+export async function findHost(hostId: string, signal: AbortSignal): Promise<KnownHost | undefined> {
   try {
-    await getJson<unknown>(hostPath(hostId), signal);
-    return true;
+    return await getJson<KnownHost>(hostPath(hostId), signal);
   } catch (error) {
-    if (error instanceof Problem && error.status === NOT_FOUND) return false;
+    if (error instanceof Problem && error.status === NOT_FOUND) return undefined;
     throw error;
   }
 }
@@ -145,18 +144,25 @@ export async function latestAt(
 /** A host that the brokers know. */
 export interface KnownHost {
   readonly hostId: string;
-  /** When its first report arrived, Unix seconds. */
+  readonly status: 'online' | 'late' | 'offline';
+  /** When its first and its newest data arrived, Unix seconds. */
   readonly firstSeen: number;
+  readonly lastSeen: number;
+  /** Absent if the host has only reports. */
+  readonly source?: 'samples' | 'both';
   readonly intervalMs: number;
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** Returns all hosts that have reported and were not deleted. @throws {Problem} */
-export async function knownHosts(signal: AbortSignal): Promise<readonly KnownHost[]> {
+/** Returns all listed hosts, including those that have only samples. @throws {Problem} */
+export async function knownHosts(
+  signal: AbortSignal,
+  filter: Pick<KnownHost, 'source'> = {},
+): Promise<readonly KnownHost[]> {
   const hosts: KnownHost[] = [];
   const pages = pagesOf<{ hosts: readonly KnownHost[]; nextAfter?: string }>(
     '/api/v1/hosts',
-    new URLSearchParams(),
+    new URLSearchParams(filter),
     signal,
   );
   for await (const page of pages) hosts.push(...page.hosts);

@@ -1,12 +1,14 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { brokerAddresses, type BrokerAddresses } from '../live/rest.ts';
-import { agentCommand, reportCommand } from './first-report.ts';
+import { agentCommand, DEFAULT_BROKER, DEFAULT_BROKER_HTTP, reportCommand } from './first-report.ts';
 import { RingMark } from './ring-mark.tsx';
+import { openTelemetrySnippet, prometheusSnippet, scrapeSnippet, vmagentSnippet } from './sender-snippets.ts';
 
-/** Shown when no host has reported yet. It explains how to send the first report. */
+/** Shown while there are no hosts. It explains how to send the first report or sample. */
 export function EmptyFleet(): JSX.Element {
   const { grpc, http } = useBroker();
+  const url = `http://${http ?? DEFAULT_BROKER_HTTP}`;
   return (
     <main class="page centred">
       <section class="card empty">
@@ -15,6 +17,11 @@ export function EmptyFleet(): JSX.Element {
         <p>Start an agent on a host, and it appears here within a second.</p>
         <Snippet title="Start the agent from the folder of its bundle" text={agentCommand(grpc)} />
         <Snippet title="Or send a report yourself" text={reportCommand(http)} />
+        <h2>Use Prometheus, OpenTelemetry or exporters</h2>
+        <Snippet title="Prometheus: add this to prometheus.yml" text={prometheusSnippet(url)} />
+        <Snippet title="vmagent" text={vmagentSnippet(url)} />
+        <Snippet title="OpenTelemetry SDKs" text={openTelemetrySnippet(url)} />
+        <Snippet title="Scrape an exporter with the agent" text={scrapeSnippet(grpc ?? DEFAULT_BROKER)} />
         <p class="muted">
           {grpc === undefined
             ? 'These are the default broker addresses, because the gateway did not report its broker.'

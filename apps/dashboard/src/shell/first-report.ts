@@ -1,7 +1,7 @@
 /** The commands for sending a first report. They work with both a checkout and the bundles. */
 
-const DEFAULT_BROKER = '127.0.0.1:7102';
-const DEFAULT_BROKER_HTTP = '127.0.0.1:7101';
+export const DEFAULT_BROKER = '127.0.0.1:7102';
+export const DEFAULT_BROKER_HTTP = '127.0.0.1:7101';
 
 /** Starts an agent that reports to `broker`, the gRPC address that the gateway uses itself. */
 export function agentCommand(broker = DEFAULT_BROKER): string {

@@ -4,6 +4,7 @@ import { live } from '../live/live-state.ts';
 import { viewer } from '../live/viewer.ts';
 import {
   ALERTS,
+  CARDINALITY,
   CLUSTER,
   CONFIGURATION,
   EXPLORE,
@@ -53,6 +54,7 @@ export function Header(): JSX.Element {
         <ViewLink to={ALERTS} title="Alerts">
           <AlertCount />
         </ViewLink>
+        <ViewLink to={CARDINALITY} title="Series" />
         {rights.includes('read:*') && <ViewLink to={SYSTEM} title="System" />}
         {rights.includes('read:*') && <ViewLink to={CLUSTER} title="Brokers" />}
         {rights.includes('configure') && <ViewLink to={CONFIGURATION} title="Config" />}

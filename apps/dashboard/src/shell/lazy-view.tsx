@@ -1,5 +1,5 @@
 import type { ComponentType, JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { lazyHook } from './use-lazy.ts';
 import { useReports } from './use-reports.ts';
 import { Waiting } from './waiting.tsx';
 
@@ -8,19 +8,12 @@ export function lazyView<Props extends object>(
   title: string,
   load: () => Promise<ComponentType<Props>>,
 ): ComponentType<Props> {
-  let View: ComponentType<Props> | undefined;
+  const useView = lazyHook(load);
   return function LazyView(props: Props): JSX.Element {
     useReports();
-    const [outcome, setOutcome] = useState<'loaded' | 'failed'>();
-    useEffect(() => {
-      const show = (loaded: ComponentType<Props>): void => {
-        View = loaded;
-        setOutcome('loaded');
-      };
-      load().then(show, () => setOutcome('failed'));
-    }, []);
-    if (View !== undefined) return <View {...props} />;
-    if (outcome !== 'failed') return <Waiting what={`the ${title} view`} />;
+    const View = useView();
+    if (View === undefined) return <Waiting what={`the ${title} view`} />;
+    if (View !== 'failed') return <View {...props} />;
     // Browsers cache a failed import, and an upgrade renames the files, so only a reload helps.
     return (
       <main class="page">
@@ -35,5 +28,18 @@ export function lazyView<Props extends object>(
         </p>
       </main>
     );
+  };
+}
+
+/** Returns a part of a view whose code is fetched when it is first shown. It is empty until then. */
+export function lazyPart<Props extends object>(
+  load: () => Promise<ComponentType<Props>>,
+): ComponentType<Props> {
+  const usePart = lazyHook(load);
+  return function LazyPart(props: Props): JSX.Element | null {
+    const Part = usePart();
+    if (Part === 'failed')
+      return <p class="note">A part of this page could not be loaded. Reload the page.</p>;
+    return Part === undefined ? null : <Part {...props} />;
   };
 }

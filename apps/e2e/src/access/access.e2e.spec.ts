@@ -32,9 +32,17 @@ import { appMain } from '../system.ts';
  */
 const OPEN = ['GET /livez', 'GET /readyz', 'HEAD /livez', 'HEAD /readyz'];
 const OPEN_PAGE = [
-  ...['/', '/hosts/*', '/cluster', '/top', '/explore', '/alerts', '/system', '/configuration'].flatMap(
-    (view) => [`GET ${view}`, `HEAD ${view}`],
-  ),
+  ...[
+    '/',
+    '/hosts/*',
+    '/cluster',
+    '/top',
+    '/explore',
+    '/alerts',
+    '/system',
+    '/configuration',
+    '/cardinality',
+  ].flatMap((view) => [`GET ${view}`, `HEAD ${view}`]),
   ...['', '/start', '/callback'].flatMap((step) =>
     ['GET', 'HEAD'].map((method) => `${method} /api/v1/session/oidc${step}`),
   ),

@@ -1,0 +1,40 @@
+/** The page of a host that has samples and no reports. */
+import type { JSX } from 'preact';
+import { HostAlerts } from '../alerts/alert-marks.tsx';
+import { PausedBar } from '../chart/paused-bar.tsx';
+import { lastSeconds } from '../chart/query-steps.ts';
+import { RangeControls } from '../chart/range-controls.tsx';
+import { RefusedTime } from '../chart/refused-time.tsx';
+import { DeleteHost } from '../host/delete-host.tsx';
+import type { KnownHost } from '../live/rest.ts';
+import { RANGES, type HostRoute } from '../route.ts';
+import { shownName } from '../shell/shown-name.ts';
+import { SampleAge } from './sample-age.tsx';
+import { SeriesCharts } from './series-charts.tsx';
+
+export interface SampleHostViewProps {
+  readonly route: HostRoute;
+  readonly host: KnownHost;
+}
+
+export function SampleHostView({ route, host }: SampleHostViewProps): JSX.Element {
+  return (
+    <main class="page">
+      <div class="page-head range-head">
+        <div class="host-title">
+          <h1 dir="auto">{shownName(route.hostId)}</h1>
+          <span class="muted">
+            last samples received <SampleAge host={host} />
+          </span>
+        </div>
+        <RangeControls route={route} span={() => route.frozen ?? lastSeconds(RANGES[route.range])}>
+          <DeleteHost hostId={route.hostId} />
+        </RangeControls>
+      </div>
+      <RefusedTime />
+      <HostAlerts hostId={route.hostId} />
+      <SeriesCharts route={route} hasReports={false} />
+      <PausedBar counts={false} />
+    </main>
+  );
+}

@@ -1,0 +1,108 @@
+/** The hosts that have samples and no reports. They have no live updates, so the map lacks them. */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { AlertBadge } from '../alerts/alert-marks.tsx';
+import { QueryNotes } from '../chart/query-notes.tsx';
+import { usePolled, type Polled } from '../chart/use-polled.ts';
+import { compileFind } from '../fleet/find-hosts.ts';
+import { fleetMetric } from '../fleet/fleet-metrics.ts';
+import { naturalOrder } from '../format/natural-order.ts';
+import { knownHosts, type KnownHost } from '../live/rest.ts';
+import type { FleetRoute } from '../route.ts';
+import { EmptyFleet } from '../shell/empty-fleet.tsx';
+import { FindField } from '../shell/find-field.tsx';
+import { HostLink } from '../shell/host-link.tsx';
+import { Waiting } from '../shell/waiting.tsx';
+import { SampleAge } from './sample-age.tsx';
+
+interface Props {
+  readonly route: FleetRoute;
+}
+
+const REFRESH_MS = 5_000;
+const ROWS_PER_PAGE = 100;
+
+function useSampleHosts(): Polled<readonly KnownHost[]> {
+  const load = async (signal: AbortSignal): Promise<KnownHost[]> =>
+    (await knownHosts(signal, { source: 'samples' })).toSorted((a, b) => naturalOrder(a.hostId, b.hostId));
+  return usePolled('', load, REFRESH_MS);
+}
+
+/** The fleet page while no host has reports. */
+export function SampleFleet({ route }: Props): JSX.Element {
+  const polled = useSampleHosts();
+  if (polled.loading) return <Waiting what="the fleet" />;
+  if (!polled.value?.length) return <EmptyFleet />;
+  return (
+    <main class="page">
+      <h1>Fleet</h1>
+      <div class="toolbar">
+        <FindField route={route} placeholder="Host name" />
+      </div>
+      <HostTable route={route} polled={polled} />
+    </main>
+  );
+}
+
+/** The section below the hosts that have reports. It is empty if there are no other hosts. */
+export function SampleHosts({ route }: Props): JSX.Element | null {
+  const polled = useSampleHosts();
+  return polled.value?.length ? <HostTable route={route} polled={polled} /> : null;
+}
+
+function HostTable({
+  route,
+  polled,
+}: Props & { readonly polled: Polled<readonly KnownHost[]> }): JSX.Element {
+  const [count, setCount] = useState(ROWS_PER_PAGE);
+  const search = compileFind(route.find, fleetMetric(route.metric));
+  const hosts = (polled.value ?? []).filter(({ hostId: id, labels, status }) => {
+    const host = { id, labels, now: undefined };
+    return (route.status ?? status) === status && search.matchesIdentity(host) && search.matchesValues(host);
+  });
+  return (
+    <>
+      <h2>
+        Hosts with imported series <span class="muted">{hosts.length}</span>
+      </h2>
+      <QueryNotes polled={polled} warnings={[]} />
+      {hosts.length > 0 && (
+        <div class="card table-card sample-hosts">
+          <table>
+            <caption class="visually-hidden">Hosts that have samples and no reports</caption>
+            <thead>
+              <tr>
+                <th scope="col">Host</th>
+                <th scope="col">Status</th>
+                <th scope="col">Last samples</th>
+              </tr>
+            </thead>
+            <tbody>
+              {hosts.slice(0, count).map((host) => (
+                <tr key={host.hostId}>
+                  <th scope="row">
+                    <span class="host-cell">
+                      <HostLink hostId={host.hostId} frozen={undefined} />
+                      <AlertBadge hostId={host.hostId} />
+                    </span>
+                  </th>
+                  <td class={`status-text status-${host.status}`}>{host.status}</td>
+                  <td class="number">
+                    <SampleAge host={host} />
+                  </td>
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </div>
+      )}
+      {hosts.length > count && (
+        <p>
+          <button type="button" class="button" onClick={() => setCount(count + ROWS_PER_PAGE)}>
+            Show more of the other {hosts.length - count} hosts
+          </button>
+        </p>
+      )}
+    </>
+  );
+}

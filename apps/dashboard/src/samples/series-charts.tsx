@@ -1,0 +1,88 @@
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { hasWords } from '../alerts/active-alerts.ts';
+import { rateWindow } from '../chart/promql-text.ts';
+import { QueryChart } from '../chart/query-chart.tsx';
+import { QueryNotes } from '../chart/query-notes.tsx';
+import { lastSeconds, refreshMsFor, stepFor } from '../chart/query-steps.ts';
+import { usePolled } from '../chart/use-polled.ts';
+import { naturalOrder } from '../format/natural-order.ts';
+import { RANGES, type HostRoute } from '../route.ts';
+import { FindField } from '../shell/find-field.tsx';
+import { loadHostMetrics } from './host-series.ts';
+import { SeriesQueries, type SeriesChart } from './series-queries.ts';
+
+export interface SeriesChartsProps {
+  readonly route: HostRoute;
+  /** If true, the page charts the host's reports already, so their series are left out. */
+  readonly hasReports: boolean;
+}
+
+/** Each chart polls a query, so further charts load only on request. */
+const CHARTS_PER_PAGE = 12;
+const CHART_HEIGHT = 150;
+const NAMES_REFRESH_MS = 60_000;
+/** Samples state no interval. Rates over four times this value have two samples at Prometheus' default. */
+const SCRAPE_SECONDS = 30;
+/** PromQL's lookback: a chart can show a sample that is this much older than its range. */
+const LOOKBACK_SECONDS = 300;
+
+/** One chart per imported metric of a host, after an overview if the host runs node exporter. */
+export function SeriesCharts({ route, hasReports }: SeriesChartsProps): JSX.Element {
+  const { hostId, frozen, range, find = '' } = route;
+  const [count, setCount] = useState(CHARTS_PER_PAGE);
+  const polled = usePolled(
+    JSON.stringify(frozen ?? range),
+    (signal) => {
+      const { start, end } = frozen ?? lastSeconds(RANGES[range]);
+      const more = hasReports ? ['job!="ringwatch"'] : [];
+      return loadHostMetrics(hostId, more, { start: start - LOOKBACK_SECONDS, end }, signal);
+    },
+    frozen ? undefined : NAMES_REFRESH_MS,
+  );
+  const { byName = new Map<string, never>(), warnings = [] } = polled.value ?? {};
+  const step = stepFor(frozen ? frozen.end - frozen.start : RANGES[range]);
+  const queries = new SeriesQueries(byName, rateWindow(step, SCRAPE_SECONDS));
+  const overview = hasReports ? [] : queries.overview();
+  const names = [...byName.keys()].filter((name) => hasWords(find, [name])).sort(naturalOrder);
+  const chart = (shape: SeriesChart): JSX.Element => (
+    <QueryChart
+      key={shape.id}
+      {...shape}
+      height={CHART_HEIGHT}
+      rangeSeconds={RANGES[range]}
+      refreshMs={refreshMsFor(Math.max(step, SCRAPE_SECONDS / 2))}
+    />
+  );
+  return (
+    <>
+      {overview.length > 0 && (
+        <>
+          <h2 class="visually-hidden">System</h2>
+          <div class="charts main">{overview.map(chart)}</div>
+        </>
+      )}
+      <h2>
+        Imported metrics <span class="muted">{polled.value && names.length}</span>
+      </h2>
+      <div class="toolbar">
+        <FindField route={route} placeholder="Metric name" />
+      </div>
+      <QueryNotes polled={polled} warnings={warnings} />
+      {polled.loading && byName.size === 0 && <p class="muted">Loading …</p>}
+      {!polled.loading && polled.value && names.length === 0 && (
+        <p class="muted" role="status">
+          {byName.size === 0 ? 'The host has no samples in the time shown.' : 'No metric matches.'}
+        </p>
+      )}
+      <div class="charts">{names.slice(0, count).map((name) => chart(queries.chartOf(name)))}</div>
+      {names.length > count && (
+        <p>
+          <button type="button" class="button" onClick={() => setCount(count + CHARTS_PER_PAGE)}>
+            Show more of the other {names.length - count} metrics
+          </button>
+        </p>
+      )}
+    </>
+  );
+}
