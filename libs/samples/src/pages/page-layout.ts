@@ -8,6 +8,7 @@
  *
  * Tested by page.spec.ts.
  */
+import { crc32 } from 'node:zlib';
 import { rowsMaxOf, schemaHash } from '@ringwatch/metrics';
 import type { SampleSeries } from '../sample-series.ts';
 import { PAGE_SERIES_MAX, type PageTable } from './page.ts';
@@ -36,10 +37,13 @@ interface SharedClock {
 export function* layOutPages(series: readonly SampleSeries[]): Generator<PageTable, void, undefined> {
   const rest: SampleSeries[] = [];
   for (const { groups } of clocksOf(groupsOf(series))) {
-    // One array per group lets `rowsOf` skip repeated timestamps by identity.
-    const members = groups.flatMap(({ timestamps, series }) =>
-      series.map((one) => (one.timestamps === timestamps ? one : { ...one, timestamps })),
-    );
+    const members: SampleSeries[] = [];
+    // One array per group lets `rowsOf` and `encodePage` recognise equal timestamps by identity.
+    for (const { timestamps, series } of groups)
+      for (const one of series) {
+        const { key, values, stale } = one;
+        members.push(one.timestamps === timestamps ? one : { key, timestamps, values, stale });
+      }
     if (members.length < OWN_PAGE_SERIES_MIN) rest.push(...members);
     else for (const part of cutByKey(members.sort(byKey))) yield* tablesOf(part);
   }
@@ -101,26 +105,19 @@ function fits(timestamps: Float64Array, { rows, rowsMax }: SharedClock): boolean
   return size <= rowsMax;
 }
 
-/** Ends each page before the key with the smallest hash among those that leave it at least half full. */
+/** Ends each page before the key with the smallest CRC-32 among those that leave it at least half full. */
 function* cutByKey(sorted: readonly SampleSeries[]): Generator<readonly SampleSeries[], void, undefined> {
   let from = 0;
   while (sorted.length - from > PAGE_SERIES_MAX) {
     let [cut, smallest] = [0, Infinity];
     for (let at = from + PAGE_SERIES_MAX / 2; at <= from + PAGE_SERIES_MAX; at++) {
-      const hash = hashOf((sorted[at] as SampleSeries).key);
+      const hash = crc32((sorted[at] as SampleSeries).key);
       if (hash < smallest) [cut, smallest] = [at, hash];
     }
     yield sorted.slice(from, cut);
     from = cut;
   }
   yield sorted.slice(from);
-}
-
-/** FNV-1a. */
-function hashOf(key: string): number {
-  let hash = 0x811c9dc5 | 0;
-  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193);
-  return hash;
 }
 
 function* cutByRows(sorted: readonly SampleSeries[]): Generator<readonly SampleSeries[], void, undefined> {
@@ -146,7 +143,7 @@ function* tablesOf(series: readonly SampleSeries[]): Generator<PageTable, void, 
   const schema = { hash: schemaHash(keys), keys };
   const [rows, rowsMax] = [rowsOf(series), rowsMaxOf(keys.length)];
   for (let from = 0; from < rows.length; from += rowsMax)
-    yield { schema, series, timestamps: rows.subarray(from, from + rowsMax) };
+    yield { schema, series, timestamps: rows.length <= rowsMax ? rows : rows.subarray(from, from + rowsMax) };
 }
 
 function rowsOf(series: readonly SampleSeries[]): Float64Array {

@@ -15,13 +15,22 @@ export function splitByWindow(
   afterMs: number,
 ): Map<number, SampleSeries[]> {
   const windows = new Map<number, SampleSeries[]>();
+  /** The timestamps of the last series that lay in one window, which the next series usually shares. */
+  let whole: { readonly timestamps: Float64Array; readonly list: SampleSeries[] } | undefined;
   for (const one of series) {
     const { timestamps } = one;
+    if (timestamps === whole?.timestamps) {
+      whole.list.push(one);
+      continue;
+    }
     for (let from = firstAfter(timestamps, Math.max(afterMs, -1)); from < timestamps.length;) {
       const window = windowOf(timestamps[from] as number, windowSeconds);
       const until = Math.max(from + 1, firstAfter(timestamps, (window + windowSeconds) * 1_000 - 1));
-      if (!windows.has(window)) windows.set(window, []);
-      windows.get(window)?.push(until - from === timestamps.length ? one : sliceOf(one, from, until));
+      const list = windows.get(window) ?? [];
+      if (list.length === 0) windows.set(window, list);
+      const isWhole = until - from === timestamps.length;
+      if (isWhole) whole = { timestamps, list };
+      list.push(isWhole ? one : sliceOf(one, from, until));
       from = until;
     }
   }

@@ -48,8 +48,10 @@ export function encodePage({ schema, timestamps, series }: PageTable, lifetimeSe
   let kinds: Uint8Array | undefined;
   for (let column = 0; column < series.length; column++) {
     const { timestamps: times, values, stale } = series[column] as SampleSeries;
-    for (let i = firstAfter(times, (timestamps[0] as number) - 1), row = 0; i < times.length; i++, row++) {
-      while (row < rows && timestamps[row] !== times[i]) row++;
+    const hasEveryRow = times === timestamps;
+    const first = hasEveryRow ? 0 : firstAfter(times, (timestamps[0] as number) - 1);
+    for (let i = first, row = 0, size = times.length; i < size; i++, row++) {
+      if (!hasEveryRow) while (row < rows && timestamps[row] !== times[i]) row++;
       if (row === rows) break;
       const value = values[i] as number;
       if (!Number.isNaN(value)) cells[row * width + OWN_COLUMNS + column] = value;
