@@ -131,7 +131,8 @@ async function stopIn(folder: string, broker: TargetServer): Promise<void> {
 
 function startBrokerWith(args: readonly string[], credentials?: ChannelCredentials): Promise<OurServer> {
   const main = fileURLToPath(new URL('main.js', BUNDLE));
-  const argsIn = (folder: string) => [main, '--log-level', 'info', '--data-dir', folder, ...args];
+  const dataDir = (folder: string) => (args.includes('--data-dir') ? [] : ['--data-dir', folder]);
+  const argsIn = (folder: string) => [main, '--log-level', 'info', ...dataDir(folder), ...args];
   return startOurs(argsIn, credentials);
 }
 
