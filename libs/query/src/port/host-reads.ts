@@ -47,6 +47,7 @@ export interface HostsBatch extends BatchCompleteness {
 export interface CohortsRequest extends HostFilter {
   readonly metrics: readonly string[];
   readonly needsLabels?: boolean;
+  readonly needsSampleSpans?: boolean;
   /** The time to which the expiry refers, in Unix milliseconds. Default: the replicas' time. */
   readonly nowMs?: number;
 }
@@ -59,12 +60,21 @@ export interface Cohort {
   readonly samplesPerSecond: number;
 }
 
+/** The oldest and newest timestamps of a host's imported series, in Unix milliseconds. */
+export interface SampleSpan {
+  readonly hostId: string;
+  readonly firstMs: number;
+  readonly lastMs: number;
+}
+
 export interface CohortsBatch extends BatchCompleteness {
   readonly cohorts: readonly Cohort[];
   /** The current labels of each host, if the request needs them. */
   readonly hostLabels?: readonly (readonly [hostId: string, labels: Labels])[];
   /** Whether any of the hosts has imported series. */
   readonly hasSamples?: boolean;
+  /** One per host that has imported series, if the request needs them. */
+  readonly sampleSpans?: readonly SampleSpan[];
   /** The width of the windows that have summaries. Undefined if every partition has stopped. */
   readonly windowSeconds: number | undefined;
   readonly nowMs: number;
@@ -119,6 +129,7 @@ export async function* readCohorts(request: CohortsRequest, read: LocalRead): As
   const select = new MetricSelection(request.metrics);
   const cohorts = new CohortSet();
   const hostLabels: [string, Labels][] = [];
+  const sampleSpans: SampleSpan[] = [];
   let hasSamples = false;
   const nowMs = request.nowMs ?? read.replicas[0]?.nowMs ?? read.clock.nowMs();
   for (const replica of read.replicas) {
@@ -127,6 +138,8 @@ export async function* readCohorts(request: CohortsRequest, read: LocalRead): As
       const samplesPerSecond = (selectedWidth(host, select) * 1_000) / intervalOf(host);
       cohorts.add({ hostIds: [host.hostId], expiry: read.expiryOf(replica, host, nowMs), samplesPerSecond });
       hasSamples ||= host.samples !== undefined;
+      if (request.needsSampleSpans === true && host.samples !== undefined)
+        sampleSpans.push({ hostId: host.hostId, firstMs: host.samples.firstMs, lastMs: host.samples.lastMs });
       if (request.needsLabels === true) hostLabels.push([host.hostId, labelsOf(host) ?? {}]);
     }
   }
@@ -135,6 +148,7 @@ export async function* readCohorts(request: CohortsRequest, read: LocalRead): As
     cohorts: cohorts.all,
     hostLabels,
     hasSamples,
+    sampleSpans,
     windowSeconds,
     nowMs,
     gaps: read.gaps,

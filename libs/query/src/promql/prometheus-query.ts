@@ -14,6 +14,7 @@ import {
 import type { Missing } from '@ringwatch/replica';
 import type { StepRange } from '../cache/range-plan.ts';
 import { tsdbStatus } from '../imported/cardinality.ts';
+import { listSampleHosts, writeSamples } from '../imported/sample-export.ts';
 import type { QueryContext } from '../query-context.ts';
 import { limitFault } from '../query-limits.ts';
 import { listMetadata } from './metadata-listing.ts';
@@ -123,6 +124,10 @@ async function runListing(run: Run): Promise<void> {
       const entries = await listMetadata(context, { name, scope, end: END_OF_TIME });
       return out.write(JSON.stringify(Object.fromEntries(entries.slice(0, limit || undefined))));
     }
+    case 'sample_hosts':
+      return out.write(JSON.stringify(await listSampleHosts(request, context)));
+    case 'samples':
+      return writeSamples(request, context, out);
     case 'tsdb_status':
       return out.write(JSON.stringify(await tsdbStatus(context, scope, limit)));
   }

@@ -75,7 +75,10 @@ export interface GetRulesReply {
 
 /** The fields mean the same as the parameters of the Prometheus HTTP API. */
 export interface QueryRequest {
-  /** "query", "query_range", "series", "labels", "label_values", "metadata", "tsdb_status" or "format_query". */
+  /**
+   * "query", "query_range", "series", "labels", "label_values", "metadata", "tsdb_status" or "format_query".
+   * "sample_hosts" and "samples" export imported series: see docs/reference/grpc-api.md.
+   */
   readonly kind: string;
   /** The PromQL expression. */
   readonly expression: string;

@@ -1,0 +1,131 @@
+/** The OpenTelemetry SDK writes to a broker, and the CLI copies the resulting samples to another. */
+import { execFile } from 'node:child_process';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { execPath } from 'node:process';
+import { promisify } from 'node:util';
+import { gzipSync } from 'node:zlib';
+import { OTLPMetricExporter as GrpcExporter } from '@opentelemetry/exporter-metrics-otlp-grpc';
+import { OTLPMetricExporter as JsonExporter } from '@opentelemetry/exporter-metrics-otlp-http';
+import { OTLPMetricExporter as ProtobufExporter } from '@opentelemetry/exporter-metrics-otlp-proto';
+import { MeterProvider, PeriodicExportingMetricReader } from '@opentelemetry/sdk-metrics';
+import { BrokerQueries } from '@ringwatch/broker-client';
+import { stopAll, type ChildApp } from '@ringwatch/testing';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { BrokerCluster } from '../cluster/broker-cluster.ts';
+import { appMain } from '../system.ts';
+
+const PATIENCE = { timeout: 30_000, interval: 200 };
+/** `ValueType.INT` of the OpenTelemetry API. */
+const INT = 0;
+const folder = mkdtempSync(join(tmpdir(), 'ringwatch-otlp-'));
+let broker: ChildApp;
+let other: ChildApp;
+
+async function startBroker(): Promise<ChildApp> {
+  const { brokers } = await BrokerCluster.start(1, mkdtempSync(join(folder, 'data-')), ['--partitions', '2']);
+  return brokers[0] as ChildApp;
+}
+
+beforeAll(async () => {
+  [broker, other] = await Promise.all([startBroker(), startBroker()]);
+});
+
+afterAll(async () => {
+  await stopAll();
+  await rm(folder, { recursive: true, force: true });
+});
+
+async function postGzip(body: string | Buffer) {
+  const headers = { 'content-type': 'application/json', 'content-encoding': 'gzip' };
+  const response = await fetch(`${broker.http}/otlp/v1/metrics`, {
+    method: 'POST',
+    headers,
+    body: gzipSync(body),
+  });
+  return { status: response.status, body: await response.json() };
+}
+
+/** The values of an instant query, by metric name. */
+async function valuesOf(expression: string): Promise<Record<string, string>> {
+  const queries = new BrokerQueries({ brokers: [broker.grpc], deadlineMs: PATIENCE.timeout });
+  const response = await queries.query({ expression }).finally(() => queries.close());
+  const { result } = response.json() as {
+    result: { metric: { __name__: string }; value: [number, string] }[];
+  };
+  return Object.fromEntries(result.map(({ metric, value }) => [metric.__name__, value[1]]));
+}
+
+async function store({ http }: ChildApp, ...words: readonly string[]): Promise<string> {
+  return (await promisify(execFile)(execPath, [appMain('cli'), '--broker', http, 'store', ...words])).stdout;
+}
+
+test.each([
+  ['protobuf', () => new ProtobufExporter({ url: `${broker.http}/otlp/v1/metrics` })],
+  ['json', () => new JsonExporter({ url: `${broker.http}/otlp/v1/metrics` })],
+  ['grpc', () => new GrpcExporter({ url: `http://${broker.grpc}` })],
+])('the SDK exports with its default settings, and PromQL returns the values: %s', async (via, create) => {
+  const provider = new MeterProvider({
+    readers: [new PeriodicExportingMetricReader({ exporter: create() })],
+  });
+  onTestFinished(() => provider.shutdown());
+  const meter = provider.getMeter('shop');
+  const attributes = { 'sent.via': via };
+  meter.createCounter('net.sent', { unit: 'By' }).add(512, attributes);
+  meter.createUpDownCounter('queue.size', { unit: '{job}', valueType: INT }).add(-3, attributes);
+  meter.createGauge('cache.hits', { unit: '1' }).record(0.25, attributes);
+  const latency = meter.createHistogram('latency', { unit: 'ms' });
+  for (const value of [3, 7, 80]) latency.record(value, attributes);
+  const selector = `{sent_via="${via}",job=~"unknown_service.*",le=~"|10"}`;
+  const exported = () => provider.forceFlush().then(() => valuesOf(selector));
+  await expect.poll(exported, PATIENCE).toEqual({
+    net_sent_bytes_total: '512',
+    queue_size: '-3',
+    cache_hits_ratio: '0.25',
+    latency_milliseconds_bucket: '2',
+    latency_milliseconds_count: '3',
+    latency_milliseconds_sum: '90',
+  });
+  expect(await valuesOf('target_info{telemetry_sdk_language="nodejs"}')).toEqual({ target_info: '1' });
+});
+
+test('gzip is bounded, and unsupported or invalid data does not affect the rest of a request', async () => {
+  const point = { timeUnixNano: `${Date.now()}000000`, asInt: 7 };
+  const send = (...metrics: readonly object[]) => {
+    const json = JSON.stringify({ resourceMetrics: [{ scopeMetrics: [{ metrics }] }] });
+    return postGzip(json);
+  };
+  const delta = { name: 'delta', sum: { aggregationTemporality: 1, dataPoints: [point] } };
+  expect(await send(delta, { name: 'kept.a', gauge: { dataPoints: [point] } })).toMatchObject({
+    status: 200,
+    body: { partialSuccess: { rejectedDataPoints: '1' } },
+  });
+  const dataPoints = [{ ...point, timeUnixNano: '1' }, point];
+  expect(await send({ name: 'kept.b', gauge: { dataPoints } })).toMatchObject({
+    status: 400,
+    body: { reason: 'timestamp_too_old', detail: expect.stringContaining('kept_b') as unknown },
+  });
+  expect(await valuesOf('{__name__=~"kept.*|delta"}')).toEqual({ kept_a: '7', kept_b: '7' });
+  expect(await postGzip(Buffer.alloc(17 * 1024 * 1024))).toMatchObject({ status: 413 });
+});
+
+test('import, backup, restore and export keep staleness markers, NaN and infinities', async () => {
+  const values = [0.1, 'NaN', '+Inf', '-Inf', '-0', 'stale'];
+  const timestampsMs = values.map((_, i) => Date.now() - 3_600_000 + i * 1_000);
+  const line = `${JSON.stringify({ version: 1, series: 'odd{host="a"}', timestampsMs, values })}\n`;
+  const [file, backup] = [join(folder, 'odd.ndjson'), join(folder, 'backup')];
+  writeFileSync(file, line);
+  expect(await store(broker, 'import', file)).toContain('6 samples accepted, 0 refused');
+  await store(broker, 'backup', backup);
+  expect(JSON.parse(readFileSync(join(backup, 'backup.json'), 'utf8'))).toMatchObject({
+    version: 3,
+    lacks: [],
+  });
+  await store(other, 'restore', backup);
+  const exportOf = (from: ChildApp) => store(from, 'export', '-', '--format', 'ndjson');
+  const [original, restored] = await Promise.all([exportOf(broker), exportOf(other)]);
+  expect(original).toContain(line);
+  expect(restored).toBe(original);
+});

@@ -1,0 +1,78 @@
+/** The queries `sample_hosts` and `samples`, with which backups and exports read imported series. */
+import type { QueryRequest } from '@ringwatch/contracts';
+import { Fault } from '@ringwatch/kernel';
+import { formatSeriesKey } from '@ringwatch/metrics';
+import { METRIC_NAME, parseSelector, type Labels } from '@ringwatch/promql';
+import { toSampleLines } from '@ringwatch/samples';
+import { scanTables } from '../columns/scan-tables.ts';
+import { compareHostIds, type SampleSpan } from '../port/host-reads.ts';
+import type { JsonWriter } from '../promql/result-json.ts';
+import type { QueryContext } from '../query-context.ts';
+import { QUERY_LIMIT } from '../query-limits.ts';
+import { ImportedDecoder } from './imported-decoder.ts';
+
+/** About 50 MB of JSON, which a client parses at once. */
+const SAMPLES_MAX = 2_000_000;
+/** The work that encoding one sample counts as. */
+const SAMPLE_WORK = 10;
+
+/** Lists the hosts that have imported series, in id order, with their oldest and newest timestamps. */
+export async function listSampleHosts(request: QueryRequest, context: QueryContext): Promise<SampleSpan[]> {
+  const read = { scope: request.onlyHosts?.patterns, metrics: [], needsSampleSpans: true };
+  const spans: (readonly SampleSpan[])[] = [];
+  for await (const { sampleSpans = [] } of context.read('cohorts', read)) spans.push(sampleSpans);
+  return spans.flat().sort((a, b) => compareHostIds(a.hostId, b.hostId));
+}
+
+/**
+ * Writes the imported series of the host `request.name` as a JSON array of sample lines. Unlike PromQL, it
+ * keeps staleness markers, and an expired range is not a gap.
+ * @throws {Fault} `out_of_range` if the range has too many samples.
+ */
+export async function writeSamples(
+  request: QueryRequest,
+  context: QueryContext,
+  out: JsonWriter,
+): Promise<void> {
+  const { name: hostId, startMs, endMs, selectors, onlyHosts } = request;
+  if (hostId === '' || startMs === undefined || endMs === undefined || selectors.length > 1) {
+    const detail = 'a query of samples needs a host in name, start_ms, end_ms and at most one selector';
+    throw new Fault('invalid_argument', detail, { reason: 'query_invalid' });
+  }
+  const hosts = scanTables(context, {
+    start: Math.max(0, (startMs - 0.5) / 1_000),
+    end: (endMs + 0.5) / 1_000,
+    scope: onlyHosts?.patterns,
+    hostIds: [hostId],
+    matchers: selectors.flatMap(parseSelector),
+    content: 'samples',
+    sources: 'samples',
+    ignoresExpiry: true,
+    selectorOf: () => () => undefined,
+  });
+  let samples = 0;
+  out.write('[');
+  for await (const host of hosts) {
+    if (!('imported' in host)) continue;
+    for await (const group of new ImportedDecoder(context, host, { startMs, endMs }).groups()) {
+      // The limit on series bounds the memory of an evaluation, but a group is released once it is written.
+      context.resetSeries();
+      const lines = group.flatMap((series) => [...toSampleLines({ ...series, key: keyOf(series.labels) })]);
+      for (const line of lines) {
+        out.write((samples === 0 ? '' : ',') + JSON.stringify(line));
+        if ((samples += line.values.length) > SAMPLES_MAX) throw tooManySamples(hostId);
+        await context.checkpoint(line.values.length * SAMPLE_WORK);
+      }
+    }
+  }
+  out.write(']');
+}
+
+function keyOf({ [METRIC_NAME]: name = '', ...labels }: Labels): string {
+  return formatSeriesKey(name, labels);
+}
+
+function tooManySamples(hostId: string): Fault {
+  const detail = `the range has more than ${SAMPLES_MAX} samples of ${hostId}; select a shorter range`;
+  return new Fault('out_of_range', detail, { reason: QUERY_LIMIT });
+}
