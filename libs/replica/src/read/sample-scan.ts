@@ -6,7 +6,7 @@
  * 2. A scan never fails because of the log or a store: it reports a gap instead.
  * 3. The log is read before the store, so a concurrent flush or trim hides no sample.
  *
- * Tested by sample-scan.spec.ts and the simulation in libs/testing/src/replica-simulation.
+ * Tested by samples.spec.ts and the simulation in libs/testing/src/replica-simulation.
  */
 import { Fault } from '@ringwatch/kernel';
 import type { HostRecord } from '@ringwatch/partition';

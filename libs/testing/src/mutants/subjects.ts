@@ -8,6 +8,7 @@ import { CONSUL_BUGS } from './consul-bugs.ts';
 import type { PlantedBug } from './planted-bug.ts';
 import { REPLICA_BUGS } from './replica-bugs.ts';
 import { withDependencies } from './scratch-copy.ts';
+import { SAMPLE_BUGS } from './sample-bugs.ts';
 import { SOAK_BUGS } from './soak-bugs.ts';
 
 export interface Subject {
@@ -67,7 +68,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       'samples',
       'testing',
     ],
-    bugs: REPLICA_BUGS,
+    bugs: [...REPLICA_BUGS, ...SAMPLE_BUGS],
     simulator: {
       file: 'libs/testing/src/replica-simulation/simulate-replica.ts',
       simulate: 'simulateReplica',

@@ -21,6 +21,11 @@ await simulateSeeds({
     'routeChanges',
     'roundedReports',
     'carriedReports',
+    'samples',
+    'outdatedGroups',
+    'carriedSamples',
+    'freedSeries',
+    'completeSampleScans',
   ] satisfies (keyof ReplicaCounters)[],
   neededRatio: 0.1,
 });

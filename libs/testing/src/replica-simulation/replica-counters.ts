@@ -18,6 +18,11 @@ export interface ReplicaCounters {
   completeAnswers: number;
   partialAnswers: number;
   resets: number;
+  samples: number;
+  outdatedGroups: number;
+  carriedSamples: number;
+  freedSeries: number;
+  completeSampleScans: number;
 }
 
 export function newCounters(): ReplicaCounters {
@@ -40,5 +45,10 @@ export function newCounters(): ReplicaCounters {
     completeAnswers: 0,
     partialAnswers: 0,
     resets: 0,
+    samples: 0,
+    outdatedGroups: 0,
+    carriedSamples: 0,
+    freedSeries: 0,
+    completeSampleScans: 0,
   };
 }

@@ -8,6 +8,7 @@
  * 2. All replicas compute the same outcomes for the same entries, regardless of restarts.
  * 3. A subscriber sees every report once and in order, or gets a reset.
  * 4. The count of unflushed bytes is correct, and retained data is bounded.
+ * 5. Invariants 1 and 2 also hold for imported samples, and only series in the retained log are active.
  */
 import { randomBelow, silentLogger } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
@@ -21,7 +22,9 @@ import type { SimulatedStore } from './simulated-target.ts';
 import { newCounters, type ReplicaCounters } from './replica-counters.ts';
 import { newReport } from './random-report.ts';
 import { ReportingHosts } from './reporting-hosts.ts';
+import { SCRAPED_HOSTS, ScrapedHosts } from './scraped-hosts.ts';
 import { Subscriber } from './subscriber.ts';
+import { tourReplicas } from './subscription-tour.ts';
 import { Truth, type StoreContent } from './truth.ts';
 
 export interface ReplicaSimulationResult {
@@ -57,6 +60,7 @@ class Simulation {
   readonly #shareBytes: number;
   readonly #subscriber: Subscriber;
   readonly #hosts: ReportingHosts;
+  readonly #scraped: ScrapedHosts;
   #violation: string | undefined;
   #calmMs = Number.POSITIVE_INFINITY;
   /** The log position that must be flushed by the end of the run. */
@@ -70,14 +74,16 @@ class Simulation {
     this.#retainedMs = (2 + randomBelow(this.#random, 8)) * 60_000;
     this.#shareBytes = this.#happens(0.5) ? 60_000 : 10_000_000;
     this.#subscriber = new Subscriber(this.#truth, (why) => this.#fail(why));
-    this.#hosts = new ReportingHosts({
+    const shared = {
       time: this.#time,
       random: this.#random,
-      truth: this.#truth,
       counters: this.counters,
       leader: () => this.#nodes.get(this.#group.leader),
-      fail: (why) => this.#fail(why),
-    });
+      fail: (why: string) => this.#fail(why),
+    };
+    this.#hosts = new ReportingHosts({ ...shared, truth: this.#truth });
+    const lastIndex = (): number => this.#group.lastIndex;
+    this.#scraped = new ScrapedHosts({ ...shared, storage: this.#storage, lastIndex });
   }
 
   async run(): Promise<string | undefined> {
@@ -85,14 +91,15 @@ class Simulation {
     for (const disk of this.#disks) this.#start(disk);
     this.#elect(1);
     for (let host = 0; host < HOSTS; host++) this.#hosts.start(host);
+    this.#scraped.start();
     this.#nemesis();
     this.#queryPeriodically();
-    this.#subscribe();
+    tourReplicas(this.#subscriber, this.#nodes, this.#time, this.#random);
     this.#time.after(endMs - CALM_MS, () => this.#calm());
     while (this.#violation === undefined && this.#time.step(endMs)) await turn();
     if (this.#violation === undefined) await this.#lookAtAll();
     for (const node of this.#nodes.values()) node.kill();
-    Object.assign(this.counters, this.#truth.counts);
+    Object.assign(this.counters, this.#truth.counts, this.#scraped.truth.counts);
     this.counters.resets = this.#subscriber.resets;
     this.counters.routeChanges = this.#storage.routeChanges;
     for (const store of this.#storage.all) this.counters.identityChanges += store.changes;
@@ -135,6 +142,7 @@ class Simulation {
       (hostId) => state.routes.tiersAt(hostId, index),
     );
     if (wrong !== undefined) this.#fail(wrong);
+    this.#scraped.applied(applied, state);
     if (entry.kind !== 'trim') return;
     if (this.#shareBytes < 1e6) this.counters.trimsBySize++;
     const contentOf = (tier: string): StoreContent => this.#storage.contentOf(tier, 0);
@@ -161,10 +169,6 @@ class Simulation {
       else this.#time.after(10, check);
     };
     check();
-  }
-
-  #wait(ms: number): Promise<undefined> {
-    return new Promise((resolve) => void this.#time.after(ms, () => resolve(undefined)));
   }
 
   /** Injects faults at random intervals. */
@@ -259,7 +263,7 @@ class Simulation {
     });
   }
 
-  #delete(host = randomBelow(this.#random, HOSTS)): void {
+  #delete(host = randomBelow(this.#random, HOSTS + 1)): void {
     const leader = this.#nodes.get(this.#group.leader);
     leader?.replica.deleteHost(`web-${host}`).catch(() => undefined);
   }
@@ -276,6 +280,7 @@ class Simulation {
       const host = randomBelow(this.#random, HOSTS);
       this.#delete(host);
       void this.#hosts.report(host);
+      if (SCRAPED_HOSTS.includes(`web-${host}`)) this.#scraped.scrape(`web-${host}`);
       this.#replaceHosts(store);
     });
   }
@@ -286,7 +291,8 @@ class Simulation {
 
   #calm(): void {
     this.#calmMs = this.#time.nowMs;
-    for (const store of this.#storage.all) Object.assign(store, { isFailing: false, isSlow: false });
+    for (const store of this.#storage.all)
+      Object.assign(store, { isFailing: false, isSlow: false, delaysCommands: false });
     this.#group.isSlow = false;
     this.#skews.fill(0);
     this.#time.after(CALM_MS / 2, () => (this.#flushedWanted = this.#group.lastIndex));
@@ -317,7 +323,8 @@ class Simulation {
     // With several storage clusters, each counts only its own share.
     const isRight = this.#storage.hasRoutes ? bytes >= unflushedBytes : bytes === unflushedBytes;
     if (!isRight) this.#fail(`${bytes} bytes are unflushed, but the replica reports ${unflushedBytes}`);
-    const wrong = this.#storage.compare(this.#truth, leader.replica, leader.disk.id, this.#shareBytes > 1e6);
+    const [samples, hasRoom] = [this.#scraped.truth, this.#shareBytes > 1e6];
+    const wrong = this.#storage.compare(this.#truth, samples, leader.replica, leader.disk.id, hasRoom);
     if (wrong !== undefined) this.#fail(wrong);
   }
 
@@ -328,6 +335,7 @@ class Simulation {
   async #query(hostId: string): Promise<void> {
     const node = this.#nodes.get(1 + randomBelow(this.#random, 3));
     if (node === undefined || node.isOver) return;
+    void this.#scraped.query(node, this.#time.nowMs - this.#calmMs > SETTLED_MS);
     // An entry that only other replicas have applied is not acknowledged yet.
     const isBehind = node.replica.state.appliedIndex < this.#group.lastIndex;
     const nowSeconds = (START_MS + this.#time.nowMs) / 1_000;
@@ -369,23 +377,6 @@ class Simulation {
       this.#fail('reports are no longer accepted');
     const flushed = this.#nodes.get(this.#group.leader)?.replica.flushed ?? 0;
     if (flushed < this.#flushedWanted) this.#fail(`flushing is stuck at entry ${flushed}`);
-  }
-
-  /** Subscribes to one replica after another. */
-  #subscribe(): void {
-    const follow = async (): Promise<void> => {
-      const lives = [...this.#nodes.values()].filter(({ isOver }) => !isOver);
-      const life = lives[randomBelow(this.#random, lives.length)];
-      if (life !== undefined) {
-        const end = new AbortController();
-        this.#time.after(10_000 + randomBelow(this.#random, 120_000), () => end.abort());
-        await Promise.race([this.#subscriber.follow(life.replica.feed, end.signal), this.#wait(140_000)]);
-        end.abort();
-      }
-      // Sometimes the subscriber stays away for longer than the log is retained.
-      this.#time.after(this.#happens(0.1) ? 12 * 60_000 : 1_000, () => void follow());
-    };
-    void follow();
   }
 }
 

@@ -17,6 +17,8 @@ const SNAPSHOT_EVERY_MS = 60_000;
 const MAINTAIN_EVERY_MS = 1_000;
 const PART_BYTES = 500;
 const PART_MS = 20;
+/** Low enough that hosts reach it when the log is long. */
+const SERIES_LIMITS = { seriesPerHostMax: 21, seriesPerPartitionMax: 1_000 };
 
 /** The environment of one process. */
 export interface LifeContext {
@@ -68,6 +70,7 @@ export class SimulatedReplica implements NodeLink {
       cache: new EntryCache(cacheBytes),
       defer: (run) => void this.#after(0, run),
       settings,
+      seriesLimits: () => SERIES_LIMITS,
     });
     this.#replay();
     this.replica.start();

@@ -12,6 +12,7 @@ import {
 } from '@ringwatch/partition';
 import type { Replica, StorageTarget } from '@ringwatch/replica';
 import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
+import type { SampleTruth } from './sample-truth.ts';
 import { SimulatedStore } from './simulated-target.ts';
 import type { StoreContent, Truth } from './truth.ts';
 
@@ -63,6 +64,10 @@ export class SimulatedStorage {
     return this.#others.size > 0 || this.#isRounding;
   }
 
+  get hasOtherClusters(): boolean {
+    return this.#others.size > 0;
+  }
+
   get hasPackedHistory(): boolean {
     return this.#layout !== undefined;
   }
@@ -99,7 +104,13 @@ export class SimulatedStorage {
    * Checks the stores against the flush marks of the leader on `node`, and returns the first violation.
    * `hasRoom` means that the log retains everything that a failover can lose.
    */
-  compare(truth: Truth, { state, targets }: Replica, node: number, hasRoom: boolean): string | undefined {
+  compare(
+    truth: Truth,
+    samples: SampleTruth,
+    { state, targets }: Replica,
+    node: number,
+    hasRoom: boolean,
+  ): string | undefined {
     for (const tier of state.routes.tiers) {
       const store = this.storeOf(tier, node);
       const mark = targets.flusherOf(tier)?.mark;
@@ -108,6 +119,10 @@ export class SimulatedStorage {
       const { violation } = store.redis;
       const wrong = truth.lacking(content, tier, mark) ?? truth.revived(content, mark) ?? violation;
       if (wrong !== undefined) return `${tier}: ${wrong}`;
+      const hasSamples = this.isLocal || tier !== clusterOf(tier);
+      const lacking =
+        hasSamples && samples.compareStore(store.samples, this.isLocal ? undefined : tier, mark);
+      if (typeof lacking === 'string') return `${tier}: ${lacking}`;
       const isSound = hasRoom && !this.isLocal && !store.hasLostMuch;
       if (isSound && mark.lostUntil !== undefined) return `${tier}: a failover lost trimmed entries`;
     }

@@ -10,6 +10,7 @@ import type { FlushMark, LogPosition, StorageTarget, StoredRange, StoreOutcome }
 import type { KeyedCommand, RedisReply } from '@ringwatch/redis-client';
 import { Keyspace } from '@ringwatch/redis-keyspace';
 import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
+import { SimulatedPages } from './simulated-pages.ts';
 import { SimulatedRedis } from './simulated-redis.ts';
 
 interface Kept {
@@ -49,6 +50,8 @@ export class SimulatedStore {
   readonly taken = new Set<string>();
   isFailing = false;
   isSlow = false;
+  /** While true, a few commands to a shared store time out and arrive late. */
+  delaysCommands = true;
   server = 1;
   data = 1;
   /** The flush mark that a local store persists. */
@@ -64,6 +67,8 @@ export class SimulatedStore {
   readonly #written = new Map<string, LogPosition>();
   /** The store's packed tier. */
   readonly redis = new SimulatedRedis((key, value) => this.#set(this.redis.values, key, value));
+  /** The samples of the packed tier, or of a local store. */
+  readonly samples = new SimulatedPages((map, key, value) => this.#set(map, key, value));
   /** Undo records of host changes, in order. Reports carry their own write time. */
   readonly #journal: Change[] = [];
   /** The watermarks written to a shared store, with their times. */
@@ -109,6 +114,7 @@ export class SimulatedStore {
     this.hasLostMuch = true;
     this.hosts.clear();
     this.redis.values.clear();
+    this.samples.clear();
     this.#journal.length = 0;
     this.#deleted.clear();
     this.#written.clear();
@@ -125,7 +131,7 @@ export class SimulatedStore {
   #caller(scope: StorageTarget['scope'], isOver: () => boolean): Call {
     return (work, to) =>
       new Promise((resolve, reject) => {
-        if (scope === 'shared' && this.random.next() < LATE_PART) {
+        if (scope === 'shared' && this.delaysCommands && this.random.next() < LATE_PART) {
           this.#deliverLate(work);
           this.time.after(TIMEOUT_MS, () => {
             if (!isOver()) reject(new Fault('unavailable', 'the store timed out'));
@@ -153,8 +159,12 @@ export class SimulatedStore {
         call(() => reports.map((report) => this.#write(report, logged)), to),
       forget: (hostIds, deleted, to) => {
         const position = scope === 'local' ? undefined : deleted;
-        return call(() => void hostIds.map((hostId) => this.#forget(hostId, position)), to);
+        return call(() => {
+          for (const hostId of hostIds) this.#forget(hostId, position);
+          if (scope === 'local') this.samples.forget(hostIds, undefined);
+        }, to);
       },
+      ...(scope === 'local' && this.#sampleMethods(call)),
       identity: () => call(() => ({ server: String(this.server), data: String(this.data) })),
       point: (hostId, timestamp) => call(() => this.hosts.get(hostId)?.get(timestamp)?.report),
       range: (hostId, start, end, limit) => call(() => this.#range(hostId, start, end, limit)),
@@ -211,7 +221,11 @@ export class SimulatedStore {
       writeBytes: shareBytes / 8,
       gatherMs: PACKED_WINDOW_SECONDS * 1_000,
       write: (reports, options) => history.write(reports, options),
-      forget: (hostIds, deleted, to) => history.forget(hostIds, deleted, to),
+      forget: async (hostIds, deleted, to) => {
+        await history.forget(hostIds, deleted, to);
+        await call(() => this.samples.forget(hostIds, deleted), to);
+      },
+      ...this.#sampleMethods(call),
       identity: async () => {
         const identity = await history.identity();
         schemas.belongTo(identity);
@@ -221,6 +235,13 @@ export class SimulatedStore {
       range: (hostId, start, end, limit) => history.range(hostId, start, end, limit),
       readWatermark: () => call(() => this.#packedWatermarks.at(-1)?.index ?? 0),
       keepWatermark: (_logId, index) => this.#packedWatermarks.push({ index, atMs: this.time.nowMs }) > 0,
+    };
+  }
+
+  #sampleMethods(call: Call): Required<Pick<StorageTarget, 'writeSamples' | 'pages'>> {
+    return {
+      writeSamples: (hosts, { logged, to }) => call(() => this.samples.write(hosts, logged), to),
+      pages: (hostId, range) => call(() => this.samples.pages(hostId, range)),
     };
   }
 

@@ -53,7 +53,8 @@ export class Truth {
     if (known !== undefined)
       return known === outcome ? undefined : `entry ${index} has different outcomes: ${known} and ${outcome}`;
     this.#outcomes.set(index, outcome);
-    if (entry.kind !== 'carried') for (const status of statuses) this.#count(entry.kind, status);
+    if (entry.kind !== 'carried' && entry.kind !== 'samples')
+      for (const status of statuses) this.#count(entry.kind, status);
     for (const hostId of deletedHosts({ index, entry, statuses })) {
       this.hosts.delete(hostId);
       this.#forgottenAt.set(hostId, index);

@@ -1,0 +1,83 @@
+/** Bugs planted in the handling of imported samples. The replica simulation finds them. */
+import type { PlantedBug } from './planted-bug.ts';
+
+const SERIES = 'libs/partition/src/samples/active-series.ts';
+const TABLE = 'libs/partition/src/samples/series-table.ts';
+
+function bug(
+  id: string,
+  title: string,
+  why: string,
+  file: string,
+  find: string,
+  replace: string,
+): PlantedBug {
+  return { id, title, why, edits: [{ file, find, replace }] };
+}
+
+export const SAMPLE_BUGS: readonly PlantedBug[] = [
+  bug(
+    'samples-freed',
+    'series numbers from before a trim are accepted',
+    'Samples go to a freed number, or to the series that has it now.',
+    SERIES,
+    'return isSameHost && freedIndex <= asOf ?',
+    'return isSameHost ?',
+  ),
+  bug(
+    'samples-outdated',
+    'an outdated group is not proposed again',
+    'Its samples are neither stored nor refused.',
+    'libs/replica/src/log/sample-proposer.ts',
+    'if (outdated.length === 0) return index;',
+    'if (outdated.length >= 0) return index;',
+  ),
+  bug(
+    'samples-snapshot',
+    'a trim does not preserve series for the snapshot in progress',
+    'A restored replica lacks series that later entries use.',
+    SERIES,
+    'this.state.beforeChange?.(host); this.#count(table, -1); table.trim',
+    'this.#count(table, -1); table.trim',
+  ),
+  bug(
+    'samples-free-list',
+    'a restored table does not reuse free numbers',
+    'Replicas give a new series different numbers.',
+    TABLE,
+    'table.#listFreeNumbers();',
+    '',
+  ),
+  bug(
+    'samples-gap',
+    'the gap of a replaced store ignores samples',
+    'Queries report complete results although trimmed samples are lost.',
+    SERIES,
+    'return index < this.state.firstIndex ? until : Number.NEGATIVE_INFINITY;',
+    'return index < this.state.firstIndex ? until - 60 : Number.NEGATIVE_INFINITY;',
+  ),
+  bug(
+    'samples-deleted',
+    'samples of a deleted host are flushed for its successor',
+    'Their numbers name other series.',
+    'libs/replica/src/flush/flush-samples.ts',
+    'if (host === undefined || host.sinceIndex > entry.index) continue;',
+    'if (host === undefined) continue;',
+  ),
+  bug(
+    'samples-carry',
+    'samples are not carried forward',
+    'The log is trimmed past samples that an unreachable cluster lacks.',
+    'libs/replica/src/flush/carry.ts',
+    'await this.#copySamples(entries, span);',
+    '',
+  ),
+  bug(
+    'samples-unflushed',
+    'a scan skips the first unflushed entry',
+    'Queries miss acknowledged samples until they are flushed.',
+    'libs/replica/src/read/sample-tail.ts',
+    'located.filter(({ index }) => index > flushed);',
+    'located.filter(({ index }) => index > flushed).slice(1);',
+  ),
+];
