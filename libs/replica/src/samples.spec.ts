@@ -76,7 +76,7 @@ test('new series beyond a limit are refused, and the rest of the request is stor
   ]);
 });
 
-test('entries in flight count against a limit, and series stop counting when the log is trimmed', async () => {
+test('series count against a limit from their proposal until the log is trimmed', async () => {
   open({ seriesLimits: () => ({ seriesPerHostMax: ENTRY_SAMPLES + 1, seriesPerPartitionMax: 1e6 }) });
   await bench.clock.advance(1);
   const release = holdProposals();

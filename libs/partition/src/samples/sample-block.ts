@@ -29,7 +29,7 @@ export function viewOf(bytes: Uint8Array): DataView {
 }
 
 export class SampleBlock {
-  /** The leader's applied index when it encoded the block. Series numbers refer to the state at that index. */
+  /** The leader's applied index when it encoded the block. Series numbers refer to that state. */
   readonly asOf: number;
   /** For copies of earlier groups, the index of the oldest original entry. 0 for new samples. */
   readonly copiedFrom: number;

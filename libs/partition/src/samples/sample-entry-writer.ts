@@ -135,13 +135,12 @@ function resolveReferences(
 ): { readonly keys: ReadonlyMap<string, number>; readonly isNumbered: boolean } {
   if (references.length < to - from) references = new Int32Array(to - from);
   let keys: Map<string, number> | undefined;
-  let isNumbered = false;
+  let previous = -1;
   for (let i = from; i < to; i++) {
     const key = samples.keys[i] as string;
-    const number = table?.numberOf(key);
+    const number = table?.numberOf(key, previous + 1);
     if (number !== undefined) {
-      references[i - from] = number;
-      isNumbered = true;
+      references[i - from] = previous = number;
       continue;
     }
     keys ??= new Map();
@@ -149,7 +148,7 @@ function resolveReferences(
     if (position === undefined && admits(key)) keys.set(key, (position = keys.size));
     references[i - from] = position === undefined ? OMITTED : ~position;
   }
-  return { keys: keys ?? NO_KEYS, isNumbered };
+  return { keys: keys ?? NO_KEYS, isNumbered: previous >= 0 };
 }
 
 function timeBytesOf(spanMs: number): number {

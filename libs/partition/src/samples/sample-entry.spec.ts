@@ -77,7 +77,9 @@ test('an entry and a series table have the documented bytes', () => {
   ];
   expect(entry.toString('hex')).toBe(expected.join('').replaceAll(' ', ''));
   const table = state.series.tableOf(state.hosts.get('a'))?.save(3);
-  expect(table?.toString('hex')).toBe('03020202' + '0000027570' + '0000086d7b613d2231227d' + '05020132');
+  expect(table?.toString('hex')).toBe(
+    '03020202 0000027570 0000086d7b613d2231227d 05020132'.replaceAll(' ', ''),
+  );
 });
 
 test('random samples are decoded exactly, and the first value of a timestamp wins', () => {
@@ -101,7 +103,7 @@ test('random samples are decoded exactly, and the first value of a timestamp win
       for (const [i, timeMs] of timestamps.entries())
         found.set(`${key} ${timeMs}`, stale?.[i] === 1 ? 'stale' : values[i]);
     }
-    for (const [id, value] of expected) expect(found.get(id), id).toBe(value);
+    expect([...expected].filter(([id, value]) => !Object.is(found.get(id), value))).toEqual([]);
     expect(found.size).toBe(expected.size);
   }
 });

@@ -49,8 +49,9 @@ export class SeriesTable {
     return this.#keyLength;
   }
 
-  numberOf(key: string): number | undefined {
-    return this.#numbers.get(key);
+  /** @param guess a likely number. Senders keep their order, and a right guess avoids a cache miss. */
+  numberOf(key: string, guess = 0): number | undefined {
+    return guess < this.#keys.length && this.#keys[guess] === key ? guess : this.#numbers.get(key);
   }
 
   keyOf(number: number): string | undefined {

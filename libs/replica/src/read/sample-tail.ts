@@ -81,7 +81,7 @@ export class SampleTail {
     this.#weight += wanted.length === 0 ? 1 : wanted.length + state.series.countOf(host.hostId);
   }
 
-  /** Fills the series of every host. @throws {Fault} as `RetainedLog.read`; `out_of_range` asks for a retry. */
+  /** Fills the series of every host. @throws {Fault} as `RetainedLog.read`, `out_of_range` after a trim. */
   async read(): Promise<void> {
     const { state, retained } = this.replica;
     const { matchesKey = () => true, isSchemasOnly: isKeysOnly = false, pause } = this.scan;

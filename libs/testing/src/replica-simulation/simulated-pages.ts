@@ -1,4 +1,4 @@
-/** The samples of a simulated store. Its pages are not in the production format, which a replica never reads. */
+/** The samples of a simulated store. Its pages are JSON, because a replica never decodes a page. */
 import type { LogPosition } from '@ringwatch/replica';
 import type { HostSeries, PageRange, SampleCounts, SampleSeries, StoredPages } from '@ringwatch/samples';
 
