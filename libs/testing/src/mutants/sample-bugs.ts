@@ -18,11 +18,11 @@ function bug(
 export const SAMPLE_BUGS: readonly PlantedBug[] = [
   bug(
     'samples-freed',
-    'series numbers from before a trim are accepted',
-    'Samples go to a freed number, or to the series that has it now.',
-    SERIES,
-    'return isSameHost && freedIndex <= asOf ?',
-    'return isSameHost ?',
+    'a trim frees series that the first retained entry uses',
+    'Its samples lose their keys.',
+    TABLE,
+    '(this.#lastIndexes[number] as number) >= firstIndex',
+    '(this.#lastIndexes[number] as number) > firstIndex',
   ),
   bug(
     'samples-outdated',
@@ -34,11 +34,11 @@ export const SAMPLE_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     'samples-snapshot',
-    'a trim does not preserve series for the snapshot in progress',
-    'A restored replica lacks series that later entries use.',
-    SERIES,
-    'this.state.beforeChange?.(host); this.#count(table, -1); table.trim',
-    'this.#count(table, -1); table.trim',
+    'a snapshot omits the times of logged samples',
+    'A restored replica does not know which samples were trimmed.',
+    'libs/partition/src/snapshot.ts',
+    '...(steps.length > 0 && { sampleSteps: steps }),',
+    '',
   ),
   bug(
     'samples-free-list',
@@ -58,11 +58,11 @@ export const SAMPLE_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     'samples-deleted',
-    'samples of a deleted host are flushed for its successor',
-    'Their numbers name other series.',
-    'libs/replica/src/flush/flush-samples.ts',
-    'if (host === undefined || host.sinceIndex > entry.index) continue;',
-    'if (host === undefined) continue;',
+    'a deletion keeps the series of its host',
+    'They count against the limit of the partition.',
+    'libs/partition/src/partition-state.ts',
+    'this.series.remove(host);',
+    '',
   ),
   bug(
     'samples-carry',
