@@ -9,7 +9,16 @@ load 10s
   other{host="a"} 5x100
   early{host="a"} 1 stale
   later{host="a"} _ _ 2
+  broken_bucket{le="1"} 9 9
+  broken_bucket{le="2"} NaN 1
+  broken_bucket{le="3"} 4 9
+  broken_bucket{le="+Inf"} 10 10
 
+eval instant at 0 histogram_quantile(0.5, broken_bucket)
+  {} 3
+eval instant at 10s histogram_quantile(2, broken_bucket)
+  expect no_info
+  {} +Inf
 eval instant at 100s sum_over_time(level[30s:10s])
   {host="a"} 27
 eval instant at 105s sum_over_time(level[30s:10s] offset 9s)
@@ -50,7 +59,7 @@ eval instant at 0 -2 ^ 2 + 0x10 + 1_000 + 1m
 test('subqueries, duration expressions, name collisions and UTF-8 names have the right values', async () => {
   const outcomes = await runScript(SCRIPT);
   expect(outcomes.filter(({ status }) => status !== 'passed')).toEqual([]);
-  expect(outcomes).toHaveLength(17);
+  expect(outcomes).toHaveLength(19);
 });
 
 describe('limits', () => {

@@ -28,12 +28,23 @@ export function bucketQuantile(q: number, { bounds, counts }: Buckets): number {
   const total = counts.at(-1) as number;
   if (bounds.at(-1) !== Infinity || bounds.length < 2 || total === 0) return Number.NaN;
   const rank = q * total;
-  const bucket = counts.findIndex((count) => count >= rank);
-  if (bucket < 0 || bucket === bounds.length - 1) return bounds.at(-2) as number;
+  const bucket = bucketOfRank(rank, counts);
+  if (bucket === bounds.length - 1) return bounds.at(-2) as number;
   const [upper, count] = [bounds[bucket] as number, counts[bucket] as number];
   if (bucket === 0 && upper <= 0) return upper;
   const [lower, below] = [bounds[bucket - 1] ?? 0, counts[bucket - 1] ?? 0];
   return lower + (upper - lower) * ((rank - below) / (count - below));
+}
+
+/** A binary search, as in Prometheus. If a count is NaN, a linear search could find another bucket. */
+function bucketOfRank(rank: number, counts: readonly number[]): number {
+  let [low, high] = [0, counts.length - 1];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((counts[middle] as number) >= rank) high = middle;
+    else low = middle + 1;
+  }
+  return low;
 }
 
 /** The estimated fraction of the observations between two values. */

@@ -188,9 +188,10 @@ function histogramQuantile(
   step: number,
   labels: Labels,
 ): number {
-  if (buckets.bounds.at(-1) === Infinity && repairCounts(buckets)) {
+  const q = scalars[0]?.[step] as number;
+  if (q >= 0 && q <= 1 && buckets.bounds.at(-1) === Infinity && repairCounts(buckets)) {
     const message = 'input to histogram_quantile needed to be fixed for monotonicity';
     evaluation.annotate('info', `${message} (see ${MONOTONICITY_HELP})${forMetric(labels)}`, input.position);
   }
-  return bucketQuantile(scalars[0]?.[step] as number, buckets);
+  return bucketQuantile(q, buckets);
 }
