@@ -32,7 +32,9 @@ export interface HostSampleTimes {
   reportedMs: number;
   /** True while the host has no data except results of rules. Such a host is not listed. */
   isDerived: boolean;
-  /** Set once a series of the host may have had the label `host_name`, so that its `instance` may be any. */
+  /**
+   * Set once a series of the host may have had the label `host_name`, so `instance` does not prove the host.
+   */
   hasHostName?: true;
 }
 

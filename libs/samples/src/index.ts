@@ -10,7 +10,7 @@ export {
 export { addSampleLine, hostOfKey, isSampleLine, toSampleLines, type SampleLine } from './sample-line.ts';
 export { inTimeOrder, mergeSeries, type HostSeries, type SampleSeries } from './sample-series.ts';
 export type { PageRange, SampleCounts, StoredPage, StoredPages } from './sample-store.ts';
-export { hostOfSeries, isPseudoHost, type LabelLookup } from './series-host.ts';
+export { hasHostName, hostOfSeries, isPseudoHost, type LabelLookup } from './series-host.ts';
 export { decodeSampleBatch, encodeSampleBatch } from './sample-wire.ts';
 export { splitSamples, type SamplePortion } from './split-samples.ts';
 export { MemoryPages } from './pages/memory-pages.ts';

@@ -28,3 +28,8 @@ function withoutPort(instance: string): string {
   if (host.startsWith('[') && host.endsWith(']')) return host.slice(1, -1);
   return host.includes(':') ? instance : host;
 }
+
+/** False only if a canonical series key lacks the label `host_name`. It does not parse the key. */
+export function hasHostName(key: string): boolean {
+  return key.includes('host_name="');
+}

@@ -5,6 +5,7 @@ import { loadReport } from '@ringwatch/replica/fake';
 import { MemoryPages, type HostSamples } from '@ringwatch/samples';
 import { expect, test } from 'vitest';
 import { HostFinder } from './host-finder.ts';
+import { readSpan } from './stored-span.ts';
 
 test('the hosts of local partitions are found once, although another store is unreachable', async () => {
   const clock = new FakeClock();
@@ -62,4 +63,17 @@ test('the span of stored samples is restored, unless the log knows it or deleted
   await clock.advance(60_000);
   await finder.stop();
   expect(found).toEqual({ lost: [0, 199], resumed: [0, 199] });
+});
+
+test('the span has a sample of a series with host_name from the middle of the range', async () => {
+  const clock = new FakeClock();
+  const pages = new MemoryPages(clock);
+  const seriesOf = (key: string, ...hoursAgo: number[]) => {
+    const timestamps = Float64Array.from(hoursAgo, (hours) => clock.nowMs() - hours * 3_600_000);
+    return { key, timestamps, values: timestamps };
+  };
+  const series = [seriesOf('a', 3, 2, 1), seriesOf('b{host_name="h"}', 2)];
+  await pages.writeSamples([{ hostId: 'h', series }], { retentionMs: () => 86_400_000 });
+  const span = await readSpan(pages as never, 'h', Infinity, clock.nowMs());
+  expect(span?.keys).toContain('b{host_name="h"}');
 });

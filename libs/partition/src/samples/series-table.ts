@@ -9,6 +9,7 @@
  * Hot path: the table is mutated in place, and has no object per series besides its key.
  */
 import { ByteReader, ByteWriter } from '@ringwatch/metrics/internal';
+import { hasHostName } from '@ringwatch/samples';
 import { readKeys, writeKeys } from './key-list.ts';
 import { viewOf, type SampleGroup } from './sample-block.ts';
 
@@ -160,7 +161,7 @@ export class SeriesTable {
     this.#keys[number] = key;
     this.#numbers.set(key, number);
     this.#keyLength += key.length;
-    this.hasHostName ||= key.includes('host_name="');
+    this.hasHostName ||= hasHostName(key);
     this.#savedKeys = undefined;
     return number;
   }

@@ -51,6 +51,14 @@ test('an imported series with the labels of a reported series is merged with it'
   expect(await data({ kind: 'series', selectors: ['load{role="web"}'] })).toEqual([twin]);
 });
 
+test('an instance matcher reads no other host, unless that host has series with host_name', async () => {
+  const { bench, data } = await fleet();
+  const scans = bench.benches.map(({ replica }) => vi.spyOn(replica, 'scanSamples'));
+  expect((await data({ expression: '{instance="10.0.0.7:80"}' })).result).toHaveLength(2);
+  const hosts = scans.flatMap(({ mock }) => mock.calls.flatMap(([scan]) => scan.hosts));
+  expect(hosts.map(({ hostId }) => hostId)).toEqual(['db-1']);
+});
+
 test('listings cover pages and the log, within their range', async () => {
   const { data, startMs } = await fleet();
   const valuesOf = (name: string, request = {}) => data({ kind: 'label_values', name, ...request });
