@@ -1,6 +1,6 @@
 /** Queries over pages and the log must equal the same queries over series in memory, without kernels. */
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import { evaluate, parse, type EvaluateOptions } from '@ringwatch/promql';
+import { evaluate, formatLabels, parse, type EvaluateOptions } from '@ringwatch/promql';
 import { expect, test } from 'vitest';
 import { ScanSeriesSource } from '../promql/select-series.ts';
 import { QueryBench } from '../query-bench.suite.ts';
@@ -49,7 +49,7 @@ const EXPRESSIONS = [
 async function resultOf(expression: string, options: EvaluateOptions): Promise<unknown> {
   const { value } = await evaluate(parse(expression), options);
   return ('series' in value ? value.series : []).map(({ labels, timestamps, values }) => [
-    Object.entries(labels).sort().join(),
+    formatLabels(labels),
     timestamps.join(),
     Array.from(values, (one) => one.toPrecision(9)).join(),
   ]);
