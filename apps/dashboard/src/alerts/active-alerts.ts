@@ -9,7 +9,7 @@ export interface ActiveAlert extends Alert {
   readonly rule: AlertRule;
   readonly level: AlertLevel;
   readonly activeAtMs: number;
-  /** Undefined if the alert has no label `instance`. */
+  /** Undefined if no label of the alert names a host. */
   readonly hostId: string | undefined;
 }
 
@@ -28,9 +28,15 @@ export function activeAlerts(groups: readonly RuleGroup[]): ActiveAlert[] {
 }
 
 function activeAlertOf(alert: Alert, rule: AlertRule): ActiveAlert {
-  const { severity, instance } = alert.labels;
+  const { severity } = alert.labels;
   const level = LEVELS.find((each) => each === severity?.toLowerCase()) ?? 'warning';
-  return { ...alert, rule, level, activeAtMs: Date.parse(alert.activeAt), hostId: instance };
+  return { ...alert, rule, level, activeAtMs: Date.parse(alert.activeAt), hostId: hostOf(alert.labels) };
+}
+
+/** The `instance` of a report is its host. An imported series names its host as `hostOfSeries` defines. */
+function hostOf({ job, instance, host_name: name, host }: Labels): string | undefined {
+  if (job === 'ringwatch') return instance;
+  return name || instance?.replace(/^\[(.*)\](?::\d+)?$|^([^:]*):\d+$/, '$1$2') || host;
 }
 
 /** Groups the firing alerts by host, in their given order. */

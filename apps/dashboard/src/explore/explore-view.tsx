@@ -8,7 +8,8 @@ import { lastSeconds, refreshMsFor, stepFor } from '../chart/query-steps.ts';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
 import { usePolled } from '../chart/use-polled.ts';
-import { navigate, RANGES, type ExploreRoute, type TimeSpan } from '../route.ts';
+import { CARDINALITY, formatRoute, navigate, RANGES, type ExploreRoute, type TimeSpan } from '../route.ts';
+import { followLink } from '../shell/host-link.tsx';
 import { useReports } from '../shell/use-reports.ts';
 import { Examples } from './examples.tsx';
 import { ExploreResult, ResultOptions } from './explore-result.tsx';
@@ -36,7 +37,15 @@ export function ExploreView({ route }: { readonly route: ExploreRoute }): JSX.El
   return (
     <main class="page" aria-busy={loading}>
       <div class="page-head range-head">
-        <h1>Explore</h1>
+        <div class="host-title">
+          <h1>Explore</h1>
+          <a
+            href={formatRoute(CARDINALITY)}
+            onClick={(event) => followLink(event, () => navigate(CARDINALITY))}
+          >
+            Cardinality
+          </a>
+        </div>
         <RangeControls route={route} span={span}>
           <button type="button" class="button" onClick={() => zoomOut(span())}>
             Zoom out

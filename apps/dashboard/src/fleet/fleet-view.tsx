@@ -50,6 +50,7 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
     navigate({ ...route, tablePage: 1, ...part }, how);
   };
   const few = hosts.length <= FEW_HOSTS;
+  const isStrip = few && route.view === 'map' && hosts.length > 0;
   return (
     <main
       class={few || route.view === 'table' ? 'page' : 'page filling'}
@@ -79,6 +80,7 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
             {...{ store, root, scale, thresholds, version, frozen }}
             stripHeight={few ? stripHeight(hosts.length) : undefined}
           />
+          {isStrip && <SampleHosts route={route} />}
           {few && <TrendCharts hostIds={hosts.map(({ id }) => id).sort()} />}
           {named.length > 1 && (
             <FleetOverview {...{ route, thresholds, all }} metric={store.metric} hosts={named} />
@@ -88,7 +90,7 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
       {route.view === 'table' && hosts.length > 0 && (
         <FleetTable store={store} hosts={hosts} route={route} change={change} />
       )}
-      {frozen === undefined && <SampleHosts route={route} />}
+      {!isStrip && <SampleHosts route={route} />}
     </main>
   );
 }

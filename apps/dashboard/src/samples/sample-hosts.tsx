@@ -44,10 +44,10 @@ export function SampleFleet({ route }: Props): JSX.Element {
   );
 }
 
-/** The section below the hosts that have reports. It is empty if there are no other hosts. */
+/** The section below the hosts that have reports. It is empty without other hosts, and in the past. */
 export function SampleHosts({ route }: Props): JSX.Element | null {
   const polled = useSampleHosts();
-  return polled.value?.length ? <HostTable route={route} polled={polled} /> : null;
+  return polled.value?.length && !route.frozen ? <HostTable route={route} polled={polled} /> : null;
 }
 
 function HostTable({

@@ -54,7 +54,7 @@ export function Header(): JSX.Element {
         <ViewLink to={ALERTS} title="Alerts">
           <AlertCount />
         </ViewLink>
-        <ViewLink to={CARDINALITY} title="Series" />
+        <ViewLink to={CARDINALITY} title="Series" isOptional />
         {rights.includes('read:*') && <ViewLink to={SYSTEM} title="System" />}
         {rights.includes('read:*') && <ViewLink to={CLUSTER} title="Brokers" />}
         {rights.includes('configure') && <ViewLink to={CONFIGURATION} title="Config" />}
@@ -74,12 +74,15 @@ export function Header(): JSX.Element {
 interface ViewLinkProps {
   readonly to: Route;
   readonly title: string;
+  /** If true, a narrow header omits the link. */
+  readonly isOptional?: boolean;
   readonly children?: ComponentChildren;
 }
 
-function ViewLink({ to, title, children }: ViewLinkProps): JSX.Element {
+function ViewLink({ to, title, isOptional, children }: ViewLinkProps): JSX.Element {
   return (
     <a
+      class={isOptional ? 'optional' : undefined}
       href={formatRoute(to)}
       aria-current={route.value.page === to.page ? 'page' : undefined}
       onClick={(event) => followLink(event, () => navigate(to))}

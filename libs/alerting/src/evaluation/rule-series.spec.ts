@@ -166,3 +166,17 @@ test('a recording rule survives the round trip through a document, and gets no s
   const rule = recording('key', { name: 'job:up:sum', order: 3 });
   expect(ruleOf('key', documentOf(rule), { builtIn: [] })).toEqual(rule);
 });
+
+test.each<[Record<string, string>, boolean]>([
+  [{ instance: 'web:9100', job: 'node' }, true],
+  [{ instance: 'web:9100', job: 'ringwatch' }, false],
+  [{ instance: 'web', host_name: 'secret' }, false],
+  [{ job: 'batch' }, false],
+])('a caller that may read web and job:batch sees an alert with %j: %s', async (labels, isSeen) => {
+  const bench = new Bench([testRule('Hot')]);
+  bench.samplesOf = () => [{ labels, value: 1 }];
+  await bench.after();
+  const mayRead = (hostId: string): boolean => ['web', 'job:batch'].includes(hostId);
+  const { data } = encodeRules(bench.evaluator.statuses, { mayRead, bytesMax: Infinity });
+  expect(data.includes('firing')).toBe(isSeen);
+});

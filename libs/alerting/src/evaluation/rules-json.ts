@@ -1,5 +1,6 @@
 /** Encodes rules and alerts as the field `data` of Prometheus' `/api/v1/rules`. */
 import { compareText } from '@ringwatch/promql';
+import { hostOfSeries, isPseudoHost } from '@ringwatch/samples';
 import { stateOf, type Alert } from '../rule-state.ts';
 import { byOrder } from '../rule.ts';
 import type { RuleStatus } from './rule-evaluator.ts';
@@ -21,9 +22,8 @@ export function encodeRules(
   { mayRead, bytesMax }: RulesJsonOptions,
 ): { readonly data: string; readonly omitted: number } {
   const isVisible = (alert: Alert): boolean => {
-    const { instance } = alert.labels;
     if (stateOf(alert) === 'resolved') return false;
-    return mayRead === undefined || (instance !== undefined && mayRead(instance));
+    return mayRead === undefined || hostsOf(alert).some((hostId) => mayRead(hostId));
   };
   const ordered = statuses.toSorted((a, b) => byOrder(a.rule, b.rule));
   const listed = ordered.map((status) => {
@@ -42,6 +42,14 @@ export function encodeRules(
     }
   }
   return { data: JSON.stringify({ groups }), omitted };
+}
+
+/** The `instance` of a report is its host. Other alerts may come from reports or from imported series. */
+function hostsOf({ labels }: Alert): string[] {
+  const [{ instance, job }, imported] = [labels, hostOfSeries((name) => labels[name])];
+  const ofReports = instance === undefined ? [] : [instance];
+  if (job === 'ringwatch' || isPseudoHost(imported)) return ofReports;
+  return labels['host_name'] === undefined ? [...ofReports, imported] : [imported];
 }
 
 function groupsJson(listed: readonly { readonly status: RuleStatus; readonly json: object }[]): object[] {
