@@ -199,6 +199,12 @@ export class StorageRoutes {
     return [...tiers];
   }
 
+  /** Returns the period from which a tier no longer holds the host's history; undefined while it does. */
+  endOf(hostId: string, tier: string): RoutePeriod | undefined {
+    const last = this.#tables.findLastIndex((table) => table.destinationOf(hostId).history === tier);
+    return this.#tables[last + 1]?.period;
+  }
+
   /** Starts a new period. Returns false and does nothing if its routes equal the current routes. */
   change(period: RoutePeriod): boolean {
     const last = (this.#tables.at(-1) as RouteTable).period;

@@ -221,6 +221,11 @@ export interface FlushMark {
 export interface History {
   readonly target: StorageTarget;
   readonly mark: () => FlushMark | undefined;
+  /**
+   * Set if this log never routed the host to the target. The target can then hold only reports of an earlier
+   * log, which were written before this time, in Unix seconds.
+   */
+  readonly inheritedUntil?: number;
 }
 
 export const HOUR_SECONDS = 3_600;

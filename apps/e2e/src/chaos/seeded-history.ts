@@ -27,12 +27,15 @@ const QUERIES = [
 
 export class SeededHistory {
   readonly #trial: Trial;
-  readonly #end = Math.floor(Date.now() / 1_000);
-  readonly #start = this.#end - ROWS * STEP_SECONDS;
+  readonly #start: number;
+  readonly #end: number;
   #expected: readonly string[] = [];
 
   private constructor(trial: Trial) {
     this.#trial = trial;
+    // With Redis, queries read reports that are older than the cluster from the raw tier, which is slow.
+    this.#start = Math.floor(Date.now() / 1_000) - (trial.redis === undefined ? ROWS * STEP_SECONDS : 0);
+    this.#end = this.#start + ROWS * STEP_SECONDS;
   }
 
   /** Sends random values, which do not compress, so that they dominate the size of the stores. */

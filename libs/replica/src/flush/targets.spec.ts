@@ -111,6 +111,17 @@ test('both tiers of an unreachable cluster share one copy in the log', async () 
   expect(bench.replica.targets.waitingBytes).toBeLessThan(1.1 * once);
 });
 
+test('a former target can hold only older reports of a host that appeared after the route changed', async () => {
+  bench = new RoutedBench();
+  await bench.submit(report('db-1', bench.now));
+  await bench.route(TO_SECOND);
+  await bench.submit(report('db-2', bench.now));
+  const boundsOf = (hostId: string) =>
+    bench.replica.targets.historiesOf(hostId).map((one) => one.inheritedUntil);
+  expect(boundsOf('db-1')).toEqual([undefined, undefined]);
+  expect(boundsOf('db-2')).toEqual([expect.closeTo(bench.now - 2, -1), undefined]);
+});
+
 test('an unreachable cluster blocks only its own hosts, and later gets all their reports', async () => {
   bench = new RoutedBench();
   await bench.route(TO_SECOND);

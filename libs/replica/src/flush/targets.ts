@@ -136,7 +136,13 @@ export class Targets {
     const isOver = (tier: string, { since, sinceMs }: RoutePeriod): boolean =>
       since <= sinceIndex || sinceMs + this.#targetOf(tier).retentionMs(hostId) + AHEAD_MS_MAX < nowMs();
     const tiers = this.#isAlone ? [MAIN_CLUSTER] : state.routes.historiesOf(hostId, isOver);
-    return tiers.map((tier) => ({ target: this.#targetOf(tier), mark: () => this.markOf(tier) }));
+    const createdAt = tiers.length > 1 ? state.hosts.get(hostId)?.sinceIndex : undefined;
+    return tiers.map((tier) => {
+      const history = { target: this.#targetOf(tier), mark: () => this.markOf(tier) };
+      const end = createdAt === undefined ? undefined : state.routes.endOf(hostId, tier);
+      if (end === undefined || end.since > (createdAt as number)) return history;
+      return { ...history, inheritedUntil: end.sinceMs / 1_000 };
+    });
   }
 
   /** Returns the target that holds a host's entire history, or undefined if it is split. */

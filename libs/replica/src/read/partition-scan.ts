@@ -118,8 +118,11 @@ export class PartitionScan {
   }
 
   /** Never rejects. */
-  async #readPage({ host, histories, storeEnd }: HostTail, position: number, start: number): Promise<Page> {
+  async #readPage(tail: HostTail, position: number, start: number): Promise<Page> {
+    const { host, histories } = tail;
     const history = histories[position];
+    // A new cluster starts on the raw tier, whose reports are slow to decode and also in packed history.
+    const storeEnd = Math.min(tail.storeEnd, history?.inheritedUntil ?? Infinity);
     if (history === undefined || start >= storeEnd) return EMPTY_PAGE;
     const read = this.#storeReadOf(history);
     read.end = Math.max(read.end, storeEnd);
