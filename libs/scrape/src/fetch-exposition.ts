@@ -53,7 +53,7 @@ export async function fetchExposition(
     response?.destroy();
     if (error instanceof Fault) throw error;
     if (!attempt.signal.aborted) throw failed(`the request failed: ${describeError(error)}`);
-    const remedy = 'check the target or raise --scrape-timeout-ms';
+    const remedy = 'check the target, or raise --scrape-timeout-ms and --scrape-interval-ms';
     throw new Fault('deadline_exceeded', `no complete response within ${timeoutMs} ms; ${remedy}`);
   } finally {
     cancelTimer();

@@ -46,6 +46,7 @@ describe('on a system that the launcher started', () => {
     ['guides/configuration.md', 5],
     ['guides/alerts.md', 0],
     ['operations/backup-and-restore.md', 0],
+    ['guides/scraping.md', 1],
     ['getting-started.md', 3],
   ])(
     'the examples of %s succeed and print the documented output',
