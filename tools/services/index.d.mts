@@ -123,7 +123,7 @@ export function startPrometheus(options?: { readonly configuration?: string }): 
 export function startVmagent(options: {
   /** The text of a prometheus.yml. */
   readonly configuration: string;
-  readonly writeUrl: string;
+  readonly flags: readonly string[];
 }): Promise<Server | Missing>;
 export function startVmalert(options: {
   readonly datasourceUrl: string;

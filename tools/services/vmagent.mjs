@@ -7,11 +7,10 @@ import { dataFolder, freePort, startProcess } from './server-process.mjs';
 const PROBE_TIMEOUT_MS = 1_000;
 
 /**
- * Starts a vmagent that scrapes as `configuration` (the text of a prometheus.yml) says, and writes to
- * `writeUrl`.
+ * Starts a vmagent. `configuration` is the text of a prometheus.yml, and `flags` name the remote write URL.
  * @returns `{ url, port, pid, stop(), kill(), pause(), resume() }`, or `{ reason }` if it is unavailable
  */
-export async function startVmagent({ configuration, writeUrl }) {
+export async function startVmagent({ configuration, flags }) {
   const program = await ensurePrometheusProgram('vmagent');
   if (program.reason !== undefined) return program;
   const data = await dataFolder(undefined, 'vmagent');
@@ -24,7 +23,7 @@ export async function startVmagent({ configuration, writeUrl }) {
     folder: data,
     args: [
       `-promscrape.config=${file}`,
-      `-remoteWrite.url=${writeUrl}`,
+      ...flags,
       `-remoteWrite.tmpDataPath=${join(data.path, 'queue')}`,
       `-httpListenAddr=127.0.0.1:${port}`,
       '-loggerLevel=WARN',

@@ -87,7 +87,12 @@ async function startSenders(
   const configuration = JSON.stringify({ ...scraping('prometheus'), remote_write: [write] });
   return [
     keep(await services.startPrometheus({ configuration })),
-    keep(await services.startVmagent({ configuration: JSON.stringify(scraping('vmagent')), writeUrl: url })),
+    keep(
+      await services.startVmagent({
+        configuration: JSON.stringify(scraping('vmagent')),
+        flags: [`-remoteWrite.url=${url}`],
+      }),
+    ),
   ];
 }
 

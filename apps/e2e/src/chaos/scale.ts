@@ -10,6 +10,7 @@ import { clusterAt, leave, memberAt, settled } from '../cluster/cluster-state.ts
 import { appMain } from '../system.ts';
 import { ready, SMALL_LOG } from './clusters.ts';
 import { LiveSubscriber } from './live-subscriber.ts';
+import { checkSampleRoutes } from './sample-routes.ts';
 import { BOTH_STORES, MIB, within, type Scenario } from './scenario.ts';
 import { SeededHistory } from './seeded-history.ts';
 import type { Trial } from './trial.ts';
@@ -105,7 +106,9 @@ export const scaleUpgrade: Scenario = {
     await history.record(first);
     const shrunk = sizes.findIndex((bytes, i) => dataBytesOf(trial, cluster, i) < bytes);
     if (shrunk >= 0) throw new Error(`broker ${shrunk + 1} dropped data before the cluster was finalised`);
+    await checkSampleRoutes(trial, first, false);
     await finalise(first);
+    await checkSampleRoutes(trial, first, true);
     await freed(trial, cluster, sizes, 3 / 5);
     await trial.unload(load);
     const { sent, asked } = await clients.undisturbed();

@@ -1,0 +1,67 @@
+/** The snippets of the guide "Use ringwatch with Prometheus" work with the real senders. */
+import { mkdtempSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { OTLPMetricExporter } from '@opentelemetry/exporter-metrics-otlp-proto';
+import { MeterProvider, PeriodicExportingMetricReader } from '@opentelemetry/sdk-metrics';
+import { BrokerQueries } from '@ringwatch/broker-client';
+import { stopAll, type ChildApp } from '@ringwatch/testing';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import * as services from '../../../../tools/services/index.mjs';
+import { BrokerCluster } from '../cluster/broker-cluster.ts';
+
+const GUIDE = readFileSync(new URL('../../../../docs/guides/prometheus.md', import.meta.url), 'utf8');
+const PATIENCE = { timeout: 90_000, interval: 500 };
+let broker: ChildApp;
+let snippets: string[];
+
+beforeAll(async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-guide-'));
+  broker = (await BrokerCluster.start(1, folder, ['--partitions', '2'])).brokers[0] as ChildApp;
+  const localised = GUIDE.replaceAll('http://127.0.0.1:7101', broker.http);
+  snippets = Array.from(localised.matchAll(/```\w+\n(.*?)```/gs), ([, text]) => text as string);
+});
+
+afterAll(stopAll);
+
+async function valuesOf(expression: string): Promise<string[]> {
+  const queries = new BrokerQueries({ brokers: [broker.grpc] });
+  const response = await queries.query({ expression }).finally(() => queries.close());
+  return (response.json() as { result: { value: [number, string] }[] }).result.map(({ value }) => value[1]);
+}
+
+function scraping(job: string): string {
+  const target = { targets: [new URL(broker.http).host] };
+  const jobs = [{ job_name: job, scrape_interval: '1s', static_configs: [target] }];
+  return `scrape_configs: ${JSON.stringify(jobs)}\n`;
+}
+
+test('Prometheus and vmagent forward their scrapes', { timeout: 180_000 }, async () => {
+  const [first, second, command = ''] = snippets;
+  const started = await Promise.all([
+    services.startPrometheus({ configuration: scraping('first') + first }),
+    services.startPrometheus({ configuration: scraping('second') + second }),
+    services.startVmagent({
+      configuration: scraping('vmagent'),
+      flags: command.replaceAll("'", '').match(/-remoteWrite\.\S+/g) ?? [],
+    }),
+  ]);
+  for (const server of started) if (server.reason === undefined) onTestFinished(() => server.kill());
+  expect(started.flatMap(({ reason }) => reason ?? [])).toEqual([]);
+  const all = 'up{job=~"first|vmagent"} or up{job="second",replica="a"}';
+  await expect.poll(() => valuesOf(all), PATIENCE).toEqual(['1', '1', '1']);
+});
+
+test('the OpenTelemetry SDK finds the broker through its environment', async () => {
+  for (const [, name, value] of (snippets[3] ?? '').matchAll(/export (\w+)='?([^'\n]+)/g))
+    vi.stubEnv(name as string, value);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(process.env['OTEL_EXPORTER_OTLP_METRICS_ENDPOINT']).toContain(broker.http);
+  const reader = new PeriodicExportingMetricReader({ exporter: new OTLPMetricExporter() });
+  const provider = new MeterProvider({ readers: [reader] });
+  onTestFinished(() => provider.shutdown());
+  provider.getMeter('shop').createCounter('orders').add(3);
+  await expect
+    .poll(() => provider.forceFlush().then(() => valuesOf('orders_total')), PATIENCE)
+    .toEqual(['3']);
+});
