@@ -42,7 +42,9 @@ export const scaleOut: Scenario = {
   stores: BOTH_STORES,
   unguarded: 'its PromQL queries present no token',
   async run(trial) {
-    const store = trial.redis === undefined ? [] : ['--redis-url', trial.redis.url];
+    // With Redis, every built-in rule would fetch all seeded data, which overloads six brokers on one
+    // machine.
+    const store = trial.redis === undefined ? [] : ['--redis-url', trial.redis.url, '--no-evaluate-rules'];
     const cluster = await BrokerCluster.start(3, trial.folder, [...FLAGS, ...store]);
     const { brokers } = cluster;
     // The first broker is never stopped, because the load and the subscription use it.
