@@ -80,6 +80,18 @@ export class ProtoReader {
     else this.fail(`wire type ${wireType} is not supported`);
   }
 
+  /** Skips the fields at the cursor that have this one-byte tag and are shorter than 128 bytes. */
+  skipShortFields(tag: number): void {
+    const { bytes, end } = this;
+    let { at } = this;
+    while (at + 2 <= end && bytes[at] === tag) {
+      const length = bytes[at + 1] as number;
+      if (length >= 0x80 || at + 2 + length > end) break;
+      at += 2 + length;
+    }
+    this.at = at;
+  }
+
   /** Reads a string field. Invalid UTF-8 is replaced. */
   text(): string {
     const end = this.fieldEnd();

@@ -42,7 +42,9 @@ function readSeries(builder: RequestBuilder): void {
     if (tag === SAMPLE) builder.readSample();
     else if (tag === LABEL) {
       if (from < 0) from = start;
-      to = reader.at = reader.fieldEnd();
+      reader.at = reader.fieldEnd();
+      reader.skipShortFields(tag);
+      to = reader.at;
     } else if (tag === EXEMPLAR || tag === HISTOGRAM) {
       reader.at = reader.fieldEnd();
       if (tag === EXEMPLAR) builder.exemplars++;
