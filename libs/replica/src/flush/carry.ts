@@ -41,7 +41,6 @@ type Remember = (mark: FlushMark) => Promise<void>;
 /** One target's share of the reports, when there are several targets. */
 export interface OwnReports {
   readonly takes: TakesHost;
-  readonly takesSamples: TakesHost;
   /** See {@link Carrier.carry}. */
   readonly carry: (mark: FlushMark, remember: Remember) => Promise<void>;
   /** True while this target alone keeps the log from trimming a large part that other targets have. */

@@ -15,18 +15,19 @@ import type { FlusherOptions } from './flusher-options.ts';
  */
 export async function flushSamples(
   entries: readonly RetainedEntry[],
-  { state, target, own, logger }: FlusherOptions,
+  { samples, target, logger }: FlusherOptions,
   write: TargetWrite,
   slices: TimeSlices,
 ): Promise<void> {
   const first = entries.find(({ entry }) => entry.kind === 'samples');
-  if (first === undefined || target.writeSamples === undefined) return;
+  if (first === undefined || samples === undefined || target.writeSamples === undefined) return;
+  const { state, takes } = samples;
   const byHost = new Map<HostRecord, SampleGroup[]>();
   for (const entry of entries) {
     for (const group of acceptedGroups(entry)) {
       const host = state.hosts.get(group.hostId);
       if (host === undefined || host.sinceIndex > entry.index) continue;
-      if (own()?.takesSamples(host.hostId, entry.index) === false) continue;
+      if (!takes(host.hostId, entry.index)) continue;
       const groups = byHost.get(host);
       if (groups === undefined) byHost.set(host, [group]);
       else groups.push(group);

@@ -5,7 +5,7 @@ import type { PartitionState } from '@ringwatch/partition';
 import type { OwnReports } from './carry.ts';
 import type { FlushMark, StorageTarget } from '../ports.ts';
 import type { RefusedReports } from './refused-reports.ts';
-import type { RetainedLog } from '../log/retained-log.ts';
+import type { RetainedLog, TakesHost } from '../log/retained-log.ts';
 
 export interface FlusherOptions {
   readonly clock: Clock;
@@ -13,10 +13,12 @@ export interface FlusherOptions {
   readonly logger: Logger;
   readonly retained: RetainedLog;
   readonly target: StorageTarget;
-  readonly state: Pick<
-    PartitionState,
-    'appliedIndex' | 'firstIndex' | 'forgottenUntil' | 'forgotten' | 'hosts' | 'series'
-  >;
+  readonly state: Pick<PartitionState, 'appliedIndex' | 'forgottenUntil' | 'forgotten'>;
+  /** Required to flush samples: the state that names their series, and this target's share of them. */
+  readonly samples?: {
+    readonly state: Pick<PartitionState, 'firstIndex' | 'hosts' | 'series'>;
+    readonly takes: TakesHost;
+  };
   /** Returns this target's share of the reports, or undefined if it is the only target. */
   readonly own: () => OwnReports | undefined;
   /** Records the reports that the target permanently rejects. They stay in the log until it is trimmed. */

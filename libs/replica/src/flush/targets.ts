@@ -352,7 +352,6 @@ export class Targets {
     const carrier = this.#carrierOf(clusterOf(tier));
     const own: OwnReports = {
       takes: (hostId, index) => state.routes.tiersAt(hostId, index).includes(tier),
-      takesSamples: (hostId, index) => state.routes.sampleTierAt(hostId, index) === tier,
       carry: (mark, remember) => carrier.carry(tier, mark, remember),
       isInTheWay: () => this.#blocksTrimming(tier, carrier),
     };
@@ -360,6 +359,10 @@ export class Targets {
       ...shared,
       target,
       own: () => (this.#isAlone ? undefined : own),
+      samples: {
+        state,
+        takes: (hostId, index) => this.#isAlone || state.routes.sampleTierAt(hostId, index) === tier,
+      },
       recall: async () => (isShared ? state.targets.get(id) : target.recall?.(logId)),
       remember: async (mark) => {
         if (isShared) await this.#leader?.propose('watermark', { ...mark, target: id });

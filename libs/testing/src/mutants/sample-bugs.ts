@@ -18,11 +18,11 @@ function bug(
 export const SAMPLE_BUGS: readonly PlantedBug[] = [
   bug(
     'samples-freed',
-    'a trim frees series that the first retained entry uses',
-    'Its samples lose their keys.',
-    TABLE,
-    '(this.#lastIndexes[number] as number) >= firstIndex',
-    '(this.#lastIndexes[number] as number) > firstIndex',
+    'a trim frees no series',
+    'Past churn counts against the limits forever.',
+    SERIES,
+    'if (!table.hasSeriesBefore(firstIndex)) continue;',
+    'if (table.size >= 0) continue;',
   ),
   bug(
     'samples-outdated',
