@@ -14,7 +14,6 @@
 import { checkIntegers, Fault } from '@ringwatch/kernel';
 import { DEFAULT_LIMITS, type Report, type Selection } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, type AppliedEntry, type HostRecord, type PartitionState } from '@ringwatch/partition';
-import type { SampleSeries } from '@ringwatch/samples';
 import { admit, admitSamples, FILL_MAX, logFull, paced } from './log/admission.ts';
 import { Feed } from './read/feed.ts';
 import { FleetQuery } from './read/fleet-query.ts';
@@ -26,7 +25,7 @@ import { HostRetention } from './host-retention.ts';
 import { Leader } from './leader.ts';
 import { LeaderClock } from './log/leader-clock.ts';
 import { LoggedSpans } from './log/logged-spans.ts';
-import type { History, TargetWrite } from './ports.ts';
+import type { History } from './ports.ts';
 import type { ReplicaOptions } from './replica-options.ts';
 import { SampleScanner, type SamplePart, type SampleScan } from './read/sample-scan.ts';
 import type { SampleOutcome, SampleWrite } from './log/sample-submissions.ts';
@@ -209,28 +208,14 @@ export class Replica {
   }
 
   /** Backfills the target with older reports of one host, unless the host has been deleted meanwhile. */
-  fill(host: HostRecord, reports: readonly Report[]): Promise<void> {
-    const { target } = this.#options;
-    return this.#backfill(host, async (options) => {
-      await target.write(reports, options).finally(() => this.revisions.backfilled(reports));
-      this.#summaries.written(target, reports);
-    });
-  }
-
-  /** Like {@link fill}, for imported samples. */
-  fillSamples(host: HostRecord, series: readonly SampleSeries[]): Promise<void> {
-    return this.#backfill(host, async (options) => {
-      const written = this.#options.target.writeSamples?.([{ hostId: host.hostId, series }], options);
-      await written?.finally(() => this.revisions.backfilledSamples(series));
-    });
-  }
-
-  async #backfill(host: HostRecord, write: (options: TargetWrite) => Promise<void>): Promise<void> {
+  async fill({ hostId, sinceIndex }: HostRecord, reports: readonly Report[]): Promise<void> {
     const { target, state } = this.#options;
     const { turn = (work) => work() } = target;
     await turn(async () => {
-      if (state.hosts.get(host.hostId)?.sinceIndex !== host.sinceIndex) return;
-      await write({ retentionMs: target.retentionMs, nowMs: this.#certainMs });
+      if (state.hosts.get(hostId)?.sinceIndex !== sinceIndex) return;
+      const options = { retentionMs: target.retentionMs, nowMs: this.#certainMs };
+      await target.write(reports, options).finally(() => this.revisions.backfilled(reports));
+      this.#summaries.written(target, reports);
     });
   }
 

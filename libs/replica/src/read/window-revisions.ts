@@ -5,7 +5,6 @@
  * Tested by the model test in libs/query/src/cache.
  */
 import type { SampleBlock } from '@ringwatch/partition/internal';
-import type { SampleSeries } from '@ringwatch/samples';
 import { blockIn, type RetainedEntry } from '../log/retained-log.ts';
 
 export const REVISION_SECONDS = 600;
@@ -60,13 +59,6 @@ export class WindowRevisions {
     const state = this.#raise(window);
     state.index = index;
     this.#retained.add(state);
-  }
-
-  /** Records samples that reach the store without passing through the log. */
-  backfilledSamples(series: readonly SampleSeries[]): void {
-    const windows = new Set<number>();
-    for (const { timestamps } of series) for (const timeMs of timestamps) windows.add(windowOfMs(timeMs));
-    for (const window of windows) this.#raise(window);
   }
 
   /** Records reports that reach the store without passing through the log. */
