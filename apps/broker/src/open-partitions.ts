@@ -101,8 +101,9 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     const reconciliation = reconcile({ control, partitions, history, migration }, options);
     others.setGapSource(() => partitions.lacksUntil(history));
     copying.start(partitions);
+    const openTiers = () => (clusters ? [...clusters.stores, ...clusters.packedStores] : [store]);
     // A migration adds the hosts itself, with their reports in order.
-    const stores = (): readonly MetricsStore[] => (clusterGap() ? [] : (clusters?.stores ?? [store]));
+    const stores = (): readonly MetricsStore[] => (clusterGap() ? [] : openTiers());
     const finder = new HostFinder({ partitions, stores, clock, logger });
     partitions.poller.start();
     const close = async (): Promise<void> => {

@@ -28,9 +28,14 @@ export class StorageClusters {
     return open;
   }
 
-  /** The raw tiers that are open. A cluster's raw tier lists all of its hosts. */
+  /** The raw tiers that are open. A cluster's raw tier lists all of its hosts that have reports. */
   get stores(): readonly MetricsStore[] {
     return [...this.#open].flatMap(([tier, { store }]) => (tier === clusterOf(tier) ? [store] : []));
+  }
+
+  /** The packed tiers that are open. Only they list the hosts that have samples. */
+  get packedStores(): readonly MetricsStore[] {
+    return [...this.#open.values()].flatMap(({ store }) => (store.isPacked ? [store] : []));
   }
 
   /** Reads INFO from the primaries of each open cluster. A cluster that was deconfigured is skipped. */

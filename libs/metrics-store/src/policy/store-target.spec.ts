@@ -120,6 +120,7 @@ describe('Redis', () => {
     expect(packed.slots).not.toBe(raw.slots);
     expect(clusters.stores).toHaveLength(1);
     expect(clusters.stores[0]).toBe(raw.store);
+    expect(clusters.packedStores).toMatchObject([{ isPacked: true }]);
   });
 
   test.each([
