@@ -1,5 +1,6 @@
 /** Scenarios in which partitions move between brokers, and brokers drop their surplus copies. */
 import { execFileSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster } from '@ringwatch/contracts';
@@ -53,7 +54,7 @@ export const scaleOut: Scenario = {
     const history = await SeededHistory.send(trial, first);
     await Promise.all(brokers.map((broker) => trial.flushed(broker)));
     await history.record(first);
-    const sizes = brokers.map((_, i) => dataBytesOf(trial, cluster, i));
+    const sizes = trial.redis === undefined ? brokers.map((_, i) => dataBytesOf(cluster, i)) : [];
     const subscriber = await LiveSubscriber.start(trial, first);
     const clients = await loadOf(brokers, REPORTS_PER_SECOND);
     const load = trial.history.send(first, REPORTS_PER_SECOND);
@@ -62,7 +63,8 @@ export const scaleOut: Scenario = {
       for (let i = 0; i < 3; i++) await cluster.join();
     });
     await history.check([first, brokers.at(-1) as ChildApp], '6 brokers');
-    await freed(trial, cluster, sizes, 3 / 6);
+    if (trial.redis === undefined) await freed(trial, cluster, sizes, 3 / 6);
+    await snapshotsDeleted(trial, cluster);
 
     const leaving = [1, 4];
     await resize(trial, cluster, 4, async () => {
@@ -95,7 +97,7 @@ export const scaleUpgrade: Scenario = {
     await settled(brokers[0] as ChildApp, 5);
     const history = await SeededHistory.send(trial, brokers[0] as ChildApp);
     await Promise.all(brokers.map((broker) => trial.flushed(broker)));
-    const sizes = brokers.map((_, i) => dataBytesOf(trial, cluster, i));
+    const sizes = brokers.map((_, i) => dataBytesOf(cluster, i));
     const clients = await loadOf(brokers, REPORTS_PER_SECOND);
     cluster.main = appMain('broker');
     for (const [i, broker] of brokers.entries()) {
@@ -106,7 +108,7 @@ export const scaleUpgrade: Scenario = {
     const first = brokers[0] as ChildApp;
     const load = trial.history.send(first, REPORTS_PER_SECOND);
     await history.record(first);
-    const shrunk = sizes.findIndex((bytes, i) => dataBytesOf(trial, cluster, i) < bytes);
+    const shrunk = sizes.findIndex((bytes, i) => dataBytesOf(cluster, i) < bytes);
     if (shrunk >= 0) throw new Error(`broker ${shrunk + 1} dropped data before the cluster was finalised`);
     await checkSampleRoutes(trial, first, false);
     await finalise(first);
@@ -171,9 +173,26 @@ export async function put({ http }: ChildApp, path: string, method = 'PUT'): Pro
   if (!response.ok) throw new Error(`${method} ${path} failed: ${await response.text()}`);
 }
 
-/** The disk space of a broker's embedded store or, with Redis, of its Raft snapshots. */
-function dataBytesOf(trial: Trial, cluster: BrokerCluster, index: number): number {
-  const folder = join(cluster.folderOf(index), trial.redis === undefined ? 'store' : 'raft/snapshots');
+/** Waits until no broker has a Raft snapshot of a partition that it does not hold. */
+async function snapshotsDeleted(trial: Trial, cluster: BrokerCluster): Promise<void> {
+  for (const untilMs = performance.now() + FREED_WITHIN_MS; ; await delay(10 * POLL_MS)) {
+    const state = await clusterAt(cluster.brokers[0] as ChildApp);
+    const isHeld = cluster.brokers.flatMap((broker, i) =>
+      readdirSync(join(cluster.folderOf(i), 'raft/snapshots')).flatMap((file) => {
+        // A file's name starts with its group id, which is the partition plus one.
+        const partition = state.partitions[Number.parseInt(file, 10) - 1];
+        return partition?.replicas.includes(memberAt(state, broker).id) ?? [];
+      }),
+    );
+    const line = `${isHeld.filter((held) => !held).length} of ${isHeld.length} snapshots are of dropped replicas`;
+    if (isHeld.length > 0 && !isHeld.includes(false)) return trial.say(line);
+    if (performance.now() > untilMs) throw new Error(line);
+  }
+}
+
+/** The disk space of a broker's embedded store. */
+function dataBytesOf(cluster: BrokerCluster, index: number): number {
+  const folder = join(cluster.folderOf(index), 'store');
   return Number.parseInt(execFileSync('du', ['-sB1', folder], { encoding: 'utf8' }), 10);
 }
 
@@ -181,7 +200,7 @@ function dataBytesOf(trial: Trial, cluster: BrokerCluster, index: number): numbe
 async function freed(trial: Trial, cluster: BrokerCluster, sizes: readonly number[], share: number) {
   const untilMs = performance.now() + FREED_WITHIN_MS;
   for (; ; await delay(10 * POLL_MS)) {
-    const ratios = sizes.map((bytes, i) => dataBytesOf(trial, cluster, i) / bytes);
+    const ratios = sizes.map((bytes, i) => dataBytesOf(cluster, i) / bytes);
     const each = ratios.map(
       (ratio, i) => `${ratio.toFixed(2)} of ${((sizes[i] as number) / MIB).toFixed(1)} MiB`,
     );

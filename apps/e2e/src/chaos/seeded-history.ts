@@ -8,7 +8,8 @@ import { appMain } from '../system.ts';
 import type { Trial } from './trial.ts';
 
 const HOSTS = 160;
-const ROWS = 400;
+/** An embedded store needs more data, because its size is measured. */
+const ROWS = { embedded: 400, redis: 120 };
 const STEP_SECONDS = 0.5;
 const DISKS = 49;
 const SCHEMA = schemaOf([
@@ -33,16 +34,21 @@ export class SeededHistory {
 
   private constructor(trial: Trial) {
     this.#trial = trial;
+    const seconds = this.#rows * STEP_SECONDS;
     // With Redis, queries read reports that are older than the cluster from the raw tier, which is slow.
-    this.#start = Math.floor(Date.now() / 1_000) - (trial.redis === undefined ? ROWS * STEP_SECONDS : 0);
-    this.#end = this.#start + ROWS * STEP_SECONDS;
+    this.#start = Math.floor(Date.now() / 1_000) - (trial.redis === undefined ? seconds : 0);
+    this.#end = this.#start + seconds;
+  }
+
+  get #rows(): number {
+    return this.#trial.redis === undefined ? ROWS.embedded : ROWS.redis;
   }
 
   /** Sends random values, which do not compress, so that they dominate the size of the stores. */
   static async send(trial: Trial, { grpc }: ChildApp): Promise<SeededHistory> {
     const history = new SeededHistory(trial);
     const stream = new IngestStream({ brokers: [grpc], key: 'seed', credentials: clientCredentials() });
-    for (let row = 0; row < ROWS; row++) {
+    for (let row = 0; row < history.#rows; row++) {
       const { refusals } = await stream.send(history.#row(row));
       if (refusals[0] !== undefined) throw refusals[0].fault;
     }

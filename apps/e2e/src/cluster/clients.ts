@@ -141,6 +141,8 @@ async function askOnce(): Promise<void> {
 }
 
 process.once('SIGTERM', () => over.abort());
+// The parent has exited without stopping this process.
+process.stdout.on('error', () => process.exit(1));
 const sending = sendAll();
 let before = 0;
 setInterval(() => {
