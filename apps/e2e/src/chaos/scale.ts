@@ -134,15 +134,22 @@ async function resize(trial: Trial, cluster: BrokerCluster, size: number, change
   // With Redis a move copies only the log, and is over sooner.
   if (trial.redis === undefined) await delay(KILL_AFTER_MS);
   const move = await within(SETTLED_WITHIN_MS, 'a move', pendingMove(cluster));
-  await cluster.brokers[move.target]?.kill();
-  await cluster.restart(move.target);
+  await crash(trial, cluster, move.target);
   const next = await Promise.race([pendingMove(cluster), delay(KILL_AFTER_MS, move)]);
-  await cluster.brokers[next.source]?.kill();
-  await cluster.restart(next.source);
+  await crash(trial, cluster, next.source);
   trial.say(`killed the target of partition ${move.partition} and the source of partition ${next.partition}`);
   await put(first, 'moves/rate/0');
   await within(SETTLED_WITHIN_MS, `to settle on ${size} brokers`, settled(first, size));
   trial.say(`${size} brokers after ${Math.round((performance.now() - fromMs) / 1_000)} s`);
+}
+
+/** With Redis, no further move starts until the restart, or a leaving broker would be removed before it. */
+async function crash(trial: Trial, cluster: BrokerCluster, index: number): Promise<void> {
+  const first = cluster.brokers[0] as ChildApp;
+  if (trial.redis !== undefined) await put(first, 'moves/paused');
+  await cluster.brokers[index]?.kill();
+  await cluster.restart(index);
+  if (trial.redis !== undefined) await put(first, 'moves/paused', 'DELETE');
 }
 
 interface Move {
