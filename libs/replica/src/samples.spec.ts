@@ -190,3 +190,14 @@ test('a host with only derived samples is not listed until it has other data', a
   await bench.submit(loadReport('b', bench.now));
   expect(bench.replica.hostRetention.listedCount).toBe(2);
 });
+
+test('a scan reads the stored history of a host that was restored from its oldest sample', async () => {
+  open();
+  const restored = samplesOf('a', ['up']);
+  const nowMs = bench.clock.nowMs();
+  restored.add('up', nowMs - 600_000, 1);
+  await submit(restored);
+  const pages = vi.spyOn(target, 'pages');
+  await scan('a', nowMs / 1_000 - 300);
+  expect(pages).toHaveBeenCalledOnce();
+});

@@ -13,6 +13,9 @@ import type { History } from '../ports.ts';
 import { isReadable } from './history-check.ts';
 import { locallyFlushed } from './log-tail.ts';
 
+/** The first samples of a new host usually reach the log within this time. */
+const SENDER_DELAY_MS = 60_000;
+
 export interface SampleSources {
   readonly state: PartitionState;
   readonly retained: RetainedLog;
@@ -72,9 +75,7 @@ export class SampleTail {
     const flushed = locallyFlushed(histories, start);
     const located = retained.samples.locate(host, this.#startMs, this.#endMs);
     const wanted = located.filter(({ index }) => index > flushed);
-    // The store may have samples from before the host's record was created.
-    const firstSeconds = (host.samples?.firstMs ?? Infinity) / 1_000;
-    const storeEnd = wanted.length < located.length ? end : Math.min(end, firstSeconds);
+    const storeEnd = wanted.length < located.length ? end : Math.min(end, earlierUntilMs(host) / 1_000);
     const tail = { host, histories, storeEnd, series: [] };
     this.#extendStoreEnd(tail);
     this.#wanted.set(tail, wanted);
@@ -133,6 +134,15 @@ export class SampleTail {
       wanted.group = isCached ? group : group.detached();
     }
   }
+}
+
+/**
+ * The store may have samples from before the host's record was created, up to this time. They precede the
+ * host's first sample, unless the record was restored from the store's oldest sample after the log was lost.
+ */
+function earlierUntilMs({ samples, firstSeenMs }: HostRecord): number {
+  const firstMs = samples?.firstMs ?? Infinity;
+  return firstMs < firstSeenMs - SENDER_DELAY_MS ? firstSeenMs : firstMs;
 }
 
 /** Returns the first whole millisecond that is not before `seconds`. The product alone may be rounded. */
