@@ -10,7 +10,7 @@ const lineOf = (host: string, hours: readonly number[]): SampleLine => ({
   values: hours,
 });
 
-test("expired samples are dropped, and counted if the original system would keep them", async () => {
+test('expired samples are dropped, and counted if the original system would keep them', async () => {
   const replay = new SampleReplay({
     nowMs: () => 100 * HOUR_MS,
     keptMs: (hostId) => (hostId === 'long' ? Infinity : 10 * HOUR_MS),

@@ -111,7 +111,7 @@ test('both tiers of an unreachable cluster share one copy in the log', async () 
   expect(bench.replica.targets.waitingBytes).toBeLessThan(1.1 * once);
 });
 
-test('a former target can hold only older reports of a host that appeared after the route changed', async () => {
+test('a former target can hold only older reports of a host that appeared later', async () => {
   bench = new RoutedBench();
   await bench.submit(report('db-1', bench.now));
   await bench.route(TO_SECOND);
