@@ -57,11 +57,12 @@ export function connectPush(address: string, credentials = ChannelCredentials.cr
   };
 }
 
-/** Distributes requests over several connections, round-robin. */
-export function roundRobin(connections: readonly Connection[]): Connection {
+/** Sends each request over the connection of its `broker`, or else round-robin. */
+export function balanced(connections: readonly Connection[]): Connection {
   let turn = 0;
   return {
-    send: (request) => (connections[turn++ % connections.length] as Connection).send(request),
+    send: (request) =>
+      (connections[request.broker ?? turn++ % connections.length] as Connection).send(request),
     close: () => {
       for (const connection of connections) connection.close();
     },

@@ -11,13 +11,20 @@
  *
  * usage: npm run bench -- ingest [MiB of reports per run, default 3300] [rounds, default 3]
  *        [systems, default transport,victoria-metrics,victoria-metrics-1000,prometheus,round-trip,memory,
- *        embedded,cluster,redis]
+ *        embedded,cluster,forwarded,redis]
  */
 import { fileURLToPath } from 'node:url';
 import { preferSpeed } from '@ringwatch/service';
 import { build } from 'rolldown';
 import { median, offerLoad, type LoadFigures, type LoadOptions } from './offer-load.ts';
-import { HOSTS, METRICS, pushRequests, remoteWriteRequests, REPORTS_PER_REQUEST } from './samples.ts';
+import {
+  directRequests,
+  HOSTS,
+  METRICS,
+  pushRequests,
+  remoteWriteRequests,
+  REPORTS_PER_REQUEST,
+} from './samples.ts';
 import * as servers from './servers.ts';
 import { readBack, storeLag, type StoreLag } from './store-checks.ts';
 
@@ -37,6 +44,8 @@ interface System {
   readonly kind: 'transport' | 'broker' | 'round-trip' | 'remote-write';
   readonly start: () => Promise<servers.TargetServer | servers.Missing>;
   readonly hosts?: number;
+  /** The client sends each report to its partition's leader. */
+  readonly isDirect?: boolean;
 }
 
 const SYSTEMS: Readonly<Record<string, System>> = {
@@ -52,7 +61,8 @@ const SYSTEMS: Readonly<Record<string, System>> = {
   'round-trip': { name: 'round trip', kind: 'round-trip', start: servers.startBroker },
   memory: { name: 'store in memory', kind: 'broker', start: servers.startMemoryBroker },
   embedded: { name: 'embedded', kind: 'broker', start: servers.startBroker },
-  cluster: { name: 'three brokers, embedded', kind: 'broker', start: servers.startCluster },
+  cluster: { name: 'three brokers, embedded', kind: 'broker', start: servers.startCluster, isDirect: true },
+  forwarded: { name: 'three brokers, forwarding', kind: 'broker', start: servers.startCluster },
   redis: { name: 'redis', kind: 'broker', start: servers.startBrokerOnRedis },
 };
 
@@ -100,7 +110,8 @@ async function measure(system: System, mib: number): Promise<Figures | undefined
   }
   try {
     const connection = server.connect();
-    const load = offerLoad(connection, requests, { ...loadOf(system, reports), pids: server.pids });
+    const direct = system.isDirect && server.leaderOf && directRequests(server.leaderOf);
+    const load = offerLoad(connection, direct || requests, { ...loadOf(system, reports), pids: server.pids });
     const watched = system.kind === 'broker' ? server.listeners : undefined;
     const store = watched && {
       ...(await storeLag(watched.http, load)),
@@ -143,7 +154,7 @@ function printAll(results: Results): void {
     if (kind === 'remote-write') print(name, rate * METRICS, 'samples/s');
     else if (kind === 'transport' || transport === undefined) print(name, rate, 'reports/s');
     else print(name, rate, 'reports/s', transport.name, rateOf(transport));
-    if (system === SYSTEMS['cluster'] && results.has(alone))
+    if (system.start === servers.startCluster && results.has(alone))
       print(name, rate, 'reports/s', alone.name, rateOf(alone));
     if (kind === 'broker') {
       for (const other of others)
@@ -158,7 +169,7 @@ function printAll(results: Results): void {
     }
     for (const process of Object.keys(figures[0]?.cpuMicros ?? {})) {
       const cpu = median(figures.map(({ cpuMicros }) => cpuMicros[process] as number));
-      const single = system === SYSTEMS['cluster'] ? results.get(alone) : undefined;
+      const single = system.start === servers.startCluster ? results.get(alone) : undefined;
       const baseline = median(single?.map(({ cpuMicros }) => cpuMicros['server'] as number) ?? []);
       print(`${name}, CPU of ${process}`, cpu, 'µs/sample', single && alone.name, baseline);
     }

@@ -20,6 +20,8 @@ const HISTORY = madeUpReports({ host: 0, start: 0, rows: ROWS, stepSeconds: 1 })
 /** One report for each of 100 hosts. It must not change while it is in flight. */
 export interface ReportRequest {
   readonly bytes: Buffer;
+  /** The index of the broker that leads the partitions of all its hosts, if there is one. */
+  readonly broker?: number;
   /** Replaces the timestamps and values with those of the next reports. */
   advance(timeMs: number): void;
 }
@@ -44,6 +46,20 @@ function valuesOf(sequence: number): () => (place: number) => Buffer {
 /** Returns ringwatch batches. A batch's sequence number is its index in the list. */
 export function pushRequests(hosts = HOSTS, name?: string): PushRequest[] {
   return hostGroups(hosts, name).map(pushRequest);
+}
+
+/** Returns batches that are split by leader, as `IngestStream` sends them. Incomplete batches are omitted. */
+export function directRequests(leaderOf: (hostId: string) => number): PushRequest[] {
+  const open = new Map<number, string[]>();
+  const requests: PushRequest[] = [];
+  for (const hostId of hostGroups(HOSTS).flat()) {
+    const broker = leaderOf(hostId);
+    const hostIds = [...(open.get(broker) ?? []), hostId];
+    const isFull = hostIds.length === REPORTS_PER_REQUEST;
+    if (isFull) requests.push({ ...pushRequest(hostIds, requests.length), broker });
+    open.set(broker, isFull ? [] : hostIds);
+  }
+  return requests;
 }
 
 /** Requests of Prometheus' remote write protocol 0.1.0, for the first `hosts` hosts. */

@@ -12,12 +12,13 @@ import { fileURLToPath } from 'node:url';
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import { hashOf, partsOf, tokenOf, TOKEN_BYTES, type TokenRule } from '@ringwatch/access';
 import type { Cluster } from '@ringwatch/contracts';
+import { partitionOf } from '@ringwatch/hash-ring';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Certificates } from '@ringwatch/tls';
 import { CertificateAuthority, writeCertificates } from '@ringwatch/tls/authority';
 import { channelCredentials, guestCredentials } from '@ringwatch/tls/grpc';
 import * as services from '../../../tools/services/index.mjs';
-import { connectPush, connectRemoteWrite, roundRobin } from './connections.ts';
+import { balanced, connectPush, connectRemoteWrite } from './connections.ts';
 import type { Connection } from './offer-load.ts';
 
 export interface TargetServer {
@@ -26,6 +27,8 @@ export interface TargetServer {
   readonly pids: Readonly<Record<string, number>>;
   /** The URL and gRPC `host:port`, for a single broker that serves queries. */
   readonly listeners?: Listeners;
+  /** For a cluster: returns the index of the broker that leads a host's partition. */
+  readonly leaderOf?: (hostId: string) => number;
   stop(): Promise<void>;
 }
 
@@ -136,7 +139,7 @@ function startBrokerWith(args: readonly string[], credentials?: ChannelCredentia
   return startOurs(argsIn, credentials);
 }
 
-/** Starts a replicated cluster. Requests go to its brokers round-robin. */
+/** Starts a replicated cluster. A request goes to the broker that it names, or else round-robin. */
 export async function startCluster(): Promise<TargetServer> {
   const ports: number[] = [];
   while (ports.length < 4 * CLUSTER_SIZE) ports.push(await services.freePort());
@@ -153,19 +156,24 @@ export async function startCluster(): Promise<TargetServer> {
     return startBrokerWith([...args, ...peers, '--hold-down-ms', String(HOLD_DOWN_MS)]);
   });
   const brokers = await Promise.all(started);
-  await ledAsWanted(`http://127.0.0.1:${ports[0]}/api/v1/cluster`);
+  const cluster = await ledAsWanted(`http://127.0.0.1:${ports[0]}/api/v1/cluster`);
+  const leaders = cluster.partitions.map(({ leader }) => {
+    const address = cluster.members.find(({ id }) => id === leader)?.addresses['grpc'];
+    return members.findIndex(([, grpc]) => address?.endsWith(`:${grpc}`));
+  });
   return {
-    connect: () => roundRobin(brokers.map((broker) => broker.connect())),
+    leaderOf: (hostId) => leaders[partitionOf(hostId, leaders.length)] as number,
+    connect: () => balanced(brokers.map((broker) => broker.connect())),
     pids: Object.fromEntries(brokers.map(({ pids }, i) => [`broker ${i + 1}`, pids['server'] as number])),
     stop: async () => void (await Promise.all(brokers.map((broker) => broker.stop()))),
   };
 }
 
 /** Waits until each partition is led by the broker that the map names first. */
-async function ledAsWanted(url: string): Promise<void> {
+async function ledAsWanted(url: string): Promise<Cluster> {
   for (;;) {
-    const { partitions } = (await (await fetch(url)).json()) as Cluster;
-    if (partitions.every(({ leader, wanted }) => leader !== undefined && leader === wanted[0])) return;
+    const cluster = (await (await fetch(url)).json()) as Cluster;
+    if (cluster.partitions.every(({ leader, wanted }) => leader && leader === wanted[0])) return cluster;
     await delay(POLL_EVERY_MS);
   }
 }

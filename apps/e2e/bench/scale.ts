@@ -105,7 +105,7 @@ async function measureSizes(): Promise<void> {
 try {
   if (scenarios.includes('load')) await measureSizes();
   if (scenarios.includes('replication'))
-    await runIngestBench(FULL_LOAD_MIB, Number(rounds), 'embedded,cluster');
+    await runIngestBench(FULL_LOAD_MIB, Number(rounds), 'embedded,cluster,forwarded');
 } finally {
   await stopAll();
 }
