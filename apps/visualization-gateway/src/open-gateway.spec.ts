@@ -255,7 +255,7 @@ describe('REST', () => {
     expect(paths['/api/v1/metrics']?.get.parameters?.map(({ name }) => name)).toEqual(
       'host at start end metrics step aggregate limit explain nocache'.split(' '),
     );
-    expect(Object.keys(paths)).toHaveLength(34);
+    expect(Object.keys(paths)).toHaveLength(35);
   });
 });
 

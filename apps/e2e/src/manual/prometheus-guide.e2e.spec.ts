@@ -65,3 +65,10 @@ test('the OpenTelemetry SDK finds the broker through its environment', async () 
     .poll(() => provider.forceFlush().then(() => valuesOf('orders_total')), PATIENCE)
     .toEqual(['3']);
 });
+
+test("the dashboard's empty page shows the snippets of the guide", async () => {
+  const source = new URL('../../../dashboard/src/shell/sender-snippets.ts', import.meta.url);
+  const shown = (await import(source.pathname)) as Record<string, (brokerUrl: string) => string>;
+  for (const name of ['prometheusSnippet', 'vmagentSnippet', 'openTelemetrySnippet'])
+    expect(snippets).toContain(`${shown[name]?.(broker.http)}\n`);
+});
