@@ -42,7 +42,9 @@ export class SeriesQueries {
   /** The charts of a machine, for the metrics of node exporter that the host has. */
   overview(): SeriesChart[] {
     const value: Select = (name, ...matchers) => this.#value(`node_${name}`, ...matchers);
-    const rate: Select = (name, ...matchers) => `sum(${this.#rate(`node_${name}`, ...matchers)})`;
+    // Several Prometheus servers may forward the same series, each with a label of its own.
+    const rate: Select = (name, ...matchers) =>
+      `sum(max by (cpu, mode, device) (${this.#rate(`node_${name}`, ...matchers)}))`;
     const share = { unit: 'percent', full: 1 } as const;
     const ways = (
       prefix: string,

@@ -36,8 +36,8 @@ test('nothing is acknowledged after a failed sync, and the broker exits', async 
 
 // The number is a thread's first failing call. Earlier calls open the store.
 test.each([
-  ['pwrite64', 28],
-  ['fdatasync', 12],
+  ['pwrite64', 38],
+  ['fdatasync', 16],
 ] as const)(
   'a broker exits on EIO from its store in %s, and restarts with every report',
   async (call, from) => {
