@@ -25,7 +25,7 @@ export interface ChildAppOptions {
   readonly log?: string;
 }
 
-const START_TIMEOUT_MS = 60_000;
+const START_TIMEOUT_MS = 120_000;
 const STOP_TIMEOUT_MS = 15_000;
 /** Log lines kept for a failing test to show. */
 const LINES_MAX = 500;

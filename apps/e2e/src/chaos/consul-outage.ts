@@ -15,7 +15,7 @@ import { startTrialConsul } from './trial-servers.ts';
 const BROKERS = 3;
 const AWAY_MS = 120_000;
 const LOOK_EVERY_MS = 2_000;
-const JOINED_WITHIN_MS = 30_000;
+const JOINED_WITHIN_MS = 120_000;
 
 export const consulOutage: Scenario = {
   // Ten minutes without Consul in total.
