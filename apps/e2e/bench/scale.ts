@@ -14,17 +14,19 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster } from '@ringwatch/contracts';
 import { stopAll, type ChildApp } from '@ringwatch/testing';
 import { BrokerCluster } from '../src/cluster/broker-cluster.ts';
-import { settled } from '../src/cluster/cluster-state.ts';
+import { clusterAt, settled } from '../src/cluster/cluster-state.ts';
 import { SteadyLoad } from './acknowledgements.ts';
 import { runIngestBench } from './ingest-bench.ts';
 import { cpuMsOf, diskBytesOf, memoryOf, networkBytesOf } from './process-usage.ts';
 
-const REPORTS_PER_SECOND = 4_000;
-const HOSTS = 4_000;
-/** The short window makes the brokers flush to their stores during the run. */
-const FLAGS = ['--hold-down-ms', '1000', '--history-window-seconds', '10'];
+/** Nine brokers on two cores can carry this load without saturating them. */
+const REPORTS_PER_SECOND = 1_000;
+const HOSTS = 1_000;
+/** The short window makes the brokers flush to their stores during the run. Rules run on one broker only. */
+const FLAGS = ['--hold-down-ms', '1000', '--history-window-seconds', '10', '--no-evaluate-rules'];
 const WARM_UP_MS = 15_000;
 const ROUND_MS = 10_000;
+const POLL_MS = 250;
 const MIB = 1024 * 1024;
 const FULL_LOAD_MIB = 700;
 
@@ -55,13 +57,15 @@ async function measureRound(brokers: readonly ChildApp[]): Promise<readonly numb
   return after.map((total, i) => (total - (before[i] as number)) / seconds / brokers.length);
 }
 
-/** The fraction of all copies that are on another broker afterwards, weighted by the partitions' hosts. */
+/**
+ * The fraction of all copies that the new map assigns to another broker, weighted by the partitions' hosts.
+ */
 function movedFraction(before: Cluster, after: Cluster): number {
-  const moved = after.partitions.map(({ replicas, hosts }, partition) => {
+  const moved = after.partitions.map(({ wanted, hosts }, partition) => {
     const previous = before.partitions[partition]?.replicas ?? [];
-    return hosts * replicas.filter((id) => !previous.includes(id)).length;
+    return hosts * wanted.filter((id) => !previous.includes(id)).length;
   });
-  return sum(moved) / sum(after.partitions.map(({ replicas, hosts }) => hosts * replicas.length));
+  return sum(moved) / sum(after.partitions.map(({ wanted, hosts }) => hosts * wanted.length));
 }
 
 /** Returns the median rate of each resource, and prints the figures that need no baseline. */
@@ -83,7 +87,10 @@ async function measureSize(size: number): Promise<readonly number[]> {
   print(`${size} brokers, RSS per broker`, median(brokers.map(({ pid }) => memoryOf(pid).rss)), 'MB');
   print(`${size} brokers, acknowledgement latency`, median(load.tookMs(span)), 'ms p50');
   await load.end();
-  const after = await settled(await cluster.join(), size + 1);
+  await cluster.join();
+  let after = before;
+  while (new Set(after.partitions.flatMap(({ wanted }) => wanted)).size <= size)
+    after = await delay(POLL_MS).then(() => clusterAt(brokers[0] as ChildApp));
   const name = `${size} brokers, data that a join moves`;
   print(name, movedFraction(before, after), 'of all copies', `1/${size + 1}`, 1 / (size + 1));
   await stopAll();
