@@ -191,8 +191,9 @@ async function snapshotsDeleted(trial: Trial, cluster: BrokerCluster): Promise<v
         return partition?.replicas.includes(memberAt(state, broker).id) ?? [];
       }),
     );
-    const line = `${isHeld.filter((held) => !held).length} of ${isHeld.length} snapshots are of dropped replicas`;
-    if (isHeld.length > 0 && !isHeld.includes(false)) return trial.say(line);
+    const dropped = isHeld.filter((held) => !held).length;
+    const line = `${dropped} of ${isHeld.length} snapshots are of dropped replicas`;
+    if (isHeld.length > 0 && dropped === 0) return trial.say(line);
     if (performance.now() > untilMs) throw new Error(line);
   }
 }
