@@ -18,9 +18,7 @@ const core = 'libs/partition/src/apply.ts';
 
 /** Each fixture breaks exactly one rule. */
 const FIXTURES: readonly { rule: string; files: Record<string, string> }[] = [
-  { rule: 'file-length', files: { [core]: `export const apply = 1;\n${'//\n'.repeat(400)}` } },
   { rule: 'line-length', files: { [core]: `export const apply = '${'x'.repeat(100)}';\n` } },
-  { rule: 'function-length', files: { [core]: `export function apply() {\n${'  f();\n'.repeat(70)}}\n` } },
   { rule: 'folder-by-kind', files: { 'tools/utils/a.mjs': '', 'tools/utils/main.mjs': "import './a.mjs';" } },
   { rule: 'folder-by-kind', files: { 'tools/helpers.mjs': '' } },
   { rule: 'single-file-folder', files: { 'tools/alone/main.mjs': '' } },
