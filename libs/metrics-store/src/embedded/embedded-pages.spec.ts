@@ -2,6 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { reportOf } from '@ringwatch/metrics/internal';
+import { readPage, type SampleSeries } from '@ringwatch/samples';
 import type { Key } from 'lmdb';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import {
@@ -46,6 +47,22 @@ async function open(options: Partial<EmbeddedStoreOptions> = {}) {
 }
 
 describe('pages in the embedded store', { timeout: 60_000 }, () => {
+  test.for([1, 2_000])(
+    'pages of %i series are read whole from the buffer that lmdb reuses',
+    async (count) => {
+      const { store } = await open();
+      const written = scrapesOf('a', count, 0, 10);
+      await store.writeSamples([written], FOR_A_DAY);
+      await store.writeSamples([scrapesOf('b', 7, 0, 3)], FOR_A_DAY);
+      const pages = await allPages(store, 'a');
+      await allPages(store, 'b');
+      const valuesByKey = (series: readonly SampleSeries[]) =>
+        Object.fromEntries(series.map(({ key, values }) => [key, Array.from(values)]));
+      const read = pages.flatMap((page) => readPage(page, undefined, T));
+      expect(valuesByKey(read)).toEqual(valuesByKey(written.series));
+    },
+  );
+
   test('a stable schema is stored once, and a merge deletes those of partial scrapes', async () => {
     const { store, clock, counts } = await open();
     await store.writeSamples([scrapesOf('a', 30, 0, 1)], FOR_A_DAY);
