@@ -43,23 +43,27 @@ export class ConfigSyncApi {
       throw new Fault('resource_exhausted', detail, { reason: 'too_many_queries', retryAfterMs: 1_000 });
     }
     this.#inFlight++;
+    // Node 20 garbage-collects an `AbortSignal.timeout` that only `AbortSignal.any` refers to.
+    const deadline = new AbortController();
+    const timer = setTimeout(() => deadline.abort(), TIMEOUT_MS);
     try {
-      const response = await this.#fetch(path, caller);
+      const response = await this.#fetch(path, caller, deadline.signal);
       const body: unknown = await response.json().catch(() => undefined);
       if (!response.ok) throw faultOfStatus(response.status);
       const { data } = schema.safeParse(body);
       if (data === undefined) throw unavailable('config-sync sent an incomplete or unexpected response');
       return data;
     } finally {
+      clearTimeout(timer);
       this.#inFlight--;
     }
   }
 
-  async #fetch(path: string, caller: Caller): Promise<Response> {
+  async #fetch(path: string, caller: Caller, deadline: AbortSignal): Promise<Response> {
     const url = `${(await this.#url()).replace(/\/+$/, '')}/api/v1/${path}`;
     const authorization = caller.headers.authorization ?? (await this.#ownAuthorization());
     const headers = authorization === undefined ? {} : { authorization };
-    const signal = AbortSignal.any([caller.signal, AbortSignal.timeout(TIMEOUT_MS)]);
+    const signal = AbortSignal.any([caller.signal, deadline]);
     return fetch(url, { headers, signal, redirect: 'error' }).catch((cause: unknown) => {
       throw unavailable('config-sync is not responding', cause);
     });
