@@ -3,8 +3,15 @@ import { mkdir } from 'node:fs/promises';
 import type { Membership } from '@ringwatch/cluster-node';
 import { MAIN_STORAGE_KEY } from '@ringwatch/config-store';
 import { Semaphore, type Fault, type Logger } from '@ringwatch/kernel';
+import { systemClock } from '@ringwatch/kernel/system';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
-import { adoptMarks, StorageClusters, targetOf, WRITES_MAX } from '@ringwatch/metrics-store/internal';
+import {
+  adoptMarks,
+  ReadFailureLog,
+  StorageClusters,
+  targetOf,
+  WRITES_MAX,
+} from '@ringwatch/metrics-store/internal';
 import type { StorageTarget } from '@ringwatch/replica';
 import { foldersOf, type BrokerConfig } from './config.ts';
 import type { SettingsHolder } from './settings.ts';
@@ -45,9 +52,11 @@ export async function openStores(options: OpenStoresOptions): Promise<OpenedStor
   const { store } = main;
   if (before !== undefined && store instanceof EmbeddedStore) adoptMarks(store, before, clusterId);
   const scope = { partitions, clusterId, logBytesMax: config.logBytesMax, settings, before };
+  const readFailures = new ReadFailureLog(options.logger, systemClock);
   const targetAt = (partition: number, tier?: string): StorageTarget => {
     const opened = tier === undefined ? main : (clusters?.get(tier) ?? main);
-    return storageMetrics.observe(targetOf(opened, { ...scope, partition }));
+    const target = targetOf(opened, { ...scope, partition });
+    return storageMetrics.observe(readFailures.observe(target));
   };
   return { store, clusters, targetAt, closeStores: () => clusters?.close() ?? store.close() };
 }

@@ -11,5 +11,6 @@ export { importPartitions } from './embedded/import-partitions.ts';
 export { checkLmdbFile } from './embedded/lmdb-file.ts';
 export { hasRawReports } from './embedded/raw-reports.ts';
 export type { FormerCluster } from './policy/ports.ts';
+export { ReadFailureLog } from './policy/read-failure-log.ts';
 export { StorageClusters } from './policy/storage-clusters.ts';
 export { adoptMarks, targetOf, WRITES_MAX, type TargetScope } from './policy/store-target.ts';
