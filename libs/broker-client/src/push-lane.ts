@@ -12,6 +12,7 @@ import type { BatchAck, GetLeadersReply } from '@ringwatch/contracts';
 import { assert, Fault, type Clock, type Logger, type Random } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import { brokersIn, orderBrokers, retryDelayMs, type BrokerList } from './channel.ts';
+import { ConnectionLog } from './connection-log.ts';
 import { acknowledge, newBatch, type BatchResult, type BatchState } from './ingest-batch.ts';
 import { PushConnection } from './push-connection.ts';
 
@@ -58,6 +59,7 @@ interface Pending {
 export class PushLane {
   readonly #options: LaneSettings;
   readonly #listener: LaneListener;
+  readonly #log: ConnectionLog;
   /** By sequence, oldest first. */
   readonly #pending = new Map<number, Pending>();
   readonly #timers = new Set<() => void>();
@@ -73,6 +75,7 @@ export class PushLane {
   constructor(options: LaneSettings, listener: LaneListener) {
     this.#options = options;
     this.#listener = listener;
+    this.#log = new ConnectionLog(options.logger, options.clock);
     this.#state = { kind: 'connecting', broker: this.#nextBroker };
     this.#connect();
   }
@@ -198,6 +201,7 @@ export class PushLane {
     const broker = this.#connection?.broker ?? '';
     this.#state = { kind: 'connected', broker };
     this.#failures = 0;
+    this.#log.recordResponse();
     const { state, retryAfterMs, forgotten } = acknowledge(pending.state, ack);
     for (const hash of forgotten) this.#connection?.forgetSchema(hash);
     pending.state = state;
@@ -236,10 +240,7 @@ export class PushLane {
     const delayMs = retryDelayMs(this.#options.random, this.#failures++, fault.retryAfterMs);
     const { broker } = connection;
     this.#state = { kind: 'waiting', broker, fault };
-    this.#options.logger.warn(
-      { broker, code: fault.code, detail: fault.detail, unanswered: this.#pending.size },
-      'broker lost',
-    );
+    this.#log.logFailure(fault, { broker, unanswered: this.#pending.size }, 'broker lost');
     this.#brokerIndex++;
     this.#after(delayMs, () => this.#connect());
     this.#listener.onLost(fault);

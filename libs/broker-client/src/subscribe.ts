@@ -31,6 +31,7 @@ import {
   type WireReports,
 } from '@ringwatch/metrics';
 import { brokersIn, CHANNEL_OPTIONS, retryDelayMs, type BrokerList } from './channel.ts';
+import { ConnectionLog } from './connection-log.ts';
 import { faultOfGrpc } from './grpc-fault.ts';
 
 /** The resume position in a partition: the index after the last event, and the log that it belongs to. */
@@ -110,6 +111,7 @@ export async function* subscribe(options: SubscribeOptions): AsyncGenerator<Subs
   brokersIn(brokers);
   checkIntegers(options, { silenceMaxMs: { min: 1 } });
   const cursors = new Map((options.cursors ?? []).map((cursor) => [cursor.partition, cursor]));
+  const log = new ConnectionLog(logger, clock);
   let failures = 0;
   for (let turn = 0; !signal.aborted; turn++) {
     const now = brokersIn(brokers);
@@ -119,6 +121,7 @@ export async function* subscribe(options: SubscribeOptions): AsyncGenerator<Subs
     try {
       for await (const event of connection.events()) {
         failures = 0;
+        log.recordResponse();
         yield event;
       }
     } catch (error) {
@@ -127,7 +130,7 @@ export async function* subscribe(options: SubscribeOptions): AsyncGenerator<Subs
       connection.close();
     }
     if (signal.aborted) return;
-    logger.warn({ broker, code: fault.code, detail: fault.detail }, 'subscription lost');
+    log.logFailure(fault, { broker }, 'subscription lost');
     yield { kind: 'disconnected', broker, fault };
     await sleep(clock, retryDelayMs(random, failures++, fault.retryAfterMs), signal);
   }
