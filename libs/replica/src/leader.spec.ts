@@ -1,3 +1,5 @@
+import { Fault } from '@ringwatch/kernel';
+import { MemoryLogger } from '@ringwatch/kernel/fake';
 import { schemaOf } from '@ringwatch/metrics';
 import {
   readEntry,
@@ -175,4 +177,18 @@ test('the log is trimmed in large steps, because each trim is an entry', async (
   }
   const { length } = proposed(bench, 'trim');
   expect([length > 5, length < 50]).toEqual([true, true]);
+});
+
+test.for([
+  { reason: 'not_leader', level: 'debug' },
+  { reason: 'proposal_dropped', level: 'debug' },
+  { reason: 'raft_stuck', level: 'warn' },
+])('maintenance that fails with $reason is logged at the level $level', async ({ reason, level }) => {
+  const logger = new MemoryLogger();
+  const bench = newBench({ logger, retainedMs: 1_000 });
+  await bench.submit(report('a', bench.now));
+  bench.log.fault = new Fault('unavailable', 'refused', { reason });
+  await bench.clock.advance(90_000);
+  const lines = logger.lines.filter(({ message }) => message.startsWith('maintenance'));
+  expect(new Set(lines.map((line) => line.level))).toEqual(new Set([level]));
 });

@@ -10,7 +10,7 @@
  * 4. Reports are rounded by the routes in effect at their log position, so they wait for a settings change
  * that is in flight.
  */
-import type { Logger } from '@ringwatch/kernel';
+import { Fault, type Logger } from '@ringwatch/kernel';
 import type { Selection } from '@ringwatch/metrics';
 import {
   carriedEntry,
@@ -60,6 +60,13 @@ const WATERMARK_EVERY_MS = 5_000;
 const FORGET_EVERY_MS = 60_000;
 /** A trim must free at least 1/16 of the retained log, which keeps trim entries rare. */
 const TRIM_PART = 16;
+/** The reasons with which a change of the leader rejects a proposal. The next leader repeats the work. */
+const LEADER_CHANGE_REASONS = new Set<unknown>([
+  'not_leader',
+  'no_leader',
+  'proposal_dropped',
+  'proposal_superseded',
+]);
 /** One submission in this many gives the leader clock a sample of its sender's time. */
 const HEARD_EVERY = 8;
 /** The maximum number of hosts that one entry deletes. */
@@ -161,7 +168,11 @@ export class Leader {
     try {
       await this.#maintain(shareBytes);
     } catch (error) {
-      this.#options.logger.warn({ error: String(error) }, 'maintenance of a partition failed; trying again');
+      const level = error instanceof Fault && LEADER_CHANGE_REASONS.has(error.reason) ? 'debug' : 'warn';
+      this.#options.logger[level](
+        { error: String(error) },
+        'maintenance of a partition failed; trying again',
+      );
     } finally {
       this.#maintaining = false;
     }
