@@ -109,6 +109,11 @@ export const brokerConfig = z.object({
     defaultText: '16 in a new cluster',
   }),
   retainedMs: durationMsField(15 * 60_000, 'How long reports stay in the retained log', { minMs: 1_000 }),
+  trimDelayMs: durationMsField(
+    60_000,
+    'How long flushed reports stay in the log at least, for a Redis failover or a slower replica',
+    { minMs: 1_000 },
+  ),
   hostRetentionMs: z.number().int().min(60_000).max(HOST_RETENTION_MS_MAX).optional().meta({
     description: 'Delete a host and all its data after this much silence, in milliseconds',
     defaultText: 'unlisted after 15 days, deleted when its rollups have expired',

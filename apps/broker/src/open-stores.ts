@@ -56,7 +56,7 @@ export async function openStores(options: OpenStoresOptions): Promise<OpenedStor
   const targetAt = (partition: number, tier?: string): StorageTarget => {
     const opened = tier === undefined ? main : (clusters?.get(tier) ?? main);
     const target = targetOf(opened, { ...scope, partition });
-    return storageMetrics.observe(readFailures.observe(target));
+    return storageMetrics.observe({ ...readFailures.observe(target), trailMs: config.trimDelayMs });
   };
   return { store, clusters, targetAt, closeStores: () => clusters?.close() ?? store.close() };
 }

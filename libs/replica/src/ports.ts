@@ -148,6 +148,11 @@ export interface StorageTarget {
    * reach `writeBytes`. Partitions then write one after another. Default 0.
    */
   readonly gatherMs?: number;
+  /**
+   * A write is assumed to survive a failover if the target is unchanged this many milliseconds later. The log
+   * does not trim its entries by age before that. Default 60 s.
+   */
+  readonly trailMs?: number;
   /** The retention of a host's reports, in milliseconds from their timestamps. */
   readonly retentionMs: (hostId: string) => number;
   /** Packed history only. {@link write} invalidates the summaries that it outdates. */

@@ -22,3 +22,12 @@ test('a later watermark is believed later', () => {
   progress.confirmed(2_999 + TRAIL_MS);
   expect(progress.believed).toBe(2);
 });
+
+test('a target can set a shorter trail', () => {
+  const progress = new FlushProgress(5, 2);
+  progress.watermarkWritten(1_000);
+  progress.confirmed(2_999, 2_000);
+  expect(progress.believed).toBe(2);
+  progress.confirmed(3_000, 2_000);
+  expect(progress.believed).toBe(5);
+});

@@ -3,10 +3,10 @@
  *
  * 1. `flushed` is the last index up to which the target has acknowledged everything.
  * 2. `believed` is the last index that is assumed to survive a failover. It reaches a watermark once the
- * target still has the same identity {@link TRAIL_MS} after that watermark was written.
+ * target still has the same identity `StorageTarget.trailMs` after that watermark was written.
  */
 
-/** A watermark is assumed to be replicated if the target is unchanged this long after it was written. */
+/** The default of `StorageTarget.trailMs`. */
 export const TRAIL_MS = 60_000;
 /** Watermarks written within one step are merged, and dated at the end of the step. */
 const STEP_MS = 1_000;
@@ -48,8 +48,8 @@ export class FlushProgress {
   }
 
   /** Records that the target's identity is unchanged at the monotonic time `nowMs`. */
-  confirmed(nowMs: number): void {
-    while (this.#pending[0] !== undefined && this.#pending[0].atMs <= nowMs - TRAIL_MS) {
+  confirmed(nowMs: number, trailMs = TRAIL_MS): void {
+    while (this.#pending[0] !== undefined && this.#pending[0].atMs <= nowMs - trailMs) {
       this.#believed = (this.#pending.shift() as Watermark).index;
     }
   }

@@ -271,7 +271,7 @@ export class Flusher {
     const { server, data } = await this.options.target.identity();
     this.#needsResync ||= server !== this.#identity?.server || data !== this.#identity.data;
     if (this.#needsResync) return false;
-    this.#progress.confirmed(this.options.clock.monotonicMs());
+    this.#progress.confirmed(this.options.clock.monotonicMs(), this.options.target.trailMs);
     // The watermark is written only after this identity check. Directly after a write it would be unsafe: a
     // different server, which lacks the earlier reports, may have accepted that write.
     if (this.#watermark !== this.flushed && this.options.keepWatermark(this.#log, this.flushed)) {
