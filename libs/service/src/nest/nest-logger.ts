@@ -3,6 +3,7 @@
  */
 import type { LoggerService } from '@nestjs/common';
 import type { Logger } from '@ringwatch/kernel';
+import { isPeerReset } from './peer-reset.ts';
 
 export class NestLogger implements LoggerService {
   readonly #logger: Logger;
@@ -28,7 +29,8 @@ export class NestLogger implements LoggerService {
   }
 
   error(message: unknown, ...rest: unknown[]): void {
-    this.#logger.error(fieldsOf(message, rest), 'nest');
+    const level = rest.at(-1) === 'ClientTCP' && isPeerReset(message) ? 'debug' : 'error';
+    this.#logger[level](fieldsOf(message, rest), 'nest');
   }
 
   fatal(message: unknown, ...rest: unknown[]): void {

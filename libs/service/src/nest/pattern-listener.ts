@@ -4,8 +4,10 @@
  *
  * Tested by pattern-listener.spec.ts.
  */
+import type { Socket } from 'node:net';
 import { ServerTCP, type TcpOptions } from '@nestjs/microservices';
 import { assert } from '@ringwatch/kernel';
+import { isPeerReset } from './peer-reset.ts';
 import { GuardedRoutes, PATTERN, type GuardedRoute, type RouteRights } from './route-rights.ts';
 
 export class PatternListener extends ServerTCP {
@@ -20,6 +22,16 @@ export class PatternListener extends ServerTCP {
   /** The served patterns, with the right that each requires. */
   get routes(): readonly GuardedRoute[] {
     return this.#routes.all;
+  }
+
+  /** Nest's last error listener logs every error as an invalid message, so resets are kept from it. */
+  override bindHandler(socket: Socket): void {
+    super.bindHandler(socket);
+    const logError = socket.listeners('error').at(-1) as (error: Error) => void;
+    socket.off('error', logError);
+    socket.on('error', (error) => {
+      if (!isPeerReset(error)) logError(error);
+    });
   }
 
   /** Called by Nest for each pattern of its controllers, before it listens. */
