@@ -6,6 +6,8 @@ const SEGMENT_BYTES_MAX = 64 * 1024 * 1024;
 const SEGMENT_PART = 1 / 8;
 /** Clients fail over after 1 s. A shorter timeout lets this broker respond with its local data first. */
 const READ_TIMEOUT_MS = 700;
+/** Brokers that start together open their Raft ports at different times. */
+const START_GRACE_MS = 30_000;
 
 export interface OpenRaftOptions extends Pick<
   RaftThreadOptions,
@@ -31,6 +33,7 @@ export function openRaft({ dataDir, logBytesMax, ...options }: OpenRaftOptions):
     limitBytes: logBytesMax,
     segmentBytes: segmentBytesOf(logBytesMax),
     readTimeoutMs: READ_TIMEOUT_MS,
+    startGraceMs: START_GRACE_MS,
   });
 }
 

@@ -119,7 +119,9 @@ export class PeerAcceptor {
     const answer = this.#checkHello(hello);
     if (answer !== 'welcome') {
       const fields = { ...hello, address: this.#socket.remoteAddress, answer };
-      this.#context.logger.warn(fields, 'rejected a peer connection');
+      const { clock, graceEndMs } = this.#context;
+      const isExpected = answer === 'unknown-peer' && clock.monotonicMs() < graceEndMs;
+      if (!isExpected) this.#context.logger.warn(fields, 'rejected a peer connection');
       if (answer === 'other-name') {
         const name = memberAt(this.#socket)?.name;
         const why = `the certificate of broker ${name} does not belong to node ${hello.from}`;

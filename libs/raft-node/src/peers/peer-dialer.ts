@@ -50,6 +50,8 @@ export interface PeerContext {
   readonly random: Random;
   readonly logger: Logger;
   readonly counters: PeerCounters;
+  /** The monotonic time at which `TcpTransportOptions.startGraceMs` ends. */
+  readonly graceEndMs: number;
   /** If undefined, connections are not encrypted. */
   readonly certificates: Certificates | undefined;
 }
@@ -85,6 +87,7 @@ export class PeerDialer {
   #cancelTimer: () => void = () => undefined;
   #attempt = 0;
   #upSinceMs = 0;
+  #hasBeenUp = false;
   /** The last logged failure, used to suppress repeats. */
   #logged: string | undefined;
 
@@ -187,6 +190,7 @@ export class PeerDialer {
   #welcome(): void {
     this.#cancelTimer();
     this.#state = 'up';
+    this.#hasBeenUp = true;
     this.#upSinceMs = this.#context.clock.monotonicMs();
     this.#logged = undefined;
     this.#context.logger.debug(this.#fields(), 'connected to a peer');
@@ -216,7 +220,9 @@ export class PeerDialer {
   }
 
   #log(why: string, message: string): void {
-    if (why === this.#logged) return;
+    const { clock, graceEndMs } = this.#context;
+    const isExpected = !this.#hasBeenUp && clock.monotonicMs() < graceEndMs && mayBeStarting(why);
+    if (isExpected || why === this.#logged) return;
     this.#logged = why;
     this.#context.logger.warn({ ...this.#fields(), why }, message);
   }
@@ -239,6 +245,11 @@ function reasonOf({ code, message }: NodeJS.ErrnoException): string {
 /** Returns true for the error codes that mean that the remote process has closed the connection or exited. */
 export function isGone(code: string | undefined): boolean {
   return code === 'EOF' || code === 'ECONNRESET' || code === 'EPIPE';
+}
+
+/** A starting peer does not listen yet, is reading its log, or has not been given its own peers. */
+function mayBeStarting(why: string): boolean {
+  return why === 'ECONNREFUSED' || why === TIMED_OUT || why === 'unknown-peer' || isGone(why);
 }
 
 function downReason(wasUp: boolean, why: string): DownReason {

@@ -77,6 +77,27 @@ describe('a hello', () => {
     expect(one.warnings).toContain('rejected a peer connection');
   });
 
+  test('of a peer that is not known yet is logged by both nodes only after the grace period', async () => {
+    const { clock, one } = await alone({ startGraceMs: 1_000, random: MAX_JITTER });
+    const address = await listen((socket) => {
+      socket.once('data', () => socket.end(frame(KIND.answer, [ANSWER.unknownPeer])));
+    });
+    const greetAsUnknownPeer = async (): Promise<void> => {
+      const socket = dialled(one);
+      socket.write(hello(3, 1, CLUSTER));
+      expect(await received(socket)).toEqual(frame(KIND.answer, [ANSWER.unknownPeer]));
+    };
+    one.transport.setPeers(new Map([[2, address]]));
+    await one.recorder.until(() => one.recorder.unreachable.length >= 2);
+    await greetAsUnknownPeer();
+    expect(one.warnings).toEqual([]);
+    await clock.advance(1_000);
+    await greetAsUnknownPeer();
+    expect(one.warnings).toContain('rejected a peer connection');
+    await clock.advance(1_000);
+    await expect.poll(() => one.warnings).toContain('a peer rejected the connection from this node');
+  });
+
   test('of another version is rejected with a frame of the supported version', async () => {
     const { one } = await alone();
     const socket = dialled(one);

@@ -62,6 +62,8 @@ export interface TcpTransportOptions {
   readonly random: Random;
   /** Default: silent. */
   readonly logger?: Logger;
+  /** For this long after the start, a peer that may still be starting causes no warning. Default 0. */
+  readonly startGraceMs?: number;
   /** Maximum bytes of votes, heartbeats and reads queued for one peer. Default 1 MiB. */
   readonly controlBytesMax?: number;
   /** Maximum bytes of appends and their responses queued for one peer. Default 16 MiB. */
@@ -130,7 +132,18 @@ export class TcpTransport implements PeerTransport {
     const { nodeId, clusterId, clock, random, logger = silentLogger, certificates } = options;
     const counters: PeerCounters = { sentBytes: 0, receivedBytes: 0, droppedMessages: 0 };
     this.#options = options;
-    this.#context = { nodeId, clusterId, logId: undefined, clock, random, logger, counters, certificates };
+    const graceEndMs = clock.monotonicMs() + (options.startGraceMs ?? 0);
+    this.#context = {
+      nodeId,
+      clusterId,
+      logId: undefined,
+      clock,
+      random,
+      logger,
+      counters,
+      graceEndMs,
+      certificates,
+    };
     this.#server = peerServer(CONNECTIONS_MAX, certificates, (socket) => this.#accept(socket));
     this.#server.on('drop', () => logger.warn({ connectionsMax: CONNECTIONS_MAX }, 'too many connections'));
   }

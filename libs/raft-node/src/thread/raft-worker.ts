@@ -55,6 +55,8 @@ export interface WorkerOptions extends TimingOptions {
   readonly segmentBytes?: number;
   readonly limitBytes?: number;
   readonly cacheBytes?: number;
+  /** See `TcpTransportOptions.startGraceMs`. */
+  readonly startGraceMs?: number;
 }
 
 class RaftWorker {
