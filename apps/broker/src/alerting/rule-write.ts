@@ -2,13 +2,36 @@
 import { HostScope } from '@ringwatch/access';
 import type { WriteSamples } from '@ringwatch/alerting';
 import type { FairIngest, Reporter } from '@ringwatch/ingest';
+import { sleep, toFault, type Clock } from '@ringwatch/kernel';
 
 /** Rules have no rate limit, and take their turn in the fair queue like one client. */
 const RULES: Reporter = { id: 'ringwatch rules', name: 'rules', scope: HostScope.ALL, limits: {} };
 
-export function ruleWriteOf(ingest: () => Pick<FairIngest, 'storeSamples'>): WriteSamples {
+/** The reasons of a write that met an election or a leadership transfer. */
+const LEADER_CHANGE_REASONS = new Set<unknown>([
+  'not_leader',
+  'no_leader',
+  'proposal_dropped',
+  'proposal_superseded',
+  'partition_unavailable',
+]);
+/** Longer than an election, and shorter than the time for which a rule waits for its write. */
+export const RETRY_MS_MAX = 5_000;
+const RETRY_PAUSE_MS = 250;
+
+/** A repeated write is idempotent, because its samples have the same timestamps. */
+export function ruleWriteOf(ingest: () => Pick<FairIngest, 'storeSamples'>, clock: Clock): WriteSamples {
   return async (batch) => {
     const request = { batch, metadata: [], invalid: undefined, unsupported: {} };
-    return (await ingest().storeSamples(request, RULES, { isDerived: true })).firstFault;
+    const deadlineMs = clock.monotonicMs() + RETRY_MS_MAX;
+    for (;;) {
+      try {
+        return (await ingest().storeSamples(request, RULES, { isDerived: true })).firstFault;
+      } catch (error) {
+        if (!LEADER_CHANGE_REASONS.has(toFault(error).reason) || clock.monotonicMs() >= deadlineMs)
+          throw error;
+      }
+      await sleep(clock, RETRY_PAUSE_MS);
+    }
   };
 }

@@ -39,7 +39,7 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
   const source = new ConfiguredRules(reader, config.ruleIntervalMs);
   const query = ruleQueryOf(readPath.thread);
   let ingest: FairIngest;
-  const writes = { write: ruleWriteOf(() => ingest), hasAlertSeries: config.alertSeries };
+  const writes = { write: ruleWriteOf(() => ingest, clock), hasAlertSeries: config.alertSeries };
   const evaluator = new RuleEvaluator({ log, source, query, ...writes, notifier, clock, logger });
   publishEvaluation(metrics, evaluator);
   lifecycle.signal.addEventListener('abort', () => evaluator.stop(), { once: true });
