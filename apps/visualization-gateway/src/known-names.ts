@@ -6,6 +6,7 @@ import { Fault } from '@ringwatch/kernel';
 import type { LatestTable } from '@ringwatch/live';
 import type { z } from 'zod';
 import type { ReportFeed } from '@ringwatch/live/internal';
+import type { GapFields } from './gap-fields.ts';
 import type { labelsResponse, metricNamesResponse } from './response-schemas.ts';
 import type { labelsQuery, metricNamesQuery } from './rest-schemas.ts';
 
@@ -29,7 +30,7 @@ export class KnownNames {
     return { labels: [...items], ...next, ...completeness };
   }
 
-  #completeness(): { partial: boolean; missing: string[]; stalenessMs: number } {
+  #completeness(): GapFields & { partial: boolean; stalenessMs: number } {
     const { ageMs, primed, status } = this.feed;
     if (!Number.isFinite(ageMs)) {
       throw new Fault('unavailable', 'no broker has responded yet; retry shortly', {
@@ -38,6 +39,9 @@ export class KnownNames {
     }
     const missing = [...status.missing];
     if (!primed) missing.push('the brokers have not sent all hosts yet');
-    return { partial: missing.length > 0, missing, stalenessMs: Math.round(ageMs) };
+    const partial = missing.length > 0;
+    // The names come from the gateway's copy of the latest reports, which lags for any of these reasons.
+    const gaps = missing.map(() => ({ cause: 'behind' as const }));
+    return { partial, missing, ...(partial && { gaps }), stalenessMs: Math.round(ageMs) };
   }
 }

@@ -110,6 +110,7 @@ describe('the latest reports at a past time', () => {
     const answer = await queries.latest(query);
     expect(asked).toMatchObject([{ at: 10.5, count: 2, metrics: ['load1'] }]);
     expect(answer.reports.map(({ timestamp }) => timestamp)).toEqual([10, 9]);
+    expect(answer.gaps).toEqual([{ cause: 'expired', to: 5 }]);
     expect(answer.missing).toEqual(['history to 1970-01-01T00:00:05.000Z: reports are kept for 1 day']);
   });
 

@@ -5,7 +5,7 @@
  * and the response is marked as partial. Past data always needs a broker.
  */
 import type { HostScope } from '@ringwatch/access';
-import { describeMissing, type BrokerQueries, type ClientUses } from '@ringwatch/broker-client';
+import { type BrokerQueries, type ClientUses } from '@ringwatch/broker-client';
 import {
   HostSource,
   HostStatus,
@@ -27,6 +27,7 @@ import type { ReportFeed } from '@ringwatch/live/internal';
 import { brokerFault } from './broker-fault.ts';
 import { explainOf } from './cache/cache-parameters.ts';
 import { brokerExplanation } from './cache/query-cache.ts';
+import { encodeGaps, type GapFields } from './gap-fields.ts';
 import type {
   aggregateResponse,
   host,
@@ -250,6 +251,7 @@ export class Queries {
       ...(nextAfter !== undefined && { nextAfter }),
       partial: true,
       missing: [`${fault.detail}; these are the last known reports`],
+      gaps: [{ cause: 'unreachable' }],
       stalenessMs,
     };
   }
@@ -348,13 +350,12 @@ function annotationsOf(
   return { ...(warnings && { warnings: [...warnings.messages] }), ...(broker && { explain: { broker } }) };
 }
 
-function completenessOf(given: Completeness | undefined): {
+function completenessOf(given: Completeness | undefined): GapFields & {
   readonly partial: boolean;
-  readonly missing: string[];
   readonly stalenessMs: number;
 } {
   const { partial, missing, stalenessMs } = given ?? { partial: false, missing: [], stalenessMs: 0 };
-  return { partial, missing: missing.map(describeMissing), stalenessMs };
+  return { partial, ...encodeGaps(missing), stalenessMs };
 }
 
 function lastKnownReport(

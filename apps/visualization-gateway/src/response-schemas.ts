@@ -1,13 +1,25 @@
 /** The schemas of REST responses. They type the handlers and generate the OpenAPI document. */
 import { RIGHTS } from '@ringwatch/access';
 import { FAULT_CODES } from '@ringwatch/kernel';
+import { GAP_CAUSES } from '@ringwatch/metrics/internal';
 import { z } from 'zod';
 import { explain } from './cache/cache-parameters.ts';
 import { hostId, hostSource, status } from './rest-schemas.ts';
 
+const gap = z.object({
+  cause: z
+    .enum(GAP_CAUSES)
+    .optional()
+    .meta({ description: 'Absent if unknown. Later releases may add values' }),
+  from: z.number().optional().meta({ description: 'Unix seconds. Absent if the gap has no lower bound' }),
+  to: z.number().optional().meta({ description: 'Unix seconds. Absent if the gap has no upper bound' }),
+});
 const completeness = {
   partial: z.boolean().meta({ description: 'True if data is missing' }),
   missing: z.array(z.string()).meta({ description: 'A description of each gap' }),
+  gaps: z.array(gap).optional().meta({
+    description: 'The coded form of each item of `missing`, in the same order. Absent if there are none',
+  }),
   stalenessMs: z
     .number()
     .meta({ description: 'The age of the state that the response reflects, in milliseconds' }),

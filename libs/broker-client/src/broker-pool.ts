@@ -12,6 +12,7 @@
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { Completeness, Missing } from '@ringwatch/contracts';
 import { checkInteger, Fault, type Clock, type Random } from '@ringwatch/kernel';
+import { causeOfGap } from '@ringwatch/metrics/internal';
 import { Breaker, type BreakerState } from './breaker.ts';
 import { BROKER_SILENT, BrokerLink, cancelledFault, type AttemptLimits, type Rpc } from './broker-link.ts';
 import { brokersIn, type BrokerList } from './channel.ts';
@@ -39,8 +40,6 @@ const SILENCE_MS = 1_500;
 const LAST_BROKER_SILENCE_MS = 5_000;
 /** A partial response is retried only if it took less than this, or less than a tenth of the deadline. */
 const FAST_RESPONSE_MS = 1_000;
-/** Brokers mark a gap that is due to retention only in its text. */
-const EXPIRED = /\b(are|is) kept for\b|\bexpired\b/;
 
 export class BrokerPool {
   readonly #options: BrokerPoolOptions;
@@ -183,6 +182,7 @@ function isFinal(outcome: unknown): boolean {
   return completeness.missing.length > 0 && completeness.missing.every(isExpired);
 }
 
-function isExpired({ what, why }: Missing): boolean {
-  return what === 'history' && EXPIRED.test(why);
+/** Eviction does not count, because another broker's store may still have the data. */
+function isExpired(gap: Missing): boolean {
+  return causeOfGap(gap) === 'expired';
 }

@@ -26,6 +26,7 @@ import type {
 } from '@ringwatch/contracts';
 import { checkInteger, Fault, type Clock, type Random } from '@ringwatch/kernel';
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
+import { causeOfGap } from '@ringwatch/metrics/internal';
 import { batchRpc, type BatchedRequest, type BatchedResult } from './batch-query.ts';
 import type { BreakerState } from './breaker.ts';
 import type { Rpc } from './broker-link.ts';
@@ -69,8 +70,6 @@ export interface QueryOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Identifies the gap of partitions that a response omits. */
-const UNREACHABLE = 'no reachable replica';
 const DEADLINE_MS = 3_000;
 /** The brokers' default query timeout of 30 s, plus a margin, so that their own error comes first. */
 const QUERY_DEADLINE_MS = 35_000;
@@ -164,7 +163,7 @@ export class BrokerQueries {
     let gap: string | undefined;
     for (let request = hostsRequest(wanted); ;) {
       const { hosts, nextAfter, completeness } = await this.listHosts(request, options);
-      gap ??= completeness?.missing.find(({ why }) => why.includes(UNREACHABLE))?.why;
+      gap ??= completeness?.missing.find((one) => causeOfGap(one) === 'unreachable')?.why;
       for (const host of hosts) yield plainHost(host);
       if (nextAfter === '') break;
       request = { ...request, after: nextAfter };

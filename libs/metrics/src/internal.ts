@@ -20,3 +20,4 @@ export { AGGREGATIONS, type Aggregation } from './aggregations/aggregation.ts';
 export { Sum } from './sum.ts';
 export { addGaugeSum } from './summary/gauge-stats.ts';
 export { hasControls, preview } from './plain-text.ts';
+export { causeOfGap, GAP_CAUSES, isRetentionGap, type GapCause } from './gap-cause.ts';

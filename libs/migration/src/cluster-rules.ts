@@ -15,6 +15,7 @@ export interface MigrationGap {
   readonly what: 'history';
   readonly from: 0;
   readonly why: string;
+  readonly cause: 'behind';
 }
 
 /** The gap that every response must report, or undefined if no member is migrating. */
@@ -25,6 +26,7 @@ export function migrationGap(members: Iterable<Member>): MigrationGap | undefine
         what: 'history',
         from: 0,
         why: `broker ${id} is still migrating the history of an older release`,
+        cause: 'behind',
       };
   return undefined;
 }

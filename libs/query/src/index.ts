@@ -19,6 +19,5 @@ export {
 } from './subscription/subscription-stream.ts';
 export { QueryThread, workerAt } from './thread/query-thread.ts';
 export { Monitor } from './typed/monitor.ts';
-export { isExpiryGap } from './retention/expiry.ts';
 export { RetentionHistory } from './retention/retention-history.ts';
 export { DEFAULT_QUERY_LIMITS } from './query-limits.ts';

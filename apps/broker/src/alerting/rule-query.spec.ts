@@ -14,3 +14,17 @@ test('a scalar is one sample, and expired reports do not make a result partial',
     gaps: ['Redis is down'],
   });
 });
+
+test.each([
+  [{ what: 'dropped', cause: 'evicted', why: 'any text' }, []],
+  [{ what: 'dropped', why: 'an old broker states no cause' }, []],
+  [{ what: 'history', cause: 'expired', why: 'any text' }, []],
+  [{ what: 'history', cause: 'lost', why: 'reports are kept for' }, ['reports are kept for']],
+])('retention by age or size holds no alert: %j leaves the gaps %j', async (gap, gaps) => {
+  const data = [Buffer.from('{"resultType":"vector","result":[]}')];
+  const thread = {
+    run: async () => ({ data, end: { completeness: { missing: [gap] } } }),
+  } as unknown as QueryThread;
+  const query = { expression: 'avg_over_time(load[30d]) > 5', timeMs: 1_000, samplesMax: 10 };
+  expect(await ruleQueryOf(thread)(query, new AbortController().signal)).toEqual({ samples: [], gaps });
+});

@@ -1,8 +1,9 @@
 /** Runs a rule's expression in the query thread, with the limits of every other query. */
 import type { RuleSample, RunRuleQuery } from '@ringwatch/alerting';
 import type { QueryRequest } from '@ringwatch/contracts';
+import { isRetentionGap } from '@ringwatch/metrics/internal';
 import { parseSampleValue } from '@ringwatch/promql';
-import { isExpiryGap, type QueryThread } from '@ringwatch/query';
+import type { QueryThread } from '@ringwatch/query';
 
 type JsonSample = readonly [time: number, value: string];
 
@@ -28,8 +29,8 @@ export function ruleQueryOf(thread: Pick<QueryThread, 'run'>): RunRuleQuery {
     const { resultType, result } = JSON.parse(Buffer.concat(data).toString()) as InstantResult;
     const series = resultType === 'scalar' ? [{ metric: {}, value: result }] : result;
     const samples = series.map(({ metric, value }) => ({ labels: metric, value: numberOf(value) }));
-    // Expired reports never return. As a gap, they would keep the rule's alerts from ever resolving.
-    const gaps = (end.completeness?.missing ?? []).filter((gap) => !isExpiryGap(gap));
+    // Expired or evicted data never returns. As a gap, it would keep the rule's alerts from ever resolving.
+    const gaps = (end.completeness?.missing ?? []).filter((gap) => !isRetentionGap(gap));
     return { samples, gaps: gaps.map(({ why }) => why) };
   };
 }

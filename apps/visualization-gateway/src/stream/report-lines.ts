@@ -1,8 +1,9 @@
 /** The body of a stream: one line per report, and a final line with `end`. */
-import { describeMissing, type MetricsStreamEvent } from '@ringwatch/broker-client';
+import type { MetricsStreamEvent } from '@ringwatch/broker-client';
 import { jsonText } from '@ringwatch/live';
 import type { Problem } from '@ringwatch/service';
 import type { z } from 'zod';
+import { encodeGaps } from '../gap-fields.ts';
 import { LineEncoder } from './line-encoder.ts';
 import type { ResponseWriter } from './response-writer.ts';
 import type { streamEnd } from './stream-schemas.ts';
@@ -38,7 +39,7 @@ export async function writeLines(
   const end: End = {
     complete: last?.kind === 'end' && !last.completeness.partial,
     reports,
-    missing: missing.map(describeMissing),
+    ...encodeGaps(missing),
     stalenessMs,
     ...(warnings.length > 0 && { warnings }),
     ...(error !== undefined && { error }),

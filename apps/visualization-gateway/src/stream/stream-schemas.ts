@@ -58,6 +58,7 @@ export const streamEnd = z
       complete: z.boolean().meta({ description: 'True if the stream has neither a gap nor an error' }),
       reports: z.number().meta({ description: 'The number of lines before this one' }),
       missing: latestResponse.shape.missing,
+      gaps: latestResponse.shape.gaps,
       stalenessMs: latestResponse.shape.stalenessMs,
       warnings: latestResponse.shape.warnings,
       error: problem.optional().meta({ description: 'The error that ended the stream early' }),

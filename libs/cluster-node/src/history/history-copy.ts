@@ -28,6 +28,7 @@ import {
   type GetRollupsRequest,
 } from '@ringwatch/contracts';
 import { encodeBlock, unpackAnswer, type Report } from '@ringwatch/metrics';
+import { causeOfGap } from '@ringwatch/metrics/internal';
 import type { HostRecord } from '@ringwatch/partition';
 import type { Replica } from '@ringwatch/replica';
 import { pace } from './copy-pace.ts';
@@ -221,10 +222,11 @@ export class HistoryCopy {
         checksum: true,
         packed: true,
       });
-      for (const { what, from, to } of reply.completeness?.missing ?? []) {
-        // A permanent gap has only an end. A gap with a start is a range that is temporarily unreadable.
-        const isLost = what === 'history' && from === undefined;
-        if (what === 'dropped') gap.droppedUntil = Math.max(gap.droppedUntil ?? 0, to ?? 0);
+      for (const missing of reply.completeness?.missing ?? []) {
+        const { what, to } = missing;
+        const cause = causeOfGap(missing);
+        const isLost = cause === 'lost' || cause === 'expired';
+        if (cause === 'evicted') gap.droppedUntil = Math.max(gap.droppedUntil ?? 0, to ?? 0);
         else if (what !== 'report' && !(isLost && gap.acceptsPartial))
           throw new Fault(
             'unavailable',

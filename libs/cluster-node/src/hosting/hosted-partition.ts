@@ -127,7 +127,11 @@ export class HostedPartition {
   async catchUp(): Promise<Missing | undefined> {
     const { partition } = this.#options;
     if (this.failed !== undefined)
-      return { what: 'recent', why: `partition ${partition} has stopped: ${this.failed.detail}` };
+      return {
+        what: 'recent',
+        why: `partition ${partition} has stopped: ${this.failed.detail}`,
+        cause: 'unavailable',
+      };
     // A sole voter is always up to date.
     if (this.#isSoleVoter && this.#options.isRejoining !== true) return undefined;
     try {
@@ -135,7 +139,7 @@ export class HostedPartition {
       return undefined;
     } catch (error) {
       const why = `this broker may be behind in partition ${partition}: ${toFault(error).detail}`;
-      return { what: 'recent', why };
+      return { what: 'recent', why, cause: 'behind' };
     }
   }
 

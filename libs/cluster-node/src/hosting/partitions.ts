@@ -272,7 +272,9 @@ export class Partitions implements ReplicaHost {
    */
   async catchUp(partition?: number): Promise<readonly Missing[]> {
     if (partition !== undefined && !this.#local.has(partition))
-      return [{ what: 'recent', why: `this broker has no replica of partition ${partition}` }];
+      return [
+        { what: 'recent', why: `this broker has no replica of partition ${partition}`, cause: 'unavailable' },
+      ];
     const asked = [...this.#local].flatMap(([open, hosted]) =>
       (partition === undefined ? this.serves(open) : open === partition) ? [hosted] : [],
     );

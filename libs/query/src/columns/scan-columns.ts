@@ -58,7 +58,7 @@ export async function* scanColumns<T>(
 }
 
 export function corruptChunkGap(hostId: string, { detail }: Fault): Missing {
-  return { what: 'report', why: `packed reports of ${hostId} cannot be read: ${detail}` };
+  return { what: 'report', why: `packed reports of ${hostId} cannot be read: ${detail}`, cause: 'corrupt' };
 }
 
 export class HostDecoder<T> {

@@ -134,7 +134,9 @@ export class ImportedDecoder {
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
       const why = `a page of samples of ${this.source.host.hostId} cannot be read: ${error.detail}`;
-      this.context.addGaps([{ what: 'history', from: page.firstMs / 1_000, to: page.lastMs / 1_000, why }]);
+      this.context.addGaps([
+        { what: 'history', from: page.firstMs / 1_000, to: page.lastMs / 1_000, why, cause: 'corrupt' },
+      ]);
       return [];
     }
   }

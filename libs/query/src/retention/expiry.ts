@@ -60,23 +60,16 @@ export function expiredUntil(expiry: Expiry): number {
   return Math.max(...expiry.map(({ end }) => end));
 }
 
-const KEPT = 'reports are kept for';
-const EXPIRED = 'reports have expired under a retention of';
-
-/** Whether a gap comes from {@link expiredGaps}, and not from a failure. */
-export function isExpiryGap({ why }: Pick<Missing, 'why'>): boolean {
-  return why.startsWith(KEPT) || why.startsWith(EXPIRED);
-}
-
 /** The gaps of a query that needs the reports of `range`. */
 export function expiredGaps(expiry: Expiry, range: TimeRange): Missing[] {
   return expiry
     .filter(({ start, end }) => Math.max(start, range.start) < Math.min(end, range.end))
     .map(({ start, end, retentionMs }): Missing => {
       const duration = durationText(retentionMs);
-      if (start === 0) return { what: 'history', to: end, why: `${KEPT} ${duration}` };
-      const why = `${EXPIRED} ${duration}`;
-      return { what: 'history', from: start, to: end, why };
+      if (start === 0)
+        return { what: 'history', to: end, why: `reports are kept for ${duration}`, cause: 'expired' };
+      const why = `reports have expired under a retention of ${duration}`;
+      return { what: 'history', from: start, to: end, why, cause: 'expired' };
     });
 }
 

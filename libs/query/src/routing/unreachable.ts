@@ -1,5 +1,6 @@
 /** The gap of partitions that have no reachable replica. */
 import { Fault } from '@ringwatch/kernel';
+import { causeOfGap } from '@ringwatch/metrics/internal';
 import type { Missing } from '@ringwatch/replica';
 
 export const PARTITION_UNREACHABLE = 'partition_unreachable';
@@ -10,7 +11,7 @@ const RETRY_AFTER_MS = 1_000;
 export function unreachableGap(partitions: readonly number[]): Missing {
   const numbers = partitions.toSorted((a, b) => a - b).join(', ');
   const subject = partitions.length === 1 ? `partition ${numbers} has` : `partitions ${numbers} have`;
-  return { what: 'recent', why: `${subject} ${SUFFIX}` };
+  return { what: 'recent', why: `${subject} ${SUFFIX}`, cause: 'unreachable' };
 }
 
 /**
@@ -18,7 +19,7 @@ export function unreachableGap(partitions: readonly number[]): Missing {
  * @throws {Fault} `unavailable` with the reason `partition_unreachable`. Its detail is the gap's `why`.
  */
 export function checkReachable(gaps: readonly Missing[]): void {
-  const gap = gaps.find(({ why }) => why.endsWith(SUFFIX));
+  const gap = gaps.find((one) => causeOfGap(one) === 'unreachable');
   if (gap !== undefined)
     throw new Fault('unavailable', gap.why, { reason: PARTITION_UNREACHABLE, retryAfterMs: RETRY_AFTER_MS });
 }

@@ -102,7 +102,8 @@ async function* readPages(stream: Stream, hostId: string): AsyncGenerator<readon
       reply = await monitor.getMetrics({ hostId, when, metrics, limit, steps, packed }, signal);
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
-      if (error.reason === PARTITION_UNREACHABLE) return status.addGap({ what: 'recent', why: error.detail });
+      if (error.reason === PARTITION_UNREACHABLE)
+        return status.addGap({ what: 'recent', why: error.detail, cause: 'unreachable' });
       if (error.reason !== 'host_not_found') throw error;
       return status.addUnknownHost(hostId);
     }

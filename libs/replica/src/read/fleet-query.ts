@@ -198,7 +198,7 @@ export class FleetQuery {
     for (let from: number | undefined = start; from !== undefined;) {
       if (budget.reports <= 0) {
         const why = 'the range has no summaries yet, and too many reports to read instead';
-        missing.add([{ what: 'history', from, to: end, why }]);
+        missing.add([{ what: 'history', from, to: end, why, cause: 'limit' }]);
         break;
       }
       const page = await this.options.query.range(hostId, from, end, PAGE_REPORTS, select);

@@ -1,7 +1,8 @@
 /** Decides whether a store's response can be trusted to be complete. Every read of a history uses it. */
 import { toFault } from '@ringwatch/kernel';
+import type { GapCause } from '@ringwatch/metrics/internal';
 import type { PartitionState, StoreIdentity } from '@ringwatch/partition';
-import type { Missing } from './missing.ts';
+import { causeOfFailure, type Missing } from './missing.ts';
 import type { History, StoredRange } from '../ports.ts';
 
 /** The number of unreadable reports that one response lists. */
@@ -37,15 +38,18 @@ export class HistoryCheck {
         what: 'dropped',
         to: keptSince,
         why: 'older reports were dropped because the store was full',
+        cause: 'evicted',
       });
-    for (const why of unreadable.slice(0, UNREADABLE_MAX)) this.gaps.push({ what: 'report', why });
+    for (const why of unreadable.slice(0, UNREADABLE_MAX))
+      this.gaps.push({ what: 'report', why, cause: 'corrupt' });
     const more = unreadable.length - UNREADABLE_MAX;
-    if (more > 0) this.gaps.push({ what: 'report', why: `and ${more} more reports` });
+    if (more > 0) this.gaps.push({ what: 'report', why: `and ${more} more reports`, cause: 'corrupt' });
   }
 
   /** Records that the range from `start` to `end` could not be read. */
   fail(start: number, end: number, error: unknown): void {
-    this.#addGap(start, end, toFault(error).detail);
+    const fault = toFault(error);
+    this.#addGap(start, end, causeOfFailure(fault), fault.detail);
   }
 
   /** Checks that the store is still the store that the log was flushed to. @throws if it is unreachable. */
@@ -59,17 +63,19 @@ export class HistoryCheck {
       (known) => known?.server === server && known.data === data,
     );
     if (identity === undefined || this.#identity === undefined)
-      this.#addGap(start, end, 'the store is only just being read');
-    else if (!isSame || isBehind) this.#addGap(start, end, 'the store was replaced, and is written again');
+      this.#addGap(start, end, 'behind', 'the store is only just being read');
+    else if (!isSame || isBehind)
+      this.#addGap(start, end, 'behind', 'the store was replaced, and is written again');
     else if (start <= lostUntil)
       this.gaps.push({
         what: 'history',
         to: lostUntil,
         why: 'the store lost reports that the log no longer retains',
+        cause: 'lost',
       });
   }
 
-  #addGap(from: number, to: number, why: string): void {
-    this.gaps.push({ what: 'history', from, ...(Number.isFinite(to) && { to }), why });
+  #addGap(from: number, to: number, cause: GapCause, why: string): void {
+    this.gaps.push({ what: 'history', from, ...(Number.isFinite(to) && { to }), why, cause });
   }
 }

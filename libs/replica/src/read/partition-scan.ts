@@ -9,7 +9,7 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import type { StoredChunks } from '@ringwatch/metrics/internal';
-import { MissingParts } from './missing.ts';
+import { causeOfFailure, MissingParts } from './missing.ts';
 import type { History, StorageTarget } from '../ports.ts';
 import type { RecentQueryOptions } from './recent-query.ts';
 import { HistoryCheck } from './history-check.ts';
@@ -87,7 +87,9 @@ export class PartitionScan {
         await pause(); // Rethrows a cancellation.
         if (!(error instanceof Fault)) throw error;
         if (error.code === 'out_of_range' && attempt < TAIL_ATTEMPTS) continue;
-        this.#gaps.add([{ what: 'recent', from: start, to: end, why: error.detail }]);
+        this.#gaps.add([
+          { what: 'recent', from: start, to: end, why: error.detail, cause: causeOfFailure(error) },
+        ]);
       }
       return tail.hosts;
     }

@@ -83,7 +83,9 @@ describe('queries', () => {
     const answer = await bench.replica.query.range('a', now - 10, now + 1, 10);
     expect(answer.reports).toHaveLength(1);
     const why = 'the store does not answer';
-    expect(answer.missing).toEqual([{ what: 'history', from: now - 10, to: expect.closeTo(now), why }]);
+    expect(answer.missing).toEqual([
+      { what: 'history', from: now - 10, to: expect.closeTo(now), why, cause: 'unavailable' },
+    ]);
   });
 
   test.each(['server', 'data'])('do not trust a store whose %s has just changed', async (part) => {

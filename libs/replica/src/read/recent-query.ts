@@ -15,7 +15,7 @@ import { Fault } from '@ringwatch/kernel';
 import { justAfter, sameReport, type MetricSelection, type Report } from '@ringwatch/metrics';
 import type { PartitionState, ReportLocation } from '@ringwatch/partition';
 import type { LateReports } from '../log/late-reports.ts';
-import type { Missing } from './missing.ts';
+import { causeOfFailure, type Missing } from './missing.ts';
 import type { History, StorageTarget, StoredRange } from '../ports.ts';
 import { HistoryCheck, isReadable } from './history-check.ts';
 import { blockIn, type RetainedEntry, type RetainedLog } from '../log/retained-log.ts';
@@ -135,6 +135,7 @@ export class RecentQuery {
           from: start,
           ...(Number.isFinite(end) && { to: end }),
           why: error.detail,
+          cause: causeOfFailure(error),
         });
         return [];
       }
@@ -204,6 +205,7 @@ function firstOfEach(histories: readonly (readonly Report[])[], missing: Missing
       missing.push({
         what: 'report',
         why: `two reports have the timestamp ${timestamp}, and ${UNKNOWN_FIRST}`,
+        cause: 'conflict',
       });
   }
   return [...first.values()].sort((a, b) => a.timestamp - b.timestamp);

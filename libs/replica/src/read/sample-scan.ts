@@ -13,7 +13,7 @@ import type { HostRecord } from '@ringwatch/partition';
 import type { PageRange, SampleSeries, StoredPage } from '@ringwatch/samples';
 import type { History, StorageTarget } from '../ports.ts';
 import { HistoryCheck } from './history-check.ts';
-import { MissingParts } from './missing.ts';
+import { causeOfFailure, MissingParts } from './missing.ts';
 import { SampleTail, type HostSampleTail, type SampleSources } from './sample-tail.ts';
 import type { ScanEnd } from './scan.ts';
 
@@ -110,7 +110,9 @@ export class SampleScanner {
         await pause(); // Rethrows a cancellation.
         if (!(error instanceof Fault)) throw error;
         if (error.code === 'out_of_range' && attempt < TAIL_ATTEMPTS) continue;
-        this.#gaps.add([{ what: 'recent', from: start, to: end, why: error.detail }]);
+        this.#gaps.add([
+          { what: 'recent', from: start, to: end, why: error.detail, cause: causeOfFailure(error) },
+        ]);
       }
       return tail.hosts;
     }

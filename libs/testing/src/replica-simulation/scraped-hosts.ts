@@ -90,7 +90,7 @@ export class ScrapedHosts {
     for await (const part of replica.scanSamples({ hosts, start, end, matchesKey, pause: () => undefined })) {
       if (isBehind || revision !== this.truth.revision) return;
       if (part.kind === 'end') {
-        const gap = part.gaps.find(({ why }) => !why.includes('lost'));
+        const gap = part.gaps.find(({ cause }) => cause !== 'lost');
         if (isSettled && gap !== undefined) fail(`gap in samples after recovery: ${gap.why}`);
         if (part.gaps.length > 0) return;
         continue;

@@ -354,7 +354,7 @@ class Simulation {
     if (answer.missing.length > 0) {
       this.counters.partialAnswers++;
       const isSettled = this.#time.nowMs - this.#calmMs > SETTLED_MS;
-      if (isSettled && answer.missing.some(({ why }) => !/lost|which came first/.test(why)))
+      if (isSettled && answer.missing.some(({ cause }) => cause !== 'lost' && cause !== 'conflict'))
         this.#fail(`gap after recovery: ${answer.missing[0]?.why}`);
       return;
     }

@@ -156,13 +156,21 @@ export interface Warnings {
 export interface Missing {
   /**
    * The kind of missing data. "history": stored data; "recent": data in the brokers' retained log; "report":
-   * a single report; "dropped": data that was dropped because a store could not keep up.
+   * a single report; "dropped": data that was dropped because a store was full.
    */
   readonly what: string;
   /** The time range in Unix seconds. An absent bound is open-ended. */
   readonly from?: number | undefined;
-  readonly to?: number | undefined;
+  readonly to?:
+    | number
+    | undefined;
+  /** A description for people. Its wording may change. */
   readonly why: string;
+  /**
+   * "expired", "evicted", "lost", "corrupt", "conflict", "unreachable", "unavailable", "behind" or "limit".
+   * Later releases may add values. Brokers up to release 0eb16cb omit the field.
+   */
+  readonly cause?: string | undefined;
 }
 
 export interface GetMetricsRequest {
@@ -1413,7 +1421,7 @@ export const Warnings: MessageFns<Warnings> = {
 };
 
 function createBaseMissing(): Missing {
-  return { what: "", from: undefined, to: undefined, why: "" };
+  return { what: "", from: undefined, to: undefined, why: "", cause: undefined };
 }
 
 export const Missing: MessageFns<Missing> = {
@@ -1429,6 +1437,9 @@ export const Missing: MessageFns<Missing> = {
     }
     if (message.why !== "") {
       writer.uint32(34).string(message.why);
+    }
+    if (message.cause !== undefined) {
+      writer.uint32(42).string(message.cause);
     }
     return writer;
   },
@@ -1476,6 +1487,14 @@ export const Missing: MessageFns<Missing> = {
             }
 
             message.why = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.cause = reader.string();
             continue;
           }
         }
