@@ -1,8 +1,7 @@
 /** The server side of `PeerService.Relay`: one partition's events from this broker's replica. */
 import type { Cursor, SubscribeEvent } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
-import { withHeartbeats } from '../stream/heartbeats.ts';
-import { IDLE, idleAt, messagesOf, SentSchemas } from './feed-messages.ts';
+import { idleAt, messagesOf, SentSchemas } from './feed-messages.ts';
 import { cursorAfter, readLocalFeed, type FeedSource } from './partition-feed.ts';
 
 /**
@@ -10,27 +9,21 @@ import { cursorAfter, readLocalFeed, type FeedSource } from './partition-feed.ts
  * @throws {Fault} `unavailable` / `partition_not_hosted` as soon as this broker does not serve the partition,
  * or its replica knows no leader.
  */
-export function relayEvents(
-  source: Pick<FeedSource, 'feedOf' | 'isLeaderless' | 'partitionCount' | 'clock'>,
+export async function* relayEvents(
+  source: Pick<FeedSource, 'feedOf' | 'isLeaderless' | 'partitionCount'>,
   from: Cursor,
   signal: AbortSignal,
 ): AsyncGenerator<SubscribeEvent> {
   const { partition } = from;
-  const messages = async function* (): AsyncGenerator<SubscribeEvent> {
-    const [sent, resetFields] = [
-      new SentSchemas(),
-      { partition, partitions: source.partitionCount, httpPort: 0 },
-    ];
-    let cursor = from;
-    for await (const event of readLocalFeed(source, partition, from, signal)) {
-      cursor = { ...cursorAfter(cursor, event), partition };
-      if (event.kind === 'idle') yield idleAt(cursor);
-      else yield* messagesOf(event, sent, resetFields, true);
-    }
-    if (signal.aborted) return;
-    const detail = `this broker has no current replica of partition ${partition}; use another replica`;
-    throw new Fault('unavailable', detail, { reason: 'partition_not_hosted' });
-  };
-  // Frequent entries without reports would suppress the feed's own heartbeats.
-  return withHeartbeats(messages(), IDLE, source.clock);
+  const sent = new SentSchemas();
+  const resetFields = { partition, partitions: source.partitionCount, httpPort: 0 };
+  let cursor = from;
+  for await (const event of readLocalFeed(source, partition, from, signal)) {
+    cursor = { ...cursorAfter(cursor, event), partition };
+    if (event.kind === 'idle') yield idleAt(cursor);
+    else yield* messagesOf(event, sent, resetFields, true);
+  }
+  if (signal.aborted) return;
+  const detail = `this broker has no current replica of partition ${partition}; use another replica`;
+  throw new Fault('unavailable', detail, { reason: 'partition_not_hosted' });
 }

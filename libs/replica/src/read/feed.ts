@@ -8,6 +8,7 @@
  * 4. No event mentions a system host.
  * 5. A cursor that is ahead of the replica waits up to CATCH_UP_MS, and then gets a reset. After a failover,
  *    a follower learns of the last committed entries only from the next leader.
+ * 6. A reader gets an event at least every IDLE_MS, however many entries without events are applied.
  */
 import { Fault, isSystemHost, sleep, SYSTEM_HOST_PREFIX, type Clock } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
@@ -36,7 +37,7 @@ export interface FeedCursor {
 
 /** The maximum number of reports per reset event. */
 const RESET_REPORTS = 500;
-/** After this long without entries, an `idle` event serves as a heartbeat. */
+/** After this long without an event, an `idle` event serves as a heartbeat. */
 export const IDLE_MS = 1_000;
 /** How long a cursor that is ahead of the replica waits. It is longer than an election. */
 export const CATCH_UP_MS = 10_000;
@@ -76,9 +77,25 @@ export class Feed {
 
   /** Events from `cursor` on, until `signal` aborts or the replica stops. */
   async *read(cursor: FeedCursor, signal: AbortSignal): AsyncGenerator<FeedEvent> {
+    const { clock } = this.options;
+    let heartbeatAtMs = clock.monotonicMs() + IDLE_MS;
+    const wait = (): Promise<void> => this.#awaitApplied(heartbeatAtMs - clock.monotonicMs(), signal);
+    for await (const event of this.#follow(cursor, wait, signal)) {
+      if (event.kind === 'idle' && clock.monotonicMs() < heartbeatAtMs) continue;
+      yield event;
+      heartbeatAtMs = clock.monotonicMs() + IDLE_MS;
+    }
+  }
+
+  /** Yields the events, and the position as an `idle` event after each wait and each read of the log. */
+  async *#follow(
+    cursor: FeedCursor,
+    wait: () => Promise<void>,
+    signal: AbortSignal,
+  ): AsyncGenerator<FeedEvent> {
     const { logId, state, clock, retained, nowMs = () => clock.nowMs() } = this.options;
     if (cursor.logId === logId && cursor.fromIndex > state.appliedIndex + 1)
-      yield* this.#catchUp(cursor.fromIndex - 1, signal);
+      yield* this.#catchUp(cursor.fromIndex - 1, wait, signal);
     // A resumed reader was last connected after the first retained entry was logged.
     let unlistedAtMs = retained.ledger.firstMs ?? nowMs();
     let next = cursor.logId === logId && cursor.fromIndex <= state.appliedIndex + 1 ? cursor.fromIndex : 0;
@@ -93,23 +110,26 @@ export class Feed {
         unlistedAtMs = nowMs();
         yield* this.#unlisted(next - 1, fromMs, unlistedAtMs);
       } else if (next > state.appliedIndex) {
-        if (!(await this.#awaitApplied(signal))) yield { kind: 'idle', index: next - 1 };
+        await wait();
+        yield { kind: 'idle', index: next - 1 };
       } else {
         for (const entry of await this.#entries(next, signal)) {
           yield* eventsOf(entry);
           next = entry.index + 1;
         }
+        yield { kind: 'idle', index: next - 1 };
       }
     }
   }
 
   /** Yields heartbeats until the replica has applied `index`, or for at most CATCH_UP_MS. */
-  async *#catchUp(index: number, signal: AbortSignal): AsyncGenerator<FeedEvent> {
+  async *#catchUp(index: number, wait: () => Promise<void>, signal: AbortSignal): AsyncGenerator<FeedEvent> {
     const { state, clock } = this.options;
     const deadlineMs = clock.monotonicMs() + CATCH_UP_MS;
     while (state.appliedIndex < index && clock.monotonicMs() < deadlineMs) {
       if (signal.aborted || this.#isOver) return;
-      if (!(await this.#awaitApplied(signal))) yield { kind: 'idle', index };
+      await wait();
+      yield { kind: 'idle', index };
     }
   }
 
@@ -154,20 +174,18 @@ export class Feed {
       yield { kind: 'forgotten', index, hostIds: hostIds.slice(at, at + RESET_REPORTS) };
   }
 
-  /** Resolves with true when an entry is applied, or false after {@link IDLE_MS} or an abort. */
-  #awaitApplied(signal: AbortSignal): Promise<boolean> {
+  /** Resolves when an entry is applied, after `timeoutMs`, or on an abort. */
+  #awaitApplied(timeoutMs: number, signal: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
-      const finish = (applied: boolean): void => {
+      const wake = (): void => {
         cancel();
         this.#waiting.delete(wake);
-        signal.removeEventListener('abort', stop);
-        resolve(applied);
+        signal.removeEventListener('abort', wake);
+        resolve();
       };
-      const wake = (): void => finish(true);
-      const stop = (): void => finish(false);
-      const cancel = this.options.clock.after(IDLE_MS, stop);
+      const cancel = this.options.clock.after(Math.max(0, Math.ceil(timeoutMs)), wake);
       this.#waiting.add(wake);
-      signal.addEventListener('abort', stop, { once: true });
+      signal.addEventListener('abort', wake, { once: true });
     });
   }
 }
@@ -175,8 +193,6 @@ export class Feed {
 function* eventsOf(entry: RetainedEntry): Generator<FeedEvent> {
   const visible = withoutSystemReports(entry);
   if (hasReports(visible)) yield { kind: 'applied', index: entry.index, entry: visible };
-  // Frequent self-reports must not suppress the heartbeat.
-  else if (visible !== entry) yield { kind: 'idle', index: entry.index };
   const hostIds = forgottenHosts(entry).filter((hostId) => !isSystemHost(hostId));
   if (hostIds.length > 0) yield { kind: 'forgotten', index: entry.index, hostIds };
 }
