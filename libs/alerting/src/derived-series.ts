@@ -4,8 +4,8 @@
 import { Fault } from '@ringwatch/kernel';
 import { formatSeriesKey } from '@ringwatch/metrics';
 import { METRIC_NAME } from '@ringwatch/promql';
-import { hostOfSeries } from '@ringwatch/samples';
-import { stateOf, type Alerts, type RuleSample } from './rule-state.ts';
+import { ownerOfSeries } from '@ringwatch/samples/internal';
+import { isReportedAs, stateOf, type Alerts, type RuleSample } from './rule-state.ts';
 import type { AlertLabels, Rule } from './rule.ts';
 
 /** The host and the value of each series, by canonical series key. */
@@ -24,13 +24,14 @@ export function recordedSeries(rule: Rule, samples: readonly RuleSample[]): Deri
     throw new Fault('out_of_range', detail, { reason: 'series_limit' });
   }
   const series = new Map<string, { hostId: string; value: number }>();
-  for (const { labels, value } of samples) {
-    const { key, hostId } = identify(rule.name, { ...labels, ...rule.labels });
+  for (const sample of samples) {
+    const labels = { ...sample.labels, ...rule.labels };
+    const { key, hostId } = identify(rule.name, labels, isReportedAs(labels, sample));
     if (series.has(key)) {
       const detail = `the rule yields the series ${key} more than once; keep a label that distinguishes them`;
       throw new Fault('failed_precondition', detail, { reason: 'duplicate_series' });
     }
-    series.set(key, { hostId, value });
+    series.set(key, { hostId, value: sample.value });
   }
   return series;
 }
@@ -41,13 +42,17 @@ export function alertSeries(alerts: Alerts): DerivedSeries {
   for (const alert of alerts.values()) {
     const alertstate = stateOf(alert);
     if (alertstate === 'resolved') continue;
-    const { key, hostId } = identify('ALERTS', { ...alert.labels, alertstate });
+    const { key, hostId } = identify('ALERTS', { ...alert.labels, alertstate }, alert.isReported);
     series.set(key, { hostId, value: 1 });
   }
   return series;
 }
 
-function identify(name: string, all: AlertLabels): { readonly key: string; readonly hostId: string } {
+function identify(
+  name: string,
+  all: AlertLabels,
+  isReported: boolean | undefined,
+): { readonly key: string; readonly hostId: string } {
   const { [METRIC_NAME]: _, ...labels } = all;
-  return { key: formatSeriesKey(name, labels), hostId: hostOfSeries((label) => labels[label]) };
+  return { key: formatSeriesKey(name, labels), hostId: ownerOfSeries((label) => labels[label], isReported) };
 }

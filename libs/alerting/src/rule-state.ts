@@ -15,7 +15,10 @@ import type { AlertLabels, Rule } from './rule.ts';
 /** How long a resolved alert is retained. */
 const RESOLVED_RETENTION_MS = 15 * 60_000;
 
-export type Alert = StoredAlert;
+export interface Alert extends StoredAlert {
+  /** As in {@link RuleSample}. It is not committed, so a new leader learns it from its first evaluation. */
+  readonly isReported?: boolean | undefined;
+}
 
 /** The alerts of one rule, by {@link alertIdOf}. */
 export type Alerts = ReadonlyMap<string, Alert>;
@@ -23,6 +26,8 @@ export type Alerts = ReadonlyMap<string, Alert>;
 export interface RuleSample {
   readonly labels: AlertLabels;
   readonly value: number;
+  /** Whether the value comes from the reports of the host in `instance`. Undefined if that is unknown. */
+  readonly isReported?: boolean | undefined;
 }
 
 export interface RuleEvaluation {
@@ -32,6 +37,11 @@ export interface RuleEvaluation {
   readonly expand: (template: string, sample: RuleSample) => string;
   /** Returns true if an alert's absence from `samples` proves nothing. That alert stays unchanged. */
   readonly isHeld?: (id: string) => boolean;
+}
+
+/** Returns `sample.isReported`, unless the rule's labels have replaced the `instance` that it describes. */
+export function isReportedAs(labels: AlertLabels, sample: RuleSample): boolean | undefined {
+  return labels['instance'] === sample.labels['instance'] ? sample.isReported : undefined;
 }
 
 export function stateOf(alert: Alert): 'pending' | 'firing' | 'resolved' {
@@ -64,7 +74,8 @@ export function stepRule(rule: Rule, before: Alerts, evaluation: RuleEvaluation)
     const annotations = Object.fromEntries(expandAll(rule.annotations, sample, evaluation));
     const previous = firedAtMs === undefined ? resolutionOf(known, timeMs) : undefined;
     const value = formatSampleValue(sample.value);
-    after.set(id, { labels, annotations, value, activeAtMs, firedAtMs, previous });
+    const isReported = isReportedAs(labels, sample);
+    after.set(id, { labels, annotations, value, activeAtMs, firedAtMs, previous, isReported });
   }
   for (const [id, alert] of before) {
     if (after.has(id)) continue;

@@ -4,11 +4,14 @@ import type {
   AggregateHostsRequest,
   GetLatestReply,
   GetMetricsReply,
-  QueryRequest,
   TopHostsReply,
   TopHostsRequest,
 } from '@ringwatch/contracts';
-import { runPrometheusQuery, type PrometheusResult } from './promql/prometheus-query.ts';
+import {
+  runPrometheusQuery,
+  type PrometheusRequest,
+  type PrometheusResult,
+} from './promql/prometheus-query.ts';
 import type { QueryContext } from './query-context.ts';
 import { aggregateHosts } from './typed/fleet-aggregates.ts';
 import { pastReports, type PastRequest } from './typed/past-reports.ts';
@@ -17,7 +20,7 @@ import { topHosts } from './typed/top-hosts.ts';
 
 /** Requests and results must survive a structured clone. */
 export interface Queries {
-  readonly prometheus: { readonly request: QueryRequest; readonly result: PrometheusResult };
+  readonly prometheus: { readonly request: PrometheusRequest; readonly result: PrometheusResult };
   readonly stepped: { readonly request: SteppedRequest; readonly result: GetMetricsReply };
   readonly aggregate: { readonly request: AggregateHostsRequest; readonly result: AggregateHostsReply };
   readonly top: { readonly request: TopHostsRequest; readonly result: TopHostsReply };

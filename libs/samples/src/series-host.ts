@@ -9,12 +9,43 @@ export type LabelLookup = (name: string) => string | undefined;
 const PSEUDO_HOST_PREFIX = 'job:';
 const PORT = /:\d+$/;
 
-/** Returns `host_name`, else `instance` without its port, else `host`, else `job:` and the label `job`. */
+export const REPORT_JOB = 'ringwatch';
+export const SYSTEM_JOB = 'ringwatch-system';
+/** The values of `job` that the series of reports have. A scrape job may have such a name too. */
+export const REPORT_JOBS: readonly string[] = [REPORT_JOB, SYSTEM_JOB];
+
+/**
+ * Returns the host that owns any series or alert. Data that comes from reports belongs to its `instance`,
+ * which is the whole host id. All other data belongs to {@link hostOfSeries}. So does a series with
+ * `host_name` and a foreign `job`, so that a selector with both labels reads one partition.
+ * @param isReported whether the data comes from the reports of `instance`. If that is unknown, `job` decides.
+ */
+export function ownerOfSeries(label: LabelLookup, isReported?: boolean): string {
+  const instance = label('instance');
+  const job = label('job') ?? '';
+  if (!instance || (label('host_name') && !mayBeReportJob(job))) return hostOfSeries(label);
+  return (isReported ?? REPORT_JOBS.includes(job)) ? instance : hostOfSeries(label);
+}
+
+/** True for the `job` of reports, and for an absent `job`, which an aggregation may have dropped. */
+export function mayBeReportJob(job = ''): boolean {
+  return job === '' || REPORT_JOBS.includes(job);
+}
+
+/**
+ * The owner of an imported series: `host_name`, else `instance` without its port, else `host`, else `job:`
+ * and the label `job`.
+ */
 export function hostOfSeries(label: LabelLookup): string {
   const instance = label('instance') ?? '';
   return (
     label('host_name') || withoutPort(instance) || label('host') || PSEUDO_HOST_PREFIX + (label('job') ?? '')
   );
+}
+
+/** False for a series that only its `job` assigns to a host. */
+export function namesMachine(label: LabelLookup): boolean {
+  return Boolean(label('host_name') || label('instance') || label('host'));
 }
 
 /** Returns true for an id that {@link hostOfSeries} gives to series that name no machine. */

@@ -24,11 +24,15 @@ const INSTANT_QUERY = {
 
 export function ruleQueryOf(thread: Pick<QueryThread, 'run'>): RunRuleQuery {
   return async ({ expression, timeMs: endMs, samplesMax: limit }, signal) => {
-    const request = { ...INSTANT_QUERY, expression, endMs, limit };
-    const { data, end } = await thread.run('prometheus', request, signal);
+    const request = { ...INSTANT_QUERY, expression, endMs, limit, tracksOwners: true };
+    const { data, end, isReported } = await thread.run('prometheus', request, signal);
     const { resultType, result } = JSON.parse(Buffer.concat(data).toString()) as InstantResult;
     const series = resultType === 'scalar' ? [{ metric: {}, value: result }] : result;
-    const samples = series.map(({ metric, value }) => ({ labels: metric, value: numberOf(value) }));
+    const samples = series.map(({ metric, value }, i) => ({
+      labels: metric,
+      value: numberOf(value),
+      isReported: isReported?.[i],
+    }));
     // Expired or evicted data never returns. As a gap, it would keep the rule's alerts from ever resolving.
     const gaps = (end.completeness?.missing ?? []).filter((gap) => !isRetentionGap(gap));
     return { samples, gaps: gaps.map(({ why }) => why) };

@@ -1,4 +1,5 @@
 /** Orders, filters and indexes the alerts of a rule listing. */
+import { namesMachine, ownerOfSeries } from '@ringwatch/samples/internal';
 import type { Labels } from '../chart/prometheus-api.ts';
 import type { Alert, AlertRule, RuleGroup } from './rules-api.ts';
 
@@ -33,10 +34,10 @@ function activeAlertOf(alert: Alert, rule: AlertRule): ActiveAlert {
   return { ...alert, rule, level, activeAtMs: Date.parse(alert.activeAt), hostId: hostOf(alert.labels) };
 }
 
-/** The `instance` of a report is its host. An imported series names its host as `hostOfSeries` defines. */
-function hostOf({ job, instance, host_name: name, host }: Labels): string | undefined {
-  if (job === 'ringwatch') return instance;
-  return name || instance?.replace(/^\[(.*)\](?::\d+)?$|^([^:]*):\d+$/, '$1$2') || host;
+/** Returns undefined for an alert that names no machine. */
+function hostOf(labels: Labels): string | undefined {
+  const label = (name: string): string | undefined => labels[name];
+  return namesMachine(label) ? ownerOfSeries(label) : undefined;
 }
 
 /** Groups the firing alerts by host, in their given order. */

@@ -149,7 +149,7 @@ export class AlertStore {
     };
     for (const [id, { labels }] of committed?.alerts ?? NO_ALERTS)
       if (!alerts.has(id)) changeWithCapacity(jsonBytesOf(labels)).remove.push(labels);
-    for (const [id, alert] of alerts)
+    for (const [id, { isReported: _, ...alert }] of alerts)
       if (!hasSameTimes(alert, committed?.alerts.get(id)))
         changeWithCapacity(jsonBytesOf(alert)).set.push(alert);
     if (committed !== undefined && committed.definition !== origin.definition) changeWithCapacity(0);

@@ -1,6 +1,6 @@
 /** Encodes rules and alerts as the field `data` of Prometheus' `/api/v1/rules`. */
 import { compareText } from '@ringwatch/promql';
-import { hostOfSeries, isPseudoHost } from '@ringwatch/samples';
+import { namesMachine, ownerOfSeries } from '@ringwatch/samples/internal';
 import { stateOf, type Alert } from '../rule-state.ts';
 import { byOrder } from '../rule.ts';
 import type { RuleStatus } from './rule-evaluator.ts';
@@ -23,7 +23,10 @@ export function encodeRules(
 ): { readonly data: string; readonly omitted: number } {
   const isVisible = (alert: Alert): boolean => {
     if (stateOf(alert) === 'resolved') return false;
-    return mayRead === undefined || hostsOf(alert).some((hostId) => mayRead(hostId));
+    if (mayRead === undefined) return true;
+    const label = (name: string): string | undefined => alert.labels[name];
+    // An alert that names no machine may aggregate any hosts.
+    return namesMachine(label) && mayRead(ownerOfSeries(label, alert.isReported));
   };
   const ordered = statuses.toSorted((a, b) => byOrder(a.rule, b.rule));
   const listed = ordered.map((status) => {
@@ -42,14 +45,6 @@ export function encodeRules(
     }
   }
   return { data: JSON.stringify({ groups }), omitted };
-}
-
-/** The `instance` of a report is its host. Other alerts may come from reports or from imported series. */
-function hostsOf({ labels }: Alert): string[] {
-  const [{ instance, job }, imported] = [labels, hostOfSeries((name) => labels[name])];
-  const ofReports = instance === undefined ? [] : [instance];
-  if (job === 'ringwatch' || isPseudoHost(imported)) return ofReports;
-  return labels['host_name'] === undefined ? [...ofReports, imported] : [imported];
 }
 
 function groupsJson(listed: readonly { readonly status: RuleStatus; readonly json: object }[]): object[] {

@@ -4,7 +4,8 @@
  */
 import { formatLabels, METRIC_NAME, type Series } from '@ringwatch/promql';
 import { mergeSeries } from '@ringwatch/samples';
-import { INSTANCE, REPORT_JOBS } from '../port/host-labels.ts';
+import { REPORT_JOBS } from '@ringwatch/samples/internal';
+import { INSTANCE } from '../port/host-labels.ts';
 import type { ScannedHost } from '../port/scan-batch.ts';
 import { UP } from '../promql/up-series.ts';
 

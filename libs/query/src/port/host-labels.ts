@@ -3,11 +3,9 @@ import { isSystemHost } from '@ringwatch/kernel';
 import { parseSeriesKey, type Labels as HostLabels, type SeriesKey } from '@ringwatch/metrics';
 import { labelsOf, type HostRecord } from '@ringwatch/partition';
 import { METRIC_NAME, type Labels } from '@ringwatch/promql';
+import { REPORT_JOB, SYSTEM_JOB } from '@ringwatch/samples/internal';
 
 export const INSTANCE = 'instance';
-const JOB = { name: 'job', value: 'ringwatch', systemValue: 'ringwatch-system' };
-/** The values of `job` that the series of reports have. */
-export const REPORT_JOBS: readonly string[] = [JOB.value, JOB.systemValue];
 /** Prometheus gives this prefix to a scraped label that clashes with a target label. */
 const EXPORTED = 'exported_';
 
@@ -38,7 +36,7 @@ export function parseStoredKey(key: string): SeriesKey {
 export function targetLabels(hostId: string, hostLabels: HostLabels): Labels {
   const labels: Record<string, string> = Object.create(null);
   labels[INSTANCE] = hostId;
-  labels[JOB.name] = isSystemHost(hostId) ? JOB.systemValue : JOB.value;
+  labels['job'] = isSystemHost(hostId) ? SYSTEM_JOB : REPORT_JOB;
   addLabels(labels, Object.entries(hostLabels));
   return labels;
 }

@@ -1,12 +1,13 @@
 /** Chooses the hosts of a partition whose reports, and whose imported series, a scan must read. */
 import { HostScope } from '@ringwatch/access';
 import type { HostRecord } from '@ringwatch/partition';
+import { compileMatcher } from '@ringwatch/promql';
 import type { Replica } from '@ringwatch/replica';
 import type { Scan } from '@ringwatch/replica/internal';
 import { cachedLabelsOf, targetLabels } from './host-labels.ts';
 import { hostsOf } from './host-reads.ts';
 import type { ScanRequest } from './scan-batch.ts';
-import { reportHostsOf, sampleHostsOf, type HostIds } from './selector-hosts.ts';
+import { importHostsOf, reportHostsOf, sampleHostsOf, type HostIds } from './selector-hosts.ts';
 import type { SeriesFilter } from './series-filter.ts';
 
 export const HOSTS_PER_STEP = 64;
@@ -16,6 +17,8 @@ export class ScanHosts {
   readonly #delivered: ReadonlySet<string>;
   readonly #reportHostIds: HostIds;
   readonly #sampleHostIds: HostIds;
+  /** The hosts that can have a matching imported series. Undefined: any host. */
+  readonly #importHostIds: ReadonlySet<string> | undefined;
   /** The hosts that can have a matching series without the label `host_name`. Undefined: any host. */
   readonly #unnamedHostIds: ReadonlySet<string> | undefined;
 
@@ -28,7 +31,14 @@ export class ScanHosts {
     this.#delivered = new Set(exceptHostIds);
     this.#reportHostIds = sources === 'samples' ? [] : (hostIds ?? reportHostsOf(matchers));
     this.#sampleHostIds = sources === undefined ? [] : (hostIds ?? sampleHostsOf(matchers));
-    const unnamed = sampleHostsOf([{ name: 'host_name', type: '=', value: '' }, ...matchers]);
+    const importing = importHostsOf(matchers);
+    this.#importHostIds = importing && new Set(importing);
+    const needsName = matchers.some(
+      (matcher) => matcher.name === 'host_name' && !compileMatcher(matcher)(''),
+    );
+    const unnamed = needsName
+      ? []
+      : sampleHostsOf([{ name: 'host_name', type: '=', value: '' }, ...matchers]);
     this.#unnamedHostIds = unnamed && new Set(unnamed);
   }
 
@@ -48,8 +58,16 @@ export class ScanHosts {
     const all = hostIds === undefined ? [...replica.state.hosts.values()] : hostsOf(replica, hostIds);
     return this.#select(
       all.filter(({ samples }) => samples !== undefined),
-      ({ hostId, samples }) => samples?.hasHostName === true || this.#unnamedHostIds?.has(hostId) !== false,
+      (host) => this.#mayHaveSamples(host),
     );
+  }
+
+  #mayHaveSamples(host: HostRecord): boolean {
+    const { hostId, samples } = host;
+    if (this.#unnamedHostIds?.has(hostId) !== false) return true;
+    if (samples?.hasHostName !== true) return false;
+    // Only a series that a rule derived from reports can have the `host_name` of another host.
+    return this.#importHostIds?.has(hostId) !== false || hasReports(host) || samples.isDerived;
   }
 
   async #select(all: readonly HostRecord[], accepts: (host: HostRecord) => boolean): Promise<HostRecord[]> {

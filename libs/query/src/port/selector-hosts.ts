@@ -1,7 +1,8 @@
 /** The hosts that can have a series of a selector. Each function returns undefined for "any host". */
 import { compileMatcher, type Matcher } from '@ringwatch/promql';
 import { hostOfSeries } from '@ringwatch/samples';
-import { INSTANCE, REPORT_JOBS } from './host-labels.ts';
+import { REPORT_JOBS } from '@ringwatch/samples/internal';
+import { INSTANCE } from './host-labels.ts';
 import { listedValues } from './series-filter.ts';
 
 export type HostIds = readonly string[] | undefined;
@@ -11,15 +12,31 @@ const HOST_LABELS = ['host_name', INSTANCE, 'host', 'job'];
 const HOST_WITHOUT_LABELS = hostOfSeries(() => undefined);
 
 export function reportHostsOf(matchers: readonly Matcher[]): HostIds {
-  const tests = matchers.filter(({ name }) => name === 'job').map(compileMatcher);
-  return REPORT_JOBS.some((job) => tests.every((test) => test(job))) ? listedValues(matchers, INSTANCE) : [];
+  return acceptsAny(matchers, 'job', REPORT_JOBS) ? listedValues(matchers, INSTANCE) : [];
+}
+
+/** The owners of imported and recorded series. */
+export function sampleHostsOf(matchers: readonly Matcher[]): HostIds {
+  return unionOf([importHostsOf(matchers), recordedHostsOf(matchers)]);
+}
+
+/** The owners of the series that rules derive from reports. See `ownerOfSeries`. */
+function recordedHostsOf(matchers: readonly Matcher[]): HostIds {
+  const mayMatch =
+    acceptsAny(matchers, 'job', ['', ...REPORT_JOBS]) || acceptsAny(matchers, 'host_name', ['']);
+  return mayMatch ? listedValues(matchers, INSTANCE)?.filter((instance) => instance !== '') : [];
+}
+
+function acceptsAny(matchers: readonly Matcher[], label: string, values: readonly string[]): boolean {
+  const tests = matchers.filter(({ name }) => name === label).map(compileMatcher);
+  return values.some((value) => tests.every((test) => test(value)));
 }
 
 /**
  * A label determines the host only if the matchers rule out all labels of higher precedence. For example,
  * `{instance="a:9100"}` also matches a series with `host_name="b"`, which belongs to the host `b`.
  */
-export function sampleHostsOf(matchers: readonly Matcher[]): HostIds {
+export function importHostsOf(matchers: readonly Matcher[]): HostIds {
   const hostIds = new Set<string>();
   for (const name of HOST_LABELS) {
     const values = listedValues(matchers, name);

@@ -11,6 +11,7 @@ import {
 import { scanColumns, type ColumnScan, type HostColumns } from '../columns/scan-columns.ts';
 import { scanTables, type DecodedTable } from '../columns/scan-tables.ts';
 import { ImportedDecoder, type ImportedHost } from '../imported/imported-decoder.ts';
+import { SplitSeries } from '../imported/split-series.ts';
 import { TwinSeries } from '../imported/twin-series.ts';
 import { INSTANCE, parseStoredKey, seriesLabels, targetLabels } from '../port/host-labels.ts';
 import type { ScannedHost } from '../port/scan-batch.ts';
@@ -74,14 +75,15 @@ export class ScanSeriesSource implements SeriesSource {
     const { context, options } = this;
     const filter = new SeriesFilter(request.matchers);
     const twins = new TwinSeries((bytes) => context.checkMemory(bytes));
+    const splits = new SplitSeries();
     for await (const decoded of this.#scanSamples(request, filter)) {
       const { host } = decoded;
-      const released = twins.enter(host.hostId);
+      const released = splits.hold(twins.enter(host.hostId));
       if (released.length > 0) yield released;
       if ('imported' in decoded) {
         for await (const group of new ImportedDecoder(context, decoded, request).groups()) {
           for (const { labels } of group) options.onSelected?.(host.hostId, labels);
-          yield twins.hold(host, group);
+          yield splits.hold(twins.hold(host, group));
         }
         continue;
       }
@@ -89,7 +91,8 @@ export class ScanSeriesSource implements SeriesSource {
       if (!('table' in decoded)) yield twins.merge(seriesOf(decoded));
       else yield twins.isHolding ? twins.merge(copiedSeries(decoded)) : decoded;
     }
-    yield twins.enter(undefined);
+    yield splits.hold(twins.enter(undefined));
+    yield splits.release();
     for await (const series of this.#up(request, filter)) yield twins.merge(series);
     yield twins.remainingUps();
   }

@@ -1,26 +1,34 @@
-/** Finds the host of a series in the result of a Top-K query, from the series that the query selected. */
+/** Finds the host of a series in the result of a query, from the series that the query selected. */
 import type { Labels } from '@ringwatch/promql';
-import { hostOfSeries } from '@ringwatch/samples';
-import { INSTANCE, REPORT_JOBS } from '../port/host-labels.ts';
+import { mayBeReportJob, ownerOfSeries } from '@ringwatch/samples/internal';
+import { INSTANCE } from '../port/host-labels.ts';
 
 export class SeriesOwners {
+  readonly #hosts = new Set<string>();
+  /** The hosts of reports, and of the series that rules derived from reports. */
   readonly #reportHosts = new Set<string>();
-  readonly #sampleHosts = new Set<string>();
-  /** An aggregation may keep `instance` and drop `host_name`, which determined the host. */
+  /** For imported series. An aggregation may keep `instance` and drop `host_name`, which named the host. */
   readonly #hostsByInstance = new Map<string, string>();
 
   readonly record = (hostId: string, imported?: Labels): void => {
-    (imported === undefined ? this.#reportHosts : this.#sampleHosts).add(hostId);
+    this.#hosts.add(hostId);
     const instance = imported?.[INSTANCE];
-    if (instance !== undefined) this.#hostsByInstance.set(instance, hostId);
+    if (imported === undefined || ownerOfSeries((name) => imported[name], false) !== hostId)
+      this.#reportHosts.add(hostId);
+    else if (instance !== undefined) this.#hostsByInstance.set(instance, hostId);
   };
 
-  /** Returns undefined if the labels identify no host. */
+  /** The second argument of `ownerOfSeries`. Undefined if the query selected nothing with this `instance`. */
+  isReported({ [INSTANCE]: instance = '', job }: Labels): boolean | undefined {
+    const isImported = this.#hostsByInstance.has(instance);
+    if (this.#reportHosts.has(instance)) return !isImported || mayBeReportJob(job);
+    return isImported ? false : undefined;
+  }
+
+  /** The owner, or else the selected host with this `instance`. Undefined if the labels identify no host. */
   hostOf(labels: Labels): string | undefined {
-    const { [INSTANCE]: instance, job } = labels;
-    const mayBeReported = job === undefined || REPORT_JOBS.includes(job);
-    if (instance !== undefined && mayBeReported && this.#reportHosts.has(instance)) return instance;
-    const hostId = hostOfSeries((name) => labels[name]);
-    return this.#sampleHosts.has(hostId) ? hostId : (this.#hostsByInstance.get(instance ?? '') ?? instance);
+    const instance = labels[INSTANCE];
+    const owner = ownerOfSeries((name) => labels[name], this.isReported(labels));
+    return this.#hosts.has(owner) ? owner : (this.#hostsByInstance.get(instance ?? '') ?? instance);
   }
 }

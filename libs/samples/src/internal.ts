@@ -1,0 +1,9 @@
+/** For ringwatch's own packages. This entry point carries no compatibility promise. */
+export {
+  mayBeReportJob,
+  namesMachine,
+  ownerOfSeries,
+  REPORT_JOB,
+  REPORT_JOBS,
+  SYSTEM_JOB,
+} from './series-host.ts';
