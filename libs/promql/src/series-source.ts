@@ -28,6 +28,11 @@ export interface SelectRequest {
    * source may use it to skip data.
    */
   readonly steps?: { readonly everyMs: number; readonly widthMs: number } | undefined;
+  /**
+   * A hint of an instant selector: the time of its first step, in Unix milliseconds. Only the newest of a
+   * series' samples up to this time is needed.
+   */
+  readonly firstInstantMs?: number | undefined;
 }
 
 /** Series that share their timestamps, in the form that the kernels read. They have no staleness markers. */

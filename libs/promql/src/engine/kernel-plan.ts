@@ -23,7 +23,7 @@ import {
   type StepSeries,
   type VectorStream,
 } from './evaluation.ts';
-import { latestAtSteps, selectRequest, toSamples, withoutMarkers } from './select.ts';
+import { instantRequest, latestAtSteps, selectRequest, toSamples, withoutMarkers } from './select.ts';
 
 export class KernelPlan {
   private readonly request: SelectRequest;
@@ -42,7 +42,9 @@ export class KernelPlan {
     const isInstant = node.kind === 'selector';
     const ends = evaluation.shifted(grid, node);
     const rangeMs = isInstant ? evaluation.settings.lookbackMs : evaluation.durationMs(node.range);
-    this.request = selectRequest(isInstant ? node : node.selector, ends, rangeMs);
+    this.request = isInstant
+      ? instantRequest(node, ends, rangeMs)
+      : selectRequest(node.selector, ends, rangeMs);
     this.spec = { function: name, steps: ends.count, startMs: ends.startMs, stepMs: ends.stepMs, rangeMs };
     this.instants = isInstant ? ends : undefined;
     if (WINDOW_FUNCTIONS[name]?.isForCounters === true)

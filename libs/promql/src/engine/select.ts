@@ -45,9 +45,9 @@ export async function* selectInstant(
   picks: 'values' | 'timestamps' = 'values',
 ): VectorStream {
   const times = evaluation.shifted(grid, node);
-  const { lookbackMs } = evaluation.settings;
+  const { lookbackMs, source, signal } = evaluation.settings;
   let batch: StepSeries[] = [];
-  for await (const selected of read(evaluation, node, times, lookbackMs)) {
+  for await (const selected of source.select(instantRequest(node, times, lookbackMs), signal)) {
     for (const series of selected) {
       const stepped = latestAtSteps(series, times, lookbackMs, picks);
       if (stepped !== undefined) batch.push(stepped);
@@ -131,6 +131,11 @@ function read(
 export function selectRequest({ matchers }: Selector, times: Grid, widthMs: number): SelectRequest {
   const steps = times.count > 1 && times.stepMs > widthMs ? { everyMs: times.stepMs, widthMs } : undefined;
   return { matchers, startMs: times.startMs - widthMs + 1, endMs: lastTimeMs(times), steps };
+}
+
+/** The request for the newest sample within the lookback, at each of the `times`. */
+export function instantRequest(node: Selector, times: Grid, lookbackMs: number): SelectRequest {
+  return { ...selectRequest(node, times, lookbackMs), firstInstantMs: times.startMs };
 }
 
 async function* dropMarkers(batches: AsyncIterable<readonly Series[]>): AsyncGenerator<readonly Series[]> {

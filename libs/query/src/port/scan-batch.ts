@@ -62,6 +62,11 @@ export interface ScannedHost {
   readonly intervalMs: number;
   /** The timestamp of the host's newest report, in Unix seconds. */
   readonly newest: number;
+  /**
+   * For the content `reports`: the value of `up` in the latest report, or NaN if it has none. Brokers up to
+   * release 0eb16cb omit it.
+   */
+  readonly latestUp?: number;
   /** The sizes of this part's chunks, which are consecutive in `ScanBatch.bytes`. */
   readonly chunkBytes: readonly number[];
   /** Rows of chunks count only before this time. */

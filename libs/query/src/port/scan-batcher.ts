@@ -5,6 +5,7 @@ import { intervalOf, type HostRecord } from '@ringwatch/partition';
 import type { Missing } from '@ringwatch/replica';
 import type { HostPart, RowRun } from '@ringwatch/replica/internal';
 import { sizeOfPart, type ImportedPart } from '../imported/imported-part.ts';
+import { UP } from '../promql/up-series.ts';
 import { cachedLabelsOf } from './host-labels.ts';
 import type { ScanBatch, ScannedHost, ScannedSchema, ScanRequest } from './scan-batch.ts';
 import type { SeriesFilter } from './series-filter.ts';
@@ -114,6 +115,7 @@ export class ScanBatcher {
       labels: cachedLabelsOf(host),
       intervalMs: intervalOf(host),
       newest: newestOf(host),
+      ...(this.content === 'reports' && { latestUp: latestUpOf(host) }),
       ...data,
     });
     this.#size += HOST_BYTES;
@@ -127,6 +129,11 @@ export class ScanBatcher {
     this.#schemas.push({ hash: schema.hash, width: schema.keys.length, columns, keys });
     this.#size += keys.length * KEY_BYTES;
   }
+}
+
+function latestUpOf({ latestSchema, latestValues }: HostRecord): number {
+  const column = latestSchema?.keys.indexOf(UP) ?? -1;
+  return column < 0 ? Number.NaN : latestValues.readDoubleLE(column * 8);
 }
 
 /** The highest timestamp of the host, which is not its latest report's after its clock went back. */

@@ -122,7 +122,7 @@ export class ScanSeriesSource implements SeriesSource {
 
   async *#up(request: SelectRequest, filter: SeriesFilter): AsyncGenerator<Iterable<Series>> {
     if (!filter.matchesName(UP) || this.options.sources === 'samples') return;
-    const { startMs, endMs } = request;
+    const { startMs, endMs, firstInstantMs = startMs } = request;
     const matchers = [...request.matchers, { name: METRIC_NAME, type: '=', value: UP } as const];
     const whole = {
       ...this.#scanOf(request, reportHostsOf(matchers)),
@@ -135,13 +135,16 @@ export class ScanSeriesSource implements SeriesSource {
     const open = new Map<string, { labels: Labels; reachMs: number; newest: number; reports: UpReport[] }>();
     let heldReports = 0;
     for await (const columns of scanColumns(this.context, { ...whole, start })) {
-      const { hostId, labels: hostLabels, intervalMs, newest } = columns.host;
+      const { hostId, labels: hostLabels, intervalMs, newest, latestUp } = columns.host;
       const labels = seriesLabels(targetLabels(hostId, hostLabels), UP_KEY);
       const reachMs = upReachMs(intervalMs);
       if (!filter.matches(labels) || newest * 1_000 + reachMs < startMs) continue;
       this.context.countSeries(1);
       const reports = upReportsOf(columns);
-      if ((reports[0]?.timeMs ?? Infinity) <= startMs)
+      // The replicated state has the last report of a silent host, so its `up` depends on no store.
+      if (newest < start && latestUp !== undefined)
+        reports.push({ timeMs: Math.round(newest * 1_000), intervalMs, reported: latestUp });
+      if ((reports[0]?.timeMs ?? Infinity) <= firstInstantMs)
         yield [this.#computeUp(labels, reports, startMs, endMs)];
       else {
         open.set(hostId, { labels, reachMs, newest, reports });

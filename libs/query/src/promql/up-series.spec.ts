@@ -1,0 +1,37 @@
+import { describe, expect, test } from 'vitest';
+import { ask, QueryBench, reportOf } from '../query-bench.suite.ts';
+
+describe.each(['local', 'routed'] as const)(
+  'with the %s reader and a shared store that has failed',
+  (reader) => {
+    /** Both hosts have been silent for 2.5 hours. The store failed after the first half hour. */
+    async function silentFleet(failure: 'emptied' | 'down') {
+      const bench = new QueryBench('shared');
+      await bench.submit(reportOf('dead', bench.now, { load: 1 }), reportOf('own', bench.now, { up: 1 }));
+      await bench.advance(1_800);
+      for (const store of bench.stores) {
+        store.isFailing = failure === 'down';
+        store.written.length = 0;
+        store.data = 'emptied';
+      }
+      await bench.advance(7_200);
+      const thread = bench.thread({}, bench[reader]);
+      return { bench, query: (expression: string) => ask(thread, { expression, endMs: bench.now * 1_000 }) };
+    }
+
+    test.each(['emptied', 'down'] as const)('a silent host is down, without a gap (%s)', async (failure) => {
+      const { query } = await silentFleet(failure);
+      const expected = { data: { result: [{ metric: { instance: 'dead' } }] }, warnings: [] };
+      expect(await query('up{job="ringwatch"} == 0')).toMatchObject(expected);
+      expect(await query('max_over_time(up[5m]) == 0')).toMatchObject(expected);
+    });
+
+    test('a host that has just returned is up, without a gap', async () => {
+      const { bench, query } = await silentFleet('down');
+      await bench.submit(reportOf('dead', bench.now, { load: 1 }));
+      const expected = { data: { result: [{ value: [expect.any(Number), '1'] }] }, warnings: [] };
+      expect(await query('up')).toMatchObject(expected);
+      expect(await query('sum(up)')).toMatchObject(expected);
+    });
+  },
+);
