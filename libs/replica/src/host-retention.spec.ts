@@ -1,4 +1,5 @@
 import type { HostRecord } from '@ringwatch/partition';
+import { HostSamples, MemoryPages } from '@ringwatch/samples';
 import { afterEach, expect, test } from 'vitest';
 import { loadReport, MemoryTarget, ReplicaBench } from './fake.ts';
 import type { ReplicaOptions } from './replica-options.ts';
@@ -75,4 +76,31 @@ test('with an explicit retention, a host is listed until it is deleted', async (
   expect(listed()).toEqual(['silent', 'loud']);
   await pass(2);
   expect(hostIds()).toEqual(['loud']);
+});
+
+test('results of recording rules postpone the deletion of their host, and alerts do not', async () => {
+  const pages = new MemoryPages({ nowMs: () => bench.clock.nowMs() });
+  const target = Object.assign(new MemoryTarget(), { writeSamples: pages.writeSamples.bind(pages) });
+  await start({ target, hostRetentionMs: DAY_MS });
+  const write = async (hostId: string, key: string, isDerived: boolean): Promise<void> => {
+    const samples = new HostSamples(hostId);
+    samples.add(key, bench.clock.nowMs(), 1);
+    const written = bench.replica.submitSamples({ hosts: [samples], metadata: [], isDerived });
+    await bench.clock.advance(10_000);
+    expect(await written).toMatchObject({ accepted: 1 });
+  };
+  await write('job:restored', 'recorded{job="restored"}', false);
+  await write('pod', 'cpu{instance="pod"}', false);
+  await pass(0.99);
+  await write('job:restored', 'recorded{job="restored"}', true);
+  await write('silent', 'load:avg7d{instance="silent"}', true);
+  for (let i = 0; i < 200 && hostIds().includes('pod'); i++) {
+    await write('pod', 'ALERTS{instance="pod"}', true);
+    await bench.submit(loadReport('loud', bench.now));
+  }
+  expect(hostIds()).toEqual(['silent', 'loud', 'job:restored']);
+  await pass(1.1);
+  await pass(0);
+  expect(hostIds()).not.toContain('job:restored');
+  expect(hostIds()).not.toContain('silent');
 });

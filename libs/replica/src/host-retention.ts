@@ -14,9 +14,11 @@ const LISTED_MS = 15 * DAY_MS;
 const ROLLUPS_MS = 400 * DAY_MS;
 /** Covers reports that are dated ahead, and rollups that expire by the day. */
 const MARGIN_MS = 2 * DAY_MS;
+/** The start of the key of an alert's series. */
+const ALERTS_PREFIX = 'ALERTS{';
 
 export interface HostRetentionOptions {
-  readonly state: Pick<PartitionState, 'hosts'>;
+  readonly state: Pick<PartitionState, 'hosts' | 'series'>;
   /** Milliseconds of silence after which a host is deleted. Undefined selects the default. */
   readonly explicitMs: number | undefined;
   /** Returns the retention of a host's reports, in milliseconds. */
@@ -51,10 +53,24 @@ export class HostRetention {
   }
 
   /** Returns true if the host is due for deletion at `nowMs`. */
-  isExpired({ hostId, lastSeenMs }: HostRecord, nowMs: number): boolean {
+  isExpired(host: HostRecord, nowMs: number): boolean {
     const { explicitMs, historyMsOf } = this.options;
-    const silentMs = nowMs - lastSeenMs;
-    return silentMs > this.keptMs && (explicitMs !== undefined || silentMs > historyMsOf(hostId) + MARGIN_MS);
+    if (nowMs - host.lastSeenMs <= this.keptMs) return false;
+    const silentMs = nowMs - this.#lastWrittenMs(host);
+    return (
+      silentMs > this.keptMs && (explicitMs !== undefined || silentMs > historyMsOf(host.hostId) + MARGIN_MS)
+    );
+  }
+
+  /**
+   * Results of rules do not advance `lastSeenMs` of a host that has had other data, but they must not be
+   * deleted early. Only alerts about a silent machine do not count, because they could keep it forever.
+   */
+  #lastWrittenMs({ hostId, lastSeenMs, samples }: HostRecord): number {
+    const active = this.options.state.series.keysOf(hostId);
+    const hasOnlyAlerts = active.length > 0 && active.every((key) => key.startsWith(ALERTS_PREFIX));
+    if (hasOnlyAlerts && !isPseudoHost(hostId)) return lastSeenMs;
+    return Math.max(lastSeenMs, samples?.lastMs ?? 0);
   }
 }
 
