@@ -22,15 +22,16 @@ test.each([
   );
 });
 
-test('a missing right is 403 only if nothing was stored', () => {
-  const firstFault = new Fault('permission_denied', 'no', { reason: 'host_not_permitted' });
-  const faultOf = (written: number) =>
-    writeFaultOf(1, { unsupported: {} }, { written, refused: 2, firstFault });
-  expect(faultOf(0)?.code).toBe('permission_denied');
-  expect(faultOf(1)).toMatchObject({
+test.each([
+  ['host_not_permitted', 0],
+  ['host_not_permitted', 1],
+  ['host_reserved', 0],
+])('%s is 400 with %i stored samples, so that the sender does not retry', (reason, written) => {
+  const firstFault = new Fault('permission_denied', 'no', { reason });
+  expect(writeFaultOf(1, { unsupported: {} }, { written, refused: 2, firstFault })).toMatchObject({
     code: 'invalid_argument',
-    reason: 'host_not_permitted',
-    detail: 'no (samples stored: 1, refused: 2)',
+    reason,
+    detail: `no (samples stored: ${written}, refused: 2)`,
   });
 });
 

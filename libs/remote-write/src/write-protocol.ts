@@ -43,8 +43,9 @@ export function writtenHeaders(samples: number): Record<string, string> {
 /**
  * Returns the permanent error for a request whose valid samples were stored, or undefined for success.
  *
- * A partial write is always 400, because vmagent retries a 403 forever. Version 2.0 forbids success if any
- * data was dropped. A 1.0 sender would count all samples of a 400 as failed, so it is not told.
+ * A refused series is always 400, even if nothing was stored: vmagent retries a 403 forever, and sends no
+ * other series meanwhile. Version 2.0 forbids success if any data was dropped. A 1.0 sender would count all
+ * samples of a 400 as failed, so it is not told.
  */
 export function writeFaultOf(
   version: WriteVersion,
@@ -53,8 +54,7 @@ export function writeFaultOf(
 ): Fault | undefined {
   const { written, refused, firstFault } = result;
   if (firstFault !== undefined) {
-    const code =
-      written > 0 && firstFault.code === 'permission_denied' ? 'invalid_argument' : firstFault.code;
+    const code = firstFault.code === 'permission_denied' ? 'invalid_argument' : firstFault.code;
     const detail = `${firstFault.detail} (samples stored: ${written}, refused: ${refused})`;
     return new Fault(code, detail, { reason: firstFault.reason });
   }

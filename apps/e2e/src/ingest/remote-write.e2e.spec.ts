@@ -76,7 +76,7 @@ test('a partial write is a 400 that names the first offender and counts the stor
   const body = snappy(series('web-1'), series('web-old', 1_000), series('db-1'), series('web-2'));
   const detail = expect.stringMatching(/web-old.*in the past.*stored: 2, refused: 2/) as unknown;
   await expect.poll(() => post(body)).toMatchObject({ status: 400, written: '2', detail });
-  expect(await post(snappy(series('db-1')))).toMatchObject({ status: 403, reason: 'host_not_permitted' });
+  expect(await post(snappy(series('db-1')))).toMatchObject({ status: 400, reason: 'host_not_permitted' });
 });
 
 test('unsupported and oversized bodies get their own statuses', async () => {
