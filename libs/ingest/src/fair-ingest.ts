@@ -142,6 +142,7 @@ export class FairIngest {
     if (scope.isAll && !hasQuota) return undefined;
     return {
       hostFault: (hostId) => scope.faultOf(hostId),
+      isInScope: scope.isAll ? undefined : (hostId) => scope.has(hostId),
       newHostFault: hasQuota ? (hostId) => this.#options.limits.newHostFault(reporter, hostId) : undefined,
     };
   }

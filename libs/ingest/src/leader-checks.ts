@@ -4,7 +4,7 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import type { Schema, Selection } from '@ringwatch/metrics';
-import { ReportStatus, type PartitionState } from '@ringwatch/partition';
+import { ReportStatus, type HostRecord, type PartitionState } from '@ringwatch/partition';
 import type { Outcome, Replica, SampleOutcome, SampleWrite } from '@ringwatch/replica';
 
 /** The bits of a request for checks. */
@@ -15,6 +15,8 @@ export const LeaderCheck = {
   knownHost: 2,
   /** Skips a report of a deleted host, and counts it as a duplicate. An import must not restore the host. */
   notDeleted: 4,
+  /** For samples, with `knownHost`: a host that has only results of rules counts as unknown. */
+  knownMachine: 8,
 } as const;
 
 /** The statuses of rejected reports, beyond the range of `ReportStatus`. They never appear in a log. */
@@ -45,23 +47,31 @@ export async function submitChecked(
   return { index, statuses: Uint8Array.from(rejected, (status) => status ?? (statuses[next++] as number)) };
 }
 
-/** Submits the samples of the hosts that pass `checks`. Only `knownHost` applies to samples. */
+/** Submits the samples of the hosts that pass `checks`. A host without samples is only checked. */
 export async function submitSamplesChecked(
   leader: Pick<Replica, 'state' | 'submitSamples'>,
   write: SampleWrite,
   checks: number,
 ): Promise<SampleOutcome> {
   if (!(checks & LeaderCheck.knownHost)) return leader.submitSamples(write);
-  const isKnown = (hostId: string): boolean => leader.state.hosts.get(hostId) !== undefined;
+  const isKnown = (hostId: string): boolean => {
+    const host = leader.state.hosts.get(hostId);
+    return checks & LeaderCheck.knownMachine ? isMachine(host) : host !== undefined;
+  };
   const fault = new Fault('not_found', 'the host is new', { reason: HOST_UNKNOWN });
   const returned = write.hosts.flatMap(({ hostId, size }) =>
     isKnown(hostId) ? [] : { hostId, count: size, fault },
   );
-  const hosts = write.hosts.filter(({ hostId }) => isKnown(hostId));
+  const hosts = write.hosts.filter(({ hostId, size }) => size > 0 && isKnown(hostId));
   if (hosts.length + write.metadata.length === 0)
     return { index: leader.state.appliedIndex, accepted: 0, refusals: returned };
   const outcome = await leader.submitSamples({ ...write, hosts });
   return { ...outcome, refusals: [...outcome.refusals, ...returned] };
+}
+
+/** Whether a host exists, and has data other than results of rules. */
+export function isMachine(host: HostRecord | undefined): boolean {
+  return host !== undefined && host.samples?.isDerived !== true;
 }
 
 function statusOf(

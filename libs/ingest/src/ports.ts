@@ -34,4 +34,6 @@ export interface IngestSettings {
   readonly keptMsMin: number;
   /** Returns the retention of a host in milliseconds. */
   keptMsOf(hostId: string): number;
+  /** True in restore mode. */
+  readonly isRestoring?: boolean;
 }

@@ -17,6 +17,8 @@ import type { IngestPartitions, IngestState } from './ports.ts';
 /** A client's restrictions on hosts. Each function returns a fault if the report must be rejected. */
 export interface HostPolicy {
   readonly hostFault: (hostId: string) => Fault | undefined;
+  /** Absent if the client may report for all hosts. */
+  readonly isInScope?: ((hostId: string) => boolean) | undefined;
   /** Called for a host that its partition does not know. Absent if the client has no quota of new hosts. */
   readonly newHostFault?: ((hostId: string) => Fault | undefined) | undefined;
 }

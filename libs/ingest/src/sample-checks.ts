@@ -9,7 +9,7 @@ import type { SampleRefusals } from './sample-refusals.ts';
 
 export interface SampleCheckOptions {
   readonly limits: Limits;
-  readonly settings: Pick<IngestSettings, 'keptMsMin' | 'keptMsOf'>;
+  readonly settings: Pick<IngestSettings, 'keptMsMin' | 'keptMsOf' | 'isRestoring'>;
   /** The wall clock, to which `limits` refer. */
   readonly nowMs: number;
   /** The time from which retention is measured. */

@@ -18,11 +18,14 @@ import {
   type SampleRequest,
 } from '@ringwatch/samples';
 import { FreshMetadata } from './fresh-metadata.ts';
+import { KnownMachines } from './known-machines.ts';
 import { HOST_UNKNOWN, LeaderCheck } from './leader-checks.ts';
 import type { IngestPartitions } from './ports.ts';
 import { toClientFault } from './request-writer.ts';
+import { assignRestoredSeries } from './restored-series.ts';
 import { validSamplesOf, type SampleCheckOptions } from './sample-checks.ts';
 import { SampleRefusals } from './sample-refusals.ts';
+import { filterForeignClaims } from './series-claims.ts';
 
 export interface SampleResult {
   /** Samples that are durable, including repeats of stored samples. */
@@ -41,20 +44,21 @@ interface Progress {
 
 export class SampleWriter {
   readonly #metadata: FreshMetadata;
+  readonly #machines: KnownMachines;
 
   constructor(
     private readonly partitions: IngestPartitions,
     clock: Clock,
   ) {
     this.#metadata = new FreshMetadata(clock);
+    this.#machines = new KnownMachines(partitions, clock);
   }
 
   /** @throws {Fault} if a partition did not confirm its samples. */
   async write(request: SampleRequest, options: SampleCheckOptions): Promise<SampleResult> {
-    const refusals = new SampleRefusals(request);
-    const hosts = request.batch.hosts.flatMap((host) =>
-      host.size === 0 ? [] : (validSamplesOf(host, options, refusals) ?? []),
-    );
+    const { hosts, refusals } = await this.#admit(request, options).catch((error: unknown) => {
+      throw toClientFault(toFault(error));
+    });
     const progress = { options, refusals, written: 0 };
     const shares = this.#byPartition(hosts, this.#metadata.select(request.metadata));
     // Every submission settles first, so that the fair queue accounts for all work in flight.
@@ -64,6 +68,22 @@ export class SampleWriter {
     const failure = outcomes.find((outcome) => outcome.status === 'rejected');
     if (failure !== undefined) throw toClientFault(toFault(failure.reason));
     return { written: progress.written, refused: refusals.count, firstFault: refusals.first };
+  }
+
+  /** Separates the samples that may be submitted from the refused ones. */
+  async #admit(
+    request: SampleRequest,
+    options: SampleCheckOptions,
+  ): Promise<{ readonly hosts: readonly HostSamples[]; readonly refusals: SampleRefusals }> {
+    const isInScope = options.policy?.isInScope;
+    const isRestore = options.settings.isRestoring === true && !options.isDerived && isInScope === undefined;
+    const batch = isRestore ? await assignRestoredSeries(request.batch, this.#machines) : request.batch;
+    const refusals = new SampleRefusals({ ...request, batch });
+    const valid = batch.hosts.flatMap((host) =>
+      host.size === 0 ? [] : (validSamplesOf(host, options, refusals) ?? []),
+    );
+    if (isInScope === undefined) return { hosts: valid, refusals };
+    return { hosts: await filterForeignClaims(valid, isInScope, this.#machines, refusals), refusals };
   }
 
   /** Samples belong to the partition of their host, and metadata to the partition of its metric name. */

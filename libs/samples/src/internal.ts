@@ -7,3 +7,4 @@ export {
   REPORT_JOBS,
   SYSTEM_JOB,
 } from './series-host.ts';
+export { labelLookupOf } from './key-label.ts';

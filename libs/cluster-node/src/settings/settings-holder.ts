@@ -115,6 +115,10 @@ export class SettingsHolder {
     return this.#areLimitsLifted ? Infinity : this.#keptMsMin;
   }
 
+  get isRestoring(): boolean {
+    return this.#areLimitsLifted;
+  }
+
   /** {@link keptMsOf} by glob of host ids; the first match applies. */
   get retention(): { hosts: string; keptMs: number }[] {
     const routes = [...this.#routes, undefined];
