@@ -1,4 +1,10 @@
-/** The bounded queue of one receiver, and the loop that delivers it in order with retries. */
+/**
+ * The bounded queue of one receiver, and the loop that delivers it with retries.
+ *
+ * 1. The states of one label set are delivered in order.
+ * 2. Alerts are grouped by name. Groups that have failed share one backoff, which delays no other group.
+ * 3. A group's batch halves and rotates with each failure, which isolates an alert that causes the failure.
+ */
 import { backoffMs, sleep, type Clock, type Logger, type Random } from '@ringwatch/kernel';
 import { payloadOf, sortedPairs, type Receiver } from './notifier-payloads.ts';
 import type { AlertNotice } from './rule.ts';
@@ -29,30 +35,45 @@ export interface DeliveryStats {
 
 const QUEUED_MAX = 50_000;
 const BATCH_MAX = 64;
-/** A batch is chosen from this many of the oldest alerts. */
-const SEARCHED_MAX = 1_024;
+/** The group with the fewest failures is retried first. Groups with this many take turns. */
+const RANKED_FAILURES_MAX = 8;
 const TIMEOUT_MS = 10_000;
 const BACKOFF = { baseMs: 500, maxMs: 30_000 };
 /** A webhook is reminded of a firing alert at Alertmanager's default `repeat_interval`. */
 const REMINDER_MS = 4 * 3_600_000;
-/** A retry cannot change these responses. */
-const REJECTIONS = new Set([400, 413, 422]);
+/** A resolution that could not be delivered for this long is dropped. */
+const RESOLUTION_AGE_MS_MAX = 4 * 3_600_000;
 
 interface Entry {
   readonly key: string;
   /** Identifies the label set. */
   readonly series: string;
   readonly alert: AlertNotice;
+  readonly group: Group;
+}
+
+/** The queued alerts of one name. */
+interface Group {
+  readonly name: string;
+  /** The keys of each label set's entries, oldest first. */
+  readonly keysBySeries: Map<string, Set<string>>;
+  /** Consecutive failed requests. */
+  failures: number;
+  batchMax: number;
 }
 
 export class NotifierQueue {
   /** Oldest first. A repetition replaces its entry and keeps the position. */
   readonly #entries = new Map<string, Entry>();
+  /** The groups that have entries, least recently attempted first. */
+  readonly #groups = new Map<string, Group>();
   /** For a webhook: the monotonic time of each delivery in the last {@link REMINDER_MS}, oldest first. */
   readonly #delivered = new Map<string, number>();
   readonly #counts = { sent: 0, errors: 0, dropped: 0 };
   #problem: string | undefined;
   #running: AbortController | undefined;
+  /** Interrupts the wait for a retry. */
+  #waiting: AbortController | undefined;
 
   constructor(
     private readonly receiver: Receiver,
@@ -72,12 +93,13 @@ export class NotifierQueue {
     for (const alert of alerts) {
       const series = JSON.stringify(sortedPairs(alert.labels));
       const key = keyOf(series, alert.startsAtMs, alert.isResolved);
-      if (!this.#delivered.has(key)) this.#entries.set(key, { key, series, alert });
+      if (!this.#delivered.has(key)) this.#enqueue(key, series, alert);
     }
     for (const key of this.#entries.keys()) {
       if (this.#entries.size <= queuedMax) break;
       this.#drop(key);
     }
+    this.#waiting?.abort();
     if (this.#running !== undefined || this.#entries.size === 0) return;
     this.#running = new AbortController();
     void this.#deliver(this.#running.signal);
@@ -85,46 +107,91 @@ export class NotifierQueue {
 
   clear(): void {
     this.#running?.abort();
-    [this.#running, this.#problem] = [undefined, undefined];
+    this.#waiting?.abort();
+    this.#running = undefined;
+    this.#problem = undefined;
+    this.#groups.clear();
     this.#entries.clear();
+  }
+
+  #enqueue(key: string, series: string, alert: AlertNotice): void {
+    const { alertname: name = '' } = alert.labels;
+    const group: Group = this.#groups.get(name) ?? {
+      name,
+      keysBySeries: new Map(),
+      failures: 0,
+      batchMax: BATCH_MAX,
+    };
+    const keys = group.keysBySeries.get(series) ?? new Set();
+    keys.add(key);
+    group.keysBySeries.set(series, keys);
+    this.#groups.set(name, group);
+    this.#entries.set(key, { key, series, alert, group });
   }
 
   async #deliver(signal: AbortSignal): Promise<void> {
     const { clock, random } = this.options;
-    for (let failures = 0; this.#entries.size > 0;) {
-      const batch = this.#nextBatch();
+    let failures = 0;
+    let retryAtMs = 0;
+    while (this.#entries.size > 0) {
+      const groups = this.#nextGroups();
+      const isRetry = groups.some((group) => group.failures > 0);
+      if (isRetry && clock.monotonicMs() < retryAtMs) {
+        this.#waiting = new AbortController();
+        await sleep(clock, Math.ceil(retryAtMs - clock.monotonicMs()), this.#waiting.signal);
+        if (signal.aborted) return;
+        continue;
+      }
+      const batch = this.#takeBatch(groups);
       if (batch.length === 0) continue;
       const outcome = await this.#post(batch, signal);
       if (signal.aborted) return;
-      const isAccepted = typeof outcome === 'number' && outcome >= 200 && outcome < 300;
-      if (isAccepted) this.#noteSuccess(batch);
-      else this.#noteFailure(batch, outcome);
-      failures = isAccepted ? 0 : failures + 1;
-      if (failures > 0)
-        await sleep(clock, backoffMs(random, failures, BACKOFF.baseMs, BACKOFF.maxMs), signal);
-      if (signal.aborted) return;
+      for (const { group, series } of batch) {
+        moveToEnd(this.#groups, group.name);
+        moveToEnd(group.keysBySeries, series);
+      }
+      if (typeof outcome === 'number' && outcome >= 200 && outcome < 300) {
+        this.#noteSuccess(batch);
+        if (isRetry) failures = 0;
+        continue;
+      }
+      this.#noteFailure(batch, outcome);
+      // First attempts must not keep postponing a retry that is already scheduled.
+      if (clock.monotonicMs() < retryAtMs) continue;
+      failures++;
+      retryAtMs = clock.monotonicMs() + backoffMs(random, failures, BACKOFF.baseMs, BACKOFF.maxMs);
     }
     this.#running = undefined;
   }
 
-  /** The oldest alerts, with one state per label set. A webhook gets one alert name per request. */
-  #nextBatch(): Entry[] {
-    const batch = new Map<string, Entry>();
-    let [searched, name] = [0, undefined as string | undefined];
-    for (const entry of this.#entries.values()) {
-      if (batch.size === BATCH_MAX || searched++ === SEARCHED_MAX) break;
-      const { alertname = '' } = entry.alert.labels;
-      if (this.#isExpired(entry)) this.#drop(entry.key);
-      else if (this.receiver.kind === 'webhook' && (name ??= alertname) !== alertname) continue;
-      else if (!batch.has(entry.series)) batch.set(entry.series, entry);
+  /** The groups of the next request. A retry, and every request to a webhook, has one group. */
+  #nextGroups(): Group[] {
+    const all = [...this.#groups.values()];
+    const fewest = all.reduce((least, { failures }) => Math.min(least, failures), Infinity);
+    const groups = all.filter(({ failures }) => failures === fewest);
+    return fewest > 0 || this.receiver.kind === 'webhook' ? groups.slice(0, 1) : groups;
+  }
+
+  /** Returns the oldest state of each of the groups' first label sets, and drops the expired ones. */
+  #takeBatch(groups: readonly Group[]): Entry[] {
+    const batch: Entry[] = [];
+    for (const { keysBySeries, batchMax } of groups) {
+      for (const [oldest = ''] of keysBySeries.values()) {
+        if (batch.length >= batchMax) return batch;
+        const entry = this.#entries.get(oldest) as Entry;
+        if (this.#isExpired(entry)) this.#drop(entry.key);
+        else batch.push(entry);
+      }
     }
-    return [...batch.values()];
+    return batch;
   }
 
   /** Alertmanager would take an expired firing alert as resolved. Before its resolution it is still true. */
   #isExpired({ series, alert }: Entry): boolean {
-    if (alert.isResolved || alert.endsAtMs > this.options.clock.nowMs()) return false;
-    return !this.#entries.has(keyOf(series, alert.startsAtMs, true));
+    const nowMs = this.options.clock.nowMs();
+    const resolution = this.#entries.get(keyOf(series, alert.startsAtMs, true));
+    if (resolution === undefined) return alert.endsAtMs <= nowMs;
+    return nowMs - resolution.alert.endsAtMs > RESOLUTION_AGE_MS_MAX;
   }
 
   /** @returns the HTTP status, or why there is none. */
@@ -150,14 +217,18 @@ export class NotifierQueue {
   #noteSuccess(batch: readonly Entry[]): void {
     const { clock, logger } = this.options;
     const { kind, name } = this.receiver;
-    if (this.#problem !== undefined) logger.info({ receiver: name }, 'alert delivery has recovered');
-    this.#problem = undefined;
     this.#counts.sent += batch.length;
     for (const entry of batch) {
       if (kind === 'webhook') this.#delivered.set(entry.key, clock.monotonicMs());
       // Alertmanager also needs a repetition that arrived meanwhile, because it has a later end.
-      if (kind === 'webhook' || this.#entries.get(entry.key) === entry) this.#entries.delete(entry.key);
+      if (kind === 'webhook' || this.#entries.get(entry.key) === entry) this.#remove(entry.key);
+      entry.group.failures = 0;
+      entry.group.batchMax = BATCH_MAX;
     }
+    if (this.#problem === undefined || [...this.#groups.values()].some(({ failures }) => failures > 0))
+      return;
+    logger.info({ receiver: name }, 'alert delivery has recovered');
+    this.#problem = undefined;
   }
 
   #noteFailure(batch: readonly Entry[], outcome: number | string): void {
@@ -166,12 +237,40 @@ export class NotifierQueue {
       this.options.logger.warn({ receiver: this.receiver.name, problem }, 'cannot deliver alerts; retrying');
     this.#problem = problem;
     this.#counts.errors++;
-    if (typeof outcome === 'number' && REJECTIONS.has(outcome)) for (const { key } of batch) this.#drop(key);
+    for (const group of new Set(batch.map((entry) => entry.group))) {
+      group.failures = Math.min(group.failures + 1, RANKED_FAILURES_MAX);
+      group.batchMax = Math.ceil(batch.length / 2);
+    }
+    if (batch.length === 1 && isRejection(outcome)) this.#drop((batch[0] as Entry).key);
   }
 
   #drop(key: string): void {
-    if (this.#entries.delete(key)) this.#counts.dropped++;
+    if (this.#entries.has(key)) this.#counts.dropped++;
+    this.#remove(key);
   }
+
+  #remove(key: string): void {
+    const entry = this.#entries.get(key);
+    if (entry === undefined) return;
+    const { name, keysBySeries } = entry.group;
+    const keys = keysBySeries.get(entry.series) as Set<string>;
+    this.#entries.delete(key);
+    keys.delete(key);
+    if (keys.size === 0) keysBySeries.delete(entry.series);
+    if (keysBySeries.size === 0) this.#groups.delete(name);
+  }
+}
+
+/** Whether a retry of the same request would get the same response. */
+function isRejection(outcome: number | string): boolean {
+  return typeof outcome === 'number' && outcome >= 400 && outcome < 500 && outcome !== 408 && outcome !== 429;
+}
+
+function moveToEnd<V>(map: Map<string, V>, key: string): void {
+  const value = map.get(key);
+  if (value === undefined) return;
+  map.delete(key);
+  map.set(key, value);
 }
 
 function keyOf(series: string, startsAtMs: number, isResolved: boolean): string {

@@ -24,7 +24,7 @@ function setUp(queuedMax = 1_000) {
     externalUrl: 'https://example.com/rw/',
     queuedMax,
     post: async (url, body, signal) => {
-      const status = behaviour[url]!;
+      const status = behaviour[body.includes('Odd') ? 'odd' : url]!;
       await sleep(clock, status === 'hang' ? 60 * MINUTE : 5, signal);
       signal.throwIfAborted();
       if (status === 200) bodies[url]!.push(JSON.parse(body));
@@ -118,4 +118,30 @@ test('clear cancels the request in flight, and later alerts are delivered', asyn
   notifier.send([alert('b')]);
   await clock.advance(100);
   expect(hooked()).toEqual([['b firing']]);
+});
+
+test.each([301, 404, 429, 500, 'hang'] as const)(
+  'an alert name that fails with %s blocks no other, and is given up',
+  async (fault) => {
+    const { clock, behaviour, bodies, notifier, alert, hooked } = setUp(5_000);
+    behaviour['odd'] = fault;
+    for (const isResolved of [false, true])
+      notifier.send(Array.from({ length: 1_100 }, (_, i) => alert(`h${i}`, isResolved, 'Odd')));
+    await clock.advance(10 * MINUTE);
+    notifier.send([alert('a', false, 'DiskFull')]);
+    await clock.advance(fault === 'hang' ? 10_100 : 100);
+    expect(hooked()).toEqual([['a firing']]);
+    expect(bodies['alertmanager']).toHaveLength(1);
+    expect(notifier.stats[1]!.problem).toBeDefined();
+    await clock.advance(240 * MINUTE);
+    expect(notifier.stats[1]).toMatchObject({ queued: 0, dropped: 2_200 });
+  },
+);
+
+test.each([400, 500])('one alert that fails with %i blocks no other alert of its name', async (status) => {
+  const { clock, behaviour, notifier, alert } = setUp();
+  behaviour['odd'] = status;
+  notifier.send([alert('Odd'), ...Array.from({ length: 100 }, (_, i) => alert(`h${i}`))]);
+  await clock.advance(MINUTE);
+  expect(notifier.stats).toMatchObject([{ sent: 100 }, { sent: 100 }]);
 });
