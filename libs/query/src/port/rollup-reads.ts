@@ -1,11 +1,12 @@
 /** The read `rollups`: each host's hourly rollups wherever they are usable, and the ranges to scan. */
-import { MetricSelection } from '@ringwatch/metrics';
+import { MetricSelection, type SummarisedHour } from '@ringwatch/metrics';
+import type { HostRecord } from '@ringwatch/partition';
 import type { HourSpan, Replica } from '@ringwatch/replica';
 import { expiredUntil, type TimeRange } from '../retention/expiry.ts';
 import { hostsOf, selectedWidth } from './host-reads.ts';
 import type { LocalRead } from './local-reader.ts';
 import { mapReads } from './report-reads.ts';
-import type { Piece, SummaryBatch, SummaryRequest } from './summary-batch.ts';
+import type { HoursPiece, Piece, SummaryBatch, SummaryRequest } from './summary-batch.ts';
 
 export const HOUR_SECONDS = 3_600;
 const DAY_SECONDS = 86_400;
@@ -20,25 +21,62 @@ export async function* readRollups(request: SummaryRequest, read: LocalRead): As
   const until = expiredUntil(request.expiry);
   yield { pieces: [], uncovered: [], gaps: read.gaps, stalenessMs: 0 };
   for (const replica of read.replicas) {
-    const all = hostsOf(replica, request.hostIds);
+    const all = hostsOf(replica, request.hostIds).filter(
+      ({ firstSeenMs }) =>
+        request.onlyRestored !== true || firstSeenMs / 1_000 >= request.start + HOUR_SECONDS,
+    );
     for (let from = 0; from < all.length; from += HOSTS_PER_BATCH) {
       const hosts = all.slice(from, from + HOSTS_PER_BATCH);
       const width = Math.max(...hosts.map((host) => selectedWidth(host, select)));
       const days = Math.min(Math.ceil(SERIES_DAYS_MAX / width), DAYS_MAX);
       for (const { start, end } of pagesOf(request, days, replica.nowMs / 1_000)) {
-        const readHost = async ({ hostId }: { readonly hostId: string }): Promise<HostPieces> => {
+        const readHost = async (host: HostRecord): Promise<HostPieces> => {
+          if (request.onlyRestored === true)
+            return readRestored(replica, host, { start, end }, select, request);
+          const { hostId } = host;
           const spans = await replica.hours.spans(hostId, start, end, select, until);
           return piecesOf(hostId, spans, guaranteedHours(replica, hostId, request), request);
         };
         const found = await mapReads(hosts, replica.targets.isShared, readHost, read);
         const pieces = found.flatMap((host) => host.pieces);
-        yield { pieces, uncovered: found.flatMap((host) => host.uncovered), gaps: [], stalenessMs: 0 };
+        const gaps = found.flatMap((host) => host.gaps ?? []);
+        yield { pieces, uncovered: found.flatMap((host) => host.uncovered), gaps, stalenessMs: 0 };
       }
     }
   }
 }
 
-type HostPieces = Pick<SummaryBatch, 'pieces' | 'uncovered'>;
+type HostPieces = Pick<SummaryBatch, 'pieces' | 'uncovered'> & Partial<Pick<SummaryBatch, 'gaps'>>;
+
+const NO_PIECES: HostPieces = { pieces: [], uncovered: [] };
+
+/** The rollups of one page that precede both the host's creation and its first report in the request. */
+async function readRestored(
+  replica: Replica,
+  { hostId, firstSeenMs }: HostRecord,
+  page: TimeRange,
+  select: MetricSelection,
+  request: SummaryRequest,
+): Promise<HostPieces> {
+  const end = Math.min(page.end, firstSeenMs / 1_000);
+  const spans = await replica.hours.spans(hostId, page.start, end, select);
+  const all = spans.flatMap((span) => span.hours ?? []).filter(({ schema }) => schema.keys.length > 0);
+  if (all.length === 0) return NO_PIECES;
+  const { reports, missing } = await replica.query.range(hostId, request.start, end, 1);
+  // A report that cannot be read now may still be in a summary, and would count twice.
+  if (missing.length > 0) return { ...NO_PIECES, gaps: missing };
+  const until = Math.floor((reports[0]?.timestamp ?? end) / HOUR_SECONDS) * HOUR_SECONDS;
+  const hours = all.filter(({ start }) => start < until).map(toRow);
+  if (hours.length === 0) return NO_PIECES;
+  return {
+    pieces: [{ kind: 'hours', hostId, start: page.start, end: until, hours, isRestored: true }],
+    uncovered: [],
+  };
+}
+
+function toRow({ start, reports, schema, stats }: SummarisedHour): HoursPiece['hours'][number] {
+  return { start, reports, keys: schema.keys, stats };
+}
 
 /** Splits a range at day boundaries. The times that cannot have rollups join the first and the last page. */
 function* pagesOf(range: TimeRange, days: number, now: number): Generator<TimeRange> {
@@ -79,13 +117,7 @@ function piecesOf(
   const uncovered: TimeRange[] = [];
   for (const { start, end, hours, hasFailed } of spans) {
     if (hours !== undefined) {
-      const rows = hours.map((hour) => ({
-        start: hour.start,
-        reports: hour.reports,
-        keys: hour.schema.keys,
-        stats: hour.stats,
-      }));
-      pieces.push({ kind: 'hours', hostId, start, end, hours: rows });
+      pieces.push({ kind: 'hours', hostId, start, end, hours: hours.map(toRow) });
       continue;
     }
     const covered = hasFailed === true ? NO_HOURS : guaranteed;

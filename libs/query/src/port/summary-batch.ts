@@ -8,6 +8,8 @@ export interface SummaryRequest extends TimeRange {
   /** Empty: all metrics. */
   readonly metrics: readonly string[];
   readonly expiry: Expiry;
+  /** For `rollups`: only the hours before each host's first report, which a restore has added. */
+  readonly onlyRestored?: true;
 }
 
 /** A range that has no usable summary. The consumer must scan it. */
@@ -25,6 +27,8 @@ export interface WindowPiece extends TimeRange {
 /** The rollups of consecutive hours of one host. `stats` has the statistics of each key in turn. */
 export interface HoursPiece extends TimeRange {
   readonly kind: 'hours';
+  /** Confirms `onlyRestored`, which brokers up to release 0eb16cb ignore. */
+  readonly isRestored?: true;
   readonly hostId: string;
   readonly hours: readonly {
     readonly start: number;

@@ -39,7 +39,8 @@ export interface SeriesSink {
  * - `reports`: samples only.
  * - `rollups`: each host's hourly rollups, which is cheapest for a few hosts.
  * - `summaries`: each partition's window summaries, which is cheapest for many hosts.
- * - `summaries+rollups`: as `summaries`, and rollups for the hours whose reports may have expired.
+ * - `summaries+rollups`: as `summaries`, and rollups for the hours whose reports may have expired, here
+ *   or in the system that a restored backup came from.
  */
 export type Tiers = 'reports' | 'rollups' | 'summaries' | 'summaries+rollups';
 
@@ -77,7 +78,7 @@ export class HistoryReader {
   }
 
   async read(tiers: Tiers, { start, end }: TimeRange): Promise<void> {
-    const { hostIds, expiry } = this.cohort;
+    const { hostIds } = this.cohort;
     if (start >= end) return;
     if (tiers === 'reports') {
       this.uncovered.push({ start, end });
@@ -86,18 +87,57 @@ export class HistoryReader {
     if (tiers === 'summaries+rollups') {
       const boundary = rollupsUntil(this.cohort);
       await this.read('rollups', { start, end: Math.min(end, boundary) });
-      return this.read('summaries', { start: Math.max(start, boundary), end });
+      return this.#readSummariesAndRestored({ start: Math.max(start, boundary), end });
     }
-    const request = { start, end, hostIds, metrics: this.metrics, expiry };
-    for await (const { pieces, uncovered } of this.context.read(tiers, request, hostIds)) {
+    await this.#readPieces(tiers, { start, end });
+  }
+
+  async #readPieces(
+    tier: 'rollups' | 'summaries',
+    range: TimeRange,
+    beforePiece?: (piece: Piece) => Promise<void>,
+  ): Promise<void> {
+    const { hostIds, expiry } = this.cohort;
+    const request = { ...range, hostIds, metrics: this.metrics, expiry };
+    for await (const { pieces, uncovered } of this.context.read(tier, request, hostIds)) {
       this.uncovered.push(...uncovered);
       for (const piece of inTimeOrder(pieces)) {
+        await beforePiece?.(piece);
         if (piece.kind === 'raw') await this.#scan(piece);
         else if (piece.kind === 'window') await this.#addWindow(piece);
         else await this.#addHours(piece);
         if (this.sink.isFull?.() === true) return;
       }
     }
+  }
+
+  /**
+   * Restored rollups have no summaries, and precede all reports of their host. So they are read just before
+   * the host's first piece, and a host that has a summary in the first hour costs no read.
+   */
+  async #readSummariesAndRestored({ start, end }: TimeRange): Promise<void> {
+    if (start >= end) return;
+    const unseen = new Set(this.cohort.hostIds);
+    await this.#readPieces('summaries', { start, end }, async (piece) => {
+      if (unseen.size === 0 || piece.kind === 'hours') return;
+      const parts = piece.kind === 'raw' ? [piece] : piece.tables;
+      const hostIds = parts.flatMap((part) => part.hostIds.filter((hostId) => unseen.has(hostId)));
+      for (const hostId of hostIds) unseen.delete(hostId);
+      await this.#addRestored(hostIds, { start, end: piece.kind === 'raw' ? end : piece.start });
+    });
+    await this.#addRestored([...unseen], { start, end });
+  }
+
+  async #addRestored(hostIds: readonly string[], range: TimeRange): Promise<void> {
+    const { sampleRange = range } = this.sink;
+    const start = Math.ceil(Math.max(range.start, sampleRange.start) / HOUR_SECONDS) * HOUR_SECONDS;
+    const end = Math.min(range.end, sampleRange.end);
+    if (hostIds.length === 0 || start + HOUR_SECONDS > end) return;
+    const { metrics, cohort } = this;
+    const request = { start, end, hostIds, metrics, expiry: cohort.expiry, onlyRestored: true } as const;
+    for await (const { pieces } of this.context.read('rollups', request, hostIds))
+      for (const piece of pieces)
+        if (piece.kind === 'hours' && piece.isRestored === true) await this.#addHours(piece);
   }
 
   async #addWindow({ start, tables }: WindowPiece): Promise<void> {

@@ -30,7 +30,12 @@ function spansOf(start: number, end: number, scene: Scene = {}): Promise<HourSpa
         (one) => !silent.includes(numberOf(one.start)),
       ),
   };
-  const target = { summaries, retentionMs: () => retentionHours * HOUR * 1_000 } as unknown as StorageTarget;
+  const range = async (_hostId: string, timestamp: number) => ({ reports: [{ timestamp }], unreadable: [] });
+  const target = {
+    summaries,
+    range,
+    retentionMs: () => retentionHours * HOUR * 1_000,
+  } as unknown as StorageTarget;
   const query = new HourQuery({
     placeOf: () => ({ target, mark: () => ({ flushed: 5 }) as FlushMark }),
     logged: { neededFor: (from) => (unwritten.includes(numberOf(from)) ? 6 : 5) },

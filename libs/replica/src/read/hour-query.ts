@@ -81,8 +81,31 @@ export class HourQuery {
     const isUnflushed = (hour: number): boolean =>
       hour >= keptSince - HOUR_SECONDS && logged.neededFor(hour, hour + HOUR_SECONDS) > flushed;
     const unwritten = starts.filter((hour) => hour <= lostUntil || isUnflushed(hour));
-    return new Set([...unwritten, ...((await target.summaries?.missingHours(kept)) ?? [])]);
+    const unmarked = (await target.summaries?.missingHours(kept)) ?? [];
+    return new Set([...unwritten, ...(await hoursWithReports(target, hostId, unmarked))]);
   }
+}
+
+/**
+ * Returns those of the ascending `hours` in which a host may have stored reports. The rollup of any other
+ * hour was restored without its reports, so it is the only source and never gets a completeness marker.
+ */
+async function hoursWithReports(
+  target: History['target'],
+  hostId: string,
+  hours: readonly number[],
+): Promise<number[]> {
+  const end = (hours.at(-1) ?? 0) + HOUR_SECONDS;
+  const found: number[] = [];
+  let nextReport = Number.NEGATIVE_INFINITY;
+  for (const hour of hours) {
+    if (nextReport < hour) {
+      const { reports, unreadable } = await target.range(hostId, hour, end, 1);
+      nextReport = unreadable.length > 0 ? hour : (reports[0]?.timestamp ?? end);
+    }
+    if (nextReport < hour + HOUR_SECONDS) found.push(hour);
+  }
+  return found;
 }
 
 /** An hour without a rollup is read from reports, of which there may be none. */
