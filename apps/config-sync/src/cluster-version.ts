@@ -56,16 +56,28 @@ export class ClusterVersion {
       const brokers = services.filter(({ name }) => name === BROKER_SERVICE);
       return brokers.map(({ address, port }) => formatHostPort(address, port));
     }
-    const addresses = await ServiceAddresses.open({ given, consul, service: BROKER_SERVICE, fallback: [] });
+    let denial: string | undefined;
+    const onDenied = ({ detail }: Fault): void => {
+      denial = detail;
+    };
+    const addresses = await ServiceAddresses.open({
+      given,
+      consul,
+      service: BROKER_SERVICE,
+      fallback: [],
+      onDenied,
+    });
     const brokers = addresses.list();
     await addresses.close();
+    if (brokers.length === 0 && denial !== undefined)
+      throw unknownVersion(denial, 'correct the Consul policy');
     return brokers;
   }
 }
 
-function unknownVersion(cause: string): Fault {
+function unknownVersion(cause: string, remedy = 'start a broker'): Fault {
   const detail =
     `the write depends on the cluster version, which is unknown (${cause}); ` +
-    'start a broker, or give config-sync the gRPC addresses of the brokers with --brokers';
+    `${remedy}, or give config-sync the gRPC addresses of the brokers with --brokers`;
   return new Fault('unavailable', detail, { reason: 'cluster_version_unknown' });
 }

@@ -17,17 +17,22 @@ export async function reportSelf(
   certificates: Certificates | undefined,
   consul: ConsulLogin | undefined,
 ): Promise<void> {
-  const { config, lifecycle, logger } = service;
+  const { config, lifecycle, logger, readiness } = service;
   const given = config.brokers;
+  // Writes of rules need the brokers too, so a denied lookup degrades readiness even without self-reports.
+  const addresses = await ServiceAddresses.open({
+    given,
+    consul,
+    service: BROKER_SERVICE,
+    fallback: [],
+    readiness,
+  });
+  lifecycle.on('close', 'broker addresses', () => addresses.close());
   if (config.selfReportIntervalMs === 0) return;
   if (given === undefined && consul === undefined)
     return logger.info({}, 'self-reports are off, because neither --brokers nor --consul-url is set');
-  const addresses = await ServiceAddresses.open({ given, consul, service: BROKER_SERVICE, fallback: [] });
   const client = new SelfReportClient(addresses.list, channelCredentials(certificates));
-  lifecycle.on('close', 'self-reports', () => {
-    client.close();
-    return addresses.close();
-  });
+  lifecycle.on('close', 'self-reports', () => client.close());
   startSelfReports(service, {
     role: 'config-sync',
     certificateName: certificates?.current.member.name,

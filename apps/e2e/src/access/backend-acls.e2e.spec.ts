@@ -50,6 +50,13 @@ async function putInterval(intervalMs: number): Promise<void> {
   expect((await fetch(`${sync.http}/api/v1/config/brokers/settings`, request)).ok).toBe(true);
 }
 
+/** A rule with a group is stored only after config-sync has read the cluster version from a broker. */
+function putRule({ http }: ChildApp, key: string): Promise<Response> {
+  const headers = { 'content-type': 'application/json' };
+  const body = JSON.stringify({ expression: 'load1 > 8', severity: 'info', group: 'web' });
+  return fetch(`${http}/api/v1/config/alert-rules/${key}`, { method: 'PUT', headers, body });
+}
+
 beforeAll(async () => {
   const servers = await Promise.all([startRedis(), startConsulWithAcls()]);
   for (const { reason } of servers) if (reason !== undefined) throw new Error(reason);
@@ -76,6 +83,27 @@ test('the documented ACL lines and policies suffice', async () => {
     await expect.poll(services, SOON).toContain(`ringwatch-${name}`);
   expect((await askRedis(redis.port, 'acl', 'log')).trim()).toBe('');
 });
+
+test('config-sync finds the brokers with its documented policy', async () => {
+  await expect.poll(async () => (await putRule(sync, 'Hot')).ok, SOON).toBe(true);
+});
+
+test.each(['service "ringwatch-broker"', 'node_prefix ""'])(
+  'config-sync names the missing rule %s, and recovers',
+  async (rule) => {
+    const policy = policyOf('config-sync');
+    const { token, setRules } = await consul.createToken(policy.replace(`${rule} { policy = "read" }`, ''));
+    const denied = await start('config-sync', '--consul-token', token, '--grpc-port', '0');
+    await expect.poll(readyz(denied), SOON).toMatch(/"degraded".*Consul ACLs hide instances/);
+    expect(await (await putRule(denied, 'Refused')).json()).toMatchObject({
+      reason: 'cluster_version_unknown',
+      detail: expect.stringContaining(rule),
+    });
+    await setRules(policy);
+    await expectReady(denied);
+    await denied.stop();
+  },
+);
 
 test('a broker started with port 0 advertises its bound ports in Consul and to clients', async () => {
   const addresses = { grpc: broker.grpc, http: new URL(broker.http).host };

@@ -16,6 +16,8 @@ export interface ServiceAddressesOptions {
   readonly fallback: readonly string[];
   /** Gets the check `discovery`, degraded, while Consul denies the listing. */
   readonly readiness?: ReadinessChecks;
+  /** Called each time that Consul denies the listing. */
+  readonly onDenied?: (fault: Fault) => void;
 }
 
 /** Limits the startup wait, so that a process can start while Consul is down. */
@@ -69,10 +71,12 @@ export class ServiceAddresses {
 
   /** Retries a refused query until it succeeds, because an operator can grant the access at any time. */
   async #follow({ discovery }: Consul, onAttempt: () => void): Promise<void> {
-    const { service, readiness } = this.options;
+    const { service, readiness, onDenied } = this.options;
     const { signal } = this.#end;
-    const onFault = ({ code, detail }: Fault): void => {
-      if (code === 'permission_denied') readiness?.set(CHECK, 'degraded', detail);
+    const onFault = (fault: Fault): void => {
+      if (fault.code !== 'permission_denied') return;
+      readiness?.set(CHECK, 'degraded', fault.detail);
+      onDenied?.(fault);
     };
     const onContact = (): void => readiness?.clear(CHECK);
     while (!signal.aborted) {
