@@ -314,10 +314,10 @@ export class BrokerApi {
   }
 
   /** Returns a remedy for a connection error that suggests a TLS mismatch. */
-  #hint(message: string): string {
+  #hint(code: string): string {
     if (this.#addresses.current.startsWith('http:'))
-      return message.includes('hang up') ? '; if the server uses TLS, use https://' : '';
-    const isUnknown = this.#credentials.certificates === undefined && message.includes('certificate');
+      return code === 'ECONNRESET' ? '; if the server uses TLS, use https://' : '';
+    const isUnknown = this.#credentials.certificates === undefined && /CERT|UNABLE_TO_VERIFY/.test(code);
     return isUnknown ? '; pass an operator certificate with --certificates' : '';
   }
 
@@ -340,9 +340,11 @@ export class BrokerApi {
       const url = new URL(path, base);
       // URL parsing removes dot segments, but `.` and `..` are valid host ids.
       const target = { method, path: /\/\.\.?(\/|$)/.test(path) ? path : `${url.pathname}${url.search}` };
-      return send(url, target, timeoutMs, this.#credentials, content).catch(({ message }: Error) => {
-        throw new Error(`cannot reach ${base}: ${message}${this.#hint(message)}`);
-      });
+      return send(url, target, timeoutMs, this.#credentials, content).catch(
+        ({ message, code = '' }: NodeJS.ErrnoException) => {
+          throw new Error(`cannot reach ${base}: ${message}${this.#hint(code)}`);
+        },
+      );
     };
     return this.#addresses.request(method === 'GET', sendTo).catch(({ message }: Error) => {
       throw new Failure(message, EXIT.unavailable);

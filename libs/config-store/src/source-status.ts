@@ -10,6 +10,8 @@ export interface SourceStatus {
   readonly held: readonly Family[];
   /** One message per unreadable document, most likely the result of a manual edit. */
   readonly unreadable: readonly string[];
+  /** The id (`family/key`) for each message of `unreadable`. Absent if there are none. */
+  readonly unreadableIds?: readonly string[];
   /** One message per query family that Consul's ACLs deny to a reader of all of ringwatch's own families. */
   readonly denied?: readonly string[];
 }

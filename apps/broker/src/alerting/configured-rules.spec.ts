@@ -13,10 +13,14 @@ test.each<[string, Status[], boolean]>([
   ['only Redis', [redis], true],
   ['Redis, while Consul has not responded', [{ ...consul, fault: 'has not answered yet' }, redis], false],
   ['a held listing', [{ ...consul, held: ['alert-rules'] }], false],
-  ['an unreadable document', [{ ...consul, unreadable: ['config/alert-rules/Hot is unreadable'] }], false],
+  [
+    'an unreadable document',
+    [{ ...consul, unreadable: ['any text'], unreadableIds: ['alert-rules/Hot'] }],
+    false,
+  ],
   [
     'another unreadable document',
-    [{ ...consul, unreadable: ['config/alert-rules/Hot2 is unreadable'] }],
+    [{ ...consul, unreadable: ['it quotes alert-rules/Hot '], unreadableIds: ['alert-rules/Hot2'] }],
     true,
   ],
 ])('a rule is current or not with %s', (_, sources, isCurrent) => {

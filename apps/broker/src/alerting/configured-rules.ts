@@ -32,6 +32,6 @@ export class ConfiguredRules implements RuleSource {
     const status = sources.find(({ source }) => source === 'authority') ?? sources[0];
     if (status === undefined) return true;
     if (status.fault !== undefined || status.held.includes(FAMILY)) return false;
-    return !status.unreadable.some((message) => message.includes(`${FAMILY}/${key} `));
+    return status.unreadableIds?.includes(`${FAMILY}/${key}`) !== true;
   }
 }

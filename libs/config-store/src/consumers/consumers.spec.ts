@@ -83,7 +83,10 @@ describe('ConsumerTable', () => {
 
   test('any number of rejections fits in a report', () => {
     const unreadable = Array.from({ length: 500 }, (_, i) => `routes/r${i} in the copy: ${'x'.repeat(999)}`);
-    const rejected = listRejections([{ source: 'redis', fault: undefined, held: [], unreadable }]);
+    const unreadableIds = unreadable.map((_, i) => `routes/r${i}`);
+    const rejected = listRejections([
+      { source: 'redis', fault: undefined, held: [], unreadable, unreadableIds },
+    ]);
     const table = new ConsumerTable(new FakeClock());
     table.record(reportOf([], { rejected }));
     expect(table.list([], ALL)[0]?.rejected[19]?.id).toBe('routes/r19');

@@ -5,7 +5,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { z } from 'zod';
 import { hashOf } from '../canonical-json.ts';
-import { CONFIG_PREFIX, type ConfigDocument } from '../document.ts';
+import { type ConfigDocument } from '../document.ts';
 import type { SourceStatus } from '../source-status.ts';
 import { compareVersions, formatVersion, NO_VERSION } from '../version.ts';
 
@@ -54,10 +54,9 @@ export function summariseFamily(family: string, documents: readonly ConfigDocume
 /** Lists the documents and families that a reader ignores, cut to the limits of a report. */
 export function listRejections(sources: readonly SourceStatus[]): Rejection[] {
   const details = new Map(
-    sources.flatMap(({ held, unreadable }): (readonly [string, string])[] => [
+    sources.flatMap(({ held, unreadable, unreadableIds = [] }): (readonly [string, string])[] => [
       ...held.map((family) => [family, 'its listing lacks too many documents; release the family'] as const),
-      // Each message starts with the document's id, or with its key in Consul.
-      ...unreadable.map((detail) => [detail.replace(CONFIG_PREFIX, '').split(' ')[0] ?? '', detail] as const),
+      ...unreadableIds.map((id, i) => [id, unreadable[i] ?? ''] as const),
     ]),
   );
   return [...details]

@@ -21,8 +21,12 @@ export class SourceState {
   get status(): SourceStatus {
     const [fault = this.#isAwaited ? 'has not answered yet' : undefined] = this.#faults.values();
     const unreadable = [...this.#unreadable.values()].flatMap((errors) => [...errors.values()]);
+    const unreadableIds = [...this.#unreadable].flatMap(([scope, errors]) =>
+      Array.from(errors.keys(), (key) => documentId(scope, key)),
+    );
+    const ids = unreadableIds.length > 0 && { unreadableIds };
     const denied = this.#denied.size > 0 && { denied: [...this.#denied.values()] };
-    return { source: this.source, fault, held: [...this.held], unreadable, ...denied };
+    return { source: this.source, fault, held: [...this.held], unreadable, ...ids, ...denied };
   }
 
   /** The Unix time in milliseconds at which the source last confirmed `family`, or else any family. */
@@ -55,7 +59,7 @@ export class SourceState {
     const before = this.#unreadable.get(scope);
     for (const [key, detail] of errors) {
       if (before?.get(key) === detail) continue;
-      const document = scope === '' ? key : `${scope}/${key}`;
+      const document = documentId(scope, key);
       this.logger.warn({ source: this.source, document, detail }, 'unreadable document');
     }
     this.#unreadable.set(scope, new Map(errors));
@@ -68,4 +72,9 @@ export class SourceState {
       for (const scope of problems.keys()) if (!kept.includes(scope)) problems.delete(scope as Family);
     }
   }
+}
+
+/** The keys of the scope '' are whole ids. */
+function documentId(scope: string, key: string): string {
+  return scope === '' ? key : `${scope}/${key}`;
 }
