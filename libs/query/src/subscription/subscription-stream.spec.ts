@@ -166,3 +166,9 @@ test('a lagging subscriber continues on the replica of an installed snapshot', a
   expect(call.hostIds).toEqual(['a', 'b']);
   await served;
 });
+
+test('a subscription that was cancelled before it is served ends at once', async () => {
+  const call = Object.assign(new FakeCall(), { cancelled: true });
+  const served = serve(call, newBenches(1)).then(() => 'ended');
+  expect(await Promise.race([served, settle()])).toBe('ended');
+});

@@ -40,6 +40,7 @@ export class SubscriptionLimit {
 
 /** The server side of a gRPC stream. It emits `drain` and `cancelled`. */
 export interface SubscriberCall extends EventEmitter {
+  readonly cancelled?: boolean;
   /** @returns false if the caller must wait for `drain`. */
   write(message: SubscribeEvent): boolean;
 }
@@ -59,6 +60,8 @@ export async function serveSubscription(
   source: SubscriptionSource,
   draining: AbortSignal,
 ): Promise<void> {
+  // A client that left before the handler ran has already caused its `cancelled` event.
+  if (call.cancelled === true) return;
   const { partitionCount, httpPort, clock } = source;
   const gone = new AbortController();
   call.once('cancelled', () => gone.abort());
