@@ -5,10 +5,12 @@
  * blocking query must end when its client disconnects or the process stops. {@link BlockingQueries} limits
  * their number. Excess queries get 429, after which clients back off.
  */
+import { Logger } from '@nestjs/common';
 import { CONSUL_PATH, handleConsulRequest, type EmbeddedConsul } from '@ringwatch/consul-client';
 import { toFault } from '@ringwatch/kernel';
 import {
   faultToProblem,
+  isInternal,
   isLocalPeer,
   peerOf,
   type Access,
@@ -46,7 +48,9 @@ export async function mountKv(fastify: FastifyInstance, mount: KvMount): Promise
         guard(mount, { method: request.method, path }, reply);
         if (query.has('index')) leave = blocking.enter(shareOf(peerOf(request.raw.socket)));
       } catch (error) {
-        const { status, headers, body } = faultToProblem(toFault(error));
+        const fault = toFault(error);
+        if (isInternal(fault.code)) Logger.error(fault);
+        const { status, headers, body } = faultToProblem(fault);
         return reply.status(status).headers(headers).send(JSON.stringify(body));
       }
       const gone = new AbortController();

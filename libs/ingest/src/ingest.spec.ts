@@ -1,10 +1,11 @@
 import type { Batch } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
+import { MemoryLogger } from '@ringwatch/kernel/fake';
 import { DEFAULT_LIMITS, encodeBlock, packValues, schemaOf } from '@ringwatch/metrics';
 import type { Replica } from '@ringwatch/replica';
 import type { MemoryReplicaLog } from '@ringwatch/replica/fake';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { Ingest, IngestResult } from './ingest.ts';
+import { Ingest, type IngestResult } from './ingest.ts';
 import { batchOf, MemoryIngest, schema, SETTINGS } from './memory-ingest.suite.ts';
 
 const HOUR_MS = 3_600_000;
@@ -178,4 +179,21 @@ describe('a block', () => {
       reason: 'block_malformed',
     });
   });
+});
+
+test('an internal error of a partition is logged with its cause, although the request succeeds', async () => {
+  const memory = new MemoryIngest();
+  const cause = new TypeError('a bug');
+  const writes = { ...memory.partitions.writes, submit: () => Promise.reject(cause) };
+  const logger = new MemoryLogger();
+  const failing = new Ingest({
+    partitions: { ...memory.partitions, writes },
+    settings: SETTINGS,
+    clock: memory.clock,
+    logger,
+    onResult: () => undefined,
+  });
+  await failing.storeBatch(batchOf(1, { hostId: 'a', timestamp: memory.now }));
+  expect(logger.lines).toMatchObject([{ level: 'error', fields: { error: { cause } } }]);
+  await memory.stop();
 });

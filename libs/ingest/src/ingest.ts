@@ -11,7 +11,7 @@
  *
  * Tested by ingest.spec.ts.
  */
-import { Fault, SYSTEM_HOST_PREFIX, type Clock } from '@ringwatch/kernel';
+import { Fault, SYSTEM_HOST_PREFIX, type Clock, type Logger } from '@ringwatch/kernel';
 import type { Batch, BatchAck, LogPosition } from '@ringwatch/contracts';
 import {
   Block,
@@ -53,6 +53,8 @@ export interface IngestOptions {
   readonly partitions: IngestPartitions;
   readonly settings: IngestSettings;
   readonly clock: Clock;
+  /** Receives the internal errors of single reports, which do not fail their request. */
+  readonly logger?: Logger;
   /** Called with the outcome of each request. */
   readonly onResult: (result: IngestResult) => void;
   /** Called with the outcome of each request with samples. */
@@ -216,6 +218,8 @@ export class Ingest {
     outcomes.forEach((fault, index) => fault !== undefined && refusals.push({ index, fault }));
     const accepted = outcomes.length - refusals.length - duplicates - late;
     const result = { accepted, duplicates, late, refusals, applied, logIndex: this.#summedIndex(applied) };
+    const error = refusals.find(({ fault }) => fault.code === 'internal')?.fault;
+    if (error !== undefined) this.options.logger?.error({ error }, 'reports failed with an internal error');
     onResult(result);
     return result;
   }

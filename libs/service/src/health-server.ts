@@ -6,7 +6,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { Server as TlsServer } from 'node:tls';
-import { Fault } from '@ringwatch/kernel';
+import { Fault, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { Access } from './access.ts';
 import { answerClientError } from './client-error.ts';
@@ -24,6 +24,8 @@ export type HealthPath = (typeof HEALTH_PATHS)[number];
 export interface HealthSources {
   readonly readiness: Readiness;
   readonly metrics: Metrics;
+  /** Receives internal errors. */
+  readonly logger?: Logger | undefined;
   /** Default: authentication is off. */
   readonly access?: Access | undefined;
   /** Default: HTTP is not encrypted. */
@@ -101,7 +103,10 @@ export class HealthServer {
       else
         void answerHealth(path, sources).then(
           (answer) => send(response, answer),
-          (error: unknown) => response.destroy(error as Error),
+          (error: unknown) => {
+            sources.logger?.error({ error, path }, 'request failed with an internal error');
+            response.destroy(error as Error);
+          },
         );
       request.resume();
     };

@@ -3,6 +3,7 @@
  * cluster, and afterwards as heartbeats that carry their addresses. With certificates, a broker may greet and
  * join only under its own name, but may forward another broker's proposal.
  */
+import { isInternal } from '@ringwatch/service';
 import 'reflect-metadata';
 import type { PeerCertificate, Server } from 'node:tls';
 import { Controller, Inject, Module, type DynamicModule, type ExecutionContext } from '@nestjs/common';
@@ -91,6 +92,7 @@ class GreetingController {
       return {};
     } catch (error) {
       const { code, reason, detail } = toFault(error);
+      if (isInternal(code)) this.options.logger?.error({ error }, 'a proposal failed with an internal error');
       return { fault: { code, reason, detail } };
     }
   }

@@ -27,7 +27,7 @@ export const INGEST_RIGHTS: RouteRights = {
 };
 
 export interface IngestParts {
-  readonly process: Pick<ServiceProcess, 'metrics'>;
+  readonly process: Pick<ServiceProcess, 'metrics' | 'logger'>;
   readonly partitions: Partitions;
   readonly control: ControlGroup;
   readonly settings: SettingsHolder;
@@ -46,6 +46,7 @@ export class IngestModule {
       partitions,
       settings,
       clock,
+      logger: process.logger,
       onResult: (result) => metrics.count(result),
       onSamples: sampleCounter(process.metrics),
       onAcknowledged: metrics.recordAcknowledgement,

@@ -75,7 +75,7 @@ export class StreamController {
   }
 
   #toPublicFault(fault: Fault): Omit<wire.ItemFault, 'index'> {
-    if (isInternal(fault.code)) this.#logger.error(`a query of a batch failed: ${fault.message}`);
+    if (isInternal(fault.code)) this.#logger.error(new Error('a query of a batch failed', { cause: fault }));
     const { code, reason, detail } = faultToProblem(fault).body;
     return { code, reason, detail, retryAfterMs: Math.ceil(fault.retryAfterMs ?? 0) };
   }

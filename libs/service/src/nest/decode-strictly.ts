@@ -30,7 +30,14 @@ const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** Wraps the ts-proto deserialisers of `definition` so that they return errors instead of throwing. */
 export function decodeStrictly(definition: PackageDefinition): PackageDefinition {
-  return mapValues(definition, (service) => mapValues(service, strictMethod));
+  return mapMethods(definition, strictMethod);
+}
+
+export function mapMethods(
+  definition: PackageDefinition,
+  map: (method: MethodDefinition<unknown, unknown>) => MethodDefinition<unknown, unknown>,
+): PackageDefinition {
+  return mapValues(definition, (service) => mapValues(service, map));
 }
 
 function strictMethod(method: MethodDefinition<unknown, unknown>): MethodDefinition<unknown, unknown> {

@@ -9,12 +9,14 @@
  */
 import { Server as TlsServer } from 'node:tls';
 import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
+import { Logger } from '@nestjs/common';
 import { checkIntegers, TIMER_MAX_MS } from '@ringwatch/kernel';
 import { ServerGrpc } from '@nestjs/microservices';
 import type { Metrics } from '../metrics.ts';
 import { formatHostPort } from '../start-process.ts';
 import { http2ServersOf, widenWindows } from '../widen-windows.ts';
 import { countCalls } from './count-calls.ts';
+import { logEncodingErrors } from './log-encoding-errors.ts';
 import { pipelineResponses } from './pipeline-responses.ts';
 import { CALL, GuardedRoutes, type GuardedRoute, type RouteRights } from './route-rights.ts';
 import { decodeStrictly, refuseUndecodable, type PackageDefinition } from './decode-strictly.ts';
@@ -75,7 +77,7 @@ export class GrpcListener extends ServerGrpc {
     const packages = Object.keys(packageDefinition).map((name) => name.slice(0, name.lastIndexOf('.')));
     super({
       package: [...new Set([options.package, ...packages])],
-      packageDefinition: decodeStrictly(packageDefinition),
+      packageDefinition: logEncodingErrors(decodeStrictly(packageDefinition), (error) => Logger.error(error)),
     });
     this.#options = options;
     this.#routes = new GuardedRoutes(options.rights);
