@@ -66,7 +66,7 @@ export class FakeBroker {
         if (this.unavailable) return answer(refuse);
         const completeness = {
           partial: true,
-          missing: [{ what: 'history', to: 10, why: 'away' }],
+          missing: [{ what: 'history', to: 10, why: 'away', cause: 'unavailable' }],
           stalenessMs: 5,
         };
         answer(null, { ...toWire(this.reports), chunks: [], nextStart: 12, completeness });

@@ -53,6 +53,7 @@ test('an incomplete feed makes the response partial and describes the gap', () =
   expect(metrics(namesOf({ status, ageMs: 4_000 }), {})).toMatchObject({
     partial: true,
     missing: ['silence'],
+    gaps: [{ cause: 'behind' }],
     stalenessMs: 4_000,
   });
   expect(metrics(namesOf({ primed: false }), {})).toMatchObject({ partial: true, stalenessMs: 5 });

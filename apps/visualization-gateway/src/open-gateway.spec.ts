@@ -141,6 +141,7 @@ describe('REST', () => {
       nextStart: 12,
       partial: true,
       missing: ['history to 1970-01-01T00:00:10.000Z: away'],
+      gaps: [{ cause: 'unavailable', to: 10 }],
       stalenessMs: 5,
     });
     expect(broker.asked).toMatchObject({

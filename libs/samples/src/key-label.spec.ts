@@ -6,7 +6,7 @@ const TEXTS = ['plain', 'exported_job', 'a.b', ',job=', '{job=', ',job="x"', '\\
 
 test.each(TEXTS)('the text %s in a name or a value does not mislead the lookup', (text) => {
   for (const job of [undefined, ...TEXTS]) {
-    const own = job === undefined ? {} : { job };
+    const own: Record<string, string> = job === undefined ? {} : { job };
     const keys = [
       formatSeriesKey(text, own),
       formatSeriesKey('m', { [text]: 'v', ...own }),

@@ -6,7 +6,7 @@ import { report } from '../fake-broker.ts';
 import { writeLines } from './report-lines.ts';
 import type { ResponseWriter } from './response-writer.ts';
 
-const GAP = { what: 'history', from: 1, to: 2, why: 'the store is down' };
+const GAP = { what: 'history', from: 1, to: 2, why: 'the store is down', cause: 'unavailable' };
 const SUMMARY = { completeness: { partial: true, missing: [GAP], stalenessMs: 0 }, warnings: [] };
 
 test.each([undefined, new Fault('unavailable', 'no broker')])(
@@ -23,7 +23,13 @@ test.each([undefined, new Fault('unavailable', 'no broker')])(
     const events = stream();
     const problemOf = (error: unknown) => faultToProblem(toFault(error)).body;
     await writeLines(writer as unknown as ResponseWriter, await events.next(), events, problemOf);
-    const end = { complete: false, reports: 1, missing: [expect.stringContaining(GAP.why)], stalenessMs: 0 };
+    const end = {
+      complete: false,
+      reports: 1,
+      missing: [expect.stringContaining(GAP.why)],
+      gaps: [{ cause: 'unavailable', from: 1, to: 2 }],
+      stalenessMs: 0,
+    };
     expect(lines).toEqual([
       expect.objectContaining({ hostId: 'a' }),
       { end: { ...end, error: fault && problemOf(fault) } },
