@@ -4,17 +4,17 @@ import { ask, QueryBench, reportOf } from '../query-bench.suite.ts';
 describe.each(['local', 'routed'] as const)(
   'with the %s reader and a shared store that has failed',
   (reader) => {
-    /** Both hosts have been silent for 2.5 hours. The store failed after the first half hour. */
+    /** Both hosts have been silent for 15 minutes. The store failed after their reports left the log. */
     async function silentFleet(failure: 'emptied' | 'down') {
       const bench = new QueryBench('shared');
       await bench.submit(reportOf('dead', bench.now, { load: 1 }), reportOf('own', bench.now, { up: 1 }));
-      await bench.advance(1_800);
+      await bench.advance(180);
       for (const store of bench.stores) {
         store.isFailing = failure === 'down';
         store.written.length = 0;
         store.data = 'emptied';
       }
-      await bench.advance(7_200);
+      await bench.advance(720);
       const thread = bench.thread({}, bench[reader]);
       return { bench, query: (expression: string) => ask(thread, { expression, endMs: bench.now * 1_000 }) };
     }

@@ -8,11 +8,11 @@ describe.each(['local', 'routed'] as const)(
   'a rollup without reports within the retention, %s reader',
   (reader) => {
     /** The first two hours of the host `a` exist only as rollups, and its third hour has a report. */
-    async function restored() {
+    async function restored(retentionDays = 3, ageDays = 2) {
       const bench = new TypedBench();
-      bench.retentionSeconds = 365 * DAY;
+      bench.retentionSeconds = retentionDays * DAY;
       bench.monitor = bench.monitorOver(bench[reader]);
-      const day = (Math.floor(bench.now / DAY) - 20) * DAY;
+      const day = (Math.floor(bench.now / DAY) - ageDays) * DAY;
       const reports = [7, 8, 9].map((load, hour) => reportOf('a', day + hour * HOUR, { load }));
       const hours = new Map(reports.map((report, hour) => [hour, summaryOf([report]) as Summary]));
       await bench
@@ -28,7 +28,7 @@ describe.each(['local', 'routed'] as const)(
     }
 
     test('serves the hourly steps of its host', async () => {
-      const { bench, day } = await restored();
+      const { bench, day } = await restored(365, 20);
       const { values, partial } = await bench.stepped(day, 0, 3 * HOUR, { seconds: HOUR });
       expect(values.map(([, value]) => value)).toEqual([7, 8, 9]);
       expect(partial).toBe(false);
