@@ -11,7 +11,7 @@ import { BrokerQueries } from '@ringwatch/broker-client';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { startNodeExporter } from '../../../tools/services/index.mjs';
 import { appMain } from '../src/system.ts';
-import { cpuMsOf, memoryOf } from './process-usage.ts';
+import { cpuMsOf, memoryOf } from '../src/process-usage.ts';
 
 const INTERVAL_MS = 1_000;
 const WARM_UP_SECONDS = 15;

@@ -21,7 +21,8 @@ import { QuerySystem } from '../src/prometheus/query-system.ts';
 import { required } from '../src/prometheus/reference-programs.ts';
 import { remoteWrite } from '../src/prometheus/remote-write.ts';
 import { appMain, turnOffSelfReports } from '../src/system.ts';
-import { cpuMsOf } from './process-usage.ts';
+import { cpuMsOf } from '../src/process-usage.ts';
+import { scrape } from '../src/scrape.ts';
 import { QueryData } from './query-data.ts';
 
 const INTERVAL_SECONDS = 15;
@@ -96,15 +97,6 @@ async function loadRules(sync: ChildApp): Promise<void> {
   process.kill(prometheus.pid, 'SIGHUP');
   for (const { name, ...rule } of rules)
     await configure(sync, `alert-rules/${name}`, { ...rule, forMs: 30_000, severity: 'warning' });
-}
-
-/** Returns the sum of all series of each metric. */
-async function scrape(url: string, ...names: readonly string[]): Promise<number[]> {
-  const page = await (await fetch(`${url}/metrics`)).text();
-  return names.map((name) => {
-    const lines = [...page.matchAll(new RegExp(`^${name}(?:\\{.*\\})? (\\S+)$`, 'gm'))];
-    return lines.reduce((sum, [, value]) => sum + Number(value), 0);
-  });
 }
 
 async function countersOf({ broker }: QuerySystem): Promise<number[]> {

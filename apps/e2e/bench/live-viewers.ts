@@ -6,7 +6,7 @@ import { encodeFrame, type HostFilter } from '@ringwatch/live';
 import { ChildApp } from '@ringwatch/testing';
 import { WebSocket } from 'ws';
 import { percentile, print, reportOf, retainedMemory, sendReports, type LiveSystem } from './live-system.ts';
-import { cpuMsOf } from './process-usage.ts';
+import { cpuMsOf } from '../src/process-usage.ts';
 
 const ACTIVE_SHARE = 0.05;
 const CONNECTS_IN_FLIGHT = 100;

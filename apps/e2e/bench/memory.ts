@@ -14,7 +14,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { launch } from '../src/launcher.ts';
 import { measureFootprints } from './agent-footprint.ts';
-import { appOf, cpuMsOf, memoryOf, type Memory } from './process-usage.ts';
+import { appOf, cpuMsOf, memoryOf, type Memory } from '../src/process-usage.ts';
 
 const AGENT_MB = 80;
 /** Memory targets in MB, per process and in total, by number of brokers. */

@@ -29,7 +29,7 @@ import { QuerySystem } from '../src/prometheus/query-system.ts';
 import { programsNote, required } from '../src/prometheus/reference-programs.ts';
 import { remoteWrite } from '../src/prometheus/remote-write.ts';
 import { SteadyLoad, type Span } from './acknowledgements.ts';
-import { memoryGrowthMib, untilIdle } from './process-usage.ts';
+import { memoryGrowthMib, untilIdle } from '../src/process-usage.ts';
 import { QueryData } from './query-data.ts';
 import { timeKernels } from './query-kernels.ts';
 import { measureMovingRanges } from './query-moving.ts';

@@ -17,7 +17,7 @@ import { BrokerCluster } from '../src/cluster/broker-cluster.ts';
 import { clusterAt, settled } from '../src/cluster/cluster-state.ts';
 import { SteadyLoad } from './acknowledgements.ts';
 import { runIngestBench } from './ingest-bench.ts';
-import { cpuMsOf, diskBytesOf, memoryOf, networkBytesOf } from './process-usage.ts';
+import { cpuMsOf, diskBytesOf, memoryOf, networkBytesOf } from '../src/process-usage.ts';
 
 /** Nine brokers on two cores can carry this load without saturating them. */
 const REPORTS_PER_SECOND = 1_000;

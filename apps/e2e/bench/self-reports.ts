@@ -10,7 +10,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { launch } from '../src/launcher.ts';
-import { appOf, cpuMsOf } from './process-usage.ts';
+import { appOf, cpuMsOf } from '../src/process-usage.ts';
 
 const MEASURED_INTERVAL_MS = 1_000;
 const DEFAULT_INTERVAL_MS = 15_000;

@@ -16,7 +16,7 @@ import { startPrometheus, startVictoriaMetrics, type Server } from '../../../too
 import { QuerySystem } from '../src/prometheus/query-system.ts';
 import { required } from '../src/prometheus/reference-programs.ts';
 import { encodeWriteRequest, expectedLabels, remoteWrite } from '../src/prometheus/remote-write.ts';
-import { untilIdle } from './process-usage.ts';
+import { untilIdle } from '../src/process-usage.ts';
 
 const [HOUR, WINDOW_SECONDS, INTERVAL_SECONDS, TAIL_SECONDS] = [3_600, 600, 15, 300];
 const [TOP, PROMETHEUS] = ['ringwatch /top', 'Prometheus'];

@@ -5,11 +5,15 @@ export interface ApiRule {
   readonly name: string;
   readonly query: string;
   readonly health: string;
+  readonly lastError?: string;
   readonly lastEvaluation: string;
+  /** The duration of the last evaluation, in seconds. */
+  readonly evaluationTime: number;
   readonly alerts: readonly {
     readonly labels: Labels;
     readonly annotations: Labels;
     readonly state: string;
+    readonly activeAt: string;
   }[];
 }
 

@@ -1,6 +1,6 @@
 /** Compares queries in a Prometheus with the same queries over the series that it forwarded to ringwatch. */
 import { describeRequest, send, type ApiRequest, type ApiResponse } from '../prometheus/api-client.ts';
-import { findDifference, type ResultSeries } from '../prometheus/compare-responses.ts';
+import { findDifference, resultOf } from '../prometheus/compare-responses.ts';
 
 /** Each selector begins with `{$`, where ringwatch's query gets the matcher of the external label. */
 const EXPRESSIONS = [
@@ -70,10 +70,6 @@ function requestsOf(query: string, { start, end }: Comparison): ApiRequest[] {
     { path: 'query_range', params: { query, start, end, step: 37 } },
     { path: 'query_range', params: { query, start: Math.max(start, end - 120), end, step: 5 } },
   ];
-}
-
-function resultOf({ body }: ApiResponse): readonly ResultSeries[] {
-  return (body.data as { result?: ResultSeries[] } | undefined)?.result ?? [];
 }
 
 /** Removes the external label, and sorts the series without it. */

@@ -1,7 +1,7 @@
 /** The `ringwatch` package as a user has it: installed by npm into an empty folder outside the checkout. */
 import { execFile, spawn, type SpawnOptions } from 'node:child_process';
 import { once } from 'node:events';
-import { realpathSync } from 'node:fs';
+import { readdirSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -11,7 +11,24 @@ import { ROOT } from '../system.ts';
 const execute = promisify(execFile);
 const READ_BACK_MS = 60_000;
 
+export interface RunningProcess {
+  readonly name: string;
+  readonly url: string;
+  readonly pid: number;
+}
+
+/** The output of `ringwatch start --json`. */
+export interface SystemSummary {
+  /** The folder of the data and the logs. */
+  readonly data: string;
+  readonly brokers: readonly RunningProcess[];
+  readonly configSync: RunningProcess;
+  readonly gateway: RunningProcess;
+  readonly agent: RunningProcess;
+}
+
 export interface RunningSystem {
+  readonly summary: SystemSummary;
   readonly broker: string;
   readonly gateway: string;
   /** Sends Ctrl-C, as a terminal does, and waits for the exit. */
@@ -43,33 +60,61 @@ export class UserFolder {
     return (await execute(program, args, this.#options)).stdout;
   }
 
-  /** Runs `npx ringwatch start` and resolves when it prints the page's URL. */
+  /** Packs the package in `source` and installs the tarball. @returns the tarball's size in bytes. */
+  async install(source: string): Promise<number> {
+    writeFileSync(join(this.path, 'package.json'), '{}'); // Otherwise npm looks for a project in the parents.
+    await this.run('npm', 'pack', '--ignore-scripts', source);
+    const tarball = join(this.path, readdirSync(this.path).find((name) => name.endsWith('.tgz')) as string);
+    await this.run('npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', tarball);
+    return statSync(tarball).size;
+  }
+
+  /** Runs `npx ringwatch start` and resolves when it prints its addresses. */
   async start(...flags: string[]): Promise<RunningSystem> {
-    const args = ['--no', 'ringwatch', 'start', '--port-base', String(await freePortBase()), ...flags];
+    const args = [
+      '--no',
+      'ringwatch',
+      'start',
+      '--json',
+      '--port-base',
+      String(await freePortBase()),
+      ...flags,
+    ];
     const child = spawn('npx', args, { ...this.#options, detached: true });
     const closed = once(child, 'close');
+    const interrupt = (): void => {
+      process.off('exit', interrupt);
+      if (child.exitCode === null && child.signalCode === null)
+        process.kill(-(child.pid as number), 'SIGINT');
+    };
+    // The system has its own process group, so it would outlive an interrupted test.
+    process.on('exit', interrupt);
     let output = '';
-    const gateway = await new Promise<string>((resolve, reject) => {
+    const summary = await new Promise<SystemSummary>((resolve, reject) => {
       const collect = (chunk: Buffer): void => {
         output += chunk.toString();
-        const url = /Open (http\S+)\/\n/.exec(output)?.[1];
-        if (url !== undefined) resolve(url);
+        const line = /^\{"data":.*\n/m.exec(output)?.[0];
+        if (line !== undefined) resolve(JSON.parse(line) as SystemSummary);
       };
       child.stdout.on('data', collect);
       child.stderr.on('data', collect);
       closed.then(([code]) => reject(new Error(`ringwatch start exited with ${code}:\n${output}`)), reject);
     });
     const stop = async (): Promise<void> => {
-      if (child.exitCode === null && child.signalCode === null)
-        process.kill(-(child.pid as number), 'SIGINT');
+      interrupt();
       await closed;
     };
-    return { broker: /broker\s+(http\S+)/.exec(output)?.[1] ?? '', gateway, stop };
+    return {
+      summary,
+      broker: (summary.brokers[0] as RunningProcess).url,
+      gateway: summary.gateway.url,
+      stop,
+    };
   }
 }
 
 /** Sends a report until it is acknowledged; a new cluster first has to elect its leaders. */
-export async function sendReport({ broker }: RunningSystem, report: object): Promise<void> {
+export async function sendReport({ broker }: Pick<RunningSystem, 'broker'>, report: object): Promise<void> {
   const request = { method: 'POST', headers: { 'content-type': 'application/json' } };
   await retry(async () => {
     const response = await fetch(`${broker}/api/v1/reports`, { ...request, body: JSON.stringify(report) });
@@ -78,7 +123,10 @@ export async function sendReport({ broker }: RunningSystem, report: object): Pro
 }
 
 /** The metrics of a host's newest report, from the gateway. */
-export function readLatest({ gateway }: RunningSystem, hostId: string): Promise<Record<string, number>> {
+export function readLatest(
+  { gateway }: Pick<RunningSystem, 'gateway'>,
+  hostId: string,
+): Promise<Record<string, number>> {
   return retry(async () => {
     const text = await (await fetch(`${gateway}/api/v1/latest?host=${hostId}`)).text();
     const { reports } = JSON.parse(text) as { reports?: { metrics: Record<string, number> }[] };

@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -9,16 +9,6 @@ const INSTALL_MS = 300_000;
 const VERSION = /^\S+ \d+\.\d+\.\d+ \(commit ([0-9a-f]{7,}(?:-dirty)?)\)\n$/;
 const newFolder = (): UserFolder => new UserFolder(mkdtempSync(join(tmpdir(), 'ringwatch-user-')));
 
-/** Packs `source` and installs the tarball into an empty folder. */
-async function install(source: string): Promise<{ user: UserFolder; tarballBytes: number }> {
-  const [packs, user] = [newFolder(), newFolder()];
-  await packs.run('npm', 'pack', '--ignore-scripts', source);
-  const tarball = join(packs.path, readdirSync(packs.path)[0] as string);
-  writeFileSync(join(user.path, 'package.json'), '{}'); // Otherwise npm looks for a project in the parents.
-  await user.run('npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', tarball);
-  return { user, tarballBytes: statSync(tarball).size };
-}
-
 describe("the ringwatch package, on the machine's own Node", () => {
   let user: UserFolder;
   let system: RunningSystem;
@@ -26,7 +16,8 @@ describe("the ringwatch package, on the machine's own Node", () => {
   const timestamp = Math.floor(Date.now() / 1_000);
 
   beforeAll(async () => {
-    ({ user } = await install(ROOT));
+    user = newFolder();
+    await user.install(ROOT);
     system = await user.start();
   }, INSTALL_MS);
   afterAll(() => system?.stop());
@@ -93,7 +84,8 @@ describe("the ringwatch package, on the machine's own Node", () => {
 test(
   'the agent is a small package of its own, without dependencies',
   async () => {
-    const { user, tarballBytes } = await install(join(ROOT, 'apps/agent/bundle'));
+    const user = newFolder();
+    const tarballBytes = await user.install(join(ROOT, 'apps/agent/bundle'));
     expect(tarballBytes).toBeLessThan(2_000_000);
     expect(readdirSync(join(user.path, 'node_modules')).filter((name) => !name.startsWith('.'))).toEqual([
       '@ringwatch',

@@ -26,6 +26,11 @@ type QueryData =
   | { readonly resultType: 'scalar' | 'string'; readonly result: Point }
   | { readonly resultType: 'vector' | 'matrix'; readonly result: readonly ResultSeries[] };
 
+/** The series of a vector or a matrix. A failed query has none. */
+export function resultOf({ body }: ApiResponse): readonly ResultSeries[] {
+  return (body.data as { result?: ResultSeries[] } | undefined)?.result ?? [];
+}
+
 /** @returns a description of the first difference, or undefined if there is none. */
 export function findDifference(
   request: ApiRequest,

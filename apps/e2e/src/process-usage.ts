@@ -10,7 +10,7 @@ const MEMORY_SAMPLE_MS = 10;
 
 /** @returns false if the processes together are still busy after `timeoutMs`. */
 export async function untilIdle(pids: readonly number[], timeoutMs: number): Promise<boolean> {
-  const cpuSeconds = (): number => pids.reduce((sum, pid) => sum + cpuTicksOf(pid), 0) / TICKS_PER_SECOND;
+  const cpuSeconds = (): number => pids.reduce((sum, pid) => sum + cpuSecondsOf(pid), 0);
   for (const deadlineMs = Date.now() + timeoutMs; Date.now() < deadlineMs;) {
     const before = cpuSeconds();
     await delay(IDLE_SECONDS * 1_000);
@@ -74,7 +74,8 @@ export function appOf(pid: number): string {
   return /apps\/([\w-]+)\/bundle\/main\.js/.exec(command)?.[1] ?? 'launcher';
 }
 
-function cpuTicksOf(pid: number): number {
+/** Coarser than {@link cpuMsOf}, but includes the threads that have exited. */
+export function cpuSecondsOf(pid: number): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
-  return Number(fields[11]) + Number(fields[12]);
+  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
 }
