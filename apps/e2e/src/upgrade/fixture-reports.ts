@@ -15,6 +15,8 @@ export const HISTORY_START = NOW - 60 - 2 * HOUR;
 export const HISTORY_HOSTS = ['web-0', 'web-1', 'db:eu/1 {é}'] as const;
 /** The release that ran a single broker and accepted more series keys and host ids. */
 export const SINGLE_BROKER_RELEASE = '529322a';
+/** The releases before cluster version 7, which had no imported samples and evaluated no rules. */
+export const REPORTS_ONLY_RELEASES = ['3ab8ab0', SINGLE_BROKER_RELEASE];
 
 export const DOCUMENTS: Readonly<Record<string, object>> = {
   'brokers/settings': { rawRetentionMs: 3 * HOUR * 1_000, limits: { newSchemasPerHostHourMax: 3 } },

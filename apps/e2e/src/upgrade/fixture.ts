@@ -10,6 +10,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import type { PlainReport } from '@ringwatch/metrics';
+import type { ApiRequest, ApiResponse } from '../prometheus/api-client.ts';
+import type { WrittenSeries } from '../prometheus/remote-write.ts';
+import type { StoredAlert } from './fixture-alerts.ts';
 import type { RedisKey } from './redis-dump.ts';
 
 export interface FixtureId {
@@ -31,6 +34,25 @@ export interface Manifest {
   /** Configuration documents as config-sync returned them, by `family/key`. */
   readonly documents: Readonly<Record<string, unknown>>;
   readonly redis: readonly RedisKey[];
+  /** Absent for the releases before cluster version 7. */
+  readonly version7?: Version7Data | undefined;
+}
+
+export interface Version7Data {
+  /** The acknowledged samples, in the order of their writes. */
+  readonly imported: readonly WrittenSeries[];
+  /** The samples in the agent's buffer. */
+  readonly buffered: readonly WrittenSeries[];
+  /** The release's responses for recorded series, `ALERTS`, an OTLP metric and its metadata. */
+  readonly queries: readonly RecordedQuery[];
+  readonly alerts: readonly StoredAlert[];
+  /** The histories of rules and routes as config-sync returned them, by `family/key`. */
+  readonly histories: Readonly<Record<string, unknown>>;
+}
+
+export interface RecordedQuery {
+  readonly request: ApiRequest;
+  readonly response: ApiResponse;
 }
 
 export interface Fixture extends Manifest {

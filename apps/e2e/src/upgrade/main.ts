@@ -6,24 +6,20 @@
  * CHECKOUT is a Git checkout of the release in which the libraries are built and the apps are bundled.
  */
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pathToFileURL } from 'node:url';
-import { packValues, schemaOf, type PlainReport, type Report } from '@ringwatch/metrics';
 import { stopAll } from '@ringwatch/testing';
 import { startRedis } from '../../../../tools/services/index.mjs';
 import { turnOffSelfReports } from '../system.ts';
+import { writeReportBuffer, writeSampleBuffer } from './agent-buffers.ts';
 import { saveFixture, shiftedClockEnv, type FixtureId } from './fixture.ts';
 import * as samples from './fixture-reports.ts';
+import { BUFFERED_HOST } from './fixture-series.ts';
 import { dumpRedis, type RedisKey } from './redis-dump.ts';
 import { ReleaseSystem } from './release-system.ts';
-
-interface ReleaseBuffer {
-  append(reports: readonly Report[]): void;
-  close(): void;
-}
+import { Version7Writer } from './version-7-writer.ts';
 
 if (process.argv[2] === undefined) throw new Error('usage: node src/upgrade/main.ts CHECKOUT');
 const checkout = resolve(process.argv[2]);
@@ -33,34 +29,14 @@ const startedMs = Date.now();
 const nowMs = (): number => samples.NOW * 1_000 + Date.now() - startedMs;
 Object.assign(process.env, shiftedClockEnv(nowMs()));
 turnOffSelfReports();
-
-/** Uses the release's own buffer class: a running agent would record the metrics of this machine. */
-async function writeAgentBuffer(data: string, stop: FixtureId['stop']): Promise<void> {
-  const source = pathToFileURL(join(checkout, 'apps/agent/src/buffer/disk-buffer.ts')).href;
-  const { DiskBuffer } = (await import(source)) as { DiskBuffer: new (options: object) => ReleaseBuffer };
-  const folder = join(data, 'agent', 'buffer');
-  const buffer = new DiskBuffer({
-    folder,
-    bytesMax: 1e6,
-    ageMaxMs: 1e9,
-    clock: { nowMs },
-    segmentBytes: 600,
-  });
-  for (const { sent } of samples.buffered(release)) buffer.append([columnsOf(sent)]);
-  buffer.close();
-  if (stop === 'killed')
-    appendFileSync(join(folder, readdirSync(folder).sort().at(-1) as string), 'torn record');
-}
-
-/** Keeps the series keys as they are written. */
-function columnsOf({ hostId, timestamp, intervalMs = 0, labels, metrics }: PlainReport): Report {
-  const schema = schemaOf(Object.keys(metrics));
-  const values = packValues(schema.keys.map((key) => metrics[key] as number));
-  return { hostId, timestamp, intervalMs, labels, schema, values, late: false };
-}
+Object.assign(process.env, {
+  RINGWATCH_ALERT_SERIES: 'true',
+  RINGWATCH_STORAGE_DISCOVERY: 'false',
+  RINGWATCH_PROCESS_NAME: 'fixture', // The default contains the machine's name.
+});
 
 /** Writes the history that only the store keeps, with both Redis codecs. Returns the deleted hosts. */
-async function writeHistory(system: ReleaseSystem): Promise<string[]> {
+async function writeHistory(system: ReleaseSystem, writer: Version7Writer | undefined): Promise<string[]> {
   for (const hour of [0, 1] as const) {
     if (hour === 1) await system.stop('clean');
     await system.start(hour === 0 ? 'json' : 'columns');
@@ -78,6 +54,7 @@ async function writeHistory(system: ReleaseSystem): Promise<string[]> {
   await system.send([...samples.history(0), ...samples.history(1)]);
   await system.post([{ hostId: 'deleted', timestamp: samples.NOW - 60, metrics: { up: 1 } }], 1);
   await system.deleteHost('deleted');
+  await writer?.writeHistory();
   await system.truncateLog();
   await system.waitForSummaries();
   return ['deleted'];
@@ -85,9 +62,12 @@ async function writeHistory(system: ReleaseSystem): Promise<string[]> {
 
 async function writeFixtures(store: FixtureId['store'], redisUrl?: string): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-fixture-'));
-  const [data, staged] = [join(folder, 'live'), join(folder, 'data')];
+  const data = join(folder, 'live');
+  const staged = join(folder, 'data');
   const system = new ReleaseSystem({ checkout, isSingleBroker, data, redisUrl });
-  const absentHosts = await writeHistory(system);
+  const hasVersion7 = !samples.REPORTS_ONLY_RELEASES.includes(release);
+  const writer = hasVersion7 ? new Version7Writer(system, nowMs) : undefined;
+  const absentHosts = await writeHistory(system, writer);
   const dump = async (): Promise<RedisKey[]> => (redisUrl === undefined ? [] : dumpRedis(redisUrl));
   for (const [round, stop] of (['clean', 'killed'] as const).entries()) {
     if (round > 0) await system.start('json');
@@ -97,7 +77,8 @@ async function writeFixtures(store: FixtureId['store'], redisUrl?: string): Prom
     const isUnflushed = isSingleBroker && stop === 'killed';
     await sleep(1_000);
     const earlyDump = isUnflushed ? await dump() : undefined;
-    const [liveStore, earlyStore] = [join(data, 'broker', 'store'), join(folder, 'store')];
+    const liveStore = join(data, 'broker', 'store');
+    const earlyStore = join(folder, 'store');
     if (isUnflushed && store === 'embedded') cpSync(liveStore, earlyStore, { recursive: true });
     const { accepted, refused } = samples.refusals(round);
     await system.send([
@@ -106,12 +87,16 @@ async function writeFixtures(store: FixtureId['store'], redisUrl?: string): Prom
       ...samples.legacyReports(release, `logged-${round}`, samples.NOW),
     ]);
     await system.post(refused, 0);
+    const version7 = await writer?.finishRound(round);
     await system.stop(stop);
     rmSync(staged, { recursive: true, force: true });
     cpSync(data, staged, { recursive: true });
     if (isUnflushed && store === 'embedded')
       cpSync(earlyStore, join(staged, 'broker', 'store'), { recursive: true });
-    await writeAgentBuffer(staged, stop);
+    const agent = { checkout, data: staged, stop, nowMs };
+    const unsent = samples.buffered(release).map(({ sent }) => sent);
+    await writeReportBuffer(agent, unsent);
+    if (version7 !== undefined) await writeSampleBuffer(agent, BUFFERED_HOST, version7.buffered);
     const buffered = samples.buffered(release).map(({ expected }) => expected);
     const { acknowledged } = system;
     const redis = earlyDump ?? (await dump());
@@ -122,6 +107,7 @@ async function writeFixtures(store: FixtureId['store'], redisUrl?: string): Prom
       absentHosts,
       documents,
       redis,
+      version7,
     });
     console.log(`${release} ${store} ${stop}: ${acknowledged.length} reports, ${redis.length} Redis keys`);
   }

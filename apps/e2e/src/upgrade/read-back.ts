@@ -15,7 +15,7 @@ export interface OpenedFixture extends Fixture {
 
 /** The system restarts this long after the release stopped. */
 const DOWNTIME_MS = 60_000;
-const WAIT = { timeout: 60_000, interval: 100 };
+export const WAIT = { timeout: 60_000, interval: 100 };
 
 /** Unpacks a fixture and shifts the clock of the processes that the current test starts. */
 export async function openFixture(id: FixtureId): Promise<OpenedFixture> {

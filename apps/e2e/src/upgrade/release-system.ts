@@ -5,6 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { PlainReport } from '@ringwatch/metrics';
 import { ChildApp } from '@ringwatch/testing';
 import { freePort } from '../../../../tools/services/index.mjs';
+import { partitionsAt, type PartitionStatus } from '../cluster/partition-status.ts';
+import { request, requestOf } from '../json-request.ts';
+import { until } from '../until.ts';
 import { planBrokers } from './broker-group.ts';
 import {
   DOCUMENTS,
@@ -24,11 +27,6 @@ export interface ReleaseOptions {
   readonly redisUrl: string | undefined;
 }
 
-interface Status {
-  readonly partitions: readonly { readonly firstIndex: number; readonly appliedIndex: number }[];
-}
-
-const WAIT_MS_MAX = 180_000;
 const FILLER_COPIES = 25;
 /** The size at which release 529322a starts a new log segment. */
 const SEGMENT_BYTES = 64 * 1024 * 1024;
@@ -43,6 +41,15 @@ export class ReleaseSystem {
 
   constructor(options: ReleaseOptions) {
     this.#options = options;
+  }
+
+  /** The URL of the first broker. */
+  get broker(): string {
+    return (this.#brokers[0] as ChildApp).http;
+  }
+
+  get configSync(): string {
+    return this.#sync.http;
   }
 
   async start(codec: 'json' | 'columns'): Promise<void> {
@@ -99,14 +106,14 @@ export class ReleaseSystem {
 
   /** @param accepted how many of the reports the broker must accept. */
   async post(reports: readonly PlainReport[], accepted?: number): Promise<void> {
-    const url = `${this.#brokers[0]?.http}/api/v1/reports`;
+    const url = `${this.broker}/api/v1/reports`;
     const reply = (await (await fetch(url, requestOf('POST', reports))).json()) as { accepted?: number };
     if (accepted !== undefined && (reply.accepted ?? 0) !== accepted)
       throw new Error(`expected ${accepted} accepted reports, got ${JSON.stringify(reply)}`);
   }
 
   async deleteHost(hostId: string): Promise<void> {
-    await request(`${this.#brokers[0]?.http}/api/v1/hosts/${hostId}`, 'DELETE');
+    await request(`${this.broker}/api/v1/hosts/${hostId}`, 'DELETE');
   }
 
   /** Fills the log until it has dropped every report so far, which leaves them only in the store. */
@@ -124,29 +131,48 @@ export class ReleaseSystem {
       await until('log truncation', async () => !existsSync(first));
       return;
     }
-    const partitions = async (): Promise<Status['partitions']> =>
-      ((await request(`${this.#brokers[0]?.http}/api/v1/status`)) as Status).partitions;
-    const before = await partitions();
+    const before = await this.#replicas();
     await until('log truncation', async () => {
       await this.post(copies);
-      return (await partitions()).every(({ firstIndex }, i) => firstIndex > (before[i]?.appliedIndex ?? 0));
+      return (await this.#replicas()).every(
+        ({ firstIndex }, i) => firstIndex > (before[i]?.appliedIndex ?? 0),
+      );
     });
   }
 
   /** Waits until every broker answers from hourly rollups, which are made of the window summaries. */
   async waitForSummaries(): Promise<void> {
-    for (const { grpc } of this.#brokers) {
-      const args = ['--http-port', String(await freePort()), '--brokers', grpc];
-      args.push('--data-dir', join(this.#options.data, '..', 'gateway'));
-      const gateway = await ChildApp.start({ main: this.#mainOf('visualization-gateway'), args });
-      for (const host of HISTORY_HOSTS)
-        for (const start of [HISTORY_START, HISTORY_START + HOUR]) {
-          const query = `host=${encodeURIComponent(host)}&start=${start}&end=${start + HOUR}&step=${HOUR}`;
-          const url = `${gateway.http}/api/v1/metrics?${query}`;
-          await until('summaries', async () => ((await request(url)) as { tier?: string }).tier === 'hours');
-        }
+    for (const broker of this.#brokers) await this.withGateway(waitForHours, broker);
+  }
+
+  /** Runs `write`. @throws if a replica has flushed any of its entries to packed history. */
+  async writeUnflushed(write: () => Promise<void>): Promise<void> {
+    const before = await this.#replicas();
+    await write();
+    for (const [i, { partition, flushedIndex, packedIndex = flushedIndex }] of (
+      await this.#replicas()
+    ).entries())
+      if (packedIndex > (before[i]?.appliedIndex ?? 0))
+        throw new Error(`partition ${partition} flushed the last samples; write the fixtures again`);
+  }
+
+  /** Runs `work` with the URL of a temporary gateway, which queries only one broker. */
+  async withGateway<T>(
+    work: (url: string) => Promise<T>,
+    { grpc } = this.#brokers[0] as ChildApp,
+  ): Promise<T> {
+    const folder = join(this.#options.data, '..', 'gateway');
+    const args = ['--http-port', String(await freePort()), '--brokers', grpc, '--data-dir', folder];
+    const gateway = await ChildApp.start({ main: this.#mainOf('visualization-gateway'), args });
+    try {
+      return await work(gateway.http);
+    } finally {
       await gateway.stop();
     }
+  }
+
+  async #replicas(): Promise<PartitionStatus[]> {
+    return (await Promise.all(this.#brokers.map(({ http }) => partitionsAt(http)))).flat();
   }
 
   #mainOf(app: string): string {
@@ -154,23 +180,11 @@ export class ReleaseSystem {
   }
 }
 
-function requestOf(method: string, body: unknown): RequestInit {
-  if (body === undefined) return { method };
-  return { method, body: JSON.stringify(body), headers: { 'content-type': 'application/json' } };
-}
-
-export async function request(url: string, method = 'GET', body?: unknown): Promise<unknown> {
-  const response = await fetch(url, requestOf(method, body));
-  const text = await response.text();
-  if (!response.ok) throw new Error(`${method} ${url} failed with ${response.status}: ${text}`);
-  return text === '' ? undefined : JSON.parse(text);
-}
-
-export async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  const deadlineMs = performance.now() + WAIT_MS_MAX;
-  while (!(await holds())) {
-    if (performance.now() > deadlineMs)
-      throw new Error(`timed out after ${WAIT_MS_MAX} ms waiting for ${what}`);
-    await sleep(200);
-  }
+async function waitForHours(gateway: string): Promise<void> {
+  for (const host of HISTORY_HOSTS)
+    for (const start of [HISTORY_START, HISTORY_START + HOUR]) {
+      const query = `host=${encodeURIComponent(host)}&start=${start}&end=${start + HOUR}&step=${HOUR}`;
+      const url = `${gateway}/api/v1/metrics?${query}`;
+      await until('summaries', async () => ((await request(url)) as { tier?: string }).tier === 'hours');
+    }
 }

@@ -2,11 +2,26 @@
 import { afterEach, expect, test } from 'vitest';
 import { launch, stopLaunchers } from '../launcher.ts';
 import type { FixtureId } from './fixture.ts';
-import { SINGLE_BROKER_RELEASE } from './fixture-reports.ts';
+import { REPORTS_ONLY_RELEASES, SINGLE_BROKER_RELEASE } from './fixture-reports.ts';
 import { connect, expectAcknowledged, expectBuffered, expectSummaries, openFixture } from './read-back.ts';
+import {
+  expectConfiguration,
+  expectRecordedQueries,
+  expectRules,
+  expectSamples,
+} from './version-7-read-back.ts';
 
-const CASES: (FixtureId & { readonly brokers: number })[] = [
-  ...['3ab8ab0', SINGLE_BROKER_RELEASE].flatMap((release) =>
+type Case = FixtureId & { readonly brokers: number };
+
+const LAST_RELEASE = '0eb16cb';
+/**
+ * The releases with an older cluster version. A migration from the single-broker release bootstraps a new
+ * cluster, which starts finalised.
+ */
+const UNFINALISED_RELEASES = new Set(['3ab8ab0']);
+
+const CASES: Case[] = [
+  ...[LAST_RELEASE, ...REPORTS_ONLY_RELEASES].flatMap((release) =>
     (['embedded', 'redis'] as const).flatMap((store) =>
       (['clean', 'killed'] as const).map((stop) => ({ release, store, stop, brokers: 3 })),
     ),
@@ -16,9 +31,9 @@ const CASES: (FixtureId & { readonly brokers: number })[] = [
 
 afterEach(stopLaunchers);
 
-test.for(CASES)(
-  '$release, $store, $stop: each of $brokers brokers has every acknowledged report',
-  async ({ brokers: count, ...id }) => {
+for (const one of CASES) {
+  const { brokers: count, ...id } = one;
+  test(`${id.release}, ${id.store}, ${id.stop}: ${count} brokers have all stored data`, async () => {
     const fixture = await openFixture(id);
     const flags = fixture.server === undefined ? [] : ['--redis', fixture.server.url];
     const system = await launch('--data', fixture.data, ...flags, ...(count === 1 ? ['--brokers', '1'] : []));
@@ -35,9 +50,16 @@ test.for(CASES)(
       const { hash, value } = document as Record<string, unknown>;
       expect(await response.json()).toEqual(expect.objectContaining({ hash, value }));
     }
-    // A migration from the single-broker release bootstraps a new cluster, which starts finalised.
+    const { version7 } = fixture;
+    expect(version7 === undefined).toBe(REPORTS_ONLY_RELEASES.includes(id.release));
+    if (version7 !== undefined) {
+      for (const broker of brokers) await expectSamples(broker, version7);
+      await expectRecordedQueries(`${system.url}prometheus`, version7);
+      await expectRules(`${system.url}prometheus`, version7, fixture.stoppedAtMs);
+      await expectConfiguration(system, version7);
+    }
     const hasHint = (): boolean => system.output().includes(`ringwatch --broker ${system.broker} finalise`);
-    await expect.poll(hasHint, { timeout: 10_000 }).toBe(id.release !== SINGLE_BROKER_RELEASE);
+    await expect.poll(hasHint, { timeout: 10_000 }).toBe(UNFINALISED_RELEASES.has(id.release));
     expect(await system.stop()).toBe(0);
-  },
-);
+  });
+}

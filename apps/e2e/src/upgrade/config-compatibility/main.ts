@@ -15,7 +15,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { startConsul, startRedis, type Server } from '../../../../../tools/services/index.mjs';
 import { appMain, turnOffSelfReports } from '../../system.ts';
-import { request, until } from '../release-system.ts';
+import { request } from '../../json-request.ts';
+import { until } from '../../until.ts';
 import { BKMONITOR_ROOT, useNewFeatures } from './new-features.ts';
 
 /** Longer than a broker's poll of Redis (5 s) and the relay's comparison interval (10 s). */

@@ -1,7 +1,8 @@
 /** Uses each configuration feature that release 3ab8ab0 does not know. */
 import type { ChildApp } from '@ringwatch/testing';
 import { askRedis, type Server } from '../../../../../tools/services/index.mjs';
-import { request, until } from '../release-system.ts';
+import { request } from '../../json-request.ts';
+import { until } from '../../until.ts';
 
 export const BKMONITOR_ROOT = 'bkmonitorv3';
 

@@ -1,0 +1,13 @@
+/** HTTP requests with JSON bodies and responses. */
+
+export function requestOf(method: string, body: unknown): RequestInit {
+  if (body === undefined) return { method };
+  return { method, body: JSON.stringify(body), headers: { 'content-type': 'application/json' } };
+}
+
+export async function request(url: string, method = 'GET', body?: unknown): Promise<unknown> {
+  const response = await fetch(url, requestOf(method, body));
+  const text = await response.text();
+  if (!response.ok) throw new Error(`${method} ${url} failed with ${response.status}: ${text}`);
+  return text === '' ? undefined : JSON.parse(text);
+}

@@ -1,0 +1,78 @@
+/** Writes an agent's disk buffers with a release's own classes. A running agent would measure the machine. */
+import { appendFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { packValues, schemaOf, type PlainReport, type Report } from '@ringwatch/metrics';
+import type { WrittenSeries } from '../prometheus/remote-write.ts';
+import type { FixtureId } from './fixture.ts';
+
+export interface BufferOptions {
+  readonly checkout: string;
+  readonly data: string;
+  /** A killed agent leaves a torn record. */
+  readonly stop: FixtureId['stop'];
+  readonly nowMs: () => number;
+}
+
+type BufferClass = new (options: object) => { append(record: object): void; close(): void };
+type HostSamplesClass = new (hostId: string) => { add(key: string, timeMs: number, value: number): void };
+
+export async function writeReportBuffer(
+  options: BufferOptions,
+  reports: readonly PlainReport[],
+): Promise<void> {
+  const DiskBuffer = await load<BufferClass>(options, 'apps/agent/src/buffer/disk-buffer.ts', 'DiskBuffer');
+  const records = reports.map((report) => [columnsOf(report)]);
+  writeRecords(options, DiskBuffer, 'buffer', records);
+}
+
+/** Writes one record per scrape. All series must have the same timestamps. */
+export async function writeSampleBuffer(
+  options: BufferOptions,
+  hostId: string,
+  series: readonly WrittenSeries[],
+): Promise<void> {
+  const SampleBuffer = await load<BufferClass>(
+    options,
+    'apps/agent/src/scraping/sample-buffer.ts',
+    'SampleBuffer',
+  );
+  const HostSamples = await load<HostSamplesClass>(options, 'libs/samples/dist/index.js', 'HostSamples');
+  const records = (series[0]?.timesMs ?? []).map((timeMs, i) => {
+    const samples = new HostSamples(hostId);
+    for (const one of series) samples.add(keyOf(one), timeMs, one.values[i] as number);
+    return { samples, metadata: [] };
+  });
+  writeRecords(options, SampleBuffer, 'sample-buffer', records);
+}
+
+async function load<T>({ checkout }: BufferOptions, path: string, name: string): Promise<T> {
+  const exports = (await import(pathToFileURL(join(checkout, path)).href)) as Record<string, T>;
+  return exports[name] as T;
+}
+
+function writeRecords(
+  { data, stop, nowMs }: BufferOptions,
+  Queue: BufferClass,
+  name: string,
+  records: readonly object[],
+): void {
+  const folder = join(data, 'agent', name);
+  const buffer = new Queue({ folder, bytesMax: 1e6, ageMaxMs: 1e9, clock: { nowMs }, segmentBytes: 600 });
+  for (const record of records) buffer.append(record);
+  buffer.close();
+  if (stop === 'killed')
+    appendFileSync(join(folder, readdirSync(folder).sort().at(-1) as string), 'torn record');
+}
+
+function keyOf({ labels: { __name__: name, ...labels } }: WrittenSeries): string {
+  const pairs = Object.entries(labels).map(([label, value]) => `${label}=${JSON.stringify(value)}`);
+  return `${name}{${pairs.sort().join(',')}}`;
+}
+
+/** Keeps the series keys as they are written. */
+function columnsOf({ hostId, timestamp, intervalMs = 0, labels, metrics }: PlainReport): Report {
+  const schema = schemaOf(Object.keys(metrics));
+  const values = packValues(schema.keys.map((key) => metrics[key] as number));
+  return { hostId, timestamp, intervalMs, labels, schema, values, late: false };
+}
