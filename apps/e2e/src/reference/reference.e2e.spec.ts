@@ -1,0 +1,8 @@
+import { expect, test } from 'vitest';
+import { rulesNote } from './host-rules.ts';
+import { SHORT } from './plan.ts';
+import { runTrial } from './run-trial.ts';
+
+test(`the installed package passes the short reference trial, with ${rulesNote}`, async ({ signal }) => {
+  expect(await runTrial(SHORT, signal)).toEqual([]);
+});
