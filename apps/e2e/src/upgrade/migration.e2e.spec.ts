@@ -13,7 +13,7 @@ import { NOW, SINGLE_BROKER_RELEASE as release } from './fixture-reports.ts';
 import { connect, expectAcknowledged, openFixture } from './read-back.ts';
 
 const main = appMain('broker');
-const LONG = { timeout: 600_000 };
+const LONG = { timeout: 600_000, tags: ['full'] };
 
 afterEach(stopAll);
 
