@@ -7,6 +7,10 @@ import type { Reporter } from 'vitest/node';
 const conditions = ['@ringwatch/source'];
 const tempRoot = fileURLToPath(new URL('tools/temp-root.ts', import.meta.url));
 const waitTimeout = fileURLToPath(new URL('tools/wait-timeout.ts', import.meta.url));
+const propertySeed = fileURLToPath(new URL('tools/property-seed.ts', import.meta.url));
+
+/** `npm run test:full` adds the files `*.full.SUITE.spec.ts` and the tests with the tag `full`. */
+const isFull = process.env['FULL_TESTS'] === 'true';
 
 /** Suites that `vitest run --mode SUITE` selects instead of the unit specs: `*.SUITE.spec.ts`. */
 const SUITES = ['contract', 'simulation', 'e2e', 'servers'];
@@ -49,7 +53,14 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
       ssr: { resolve: { conditions, externalConditions: conditions } },
       test: {
         include: suite === 'unit' ? ['**/*.spec.{ts,tsx}'] : [`**/*.${suite}.spec.ts`],
-        exclude: ['**/node_modules/**', '**/dist/**', '**/bundle/**', ...(suite === 'unit' ? special : [])],
+        exclude: [
+          '**/node_modules/**',
+          '**/dist/**',
+          '**/bundle/**',
+          ...(suite === 'unit' ? special : []),
+          ...(isFull ? [] : ['**/*.full.*.spec.ts']),
+        ],
+        tags: [{ name: 'full', skip: !isFull }],
         reporters: ['default', 'json', outsideTests(suite)],
         outputFile: { json: `test-results/${suite}.json` },
         passWithNoTests: true,
@@ -61,7 +72,7 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
         // time.
         isolate: suite !== 'unit',
         ...overrides,
-        setupFiles: [waitTimeout, overrides.setupFiles ?? []].flat(),
+        setupFiles: [waitTimeout, propertySeed, overrides.setupFiles ?? []].flat(),
       },
     };
   }) as ViteUserConfig;

@@ -56,6 +56,10 @@ function asksForHelp([command, script = '', ...args]) {
   return command === 'node' && /^tools\/[\w/-]+\.mjs$/.test(script) && args.some((arg) => HELP.includes(arg));
 }
 
+if (process.platform !== 'linux') {
+  console.error(`ringwatch needs Linux, and this is ${process.platform}: use a Linux container or VM`);
+  process.exit(1);
+}
 requireNode();
 const command = process.argv.slice(2);
 if (!asksForHelp(command)) {

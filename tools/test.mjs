@@ -1,7 +1,6 @@
 // Runs everything that CI runs, in phases, and ends with the line `N passed, N failed, N skipped`.
 //
-// usage: node tools/test.mjs [--affected BASE] [PHASE ...]
-//        phases: static unit contracts simulation benches e2e; default all
+// usage: node tools/test.mjs [--full] [--affected BASE] [PHASE ...]
 //
 // With --affected, only projects that differ from the commit BASE and their dependents are built and tested.
 // Lint always checks everything.
@@ -9,10 +8,9 @@
 // 1. Counts come from each suite's JSON report. A phase that fails without a report counts as one failure.
 // 2. The summary shows each phase's duration. Duration never fails a run.
 // 3. Redis and Consul are started once for all suites, and stopped by PID.
-// 4. A spec file whose process died from a signal is rerun once, which the summary reports. Node 24 sometimes
-//    crashes in a process that starts many threads ("Check failed: jit_page.has_value()").
+// 4. Nothing is rerun: a crashed worker fails the run.
 import { execFileSync, spawn } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, stripVTControlCharacters } from 'node:util';
@@ -21,9 +19,8 @@ import {
   ensureAlertmanager,
   ensureChromium,
   ensurePrometheusPrograms,
-  ensureGxx,
+  ensureOldestNode,
   ensureStrace,
-  ensureWasmCompiler,
   startServices,
 } from './services/index.mjs';
 
@@ -31,7 +28,9 @@ const USAGE = `usage: npm test -- [--affected BASE] [PHASE ...]
 
 Runs what CI runs and ends in "N passed, N failed". Phases: static unit contracts simulation benches e2e;
 default all. With --affected, only projects that differ from the commit BASE, or depend on such, are built
-and tested.`;
+and tested.
+
+npm run test:full adds the slow specs, and the phases mutants, reference and chaos.`;
 const EXIT_USAGE = 64;
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -60,6 +59,11 @@ const BENCHES = {
   ],
 };
 const E2E = { name: 'e2e', commands: e2eCommands(), report: 'e2e' };
+const LONG_TRIALS = [
+  { name: 'mutants', commands: [nx(['mutants', 'soak-mutants'])] },
+  { name: 'reference', commands: [['nx', 'run', 'e2e:reference']] },
+  { name: 'chaos', commands: [['nx', 'run', 'e2e:chaos']] },
+];
 /**
  * Stages run in sequence, and the lanes of a stage run concurrently, because contract specs mostly wait.
  * Servers and other programs are installed and started during the first stage, which needs none.
@@ -71,8 +75,10 @@ const STAGES = [
     [CONTRACTS, SIMULATION],
   ],
   [[E2E]],
+  [options.full ? LONG_TRIALS : []],
 ];
 const PHASES = STAGES.flat(2);
+const SLOWEST_FILES = 20;
 const EXCERPT_LINES = 12;
 const EXCERPT_COLUMNS = 300;
 const unknown = wanted.filter((phase) => !PHASES.some(({ name }) => name === phase));
@@ -80,7 +86,11 @@ if (unknown.length > 0) refuse(`unknown phase ${unknown.join(', ')}`);
 
 function readArguments() {
   try {
-    const flags = { affected: { type: 'string' }, help: { type: 'boolean', short: 'h' } };
+    const flags = {
+      full: { type: 'boolean' },
+      affected: { type: 'string' },
+      help: { type: 'boolean', short: 'h' },
+    };
     const { values, positionals } = parseArgs({ allowPositionals: true, options: flags });
     if (values.help) {
       console.log(USAGE);
@@ -115,6 +125,7 @@ function refuse(message) {
 /** Passed, failed and skipped, summed over phases. */
 const totals = { passed: 0, failed: 0, skipped: 0 };
 const summary = [];
+const durations = [];
 /** Failures, repeated at the end of the output where they are easy to find. */
 const failures = [];
 
@@ -143,7 +154,8 @@ function readReports(suite) {
     if (existsSync(outside))
       failures.push(`${relative(root, file)}: outside of tests\n${excerpt(readFileSync(outside, 'utf8'))}`);
     const report = JSON.parse(readFileSync(file, 'utf8'));
-    for (const { name, status, message, assertionResults } of report.testResults) {
+    for (const { name, status, message, assertionResults, startTime, endTime } of report.testResults) {
+      durations.push({ path: relative(root, name), seconds: (endTime - startTime) / 1_000 });
       const failed = assertionResults.filter((test) => test.status === 'failed');
       for (const { fullName, failureMessages } of failed)
         failures.push(`${relative(root, name)}: ${fullName}\n${excerpt(failureMessages.join('\n'))}`);
@@ -161,35 +173,10 @@ function readReports(suite) {
   return counts;
 }
 
-const DIED = /exited unexpectedly with signal (\w+) .*running test file (\S+)/;
-
-/**
- * Reruns a suite's spec files that crashed.
- * @returns true if there were any and all now pass.
- */
-async function rerunCrashed(suite, env) {
-  let isRepeated = false;
-  for (const file of reportFiles(suite).filter(existsSync)) {
-    const outside = file.replace('.json', '.errors.txt');
-    const [, signal, spec] = (existsSync(outside) && DIED.exec(readFileSync(outside, 'utf8'))) || [];
-    if (spec === undefined) continue;
-    const before = JSON.parse(readFileSync(file, 'utf8'));
-    const args = ['--root', dirname(dirname(file)), ...(suite === 'unit' ? [] : ['--mode', suite])];
-    if ((await run(['vitest', 'run', ...args, spec], env)) !== 0) return false;
-    const again = JSON.parse(readFileSync(file, 'utf8'));
-    const others = before.testResults.filter(({ name }) => name !== spec);
-    const testResults = [...others, ...again.testResults];
-    const count = (status) =>
-      testResults.flatMap((one) => one.assertionResults).filter((test) => test.status === status).length;
-    const counts = { numPassedTests: count('passed'), numFailedTests: count('failed') };
-    const numPendingTests = count('pending') + count('skipped');
-    const success = others.every(({ status }) => status === 'passed');
-    writeFileSync(file, JSON.stringify({ ...again, ...counts, numPendingTests, success, testResults }));
-    summary.push(`${relative(root, spec)} died from ${signal} and passed on the rerun`);
-    isRepeated = success;
-    if (!success) return false;
-  }
-  return isRepeated;
+function printSlowestFiles() {
+  const slowest = durations.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_FILES);
+  if (slowest.length > 0) console.log('\nSlowest files:');
+  for (const { path, seconds } of slowest) console.log(`${seconds.toFixed(0).padStart(5)} s  ${path}`);
 }
 
 /** Returns the first lines of a failure, indented. The full text appears earlier, in the suite's output. */
@@ -215,10 +202,7 @@ async function runPhase({ name, commands, report }, env) {
     exitCode ||= code;
     if (report === undefined) counts[code === 0 ? 'passed' : 'failed'] += 1;
   }
-  if (report !== undefined) {
-    if (exitCode !== 0 && (await rerunCrashed(report, env))) exitCode = 0;
-    Object.assign(counts, readReports(report));
-  }
+  if (report !== undefined) Object.assign(counts, readReports(report));
   if (exitCode !== 0) failures.push(`${name}: a command exited with ${exitCode}`);
   if (exitCode !== 0 && counts.failed === 0) counts.failed = 1;
   note(name, counts, (performance.now() - startedMs) / 1_000);
@@ -242,8 +226,7 @@ async function openServices() {
     for (const ensure of [
       ensureChromium,
       ensureStrace,
-      ensureGxx,
-      ensureWasmCompiler,
+      ensureOldestNode,
       ensurePrometheusPrograms,
       ensureAlertmanager,
     ])
@@ -262,6 +245,7 @@ async function openServices() {
 }
 
 const env = { ...process.env };
+if (options.full) env.FULL_TESTS = 'true';
 let services;
 try {
   const [first, ...others] = STAGES;
@@ -270,6 +254,7 @@ try {
 } finally {
   await services?.stop();
 }
+printSlowestFiles();
 for (const failure of failures) console.log(`FAILED ${failure}`);
 console.log(`\n${summary.join('\n')}`);
 const skipped = totals.skipped > 0 ? `, ${totals.skipped} skipped` : '';

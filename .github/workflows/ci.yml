@@ -17,8 +17,8 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 25
-    container: node:20-trixie
+    timeout-minutes: 90
+    container: node:20-bookworm
     steps:
       - uses: actions/checkout@v5
         with:

@@ -1,4 +1,4 @@
-# Checks that depend on releases of other projects. They are not part of `npm test`.
+# Long tests, and checks that depend on releases of other projects. They are not part of `npm test`.
 name: scheduled
 
 on:
@@ -10,6 +10,29 @@ permissions:
   contents: read
 
 jobs:
+  full:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        phases: [static unit contracts simulation benches, e2e, mutants, reference, chaos]
+    container:
+      image: node:20-bookworm
+      # Tests mount small disks and create network namespaces.
+      options: --privileged
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          # The upgrade scenarios build earlier releases.
+          fetch-depth: 0
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: apt-get update && apt-get install -y --no-install-recommends iproute2
+      - run: npm run test:full -- ${{ matrix.phases }}
+        env:
+          PROPERTY_SEED: ${{ github.run_number }}
+
   redis-versions:
     runs-on: ubuntu-24.04
     timeout-minutes: 45

@@ -12,12 +12,14 @@ const LONG = [
   'durability.',
   'page.',
   'start.',
+  'stored-data.',
   'tarball.',
 ];
 
 /** Specs that have timing assertions, rebuild the bundles or saturate the CPU. */
 const ALONE = [
   'src/timed/',
+  'src/reference/',
   'src/chaos/agent.',
   'src/cluster/certificates.',
   'src/raft/raft.',

@@ -146,6 +146,7 @@ export function ensureWasmCompiler(): Promise<
   | { readonly reason: string }
 >;
 export function ensureDeploymentTools(): Promise<Record<'systemdAnalyze' | 'kubectl' | 'compose', Program>>;
+export function ensureOldestNode(): Promise<Program>;
 export function ensureEtcd(): Promise<Program>;
 export function ensureRedis(): Promise<Program>;
 export function ensureConsul(): Promise<Program>;

@@ -18,6 +18,7 @@ export {
   ensureWasmCompiler,
 } from './programs.mjs';
 export { startNodeExporter } from './node-exporter.mjs';
+export { ensureOldestNode } from './oldest-node.mjs';
 export { startPrometheus } from './prometheus.mjs';
 export { ask as askRedis, startRedisCluster, startRedisSentinel, startSentinel } from './redis-groups.mjs';
 export { redisTlsSettings, startRedis } from './redis.mjs';

@@ -55,7 +55,7 @@ const LIBRARIES = process.arch === 'arm64' ? 'aarch64-linux-gnu' : 'x86_64-linux
 
 const RETRY_PAUSES_MS = [2_000, 10_000];
 
-const cache = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'ringwatch');
+export const cache = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'ringwatch');
 
 /** `{ path }` of redis-server, or `{ reason }`. */
 export function ensureRedis() {

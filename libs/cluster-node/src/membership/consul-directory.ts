@@ -6,7 +6,7 @@
  * 2. A running cluster needs Consul only to find new or moved brokers. Members rewrite the key if Consul
  *    loses it.
  *
- * Tested by consul-directory.spec.ts and apps/e2e/src/chaos/short.e2e.spec.ts.
+ * Tested by consul-directory.spec.ts and apps/e2e/src/chaos/short.full.e2e.spec.ts.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { BROKER_SERVICE } from '@ringwatch/broker-client';

@@ -9,7 +9,7 @@
  * 3. Raft provides a second proof: a leader commits an entry that this broker acknowledged but no longer has.
  * 4. The verdict is stored, and holds until the directory gets a new broker id.
  *
- * Tested by rollback-guard.spec.ts and apps/e2e/src/cluster/rollback.e2e.spec.ts.
+ * Tested by rollback-guard.spec.ts and apps/e2e/src/cluster/rollback.full.e2e.spec.ts.
  */
 import { mkdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';

@@ -5,7 +5,7 @@
  * 1. No message of a refused call reaches the handler.
  * 2. A stream ends when its client loses the right, as a WebSocket does.
  *
- * Tested by apps/e2e/src/access/guests.e2e.spec.ts.
+ * Tested by apps/e2e/src/access/guests.full.e2e.spec.ts.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { ServerInterceptingCall, type Metadata, type ServerInterceptor } from '@grpc/grpc-js';

@@ -194,7 +194,7 @@ test('each process listens only on the listed ports, and rejects TLS 1.2', async
   expect(await listenersOf(broker(1).pid, await addressesOf(1))).toEqual([
     'cluster: TLS 1.3 only',
     'grpc: TLS 1.3 only',
-    // Started without --https; guests.e2e.spec.ts has a broker with it, and config-sync.
+    // Started without --https; guests.full.e2e.spec.ts has a broker with it, and config-sync.
     'http: plain',
     'raft: TLS 1.3 only',
   ]);
