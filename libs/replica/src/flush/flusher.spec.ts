@@ -332,6 +332,6 @@ describe('flush', () => {
     await bench.clock.advance(10);
     const { missing } = await bench.replica.query.range('a', old, old + 200, 10);
     const why = 'the store lost reports that the log no longer retains';
-    expect(missing).toEqual([{ what: 'history', to: old, why }]);
+    expect(missing).toEqual([{ what: 'history', to: old, cause: 'lost', why }]);
   });
 });
