@@ -29,6 +29,22 @@ jobs:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: apt-get update && apt-get install -y --no-install-recommends iproute2
+      - uses: actions/checkout@v5
+        if: matrix.phases == 'reference'
+        with:
+          repository: samber/awesome-prometheus-alerts
+          ref: a8533189af0246de5e21a6d8d25bd37816894f07
+          path: .tmp/ecosystem/rules/samber+awesome-prometheus-alerts
+          persist-credentials: false
+      - uses: actions/checkout@v5
+        if: matrix.phases == 'reference'
+        with:
+          repository: monitoring-mixins/website
+          ref: f901a79157f44b141be219b8887a34e4a96212fa
+          path: .tmp/ecosystem/rules/monitoring-mixins+website
+          persist-credentials: false
+      - if: matrix.phases == 'reference'
+        run: echo "ECOSYSTEM_DIR=$PWD/.tmp/ecosystem" >> "$GITHUB_ENV"
       - run: npm run test:full -- ${{ matrix.phases }}
         env:
           PROPERTY_SEED: ${{ github.run_number }}
