@@ -1,7 +1,7 @@
 // Runs the benchmark NAME, which is a configuration of a project's Nx target `bench`. It prints one JSON line
 // per figure to stdout; build output and everything else goes to stderr.
 //
-// usage: npm run bench -- NAME [ARG ...]
+// usage: npm run bench -- [--no-build] NAME [ARG ...]
 import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,7 +11,8 @@ import { fileURLToPath } from 'node:url';
 
 const EXIT_USAGE = 64;
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
-const [name, ...args] = process.argv.slice(2);
+const isBuilt = process.argv[2] === '--no-build';
+const [name, ...args] = process.argv.slice(isBuilt ? 3 : 2);
 
 /** Maps each benchmark name in the workspace to its project. */
 function benches() {
@@ -28,7 +29,7 @@ function benches() {
 }
 
 const all = benches();
-const usage = `usage: npm run bench -- NAME [ARG ...], one of: ${[...all.keys()].join(', ')}`;
+const usage = `usage: npm run bench -- [--no-build] NAME [ARG ...], one of: ${[...all.keys()].join(', ')}`;
 if ([name, ...args].some((arg) => arg === '--help' || arg === '-h')) {
   console.log(usage);
   process.exit(0);
@@ -42,7 +43,8 @@ if (project === undefined) {
 const temp = mkdtempSync(join(tmpdir(), 'ringwatch-bench-'));
 process.on('SIGINT', () => undefined);
 const target = `${project}:bench:${name}`;
-const run = spawn('nx', ['run', target, '--output-style=stream-without-prefixes', '--', ...args], {
+const flags = ['--output-style=stream-without-prefixes', ...(isBuilt ? ['--excludeTaskDependencies'] : [])];
+const run = spawn('nx', ['run', target, ...flags, '--', ...args], {
   cwd: root,
   stdio: ['ignore', 'pipe', 'inherit'],
   env: { ...process.env, TMPDIR: temp },

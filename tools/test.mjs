@@ -2,7 +2,7 @@
 //
 // usage: node tools/test.mjs [--full] [--affected BASE] [PHASE ...]
 //
-// With --affected, only projects that differ from the commit BASE and their dependents are built and tested.
+// With --affected, only projects that differ from the commit BASE and their dependents are tested.
 // Lint always checks everything.
 //
 // 1. Counts come from each suite's JSON report. A phase that fails without a report counts as one failure.
@@ -27,8 +27,7 @@ import {
 const USAGE = `usage: npm test -- [--affected BASE] [PHASE ...]
 
 Runs what CI runs and ends in "N passed, N failed". Phases: static unit contracts simulation benches e2e;
-default all. With --affected, only projects that differ from the commit BASE, or depend on such, are built
-and tested.
+default all. With --affected, only projects that differ from the commit BASE, or depend on such, are tested.
 
 npm run test:full adds the slow specs, and the phases mutants, reference and chaos.`;
 const EXIT_USAGE = 64;
@@ -36,11 +35,14 @@ const EXIT_USAGE = 64;
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const { options, wanted } = readArguments();
 const scope = options.affected === undefined ? ['run-many'] : ['affected', `--base=${options.affected}`];
-const nx = (targets) => ['nx', ...scope, '-t', ...targets, '--output-style=static'];
+/** Only the first stage writes build outputs. Nx would otherwise restore them while specs run them. */
+const NO_BUILD = '--excludeTaskDependencies';
+const nx = (targets) => ['nx', ...scope, '-t', ...targets, NO_BUILD, '--output-style=static'];
+const BUILD = { name: 'build', commands: [['node', 'tools/build.mjs']] };
 
 const STATIC = {
   name: 'static',
-  commands: [['nx', 'run', 'tools:lint'], nx(['typecheck', 'build', 'bundle'])],
+  commands: [['nx', 'run', 'tools:lint'], nx(['typecheck'])],
 };
 const UNIT = { name: 'unit', commands: [nx(['test'])], report: 'unit' };
 const CONTRACTS = { name: 'contracts', commands: [nx(['contract'])], report: 'contract' };
@@ -48,28 +50,28 @@ const SIMULATION = { name: 'simulation', commands: [nx(['simulation'])], report:
 const BENCHES = {
   name: 'benches',
   commands: [
-    ['node', 'tools/bench.mjs', 'hash-ring', '20000'],
-    ['node', 'tools/bench.mjs', 'block', '20'],
-    ['node', 'tools/bench.mjs', 'chunk', '20'],
-    ['node', 'tools/bench.mjs', 'wal', '20', '8'],
-    ['node', 'tools/bench.mjs', 'ingest', '10', '1', 'transport,memory,embedded,round-trip'],
-    ['node', 'tools/bench.mjs', 'peer-transport', '50', '1'],
-    ['node', 'tools/bench.mjs', 'raft-core', '20000'],
-    ['node', 'tools/bench.mjs', 'beside-etcd', '300', '1', 'stream'],
+    ['node', 'tools/bench.mjs', '--no-build', 'hash-ring', '20000'],
+    ['node', 'tools/bench.mjs', '--no-build', 'block', '20'],
+    ['node', 'tools/bench.mjs', '--no-build', 'chunk', '20'],
+    ['node', 'tools/bench.mjs', '--no-build', 'wal', '20', '8'],
+    ['node', 'tools/bench.mjs', '--no-build', 'ingest', '10', '1', 'transport,memory,embedded,round-trip'],
+    ['node', 'tools/bench.mjs', '--no-build', 'peer-transport', '50', '1'],
+    ['node', 'tools/bench.mjs', '--no-build', 'raft-core', '20000'],
+    ['node', 'tools/bench.mjs', '--no-build', 'beside-etcd', '300', '1', 'stream'],
   ],
 };
 const E2E = { name: 'e2e', commands: e2eCommands(), report: 'e2e' };
 const LONG_TRIALS = [
   { name: 'mutants', commands: [nx(['mutants', 'soak-mutants'])] },
-  { name: 'reference', commands: [['nx', 'run', 'e2e:reference']] },
-  { name: 'chaos', commands: [['nx', 'run', 'e2e:chaos']] },
+  { name: 'reference', commands: [['nx', 'run', 'e2e:reference', NO_BUILD]] },
+  { name: 'chaos', commands: [['nx', 'run', 'e2e:chaos', NO_BUILD]] },
 ];
 /**
  * Stages run in sequence, and the lanes of a stage run concurrently, because contract specs mostly wait.
  * Servers and other programs are installed and started during the first stage, which needs none.
  */
 const STAGES = [
-  [[STATIC]],
+  [[BUILD, STATIC]],
   [
     [UNIT, BENCHES],
     [CONTRACTS, SIMULATION],
@@ -104,7 +106,7 @@ function readArguments() {
 
 /** All subjects share one Vitest run, which overlaps their waiting times. */
 function e2eCommands() {
-  const command = ['nx', 'run', 'e2e:e2e', '--output-style=static'];
+  const command = ['nx', 'run', 'e2e:e2e', NO_BUILD, '--output-style=static'];
   if (options.affected === undefined) return [command];
   const read = (program, ...args) => execFileSync(program, args, { cwd: root, encoding: 'utf8' });
   const projects = JSON.parse(
@@ -210,7 +212,7 @@ async function runPhase({ name, commands, report }, env) {
 
 async function runLane(phases, env) {
   for (const phase of phases)
-    if (wanted.length === 0 || wanted.includes(phase.name)) await runPhase(phase, env);
+    if (phase === BUILD || wanted.length === 0 || wanted.includes(phase.name)) await runPhase(phase, env);
 }
 
 function runTurn(lanes) {
