@@ -12,6 +12,22 @@ const propertySeed = fileURLToPath(new URL('tools/property-seed.ts', import.meta
 /** `npm run test:full` adds the files `*.full.SUITE.spec.ts` and the tests with the tag `full`. */
 const isFull = process.env['FULL_TESTS'] === 'true';
 
+/** Tags that name the programs that a spec needs. */
+const PROGRAM_TAGS = [
+  'chromium',
+  'redis',
+  'consul',
+  'prometheus',
+  'victoria-metrics',
+  'alertmanager',
+  'strace',
+  'node-exporter',
+  'oldest-node',
+  'systemd',
+  'kubectl',
+  'compose',
+];
+
 /** Suites that `vitest run --mode SUITE` selects instead of the unit specs: `*.SUITE.spec.ts`. */
 const SUITES = ['contract', 'simulation', 'e2e', 'servers'];
 
@@ -60,7 +76,7 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
           ...(suite === 'unit' ? special : []),
           ...(isFull ? [] : ['**/*.full.*.spec.ts']),
         ],
-        tags: [{ name: 'full', skip: !isFull }],
+        tags: [{ name: 'full', skip: !isFull }, ...PROGRAM_TAGS.map((name) => ({ name }))],
         reporters: ['default', 'json', outsideTests(suite)],
         outputFile: { json: `test-results/${suite}.json` },
         passWithNoTests: true,

@@ -1,6 +1,7 @@
 /**
  * Requests every route of every process with every kind of token, and tests the page in a signed-in browser.
  */
+// @module-tag chromium
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';

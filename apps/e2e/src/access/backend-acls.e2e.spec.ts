@@ -1,4 +1,6 @@
 /** All four apps on a Redis and a Consul that allow only what the operations manual lists. */
+// @module-tag redis
+// @module-tag consul
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** A gateway and a config-sync with certificates and tokens, which find each other through a real Consul. */
+// @module-tag consul
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,5 @@
 /** Sign-in at a real OIDC provider and sign-out, with two gateways behind a proxy with a path prefix. */
+// @module-tag chromium
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, writeFileSync } from 'node:fs';

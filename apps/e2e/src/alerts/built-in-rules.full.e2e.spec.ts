@@ -1,4 +1,8 @@
 /** Real faults fire the unchanged built-in rules, in ringwatch and in a Prometheus that scrapes it. */
+// @module-tag redis
+// @module-tag consul
+// @module-tag prometheus
+// @module-tag victoria-metrics
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -2,6 +2,9 @@
  * Alerts of three brokers and of a gateway reach a real Alertmanager and a webhook, beside a hanging
  * receiver.
  */
+// @module-tag prometheus
+// @module-tag victoria-metrics
+// @module-tag alertmanager
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync } from 'node:fs';

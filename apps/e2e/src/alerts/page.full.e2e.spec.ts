@@ -2,6 +2,7 @@
  * The Alerts and System views under `npm start`, with the default intervals and the built-in rules. If
  * `RINGWATCH_SCREENSHOTS` names a folder, screenshots of the views are saved there.
  */
+// @module-tag chromium
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';

@@ -1,4 +1,5 @@
 /** Recording rules, `ALERTS` and hosts that have only samples, from remote_write to the dashboard. */
+// @module-tag chromium
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

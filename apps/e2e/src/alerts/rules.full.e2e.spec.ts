@@ -2,6 +2,8 @@
  * `ringwatch rules` on a running system, with a real Prometheus that evaluates the same file on the same
  * data.
  */
+// @module-tag prometheus
+// @module-tag victoria-metrics
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

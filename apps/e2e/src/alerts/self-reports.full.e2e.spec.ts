@@ -1,4 +1,5 @@
 /** The metrics that the server processes store in ringwatch itself. */
+// @module-tag redis
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';

@@ -1,4 +1,6 @@
 /** `promtool test rules` expands seeded templates with Go, and compares the result with that of ringwatch. */
+// @module-tag prometheus
+// @module-tag victoria-metrics
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,6 @@
 /** Runs cluster scenarios of `nx run e2e:chaos` once, in their short form. */
+// @module-tag redis
+// @module-tag consul
 import { expect, test } from 'vitest';
 import { briefly } from './briefly.ts';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { testServer } from '../../../../tools/services/index.mjs';
 import { afterEach, describe, expect, test } from 'vitest';
-import { appMain, ensureProgram } from '../system.ts';
+import { appMain } from '../system.ts';
 import { recording } from './failing-disk.ts';
 import { flags, load, newFolder } from './loaded-broker.ts';
 import { losePower, readTrace } from './power-loss.ts';
@@ -33,7 +33,7 @@ describe('kill -9 under load', () => {
   );
 });
 
-describe('power loss under load', () => {
+describe('power loss under load', { tags: ['strace'] }, () => {
   /**
    * Kills a traced broker under load, discards its unsynced writes, and counts the missing reports after a
    * restart. The store is deleted too, so the log alone must have them.
@@ -50,13 +50,11 @@ describe('power loss under load', () => {
   }
 
   test('loses none of 10,000 acknowledged reports', async () => {
-    await ensureProgram('strace');
     const { checked, missing } = await crash(appMain('broker'));
     expect({ checked: checked >= 10_000, missing }).toEqual({ checked: true, missing: 0 });
   });
 
   test('without fdatasync, reports are lost or the log detects corruption', async () => {
-    await ensureProgram('strace');
     const isNoticed = await crash(bundleWithoutSync()).then(
       ({ lost, missing }) => lost > 0 && missing > 0,
       (error: Error) => error.message.includes('log_corrupt'),

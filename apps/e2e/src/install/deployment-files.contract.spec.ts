@@ -13,8 +13,8 @@ const run = promisify(execFile);
 const DOCKER = join(ROOT, 'docker');
 const { systemdAnalyze, kubectl, compose } = await ensureDeploymentTools();
 
-test('systemd-analyze verify accepts every unit without a warning', async ({ skip }) => {
-  if (systemdAnalyze.reason !== undefined) return skip(systemdAnalyze.reason);
+test('systemd-analyze verify accepts every unit without a warning', { tags: ['systemd'] }, async () => {
+  if (systemdAnalyze.reason !== undefined) throw new Error(systemdAnalyze.reason);
   const units = readdirSync(join(DOCKER, 'systemd')).map((name) => join(DOCKER, 'systemd', name));
   expect(units).toHaveLength(4);
   // An unknown key is only a warning, and the machine's own units may cause warnings too.
@@ -22,24 +22,28 @@ test('systemd-analyze verify accepts every unit without a warning', async ({ ski
   expect(stderr).not.toContain('ringwatch');
 });
 
-test('kubectl kustomize renders the workloads, services and disruption budget', async ({ skip }) => {
-  if (kubectl.reason !== undefined) return skip(kubectl.reason);
-  // Some kubectl wrappers query the current cluster's version, so the current cluster is a closed port.
-  const KUBECONFIG = join(mkdtempSync(join(tmpdir(), 'ringwatch-kube-')), 'config');
-  const clusters = [{ name: 'none', cluster: { server: `http://127.0.0.1:${await freePort()}` } }];
-  const contexts = [{ name: 'none', context: { cluster: 'none' } }];
-  writeFileSync(KUBECONFIG, JSON.stringify({ clusters, contexts, 'current-context': 'none' }));
-  const env = { ...process.env, KUBECONFIG };
-  const { stdout } = await run(kubectl.path, ['kustomize', join(DOCKER, 'kubernetes')], { env });
-  expect(
-    Array.from(stdout.matchAll(/^kind: (.*)/gm), ([, kind = '']) => kind)
-      .toSorted()
-      .join(' '),
-  ).toBe('DaemonSet Deployment PodDisruptionBudget Service Service Service StatefulSet StatefulSet');
-});
+test(
+  'kubectl kustomize renders the workloads, services and disruption budget',
+  { tags: ['kubectl'] },
+  async () => {
+    if (kubectl.reason !== undefined) throw new Error(kubectl.reason);
+    // Some kubectl wrappers query the current cluster's version, so the current cluster is a closed port.
+    const KUBECONFIG = join(mkdtempSync(join(tmpdir(), 'ringwatch-kube-')), 'config');
+    const clusters = [{ name: 'none', cluster: { server: `http://127.0.0.1:${await freePort()}` } }];
+    const contexts = [{ name: 'none', context: { cluster: 'none' } }];
+    writeFileSync(KUBECONFIG, JSON.stringify({ clusters, contexts, 'current-context': 'none' }));
+    const env = { ...process.env, KUBECONFIG };
+    const { stdout } = await run(kubectl.path, ['kustomize', join(DOCKER, 'kubernetes')], { env });
+    expect(
+      Array.from(stdout.matchAll(/^kind: (.*)/gm), ([, kind = '']) => kind)
+        .toSorted()
+        .join(' '),
+    ).toBe('DaemonSet Deployment PodDisruptionBudget Service Service Service StatefulSet StatefulSet');
+  },
+);
 
-test('docker-compose config accepts the file, which has three brokers', async ({ skip }) => {
-  if (compose.reason !== undefined) return skip(compose.reason);
+test('docker-compose config accepts the file, which has three brokers', { tags: ['compose'] }, async () => {
+  if (compose.reason !== undefined) throw new Error(compose.reason);
   const { stdout } = await run(compose.path, ['-f', join(DOCKER, 'compose.yaml'), 'config', '--services']);
   expect(stdout.split('\n').filter((name) => name.startsWith('broker'))).toHaveLength(3);
 });

@@ -2,6 +2,8 @@
  * Starts every process with the arguments and variables of each deployment file. Each process gets a loopback
  * address and a folder of its own; only addresses and paths are replaced.
  */
+// @module-tag redis
+// @module-tag consul
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';

@@ -1,3 +1,4 @@
+// @module-tag chromium
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

@@ -1,4 +1,6 @@
 /** The snippets of the guide "Use ringwatch with Prometheus" work with the real senders. */
+// @module-tag prometheus
+// @module-tag victoria-metrics
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

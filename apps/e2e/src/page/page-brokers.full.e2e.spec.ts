@@ -1,4 +1,5 @@
 /** The page's cluster view while brokers fail. */
+// @module-tag chromium
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { Cluster } from '@ringwatch/contracts';

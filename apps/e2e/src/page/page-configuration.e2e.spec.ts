@@ -1,4 +1,5 @@
 /** The Configuration view of `npm start`, with real version reports from its broker and gateway. */
+// @module-tag chromium
 import type { BrowserContext } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { openBrowser } from '../browser.ts';

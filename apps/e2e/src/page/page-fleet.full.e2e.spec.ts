@@ -1,4 +1,5 @@
 /** The fleet page behind a reverse proxy: groups, overview, thresholds, search, and the demo's history. */
+// @module-tag chromium
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

@@ -1,4 +1,5 @@
 /** The fleet view at a past time, compared with the live view. */
+// @module-tag chromium
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { BrowserContext, Page } from 'playwright-core';

@@ -1,4 +1,5 @@
 /** The Top and Explore pages, and the actions of every chart, on 30 hosts with an hour of known history. */
+// @module-tag chromium
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { BrowserContext, Page } from 'playwright-core';

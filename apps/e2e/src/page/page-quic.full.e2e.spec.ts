@@ -1,4 +1,5 @@
 /** The page over QUIC: the choice of transport, changes of address, and the fallback to WebSocket. */
+// @module-tag chromium
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BrowserContext, Page } from 'playwright-core';

@@ -1,4 +1,5 @@
 /** The page from a user's perspective: URLs, Back, a silent network, and names and values of all sizes. */
+// @module-tag chromium
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { BrowserContext, Page } from 'playwright-core';

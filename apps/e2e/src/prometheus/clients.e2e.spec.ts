@@ -1,4 +1,6 @@
 /** Clients that were written for Prometheus, against the gateway. A real Prometheus 3 has the same data. */
+// @module-tag prometheus
+// @module-tag victoria-metrics
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { reportOf } from '@ringwatch/broker-client';

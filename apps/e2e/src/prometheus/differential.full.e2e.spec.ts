@@ -1,4 +1,7 @@
 /** The same data and the same requests go to ringwatch and to a real Prometheus 3, for each storage tier. */
+// @module-tag redis
+// @module-tag prometheus
+// @module-tag victoria-metrics
 import { reportOf } from '@ringwatch/broker-client';
 import type { Report } from '@ringwatch/metrics';
 import { stopAll } from '@ringwatch/testing';

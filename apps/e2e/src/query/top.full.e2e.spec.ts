@@ -1,4 +1,5 @@
 /** `/api/v1/top` against a brute-force oracle, with the reports in the log, the embedded store and Redis. */
+// @module-tag redis
 import { isDeepStrictEqual } from 'node:util';
 import { reportOf, type PlainReport } from '@ringwatch/broker-client';
 import { SeededRandom } from '@ringwatch/kernel/fake';

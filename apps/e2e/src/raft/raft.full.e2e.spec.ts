@@ -1,3 +1,4 @@
+// @module-tag strace
 import { expect, test } from 'vitest';
 import { ensureProgram } from '../system.ts';
 import { blockMainThread, failover, failSync, killUnderLoad, pauseFollower } from './fault-scenarios.ts';

@@ -1,3 +1,7 @@
+// @module-tag chromium
+// @module-tag prometheus
+// @module-tag node-exporter
+// @module-tag oldest-node
 import { expect, test } from 'vitest';
 import { rulesNote } from './host-rules.ts';
 import { SHORT } from './plan.ts';

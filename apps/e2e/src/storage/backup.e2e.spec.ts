@@ -1,3 +1,5 @@
+// @module-tag redis
+// @module-tag consul
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';

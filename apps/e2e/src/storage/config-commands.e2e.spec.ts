@@ -1,4 +1,5 @@
 /** `ringwatch config` against config-sync, on real Consul and on the embedded Consul. */
+// @module-tag consul
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,6 @@
 /** Credentials by name, storage discovery and the bk-monitor output, as other programs see them. */
+// @module-tag redis
+// @module-tag consul
 import { Resolver } from 'node:dns/promises';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

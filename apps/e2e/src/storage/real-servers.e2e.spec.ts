@@ -1,3 +1,5 @@
+// @module-tag redis
+// @module-tag consul
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,5 @@
 /** Brokers started by hand on a folder of release 529322a: interruptions and refusals. */
+// @module-tag redis
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

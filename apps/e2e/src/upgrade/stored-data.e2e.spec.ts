@@ -1,4 +1,5 @@
 /** Data folders that earlier releases wrote open whole under `npm start`. */
+// @module-tag redis
 import { afterEach, expect, test } from 'vitest';
 import { launch, stopLaunchers } from '../launcher.ts';
 import type { FixtureId } from './fixture.ts';
