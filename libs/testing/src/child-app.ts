@@ -16,6 +16,8 @@ export interface ChildAppOptions {
   /** Path of the bundle's main.js. */
   readonly main: string;
   readonly args?: readonly string[];
+  /** Path of the Node executable. Default: that of this process. */
+  readonly node?: string;
   /** A wrapper command for node, such as `['strace', '-f', …]`. */
   readonly under?: readonly string[];
   readonly cwd?: string;
@@ -63,7 +65,7 @@ export class ChildApp {
    */
   static async start(options: ChildAppOptions): Promise<ChildApp> {
     const { main, args = [], under = [], cwd, startTimeoutMs = START_TIMEOUT_MS, log } = options;
-    const [program, ...rest] = [...under, process.execPath, main, ...args];
+    const [program, ...rest] = [...under, options.node ?? process.execPath, main, ...args];
     const child = spawn(program as string, rest, { cwd, stdio: ['ignore', 'pipe', 'pipe'] });
     const app = new ChildApp(child, log);
     const listening = new Promise<'listening'>((resolve) => app.#readLines(() => resolve('listening')));
