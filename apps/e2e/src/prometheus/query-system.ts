@@ -10,7 +10,7 @@ import { ChildApp } from '@ringwatch/testing';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { appMain } from '../system.ts';
 
-const SHORT_RETENTION = ['--retained-ms', '1000'];
+const SHORT_RETENTION = ['--retained-ms', '1000', '--trim-delay-ms', '1000'];
 /** Below the time after which {@link ChildApp.stop} kills a process. */
 const DRAIN_MS = 14_000;
 const REPORTS_PER_SEND = 500;
@@ -18,7 +18,7 @@ const SENDS_IN_FLIGHT = 8;
 /** A log without reports still has the trim and watermark entries of the last minute. */
 const CONTROL_BYTES_PER_PARTITION = 8 * 1_024;
 const POLL_MS = 500;
-/** Covers a default window, its flush and the minute after it. */
+/** Covers a default window and its flush. */
 const WAIT_MS = 900_000;
 
 export class QuerySystem {
@@ -98,9 +98,7 @@ export class QuerySystem {
   /**
    * Moves every report to the store and removes it from the log. A stopping broker flushes, and a broker with
    * a short `--retained-ms` then trims its log. Afterwards the brokers run with their original flags.
-   * This takes over a minute, because a broker retains flushed reports for 60 s in case the store fails over.
-   * With Redis it also waits for the current window to end: the log does not record a stopping broker's
-   * flush.
+   * With Redis this waits for the current window to end: the log does not record a stopping broker's flush.
    */
   async moveLogToStore(): Promise<void> {
     await this.#stopGateway();

@@ -1,12 +1,12 @@
 /** The same data and the same requests go to ringwatch and to a real Prometheus 3, for each storage tier. */
-// @module-tag redis
 // @module-tag prometheus
 // @module-tag victoria-metrics
 import { reportOf } from '@ringwatch/broker-client';
 import type { Report } from '@ringwatch/metrics';
 import { stopAll } from '@ringwatch/testing';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { startPrometheus, startRedis, type Server } from '../../../../tools/services/index.mjs';
+import { shiftedClockEnv } from '../upgrade/fixture.ts';
 import { describeRequest, sendAll, type ApiRequest, type ApiResponse } from './api-client.ts';
 import { findDifference } from './compare-responses.ts';
 import { differentialRequests } from './differential-requests.ts';
@@ -20,6 +20,8 @@ const START = (Math.floor(Date.now() / 3_600_000) - 2) * 3_600;
 const BOUNDARY = START + 3_910;
 /** The embedded store is flushed when a window ends, so with this window new reports stay in the log. */
 const LONG_WINDOW = ['--history-window-seconds', '3600'];
+/** The processes start at minute 10 of the current hour, so that no long window ends during the test. */
+const CLOCK_START_MS = (START + 2 * 3_600 + 600) * 1_000;
 /** The log in front of Redis is trimmed only after a window has ended. */
 const SHORT_WINDOW = ['--history-window-seconds', '30'];
 const PARTITIONS = 4;
@@ -99,28 +101,13 @@ function hasData(request: ApiRequest): boolean {
 }
 
 describe.skipIf(programs.reason)(`compared with Prometheus, seed ${SEED} (${programsNote})`, TIMEOUT, () => {
-  let stored: Record<
-    'embedded' | 'redis' | 'olderEmbedded' | 'olderRedis' | 'olderCluster',
-    Promise<QuerySystem>
-  >;
-  let killedRedis: Server;
-
   beforeAll(async () => {
+    for (const [name, value] of Object.entries(shiftedClockEnv(CLOCK_START_MS))) vi.stubEnv(name, value);
     const prometheus = await startServer(startPrometheus());
-    const redis = await startServer(startRedis());
-    killedRedis = await startServer(startRedis());
     await writeToPrometheus(prometheus.url, fleet);
     const requests = [...reads, ...formats, ...invalid];
     for (const [i, response] of (await sendAll(prometheus.url, requests)).entries())
       expected.set(requests[i] as ApiRequest, response);
-    // Each system waits a minute for its log to be trimmed, so all of them are prepared at once.
-    stored = {
-      embedded: storing(all, []),
-      redis: storing(all, [...SHORT_WINDOW, '--redis-url', redis.url]),
-      olderEmbedded: storing(older, LONG_WINDOW),
-      olderRedis: storing(older, [...SHORT_WINDOW, '--redis-url', killedRedis.url]),
-      olderCluster: storing(older, [...LONG_WINDOW, '--query-source', 'peer'], 3),
-    };
   }, TIMEOUT.timeout);
 
   afterAll(async () => {
@@ -136,7 +123,7 @@ describe.skipIf(programs.reason)(`compared with Prometheus, seed ${SEED} (${prog
     expect(pairs.length).toBeGreaterThanOrEqual(300);
   });
 
-  test.concurrent('results from the log, formatted queries and errors are equal', async () => {
+  test('results from the log, formatted queries and errors are equal', async () => {
     const system = await startSystem(LONG_WINDOW);
     await system.send(all);
     expect(await differencesAt(system)).toEqual([]);
@@ -145,54 +132,75 @@ describe.skipIf(programs.reason)(`compared with Prometheus, seed ${SEED} (${prog
     await expectIntendedDifferences(system);
   });
 
-  test.concurrent('results across the log and the embedded store are equal', async () => {
-    const system = await stored.olderEmbedded;
-    await system.send(newer);
-    expect(await differencesAt(system)).toEqual([]);
-    await expectNothingFlushed(system);
-  });
+  describe('with a store', { tags: ['full', 'redis'] }, () => {
+    let stored: Record<
+      'embedded' | 'redis' | 'olderEmbedded' | 'olderRedis' | 'olderCluster',
+      Promise<QuerySystem>
+    >;
+    let killedRedis: Server;
 
-  test.concurrent('results from the embedded store are equal', async () => {
-    expect(await differencesAt(await stored.embedded)).toEqual([]);
-  });
+    beforeAll(async () => {
+      const redis = await startServer(startRedis());
+      killedRedis = await startServer(startRedis());
+      // A system on Redis waits for a window to end, so all systems are prepared at once.
+      stored = {
+        embedded: storing(all, []),
+        redis: storing(all, [...SHORT_WINDOW, '--redis-url', redis.url]),
+        olderEmbedded: storing(older, LONG_WINDOW),
+        olderRedis: storing(older, [...SHORT_WINDOW, '--redis-url', killedRedis.url]),
+        olderCluster: storing(older, [...LONG_WINDOW, '--query-source', 'peer'], 3),
+      };
+    });
 
-  test.concurrent('results from Redis are equal', async () => {
-    expect(await differencesAt(await stored.redis)).toEqual([]);
-  });
+    test.concurrent('results across the log and the embedded store are equal', async () => {
+      const system = await stored.olderEmbedded;
+      await system.send(newer);
+      expect(await differencesAt(system)).toEqual([]);
+      await expectNothingFlushed(system);
+    });
 
-  test.concurrent('results across the log and Redis are equal, or warn without Redis', async () => {
-    const system = await stored.olderRedis;
-    await system.send(newer);
-    expect(await differencesAt(system)).toEqual([]);
+    test.concurrent('results from the embedded store are equal', async () => {
+      expect(await differencesAt(await stored.embedded)).toEqual([]);
+    });
 
-    await killedRedis.kill();
-    const responses = await sendAll(await system.api(), reads);
-    const isPartial = ({ status, body }: ApiResponse): boolean =>
-      status === 200 && (body.warnings ?? []).some((warning) => warning.startsWith('partial response'));
-    const complete = reads.filter((_, i) => !isPartial(responses[i] as ApiResponse));
-    expect(
-      differencesOf(
-        complete,
-        responses.filter((response) => !isPartial(response)),
-      ),
-    ).toEqual([]);
-    // The older reports were only in Redis, and the log still serves the newer reports.
-    expect(reads.length - complete.length).toBeGreaterThan(300);
-    expect(complete.filter((request) => request.path === 'query' && hasData(request)).length).toBeGreaterThan(
-      50,
-    );
-  });
+    test.concurrent('results from Redis are equal', async () => {
+      expect(await differencesAt(await stored.redis)).toEqual([]);
+    });
 
-  test.concurrent('results are equal when every scan goes to another broker', async () => {
-    const system = await stored.olderCluster;
-    await system.send(newer);
-    expect(await differencesAt(system)).toEqual([]);
+    test.concurrent('results across the log and Redis are equal, or warn without Redis', async () => {
+      const system = await stored.olderRedis;
+      await system.send(newer);
+      expect(await differencesAt(system)).toEqual([]);
 
-    // The queried broker has a replica of every partition, but does not read it.
-    await Promise.all(system.brokers.slice(1).map((peer) => peer.kill()));
-    const [response] = await sendAll(await system.api(), [
-      { path: 'query', params: { query: 'load1', time: BOUNDARY } },
-    ]);
-    expect(JSON.stringify(response?.body)).not.toContain('web-1');
+      await killedRedis.kill();
+      const responses = await sendAll(await system.api(), reads);
+      const isPartial = ({ status, body }: ApiResponse): boolean =>
+        status === 200 && (body.warnings ?? []).some((warning) => warning.startsWith('partial response'));
+      const complete = reads.filter((_, i) => !isPartial(responses[i] as ApiResponse));
+      expect(
+        differencesOf(
+          complete,
+          responses.filter((response) => !isPartial(response)),
+        ),
+      ).toEqual([]);
+      // The older reports were only in Redis, and the log still serves the newer reports.
+      expect(reads.length - complete.length).toBeGreaterThan(300);
+      expect(
+        complete.filter((request) => request.path === 'query' && hasData(request)).length,
+      ).toBeGreaterThan(50);
+    });
+
+    test.concurrent('results are equal when every scan goes to another broker', async () => {
+      const system = await stored.olderCluster;
+      await system.send(newer);
+      expect(await differencesAt(system)).toEqual([]);
+
+      // The queried broker has a replica of every partition, but does not read it.
+      await Promise.all(system.brokers.slice(1).map((peer) => peer.kill()));
+      const [response] = await sendAll(await system.api(), [
+        { path: 'query', params: { query: 'load1', time: BOUNDARY } },
+      ]);
+      expect(JSON.stringify(response?.body)).not.toContain('web-1');
+    });
   });
 });
