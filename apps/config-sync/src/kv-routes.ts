@@ -5,9 +5,8 @@
  * blocking query must end when its client disconnects or the process stops. {@link BlockingQueries} limits
  * their number. Excess queries get 429, after which clients back off.
  */
-import { Logger } from '@nestjs/common';
 import { CONSUL_PATH, handleConsulRequest, type EmbeddedConsul } from '@ringwatch/consul-client';
-import { toFault } from '@ringwatch/kernel';
+import { toFault, type Logger } from '@ringwatch/kernel';
 import {
   faultToProblem,
   isInternal,
@@ -23,6 +22,7 @@ import { HEALTH_PATH, isDiscovery, isRegistration, mayMember, type KvRequest } f
 
 export interface KvMount {
   readonly kv: EmbeddedConsul;
+  readonly logger: Logger;
   readonly trustedProxies: TrustedProxies;
   readonly access?: Access | undefined;
   /** Identifies the clients that are processes of the cluster. */
@@ -33,7 +33,7 @@ export interface KvMount {
 
 /** Adds the store to `fastify`. */
 export async function mountKv(fastify: FastifyInstance, mount: KvMount): Promise<void> {
-  const { kv, trustedProxies, stopping } = mount;
+  const { kv, logger, trustedProxies, stopping } = mount;
   const blocking = new BlockingQueries();
   const shareOf = (address: string): string | undefined =>
     isLocalPeer(address) || trustedProxies.has(address) ? undefined : address;
@@ -49,19 +49,20 @@ export async function mountKv(fastify: FastifyInstance, mount: KvMount): Promise
         if (query.has('index')) leave = blocking.enter(shareOf(peerOf(request.raw.socket)));
       } catch (error) {
         const fault = toFault(error);
-        if (isInternal(fault.code)) Logger.error(fault);
+        if (isInternal(fault.code)) logger.error({ error, path }, 'request failed with an internal error');
         const { status, headers, body } = faultToProblem(fault);
         return reply.status(status).headers(headers).send(JSON.stringify(body));
       }
       const gone = new AbortController();
       reply.raw.once('close', () => gone.abort());
-      const answer = await handleConsulRequest(kv, {
+      const consulRequest = {
         method: request.method,
         path,
         query,
         signal: AbortSignal.any([gone.signal, stopping]),
         ...(Buffer.isBuffer(request.body) ? { body: request.body } : {}),
-      }).finally(leave);
+      };
+      const answer = await handleConsulRequest(kv, consulRequest, logger).finally(leave);
       return reply.status(answer.status).headers(answer.headers).send(answer.body);
     };
     const method = ['GET', 'PUT', 'DELETE'];

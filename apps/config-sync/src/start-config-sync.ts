@@ -82,7 +82,14 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
         allowBulkBodies(fastify);
         if (embedded === undefined) return;
         const { access } = service;
-        await mountKv(fastify, { kv: embedded, trustedProxies, access, https, stopping: lifecycle.signal });
+        await mountKv(fastify, {
+          kv: embedded,
+          logger,
+          trustedProxies,
+          access,
+          https,
+          stopping: lifecycle.signal,
+        });
       },
     },
     grpc: {

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { FakeClock } from '@ringwatch/kernel/fake';
+import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { EmbeddedConsul, handleConsulRequest } from '../index.ts';
 
@@ -129,4 +129,17 @@ test('sessions, locks and services survive a restart with their full TTL', async
   await clock.advance(1_000);
   await expect.poll(passing).toBe(0);
   rmSync(folder, { recursive: true });
+});
+
+test('an internal error is logged with its cause, and a refusal with the same status is not', async () => {
+  const logger = new MemoryLogger();
+  const path = '/v1/agent/check/pass/unknown';
+  const request = { method: 'PUT', path, query: new URLSearchParams() };
+  expect(await handleConsulRequest(consul, request, logger)).toMatchObject({ status: 500 });
+  expect(logger.lines).toEqual([]);
+
+  const error = new TypeError('a bug');
+  consul.change = () => Promise.reject(error);
+  expect(await handleConsulRequest(consul, request, logger)).toMatchObject({ status: 500 });
+  expect(logger.lines).toMatchObject([{ level: 'error', fields: { error, path } }]);
 });

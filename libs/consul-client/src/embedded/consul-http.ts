@@ -8,7 +8,7 @@
  * Tested by libs/consul-client/src/embedded/consul-api.spec.ts and kv-store-differential.contract.spec.ts.
  */
 import { posix } from 'node:path';
-import { toFault, type Fault } from '@ringwatch/kernel';
+import { toFault, type Fault, type Logger } from '@ringwatch/kernel';
 import type { EmbeddedConsul } from './embedded-consul.ts';
 import { answerKv, KV_PATH, transact, TXN_PATH } from './kv-http.ts';
 import { answerNode, DATA_CENTER } from './node-http.ts';
@@ -19,10 +19,11 @@ import { answerSession } from './session-http.ts';
 /** Path prefix of the whole API. */
 export const CONSUL_PATH = '/v1/';
 
-/** Handles one request as Consul would. Never rejects. */
+/** Handles one request as Consul would. Never rejects. `logger` receives internal errors. */
 export async function handleConsulRequest(
   consul: EmbeddedConsul,
   request: ConsulRequest,
+  logger?: Logger,
 ): Promise<ConsulResponse> {
   try {
     const { path, query, method } = request;
@@ -44,6 +45,8 @@ export async function handleConsulRequest(
   } catch (error) {
     if (error instanceof URIError) return text(400, 'the path is not well-formed');
     const fault = toFault(error);
+    if (fault.code === 'internal')
+      logger?.error({ error, path: request.path }, 'request failed with an internal error');
     return text(statusOf(fault), fault.detail);
   }
 }
@@ -61,5 +64,5 @@ function statusOf({ code, reason }: Fault): number {
   if (code === 'not_found') return 404;
   if (code === 'unimplemented') return 501;
   if (code === 'resource_exhausted') return 429;
-  return 500; // Consul returns 500 for every transient failure.
+  return 500; // Consul returns 500 for every transient failure and failed precondition.
 }

@@ -139,7 +139,7 @@ async function changeCheck(
     await consul.change(({ services }) => {
       const service = services.get(serviceId);
       if (serviceId !== '' && service === undefined)
-        throw new Fault('internal', `ServiceID "${serviceId}" does not exist`);
+        throw new Fault('failed_precondition', `ServiceID "${serviceId}" does not exist`);
       services.registerCheck(newCheck(fields, service, ''));
     });
     return text(200, '');
@@ -157,7 +157,7 @@ async function changeCheck(
   const ttlMs = await consul.change(({ services }) => {
     const check = services.check(id);
     if (check?.ttlMs === undefined)
-      throw new Fault('internal', `CheckID "${id}" does not have associated TTL`);
+      throw new Fault('failed_precondition', `CheckID "${id}" does not have associated TTL`);
     services.tell(id, status, output);
     return check.ttlMs;
   });

@@ -68,7 +68,8 @@ export async function answerSession(
 /** @throws {Fault} `invalid_argument` for input that Consul rejects. */
 function sessionOf(fields: Fields): Omit<Session, 'createIndex'> {
   const behavior = fields.text('Behavior') || 'release';
-  if ((fields.text('Node') || NODE) !== NODE) throw new Fault('internal', 'Missing node registration');
+  if ((fields.text('Node') || NODE) !== NODE)
+    throw new Fault('failed_precondition', 'Missing node registration');
   if (behavior !== 'release' && behavior !== 'delete')
     throw new Fault('invalid_argument', `Invalid Behavior setting '${behavior}'`);
   const checks = [...fields.texts('Checks'), ...fields.texts('NodeChecks')];
@@ -76,7 +77,10 @@ function sessionOf(fields: Fields): Omit<Session, 'createIndex'> {
   const ttl = fields.text('TTL');
   const ttlMs = ttl === '' ? undefined : durationMs('Session TTL', ttl);
   if (ttlMs !== undefined && (ttlMs < TTL_MS_MIN || ttlMs > TTL_MS_MAX))
-    throw new Fault('internal', `Invalid Session TTL '${ttlMs * 1e6}', must be between [10s=24h0m0s]`);
+    throw new Fault(
+      'failed_precondition',
+      `Invalid Session TTL '${ttlMs * 1e6}', must be between [10s=24h0m0s]`,
+    );
   return {
     id: randomUUID(),
     name: fields.text('Name'),

@@ -20,6 +20,7 @@ import {
   Injectable,
 } from '@nestjs/common';
 import { GrpcMethod, GrpcStreamCall } from '@nestjs/microservices';
+import { Observable } from 'rxjs';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Fault } from '@ringwatch/kernel';
 import { MemoryLogger } from '@ringwatch/kernel/fake';
@@ -59,7 +60,11 @@ const method = (
   responseDeserialize: text.decode,
 });
 const packageDefinition = {
-  'test.v1.Echo': { Say: method('Say', false, false), Chat: method('Chat', true, true) },
+  'test.v1.Echo': {
+    Say: method('Say', false, false),
+    Chat: method('Chat', true, true),
+    Follow: method('Follow', false, true),
+  },
 };
 
 const events: string[] = [];
@@ -105,6 +110,14 @@ class Handlers {
       throw new Fault('resource_exhausted', 'quota', { reason: 'too_many_hosts', retryAfterMs: 250 });
     if (request.text === 'bug') throw new TypeError('secret internals');
     return request;
+  }
+
+  /** Fails after the handler has returned, as a subscription does. */
+  @GrpcMethod('test.v1.Echo', 'Follow')
+  follow(): Observable<never> {
+    return new Observable((subscriber) => {
+      setImmediate(() => subscriber.error(new TypeError('secret internals')));
+    });
   }
 
   @GrpcStreamCall('test.v1.Echo', 'Chat')
@@ -310,6 +323,15 @@ describe('grpc', () => {
   test('a message above 4 MiB is RESOURCE_EXHAUSTED', async () => {
     const error = await refusal(text.encode({ text: 'x'.repeat(4 * 1024 * 1024 + 1) }));
     expect(status[error.code]).toBe('RESOURCE_EXHAUSTED');
+  });
+
+  test('an internal error in a running server stream is logged with its cause', async () => {
+    const call = client.makeServerStreamRequest('/test.v1.Echo/Follow', text.encode, text.decode, {
+      text: '',
+    });
+    await expect(call.toArray()).rejects.toMatchObject({ code: status.INTERNAL, details: 'internal error' });
+    const errors = logger.lines.filter((line) => line.level === 'error');
+    expect(errors).toMatchObject([{ fields: { error: new TypeError('secret internals') } }]);
   });
 
   test('a stream handler that throws ends its call with the fault instead of crashing', async () => {
