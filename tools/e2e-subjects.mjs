@@ -5,6 +5,9 @@ import { readFileSync } from 'node:fs';
 /** A change below these paths can affect every subject. */
 const SHARED = ['apps/e2e/', 'libs/testing/', 'tools/'];
 
+/** These subjects run the examples of the manual. */
+const MANUAL_SUBJECTS = new Set(['defaults', 'manual']);
+
 /** The projects of each subject, by the subject's name. */
 export function e2eSubjects() {
   const { nx } = JSON.parse(readFileSync(new URL('../apps/e2e/package.json', import.meta.url), 'utf8'));
@@ -24,7 +27,7 @@ export function affectedSubjects(affectedProjects, changedFiles) {
     .filter(
       ([name, projects]) =>
         isShared ||
-        (isManual && name === 'manual') ||
+        (isManual && MANUAL_SUBJECTS.has(name)) ||
         projects.some((project) => affectedProjects.includes(project)),
     )
     .map(([name]) => name);

@@ -32,6 +32,6 @@ test('a change selects only the subjects that run an affected project', () => {
   expect(selected).toContain('cluster');
   expect(selected).not.toContain('raft');
   expect(selected).not.toContain('durability');
-  expect(affectedSubjects(['docs'], ['docs/getting-started.md'])).toEqual(['manual']);
+  expect(affectedSubjects(['docs'], ['docs/getting-started.md'])).toEqual(['defaults', 'manual']);
   expect(affectedSubjects(['e2e'], ['apps/e2e/src/system.ts'])).toEqual([...e2eSubjects().keys()]);
 });

@@ -5,10 +5,12 @@ import { vitestConfig } from '../../vitest.shared.ts';
 
 /** Specs that take over a minute, longest first. Started last, they would run on alone. */
 const LONG = [
+  'defaults.',
   'chaos/short.',
   'built-in-rules.',
   'members.',
   'failing-disk.',
+  'notifications.',
   'durability.',
   'page.',
   'start.',

@@ -1,7 +1,7 @@
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { chromium, type BrowserContext, type Page } from 'playwright-core';
+import { chromium, type Browser, type BrowserContext, type Page } from 'playwright-core';
 import { ensureProgram } from './system.ts';
 
 /** Disables Chromium's background network traffic. The tests use only this machine. */
@@ -14,6 +14,13 @@ const FLAGS = [
   '--disable-sync',
 ];
 
+export const VIEWPORT = { width: 1280, height: 1400 };
+
+/** A headless Chromium for several contexts. */
+export async function launchChromium(): Promise<Browser> {
+  return chromium.launch({ executablePath: await ensureProgram('chromium'), args: FLAGS });
+}
+
 /** A headless Chromium with a fresh profile. */
 export async function openBrowser(): Promise<BrowserContext> {
   const executablePath = await ensureProgram('chromium');
@@ -21,7 +28,7 @@ export async function openBrowser(): Promise<BrowserContext> {
   return chromium.launchPersistentContext(profile, {
     executablePath,
     args: FLAGS,
-    viewport: { width: 1280, height: 1400 },
+    viewport: VIEWPORT,
   });
 }
 

@@ -1,8 +1,8 @@
-/** Runs before each spec. Only the subject `alerts` keeps self-reports on, as they are in the product. */
+/** Runs before each spec. Only the subjects `alerts` and `defaults` keep self-reports on. */
 import { expect } from 'vitest';
 import { turnOffSelfReports } from './system.ts';
 
-if (expect.getState().testPath?.includes('/src/alerts/') !== true) turnOffSelfReports();
+if (!/\/src\/(alerts|defaults)\//.test(expect.getState().testPath ?? '')) turnOffSelfReports();
 // These subjects count or time queries and reads of the store, to which the built-in rules would add.
 if (/\/src\/(prometheus|query|storage|timed)\//.test(expect.getState().testPath ?? ''))
   process.env['RINGWATCH_EVALUATE_RULES'] = 'false';

@@ -136,9 +136,13 @@ test('a broker whose Consul policy loses the configuration reports it, and recov
   await expectReady(broker);
 });
 
-test('a broker without a Consul token, on a database that Redis lacks, names both causes', async () => {
-  const lost = await start('broker', '--grpc-port', '0', '--redis-url', `${redisAs('broker')}/16`);
-  await expect.poll(readyz(lost), SOON).toMatch(/Consul ACLs hide keys/);
-  await expect.poll(readyz(lost), SOON).toMatch(/Consul ACLs hide instances/);
-  await expect.poll(readyz(lost), SOON).toMatch(/"store":[^}]*database 16: ERR DB index is out of range/);
-});
+test(
+  'a broker without a Consul token, on a database that Redis lacks, names both causes',
+  { tags: ['full'] },
+  async () => {
+    const lost = await start('broker', '--grpc-port', '0', '--redis-url', `${redisAs('broker')}/16`);
+    await expect.poll(readyz(lost), SOON).toMatch(/Consul ACLs hide keys/);
+    await expect.poll(readyz(lost), SOON).toMatch(/Consul ACLs hide instances/);
+    await expect.poll(readyz(lost), SOON).toMatch(/"store":[^}]*database 16: ERR DB index is out of range/);
+  },
+);

@@ -101,25 +101,33 @@ describe.skipIf(programs.reason !== undefined)(`notifications (${programsNote})`
     await expectAtBoth('HostOffline', ['firing', 'resolved']);
   });
 
-  test('the hanging receiver is named on /readyz, and no log line has a password', async () => {
-    const pages = () =>
-      Promise.all(cluster.brokers.map(async ({ http }) => (await fetch(`${http}/readyz`)).text()));
-    await expect
-      .poll(async () => (await pages()).join(), WAIT)
-      .toMatch(/webhook 1 \(127[^)]*\): no response/);
-    expect([gateway, ...cluster.brokers].flatMap(({ lines }) => lines).join()).not.toContain('cret@');
-  });
+  test(
+    'the hanging receiver is named on /readyz, and no log line has a password',
+    { tags: ['full'] },
+    async () => {
+      const pages = () =>
+        Promise.all(cluster.brokers.map(async ({ http }) => (await fetch(`${http}/readyz`)).text()));
+      await expect
+        .poll(async () => (await pages()).join(), WAIT)
+        .toMatch(/webhook 1 \(127[^)]*\): no response/);
+      expect([gateway, ...cluster.brokers].flatMap(({ lines }) => lines).join()).not.toContain('cret@');
+    },
+  );
 
-  test('the gateway raises the loss of quorum and of all brokers, and resolves both', async () => {
-    await Promise.all(cluster.brokers.slice(1).map((broker) => broker.kill()));
-    await expectAtBoth('RingwatchQuorumLost', ['firing']);
-    await cluster.brokers[0]!.kill();
-    await expectAtBoth('RingwatchNoBrokerReachable', ['firing']);
-    const { stdout, stderr } = await cli();
-    expect(stdout).toMatch(/^firing +critical +RingwatchNoBrokerReachable/m);
-    expect(stderr).toContain("the brokers' rules and alerts are missing");
-    await Promise.all([0, 1].map((index) => cluster.restart(index)));
-    for (const name of ['RingwatchNoBrokerReachable', 'RingwatchQuorumLost'])
-      await expectAtBoth(name, ['firing', 'resolved']);
-  });
+  test(
+    'the gateway raises the loss of quorum and of all brokers, and resolves both',
+    { tags: ['full'] },
+    async () => {
+      await Promise.all(cluster.brokers.slice(1).map((broker) => broker.kill()));
+      await expectAtBoth('RingwatchQuorumLost', ['firing']);
+      await cluster.brokers[0]!.kill();
+      await expectAtBoth('RingwatchNoBrokerReachable', ['firing']);
+      const { stdout, stderr } = await cli();
+      expect(stdout).toMatch(/^firing +critical +RingwatchNoBrokerReachable/m);
+      expect(stderr).toContain("the brokers' rules and alerts are missing");
+      await Promise.all([0, 1].map((index) => cluster.restart(index)));
+      for (const name of ['RingwatchNoBrokerReachable', 'RingwatchQuorumLost'])
+        await expectAtBoth(name, ['firing', 'resolved']);
+    },
+  );
 });

@@ -138,14 +138,6 @@ test.skipIf(programs.reason)(`state changes equal those of Prometheus (${program
   ]);
 });
 
-test('a built-in rule is disabled and enabled, but not deleted', async () => {
-  await cli('rules', 'disable', 'HostOffline');
-  await expect.poll(() => healthOf('HostOffline'), WAIT).toBeUndefined();
-  await cli('rules', 'enable', 'HostOffline');
-  await expect.poll(() => healthOf('HostOffline'), WAIT).toBeDefined();
-  await expect(cli('rules', 'delete', 'HostOffline')).rejects.toThrow('rules disable HostOffline');
-});
-
 test('a broken rule is listed, and survives backup and restore', async () => {
   const url = `${system.configSync}/api/v1/config/alert-rules/legacy`;
   const value = { expression: 'load is high', severity: 'info' };
@@ -176,21 +168,4 @@ test('600 rules of 1 KB are imported once, and not at all if one is invalid', as
     });
   const count = async () => (await evaluated()).filter(({ name }) => name.startsWith('Many')).length;
   await expect.poll(count, WAIT).toBe(600);
-});
-
-test('check counts recording rules, and preview warns about a selector without series', async () => {
-  const file = join(mkdtempSync(join(tmpdir(), 'ringwatch-rules-')), 'team.yml');
-  const rules = [
-    { record: 'job:load', expr: 'sum(load1)' },
-    { alert: 'Busy', expr: 'job:load offset 1m > 1 and on () up{job="ringwatch"}' },
-  ];
-  writeFileSync(file, JSON.stringify({ groups: [{ name: 'team', rules }] }));
-  expect((await ringwatch('rules', 'check', file)).stdout).toContain(
-    '1 alerting rule, 1 recording rule, no errors',
-  );
-  const preview = () =>
-    cli('rules', 'preview', '--file', file, '--gateway', system.url, '--start', 'now-10m');
-  await expect.poll(preview, { timeout: 60_000 }).toMatchObject({
-    rules: [{ warnings: [expect.stringMatching(/^job:load matches no series/)] }],
-  });
 });

@@ -11,33 +11,14 @@ import { startRedis, type Server } from '../../../../tools/services/index.mjs';
 import { clientCredentials } from '../client-credentials.ts';
 import { launch, stopLaunchers, type Launched } from '../launcher.ts';
 import { ringwatch, startGuardedSystem, type GuardedSystem } from '../query/guarded-system.ts';
+import { promql } from './instant-query.ts';
 
 const INTERVAL_MS = 500;
 const UP = 'up{job="ringwatch-system"}';
 const WAIT = { timeout: 60_000, interval: 250 };
 
-interface Series {
-  readonly metric: Readonly<Record<string, string>>;
-  readonly value?: readonly [number, string];
-  readonly values?: readonly (readonly [number, string])[];
-}
-
-async function promql(gateway: string, query: string, init?: RequestInit): Promise<readonly Series[]> {
-  const path = `/prometheus/api/v1/query?${new URLSearchParams({ query })}`;
-  const response = await fetch(new URL(path, gateway), init);
-  return ((await response.json()) as { data?: { result: Series[] } }).data?.result ?? [];
-}
-
 async function instancesOf(gateway: string, query: string): Promise<string[]> {
   return (await promql(gateway, query)).map(({ metric }) => metric['instance'] ?? '').sort();
-}
-
-/** True if `metric` has the name and all labels of a series key. */
-function matches(key: string, metric: Series['metric']): boolean {
-  const labels = [...key.matchAll(/(\w+)="([^"]*)"/g)];
-  return (
-    key.startsWith(`${metric['__name__']}{`) && labels.every(([, name = '', value]) => metric[name] === value)
-  );
 }
 
 function untilUp(gateway: string, hosts: readonly string[]): Promise<void> {
@@ -91,31 +72,6 @@ describe('under the launcher', () => {
       expect([path, (await request(`/api/v1/${path}`)).status]).toEqual([path, 404]);
     const brokerStatus = async () => (await fetch(`${system.broker}/api/v1/status`)).json();
     await expect.poll(brokerStatus, WAIT).toMatchObject({ hosts: 1 });
-  });
-
-  test('every ringwatch series on /metrics is reported', async () => {
-    const processes = [system.broker, system.configSync, system.url];
-    for (const [i, url] of processes.entries()) {
-      const text = await (await fetch(new URL('/metrics', url))).text();
-      const keys = (text.match(/^ringwatch_\w+\{.*\}/gm) ?? []).map((key) =>
-        key.replaceAll(/\b(route|reason)="[^"]*"/g, '').replace(/code="(\d)\d\d"/, 'code="$1xx"'),
-      );
-      const missing = async (): Promise<string[]> => {
-        const series = await promql(system.url, `{instance="${HOSTS[i]}"}`);
-        return keys.filter((key) => !series.some(({ metric }) => matches(key, metric)));
-      };
-      expect(keys.length).toBeGreaterThan(3);
-      await expect.poll(missing).toEqual([]);
-    }
-  });
-
-  test('a JSON client cannot report for a process', async () => {
-    const response = await fetch(`${system.broker}/api/v1/reports`, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify({ hostId: BROKER, metrics: { up: 1 } }),
-    });
-    expect([response.status, await response.json()]).toMatchObject([403, { reason: 'host_reserved' }]);
   });
 
   test('a backup can be restored, because it omits the processes', async () => {

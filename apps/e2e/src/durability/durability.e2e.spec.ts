@@ -54,7 +54,7 @@ describe('power loss under load', { tags: ['strace'] }, () => {
     expect({ checked: checked >= 10_000, missing }).toEqual({ checked: true, missing: 0 });
   });
 
-  test('without fdatasync, reports are lost or the log detects corruption', async () => {
+  test('without fdatasync, reports are lost or the log detects corruption', { tags: ['full'] }, async () => {
     const isNoticed = await crash(bundleWithoutSync()).then(
       ({ lost, missing }) => lost > 0 && missing > 0,
       (error: Error) => error.message.includes('log_corrupt'),

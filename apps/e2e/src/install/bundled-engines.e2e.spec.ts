@@ -16,7 +16,7 @@ const semver = createRequire(import.meta.url)('semver') as {
   satisfies(version: string, range: string): boolean;
 };
 
-/** These versions declare Node 22. Check a package's use on the oldest Node again when its version changes. */
+/** These versions declare Node 22. Check each new version on the oldest Node before listing it. */
 const REVIEWED = [
   // Loaded with the page's files, which bundles.e2e.spec.ts requests on the oldest Node. No route calls it.
   'content-disposition@3.0.0',

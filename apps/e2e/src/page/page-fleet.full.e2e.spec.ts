@@ -5,16 +5,16 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { promisify } from 'node:util';
 import type { BrowserContext, Locator, Page } from 'playwright-core';
-import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { openBrowser } from '../browser.ts';
 import { launch, stopLaunchers, type Launched } from '../launcher.ts';
 import { openPrefixProxy, type PrefixProxy } from '../prefix-proxy.ts';
 import { appMain } from '../system.ts';
+import { legendOf } from './chart-legend.ts';
+import { nodeReports, reportOf } from './fleet-reports.ts';
 
 const WAIT = { timeout: 30_000 };
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
-/** Hosts `node-0` to `node-20`. Host `i` uses 5 × i % of its CPU, memory and disk. */
-const NODES = 21;
 
 let system: Launched;
 let browser: BrowserContext;
@@ -28,23 +28,6 @@ async function post(reports: readonly object[]): Promise<void> {
   expect(await answer.json()).toMatchObject({ accepted: reports.length });
 }
 
-/** Returns a report of a host that has used this fraction of its resources since `seconds` ago. */
-function reportOf(hostId: string, used: number, timestamp: number, seconds: number): object {
-  const metrics = {
-    'cpu_seconds_total{mode="idle"}': seconds * (1 - used),
-    'cpu_seconds_total{mode="user"}': seconds * used,
-    memory_total_bytes: 1_000,
-    memory_available_bytes: 1_000 * (1 - used),
-    filesystem_size_bytes: 1_100,
-    filesystem_free_bytes: 1_100 - 1_000 * used,
-    filesystem_available_bytes: 1_000 * (1 - used),
-    network_receive_bytes_total: seconds * used * 60,
-    network_transmit_bytes_total: seconds * used * 40,
-    load1: used * 20,
-  };
-  return { hostId, timestamp, intervalMs: 600_000, labels: { tier: used < 0.5 ? 'low' : 'high' }, metrics };
-}
-
 async function open(path: string, shows: string): Promise<void> {
   await page.goto(`${proxy.url}${path}`);
   await page.waitForSelector(shows, WAIT);
@@ -54,13 +37,6 @@ async function open(path: string, shows: string): Promise<void> {
 async function cell(key: 'Home' | 'End', on = page): Promise<string> {
   await on.locator('.fleet-map').press(key);
   return (await on.locator('.fleet-map [aria-live]').textContent()) ?? '';
-}
-
-async function legendOf(chart: Locator): Promise<Record<string, string | undefined>> {
-  const [labels, values] = await Promise.all(
-    ['.label', 'data'].map((part) => chart.locator(`.legend ${part}`).allTextContents()),
-  );
-  return Object.fromEntries((labels ?? []).map((label, i) => [label, values?.[i]]));
 }
 
 const overview = (index: number): Locator => page.locator('.overview section.chart').nth(index);
@@ -135,53 +111,43 @@ test('demo hosts have a day of history on their pages and on the map', async () 
     .toMatch(/\d %$/);
 }, 150_000);
 
-test('the overview shows the median, p95, worst value and group averages of each measure', async () => {
-  const now = Math.floor(Date.now() / 1_000);
-  const at = (age: number): object[] =>
-    Array.from({ length: NODES }, (_, i) => reportOf(`node-${i}`, i / 20, now - age, 100 - age));
-  await post([...at(30), ...at(20)]);
-  const percentages = ['50 %', '95 %', '100 %'];
-  const expected = { cpu: percentages, memory: percentages, space: percentages, load: ['10', '19', '20'] };
-  for (const [metric, [median, p95, worst]] of Object.entries(expected)) {
-    await open(`?find=node-&metric=${metric}`, '.overview');
-    await expect.poll(() => legendOf(overview(0)), WAIT).toEqual({ median, p95, worst });
-  }
-  await expect
-    .poll(() => legendOf(overview(1)), WAIT)
-    .toEqual({ 'tier high': '15', 'tier low': expect.stringMatching(/^4\.50?$/) });
-  await page.getByLabel('Colour by').selectOption('network');
-  await expect.poll(async () => (await legendOf(overview(0)))['worst'], WAIT).toBe('100 B/s');
-});
+describe('with hosts of known utilization', () => {
+  beforeAll(() => post(nodeReports()));
 
-test.each(['dark', 'light'] as const)('thresholds colour the cells in the %s theme', async (colorScheme) => {
-  await page.emulateMedia({ colorScheme });
-  await open('?find=node-&metric=memory', '.overview .legend li');
-  /** The number of pixels in the map that have a threshold's colour. */
-  const pixels = (rgb: string): Promise<unknown> =>
-    page.evaluate(`(() => {
+  test.each(['dark', 'light'] as const)(
+    'thresholds colour the cells in the %s theme',
+    async (colorScheme) => {
+      await page.emulateMedia({ colorScheme });
+      await open('?find=node-&metric=memory', '.overview .legend li');
+      /** The number of pixels in the map that have a threshold's colour. */
+      const pixels = (rgb: string): Promise<unknown> =>
+        page.evaluate(`(() => {
       const canvas = document.querySelector('.fleet-map canvas');
       const { data } = canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height);
       const wanted = 0xff${rgb.match(/../g)?.toReversed().join('')};
       return new Uint32Array(data.buffer).filter((pixel) => pixel === wanted).length;
     })()`);
-  await expect.poll(() => cell('End'), WAIT).toBe('node-20, online: Memory used 100 %, critical');
-  for (const rgb of ['f5bd3a', 'cf2f26']) await expect.poll(() => pixels(rgb), WAIT).toBeGreaterThan(10_000);
-  expect(await violations()).toEqual([]);
-  await page.getByLabel('Thresholds').fill('20, 10');
-  await expect.poll(() => cell('Home'), WAIT).toBe('node-0, online: Memory used 0 %, critical');
-  await page.getByLabel('Thresholds').fill('off');
-  await expect.poll(() => pixels('cf2f26'), WAIT).toBe(0);
-  await page.getByLabel('Thresholds').fill('high');
-  await page.getByText('The thresholds are invalid.').waitFor(WAIT);
-});
+      await expect.poll(() => cell('End'), WAIT).toBe('node-20, online: Memory used 100 %, critical');
+      for (const rgb of ['f5bd3a', 'cf2f26'])
+        await expect.poll(() => pixels(rgb), WAIT).toBeGreaterThan(10_000);
+      expect(await violations()).toEqual([]);
+      await page.getByLabel('Thresholds').fill('20, 10');
+      await expect.poll(() => cell('Home'), WAIT).toBe('node-0, online: Memory used 0 %, critical');
+      await page.getByLabel('Thresholds').fill('off');
+      await expect.poll(() => pixels('cf2f26'), WAIT).toBe(0);
+      await page.getByLabel('Thresholds').fill('high');
+      await page.getByText('The thresholds are invalid.').waitFor(WAIT);
+    },
+  );
 
-test('the search negates words, and compares metrics that the map does not show', async () => {
-  await open('?view=table&metric=load', 'tbody tr');
-  const found = (): Promise<string[]> => page.locator('tbody .host-link').allTextContents();
-  await page.getByLabel('Find').fill('node- -tier:high memory>32');
-  await expect.poll(found, WAIT).toEqual(['node-7', 'node-8', 'node-9']);
-  await page.getByLabel('Find').fill('demo -role:db cpu>0');
-  await expect.poll(found, WAIT).toHaveLength(40);
+  test('the search negates words, and compares metrics that the map does not show', async () => {
+    await open('?view=table&metric=load', 'tbody tr');
+    const found = (): Promise<string[]> => page.locator('tbody .host-link').allTextContents();
+    await page.getByLabel('Find').fill('node- -tier:high memory>32');
+    await expect.poll(found, WAIT).toEqual(['node-7', 'node-8', 'node-9']);
+    await page.getByLabel('Find').fill('demo -role:db cpu>0');
+    await expect.poll(found, WAIT).toHaveLength(40);
+  });
 });
 
 test('the controls of a phone are folded, and unfold on request', async () => {

@@ -219,26 +219,30 @@ test('the title of a narrow group shows its value, not the name that all groups 
   expect(await linesOf('.label')).toContain(1); // The name wraps below the title, where it is hidden.
 });
 
-test('a host that states no interval is online long after its only report', async () => {
+test('a host that states no interval is online long after its only report', { tags: ['full'] }, async () => {
   await report('once', { load1: 1 });
   await open('?view=table&find=once&metric=load', 'tbody tr');
   await page.waitForTimeout(4_000);
   expect(await page.locator('tbody tr .status-text').textContent()).toBe('online');
 });
 
-test('a 200-character name pushes no column off a phone screen, and shows in full on focus', async () => {
-  await report(LONG_NAME, { load1: 1 });
-  await page.setViewportSize({ width: 390, height: 844 });
-  await open('?view=table&metric=load&find=frankfurt', 'tbody tr');
-  const last = await page.locator('thead th', { hasText: 'Last report' }).boundingBox();
-  expect((last?.x ?? 999) + (last?.width ?? 0)).toBeLessThanOrEqual(390);
-  const link = page.getByRole('link', { name: LONG_NAME });
-  const lineHeight = (await link.boundingBox())?.height ?? 0;
-  await page.keyboard.press('Tab'); // Enables the focus indicator, as for keyboard users.
-  await link.focus();
-  expect((await link.boundingBox())?.height).toBeGreaterThan(lineHeight * 3);
-  expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(390);
-});
+test(
+  'a 200-character name pushes no column off a phone screen, and shows in full on focus',
+  { tags: ['full'] },
+  async () => {
+    await report(LONG_NAME, { load1: 1 });
+    await page.setViewportSize({ width: 390, height: 844 });
+    await open('?view=table&metric=load&find=frankfurt', 'tbody tr');
+    const last = await page.locator('thead th', { hasText: 'Last report' }).boundingBox();
+    expect((last?.x ?? 999) + (last?.width ?? 0)).toBeLessThanOrEqual(390);
+    const link = page.getByRole('link', { name: LONG_NAME });
+    const lineHeight = (await link.boundingBox())?.height ?? 0;
+    await page.keyboard.press('Tab'); // Enables the focus indicator, as for keyboard users.
+    await link.focus();
+    expect((await link.boundingBox())?.height).toBeGreaterThan(lineHeight * 3);
+    expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(390);
+  },
+);
 
 test('a name that almost fits is truncated in the middle, and invisible characters are marked', async () => {
   await report('\u00a0', { load1: 1 });
@@ -249,36 +253,44 @@ test('a name that almost fits is truncated in the middle, and invisible characte
   await page.getByRole('heading', { name: '⟨U+00A0⟩' }).waitFor(WAIT);
 });
 
-test('the notice of a silent host fits a phone screen, however long its name', async () => {
-  const silent = LONG_NAME.replace('web', 'api');
-  await report(silent, { load1: 1 }, Date.now() / 1000 - 1, 1_000);
-  await page.setViewportSize({ width: 390, height: 844 });
-  await open(`hosts/${silent}`, '.banner');
-  await page.getByText('This host is not reporting.').waitFor(WAIT);
-  expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(390);
-  expect(await page.locator('.crumb').isVisible()).toBe(false); // Only a few letters of it would fit.
-  await fetch(`${system.url}api/v1/hosts/${silent}`, { method: 'DELETE' });
-});
+test(
+  'the notice of a silent host fits a phone screen, however long its name',
+  { tags: ['full'] },
+  async () => {
+    const silent = LONG_NAME.replace('web', 'api');
+    await report(silent, { load1: 1 }, Date.now() / 1000 - 1, 1_000);
+    await page.setViewportSize({ width: 390, height: 844 });
+    await open(`hosts/${silent}`, '.banner');
+    await page.getByText('This host is not reporting.').waitFor(WAIT);
+    expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(390);
+    expect(await page.locator('.crumb').isVisible()).toBe(false); // Only a few letters of it would fit.
+    await fetch(`${system.url}api/v1/hosts/${silent}`, { method: 'DELETE' });
+  },
+);
 
-test('the charts of a host fill a wide screen; old data is hatched, not the labels of its axes', async () => {
-  await report('old', { load1: 1 }, Date.now() / 1000 - 5, 1_000);
-  await page.setViewportSize({ width: 2560, height: 1440 });
-  await open('hosts/old', '.app[data-phase="stale"] .u-over');
-  const hatched = await page.evaluate(() =>
-    ['.plot', '.u-over'].filter((each) => {
-      const element = document.querySelector(each);
-      return element !== null && getComputedStyle(element, '::after').content !== 'none';
-    }),
-  );
-  expect(hatched).toEqual(['.u-over']);
-  await fetch(`${system.url}api/v1/hosts/old`, { method: 'DELETE' });
-  await open('hosts/demo-web-0005', 'section.chart .u-over');
-  await expect.poll(() => page.locator('section.chart').count(), WAIT).toBe(6);
-  const last = await page.locator('section.chart').last().boundingBox();
-  expect((last?.y ?? 0) + (last?.height ?? 0)).toBeGreaterThan(800);
-});
+test(
+  'the charts of a host fill a wide screen; old data is hatched, not the labels of its axes',
+  { tags: ['full'] },
+  async () => {
+    await report('old', { load1: 1 }, Date.now() / 1000 - 5, 1_000);
+    await page.setViewportSize({ width: 2560, height: 1440 });
+    await open('hosts/old', '.app[data-phase="stale"] .u-over');
+    const hatched = await page.evaluate(() =>
+      ['.plot', '.u-over'].filter((each) => {
+        const element = document.querySelector(each);
+        return element !== null && getComputedStyle(element, '::after').content !== 'none';
+      }),
+    );
+    expect(hatched).toEqual(['.u-over']);
+    await fetch(`${system.url}api/v1/hosts/old`, { method: 'DELETE' });
+    await open('hosts/demo-web-0005', 'section.chart .u-over');
+    await expect.poll(() => page.locator('section.chart').count(), WAIT).toBe(6);
+    const last = await page.locator('section.chart').last().boundingBox();
+    expect((last?.y ?? 0) + (last?.height ?? 0)).toBeGreaterThan(800);
+  },
+);
 
-test('a URL time in milliseconds is rejected with that hint, on both pages', async () => {
+test('a URL time in milliseconds is rejected with that hint, on both pages', { tags: ['full'] }, async () => {
   const time = `from=${Date.now() - 60_000}&to=${Date.now()}`;
   for (const path of [`?find=web&${time}`, `hosts/demo-web-0005?${time}`]) {
     await open(path, '.note-error');
@@ -300,17 +312,21 @@ test('values of every sign and magnitude are drawn with distinct ticks', async (
   expect(values.some((text) => /^2023-11-1\d /.test(text))).toBe(true);
 });
 
-test('a host whose clock went back shows a notice, and is unknown after deletion', async () => {
-  await report('skewed', { load1: 1 }, Date.now() / 1000 + 200, 1_000);
-  await report('skewed', { load1: 2 }, Date.now() / 1000, 1_000);
-  await open('hosts/skewed', '.note-warn');
-  expect(await page.locator('.note-warn').textContent()).toMatch(
-    /clock of this host went back.+dated up to \d{4}-/,
-  );
-  await fetch(`${system.url}api/v1/hosts/skewed`, { method: 'DELETE' });
-  await page.getByText('No host of this name has reported.').waitFor(WAIT);
-  expect(await page.locator('.banner').count()).toBe(0);
-});
+test(
+  'a host whose clock went back shows a notice, and is unknown after deletion',
+  { tags: ['full'] },
+  async () => {
+    await report('skewed', { load1: 1 }, Date.now() / 1000 + 200, 1_000);
+    await report('skewed', { load1: 2 }, Date.now() / 1000, 1_000);
+    await open('hosts/skewed', '.note-warn');
+    expect(await page.locator('.note-warn').textContent()).toMatch(
+      /clock of this host went back.+dated up to \d{4}-/,
+    );
+    await fetch(`${system.url}api/v1/hosts/skewed`, { method: 'DELETE' });
+    await page.getByText('No host of this name has reported.').waitFor(WAIT);
+    expect(await page.locator('.banner').count()).toBe(0);
+  },
+);
 
 test('a host is deleted after a confirmation', async () => {
   await report('mistaken', { load1: 1 });
@@ -356,26 +372,30 @@ test('a silent network is shown as a connection fault, not as offline hosts, and
   await page.locator('.pill', { hasText: 'Live' }).waitFor(WAIT);
 });
 
-test('a stopped broker is named once on every page; no host is offline, and it recovers', async () => {
-  const broker = await processOf('broker');
-  await open('', '.fleet-map canvas');
-  process.kill(broker, 'SIGSTOP');
-  try {
-    const said = page.locator('.banner', { hasText: /Broker 127.0.0.1:\d+ does not answer: [\w ]+\./ });
-    await said.waitFor({ timeout: 15_000 });
-    expect(await page.locator('body').textContent()).not.toMatch(/Last error|No hosts are reporting/);
-    expect(await page.getByRole('button', { name: /\d+ unknown/ }).count()).toBe(1);
-    await page.goto(`${system.url}hosts/demo-web-0005`);
-    await said.waitFor(WAIT);
-    expect(await page.locator('.note, .plot-note').count()).toBe(0);
-    await page.goto(`${system.url}hosts/never-reported`);
-    await said.waitFor(WAIT);
-  } finally {
-    process.kill(broker, 'SIGCONT');
-  }
-  await open('', '.fleet-map canvas');
-  await page.locator('.pill', { hasText: 'Live' }).waitFor(WAIT);
-});
+test(
+  'a stopped broker is named once on every page; no host is offline, and it recovers',
+  { tags: ['full'] },
+  async () => {
+    const broker = await processOf('broker');
+    await open('', '.fleet-map canvas');
+    process.kill(broker, 'SIGSTOP');
+    try {
+      const said = page.locator('.banner', { hasText: /Broker 127.0.0.1:\d+ does not answer: [\w ]+\./ });
+      await said.waitFor({ timeout: 15_000 });
+      expect(await page.locator('body').textContent()).not.toMatch(/Last error|No hosts are reporting/);
+      expect(await page.getByRole('button', { name: /\d+ unknown/ }).count()).toBe(1);
+      await page.goto(`${system.url}hosts/demo-web-0005`);
+      await said.waitFor(WAIT);
+      expect(await page.locator('.note, .plot-note').count()).toBe(0);
+      await page.goto(`${system.url}hosts/never-reported`);
+      await said.waitFor(WAIT);
+    } finally {
+      process.kill(broker, 'SIGCONT');
+    }
+    await open('', '.fleet-map canvas');
+    await page.locator('.pill', { hasText: 'Live' }).waitFor(WAIT);
+  },
+);
 
 test('the page threw nothing', () => {
   expect(problems).toEqual([]);

@@ -238,7 +238,7 @@ test('a member that joins by snapshot has everything, and no file is closed twic
   expect(warnings.filter((warning) => warning.includes('descriptor'))).toEqual([]);
 });
 
-test('a hung disk does not block proposals, status or the leadership flag', async () => {
+test('a hung disk does not block proposals, status or the leadership flag', { tags: ['full'] }, async () => {
   const program = join(folder, 'hanging-worker.mjs');
   writeFileSync(
     program,
@@ -311,25 +311,29 @@ test('members and status follow each change, and a group that is removed leaves 
   expect(empty.values).toEqual([]);
 });
 
-test('a leader that is removed hands over first: no election timeout passes', async () => {
-  const slow = { electionMs: 10_000 };
-  const nodes = await Promise.all([1, 2, 3].map((id) => start(id, slow)));
-  const addresses = new Map(nodes.map(({ address }, i) => [i + 1, address] as const));
-  for (const node of nodes) await node.setPeers(addresses);
-  const members = confStateOf([1, 2, 3]);
-  const groups = await Promise.all(
-    nodes.map((node) => node.open({ id: 1, machine: new ListMachine(), members })),
-  );
-  await groups[0]?.campaign();
-  await until(() => groups.some(({ isLeader }) => isLeader));
-  const leader = groups.find(({ isLeader }) => isLeader) as ThreadGroup;
-  const nodeId = groups.indexOf(leader) + 1;
-  await until(() => groups.every(({ lead }) => lead === nodeId));
-  await propose(leader, 'before');
-  const beganMs = performance.now();
-  await leader.changeMembers({ kind: 'v1', type: 'ConfChangeRemoveNode', nodeId });
-  const others = groups.filter((group) => group !== leader);
-  await until(() => others.some(({ isLeader }) => isLeader));
-  expect(performance.now() - beganMs).toBeLessThan(3_000);
-  await propose(others.find(({ isLeader }) => isLeader) as ThreadGroup, 'after');
-});
+test(
+  'a leader that is removed hands over first: no election timeout passes',
+  { tags: ['full'] },
+  async () => {
+    const slow = { electionMs: 10_000 };
+    const nodes = await Promise.all([1, 2, 3].map((id) => start(id, slow)));
+    const addresses = new Map(nodes.map(({ address }, i) => [i + 1, address] as const));
+    for (const node of nodes) await node.setPeers(addresses);
+    const members = confStateOf([1, 2, 3]);
+    const groups = await Promise.all(
+      nodes.map((node) => node.open({ id: 1, machine: new ListMachine(), members })),
+    );
+    await groups[0]?.campaign();
+    await until(() => groups.some(({ isLeader }) => isLeader));
+    const leader = groups.find(({ isLeader }) => isLeader) as ThreadGroup;
+    const nodeId = groups.indexOf(leader) + 1;
+    await until(() => groups.every(({ lead }) => lead === nodeId));
+    await propose(leader, 'before');
+    const beganMs = performance.now();
+    await leader.changeMembers({ kind: 'v1', type: 'ConfChangeRemoveNode', nodeId });
+    const others = groups.filter((group) => group !== leader);
+    await until(() => others.some(({ isLeader }) => isLeader));
+    expect(performance.now() - beganMs).toBeLessThan(3_000);
+    await propose(others.find(({ isLeader }) => isLeader) as ThreadGroup, 'after');
+  },
+);

@@ -109,56 +109,59 @@ async function answersOf(broker: ChildApp) {
   return { reports: reports.map(toPlain), labels, steps };
 }
 
-test.each([
-  ['embedded', 3],
-  ['redis', 1],
-])(
-  'a backfill is summarised after a restart, and its backup restores it: %s store',
-  async (kind, brokers) => {
-    const original = await startSystem(kind, 1);
-    const [first] = original.cluster.brokers as [ChildApp];
-    const limits = { pastMaxMs: 10 * DAY * 1_000, newSchemasPerHostHourMax: 200 };
-    await configure(original.sync, 'brokers/settings', { limits });
-    const ingest = new IngestStream({ brokers: [first.grpc], key: 'test' });
-    await expect.poll(async () => (await ingest.send(sent.map(reportOf))).refusals, PATIENCE).toEqual([]);
-    ingest.close();
-    await configure(original.sync, 'brokers/settings', { intervalMs: 5_000 });
-    await configure(original.sync, 'feature-flags/new-page', FLAG);
-    await first.stop();
-    const source = await original.cluster.restart(0);
-    // The tier is `hours` as soon as one hour has its rollup.
-    for (const hour of [BACKFILL, BACKFILL + HOUR])
-      await expect
-        .poll(async () => (await hourlySteps(source, HOST, hour, hour + HOUR)).tier, PATIENCE)
-        .toBe('hours');
-    await storeOldRollup(source, HOST);
-    const answers = await answersOf(source);
-    expect(answers.steps.map(({ metrics }) => metrics['load1'])).toEqual([7, 29.5, 89.5]);
-    expect(answers).toMatchObject({ reports: sent, labels: { rack: 'r7' } });
+const STORES = [
+  { kind: 'embedded', brokers: 3, tags: [] },
+  { kind: 'redis', brokers: 1, tags: ['full'] },
+];
 
-    const backup = join(folder, kind);
-    expect(await store(source, 'backup', backup)).toMatchObject({ code: 0, result: { lacks: [] } });
-    await original.sync.stop();
-    const lacks = [expect.stringContaining('the backup lacks the configuration')];
-    expect(await store(source, 'backup', `${backup}-2`)).toMatchObject({ code: 1, result: { lacks } });
-    await source.stop();
+for (const { kind, brokers, tags } of STORES)
+  test(
+    `a backfill is summarised after a restart, and its backup restores it: ${kind} store`,
+    { tags, timeout: 180_000 },
+    async () => {
+      const original = await startSystem(kind, 1);
+      const [first] = original.cluster.brokers as [ChildApp];
+      const limits = { pastMaxMs: 10 * DAY * 1_000, newSchemasPerHostHourMax: 200 };
+      await configure(original.sync, 'brokers/settings', { limits });
+      const ingest = new IngestStream({ brokers: [first.grpc], key: 'test' });
+      await expect.poll(async () => (await ingest.send(sent.map(reportOf))).refusals, PATIENCE).toEqual([]);
+      ingest.close();
+      await configure(original.sync, 'brokers/settings', { intervalMs: 5_000 });
+      await configure(original.sync, 'feature-flags/new-page', FLAG);
+      await first.stop();
+      const source = await original.cluster.restart(0);
+      // The tier is `hours` as soon as one hour has its rollup.
+      for (const hour of [BACKFILL, BACKFILL + HOUR])
+        await expect
+          .poll(async () => (await hourlySteps(source, HOST, hour, hour + HOUR)).tier, PATIENCE)
+          .toBe('hours');
+      await storeOldRollup(source, HOST);
+      const answers = await answersOf(source);
+      expect(answers.steps.map(({ metrics }) => metrics['load1'])).toEqual([7, 29.5, 89.5]);
+      expect(answers).toMatchObject({ reports: sent, labels: { rack: 'r7' } });
 
-    const fresh = await startSystem(kind, brokers);
-    const [target] = fresh.cluster.brokers as [ChildApp];
-    const configuration = { restored: ['brokers/settings', 'feature-flags/new-page'], kept: [] };
-    const restored = { accepted: sent.length, refused: 0, lacks: [], configuration };
-    expect(await store(target, 'restore', backup)).toMatchObject({ code: 0, result: restored });
-    for (const broker of fresh.cluster.brokers) {
-      expect(await answersOf(broker)).toEqual(answers);
-      expect(await pastMaxMsOf(broker)).toBe(DAY * 1_000);
-    }
-    expect(await valueOf(fresh.sync, 'feature-flags/new-page')).toEqual(FLAG);
-    await configure(fresh.sync, 'feature-flags/new-page', { enabled: false });
-    const again = { duplicates: sent.length, configuration: { kept: ['feature-flags/new-page'] } };
-    expect(await store(target, 'restore', backup)).toMatchObject({ code: 0, result: again });
-  },
-  180_000,
-);
+      const backup = join(folder, kind);
+      expect(await store(source, 'backup', backup)).toMatchObject({ code: 0, result: { lacks: [] } });
+      await original.sync.stop();
+      const lacks = [expect.stringContaining('the backup lacks the configuration')];
+      expect(await store(source, 'backup', `${backup}-2`)).toMatchObject({ code: 1, result: { lacks } });
+      await source.stop();
+
+      const fresh = await startSystem(kind, brokers);
+      const [target] = fresh.cluster.brokers as [ChildApp];
+      const configuration = { restored: ['brokers/settings', 'feature-flags/new-page'], kept: [] };
+      const restored = { accepted: sent.length, refused: 0, lacks: [], configuration };
+      expect(await store(target, 'restore', backup)).toMatchObject({ code: 0, result: restored });
+      for (const broker of fresh.cluster.brokers) {
+        expect(await answersOf(broker)).toEqual(answers);
+        expect(await pastMaxMsOf(broker)).toBe(DAY * 1_000);
+      }
+      expect(await valueOf(fresh.sync, 'feature-flags/new-page')).toEqual(FLAG);
+      await configure(fresh.sync, 'feature-flags/new-page', { enabled: false });
+      const again = { duplicates: sent.length, configuration: { kept: ['feature-flags/new-page'] } };
+      expect(await store(target, 'restore', backup)).toMatchObject({ code: 0, result: again });
+    },
+  );
 
 test('a backup of version 1 is restored, and its expired reports become rollups', async () => {
   const expired = { hostId: HOST, timestamp: OLD_HOUR + 5, labels: { rack: 'r1' }, metrics: { load1: 7 } };

@@ -172,7 +172,7 @@ describe.each(['real', 'embedded'])('with the %s Consul', (kind) => {
     await expect.poll(() => get(`${consulUrl()}/v1/agent/services`), SOON).not.toContain('storage-7');
   });
 
-  test('a frozen storage leaves the health and DNS responses', async () => {
+  test('a frozen storage leaves the health and DNS responses', { tags: ['full'] }, async () => {
     const resolver = new Resolver({ timeout: 1_000, tries: 1 });
     resolver.setServers([`127.0.0.1:${dnsPort}`]);
     const ports = async (): Promise<number[]> => {

@@ -1,11 +1,10 @@
 /** The Top and Explore pages, and the actions of every chart, on 30 hosts with an hour of known history. */
-// @module-tag chromium
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { openBrowser } from '../browser.ts';
-import { launch, stopLaunchers, type Launched } from '../launcher.ts';
+import type { Launched } from '../launcher.ts';
+import { openContext, sharedSystem } from './default-system.ts';
 
 const WAIT = { timeout: 30_000 };
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
@@ -82,10 +81,10 @@ async function dragOverChart(from: number, to: number): Promise<void> {
 }
 
 beforeAll(async () => {
-  [system, browser] = await Promise.all([launch('--brokers', '1', '--demo', '0'), openBrowser()]);
+  [system, browser] = await Promise.all([sharedSystem(), openContext()]);
   const times = Array.from({ length: 141 }, (_, i) => NOW - 4_200 + i * 30);
   for (const [i, hostId] of HOSTS.entries()) await send(times.map((time) => reportOf(hostId, i, time)));
-  page = browser.pages()[0] ?? (await browser.newPage());
+  page = await browser.newPage();
   page.on('pageerror', (error) => problems.push(error.message));
   page.on('console', (message) => {
     if (/Content.Security.Policy/i.test(message.text())) problems.push(message.text());
@@ -96,7 +95,6 @@ afterEach(() => expect(problems.splice(0)).toEqual([]));
 
 afterAll(async () => {
   await browser?.close();
-  await stopLaunchers();
 });
 
 test('Top names the worst host, its gain in rank and the time of its change', async () => {
@@ -113,25 +111,29 @@ test('Top names the worst host, its gain in rank and the time of its change', as
   expect(page.url()).toBe(`${system.url}hosts/db-7?range=1h&${HOUR}`);
 });
 
-test('the controls of Top change the URL and the ranking, and Back undoes them', async () => {
-  await open(`top?measure=load&${HOUR}`);
-  await page.getByLabel('Function').selectOption('min');
-  await page.getByLabel('Order').selectOption('bottom');
-  await page.getByLabel('Host labels').fill('role = db');
-  await page.keyboard.press('Enter');
-  await expect.poll(() => cells('host'), WAIT).toEqual(['db-0', 'db-7', 'db-14', 'db-21', 'db-28']);
-  expect(page.url()).toContain('?measure=load&function=min&order=bottom&label=role%3Ddb&');
-  await page.goBack();
-  await expect.poll(async () => (await cells('host'))[1], WAIT).toBe('web-1');
-  await page.getByLabel('Rank by').selectOption('expr');
-  await editor().fill('sum(load1)');
-  await page.keyboard.press('Enter');
-  await page.getByRole('alert').getByText('without the label instance').waitFor(WAIT);
-  await page.keyboard.press('ControlOrMeta+a');
-  await page.keyboard.type('-load1{role="db"}');
-  await page.keyboard.press('Enter');
-  await expect.poll(async () => (await cells('since'))[0], WAIT).toContain('Fell at');
-});
+test(
+  'the controls of Top change the URL and the ranking, and Back undoes them',
+  { tags: ['full'] },
+  async () => {
+    await open(`top?measure=load&${HOUR}`);
+    await page.getByLabel('Function').selectOption('min');
+    await page.getByLabel('Order').selectOption('bottom');
+    await page.getByLabel('Host labels').fill('role = db');
+    await page.keyboard.press('Enter');
+    await expect.poll(() => cells('host'), WAIT).toEqual(['db-0', 'db-7', 'db-14', 'db-21', 'db-28']);
+    expect(page.url()).toContain('?measure=load&function=min&order=bottom&label=role%3Ddb&');
+    await page.goBack();
+    await expect.poll(async () => (await cells('host'))[1], WAIT).toBe('web-1');
+    await page.getByLabel('Rank by').selectOption('expr');
+    await editor().fill('sum(load1)');
+    await page.keyboard.press('Enter');
+    await page.getByRole('alert').getByText('without the label instance').waitFor(WAIT);
+    await page.keyboard.press('ControlOrMeta+a');
+    await page.keyboard.type('-load1{role="db"}');
+    await page.keyboard.press('Enter');
+    await expect.poll(async () => (await cells('since'))[0], WAIT).toContain('Fell at');
+  },
+);
 
 test.each([
   ['cpu', '97 %'],
@@ -139,13 +141,17 @@ test.each([
   ['network', '58 B/s'],
   ['space', '58 %'],
   ['disk', '87 B/s'],
-])('the highest value of the measure %s is %s, and its history ends there', async (measure, value) => {
-  await open(`top?measure=${measure}&function=last&k=1&${HOUR}`);
-  await expect.poll(() => cells('value'), WAIT).toEqual([value]);
-  expect(await page.locator('.sparkline').getAttribute('aria-label')).toContain(`last ${value}`);
-});
+])(
+  'the highest value of the measure %s is %s, and its history ends there',
+  { tags: ['full'] },
+  async (measure, value) => {
+    await open(`top?measure=${measure}&function=last&k=1&${HOUR}`);
+    await expect.poll(() => cells('value'), WAIT).toEqual([value]);
+    expect(await page.locator('.sparkline').getAttribute('aria-label')).toContain(`last ${value}`);
+  },
+);
 
-test('Top reads only the idle CPU modes after a query has exceeded a limit', async () => {
+test('Top reads only the idle CPU modes after a query has exceeded a limit', { tags: ['full'] }, async () => {
   const readsAllModes = (url: URL): boolean => /_total\[/.test(url.searchParams.get('expr') ?? '');
   await page.route(readsAllModes, (request) => request.fulfill({ status: 422, json: { detail: 'limit' } }));
   await open(`top?function=last&k=2&${HOUR}`);
@@ -153,16 +159,20 @@ test('Top reads only the idle CPU modes after a query has exceeded a limit', asy
   await page.unrouteAll();
 });
 
-test('Top follows live data, and marks its table as outdated while the gateway fails', async () => {
-  await open('top?metric=queue&function=last&range=5m');
-  await page.getByText('No host has a value').waitFor(WAIT);
-  await send([{ hostId: 'web-1', timestamp: Date.now() / 1_000 - 1, metrics: { queue: 5 } }]);
-  await expect.poll(() => cells('host'), WAIT).toEqual(['web-1']);
-  await page.route('**/api/v1/top?*', (request) => request.abort());
-  await page.getByText('Not updated since').waitFor(WAIT);
-  expect(await cells('host')).toEqual(['web-1']);
-  await page.unrouteAll();
-});
+test(
+  'Top follows live data, and marks its table as outdated while the gateway fails',
+  { tags: ['full'] },
+  async () => {
+    await open('top?metric=queue&function=last&range=5m');
+    await page.getByText('No host has a value').waitFor(WAIT);
+    await send([{ hostId: 'web-1', timestamp: Date.now() / 1_000 - 1, metrics: { queue: 5 } }]);
+    await expect.poll(() => cells('host'), WAIT).toEqual(['web-1']);
+    await page.route('**/api/v1/top?*', (request) => request.abort());
+    await page.getByText('Not updated since').waitFor(WAIT);
+    expect(await cells('host')).toEqual(['web-1']);
+    await page.unrouteAll();
+  },
+);
 
 test('Explore loads its editor on demand, completes names and values, and zooms', async () => {
   const scripts: string[] = [];
@@ -189,41 +199,49 @@ test('Explore loads its editor on demand, completes names and values, and zooms'
   expect(seconds()).toBeCloseTo(1_800, -2);
 });
 
-test('Explore marks the position of an error, a partial result and the series limit', async () => {
-  await open(`explore?query=load1&query=${encodeURIComponent('sum(\n  load1{role="é"} oops)')}`);
-  await page.getByRole('alert').getByText('Line 2, column 19:').waitFor(WAIT);
-  expect(await page.locator('.query').nth(1).locator('mark').textContent()).toBe('oops');
-  await expectAccessible();
-  await page.getByRole('button', { name: 'Remove query B' }).click();
-  await page.getByText(/The chart draws 20 of 3\d series/).waitFor(WAIT);
-  expect(await legend()).toHaveLength(20);
-  await open(`explore?query=load1&from=${NOW - 40 * 86_400}&to=${NOW}`);
-  await page.getByText('Partial result.').waitFor(WAIT);
-});
+test(
+  'Explore marks the position of an error, a partial result and the series limit',
+  { tags: ['full'] },
+  async () => {
+    await open(`explore?query=load1&query=${encodeURIComponent('sum(\n  load1{role="é"} oops)')}`);
+    await page.getByRole('alert').getByText('Line 2, column 19:').waitFor(WAIT);
+    expect(await page.locator('.query').nth(1).locator('mark').textContent()).toBe('oops');
+    await expectAccessible();
+    await page.getByRole('button', { name: 'Remove query B' }).click();
+    await page.getByText(/The chart draws 20 of 3\d series/).waitFor(WAIT);
+    expect(await legend()).toHaveLength(20);
+    await open(`explore?query=load1&from=${NOW - 40 * 86_400}&to=${NOW}`);
+    await page.getByText('Partial result.').waitFor(WAIT);
+  },
+);
 
-test('Explore shows a table on a phone, and its CSV keeps a formula as text', async () => {
-  await page.setViewportSize({ width: 390, height: 844 });
-  await open(`explore?query=sort_desc(load1>2.8)&view=table&${HOUR}`);
-  await expect
-    .poll(() => page.locator('.result-table td.number').allTextContents(), WAIT)
-    .toEqual(['16', '2.9']);
-  await expectAccessible();
-  expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
-  const download = page.waitForEvent('download');
-  await page.getByRole('button', { name: 'Download CSV' }).click();
-  expect(readFileSync(await (await download).path(), 'utf8').split('\n')).toEqual([
-    '\uFEFF__name__,instance,job,role,timestamp,value',
-    `load1,db-7,ringwatch,db,${NOW},16`,
-    `load1,"'${FORMULA_HOST}",ringwatch,web,${NOW},2.9`,
-    '',
-  ]);
-  await open(`top?${HOUR}`);
-  await page.locator('.top-table').waitFor(WAIT);
-  await expectAccessible();
-  await page.setViewportSize({ width: 1_280, height: 1_400 });
-});
+test(
+  'Explore shows a table on a phone, and its CSV keeps a formula as text',
+  { tags: ['full'] },
+  async () => {
+    await page.setViewportSize({ width: 390, height: 844 });
+    await open(`explore?query=sort_desc(load1>2.8)&view=table&${HOUR}`);
+    await expect
+      .poll(() => page.locator('.result-table td.number').allTextContents(), WAIT)
+      .toEqual(['16', '2.9']);
+    await expectAccessible();
+    expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(390);
+    const download = page.waitForEvent('download');
+    await page.getByRole('button', { name: 'Download CSV' }).click();
+    expect(readFileSync(await (await download).path(), 'utf8').split('\n')).toEqual([
+      '\uFEFF__name__,instance,job,role,timestamp,value',
+      `load1,db-7,ringwatch,db,${NOW},16`,
+      `load1,"'${FORMULA_HOST}",ringwatch,web,${NOW},2.9`,
+      '',
+    ]);
+    await open(`top?${HOUR}`);
+    await page.locator('.top-table').waitFor(WAIT);
+    await expectAccessible();
+    await page.setViewportSize({ width: 1_280, height: 1_400 });
+  },
+);
 
-test('a chart can be enlarged, and its URL reproduces that', async () => {
+test('a chart can be enlarged, and its URL reproduces that', { tags: ['full'] }, async () => {
   await open(`hosts/db-7?${HOUR}`);
   await page.getByRole('button', { name: 'Enlarge Load' }).click(WAIT);
   await page.reload();
@@ -236,6 +254,7 @@ test('a chart can be enlarged, and its URL reproduces that', async () => {
 
 test.each(['CPU', 'CPU by core', 'Memory', 'Load', 'Network', 'Disk I/O', 'Disk space used'])(
   'the host chart %s has the same values in Explore',
+  { tags: ['full'] },
   async (title) => {
     await open(`hosts/db-7?from=${NOW - 300}&to=${NOW - 60}`);
     const values = page.getByRole('region', { name: title, exact: true }).locator('.legend data');
@@ -247,7 +266,7 @@ test.each(['CPU', 'CPU by core', 'Memory', 'Load', 'Network', 'Disk I/O', 'Disk 
   },
 );
 
-test('a chart of a small fleet opens in Explore with the same hosts', async () => {
+test('a chart of a small fleet opens in Explore with the same hosts', { tags: ['full'] }, async () => {
   await open(`?find=db-2&from=${NOW - 300}&to=${NOW}`);
   await page.locator('.trend').getByRole('link', { name: 'Open Memory used in Explore' }).click(WAIT);
   await page.getByRole('region', { name: 'Result' }).waitFor(WAIT);

@@ -1,12 +1,11 @@
 /** The page's cluster view while brokers fail. */
-// @module-tag chromium
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { Cluster } from '@ringwatch/contracts';
 import type { BrowserContext, Locator, Page } from 'playwright-core';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { openBrowser } from '../browser.ts';
-import { launch, stopLaunchers, type Launched } from '../launcher.ts';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { Launched } from '../launcher.ts';
+import { openContext, sharedSystem } from './default-system.ts';
 
 const WAIT = { timeout: 20_000 };
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
@@ -16,14 +15,12 @@ let browser: BrowserContext;
 let page: Page;
 
 beforeAll(async () => {
-  vi.stubEnv('RINGWATCH_DEMO_HISTORY_MS', '0');
-  [system, browser] = await Promise.all([launch('--demo', '30'), openBrowser()]);
-  page = browser.pages()[0] ?? (await browser.newPage());
+  [system, browser] = await Promise.all([sharedSystem(), openContext()]);
+  page = await browser.newPage();
 });
 
 afterAll(async () => {
   await browser?.close();
-  await stopLaunchers();
 });
 
 /** Returns a broker's address and PID from the launcher's output. */
@@ -67,24 +64,32 @@ test("the view shows every broker's load, the ring, and the reason for a stopped
   await page.unrouteAll({ behavior: 'wait' });
 });
 
-test('a broker that is killed is shown as silent, and the others lead all partitions', async () => {
-  await page.goto(`${system.url}cluster`);
-  const rows = page.locator('.brokers tbody tr');
-  await expect.poll(() => rows.filter({ hasText: 'active' }).count(), WAIT).toBe(3);
-  const partitions = (await page.locator('.matrix thead th').count()) - 1;
-  await expect.poll(() => page.locator('.pill').textContent(), WAIT).toBe('Live');
-  const { address, pid } = printed('broker-2');
-  process.kill(pid, 'SIGKILL');
-  const killed = rows.filter({ hasText: address });
-  await killed.getByText(/^silent for \d+ s$/).waitFor(WAIT);
-  await expect.poll(() => ledBy(rows.filter({ hasText: 'active' })), WAIT).toBe(partitions);
-  expect(await ledBy(killed)).toBe(0);
-  await expect.poll(() => page.locator('.note, .banner').count(), WAIT).toBe(0);
-  expect(await violations()).toEqual([]);
-});
+test(
+  'a broker that is killed is shown as silent, and the others lead all partitions',
+  { tags: ['full'] },
+  async () => {
+    await page.goto(`${system.url}cluster`);
+    const rows = page.locator('.brokers tbody tr');
+    await expect.poll(() => rows.filter({ hasText: 'active' }).count(), WAIT).toBe(3);
+    const partitions = (await page.locator('.matrix thead th').count()) - 1;
+    await expect.poll(() => page.locator('.pill').textContent(), WAIT).toBe('Live');
+    const { address, pid } = printed('broker-2');
+    process.kill(pid, 'SIGKILL');
+    const killed = rows.filter({ hasText: address });
+    await killed.getByText(/^silent for \d+ s$/).waitFor(WAIT);
+    await expect.poll(() => ledBy(rows.filter({ hasText: 'active' })), WAIT).toBe(partitions);
+    expect(await ledBy(killed)).toBe(0);
+    await expect.poll(() => page.locator('.note, .banner').count(), WAIT).toBe(0);
+    expect(await violations()).toEqual([]);
+  },
+);
 
-test('the header shows that the cluster is degraded, and links to the brokers', async () => {
-  await page.goto(system.url);
-  await page.locator('.pill').getByRole('link', { name: 'Degraded: 2 of 3 brokers' }).click(WAIT);
-  expect(page.url()).toBe(`${system.url}cluster`);
-});
+test(
+  'the header shows that the cluster is degraded, and links to the brokers',
+  { tags: ['full'] },
+  async () => {
+    await page.goto(system.url);
+    await page.locator('.pill').getByRole('link', { name: 'Degraded: 2 of 3 brokers' }).click(WAIT);
+    expect(page.url()).toBe(`${system.url}cluster`);
+  },
+);

@@ -62,7 +62,7 @@ test('a broker joins under load, another leaves, and the remaining ones have all
   }
 });
 
-test('a single broker becomes a cluster and keeps all its data', async () => {
+test('a single broker becomes a cluster and keeps all its data', { tags: ['full'] }, async () => {
   const cluster = await BrokerCluster.start(1, undefined, FLAGS);
   const history = new ReportHistory();
   const load = history.send(cluster.brokers[0] as ChildApp, PER_SECOND);
@@ -79,7 +79,7 @@ test('a single broker becomes a cluster and keeps all its data', async () => {
   }
 });
 
-describe('a sequence of operator actions on one cluster', () => {
+describe('a sequence of operator actions on one cluster', { tags: ['full'] }, () => {
   const history = new ReportHistory();
   let cluster: BrokerCluster;
   /** The data of a broker of another cluster. */

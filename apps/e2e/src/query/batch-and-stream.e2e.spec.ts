@@ -8,12 +8,15 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hashSecret, parseToken, TOKEN_BYTES, formatToken } from '@ringwatch/access';
 import { BrokerQueries, IngestStream, reportOf } from '@ringwatch/broker-client';
+import type { Report } from '@ringwatch/metrics';
 import { ChildApp, stopAll } from '@ringwatch/testing';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { appMain } from '../system.ts';
 
 const MB = 1_000_000;
 const [HOSTS, REPORTS, WIDTH] = [10, 850, 1_000];
+/** At this rate, even the first report is within the lookback of an instant query at END. */
+const REPORTS_PER_SECOND = 4;
 const END = Math.floor(Date.now() / 1_000);
 const RANGE = { start: END - 3_600, end: END + 1 };
 const WAIT = { timeout: 20_000 };
@@ -42,6 +45,24 @@ function writeRules(roles: readonly string[]): void {
   );
 }
 
+async function send(reports: readonly Report[]): Promise<void> {
+  const ingest = new IngestStream({ brokers: [broker.grpc], key: 'test' });
+  const result = await ingest.send(reports).finally(() => ingest.close());
+  expect(result).toMatchObject({ accepted: reports.length });
+}
+
+/** Sends the reports with the numbers `from` to `to` (exclusive) of each `db-` host. */
+async function sendWideReports(from: number, to: number): Promise<void> {
+  const metrics = Object.fromEntries(Array.from({ length: WIDTH }, (_, i) => [`a_long_name_${i}`, i + 0.25]));
+  const wide = reportOf({ hostId: 'db', timestamp: END, metrics });
+  const timestamps = Array.from(
+    { length: to - from },
+    (_, i) => END - (REPORTS - from - i) / REPORTS_PER_SECOND,
+  );
+  for (let host = 0; host < HOSTS; host++)
+    await send(timestamps.map((timestamp) => ({ ...wide, hostId: `db-${host}`, timestamp })));
+}
+
 beforeAll(async () => {
   writeRules(Object.keys(ROLES));
   const start = (name: string, ...more: string[]): Promise<ChildApp> => {
@@ -49,22 +70,8 @@ beforeAll(async () => {
     return ChildApp.start({ main: appMain(name), args, under: WITH_GC });
   };
   broker = await start('broker', '--grpc-port', '0');
-  const ingest = new IngestStream({ brokers: [broker.grpc], key: 'test' });
-  const metrics = Object.fromEntries(Array.from({ length: WIDTH }, (_, i) => [`a_long_name_${i}`, i + 0.25]));
-  const wide = reportOf({ hostId: 'db', timestamp: END, metrics });
-  for (let host = 0; host < HOSTS; host++) {
-    const hostId = `db-${host}`;
-    const reports = Array.from({ length: REPORTS }, (_, i) => ({
-      ...wide,
-      hostId,
-      timestamp: END - REPORTS + i,
-    }));
-    expect(await ingest.send(reports)).toMatchObject({ accepted: REPORTS });
-  }
-  await ingest.send(
-    [1, 2].map((i) => reportOf({ hostId: `web-${i}`, timestamp: END, metrics: { load1: i } })),
-  );
-  ingest.close();
+  await sendWideReports(0, 1);
+  await send([1, 2].map((i) => reportOf({ hostId: `web-${i}`, timestamp: END, metrics: { load1: i } })));
   gateway = await start('visualization-gateway', '--brokers', broker.grpc, '--access', rules);
 }, 120_000);
 
@@ -158,18 +165,6 @@ test.each([[[]], [Array.from({ length: 51 }, () => ({ kind: 'hosts' }))], ['text
   },
 );
 
-test("a stream and each query of a batch count towards the role's limit", async () => {
-  const queries = Array.from({ length: 50 }, () => ({ kind: 'hosts' }));
-  const allHave = (status: number): object => ({ body: { results: queries.map(() => ({ status })) } });
-  expect(await batch('single', queries)).toMatchObject(allHave(200));
-  const stream = await openStream('single');
-  expect(await batch('single', queries)).toMatchObject(allHave(429));
-  const limits = await fetch(`${gateway.http}/api/v1/limits`, { headers: bearer('single') });
-  expect(await limits.json()).toMatchObject({ uses: [{ limit: 'queries', used: 1, max: 1 }] });
-  stream.destroy();
-  await expect.poll(() => batch('single', queries), WAIT).toMatchObject(allHave(200));
-});
-
 test('a batch over gRPC has the result or the fault of each query', async () => {
   const queries = new BrokerQueries({ brokers: [broker.grpc] });
   const metrics = { hostId: 'web-1', when: { $case: 'range', value: RANGE }, metrics: [], limit: 0 } as const;
@@ -220,36 +215,52 @@ test('a stream has only the hosts of the token, and an early error has its own s
   expect((await fetch(streamUrl('&afterTimestamp=1'), { headers: bearer('web') })).status).toBe(400);
 });
 
-test('200 MB reach a slow reader, and the memory of broker and gateway stays bounded', async () => {
-  const apps = [broker, gateway];
-  // Growth counts from the lowest reading, because the broker frees memory while it flushes.
-  let before = await Promise.all(apps.map(memoryOf));
-  const growth = [0, 0];
-  let pauseAt = 0;
-  const { bytes, last } = await drain(await openStream('all'), async (received) => {
-    if (received < pauseAt) return;
-    await sleep(pauseAt === 0 ? 3_000 : 100);
-    pauseAt += 40 * MB;
-    const now = await Promise.all(apps.map(memoryOf));
-    before = before.map((least, i) => Math.min(least, now[i] as number));
-    for (const [i, used] of now.entries())
-      growth[i] = Math.max(growth[i] as number, used - (before[i] as number));
-  });
-  expect(bytes).toBeGreaterThan(200 * MB);
-  // Without backpressure, a process would hold at least the 68 MB of binary values.
-  expect(last).toMatchObject({ end: { complete: true, reports: HOSTS * REPORTS + 2 } });
-  expect(
-    growth.map((each) => each < 32 * MB),
-    `growth in bytes: ${growth.join(', ')}`,
-  ).toEqual([true, true]);
-}, 120_000);
+describe('with more data than the buffers hold', { tags: ['full'] }, () => {
+  beforeAll(() => sendWideReports(1, REPORTS));
 
-test('the last line has the error if the token is revoked, or if the only broker dies', async () => {
-  const [revoked, orphaned] = [await openStream('leaver'), await openStream('all')];
-  writeRules(['all']);
-  await expect.poll(async () => (await batch('leaver', [])).status, WAIT).toBe(401);
-  const failed = (code: string): object => ({ last: { end: { complete: false, error: { code } } } });
-  expect(await drain(revoked)).toMatchObject(failed('unauthenticated'));
-  await broker.kill();
-  expect(await drain(orphaned)).toMatchObject(failed('unavailable'));
+  test("a stream and each query of a batch count towards the role's limit", async () => {
+    const queries = Array.from({ length: 50 }, () => ({ kind: 'hosts' }));
+    const allHave = (status: number): object => ({ body: { results: queries.map(() => ({ status })) } });
+    expect(await batch('single', queries)).toMatchObject(allHave(200));
+    const stream = await openStream('single');
+    expect(await batch('single', queries)).toMatchObject(allHave(429));
+    const limits = await fetch(`${gateway.http}/api/v1/limits`, { headers: bearer('single') });
+    expect(await limits.json()).toMatchObject({ uses: [{ limit: 'queries', used: 1, max: 1 }] });
+    stream.destroy();
+    await expect.poll(() => batch('single', queries), WAIT).toMatchObject(allHave(200));
+  });
+
+  test('200 MB reach a slow reader, and the memory of broker and gateway stays bounded', async () => {
+    const apps = [broker, gateway];
+    // Growth counts from the lowest reading, because the broker frees memory while it flushes.
+    let before = await Promise.all(apps.map(memoryOf));
+    const growth = [0, 0];
+    let pauseAt = 0;
+    const { bytes, last } = await drain(await openStream('all'), async (received) => {
+      if (received < pauseAt) return;
+      await sleep(pauseAt === 0 ? 3_000 : 100);
+      pauseAt += 40 * MB;
+      const now = await Promise.all(apps.map(memoryOf));
+      before = before.map((least, i) => Math.min(least, now[i] as number));
+      for (const [i, used] of now.entries())
+        growth[i] = Math.max(growth[i] as number, used - (before[i] as number));
+    });
+    expect(bytes).toBeGreaterThan(200 * MB);
+    // Without backpressure, a process would hold at least the 68 MB of binary values.
+    expect(last).toMatchObject({ end: { complete: true, reports: HOSTS * REPORTS + 2 } });
+    expect(
+      growth.map((each) => each < 32 * MB),
+      `growth in bytes: ${growth.join(', ')}`,
+    ).toEqual([true, true]);
+  }, 120_000);
+
+  test('the last line has the error if the token is revoked, or if the only broker dies', async () => {
+    const [revoked, orphaned] = [await openStream('leaver'), await openStream('all')];
+    writeRules(['all']);
+    await expect.poll(async () => (await batch('leaver', [])).status, WAIT).toBe(401);
+    const failed = (code: string): object => ({ last: { end: { complete: false, error: { code } } } });
+    expect(await drain(revoked)).toMatchObject(failed('unauthenticated'));
+    await broker.kill();
+    expect(await drain(orphaned)).toMatchObject(failed('unavailable'));
+  });
 });

@@ -1,16 +1,14 @@
-/** Recording rules, `ALERTS` and hosts that have only samples, from remote_write to the dashboard. */
-// @module-tag chromium
+/** Imported and built-in rules, `ALERTS` and hosts that have only samples, from remote_write to the page. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Labels } from '@ringwatch/promql';
-import type { BrowserContext } from 'playwright-core';
-import { afterAll, beforeAll, expect, test } from 'vitest';
-import { openBrowser } from '../browser.ts';
-import { launch, stopLaunchers, type Launched } from '../launcher.ts';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import type { Launched } from '../launcher.ts';
 import { encodeWriteRequest, remoteWrite } from '../prometheus/remote-write.ts';
 import { ringwatch } from '../query/guarded-system.ts';
-import { listRules } from './alert-history.ts';
+import { listRules } from '../alerts/alert-history.ts';
+import { openContext, sharedSystem } from './default-system.ts';
 
 const WAIT = { timeout: 60_000, interval: 250 };
 const MARKUP = '<b>queue</b>';
@@ -22,7 +20,6 @@ const RULES = [
 
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-recording-'));
 let system: Launched;
-let browser: BrowserContext;
 
 const cli = async (...words: string[]): Promise<string> =>
   (await ringwatch('--broker', system.broker, ...words)).stdout;
@@ -34,6 +31,11 @@ async function query(expression: string): Promise<{ metric: Labels; value: [numb
   return ((await response.json()) as { data?: { result: [] } }).data?.result ?? [];
 }
 
+async function healthOf(name: string): Promise<string | undefined> {
+  const rules = await listRules(`${system.url}prometheus`);
+  return rules.find((rule) => rule.name === name)?.health;
+}
+
 async function write(...series: Labels[]): Promise<void> {
   const body = encodeWriteRequest(
     series.map((labels) => ({ labels, timesMs: [Date.now() - 5_000], values: [3] })),
@@ -42,11 +44,10 @@ async function write(...series: Labels[]): Promise<void> {
 }
 
 beforeAll(async () => {
-  [system, browser] = await Promise.all([launch('--brokers', '1', '--demo', '0'), openBrowser()]);
+  system = await sharedSystem();
 });
 
-afterAll(async () => {
-  await Promise.all([browser.close(), stopLaunchers()]);
+afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
@@ -70,19 +71,52 @@ test('rules read each other in order, and their series add no host', async () =>
   expect(await cli('hosts', '--gateway', system.url)).toContain('db-1');
 });
 
-test('the dashboard lists a host that has only samples, charts its series and counts them', async () => {
-  const page = await browser.newPage();
-  page.setDefaultTimeout(WAIT.timeout);
-  await page.goto(system.url);
-  await page.locator('.sample-hosts').getByRole('link', { name: 'db-1' }).click();
-  for (const title of ['Load', 'node_load1', MARKUP])
-    await page
-      .locator('section.chart', { has: page.getByText(title, { exact: true }) })
-      .locator('canvas')
-      .waitFor();
-  await page.goto(`${system.url}cardinality`);
-  await page.getByRole('region', { name: 'Metrics with the most series' }).getByText(MARKUP).waitFor();
-  expect(await page.getByRole('region', { name: 'Hosts with the most series' }).textContent()).toContain(
-    'db-12',
+test(
+  'the dashboard lists a host that has only samples, charts its series and counts them',
+  { tags: ['chromium'] },
+  async () => {
+    const browser = await openContext();
+    onTestFinished(() => browser.close());
+    const page = await browser.newPage();
+    page.setDefaultTimeout(WAIT.timeout);
+    await page.goto(system.url);
+    await page.locator('.sample-hosts').getByRole('link', { name: 'db-1' }).click();
+    for (const title of ['Load', 'node_load1', MARKUP])
+      await page
+        .locator('section.chart', { has: page.getByText(title, { exact: true }) })
+        .locator('canvas')
+        .waitFor();
+    await page.goto(`${system.url}cardinality`);
+    await page.getByRole('region', { name: 'Metrics with the most series' }).getByText(MARKUP).waitFor();
+    expect(await page.getByRole('region', { name: 'Hosts with the most series' }).textContent()).toContain(
+      'db-12',
+    );
+  },
+);
+
+test('a built-in rule is disabled and enabled, but not deleted', async () => {
+  await cli('rules', 'disable', 'HostOffline');
+  await expect.poll(() => healthOf('HostOffline'), WAIT).toBeUndefined();
+  await cli('rules', 'enable', 'HostOffline');
+  await expect.poll(() => healthOf('HostOffline'), WAIT).toBeDefined();
+  await expect(cli('rules', 'delete', 'HostOffline')).rejects.toThrow('rules disable HostOffline');
+});
+
+test('check counts recording rules, and preview warns about a selector without series', async () => {
+  const file = join(folder, 'team.yml');
+  const rules = [
+    { record: 'job:load', expr: 'sum(load1)' },
+    { alert: 'Busy', expr: 'job:load offset 1m > 1 and on () up{job="ringwatch"}' },
+  ];
+  writeFileSync(file, JSON.stringify({ groups: [{ name: 'team', rules }] }));
+  expect((await ringwatch('rules', 'check', file)).stdout).toContain(
+    '1 alerting rule, 1 recording rule, no errors',
   );
+  const preview = async (): Promise<unknown> =>
+    JSON.parse(
+      await cli('--json', 'rules', 'preview', '--file', file, '--gateway', system.url, '--start', 'now-10m'),
+    );
+  await expect.poll(preview, { timeout: 60_000 }).toMatchObject({
+    rules: [{ warnings: [expect.stringMatching(/^job:load matches no series/)] }],
+  });
 });

@@ -1,11 +1,10 @@
 /** The fleet view at a past time, compared with the live view. */
-// @module-tag chromium
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { openBrowser } from '../browser.ts';
-import { launch, stopLaunchers, type Launched } from '../launcher.ts';
+import type { Launched } from '../launcher.ts';
+import { openContext, sharedSystem } from './default-system.ts';
 
 const WAIT = { timeout: 20_000 };
 const HOSTS = 20;
@@ -30,7 +29,7 @@ async function report(end: number, busy: number, count = 10): Promise<void> {
       load1: 10 * busy,
     };
     const intervalMs = INTERVAL_SECONDS * 1_000;
-    return { hostId: `web-${(i % HOSTS) + 10}`, timestamp: end - age, intervalMs, metrics };
+    return { hostId: `app-${(i % HOSTS) + 10}`, timestamp: end - age, intervalMs, metrics };
   });
   const headers = { 'content-type': 'application/json' };
   const body = JSON.stringify(reports);
@@ -49,67 +48,70 @@ const search = (): string => new URL(page.url()).search;
 const pastBar = (on = page) => on.getByRole('region', { name: 'The past' });
 
 beforeAll(async () => {
-  [system, browser] = await Promise.all([launch('--brokers', '1', '--demo', '0'), openBrowser()]);
+  [system, browser] = await Promise.all([sharedSystem(), openContext()]);
   await report(THEN, 0.9);
   await report(Math.floor(Date.now() / 1_000), 0.2);
-  page = browser.pages()[0] ?? (await browser.newPage());
+  page = await browser.newPage();
   page.on('pageerror', (error) => problems.push(error.message));
 });
 
 afterAll(async () => {
   await browser?.close();
-  await stopLaunchers();
 });
 
-test('the map shows a past time, its URL reproduces it, and one click returns to live', async () => {
-  await page.goto(`${system.url}?metric=load&find=web`);
-  await page.waitForSelector('.fleet-map canvas', WAIT);
-  await expect.poll(() => firstCell(), WAIT).toBe('web-10, online: Load (1 min) 2');
-  await page.getByRole('button', { name: 'Past …' }).click();
-  await pastBar().getByText('10 min ago').waitFor(WAIT);
-  await pastBar()
-    .getByLabel('Time shown')
-    .fill(fieldText(THEN + 3_600));
-  await expect.poll(search, WAIT).toBe(`?metric=load&find=web&from=${THEN + 3_300}&to=${THEN + 3_600}`);
-  await page.getByText('No host reported at that time.').waitFor(WAIT);
-  await page.getByRole('button', { name: '−1 h' }).click();
-  await expect.poll(() => firstCell(), WAIT).toBe('web-10, online: Load (1 min) 9');
-  expect(
-    await page.evaluate(`${AXE};axe.run().then(({ violations }) => violations.map(({ id }) => id))`),
-  ).toEqual([]);
-  const other = await openBrowser();
-  try {
-    const [shared = await other.newPage()] = other.pages();
-    await shared.goto(page.url());
-    await shared.waitForSelector('.fleet-map canvas', WAIT);
-    expect(await firstCell(shared)).toBe('web-10, online: Load (1 min) 9');
-    expect(await pastBar(shared).textContent()).toContain('Historical view');
-  } finally {
-    await other.close();
-  }
-  // On a slow machine the steps above take longer than the hosts' interval, so they report again.
-  await report(Date.now() / 1_000, 0.2, 1);
-  await page.getByRole('button', { name: 'Back to live' }).click();
-  expect(search()).toBe('?metric=load&find=web');
-  await expect.poll(() => firstCell(), WAIT).toBe('web-10, online: Load (1 min) 2');
-  expect(await pastBar().count()).toBe(0);
-});
+test(
+  'the map shows a past time, its URL reproduces it, and one click returns to live',
+  { tags: ['full'] },
+  async () => {
+    await page.goto(`${system.url}?metric=load&find=app`);
+    await page.waitForSelector('.fleet-map canvas', WAIT);
+    await expect.poll(() => firstCell(), WAIT).toBe('app-10, online: Load (1 min) 2');
+    await page.getByRole('button', { name: 'Past …' }).click();
+    await pastBar().getByText('10 min ago').waitFor(WAIT);
+    await pastBar()
+      .getByLabel('Time shown')
+      .fill(fieldText(THEN + 3_600));
+    await expect.poll(search, WAIT).toBe(`?metric=load&find=app&from=${THEN + 3_300}&to=${THEN + 3_600}`);
+    await page.getByText('No host reported at that time.').waitFor(WAIT);
+    await page.getByRole('button', { name: '−1 h' }).click();
+    await expect.poll(() => firstCell(), WAIT).toBe('app-10, online: Load (1 min) 9');
+    expect(
+      await page.evaluate(`${AXE};axe.run().then(({ violations }) => violations.map(({ id }) => id))`),
+    ).toEqual([]);
+    const other = await openContext();
+    try {
+      const shared = await other.newPage();
+      await shared.goto(page.url());
+      await shared.waitForSelector('.fleet-map canvas', WAIT);
+      expect(await firstCell(shared)).toBe('app-10, online: Load (1 min) 9');
+      expect(await pastBar(shared).textContent()).toContain('Historical view');
+    } finally {
+      await other.close();
+    }
+    // On a slow machine the steps above take longer than the hosts' interval, so they report again.
+    await report(Date.now() / 1_000, 0.2, 1);
+    await page.getByRole('button', { name: 'Back to live' }).click();
+    expect(search()).toBe('?metric=load&find=app');
+    await expect.poll(() => firstCell(), WAIT).toBe('app-10, online: Load (1 min) 2');
+    expect(await pastBar().count()).toBe(0);
+  },
+);
 
 test('the table and the search show the same moment, and a host’s page opens at it', async () => {
   const time = `from=${THEN - 300}&to=${THEN}`;
-  await page.goto(`${system.url}?view=table&find=web-1*&${time}`);
+  await page.goto(`${system.url}?view=table&find=app-1*&${time}`);
   await page.waitForSelector('tbody tr', WAIT);
   const cells = page.locator('tbody td.number');
   expect(new Set(await cells.allTextContents())).toEqual(new Set(['90 %', '0 s before']));
   expect(await page.locator('tbody tr').count()).toBe(10);
-  await page.getByRole('link', { name: 'web-12' }).click();
+  await page.getByRole('link', { name: 'app-12' }).click();
   await page.getByRole('region', { name: 'Paused' }).waitFor(WAIT);
   expect(search()).toBe(`?${time}`);
   await expect.poll(() => page.locator('.legend data').allTextContents(), WAIT).toContain('90 %');
 });
 
-test('the charts of a small fleet follow the selected time', async () => {
-  await page.goto(`${system.url}?find=web-1*&from=${THEN - 3_900}&to=${THEN - 3_600}`);
+test('the charts of a small fleet follow the selected time', { tags: ['full'] }, async () => {
+  await page.goto(`${system.url}?find=app-1*&from=${THEN - 3_900}&to=${THEN - 3_600}`);
   await page.getByText('No host reported at that time.').waitFor(WAIT);
   await page.getByRole('button', { name: '+1 h' }).click();
   const values = page.locator('section.chart').first().locator('.legend data');

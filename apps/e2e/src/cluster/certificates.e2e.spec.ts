@@ -151,22 +151,26 @@ test.each([
   { who: 'expired', as: 1, logged: 'the peer certificate was rejected: CERT_HAS_EXPIRED' },
   { who: 'agent', as: 1, logged: 'the peer is agent b1 of test, not broker' },
   { who: 'broker', as: 2, logged: 'the certificate of broker b1 does not belong to node' },
-])('a Raft peer ($who, as b$as) is refused, logged and counted, and changes nothing', async (stranger) => {
-  const { who, as, logged } = stranger;
-  const { id } = await clusterAt(broker(0));
-  // Wait until all brokers agree and every group has a leader.
-  await expect
-    .poll(async () => [...new Set(await views())], WAIT)
-    .toEqual([expect.not.stringContaining('null')]);
-  const [before, refusals] = [await views(), await refusalsAt(broker(0))];
-  const { raft = '' } = await addressesOf(0);
-  const answer = await exchange(raft, shown[who], usurpation(id, nodeIdOf(as), nodeIdOf(0), GROUPS));
-  // This response also proves that the hello is valid except for the name.
-  expect(answer).toEqual(who === 'broker' ? OTHER_NAME : Buffer.alloc(0));
-  await expect.poll(() => refusalsAt(broker(0)), WAIT).toBe(refusals + 1);
-  await expect.poll(() => broker(0).lines.join('\n'), WAIT).toContain(`"why":"${logged}`);
-  expect(await views()).toEqual(before);
-});
+])(
+  'a Raft peer ($who, as b$as) is refused, logged and counted, and changes nothing',
+  { tags: ['full'] },
+  async (stranger) => {
+    const { who, as, logged } = stranger;
+    const { id } = await clusterAt(broker(0));
+    // Wait until all brokers agree and every group has a leader.
+    await expect
+      .poll(async () => [...new Set(await views())], WAIT)
+      .toEqual([expect.not.stringContaining('null')]);
+    const [before, refusals] = [await views(), await refusalsAt(broker(0))];
+    const { raft = '' } = await addressesOf(0);
+    const answer = await exchange(raft, shown[who], usurpation(id, nodeIdOf(as), nodeIdOf(0), GROUPS));
+    // This response also proves that the hello is valid except for the name.
+    expect(answer).toEqual(who === 'broker' ? OTHER_NAME : Buffer.alloc(0));
+    await expect.poll(() => refusalsAt(broker(0)), WAIT).toBe(refusals + 1);
+    await expect.poll(() => broker(0).lines.join('\n'), WAIT).toContain(`"why":"${logged}`);
+    expect(await views()).toEqual(before);
+  },
+);
 
 test('only a broker gets a response, for every message pattern', async () => {
   const known = await clusterAt(broker(1));
@@ -190,7 +194,7 @@ test('only a broker gets a response, for every message pattern', async () => {
   }
 });
 
-test('each process listens only on the listed ports, and rejects TLS 1.2', async () => {
+test('each process listens only on the listed ports, and rejects TLS 1.2', { tags: ['full'] }, async () => {
   expect(await listenersOf(broker(1).pid, await addressesOf(1))).toEqual([
     'cluster: TLS 1.3 only',
     'grpc: TLS 1.3 only',
@@ -202,7 +206,7 @@ test('each process listens only on the listed ports, and rejects TLS 1.2', async
     expect(await listenersOf(pid, { http })).toEqual(['http: TLS 1.3 only']);
 });
 
-test("a broker's data cannot be used under another name", async () => {
+test("a broker's data cannot be used under another name", { tags: ['full'] }, async () => {
   const copy = newFolder();
   await broker(2).stop();
   cpSync(cluster.folderOf(2), copy, { recursive: true });
@@ -211,50 +215,58 @@ test("a broker's data cannot be used under another name", async () => {
   expect(String(await startStranger(thief, copy))).toContain('other_name');
 });
 
-test('HTTPS works by address for clients that trust the CA, and for the CLI', async () => {
-  const folder = newFolder();
-  const named = { role: 'broker', name: 'web', addresses: ['127.0.0.1'] } as const;
-  await writeCertificates(folder, await authority.issue(named));
-  const args = [
-    '--http-port',
-    '0',
-    '--grpc-port',
-    '0',
-    '--data-dir',
-    newFolder(),
-    '--https',
-    '--certificates',
-    folder,
-  ];
-  web = await ChildApp.start({ main: appMain('broker'), args });
-  const url = web.http;
-  silent = Array.from({ length: 100 }, () => connect(Number(new URL(url).port), '127.0.0.1'));
-  for (const socket of silent) socket.on('error', () => undefined);
-  const ask = (ca?: string) =>
-    new Promise((resolve) => {
-      const answered = ({ statusCode }: { readonly statusCode?: number }): void => resolve(statusCode);
-      get(`${url}/readyz`, { ca, agent: false }, answered).on('error', ({ message }) => resolve(message));
-    });
-  expect(await ask(authority.certificate)).toBe(200);
-  expect(await ask()).toContain('certificate');
-  const operator = await certificateFlags('operator', 'me');
-  const members = [appMain('cli'), '--broker', url, ...operator, 'members'];
-  const { stdout } = await promisify(execFile)(process.execPath, members);
-  expect(stdout).toContain('active');
-});
+test(
+  'HTTPS works by address for clients that trust the CA, and for the CLI',
+  { tags: ['full'] },
+  async () => {
+    const folder = newFolder();
+    const named = { role: 'broker', name: 'web', addresses: ['127.0.0.1'] } as const;
+    await writeCertificates(folder, await authority.issue(named));
+    const args = [
+      '--http-port',
+      '0',
+      '--grpc-port',
+      '0',
+      '--data-dir',
+      newFolder(),
+      '--https',
+      '--certificates',
+      folder,
+    ];
+    web = await ChildApp.start({ main: appMain('broker'), args });
+    const url = web.http;
+    silent = Array.from({ length: 100 }, () => connect(Number(new URL(url).port), '127.0.0.1'));
+    for (const socket of silent) socket.on('error', () => undefined);
+    const ask = (ca?: string) =>
+      new Promise((resolve) => {
+        const answered = ({ statusCode }: { readonly statusCode?: number }): void => resolve(statusCode);
+        get(`${url}/readyz`, { ca, agent: false }, answered).on('error', ({ message }) => resolve(message));
+      });
+    expect(await ask(authority.certificate)).toBe(200);
+    expect(await ask()).toContain('certificate');
+    const operator = await certificateFlags('operator', 'me');
+    const members = [appMain('cli'), '--broker', url, ...operator, 'members'];
+    const { stdout } = await promisify(execFile)(process.execPath, members);
+    expect(stdout).toContain('active');
+  },
+);
 
-test('the CA and all certificates are rotated in steps without client errors', async () => {
-  const clients = await loadOf(cluster.brokers, PER_SECOND);
-  await replaceAuthority();
-  const { sent, asked } = await clients.undisturbed();
-  // Restart a broker, because existing connections would hide a failure of new ones.
-  await broker(0).stop();
-  await within(120_000, 'a broker to rejoin', cluster.restart(0).then(ready));
-  expect(sent).toBeGreaterThan(5 * PER_SECOND);
-  expect(asked).toBeGreaterThan(100);
-});
+test(
+  'the CA and all certificates are rotated in steps without client errors',
+  { tags: ['full'] },
+  async () => {
+    const clients = await loadOf(cluster.brokers, PER_SECOND);
+    await replaceAuthority();
+    const { sent, asked } = await clients.undisturbed();
+    // Restart a broker, because existing connections would hide a failure of new ones.
+    await broker(0).stop();
+    await within(120_000, 'a broker to rejoin', cluster.restart(0).then(ready));
+    expect(sent).toBeGreaterThan(5 * PER_SECOND);
+    expect(asked).toBeGreaterThan(100);
+  },
+);
 
-test('connections without a handshake are closed and do not delay shutdown', async () => {
+test('connections without a handshake are closed and do not delay shutdown', { tags: ['full'] }, async () => {
   await expect.poll(() => silent.filter(({ closed }) => !closed).length, { timeout: 10_000 }).toBe(0);
   const late = connect(Number(new URL(web.http).port), '127.0.0.1').on('error', () => undefined);
   await once(late, 'connect');

@@ -1,11 +1,12 @@
-/** The Configuration view of `npm start`, with real version reports from its broker and gateway. */
-// @module-tag chromium
+/** The Configuration view of `npm start`, with real version reports from its brokers and gateway. */
 import type { BrowserContext } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { openBrowser } from '../browser.ts';
-import { launch, stopLaunchers, type Launched } from '../launcher.ts';
+import type { Launched } from '../launcher.ts';
+import { openContext, sharedSystem } from './default-system.ts';
 
 const WAIT = { timeout: 30_000, interval: 100 };
+/** Three brokers and the gateway. */
+const CONSUMERS = 4;
 const MARKUP = '<img src=x onerror=alert(1)>';
 
 let system: Launched;
@@ -19,12 +20,11 @@ async function put(path: string, body: string): Promise<void> {
 }
 
 beforeAll(async () => {
-  [system, browser] = await Promise.all([launch('--brokers', '1'), openBrowser()]);
+  [system, browser] = await Promise.all([sharedSystem(), openContext()]);
 });
 
 afterAll(async () => {
   await browser?.close();
-  await stopLaunchers();
 });
 
 test('the view shows documents, their diffs and the state of each consumer', async () => {
@@ -36,7 +36,7 @@ test('the view shows documents, their diffs and the state of each consumer', asy
   page.on('pageerror', (error) => errors.push(error.message));
   const states = (): Promise<string[]> => page.locator('.config-consumer > b').allTextContents();
   await page.goto(`${system.url}configuration?family=brokers`);
-  await expect.poll(states, WAIT).toEqual(['current', 'current']);
+  await expect.poll(states, WAIT).toEqual(Array(CONSUMERS).fill('current'));
 
   await page.getByRole('button', { name: 'settings' }).click(WAIT);
   const history = page.getByRole('region', { name: 'History' });
@@ -47,7 +47,7 @@ test('the view shows documents, their diffs and the state of each consumer', asy
   ]);
 
   await put('/v1/kv/ringwatch/config/feature-flags/edited', '{}');
-  await expect.poll(states, WAIT).toEqual(['rejecting', 'rejecting']);
+  await expect.poll(states, WAIT).toEqual(Array(CONSUMERS).fill('rejecting'));
   await page.setViewportSize({ width: 375, height: 700 });
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBeLessThanOrEqual(375);
   await page.getByLabel('Find').fill('no such text');

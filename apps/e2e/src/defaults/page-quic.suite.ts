@@ -1,13 +1,12 @@
 /** The page over QUIC: the choice of transport, changes of address, and the fallback to WebSocket. */
-// @module-tag chromium
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { openBrowser } from '../browser.ts';
-import { launch, stopLaunchers, type Launched } from '../launcher.ts';
+import type { Launched } from '../launcher.ts';
 import { quicChildOf } from '../quic-child.ts';
 import { UdpRelay } from '../udp-relay.ts';
+import { openContext, sharedSystem } from './default-system.ts';
 
 const WAIT = { timeout: 30_000, interval: 100 };
 const HOST = 'numbered';
@@ -96,7 +95,7 @@ async function setHidden(hidden: boolean): Promise<void> {
 }
 
 beforeAll(async () => {
-  [system, browser] = await Promise.all([launch(), openBrowser()]);
+  [system, browser] = await Promise.all([sharedSystem(), openContext()]);
   relay = await UdpRelay.open(Number(new URL(system.url).port));
   reporter = reportNumbers();
   await vi.waitUntil(async () => (await fetch(`${system.url}api/v1/hosts/${HOST}`)).ok, WAIT);
@@ -105,7 +104,6 @@ beforeAll(async () => {
 afterAll(async () => {
   reporting.abort();
   await Promise.allSettled([reporter, browser?.close(), relay?.close()]);
-  await stopLaunchers();
 });
 
 beforeEach(async () => {
@@ -138,45 +136,61 @@ test('npm start shows a moving chart over QUIC, and the choice of WebSocket is r
   expect(errors).toEqual([]);
 });
 
-test("a session survives ten changes of the client's port, and falls back when UDP is blocked", async () => {
-  await useRelay();
-  await openChart();
-  await expectLiveOver('QUIC');
-  for (let change = 0; change < 10; change++) {
-    relay.changeClientPorts();
+test(
+  "a session survives ten changes of the client's port, and falls back when UDP is blocked",
+  { tags: ['full'] },
+  async () => {
+    await useRelay();
+    await openChart();
     await expectLiveOver('QUIC');
-    expect(relay.packetsFromServer).toBeGreaterThan(0);
-  }
-  expect(await page.evaluate('sessions')).toBe(1);
-  await expectFallback('UDP blocked later', () => (relay.conditions = BLOCKED));
-});
+    for (let change = 0; change < 10; change++) {
+      relay.changeClientPorts();
+      await expectLiveOver('QUIC');
+      expect(relay.packetsFromServer).toBeGreaterThan(0);
+    }
+    expect(await page.evaluate('sessions')).toBe(1);
+    await expectFallback('UDP blocked later', () => (relay.conditions = BLOCKED));
+  },
+);
 
-test('with UDP blocked from the start, the page is live over WebSocket and gives the reason', async () => {
-  await useRelay();
-  relay.conditions = BLOCKED;
-  await expectFallback('UDP blocked at the start', openChart);
-  await page.getByRole('button', { name: /^Transport/ }).click();
-  const status = page.locator('.transport-panel').getByRole('status');
-  await expect.poll(() => status.textContent(), WAIT).toMatch(/use WebSocket\. QUIC is unavailable: \w/);
-});
+test(
+  'with UDP blocked from the start, the page is live over WebSocket and gives the reason',
+  { tags: ['full'] },
+  async () => {
+    await useRelay();
+    relay.conditions = BLOCKED;
+    await expectFallback('UDP blocked at the start', openChart);
+    await page.getByRole('button', { name: /^Transport/ }).click();
+    const status = page.locator('.transport-panel').getByRole('status');
+    await expect.poll(() => status.textContent(), WAIT).toMatch(/use WebSocket\. QUIC is unavailable: \w/);
+  },
+);
 
-test('a hidden tab skips reports, and its chart has no gap after it is shown again', async () => {
-  await openChart();
-  await expectLiveOver('QUIC');
-  await setHidden(true);
-  await expect.poll(hasGap, WAIT).toBe(true);
-  await setHidden(false);
-  await expectLiveOver('QUIC');
-  expect(await page.getByText('cannot keep up').count()).toBe(0);
-});
+test(
+  'a hidden tab skips reports, and its chart has no gap after it is shown again',
+  { tags: ['full'] },
+  async () => {
+    await openChart();
+    await expectLiveOver('QUIC');
+    await setHidden(true);
+    await expect.poll(hasGap, WAIT).toBe(true);
+    await setHidden(false);
+    await expectLiveOver('QUIC');
+    expect(await page.getByText('cannot keep up').count()).toBe(0);
+  },
+);
 
-test('the page falls back to WebSocket without a gap when the QUIC process is killed', async () => {
-  const isGateway = (pid: number): boolean =>
-    readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('visualization-gateway/bundle/main.js');
-  const gateway = (await system.children()).find(isGateway) as number;
-  const child = quicChildOf(gateway);
-  await openChart();
-  await expectLiveOver('QUIC');
-  await expectFallback('QUIC process killed', () => process.kill(child, 'SIGKILL'));
-  await expect.poll(() => quicChildOf(gateway), WAIT).not.toBe(child); // The gateway restarts it.
-});
+test(
+  'the page falls back to WebSocket without a gap when the QUIC process is killed',
+  { tags: ['full'] },
+  async () => {
+    const isGateway = (pid: number): boolean =>
+      readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('visualization-gateway/bundle/main.js');
+    const gateway = (await system.children()).find(isGateway) as number;
+    const child = quicChildOf(gateway);
+    await openChart();
+    await expectLiveOver('QUIC');
+    await expectFallback('QUIC process killed', () => process.kill(child, 'SIGKILL'));
+    await expect.poll(() => quicChildOf(gateway), WAIT).not.toBe(child); // The gateway restarts it.
+  },
+);

@@ -1,0 +1,38 @@
+/** The system and the Chromium that the suites of this folder share. Each starts at its first use. */
+import { hostname } from 'node:os';
+import type { Browser, BrowserContext } from 'playwright-core';
+import { launchChromium, VIEWPORT } from '../browser.ts';
+import { request } from '../json-request.ts';
+import { launch, stopLaunchers, type Launched } from '../launcher.ts';
+import { until } from '../until.ts';
+
+let system: Promise<Launched> | undefined;
+let chromium: Promise<Browser> | undefined;
+
+/** `npm start` without flags: three brokers and an agent, with rules and self-reports. */
+export function sharedSystem(): Promise<Launched> {
+  system ??= launch();
+  return system;
+}
+
+/** Opens a browser context with empty cookies, storage and cache. */
+export async function openContext(): Promise<BrowserContext> {
+  chromium ??= launchChromium();
+  return (await chromium).newContext({ viewport: VIEWPORT });
+}
+
+/** Deletes every host except the agent's, so that the next suite does not see it. */
+export async function deleteTestHosts(): Promise<void> {
+  const { url } = await sharedSystem();
+  const listTestHosts = async (): Promise<string[]> => {
+    const { hosts } = (await request(`${url}api/v1/hosts`)) as { hosts: { hostId: string }[] };
+    return hosts.map(({ hostId }) => hostId).filter((hostId) => hostId !== hostname());
+  };
+  for (const hostId of await listTestHosts())
+    await request(`${url}api/v1/host?id=${encodeURIComponent(hostId)}`, 'DELETE');
+  await until('the deletion of the test hosts', async () => (await listTestHosts()).length === 0);
+}
+
+export async function stopShared(): Promise<void> {
+  await Promise.all([stopLaunchers(), chromium?.then((browser) => browser.close())]);
+}

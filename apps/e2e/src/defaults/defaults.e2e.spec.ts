@@ -1,0 +1,31 @@
+/**
+ * Runs the suites of this folder in sequence, on one system with the default settings and in one Chromium.
+ * They form one spec, so that the system uses no CPU while only other specs run.
+ * Select a suite with `-t NAME`.
+ */
+import { afterAll, describe } from 'vitest';
+import { deleteTestHosts, stopShared } from './default-system.ts';
+
+const PAGE = ['chromium'];
+const SUITES = [
+  { name: 'Top and Explore', tags: PAGE, load: () => import('./page-queries.suite.ts') },
+  { name: 'the past', tags: PAGE, load: () => import('./page-past.suite.ts') },
+  { name: 'the fleet overview', tags: PAGE, load: () => import('./page-overview.suite.ts') },
+  { name: 'QUIC', tags: PAGE, load: () => import('./page-quic.suite.ts') },
+  { name: 'the manual', tags: [], load: () => import('./manual.suite.ts') },
+  { name: 'rules', tags: [], load: () => import('./rules.suite.ts') },
+  { name: 'self-reports', tags: [], load: () => import('./self-reports.suite.ts') },
+  // The last two suites leave an invalid document and a killed broker behind.
+  { name: 'the Configuration view', tags: PAGE, load: () => import('./page-configuration.suite.ts') },
+  { name: 'the Brokers view', tags: PAGE, load: () => import('./page-brokers.suite.ts') },
+];
+
+afterAll(stopShared);
+
+for (const { name, tags, load } of SUITES) {
+  describe(`suite: ${name}`, { tags }, async () => {
+    // `afterAll` hooks run in reverse order, so the suite has stopped reporting by then.
+    afterAll(deleteTestHosts);
+    await load();
+  });
+}
