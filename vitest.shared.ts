@@ -1,8 +1,9 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type ViteUserConfig } from 'vitest/config';
 import type { Reporter } from 'vitest/node';
+import { programTags } from './tools/services/program-tags.mjs';
 
 const conditions = ['@ringwatch/source'];
 const tempRoot = fileURLToPath(new URL('tools/temp-root.ts', import.meta.url));
@@ -11,22 +12,7 @@ const propertySeed = fileURLToPath(new URL('tools/property-seed.ts', import.meta
 
 /** `npm run test:full` adds the files `*.full.SUITE.spec.ts` and the tests with the tag `full`. */
 const isFull = process.env['FULL_TESTS'] === 'true';
-
-/** Tags that name the programs that a spec needs. */
-const PROGRAM_TAGS = [
-  'chromium',
-  'redis',
-  'consul',
-  'prometheus',
-  'victoria-metrics',
-  'alertmanager',
-  'strace',
-  'node-exporter',
-  'oldest-node',
-  'systemd',
-  'kubectl',
-  'compose',
-];
+const FULL_TAG = isFull ? { name: 'full' } : { name: 'full', skip: true };
 
 /** Suites that `vitest run --mode SUITE` selects instead of the unit specs: `*.SUITE.spec.ts`. */
 const SUITES = ['contract', 'simulation', 'e2e', 'servers'];
@@ -37,18 +23,21 @@ const SUITE_TIMEOUT_MS = 180_000;
 /** As in tools/wait-timeout.ts. */
 const WAIT_TIMEOUT_MS = 15_000;
 
-/** Writes errors outside any test, such as a crashed worker, to `test-results/SUITE.errors.txt`. */
-function outsideTests(suite: string): Reporter {
-  let folder = '';
+/** The default reporter needs `Map.groupBy` to print a failure, which Node 20 lacks. */
+const CONSOLE_REPORTERS = 'groupBy' in Map ? ['default'] : [];
+
+/** Writes errors outside any test, such as a crashed worker, to `*.errors.txt` beside the JSON report. */
+function outsideTests(): Reporter {
+  let file = '';
   return {
     onInit({ config }) {
-      folder = join(config.root, 'test-results');
+      const { json } = config.outputFile as { json: string };
+      file = resolve(config.root, json.replace(/\.json$/, '.errors.txt'));
     },
     onTestRunEnd(_modules, errors) {
-      const file = join(folder, `${suite}.errors.txt`);
       rmSync(file, { force: true });
       if (errors.length === 0) return;
-      mkdirSync(folder, { recursive: true });
+      mkdirSync(dirname(file), { recursive: true });
       const lines = errors.flatMap(({ message, cause }) => [message, cause?.message ?? '']);
       writeFileSync(file, lines.join('\n'));
     },
@@ -60,7 +49,7 @@ function outsideTests(suite: string): Reporter {
  * `npm test` adds them up.
  */
 export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserConfig {
-  return defineConfig(({ mode }) => {
+  return defineConfig(async ({ mode }) => {
     const suite = SUITES.find((name) => name === mode) ?? 'unit';
     const timeoutMs = suite === 'unit' ? UNIT_TIMEOUT_MS : SUITE_TIMEOUT_MS;
     const special = SUITES.map((name) => `**/*.${name}.spec.ts`);
@@ -73,11 +62,12 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
           '**/node_modules/**',
           '**/dist/**',
           '**/bundle/**',
+          '.*/**',
           ...(suite === 'unit' ? special : []),
           ...(isFull ? [] : ['**/*.full.*.spec.ts']),
         ],
-        tags: [{ name: 'full', skip: !isFull }, ...PROGRAM_TAGS.map((name) => ({ name }))],
-        reporters: ['default', 'json', outsideTests(suite)],
+        tags: [FULL_TAG, ...(await programTags(process.cwd(), suite))],
+        reporters: [...CONSOLE_REPORTERS, 'json', outsideTests()],
         outputFile: { json: `test-results/${suite}.json` },
         passWithNoTests: true,
         testTimeout: timeoutMs,

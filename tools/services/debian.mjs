@@ -1,80 +1,79 @@
-// Installs programs from Debian packages. Requires root.
+// Unpacks Debian packages without installing them, so it needs no root and starts no service.
 //
 // 1. It uses the machine's configured mirror, also for packages of another release.
-// 2. It never starts a service: a package that contains one is unpacked instead of installed.
-// 3. A failure throws an error with the command's last output lines, which callers turn into a reason.
+// 2. apt keeps its state in a directory of the caller, which `flock` protects from concurrent runs.
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { extname, join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 
 const run = promisify(execFile);
-const COMMAND_TIMEOUT_MS = 300_000;
-const LOCK_TIMEOUT_SECONDS = 120;
-const SOURCES = ['/etc/apt/sources.list.d/debian.sources', '/etc/apt/sources.list'];
+const COMMAND_TIMEOUT_MS = 600_000;
+const RETRY_PAUSES_MS = [2_000, 10_000];
+const SOURCES = [
+  '/etc/apt/sources.list.d/debian.sources',
+  '/etc/apt/sources.list.d/ubuntu.sources',
+  '/etc/apt/sources.list',
+];
+/** The machine's hooks would write to system directories. */
+const HOOKS = ['APT::Update::Pre-Invoke', 'APT::Update::Post-Invoke', 'APT::Update::Post-Invoke-Success'];
 
-/** True when this process may install packages here. */
-export function canInstall() {
-  return (
-    process.getuid?.() === 0 && existsSync('/usr/bin/apt-get') && SOURCES.some((path) => existsSync(path))
+/** The update of each release's package lists. It runs once per process, even if it fails. */
+const updates = new Map();
+
+/**
+ * Downloads `packages` of the release `suite` into `archives`, and unpacks them into `root`. The suite `host`
+ * is the machine's own release, and adds the dependencies that the machine lacks.
+ * @returns the upstream version of the first package
+ */
+export async function unpackPackages(suite, packages, { state, archives, root }) {
+  await configureApt(suite, state, archives);
+  const apt = (...args) => withRetries(() => runApt(args, state, archives));
+  if (!updates.has(suite)) updates.set(suite, apt('update', '--error-on=any'));
+  await updates.get(suite);
+  const withDependencies = ['install', '--download-only', '--reinstall', '--no-install-recommends', '--yes'];
+  await apt(...(suite === 'host' ? withDependencies : ['download']), ...packages);
+  // The C library must match the machine's dynamic loader.
+  const files = (await readdir(archives)).filter(
+    (file) => file.endsWith('.deb') && !file.startsWith('libc6_'),
   );
+  for (const file of files) await run('dpkg', ['-x', join(archives, file), root]);
+  const first = files.find((file) => file.startsWith(`${packages[0]}_`));
+  if (first === undefined) throw new Error(`apt-get did not download ${packages[0]}`);
+  return /_(?:\d+%3a)?([\d.]+)/.exec(first)[1];
 }
 
-/**
- * Installs `packages` without recommended packages. Updates the package lists only if a package is unknown.
- */
-export async function install(packages) {
-  const command = ['install', '-y', '--no-install-recommends', ...packages];
-  try {
-    await apt(command);
-  } catch {
-    await apt(['update', '-qq']);
-    await apt(command);
-  }
-}
-
-/**
- * Unpacks `packages` of the Debian release `suite` into `folder` without installing them. The directory
- * appears atomically, so concurrent calls are safe.
- */
-export async function unpackFrom(suite, packages, folder) {
-  await mkdir(dirname(folder), { recursive: true });
-  const work = await mkdtemp(`${folder}.`);
-  try {
-    const options = await optionsFor(suite, join(work, 'apt'));
-    await apt([...options, 'update', '-qq']);
-    const debs = join(work, 'debs');
-    await mkdir(debs);
-    await apt([...options, 'download', '-qq', ...packages], debs);
-    for (const deb of await readdir(debs)) await run('dpkg', ['-x', join(debs, deb), join(work, 'root')]);
-    await rename(join(work, 'root'), folder).catch((error) => {
-      if (!existsSync(folder)) throw error; // If it exists, another process unpacked the same content.
-    });
-  } finally {
-    await rm(work, { recursive: true, force: true });
-  }
-}
-
-/** Returns apt options that select only `suite` on the machine's mirror, with separate package lists. */
-async function optionsFor(suite, folder) {
-  const parts = join(folder, 'parts');
-  const lists = join(folder, 'lists');
-  await mkdir(join(lists, 'partial'), { recursive: true });
-  await mkdir(parts);
+/** Writes a configuration into `archives` that selects only `suite` and private directories. */
+async function configureApt(suite, state, archives) {
   const path = SOURCES.find((candidate) => existsSync(candidate));
+  if (path === undefined) throw new Error('not on PATH, and a download needs apt');
+  const parts = join(archives, 'sources');
+  for (const folder of [parts, join(archives, 'partial'), join(state, 'lists', 'partial')])
+    await mkdir(folder, { recursive: true });
   const text = await readFile(path, 'utf8');
-  const deb822 = path.endsWith('.sources');
-  const source = deb822 ? deb822Source(text, suite) : oneLineSource(text, suite);
-  await writeFile(join(parts, deb822 ? 'suite.sources' : 'suite.list'), source);
-  return [
-    ['Dir::Etc::sourcelist', '/dev/null'],
-    ['Dir::Etc::sourceparts', parts],
-    ['Dir::State::lists', lists],
-    ['Dir::Cache::pkgcache', ''],
-    ['Dir::Cache::srcpkgcache', ''],
-    ['APT::Sandbox::User', 'root'],
-  ].flatMap(([name, value]) => ['-o', `${name}=${value}`]);
+  const selectSuite = path.endsWith('.sources') ? deb822Source : oneLineSource;
+  await writeFile(join(parts, `suite${extname(path)}`), suite === 'host' ? text : selectSuite(text, suite));
+  const settings = {
+    'Dir::Etc::sourcelist': '/dev/null',
+    'Dir::Etc::sourceparts': parts,
+    'Dir::State': state,
+    'Dir::State::status': suite === 'host' ? '/var/lib/dpkg/status' : '/dev/null',
+    'Dir::Cache': state,
+    'Dir::Cache::archives': archives,
+    'Dir::Cache::pkgcache': 'pkgcache.bin',
+    'Dir::Log': state,
+    'Debug::NoLocking': 'true',
+    // As root, apt would switch to a user that cannot write to these directories.
+    'APT::Sandbox::User': 'root',
+    'Acquire::Languages': 'none',
+  };
+  const lines = [
+    ...HOOKS.map((hook) => `#clear ${hook};\n`),
+    ...Object.entries(settings).map(([name, value]) => `${name} "${value}";\n`),
+  ];
+  await writeFile(join(archives, 'apt.conf'), lines.join(''));
 }
 
 /** The first stanza with its suites replaced; later ones are security updates and other archives. */
@@ -93,21 +92,24 @@ export function oneLineSource(text, suite) {
   return `${line.replace(/^(deb\s+(?:\[[^\]]*\]\s+)?\S+\s+)\S+.*$/, `$1${suite} main`)}\n`;
 }
 
-async function apt(command, cwd = '/') {
-  const options = ['-o', `DPkg::Lock::Timeout=${LOCK_TIMEOUT_SECONDS}`, '-o', 'Acquire::Retries=3'];
+async function runApt(args, state, archives) {
+  const command = ['apt-get', '-qq', '-c', join(archives, 'apt.conf'), ...args];
   try {
-    await run('apt-get', [...options, ...command], {
-      cwd,
-      timeout: COMMAND_TIMEOUT_MS,
-      maxBuffer: 64 * 1024 * 1024,
-      env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' },
-    });
+    await run('flock', [state, ...command], { cwd: archives, timeout: COMMAND_TIMEOUT_MS });
   } catch (error) {
-    const tail = String(error.stderr ?? error.message)
-      .trim()
-      .split('\n')
-      .slice(-3)
-      .join(' ');
-    throw new Error(`apt-get ${command.slice(-3).join(' ')} failed: ${tail}`, { cause: error });
+    const detail = /^E: (.*)/m.exec(error.stderr)?.[1] ?? error.message;
+    throw new Error(`apt-get ${args[0]} failed: ${detail}`, { cause: error });
   }
+}
+
+/** Retries after each pause, because a mirror rejects requests while it is being updated. */
+async function withRetries(attempt) {
+  for (const pauseMs of RETRY_PAUSES_MS) {
+    try {
+      return await attempt();
+    } catch {
+      await delay(pauseMs);
+    }
+  }
+  return attempt();
 }

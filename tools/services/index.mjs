@@ -4,13 +4,14 @@ import { startRedis } from './redis.mjs';
 
 export { startConsul } from './consul.mjs';
 export { startConsulDataCenters, startConsulServers, startConsulWithAcls } from './consul-groups.mjs';
-export { ensureDeploymentTools } from './deployment-tools.mjs';
 export { startEtcd } from './etcd.mjs';
 export {
   ensureAlertmanager,
   ensureChromium,
   ensureConsul,
+  ensureDeploymentTools,
   ensureEtcd,
+  ensureOldestNode,
   ensurePrometheusPrograms,
   ensureRedis,
   ensureGxx,
@@ -18,7 +19,6 @@ export {
   ensureWasmCompiler,
 } from './programs.mjs';
 export { startNodeExporter } from './node-exporter.mjs';
-export { ensureOldestNode } from './oldest-node.mjs';
 export { startPrometheus } from './prometheus.mjs';
 export { ask as askRedis, startRedisCluster, startRedisSentinel, startSentinel } from './redis-groups.mjs';
 export { redisTlsSettings, startRedis } from './redis.mjs';
@@ -32,14 +32,14 @@ export { startVmalert } from './vmalert.mjs';
 
 /**
  * Provides one Redis and one Consul: those that RINGWATCH_TEST_REDIS_URL and RINGWATCH_TEST_CONSUL_URL name,
- * or new ones.
+ * or new ones. `kinds` selects the servers.
  * @returns `{ redisUrl?, consulUrl?, reasons, stop() }`. An unavailable server has no URL and a line in
  * `reasons`. In CI the caller then fails; elsewhere it skips the dependent tests and prints the reason.
  */
-export async function startServices() {
+export async function startServices(kinds = ['redis', 'consul']) {
   const [redis, consul] = await Promise.all([
-    serverFor(process.env.RINGWATCH_TEST_REDIS_URL, startRedis),
-    serverFor(process.env.RINGWATCH_TEST_CONSUL_URL, startConsul),
+    kinds.includes('redis') ? serverFor(process.env.RINGWATCH_TEST_REDIS_URL, startRedis) : {},
+    kinds.includes('consul') ? serverFor(process.env.RINGWATCH_TEST_CONSUL_URL, startConsul) : {},
   ]);
   return {
     redisUrl: redis.url,

@@ -1,5 +1,5 @@
 // A real node exporter, for the test and the benchmark that compare the agent with it.
-import { ensureNodeExporter } from './programs.mjs';
+import { findProgram, readVersion } from './find-program.mjs';
 import { dataFolder, freePort, startProcess } from './server-process.mjs';
 
 /**
@@ -7,7 +7,7 @@ import { dataFolder, freePort, startProcess } from './server-process.mjs';
  * @returns `{ url, port, pid, version, stop(), kill(), pause(), resume() }`, or `{ reason }`
  */
 export async function startNodeExporter({ args = [] } = {}) {
-  const { path, version, reason } = await ensureNodeExporter();
+  const { path, reason } = await findProgram('node-exporter');
   if (reason !== undefined) return { reason };
   const port = await freePort();
   const url = `http://127.0.0.1:${port}`;
@@ -17,5 +17,5 @@ export async function startNodeExporter({ args = [] } = {}) {
     args: [`--web.listen-address=127.0.0.1:${port}`, '--log.level=error', ...args],
     probe: async () => (await fetch(url, { signal: AbortSignal.timeout(1_000) })).ok,
   });
-  return { url, port, version, ...server };
+  return { url, port, version: readVersion('node-exporter', path), ...server };
 }

@@ -1,7 +1,7 @@
 // A real Prometheus 3, for the tests and benchmarks that compare ringwatch with it.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ensurePrometheusProgram } from './programs.mjs';
+import { findProgram } from './find-program.mjs';
 import { dataFolder, freePort, startProcess } from './server-process.mjs';
 
 const PROBE_TIMEOUT_MS = 1_000;
@@ -12,7 +12,7 @@ const PROBE_TIMEOUT_MS = 1_000;
  * @returns `{ url, port, pid, stop(), kill(), pause(), resume() }`, or `{ reason }` if it is unavailable
  */
 export async function startPrometheus(options = {}) {
-  const program = await ensurePrometheusProgram('prometheus');
+  const program = await findProgram('prometheus');
   if (program.reason !== undefined) return program;
   const data = await dataFolder(undefined, 'prometheus');
   const configuration = join(data.path, 'prometheus.yml');

@@ -1,7 +1,7 @@
 // A real Redis for tests.
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { ensureOtherRedis, ensureRedis } from './programs.mjs';
+import { findProgram } from './find-program.mjs';
 import { dataFolder, freePort, startProcess } from './server-process.mjs';
 
 const PROBE_TIMEOUT_MS = 1_000;
@@ -17,14 +17,13 @@ const PROBE_TIMEOUT_MS = 1_000;
  * is unavailable
  */
 export async function startRedis({ port, folder, durable = false, args = [], program: name } = {}) {
-  const program = await (name === undefined ? ensureRedis() : ensureOtherRedis(name));
+  const program = await findProgram(name ?? 'redis');
   if (program.reason !== undefined) return program;
   const data = await dataFolder(folder, 'redis');
   const at = port ?? (await freePort());
   const persistence = durable ? ['--appendonly', 'yes', '--appendfsync', 'always'] : ['--appendonly', 'no'];
   const server = await startProcess({
     path: program.path,
-    libraries: program.libraries,
     folder: data,
     args: [
       '--port',

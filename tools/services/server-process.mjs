@@ -82,14 +82,12 @@ export async function dataFolder(given, name) {
 }
 
 /**
- * Starts `path args` and waits until `probe()` resolves to true. `libraries` is a directory of shared
- * libraries.
+ * Starts `path args` and waits until `probe()` resolves to true.
  * @returns `{ pid, kill(), pause(), resume(), stop() }`; `kill` and `stop` wait for the process to exit.
  * @throws with the server's last output if it exits early or is not ready in time.
  */
-export async function startProcess({ path, args, probe, folder, libraries }) {
-  const env = { ...process.env, ...(libraries && { LD_LIBRARY_PATH: libraries }) };
-  const child = spawn(path, args, { cwd: folder.path, env, stdio: ['ignore', 'pipe', 'pipe'] });
+export async function startProcess({ path, args, probe, folder }) {
+  const child = spawn(path, args, { cwd: folder.path, stdio: ['ignore', 'pipe', 'pipe'] });
   const output = [];
   const keep = (chunk) => {
     output.push(...String(chunk).split('\n').filter(Boolean));

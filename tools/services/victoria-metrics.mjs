@@ -1,5 +1,5 @@
 // A real VictoriaMetrics for the benchmarks that compare ringwatch with it.
-import { ensurePrometheusProgram } from './programs.mjs';
+import { findProgram } from './find-program.mjs';
 import { dataFolder, freePort, startProcess } from './server-process.mjs';
 
 const PROBE_TIMEOUT_MS = 1_000;
@@ -9,7 +9,7 @@ const PROBE_TIMEOUT_MS = 1_000;
  * @returns `{ url, port, pid, stop(), kill(), pause(), resume() }`, or `{ reason }` if it is unavailable
  */
 export async function startVictoriaMetrics({ args = [] } = {}) {
-  const program = await ensurePrometheusProgram('victoria-metrics');
+  const program = await findProgram('victoria-metrics');
   if (program.reason !== undefined) return program;
   const data = await dataFolder(undefined, 'victoria-metrics');
   const port = await freePort();

@@ -1,7 +1,7 @@
 // A real vmagent, the scraper of VictoriaMetrics, as a remote write sender.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ensurePrometheusProgram } from './programs.mjs';
+import { findProgram } from './find-program.mjs';
 import { dataFolder, freePort, startProcess } from './server-process.mjs';
 
 const PROBE_TIMEOUT_MS = 1_000;
@@ -11,7 +11,7 @@ const PROBE_TIMEOUT_MS = 1_000;
  * @returns `{ url, port, pid, stop(), kill(), pause(), resume() }`, or `{ reason }` if it is unavailable
  */
 export async function startVmagent({ configuration, flags }) {
-  const program = await ensurePrometheusProgram('vmagent');
+  const program = await findProgram('victoria-metrics');
   if (program.reason !== undefined) return program;
   const data = await dataFolder(undefined, 'vmagent');
   const file = join(data.path, 'prometheus.yml');
@@ -19,7 +19,7 @@ export async function startVmagent({ configuration, flags }) {
   const port = await freePort();
   const url = `http://127.0.0.1:${port}`;
   const server = await startProcess({
-    path: program.path,
+    path: program.paths.vmagent,
     folder: data,
     args: [
       `-promscrape.config=${file}`,

@@ -1,7 +1,7 @@
 // A real vmalert, the rule evaluator of VictoriaMetrics, as a client of a Prometheus API.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ensurePrometheusProgram } from './programs.mjs';
+import { findProgram } from './find-program.mjs';
 import { dataFolder, freePort, startProcess } from './server-process.mjs';
 
 const PROBE_TIMEOUT_MS = 1_000;
@@ -11,7 +11,7 @@ const PROBE_TIMEOUT_MS = 1_000;
  * @returns `{ url, port, pid, stop(), kill(), pause(), resume() }`, or `{ reason }` if it is unavailable
  */
 export async function startVmalert({ datasourceUrl, groups }) {
-  const program = await ensurePrometheusProgram('vmalert');
+  const program = await findProgram('victoria-metrics');
   if (program.reason !== undefined) return program;
   const data = await dataFolder(undefined, 'vmalert');
   const rules = join(data.path, 'rules.yml');
@@ -19,7 +19,7 @@ export async function startVmalert({ datasourceUrl, groups }) {
   const port = await freePort();
   const url = `http://127.0.0.1:${port}`;
   const server = await startProcess({
-    path: program.path,
+    path: program.paths.vmalert,
     folder: data,
     args: [
       `-rule=${rules}`,

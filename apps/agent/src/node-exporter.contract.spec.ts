@@ -4,6 +4,7 @@
  * The agent is read between two scrapes. A counter must lie between the two scraped values, whatever the
  * load. A gauge can move both ways meanwhile, so it gets a tolerance and must agree in one of many rounds.
  */
+// @module-tag node-exporter
 import { afterAll, expect, test, vi } from 'vitest';
 import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
 import { formatSeriesKey, isCounter, parseSeriesKey, type Labels } from '@ringwatch/metrics';
@@ -99,8 +100,8 @@ function toleranceOf(key: string, value: number): number {
   return SMALL_COUNTS.test(key) ? Math.max(2, value * 0.1) : value * 0.01;
 }
 
-test("every series that both programs have agrees with node exporter's value", async ({ skip }) => {
-  if (exporter.reason !== undefined) return skip(exporter.reason);
+test("every series that both programs have agrees with node exporter's value", async () => {
+  if (exporter.reason !== undefined) throw new Error(exporter.reason);
   const agreed = new Set<string>();
   const round = async (): Promise<string[]> => {
     const [before, own, after] = [await scrape(exporter.url), await collect(), await scrape(exporter.url)];

@@ -1,3 +1,4 @@
+// @module-tag consul
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { ConsulWatches } from '@ringwatch/consul-client';
 import { startConsul } from '../../../tools/services/index.mjs';
@@ -7,8 +8,8 @@ import type { Discovery } from './target.ts';
 const consul = await startConsul();
 afterAll(() => (consul.reason === undefined ? consul.stop() : undefined));
 
-test('targets follow the catalog, and stay while Consul is down', async ({ skip }) => {
-  if (consul.reason !== undefined) return skip(consul.reason);
+test('targets follow the catalog, and stay while Consul is down', async () => {
+  if (consul.reason !== undefined) throw new Error(consul.reason);
   const put = async (path: string, body: object): Promise<void> => {
     const response = await fetch(`${consul.url}/v1/catalog/${path}`, {
       method: 'PUT',

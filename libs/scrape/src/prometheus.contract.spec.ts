@@ -1,4 +1,5 @@
 /** A real Prometheus 3 and this package scrape the same responses, and must store the same series. */
+// @module-tag prometheus
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -46,7 +47,7 @@ const BODIES: Readonly<Record<string, readonly [type: string, lines: readonly st
 /** These depend on the moment of the scrape. */
 const VARYING = /^scrape_(duration_seconds|series_added)/;
 
-test('both formats yield the series and values that Prometheus stores', async ({ skip }) => {
+test('both formats yield the series and values that Prometheus stores', async () => {
   const server = createServer(({ url = '' }, response) => {
     const [type = '', lines = []] = BODIES[url] ?? [];
     response.writeHead(200, { 'content-type': type }).end(`${lines.join('\n')}\n`);
@@ -63,7 +64,7 @@ test('both formats yield the series and values that Prometheus stores', async ({
   }));
   const job = { job_name: 'j', scrape_interval: '2s', static_configs: groups };
   const prometheus = await startPrometheus({ configuration: JSON.stringify({ scrape_configs: [job] }) });
-  if (prometheus.reason !== undefined) return skip(prometheus.reason);
+  if (prometheus.reason !== undefined) throw new Error(prometheus.reason);
   onTestFinished(() => prometheus.stop());
 
   const ours = new Map<string, number>();

@@ -1,4 +1,6 @@
 /** The committed module against its source, and the same source under the sanitizers. */
+// @module-tag gxx
+// @module-tag clang
 import { execFile, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
