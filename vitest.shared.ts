@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { defineConfig, type ViteUserConfig } from 'vitest/config';
+import { defineConfig, type TestProjectConfiguration, type ViteUserConfig } from 'vitest/config';
 import type { Reporter } from 'vitest/node';
 import { programTags } from './tools/services/program-tags.mjs';
 
@@ -45,6 +45,21 @@ function outsideTests(): Reporter {
 }
 
 /**
+ * Unit specs share their worker's modules, because loading them per spec costs a third of the run time. A
+ * spec that mocks modules, or changes or measures the whole process, gets its own process.
+ */
+function unitProjects(): TestProjectConfiguration[] {
+  const isolated = ['**/*.isolated.spec.ts'];
+  return [
+    { extends: true, test: { name: 'isolated', include: isolated } },
+    {
+      extends: true,
+      test: { name: 'shared', include: ['**/*.spec.{ts,tsx}'], exclude: isolated, isolate: false },
+    },
+  ];
+}
+
+/**
  * The Vitest configuration of every project. Results are also written to `test-results/SUITE.json`, where
  * `npm test` adds them up.
  */
@@ -57,7 +72,7 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
       resolve: { conditions },
       ssr: { resolve: { conditions, externalConditions: conditions } },
       test: {
-        include: suite === 'unit' ? ['**/*.spec.{ts,tsx}'] : [`**/*.${suite}.spec.ts`],
+        ...(suite === 'unit' ? { projects: unitProjects() } : { include: [`**/*.${suite}.spec.ts`] }),
         exclude: [
           '**/node_modules/**',
           '**/dist/**',
@@ -74,9 +89,6 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
         hookTimeout: timeoutMs,
         globalSetup: [tempRoot],
         expect: { poll: { timeout: WAIT_TIMEOUT_MS } },
-        // Unit specs share their worker's modules, because loading them per spec costs a third of the run
-        // time.
-        isolate: suite !== 'unit',
         ...overrides,
         setupFiles: [waitTimeout, propertySeed, overrides.setupFiles ?? []].flat(),
       },

@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -39,4 +39,14 @@ test('the lock of a killed installation is ignored', async () => {
   writeFileSync(join(clone, '.install-lock'), '99999999');
   expect(await run()).toBe(0);
   expect(installs()).toBe('begin\nend\n');
+});
+
+test.each(['start', 'test'])('on another operating system, npm %s fails before it installs', (script) => {
+  const macOs = `data:text/javascript,Object.defineProperty(process, 'platform', { value: 'darwin' })`;
+  const args = ['--import', macOs, 'tools/run.mjs', 'node', `tools/${script}.mjs`];
+  const env = { PATH: join(clone, 'bin') };
+  const { status, stderr } = spawnSync(process.execPath, args, { cwd: clone, env, encoding: 'utf8' });
+  expect(stderr).toBe('ringwatch needs Linux, and this is darwin: use a Linux container or VM\n');
+  expect(status).toBe(1);
+  expect(existsSync(join(clone, 'installs'))).toBe(false);
 });

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
@@ -71,6 +71,10 @@ describe('affected', () => {
   test('by a change of the lint rules is not a product project', async () => {
     expect(await affectedBy('tools/tidy/main.ts')).toEqual(['tools']);
   });
+});
+
+test('every project has the name of its directory, by which `npm test -- --affected` selects it', () => {
+  for (const { path, nx } of projects) expect(nx.name).toBe(basename(path));
 });
 
 test('every program in a bench directory is a configuration of the bench target', () => {

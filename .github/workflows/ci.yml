@@ -1,5 +1,5 @@
 # The same command and the same phases as on a developer's machine: `.ci/run` on main, the affected part of it on a
-# pull request. It runs as root in a Debian image, because the test servers are fetched from Debian's packages.
+# pull request. It runs in a Debian image, because the test programs are fetched from Debian's packages.
 name: ci
 
 on:

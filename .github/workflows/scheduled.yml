@@ -16,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        phases: [static unit contracts simulation benches, e2e, mutants, reference, chaos]
+        phases: [static unit contracts simulation oldest-node benches, e2e, mutants, reference, chaos]
     container:
       image: node:20-bookworm
       # Tests mount small disks and create network namespaces.

@@ -1,10 +1,12 @@
-// The external programs of tests and benchmarks. A key is also the Vitest tag of the specs that need the program.
+// The external programs of tests and benchmarks. A key is also the Vitest tag of the specs that need the
+// program.
 //
 // commands     each command's name on PATH, and its file in the unpacked packages
 // aliases      other names of the command on PATH
 // majorMin     a command on PATH with a lower major version is ignored
-// debian       packages by Debian release. `host` is the machine's release, whose packages come with their missing
-//              dependencies. The Go programs of other releases need only libc. The first package gives the version.
+// debian       packages by Debian release. `host` is the machine's release, whose packages come with their
+//              missing dependencies. The Go programs of other releases need only libc. The first package
+//              gives the version.
 // npm          an npm package and its version
 // versionArgs  arguments that verify an unpacked command; default `--version`
 // shell        lines of the wrapper script, in which `$root` is the unpacked directory

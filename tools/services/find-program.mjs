@@ -5,13 +5,17 @@ import { delimiter, dirname, join } from 'node:path';
 import { CATALOG } from './catalog.mjs';
 import { addToCache, findCached } from './program-cache.mjs';
 
-/** Passes the reasons of missing programs to child processes as JSON, so that a failed download is not repeated. */
+/**
+ * Passes the reasons of missing programs to child processes as JSON, so that a failed download is not
+ * repeated.
+ */
 export const MISSING_VARIABLE = 'TEST_PROGRAMS_MISSING';
 const REASON_LENGTH_MAX = 300;
 
 /**
- * Returns `{ path, paths }`: the first command, and all commands by name. The commands are on this process's PATH
- * afterwards. It never throws: an unavailable program yields `{ reason }`, one line that says how to get it.
+ * Returns `{ path, paths }`: the first command, and all commands by name. The commands are on this process's
+ * PATH afterwards. It never throws: an unavailable program yields `{ reason }`, one line that says how to get
+ * it.
  */
 export async function findProgram(name) {
   const reason = JSON.parse(process.env[MISSING_VARIABLE] ?? '{}')[name];

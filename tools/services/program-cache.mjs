@@ -14,7 +14,9 @@ const run = promisify(execFile);
 const COMMAND_TIMEOUT_MS = 300_000;
 const WRAPPERS = 'wrappers';
 const LIBRARIES = `lib/${machine()}-linux-gnu`;
-/** Binaries find the private libraries of PulseAudio and systemd by an absolute path, so they are listed too. */
+/**
+ * Binaries find the private libraries of PulseAudio and systemd by an absolute path, so they are listed too.
+ */
 const LIBRARY_FOLDERS = [
   LIBRARIES,
   `usr/${LIBRARIES}`,
@@ -57,13 +59,16 @@ export async function addToCache(name, entry) {
 }
 
 async function unpackFromNpm({ npm, commands }, work, root) {
-  const flags = [`--prefix=${work}`, `--cache=${join(work, 'npm')}`, '--ignore-scripts', '--no-audit'];
-  await run('npm', ['install', ...flags, `${npm.name}@${npm.version}`], {
-    cwd: work,
-    timeout: COMMAND_TIMEOUT_MS,
-  });
-  await rename(join(work, 'node_modules', npm.name), root);
-  await mkdir(join(root, WRAPPERS));
+  const args = ['pack', `--cache=${join(work, 'npm')}`, `${npm.name}@${npm.version}`];
+  await run('npm', args, { cwd: work, timeout: COMMAND_TIMEOUT_MS });
+  await mkdir(join(root, WRAPPERS), { recursive: true });
+  await run('tar', [
+    '-xzf',
+    join(work, `${npm.name}-${npm.version}.tgz`),
+    '--strip-components=1',
+    '-C',
+    root,
+  ]);
   for (const [command, file] of Object.entries(commands))
     await symlink(join('..', file), join(root, WRAPPERS, command));
   return npm.version;

@@ -1,7 +1,7 @@
 /**
  * The role transitions that each message type may cause: figure 4 of the Raft paper, plus pre-candidates. The
- * compiler rejects a missing cell. transitions.spec.ts checks that random walks stay within the table and
- * cover all of it, and simulations use it as an invariant.
+ * compiler rejects a missing cell. transitions.isolated.spec.ts checks that random walks stay within the
+ * table and cover all of it, and simulations use it as an invariant.
  *
  * 1. A node becomes a candidate or leader only by starting a campaign or by receiving a response that it
  *    requested. Any other message can at most make it a follower.

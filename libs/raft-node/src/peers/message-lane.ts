@@ -9,7 +9,7 @@
  *    be stale by the next attempt.
  * 3. A renewed connection replaces the previous connection without reporting the peer as down.
  *
- * Tested by tcp-transport.spec.ts, peer-transport.suite.ts and tcp-renewal.spec.ts.
+ * Tested by tcp-transport.isolated.spec.ts, peer-transport.suite.ts and tcp-renewal.spec.ts.
  */
 import type { Message, NodeId } from '@ringwatch/raft';
 import { ByteWriter } from '../byte-writer.ts';

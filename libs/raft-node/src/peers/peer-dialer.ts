@@ -13,7 +13,7 @@
  *    that timed out is retried after the minimum delay.
  * 3. Exactly one event ends each state. Events from an abandoned socket are ignored.
  *
- * Tested by tcp-transport.spec.ts and tcp-hello.spec.ts.
+ * Tested by tcp-transport.isolated.spec.ts and tcp-hello.spec.ts.
  */
 import type { Socket } from 'node:net';
 import { backoffMs, Fault, type Clock, type Logger, type Random } from '@ringwatch/kernel';

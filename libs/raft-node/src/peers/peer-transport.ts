@@ -6,7 +6,7 @@
  * 2. Heartbeats, votes and their responses never queue behind entries, and entries never behind a snapshot.
  * 3. The queue to each peer is bounded. Excess messages are dropped, and the peer is reported as unreachable.
  *
- * Tested by peer-transport.suite.ts and tcp-transport.spec.ts.
+ * Tested by peer-transport.suite.ts and tcp-transport.isolated.spec.ts.
  */
 import type { Message, NodeId } from '@ringwatch/raft';
 

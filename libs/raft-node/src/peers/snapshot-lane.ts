@@ -7,7 +7,7 @@
  *    slow peer cannot fill memory and a fast peer cannot starve other work.
  * 2. `done` is called once per snapshot, after its source is closed, and never from within `send`.
  *
- * Tested by tcp-transport.spec.ts and peer-transport.suite.ts.
+ * Tested by tcp-transport.isolated.spec.ts and peer-transport.suite.ts.
  */
 import { Fault } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';

@@ -1,0 +1,84 @@
+// The phases of `npm test`. A phase has a `name` and `steps`, and is skipped if its `program` is unavailable.
+// A step has a `command`. A Vitest step also has a `suite`, the `folders` of its specs, and the path of its
+// `report`.
+import { availableParallelism } from 'node:os';
+import { CATALOG } from '../services/catalog.mjs';
+
+/** Only the first stage writes build outputs. Nx would otherwise restore them while specs run them. */
+const NX_FLAGS = ['--excludeTaskDependencies', '--output-style=static'];
+const VITEST = 'node_modules/vitest/vitest.mjs';
+/** Every worker that starts servers reserves one of 30 port blocks. */
+const CORES = Math.min(availableParallelism(), 8);
+/** Contract specs mostly wait for their servers, and some unit specs wait for sockets and processes. */
+const WORKERS = { unit: CORES + 1, contract: 3, simulation: 2 };
+/**
+ * The store and the codecs depend on details of `Buffer` and of native modules that differ between Node
+ * versions.
+ */
+const OLDEST_NODE_FOLDERS = ['libs/metrics-store', 'libs/metrics', 'libs/samples'];
+const [OLDEST_NODE] = Object.keys(CATALOG['oldest-node'].commands);
+const BENCHES = [
+  'hash-ring 20000',
+  'block 20',
+  'chunk 20',
+  'wal 20 8',
+  'ingest 10 1 transport,memory,embedded,round-trip',
+  'peer-transport 50 1',
+  'raft-core 20000',
+  'beside-etcd 300 1 stream',
+];
+
+/** It runs first, whichever phases are selected. */
+export const BUILD = commandPhase('build', ['node', 'tools/build.mjs']);
+
+/** Returns stages, which run in sequence. A stage has lanes of phases, and its lanes run concurrently. */
+export function planStages({ nxScope, folders, e2eFolders }, isFull) {
+  const nx = (...targets) => ['nx', ...nxScope, '-t', ...targets, ...NX_FLAGS];
+  const unit = { name: 'unit', steps: vitestSteps('unit', folders) };
+  const contracts = { name: 'contracts', steps: vitestSteps('contract', folders) };
+  const simulation = { name: 'simulation', steps: vitestSteps('simulation', folders) };
+  const benches = BENCHES.map((args) => ['node', 'tools/bench.mjs', '--no-build', ...args.split(' ')]);
+  const fullOnly = [
+    commandPhase('benches', ...benches),
+    commandPhase('mutants', nx('mutants', 'soak-mutants')),
+    commandPhase('reference', ['nx', 'run', 'e2e:reference', '--excludeTaskDependencies']),
+    commandPhase('chaos', ['nx', 'run', 'e2e:chaos', '--excludeTaskDependencies']),
+  ];
+  return [
+    [[commandPhase('static', ['nx', 'run', 'tools:lint'], nx('typecheck'))]],
+    // Both phases of the second lane use the same keys of the shared Redis.
+    [
+      [unit, simulation],
+      [contracts, oldestNodePhase(folders)],
+    ],
+    [[{ name: 'e2e', steps: e2eSteps(e2eFolders) }]],
+    [isFull ? fullOnly : []],
+  ];
+}
+
+function commandPhase(name, ...commands) {
+  return { name, steps: commands.map((command) => ({ command })) };
+}
+
+function oldestNodePhase(folders) {
+  const selected = OLDEST_NODE_FOLDERS.filter((folder) => folders.includes(folder));
+  const steps = ['unit', 'contract'].flatMap((suite) => vitestSteps(suite, selected, OLDEST_NODE));
+  return { name: 'oldest-node', program: 'oldest-node', steps };
+}
+
+/** All projects share one Vitest run. */
+function vitestSteps(suite, folders, node = 'node') {
+  if (folders.length === 0) return [];
+  const report = `test-results/${suite}.${node}.json`;
+  const flags = [`--mode=${suite}`, `--maxWorkers=${WORKERS[suite]}`, `--outputFile.json=${report}`];
+  const filters = folders.map((folder) => `${folder}/`);
+  return [{ suite, folders, report, command: [node, VITEST, 'run', ...flags, ...filters] }];
+}
+
+/** All subjects share one Vitest run, which overlaps their waiting times. */
+function e2eSteps(e2eFolders) {
+  if (e2eFolders.length === 0) return [];
+  const command = ['nx', 'run', 'e2e:e2e', ...NX_FLAGS, '--', ...e2eFolders.map((folder) => `${folder}/`)];
+  const folders = e2eFolders.map((folder) => `apps/e2e/${folder}`);
+  return [{ suite: 'e2e', folders, report: 'apps/e2e/test-results/e2e.json', command }];
+}

@@ -1,0 +1,24 @@
+// Selects the projects that a run tests. Paths are relative to the workspace, which is the working directory.
+import { execFileSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
+import { basename } from 'node:path';
+import { affectedSubjects } from '../e2e-subjects.mjs';
+
+/** Returns all projects, or the projects that differ from the commit `base` and their dependents. */
+export function selectScope(base) {
+  const projects = ['libs', 'apps'].flatMap((group) => readdirSync(group).map((name) => `${group}/${name}`));
+  const folders = [...projects, 'tools'];
+  if (base === undefined) return { nxScope: ['run-many'], folders, e2eFolders: ['src'] };
+  const affected = JSON.parse(read('nx', 'show', 'projects', '--affected', `--base=${base}`, '--json'));
+  const changed =
+    read('git', 'diff', '--name-only', base) + read('git', 'ls-files', '-o', '--exclude-standard');
+  return {
+    nxScope: ['affected', `--base=${base}`],
+    folders: folders.filter((folder) => affected.includes(basename(folder))),
+    e2eFolders: affectedSubjects(affected, changed.split('\n')).map((subject) => `src/${subject}`),
+  };
+}
+
+function read(program, ...args) {
+  return execFileSync(program, args, { encoding: 'utf8' });
+}

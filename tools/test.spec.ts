@@ -1,0 +1,96 @@
+/** Runs tools/test.mjs with the real Vitest, in a workspace that has only the specs of each test. */
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { beforeEach, describe, expect, test } from 'vitest';
+
+const root = dirname(import.meta.dirname);
+const PASSES = "test('passes', () => {});";
+const isSource = (path: string): boolean => !/(\.spec\.ts|node_modules)$/.test(path);
+let workspace: string;
+
+beforeEach(() => {
+  workspace = mkdtempSync(join(tmpdir(), 'ringwatch-workspace-'));
+  for (const path of ['tools', 'package.json', 'vitest.config.ts', 'vitest.shared.ts'])
+    cpSync(join(root, path), join(workspace, path), { recursive: true, filter: isSource });
+  for (const folder of ['libs', 'apps', 'bin', 'node_modules']) mkdirSync(join(workspace, folder));
+  for (const path of ['node_modules/vitest', 'node_modules/fast-check'])
+    symlinkSync(join(root, path), join(workspace, path));
+  symlinkSync(process.execPath, join(workspace, 'bin', 'node'));
+  writeFileSync(join(workspace, 'tools/build.mjs'), '');
+});
+
+function addSpec(project: string, ...lines: string[]): void {
+  const folder = join(workspace, 'libs', project);
+  mkdirSync(folder);
+  writeFileSync(
+    join(folder, 'one.contract.spec.ts'),
+    ["import { test } from 'vitest';", ...lines].join('\n'),
+  );
+}
+
+/** Runs a phase with only `node` on PATH. */
+function runTests(phase: string, variables = {}): { status: number | null; lines: string[] } {
+  const env = { PATH: join(workspace, 'bin'), TMPDIR: tmpdir(), ...variables };
+  const { status, stdout } = spawnSync('node', ['tools/test.mjs', phase], {
+    cwd: workspace,
+    env,
+    encoding: 'utf8',
+  });
+  return { status, lines: stdout.trimEnd().split('\n') };
+}
+
+test('a crashed worker fails the run, is not rerun, and does not hide another failure', () => {
+  addSpec(
+    'a',
+    "import { appendFileSync } from 'node:fs';",
+    "appendFileSync('attempts', 'once');",
+    "test('crashes', () => void process.kill(process.pid, 'SIGSEGV'));",
+  );
+  addSpec('b', "throw new Error('b is broken');");
+  const { status, lines } = runTests('contracts');
+  expect(status).toBe(1);
+  expect(lines).toContainEqual(expect.stringMatching(/^FAILED contracts: .* outside of tests$/));
+  expect(lines).toContain('FAILED contracts: libs/b/one.contract.spec.ts: b is broken');
+  expect(readFileSync(join(workspace, 'attempts'), 'utf8')).toBe('once');
+});
+
+test('a suite that ends without a report fails the run, even after a run that passed', () => {
+  addSpec('a', PASSES);
+  expect(runTests('contracts').status).toBe(0);
+  writeFileSync(join(workspace, 'vitest.config.ts'), 'process.exit(0);');
+  const { status, lines } = runTests('contracts');
+  expect(status).toBe(1);
+  expect(lines.at(-1)).toBe('1 passed, 1 failed');
+});
+
+describe('a missing program', () => {
+  const REASON = 'gxx is unavailable (not on PATH): install g++ 12 or later, and put g++ on PATH';
+
+  beforeEach(() => {
+    addSpec(
+      'a',
+      PASSES,
+      "test('compiles', { tags: ['gxx'] }, () => {});",
+      "test('is slow', { tags: ['full'] }, () => {});",
+    );
+  });
+
+  test('skips its tests with one line, and tests of the full suite do not count as skipped', () => {
+    const { status, lines } = runTests('contracts');
+    expect(status).toBe(0);
+    expect(lines.filter((line) => line.includes('g++'))).toEqual([`SKIPPED ${REASON}`]);
+    expect(lines.slice(-2)).toEqual(['1 skipped', '2 passed, 0 failed']);
+  });
+
+  test('fails the run in CI', () => {
+    const { status, lines } = runTests('contracts', { CI: 'true' });
+    expect(status).toBe(1);
+    expect(lines).toContain(`FAILED programs: ${REASON}`);
+  });
+
+  test('does not fail a phase that does not need it', () => {
+    expect(runTests('simulation', { CI: 'true' }).status).toBe(0);
+  });
+});

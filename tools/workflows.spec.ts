@@ -1,0 +1,39 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { planStages } from './test-run/phases.mjs';
+
+interface Job {
+  readonly 'timeout-minutes': number;
+  readonly container: string | { readonly image: string };
+  readonly strategy?: { readonly matrix: { readonly phases: readonly string[] } };
+  readonly steps: readonly { readonly if?: string; readonly run?: string }[];
+}
+
+/** The limit for `npm test` on two cores. */
+const SUITE_MINUTES_MAX = 15;
+
+function readJob(workflow: string, name: string): Job {
+  const text = readFileSync(new URL(`../.github/workflows/${workflow}.yml`, import.meta.url), 'utf8');
+  return parse(text).jobs[name];
+}
+
+const push = readJob('ci', 'test');
+const full = readJob('scheduled', 'full');
+
+test('a push runs the whole suite, with time for a runner that is three times slower', () => {
+  expect(push.steps.find((step) => step.if === "github.event_name == 'push'")?.run).toBe('.ci/run');
+  expect(push['timeout-minutes']).toBeGreaterThanOrEqual(3 * SUITE_MINUTES_MAX);
+});
+
+test('the suites run on Debian 12, which has clang 14', () => {
+  for (const { container } of [push, full])
+    expect(typeof container === 'string' ? container : container.image).toMatch(/-bookworm$/);
+});
+
+test('the scheduled workflow runs every phase of the full suite once', () => {
+  const stages: { name: string }[][][] = planStages({ nxScope: [], folders: [], e2eFolders: [] }, true);
+  const phases = stages.flat(2).map(({ name }) => name);
+  const scheduled = full.strategy?.matrix.phases.flatMap((part) => part.split(' '));
+  expect(scheduled?.toSorted()).toEqual(phases.toSorted());
+});
