@@ -111,6 +111,6 @@ test.each<[string, Compile]>([
     'lines are counted from 0',
     rethrowing(({ position }) => new TemplateError({ ...position, line: position.line - 1 }, 'planted')),
   ],
-])('the fuzzer finds a planted bug: %s', (_, compile) => {
+])('the fuzzer finds a planted bug: %s', { tags: ['full'] }, (_, compile) => {
   expect(firstFailure(compile)).toMatch(/^seed \d+/);
 });

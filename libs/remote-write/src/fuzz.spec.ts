@@ -105,7 +105,7 @@ test.each<PlantedBug>([
   ['proto-reader.ts', 'bits >>> 4', 'bits >>> 3'],
   ['snappy.ts', 'offset < 4', 'offset < 1'],
   ['snappy.ts', 'offset > to || ', ''],
-])('the fuzzer finds a bug in %s at %s', async (...bug) => {
+])('the fuzzer finds a bug in %s at %s', { tags: ['full'] }, async (...bug) => {
   const planted = await importWithBug<typeof import('./index.ts')>(new URL('.', import.meta.url), bug);
   const parameters = { seed: 1, numRuns: 5_000, endOnFailure: true };
   expect(() => fuzz(planted.WriteDecoder, parameters)).toThrow('Property failed');

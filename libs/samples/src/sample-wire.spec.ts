@@ -91,7 +91,7 @@ test.each<PlantedBug>([
   ['sample-wire.ts', 'length > this.left', 'length > this.left + 1'],
   ['check-keys.ts', 'name <= previous', "name === ''"],
   ['check-keys.ts', ']+)"', ']*)"'],
-])('the fuzzer finds a bug in %s at %s', async (...bug) => {
+])('the fuzzer finds a bug in %s at %s', { tags: ['full'] }, async (...bug) => {
   const planted = await importWithBug<typeof wire>(new URL('.', import.meta.url), bug);
   expect(() => fuzz(planted, { seed: 1, numRuns: 20_000, endOnFailure: true })).toThrow('Property failed');
 });

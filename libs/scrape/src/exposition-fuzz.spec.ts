@@ -106,6 +106,6 @@ test.each<PlantedBug>([
   ['an unknown escape is not kept', 'includes(char) ? pair :', 'includes(char) ? pair : char ||'],
   ['a missing "# EOF" is accepted', "format === 'openmetrics' && !isEnded", 'false'],
   ['a value is not checked', 'if (value === undefined)', 'if (false)'],
-])('the fuzzer finds a planted bug: %s', (...bug) => {
+])('the fuzzer finds a planted bug: %s', { tags: ['full'] }, (...bug) => {
   expect(fuzz(loadWithBug('exposition.ts', bug, { Fault, parseSeriesKey }) as Parser)).toMatch(/^seed/);
 });

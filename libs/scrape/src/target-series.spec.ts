@@ -102,7 +102,7 @@ test.each<PlantedBug>([
   ['markers are repeated', 'this.#live = live;', 'this.#live = new Set([...this.#live, ...live]);'],
   ['a sample with a timestamp gets a marker', 'if (entry.timeMs === undefined)', 'if (true)'],
   ['the last markers collide with the last scrape', 'this.#lastMs + 1', 'this.#lastMs'],
-])('the model finds a planted bug: %s', async (...bug) => {
+])('the model finds a planted bug: %s', { tags: ['full'] }, async (...bug) => {
   const imports = { Fault, formatSeriesKey, HostSamples, parseExposition, parseSeries, storedSeriesKey };
   const planted = loadWithBug('target-series.ts', bug, imports) as { TargetSeries: typeof TargetSeries };
   expect(await findWrongStaleness(planted.TargetSeries)).toBeDefined();

@@ -82,7 +82,7 @@ test.each<[string, Parse]>([
     (bytes) => new Map([...parse(bytes)].map(([k, v]) => [k, Number.isNaN(v) ? 1 / 0 : v])),
   ],
   ['invalid UTF-8 throws', (bytes) => (new TextDecoder('utf8', { fatal: true }).decode(bytes), parse(bytes))],
-])('the fuzzer finds a planted bug: %s', (_, parser) => {
+])('the fuzzer finds a planted bug: %s', { tags: ['full'] }, (_, parser) => {
   expect(() => fuzz(parser)).toThrow('Property failed');
 });
 

@@ -125,7 +125,7 @@ test.each<[string, (query: Query) => Partial<Query>]>([
   ['partial', () => ({ bytesOf: () => 1 })],
   ['cancelled by another caller', ({ run, signal }) => ({ run: () => run(signal) })],
   ['a call outlives its callers', ({ run }) => ({ run: () => run(new AbortController().signal) })],
-])('the model finds a planted bug: %s', async (violation, change) => {
+])('the model finds a planted bug: %s', { tags: ['full'] }, async (violation, change) => {
   const violations: string[] = [];
   for (let seed = 0; seed < 20 && !violations.includes(violation); seed++) {
     const model = new Model(seed);

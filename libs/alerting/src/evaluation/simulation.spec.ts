@@ -1,12 +1,13 @@
 import { ControlState } from '@ringwatch/cluster';
 import { afterEach, expect, test, vi } from 'vitest';
+import { seedList } from '../../../../tools/services/seeds.mjs';
 import type { AlertNotice } from '../rule.ts';
 import { ControlReplica } from './control-model.suite.ts';
 import type { EvaluatorOptions } from './leader-term.ts';
 import { AlertSimulation } from './simulation.suite.ts';
 
 /** `ALERT_SEEDS=500` runs a longer search. */
-const SEEDS = Array.from({ length: Number(process.env['ALERT_SEEDS'] ?? 12) }, (_, i) => i + 1);
+const SEEDS = seedList('ALERT_SEEDS', { quick: 4, full: 50 });
 const TIMEOUT = { timeout: 120_000 };
 
 afterEach(() => void vi.restoreAllMocks());
@@ -46,12 +47,16 @@ const BUGS: Record<string, (options: EvaluatorOptions) => Partial<EvaluatorOptio
   },
 };
 
-test.each(Object.entries(BUGS))('the simulation finds a planted bug: %s', TIMEOUT, async (_, plant) => {
-  let violations: readonly string[] = [];
-  for (let seed = 1; seed <= 12 && violations.length === 0; seed++) {
-    const simulation = new AlertSimulation(seed);
-    simulation.rewire = (options) => ({ ...options, ...plant(options) });
-    ({ violations } = await simulation.run());
-  }
-  expect(violations).not.toEqual([]);
-});
+test.each(Object.entries(BUGS))(
+  'the simulation finds a planted bug: %s',
+  { ...TIMEOUT, tags: ['full'] },
+  async (_, plant) => {
+    let violations: readonly string[] = [];
+    for (let seed = 1; seed <= 12 && violations.length === 0; seed++) {
+      const simulation = new AlertSimulation(seed);
+      simulation.rewire = (options) => ({ ...options, ...plant(options) });
+      ({ violations } = await simulation.run());
+    }
+    expect(violations).not.toEqual([]);
+  },
+);

@@ -134,11 +134,11 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8])(
 
 test.each(Object.entries(BUGS))(
   'the model finds the planted bug: %s',
+  { tags: ['full'], timeout: 240_000 },
   async (_, plant) => {
     let violations: readonly string[] = [];
     for (let seed = 1; seed <= 60 && violations.length === 0; seed++)
       violations = await violationsOf(seed, plant);
     expect(violations).not.toEqual([]);
   },
-  240_000,
 );

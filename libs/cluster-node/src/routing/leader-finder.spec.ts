@@ -153,7 +153,11 @@ const BUGS: Readonly<Record<string, readonly [plant: () => unknown, symptom: Reg
 };
 const run = Reflect.get(LeaderFinder.prototype, 'run');
 
-test.each(Object.entries(BUGS))('the model test finds a planted bug: %s', async (_, [plant, symptom]) => {
-  plant();
-  await expect(simulateAll()).rejects.toThrow(symptom);
-});
+test.each(Object.entries(BUGS))(
+  'the model test finds a planted bug: %s',
+  { tags: ['full'] },
+  async (_, [plant, symptom]) => {
+    plant();
+    await expect(simulateAll()).rejects.toThrow(symptom);
+  },
+);

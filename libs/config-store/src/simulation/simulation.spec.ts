@@ -15,6 +15,7 @@
  */
 import { EmbeddedConsul, type KvOperation } from '@ringwatch/consul-client';
 import { afterEach, expect, test, vi } from 'vitest';
+import { seedList } from '../../../../tools/services/seeds.mjs';
 import { DocumentTable } from '../document-table.ts';
 import { HISTORY_PREFIX } from '../layout.ts';
 import { CopyView } from '../read/copy-view.ts';
@@ -25,7 +26,7 @@ import { backUp } from './network.suite.ts';
 import { simulate } from './simulate.suite.ts';
 import { World } from './world.suite.ts';
 
-const SEEDS = Array.from({ length: Number(process.env.CONFIG_SEEDS ?? 8) }, (_, at) => at + 1);
+const SEEDS = seedList('CONFIG_SEEDS', { quick: 3, full: 32 });
 const PLANTED_SEEDS_MAX = 40;
 const TIMEOUT_MS = 180_000;
 
@@ -139,7 +140,7 @@ const PLANTED_BUGS: readonly { bug: string; violation: RegExp; plant: () => unkn
 
 test.each(PLANTED_BUGS)(
   'the simulation finds that $bug',
-  { timeout: TIMEOUT_MS },
+  { tags: ['full'], timeout: TIMEOUT_MS },
   async ({ violation, plant }) => {
     plant();
     const found: string[] = [];

@@ -127,7 +127,7 @@ describe('fuzzing against JSON.parse', () => {
     expect(limitsFail(findExceededLimit)).toBe(false);
   });
 
-  test('the fuzzers find planted bugs', { timeout: 60_000 }, () => {
+  test('the fuzzers find planted bugs', { tags: ['full'], timeout: 60_000 }, () => {
     const allowsTrailingComma = (text: string) => findSyntaxError(text.replace(/,\s*\]/, ']'));
     const allowsFormFeed = (text: string) => findSyntaxError(text.replaceAll('\f', ' '));
     expect([allowsTrailingComma, allowsFormFeed].map(syntaxFails)).toEqual([true, true]);

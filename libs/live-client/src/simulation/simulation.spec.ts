@@ -1,10 +1,11 @@
 /** `LIVE_SEEDS` sets the number of seeds, and `LIVE_SEED` the first one. */
 import { DatagramSender, ReplayBuffer } from '@ringwatch/live/internal';
 import { afterEach, expect, test, vi } from 'vitest';
+import { seedCount } from '../../../../tools/services/seeds.mjs';
 import { DeliveredReports } from '../delivered-reports.ts';
 import { simulate, type Profile } from './simulate.suite.ts';
 
-const SEEDS = Number(process.env['LIVE_SEEDS'] ?? 15);
+const SEEDS = seedCount('LIVE_SEEDS', { quick: 6, full: 60 });
 const FIRST_SEED = Number(process.env['LIVE_SEED'] ?? 1);
 const TIMEOUT_MS = 120_000 + 5_000 * SEEDS;
 /** A planted bug must be found within this many seeds. */
@@ -69,7 +70,7 @@ test.each<[string, () => unknown, RegExp]>([
   ],
   ['skipped reports are not counted over QUIC', () => omitField('skipped'), /unannounced gap/],
   ['deletions are not sent over QUIC', () => omitField('forgotten'), /deleted reports/],
-])('the simulation finds a planted bug: %s', async (_, plant, symptom) => {
+])('the simulation finds a planted bug: %s', { tags: ['full'] }, async (_, plant, symptom) => {
   plant();
   await expect(runSeeds('all', 1, HUNT_SEEDS)).rejects.toThrow(symptom);
 });

@@ -2,6 +2,7 @@
 import { randomBelow, type Random } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { afterEach, expect, test, vi } from 'vitest';
+import { seedCount } from '../../../../tools/services/seeds.mjs';
 import type { ServerFrame } from '../frame.ts';
 import { FrameOrder } from './frame-order.ts';
 import { Link, report, update } from './link.suite.ts';
@@ -9,7 +10,7 @@ import * as routes from './route.ts';
 import { DatagramSender } from './sender.ts';
 import * as wire from './wire.ts';
 
-const SEEDS = Number(process.env['DATAGRAM_SEEDS'] ?? 150);
+const SEEDS = seedCount('DATAGRAM_SEEDS', { quick: 50, full: 600 });
 const STEPS = 120;
 
 type Corrupt = (bytes: Uint8Array) => Uint8Array;
@@ -190,11 +191,7 @@ test.each<[string, () => unknown, () => unknown, RegExp]>([
     fuzzCorrupt,
     /RangeError/,
   ],
-])(
-  'the fuzzer finds a planted bug: %s',
-  (_, plant, fuzz, symptom) => {
-    plant();
-    expect(fuzz).toThrow(symptom);
-  },
-  120_000,
-);
+])('the fuzzer finds a planted bug: %s', { tags: ['full'], timeout: 120_000 }, (_, plant, fuzz, symptom) => {
+  plant();
+  expect(fuzz).toThrow(symptom);
+});

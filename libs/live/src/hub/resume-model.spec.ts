@@ -175,7 +175,7 @@ test.each<[string, () => unknown]>([
     'a replay that drops reports',
     () => vi.spyOn(LiveChannel.prototype, 'project').mockReturnValue(undefined),
   ],
-])('the model finds a planted bug: %s', async (_title, plant) => {
+])('the model finds a planted bug: %s', { tags: ['full'] }, async (_title, plant) => {
   plant();
   const simulateAll = async (): Promise<void> => {
     for (const seed of SEEDS) await simulate(seed);

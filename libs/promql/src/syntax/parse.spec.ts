@@ -156,7 +156,7 @@ describe('fuzzing', () => {
     ],
     ['the sign of an offset is lost', parse, (tree) => format(tree).replaceAll('offset -', 'offset ')],
     ['`without` is printed as `by`', parse, (tree) => format(tree).replaceAll('without', 'by')],
-  ])('it finds the planted bug: %s', async (_, parseText, formatTree) => {
+  ])('it finds the planted bug: %s', { tags: ['full'] }, async (_, parseText, formatTree) => {
     await expect(fuzz(parseText, formatTree, 2_000)).rejects.toThrow('Property failed');
   });
 });

@@ -1,11 +1,12 @@
 import { PartitionState } from '@ringwatch/partition';
 import { afterEach, expect, test, vi } from 'vitest';
+import { seedCount } from '../../../../tools/services/seeds.mjs';
 import type { PartitionReader } from '../port/partition-reader.ts';
 import type { RevisionsBatch } from '../port/revision-reads.ts';
 import { CacheModel } from './cache-model.suite.ts';
 import { RangePlan } from './range-plan.ts';
 
-const SEEDS = Number(process.env['CACHE_MODEL_SEEDS'] ?? 5);
+const SEEDS = seedCount('CACHE_MODEL_SEEDS', { quick: 2, full: 20 });
 const OPERATIONS = 40;
 const TIMEOUT = { timeout: 120_000 + SEEDS * 5_000 };
 
@@ -62,13 +63,17 @@ const BUGS: Record<string, (model: CacheModel) => void> = {
   },
 };
 
-test.each(Object.entries(BUGS))('the model finds a planted bug: %s', TIMEOUT, async (_, plant) => {
-  let failure: string | undefined;
-  for (let seed = 0; seed < 40 && failure === undefined; seed++) {
-    vi.restoreAllMocks();
-    const model = new CacheModel(seed, 'shared');
-    plant(model);
-    failure = await model.run(OPERATIONS);
-  }
-  expect(failure).toBeDefined();
-});
+test.each(Object.entries(BUGS))(
+  'the model finds a planted bug: %s',
+  { ...TIMEOUT, tags: ['full'] },
+  async (_, plant) => {
+    let failure: string | undefined;
+    for (let seed = 0; seed < 40 && failure === undefined; seed++) {
+      vi.restoreAllMocks();
+      const model = new CacheModel(seed, 'shared');
+      plant(model);
+      failure = await model.run(OPERATIONS);
+    }
+    expect(failure).toBeDefined();
+  },
+);

@@ -177,7 +177,7 @@ test.each<[string, (host: ScanBatch['hosts'][number]) => ScanBatch['hosts'][numb
     (host) => ({ ...host, runs: host.runs.map((run) => ({ ...run, rank: 0 })) }),
   ],
   ['the store is cut off too early', (host) => ({ ...host, storeEnd: host.storeEnd - 1 })],
-])('the comparison with whole reports finds the planted bug: %s', async (_, plant) => {
+])('the comparison with whole reports finds the planted bug: %s', { tags: ['full'] }, async (_, plant) => {
   const bench = new QueryBench('shared');
   const reader = {
     async *read(...args: Parameters<PartitionReader['read']>) {

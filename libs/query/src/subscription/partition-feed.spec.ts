@@ -104,7 +104,7 @@ test('every report arrives once and in order', TIMEOUT, async () => {
 test.for<[string, number]>([
   ['a relay resumes one entry late', 1],
   ['a relay resumes one entry early', -1],
-])('the simulation finds the planted bug: %s', TIMEOUT, async ([, offset]) => {
+])('the simulation finds the planted bug: %s', { ...TIMEOUT, tags: ['full'] }, async ([, offset]) => {
   const tamper = (cursor: Cursor) => ({
     ...cursor,
     fromIndex: cursor.fromIndex && cursor.fromIndex + offset,

@@ -1,8 +1,9 @@
 import { systemClock } from '@ringwatch/kernel/system';
 import { expect, test } from 'vitest';
+import { seedList } from '../../../../tools/services/seeds.mjs';
 import { simulateCluster } from './simulate-cluster.ts';
 
-const SEEDS = Array.from({ length: 8 }, (_, i) => i + 1);
+const SEEDS = seedList('CLUSTER_SEEDS', { quick: 4, full: 32 });
 
 test.each(SEEDS)(
   'the cluster invariants hold while brokers join, leave and move partitions, seed %i',

@@ -1,8 +1,9 @@
 import { systemClock } from '@ringwatch/kernel/system';
 import { expect, test } from 'vitest';
+import { seedList } from '../../../../tools/services/seeds.mjs';
 import { simulateRaft, type SimulationCounters, type SimulationResult } from './simulate-raft.ts';
 
-const SEEDS = Array.from({ length: 25 }, (_, i) => i + 1);
+const SEEDS = seedList('RAFT_SEEDS', { quick: 10, full: 100 });
 const results: SimulationResult[] = [];
 
 test.each(SEEDS)('the Raft invariants hold under every kind of fault, seed %i', (seed) => {

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
+import { seedList } from '../../../../tools/services/seeds.mjs';
 import { simulateReplica } from './simulate-replica.ts';
 
-const SEEDS = Array.from({ length: 8 }, (_, i) => i + 1);
+const SEEDS = seedList('REPLICA_SEEDS', { quick: 2, full: 32 });
 
 test.each(SEEDS)('the replica invariants hold, seed %i', async (seed) => {
   const { violation, counters } = await simulateReplica({ seed });

@@ -1,0 +1,13 @@
+/**
+ * Returns the number in the environment variable, or else the number for `npm test` or `npm run test:full`.
+ */
+export function seedCount(variable, { quick, full }) {
+  const count = Number(process.env[variable] ?? (process.env.FULL_TESTS === 'true' ? full : quick));
+  if (Number.isInteger(count) && count > 0) return count;
+  throw new Error(`cannot select seeds: ${variable} is "${process.env[variable]}"; set a positive integer`);
+}
+
+/** Returns the seeds from 1 to {@link seedCount}. */
+export function seedList(variable, counts) {
+  return Array.from({ length: seedCount(variable, counts) }, (_, i) => i + 1);
+}
