@@ -5,7 +5,8 @@ import { CATALOG } from './catalog.mjs';
 import { findProgram, MISSING_VARIABLE } from './find-program.mjs';
 
 const IGNORED_FOLDERS = /^(\..*|node_modules|dist|bundle|out-tsc)$/;
-const DECLARATIONS = /@module-tag \S+|\btags: \[[^\]]*\]|\btestServer\('\w+'\)/g;
+/** A list of tags may be inline or a constant of the spec. */
+const DECLARATIONS = /@module-tag \S+|(\btags:|\bconst [A-Z_]+ =) \[[^\]]*\]|\btestServer\('\w+'\)/g;
 
 /** Returns the programs that the files `*.SUITE.spec.ts` below `folder` name in a tag or in `testServer`. */
 export function neededPrograms(folder, suite) {
