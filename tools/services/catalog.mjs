@@ -8,7 +8,7 @@
 //              missing dependencies. The Go programs of other releases need only libc. The first package
 //              gives the version.
 // npm          an npm package and its version
-// versionArgs  arguments that verify an unpacked command; default `--version`
+// checkArgs    arguments that verify an unpacked command; default `--version`
 // shell        lines of the wrapper script, in which `$root` is the unpacked directory
 // files        extra files of that directory
 // relocate     an absolute path in the binary that is made relative to that directory
@@ -105,13 +105,15 @@ export const CATALOG = {
     commands: { 'systemd-analyze': 'usr/bin/systemd-analyze' },
     debian: { host: ['systemd', 'libsystemd-shared'] },
     shell: ['export SYSTEMD_UNIT_PATH="$root/lib/systemd/system:$root/usr/lib/systemd/system"'],
+    // It fails for an ordinary user if the machine has no /run/systemd.
+    checkArgs: ['verify', '--man=no', 'paths.target'],
     remedy: 'install systemd',
   },
   // Debian 12's kubectl and docker-compose are too old for the deployment files.
   kubectl: {
     commands: { kubectl: 'usr/bin/kubectl' },
     debian: { trixie: ['kubectl'] },
-    versionArgs: ['version', '--client'],
+    checkArgs: ['version', '--client'],
     remedy: 'install kubectl',
   },
   compose: {
