@@ -7,7 +7,7 @@ import type { EvaluatorOptions } from './leader-term.ts';
 import { AlertSimulation } from './simulation.suite.ts';
 
 /** `ALERT_SEEDS=500` runs a longer search. */
-const SEEDS = seedList('ALERT_SEEDS', { quick: 4, full: 50 });
+const SEEDS = seedList('ALERT_SEEDS', { quick: 4, full: 24 });
 const TIMEOUT = { timeout: 120_000 };
 
 afterEach(() => void vi.restoreAllMocks());

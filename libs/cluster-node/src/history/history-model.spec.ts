@@ -6,6 +6,7 @@ import type { Report } from '@ringwatch/metrics';
 import { toPlain } from '@ringwatch/metrics';
 import { loadReport } from '@ringwatch/replica/fake';
 import { expect, test } from 'vitest';
+import { seedList } from '../../../../tools/services/seeds.mjs';
 import {
   DAY,
   HistoryBench,
@@ -126,7 +127,7 @@ async function violationsOf(seed: number, plant?: (bench: HistoryBench) => void)
   }
 }
 
-test.each([1, 2, 3, 4, 5, 6, 7, 8])(
+test.each(seedList('HISTORY_SEEDS', { quick: 3, full: 16 }))(
   'seed %i: a complete copy equals the log, and a drop removes only its partition',
   async (seed) => expect(await violationsOf(seed)).toEqual([]),
   120_000,

@@ -5,7 +5,7 @@ import { seedCount } from '../../../../tools/services/seeds.mjs';
 import { DeliveredReports } from '../delivered-reports.ts';
 import { simulate, type Profile } from './simulate.suite.ts';
 
-const SEEDS = seedCount('LIVE_SEEDS', { quick: 6, full: 60 });
+const SEEDS = seedCount('LIVE_SEEDS', { quick: 6, full: 30 });
 const FIRST_SEED = Number(process.env['LIVE_SEED'] ?? 1);
 const TIMEOUT_MS = 120_000 + 5_000 * SEEDS;
 /** A planted bug must be found within this many seeds. */

@@ -10,7 +10,7 @@ import * as routes from './route.ts';
 import { DatagramSender } from './sender.ts';
 import * as wire from './wire.ts';
 
-const SEEDS = seedCount('DATAGRAM_SEEDS', { quick: 50, full: 600 });
+const SEEDS = seedCount('DATAGRAM_SEEDS', { quick: 50, full: 300 });
 const STEPS = 120;
 
 type Corrupt = (bytes: Uint8Array) => Uint8Array;

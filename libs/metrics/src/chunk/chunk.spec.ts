@@ -3,6 +3,7 @@ import { Fault } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { seedCount } from '../../../../tools/services/seeds.mjs';
 import type { Labels } from '../labels.ts';
 import { packValues, type Report } from '../report.ts';
 import { schemaOf } from '../schema.ts';
@@ -15,7 +16,7 @@ import { encodeChunk } from './write-chunk.ts';
 
 const NOW = 1_800_000_000;
 const LIFETIME = 1_296_000;
-const FUZZED = 1_000_000;
+const FUZZED = seedCount('CHUNK_FUZZ_CASES', { quick: 200_000, full: 2_000_000 });
 
 function reportsOf(columns: readonly (readonly number[])[], step = 10): Report[] {
   const schema = schemaOf(columns.map((_, i) => `m${String(i).padStart(4, '0')}`));

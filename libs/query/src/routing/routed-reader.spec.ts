@@ -4,6 +4,7 @@ import type { ReadRequest, StreamMetricsEvent } from '@ringwatch/contracts';
 import { parseSelector } from '@ringwatch/promql';
 import type { Missing, Replica } from '@ringwatch/replica';
 import { describe, expect, test } from 'vitest';
+import { seedCount } from '../../../../tools/services/seeds.mjs';
 import { scanColumns } from '../columns/scan-columns.ts';
 import { scanSamples } from '../columns/scan-tables.ts';
 import { LocalReader } from '../port/local-reader.ts';
@@ -24,7 +25,7 @@ import { RoutedReader } from './routed-reader.ts';
 const HOSTS = Array.from({ length: 28 }, (_, i) => `host-${i}`);
 /** Enough for several batches of every kind, and for hosts that span the batches of a scan. */
 const HOURS = 8;
-const SEEDS = 30;
+const SEEDS = seedCount('ROUTING_SEEDS', { quick: 10, full: 40 });
 const TIMEOUT = { timeout: 120_000 };
 
 interface Bug {

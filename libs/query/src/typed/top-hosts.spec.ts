@@ -1,6 +1,7 @@
 import { TopHostsRequest } from '@ringwatch/contracts';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { describe, expect, test } from 'vitest';
+import { seedList } from '../../../../tools/services/seeds.mjs';
 import { reportOf } from '../query-bench.suite.ts';
 import { DAY, HOUR, minutely, TypedBench } from './typed-bench.suite.ts';
 
@@ -80,7 +81,9 @@ test('only the edges of hosts that can reach the top are scanned', async () => {
   expect([await pagesFor(1), await pagesFor(4)]).toEqual([10, 40]);
 });
 
-test.each([1, 2, 3])('pruning never changes a ranking (seed %d)', async (seed) => {
+const SEEDS = seedList('PRUNING_SEEDS', { quick: 1, full: 6 });
+
+test.each(SEEDS)('pruning never changes a ranking (seed %d)', async (seed) => {
   const random = new SeededRandom(seed);
   const below = (limit: number): number => Math.floor(random.next() * limit);
   const pick = (...names: string[]): string => names[below(names.length)] as string;

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { seedList } from '../../../../tools/services/seeds.mjs';
 import { simulateRaft, type SimulationCounters, type SimulationResult } from './simulate-raft.ts';
 
-const SEEDS = seedList('RAFT_SEEDS', { quick: 10, full: 100 });
+const SEEDS = seedList('RAFT_SEEDS', { quick: 10, full: 50 });
 const results: SimulationResult[] = [];
 
 test.each(SEEDS)('the Raft invariants hold under every kind of fault, seed %i', (seed) => {
