@@ -14,10 +14,11 @@ const now = Math.floor(Date.now() / 1_000);
 describe.runIf(redis.available)('a host that moves', () => {
   const url = redis.available ? redis.url : '';
   const run = `move-${process.pid}`;
-  const [first, second] = ['first', 'second'].map(
-    (name) => new RedisStore({ url, prefix: `${run}-${name}` }),
-  ) as [RedisStore, RedisStore];
+  let first: RedisStore;
+  let second: RedisStore;
   beforeAll(async () => {
+    first = new RedisStore({ url, prefix: `${run}-first` });
+    second = new RedisStore({ url, prefix: `${run}-second` });
     await Promise.all([first.ready(), second.ready()]);
   });
   afterAll(() => Promise.all([first.close(), second.close()]));
