@@ -10,17 +10,19 @@
  */
 import { xxh32 } from '@ringwatch/hash-ring';
 import { Fault, type Clock } from '@ringwatch/kernel';
-import { retireAlerts, stepRule, type RuleEvaluation } from '../rule-state.ts';
+import { retireAlerts, stepRule } from '../rule-state.ts';
 import type { Rule } from '../rule.ts';
 import { compileTemplate, type Template } from '../template.ts';
 import type { AlertStore, RuleRecord } from './alert-store.ts';
+import { expandPaced } from './paced-expansion.ts';
 import type { RuleQueryResult, RuleSource } from './ports.ts';
 
 export const TAKEOVER_HOLD_MS = 30_000;
 
 interface CompiledRule {
   readonly definition: number;
-  readonly expand: RuleEvaluation['expand'];
+  /** By their text. */
+  readonly templates: ReadonlyMap<string, Template>;
 }
 
 export class RuleRunner {
@@ -41,7 +43,14 @@ export class RuleRunner {
   /** @throws {Fault} if the evaluation failed, or after it was applied if it could resolve nothing. */
   async apply(rule: Rule, timeMs: number, { samples, gaps }: RuleQueryResult): Promise<void> {
     const { key, expression } = rule;
-    const { definition, expand } = this.#compile(rule);
+    const { definition, templates } = this.#compile(rule);
+    // Above the limit, `stepRule` fails before it expands anything.
+    const expand = await expandPaced(
+      templates,
+      samples.length > rule.limit ? [] : samples,
+      this.clock,
+      this.signal,
+    );
     const before = this.store.read(key);
     const isStale = before !== undefined && before.definition !== definition && !this.source.isCurrent(key);
     const inherited = this.#inheritedOf(key)?.alerts;
@@ -74,7 +83,7 @@ export class RuleRunner {
     const templates = new Map(texts.map((text) => [text, compileTemplate(text)]));
     const compiled: CompiledRule = {
       definition: xxh32(JSON.stringify([name, expression, forMs, keepFiringForMs, labels])),
-      expand: (text, sample) => (templates.get(text) as Template)(sample),
+      templates,
     };
     this.#compiled.set(rule, compiled);
     return compiled;

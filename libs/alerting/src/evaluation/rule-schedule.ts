@@ -11,6 +11,10 @@ import { byOrder, type Rule } from '../rule.ts';
 /** A new rule, and every rule of a new leader, is first evaluated within this time. */
 export const FIRST_DELAY_MS_MAX = 15_000;
 
+/** Shifts are coarse, because rules that run together share thread wake-ups and log syncs. */
+const SHIFT_MS = 3_000;
+const SHIFTS = 2 ** 20;
+
 interface Scheduled {
   readonly rule: Rule;
   readonly shiftMs: number;
@@ -49,7 +53,9 @@ export class RuleSchedule {
     for (const rule of rules.toSorted(byOrder)) {
       const { key, group, expression, intervalMs } = rule;
       const [kind, name] = orderedGroups.has(group) ? ['group', group] : ['expression', expression];
-      const [task, known, shiftMs] = [`${kind} ${name}`, before.get(key), xxh32(name)];
+      const task = `${kind} ${name}`;
+      const known = before.get(key);
+      const shiftMs = (xxh32(name) % SHIFTS) * SHIFT_MS;
       const isSame = known?.shiftMs === shiftMs && known.rule.intervalMs === intervalMs;
       const isKept = isSame && known.rule.broken === undefined;
       const scheduled = { rule, shiftMs, dueMs: isKept ? known.dueMs : firstDueMs(rule, shiftMs, nowMs) };
