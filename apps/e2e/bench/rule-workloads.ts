@@ -1,0 +1,88 @@
+/** The data and the rules of the benchmark `alerts`. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parse } from 'yaml';
+import type { QuerySystem } from '../src/prometheus/query-system.ts';
+import { remoteWrite } from '../src/prometheus/remote-write.ts';
+import { corpusFolder } from '../src/reference/host-rules.ts';
+import { ExporterFleet } from './exporter-fleet.ts';
+import { QueryData } from './query-data.ts';
+
+export const HISTORY_SECONDS = 600;
+
+interface RuleGroup {
+  readonly name: string;
+  readonly interval?: string;
+  readonly rules: readonly object[];
+}
+
+export interface RuleWorkload {
+  readonly intervalSeconds: number;
+  readonly groups: readonly RuleGroup[];
+  /** Sends the data from `from` to `to`, in Unix seconds, to both servers. */
+  send(system: QuerySystem, prometheusUrl: string, from: number, to: number): Promise<void>;
+}
+
+/** Each function returns a different expression for each `n` from 0 to 1. Few hosts match. */
+const SHAPES: readonly ((n: number) => string)[] = [
+  (n) => `load1 > ${8.5 + n}`,
+  (n) => `memory_available_bytes / memory_total_bytes < ${0.1 + n / 10}`,
+  (n) => `avg_over_time(load5[5m]) > ${8.5 + n}`,
+  (n) => `avg by (instance) (rate(cpu_seconds_total{mode="iowait"}[5m])) > ${0.2 + n}`,
+  (n) => `rate(request_seconds_sum[5m]) / rate(request_seconds_count[5m]) > ${0.5 + n}`,
+];
+const SUMMARY = '{{ $labels.instance }} is at {{ $value | humanize }}';
+const HOST_RULES = 'rules/samber+awesome-prometheus-alerts/dist/rules/host-and-hardware/node-exporter.yml';
+const KUBERNETES_RULES = 'rules/prometheus-operator+kube-prometheus/manifests';
+
+/** Groups have five rules, so that Prometheus spreads them over the interval too. */
+export function reportWorkload(hosts: number, ruleCount: number, aheadSeconds: number): RuleWorkload {
+  const end = Math.ceil((Date.now() / 1_000 + aheadSeconds) / 60) * 60;
+  const data = new QueryData({ hosts, hours: (HISTORY_SECONDS + aheadSeconds + 60) / 3_600, days: 0, end });
+  const rules = Array.from({ length: ruleCount }, (_, i) => ({
+    alert: `Rule${i}`,
+    expr: SHAPES[i % SHAPES.length]?.(i / ruleCount),
+    for: '30s',
+    labels: { severity: 'warning' },
+    annotations: { summary: SUMMARY },
+  }));
+  const groups = Array.from({ length: Math.ceil(ruleCount / SHAPES.length) }, (_, i) => ({
+    name: `group${i}`,
+    rules: rules.slice(i * SHAPES.length, (i + 1) * SHAPES.length),
+  }));
+  return {
+    intervalSeconds: 15,
+    groups,
+    async send(system, prometheusUrl, from, to) {
+      await system.send(data.reports(hosts, from, to));
+      for (const body of data.writeRequests(from, to)) await remoteWrite(prometheusUrl, body);
+    },
+  };
+}
+
+/** The published host and kube-prometheus rules, without their annotations, over node exporter targets. */
+export async function publishedWorkload(targets: number): Promise<RuleWorkload> {
+  if (corpusFolder === undefined) throw new Error('cannot load the published rules: set ECOSYSTEM_DIR');
+  const manifests = join(corpusFolder, KUBERNETES_RULES);
+  const files = [
+    join(corpusFolder, HOST_RULES),
+    ...readdirSync(manifests).map((name) => join(manifests, name)),
+  ];
+  const fleet = await ExporterFleet.of(targets, 'node-exporter');
+  return {
+    intervalSeconds: 30,
+    groups: files.flatMap(readGroups),
+    async send(system, prometheusUrl, from, to) {
+      for (const body of fleet.writeRequests(from, to))
+        await Promise.all([system.broker.http, prometheusUrl].map((url) => remoteWrite(url, body)));
+    },
+  };
+}
+
+function readGroups(path: string): RuleGroup[] {
+  const file = parse(readFileSync(path, 'utf8')) as { spec?: { groups: RuleGroup[] }; groups: RuleGroup[] };
+  return (file.spec ?? file).groups.map((group) => ({
+    ...group,
+    rules: group.rules.map((rule) => ({ ...rule, annotations: undefined })),
+  }));
+}
