@@ -26,13 +26,17 @@ export class EvaluationError extends Fault {
 /** The evaluation would pass one of its limits. */
 export class LimitError extends Fault {
   readonly limit: 'stepsMax' | 'memoryBytesMax';
-  /** The value of the limit that the query needs, if that is known. */
+  /** The amount that the query needs, if that is known. */
   readonly needed: number | undefined;
 
-  constructor(limit: LimitError['limit'], max: number, needed?: number) {
-    super('out_of_range', `the query needs ${needed ?? 'more'}, and the limit ${limit} is ${max}`, {
+  /** The factor by which the limit is raised for the part of the query that passed it: 100 for a subquery. */
+  readonly factor: number;
+
+  constructor(limit: LimitError['limit'], max: number, needed?: number, factor = 1) {
+    super('out_of_range', `the query needs ${needed ?? 'more'}, and the limit ${limit} is ${max * factor}`, {
       reason: 'query_limit',
     });
+    this.factor = factor;
     this.limit = limit;
     this.needed = needed;
   }

@@ -1,5 +1,6 @@
 /** Operations on label sets. A label set is never modified after it is made. */
 import { METRIC_NAME } from './matcher.ts';
+import { derivedOf, markReused } from './reused-labels.ts';
 import type { Labels, SeriesTable } from './series-source.ts';
 import type { Grouping } from './syntax/ast.ts';
 import { compareText, quote, quoteName } from './text.ts';
@@ -17,7 +18,12 @@ export function withLabels(labels: Labels, changes: Iterable<readonly [string, s
 }
 
 export function withoutName(labels: Labels): Labels {
-  return METRIC_NAME in labels ? filterLabels(labels, (name) => name !== METRIC_NAME) : labels;
+  const derived = derivedOf(labels);
+  if (derived?.nameless !== undefined) return derived.nameless;
+  if (!(METRIC_NAME in labels)) return labels;
+  const nameless = filterLabels(labels, (name) => name !== METRIC_NAME);
+  if (derived !== undefined) derived.nameless = markReused(nameless);
+  return nameless;
 }
 
 export function filterLabels(labels: Labels, keeps: (name: string) => boolean): Labels {
@@ -27,7 +33,14 @@ export function filterLabels(labels: Labels, keeps: (name: string) => boolean): 
 }
 
 /** Equal label sets, and only they, have equal keys. */
-export function keyOf(labels: Labels, names = Object.keys(labels).sort()): string {
+export function keyOf(labels: Labels): string {
+  const derived = derivedOf(labels);
+  const key = derived?.key ?? keyOfNames(labels, Object.keys(labels).sort());
+  if (derived !== undefined) derived.key = key;
+  return key;
+}
+
+function keyOfNames(labels: Labels, names: readonly string[]): string {
   let key = '';
   for (const name of names) key += keyPart(name, labels[name]);
   return key;
@@ -42,52 +55,74 @@ export class Grouper {
   readonly #names: ReadonlySet<string>;
   readonly #sortedKept: string[] | undefined;
 
+  readonly #clause: string;
+
   constructor({ keeps, labels }: Grouping) {
+    this.#clause = JSON.stringify([keeps, labels]);
     this.#names = new Set(keeps ? labels : [...labels, METRIC_NAME]);
     this.#sortedKept = keeps ? [...this.#names].sort() : undefined;
   }
 
   keyOf(labels: Labels): string {
-    return keyOf(
-      labels,
+    if (this.#sortedKept?.length === 0) return '';
+    const derived = this.#derivedOf(labels);
+    if (derived?.groupKey !== undefined) return derived.groupKey;
+    const names =
       this.#sortedKept ??
-        Object.keys(labels)
-          .filter((name) => !this.#names.has(name))
-          .sort(),
-    );
+      Object.keys(labels)
+        .filter((name) => !this.#names.has(name))
+        .sort();
+    const key = keyOfNames(labels, names);
+    if (derived !== undefined) derived.groupKey = key;
+    return key;
   }
 
   /** As {@link keyOf}. A `by` clause needs only its own labels of the series. */
   keyAt(table: SeriesTable, column: number): string {
-    if (this.#sortedKept === undefined) return this.keyOf(table.labels(column));
+    if (this.#sortedKept === undefined || table.hasLabelSets === true)
+      return this.keyOf(table.labels(column));
     let key = '';
     for (const name of this.#sortedKept) key += keyPart(name, table.label(column, name));
     return key;
   }
 
   labelsOf(labels: Labels): Labels {
-    return filterLabels(labels, (name) => this.#names.has(name) === (this.#sortedKept !== undefined));
+    const derived = this.#derivedOf(labels);
+    if (derived?.groupLabels !== undefined) return derived.groupLabels;
+    const kept = filterLabels(labels, (name) => this.#names.has(name) === (this.#sortedKept !== undefined));
+    if (derived !== undefined) derived.groupLabels = markReused(kept);
+    return kept;
+  }
+
+  #derivedOf(labels: Labels): ReturnType<typeof derivedOf> {
+    const derived = derivedOf(labels);
+    if (derived === undefined || derived.grouping === this.#clause) return derived;
+    derived.grouping = this.#clause;
+    derived.groupKey = undefined;
+    derived.groupLabels = undefined;
+    return derived;
   }
 }
 
 /** Sorts by label set in Prometheus' order: pair by pair, in the order of the names. */
 export function sortByLabels<T>(items: readonly T[], labelsOf: (item: T) => Labels): T[] {
-  const keyed = items.map((item) => {
-    const labels = labelsOf(item);
-    return {
-      item,
-      key: Object.keys(labels)
-        .sort()
-        .map((name) => `${name}\0${labels[name]}`)
-        .join('\0'),
-    };
-  });
+  if (items.length < 2) return [...items];
+  const keyed = items.map((item) => ({ item, key: sortKeyOf(labelsOf(item)) }));
   // UTF-16 order differs from code point order only for surrogates.
   const isPlain = keyed.every(({ key }) => !/[\ud800-\udfff]/.test(key));
   keyed.sort(
     isPlain ? (a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0) : (a, b) => compareText(a.key, b.key),
   );
   return keyed.map(({ item }) => item);
+}
+
+function sortKeyOf(labels: Labels): string {
+  const derived = derivedOf(labels);
+  if (derived?.sortKey !== undefined) return derived.sortKey;
+  const names = Object.keys(labels).sort();
+  const key = names.map((name) => `${name}\0${labels[name]}`).join('\0');
+  if (derived !== undefined) derived.sortKey = key;
+  return key;
 }
 
 /** `{a="1", b="2"}` */

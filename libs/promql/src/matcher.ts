@@ -37,6 +37,12 @@ export function acceptedValues({ type, value }: Matcher): readonly string[] | un
   return type === '=~' ? literalsOf(value) : undefined;
 }
 
+/** The number of RE2 instructions that a matcher may run per character; 0 if it needs no RE2. */
+export function programSizeOf({ type, value }: Matcher): number {
+  const isPlain = type === '=' || type === '!=' || value === '.*' || value === '.+';
+  return isPlain || literalsOf(value) !== undefined ? 0 : compileRegex(value).programSize();
+}
+
 function literalsOf(pattern: string): string[] | undefined {
   const inner = pattern.startsWith('(') && pattern.endsWith(')') ? pattern.slice(1, -1) : pattern;
   return LITERALS.test(inner) ? inner.split('|').map((part) => part.replaceAll(/\\(.)/g, '$1')) : undefined;

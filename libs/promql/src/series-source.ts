@@ -40,6 +40,8 @@ export interface SeriesTable {
   readonly samples: Table;
   /** The number of series. */
   readonly size: number;
+  /** True if {@link labels} returns label sets that already exist. */
+  readonly hasLabelSets?: boolean;
   labels(column: number): Labels;
   /** One label. This is cheaper than building the label set. */
   label(column: number, name: string): string | undefined;

@@ -2,7 +2,8 @@
  * Compares a response of ringwatch with the response of Prometheus to the same request.
  *
  * 1. Status codes, error types, result types, labels and timestamps must be equal, and so must the presence
- *    of warnings and of infos. The text of errors and annotations may differ.
+ *    of warnings and of infos. The text of errors and annotations may differ. A sorted range query must have
+ *    the warning that Prometheus has added since 3.5.
  * 2. Sample values may differ by {@link RELATIVE_TOLERANCE}. NaN equals NaN.
  * 3. Order matters, except where the API leaves it open: in `series`, and in instant vectors without `sort`.
  */
@@ -37,7 +38,9 @@ export function findDifference(
   ours: ApiResponse,
   theirs: ApiResponse,
 ): string | undefined {
-  if (!isDeepStrictEqual(outcomeOf(ours), outcomeOf(theirs)))
+  const isSortedRange =
+    request.path === 'query_range' && String(request.params?.['query']).startsWith('sort');
+  if (!isDeepStrictEqual(outcomeOf(ours), outcomeOf(theirs, isSortedRange)))
     return mismatch('outcome', { ...ours.body, data: undefined }, { ...theirs.body, data: undefined });
   const [a, b] = [ours.body.data, theirs.body.data];
   if (b === undefined) return undefined;
@@ -48,8 +51,9 @@ export function findDifference(
   return isDeepStrictEqual(normalize(a), normalize(b)) ? undefined : mismatch('data', a, b);
 }
 
-function outcomeOf({ status, body }: ApiResponse): unknown[] {
-  return [status, body.status, body.errorType, body.warnings !== undefined, body.infos !== undefined];
+function outcomeOf({ status, body }: ApiResponse, mustWarn = false): unknown[] {
+  const warns = mustWarn || body.warnings !== undefined;
+  return [status, body.status, body.errorType, warns, body.infos !== undefined];
 }
 
 function resultDifference(ours: QueryData, theirs: QueryData, expression: string): string | undefined {

@@ -7,7 +7,14 @@ import { quantileOf } from '../functions/statistics.ts';
 import { Grouper, sortByLabels, withLabels } from '../labels.ts';
 import { unwrap, type Aggregation, type Expression, type StringLiteral } from '../syntax/ast.ts';
 import { formatDecimal, formatSampleValue, quote } from '../text.ts';
-import { SERIES_WORK, type Evaluation, type Grid, type StepSeries, type VectorStream } from './evaluation.ts';
+import {
+  longKeyBytes,
+  SERIES_WORK,
+  type Evaluation,
+  type Grid,
+  type StepSeries,
+  type VectorStream,
+} from './evaluation.ts';
 import { ONE_GROUP, reduce } from './reduce.ts';
 
 export function aggregate(evaluation: Evaluation, node: Aggregation, grid: Grid): VectorStream {
@@ -126,9 +133,10 @@ async function* countValues(
           known = values[step] as number;
           const labelled = withLabels(labels, [[label, formatDecimal(known)]]);
           const key = grouper.keyOf(labelled);
+          if (!results.has(key)) evaluation.hold(longKeyBytes(key));
           result = results.get(key) ?? evaluation.newSeries(grouper.labelsOf(labelled), grid);
           results.set(key, result);
-          await evaluation.work(SERIES_WORK);
+          await evaluation.work(SERIES_WORK + key.length);
         }
         (result.values[step] as number)++;
         result.present[step] = 1;

@@ -5,6 +5,7 @@ import type { Labels } from '../series-source.ts';
 import { isComparison, isSetOperator, typeOf, type Binary, type Grouping } from '../syntax/ast.ts';
 import {
   emptySeries,
+  isFull,
   SAME_LABELS,
   SERIES_BYTES,
   SERIES_WORK,
@@ -65,12 +66,12 @@ class Presence {
   }
 
   /** @returns true if the series' group already had a value at one of its steps. */
-  add({ labels, present }: StepSeries): boolean {
+  add({ labels, present }: Pick<StepSeries, 'labels' | 'present'>): boolean {
     const key = this.#grouper.keyOf(labels);
     const known = this.#byGroup.get(key);
     if (known === undefined) {
       this.evaluation.hold(SERIES_BYTES + this.grid.count);
-      this.#byGroup.set(key, present.slice());
+      this.#byGroup.set(key, new Uint8Array(present));
       return false;
     }
     let overlap = 0;
@@ -126,32 +127,43 @@ async function* join(evaluation: Evaluation, node: Binary, grid: Grid): VectorSt
   const hasMany = new Uint8Array(grid.count);
   const checkedGroups = new Set<readonly StepSeries[]>();
   for await (const batch of evaluation.vector(isManyRight ? node.right : node.left, grid)) {
+    let results: StepSeries[] = [];
     for (const many of batch) {
       for (let step = 0; step < grid.count; step++) (hasMany[step] as number) |= many.present[step] as number;
       const group = groups.get(grouper.keyOf(many.labels)) ?? [];
       // An ambiguous group fails here, before its pairs are computed.
       if (group.length > 1 && !checkedGroups.has(group)) checkUnique(node, grouper, group, many.present);
-      checkedGroups.add(group);
+      if (group.length > 1) checkedGroups.add(group);
       for (const one of group) {
         const result = combine(evaluation, node, many, one);
         // A pair counts as a match even if a comparison removes it.
-        const paired = {
-          ...many,
-          present: many.present.map((isPresent, step) => isPresent & (one.present[step] as number)),
-        };
-        if (node.group === undefined && matched.add(paired))
+        const isRepeated = node.group === undefined && matched.add(pairOf(many, one));
+        if (isRepeated)
           throw new EvaluationError(
             'multiple matches for labels: many-to-one matching must be explicit (group_left/group_right)',
           );
-        if (result.present.includes(1)) yield [result];
+        if (result.present.includes(1)) results.push(result);
+        if (isFull(results)) {
+          yield results;
+          results = [];
+        }
         const pause = evaluation.work(SERIES_WORK + 3 * grid.count);
         if (pause !== undefined) await pause;
       }
     }
+    if (results.length > 0) yield results;
   }
   for (const group of groups.values()) checkUnique(node, grouper, group, hasMany);
   matched.release();
   evaluation.release(ones);
+}
+
+/** The labels of the "many" side, and the steps at which both sides have a value. */
+function pairOf(many: StepSeries, one: StepSeries): Pick<StepSeries, 'labels' | 'present'> {
+  const present = new Uint8Array(many.present.length);
+  for (let step = 0; step < present.length; step++)
+    present[step] = (many.present[step] as number) & (one.present[step] as number);
+  return { labels: many.labels, present };
 }
 
 /** The "one" side may have only one series per group, at the steps at which the "many" side is not empty. */

@@ -52,6 +52,9 @@ export const SERIES_WORK = 200;
 export const WORK_PER_CHECKPOINT = 20_000;
 /** A stream's batch holds about this many values. */
 const BATCH_VALUES = 100_000;
+const KEY_LENGTH_FREE = 4_096;
+/** The keys for matching, grouping and sorting, and the JSON of the result. */
+const KEY_COPIES = 4;
 const ANNOTATIONS_MAX = 10;
 export const SAME_LABELS = 'vector cannot contain metrics with the same labelset';
 
@@ -168,8 +171,9 @@ export abstract class Evaluation {
       for (const series of batch) {
         const key = keyOf(series.labels);
         const known = byKey.get(key);
-        await this.work(SERIES_WORK + (known?.values.length ?? 0));
-        if (known === undefined) this.hold(bytesOf(series));
+        const pause = this.work(SERIES_WORK + key.length + (known?.values.length ?? 0));
+        if (pause !== undefined) await pause;
+        if (known === undefined) this.hold(bytesOf(series) + longKeyBytes(key));
         byKey.set(key, known === undefined ? series : mergeInto(known, series, conflict));
       }
     }
@@ -179,6 +183,11 @@ export abstract class Evaluation {
 
 export function emptySeries(labels: Labels, count: number, dropsName = false): StepSeries {
   return { labels, values: new Float64Array(count), present: new Uint8Array(count), dropsName };
+}
+
+/** The size of a label set beyond that of stored series. It stays held, because later steps copy it. */
+export function longKeyBytes(key: string): number {
+  return key.length > KEY_LENGTH_FREE ? KEY_COPIES * key.length : 0;
 }
 
 export function isFull(batch: readonly StepSeries[]): boolean {

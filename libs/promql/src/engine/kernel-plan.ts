@@ -135,5 +135,5 @@ export class KernelPlan {
 
 function tableOf({ labels, timestamps, values }: Series): SeriesTable {
   const samples = new SampleTable(timestamps, values);
-  return { samples, size: 1, labels: () => labels, label: (_, name) => labels[name] };
+  return { samples, size: 1, hasLabelSets: true, labels: () => labels, label: (_, name) => labels[name] };
 }

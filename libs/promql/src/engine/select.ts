@@ -91,7 +91,7 @@ export function selectRange(evaluation: Evaluation, node: RangeSelector | Subque
   const startMs = (Math.floor((ends.startMs - rangeMs) / stepMs) + 1) * stepMs;
   const count = Math.max(0, Math.floor((lastTimeMs(ends) - startMs) / stepMs) + 1);
   if (count > limits.stepsMax * SUBQUERY_STEPS_FACTOR)
-    throw new LimitError('stepsMax', limits.stepsMax, Math.ceil(count / SUBQUERY_STEPS_FACTOR));
+    throw new LimitError('stepsMax', limits.stepsMax, count, SUBQUERY_STEPS_FACTOR);
   return { ends, rangeMs, series: runSubquery(evaluation, node.operand, { startMs, stepMs, count }) };
 }
 
@@ -114,6 +114,8 @@ export function toSamples({ labels, values, present }: StepSeries, { startMs, st
     timestamps[count] = startMs + step * stepMs;
     values[count++] = values[step] as number;
   }
+  // A view of a small array moves that array off the heap, which is slow.
+  if (count === values.length) return { labels, timestamps, values };
   return { labels, timestamps: timestamps.subarray(0, count), values: values.subarray(0, count) };
 }
 

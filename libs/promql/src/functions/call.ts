@@ -156,6 +156,12 @@ function impliedLabels(node: Expression): Labels {
 
 /** Sorts by the first step, since the order matters only in an instant query. NaN comes last. */
 async function* sortByValue({ evaluation, call, grid, input }: Invocation): VectorStream {
+  if (evaluation.settings.query.stepMs > 0)
+    evaluation.annotate(
+      'warning',
+      'sorting has no effect in a range query, whose series are ordered by their labels',
+      call.position,
+    );
   const all = sortByLabels(await evaluation.collect(evaluation.vector(input, grid)), ({ labels }) => labels);
   const sign = call.name === 'sort' ? 1 : -1;
   yield* evaluation.emit(
