@@ -21,3 +21,5 @@ export { Sum } from './sum.ts';
 export { addGaugeSum } from './summary/gauge-stats.ts';
 export { hasControls, preview } from './plain-text.ts';
 export { causeOfGap, GAP_CAUSES, isRetentionGap, type GapCause } from './gap-cause.ts';
+export { readColumn } from './chunk/read-column.ts';
+export { writeColumn } from './chunk/write-column.ts';

@@ -3,6 +3,7 @@
  *
  * 1. All tasks together get one time slice per event-loop tick, however many tasks there are.
  * 2. The waiting task that has done the least work goes next, so a small query overtakes large queries.
+ * 3. Every fourth slice goes to the task that has waited longest instead, so no task starves.
  */
 import type { Clock } from '@ringwatch/kernel';
 
@@ -13,11 +14,19 @@ export interface PacerOptions {
   readonly sliceMs: number;
 }
 
+const OLDEST_EVERY_SLICES = 4;
+
+interface WaitingTask {
+  readonly work: number;
+  readonly resume: () => void;
+}
+
 export class Pacer {
   /** Undefined while no slice has begun in this tick. */
   #sliceEndMs: number | undefined;
-  /** Ordered by descending work, so the next task is the last. */
-  readonly #waiting: { readonly work: number; readonly resume: () => void }[] = [];
+  /** Oldest first. */
+  readonly #waiting: WaitingTask[] = [];
+  #resumed = 0;
 
   constructor(private readonly options: PacerOptions) {}
 
@@ -25,10 +34,17 @@ export class Pacer {
   pause(work: number): Promise<void> | undefined {
     if (this.#sliceEndMs === undefined) this.#beginSlice();
     if (this.options.clock.monotonicMs() < (this.#sliceEndMs as number)) return undefined;
-    return new Promise((resume) => {
-      const at = this.#waiting.findLastIndex((task) => task.work > work) + 1;
-      this.#waiting.splice(at, 0, { work, resume });
-    });
+    return new Promise((resume) => void this.#waiting.push({ work, resume }));
+  }
+
+  #takeNext(): WaitingTask | undefined {
+    const waiting = this.#waiting;
+    if (waiting.length === 0) return undefined;
+    this.#resumed++;
+    if (this.#resumed % OLDEST_EVERY_SLICES === 0) return waiting.shift();
+    let least = 0;
+    for (const [i, { work }] of waiting.entries()) if (work < (waiting[least] as WaitingTask).work) least = i;
+    return waiting.splice(least, 1)[0];
   }
 
   #beginSlice(): void {
@@ -36,7 +52,7 @@ export class Pacer {
     this.#sliceEndMs = clock.monotonicMs() + sliceMs;
     defer(() => {
       this.#sliceEndMs = undefined;
-      const next = this.#waiting.pop();
+      const next = this.#takeNext();
       if (next === undefined) return;
       this.#beginSlice();
       next.resume();

@@ -12,15 +12,16 @@ import { MemoryTarget, ReplicaBench } from '@ringwatch/replica/fake';
 import { MemoryPages } from '@ringwatch/samples';
 import { onTestFinished } from 'vitest';
 import type { ChunkCache } from './cache/chunk-cache.ts';
-import { LocalReader } from './port/local-reader.ts';
+import { LocalReader, type HostedPartitions } from './port/local-reader.ts';
 import type { PartitionReader } from './port/partition-reader.ts';
 import { RemoteReader, serveRead } from './port/remote-reader.ts';
 import { QueryContext, type QueryContextOptions } from './query-context.ts';
 import { DEFAULT_QUERY_LIMITS, type QueryLimits } from './query-limits.ts';
+import { RetentionHistory } from './retention/retention-history.ts';
 import { servePeerRead } from './routing/peer-source.ts';
 import { RoutedReader } from './routing/routed-reader.ts';
 import { QueryServer } from './thread/query-server.ts';
-import { QueryThread, type QueryWorker } from './thread/query-thread.ts';
+import { QueryThread, type QueryThreadOptions, type QueryWorker } from './thread/query-thread.ts';
 
 export const PARTITIONS = 2;
 export const RETENTION_SECONDS = 3 * 86_400;
@@ -56,6 +57,11 @@ export class QueryBench {
   retentionSeconds = RETENTION_SECONDS;
   /** The retention with which the chunks were written. Default: the current retention. */
   lifetimeSeconds: number | undefined;
+  readonly retention = new RetentionHistory();
+  readonly hosted: HostedPartitions = {
+    replica: (partition) => (this.benches[partition] as ReplicaBench).replica,
+    catchUp: async () => this.behind,
+  };
 
   constructor(kind: StoreKind = 'local') {
     this.benches = this.stores.map((store) => new ReplicaBench({ target: this.#targetOf(store, kind) }));
@@ -81,10 +87,8 @@ export class QueryBench {
   }
 
   readerWith(chunkCache: ChunkCache | undefined): LocalReader {
-    const replica = (partition: number) => (this.benches[partition] as ReplicaBench).replica;
     const clock = { ...systemClock, nowMs: () => this.now * 1_000 };
-    const partitions = { replica, catchUp: async () => this.behind };
-    return new LocalReader(partitions, clock, setImmediate, undefined, chunkCache);
+    return new LocalReader(this.hosted, clock, setImmediate, this.retention, chunkCache);
   }
 
   /** Unix seconds. */
@@ -128,11 +132,13 @@ export class QueryBench {
   thread(
     limits: Partial<QueryLimits> = {},
     reader: PartitionReader = this.local,
-  ): QueryThread & { readonly workers: EventEmitter[] } {
+    options: Partial<QueryThreadOptions> = {},
+  ): QueryThread & { readonly workers: EventEmitter[]; readonly servers: QueryServer[] } {
     const workers: EventEmitter[] = [];
+    const servers: QueryServer[] = [];
     const spawn = (settings: ConstructorParameters<typeof QueryServer>[1]): QueryWorker => {
       const [{ port1, port2 }, events] = [new MessageChannel(), new EventEmitter()];
-      void new QueryServer(port2, settings, systemClock);
+      servers.push(new QueryServer(port2, settings, systemClock));
       workers.push(events);
       return {
         postMessage: (message, transfer) => port1.postMessage(message, transfer),
@@ -142,9 +148,27 @@ export class QueryBench {
       };
     };
     const settings = { partitionCount: PARTITIONS, limits: { ...DEFAULT_QUERY_LIMITS, ...limits } };
-    const thread = new QueryThread({ ...settings, reader, spawn, clock: systemClock, logger: silentLogger });
+    const thread = new QueryThread({
+      ...settings,
+      reader,
+      spawn,
+      clock: systemClock,
+      logger: silentLogger,
+      ...options,
+    });
     onTestFinished(() => thread.close());
-    return Object.assign(thread, { workers });
+    return Object.assign(thread, { workers, servers });
+  }
+
+  /** As {@link thread}, with a head that runs on the virtual clock. */
+  headThread(
+    headBytes = 2 ** 30,
+    partitions = this.hosted,
+    reader: PartitionReader = this.local,
+  ): ReturnType<QueryBench['thread']> {
+    const { clock } = this.benches[0] as ReplicaBench;
+    const headSources = { partitions, retention: this.retention, servesAll: () => true };
+    return this.thread({}, reader, { clock, headBytes, headSources });
   }
 
   #targetOf(store: MemoryTarget, kind: StoreKind): StorageTarget {

@@ -1,7 +1,9 @@
 /** Everything that a running query uses: the read port, its limits, its gaps and its cancellation. */
 import { xxh32 } from '@ringwatch/hash-ring';
 import { MissingParts, type Missing } from '@ringwatch/replica';
+import type { Steps } from '@ringwatch/series-index';
 import type { ResultCache } from './cache/result-cache.ts';
+import type { HeadSession } from './head/head-session.ts';
 import type { PartitionReader, ReadKind, Reads } from './port/partition-reader.ts';
 import { limitFault, type QueryLimits } from './query-limits.ts';
 import type { QueryProfile } from './query-profile.ts';
@@ -20,6 +22,7 @@ export interface QueryContextOptions {
   readonly ticket: Pick<QueryTicket, 'work' | 'checkpoint'>;
   readonly resultCache?: ResultCache | undefined;
   readonly profile?: QueryProfile | undefined;
+  readonly head?: HeadSession | undefined;
 }
 
 export class QueryContext {
@@ -30,6 +33,8 @@ export class QueryContext {
   readonly resultCache: ResultCache | undefined;
   /** Undefined unless the request has `explain`. */
   readonly profile: QueryProfile | undefined;
+  /** Undefined if the query must scan everything. */
+  readonly head: HeadSession | undefined;
   /** The highest staleness of any batch. */
   stalenessMs = 0;
   readonly #gaps = new MissingParts();
@@ -41,6 +46,7 @@ export class QueryContext {
     this.signal = options.signal;
     this.resultCache = options.resultCache;
     this.profile = options.profile;
+    this.head = options.head;
   }
 
   /** The gaps of all reads so far, merged by cause. */
@@ -56,13 +62,23 @@ export class QueryContext {
     return xxh32(hostId) % this.options.partitionCount;
   }
 
-  /** Reads the partitions of `hostIds`, or all partitions, in ascending order, and records their gaps. */
+  /** The partitions of `hostIds`, or all partitions, in ascending order. */
+  partitionsOf(hostIds: readonly string[] | undefined): number[] {
+    if (hostIds !== undefined)
+      return [...new Set(hostIds.map((hostId) => this.partitionOf(hostId)))].sort((a, b) => a - b);
+    const all: number[] = [];
+    for (let partition = 0; partition < this.options.partitionCount; partition++) all.push(partition);
+    return all;
+  }
+
+  /** Reads the {@link partitionsOf} the hosts, or those of them in `within`, and records their gaps. */
   async *read<K extends ReadKind>(
     kind: K,
     request: Reads[K]['request'],
     hostIds?: readonly string[],
+    within?: readonly number[],
   ): AsyncGenerator<Reads[K]['batch']> {
-    for await (const batch of this.probe(kind, request, hostIds)) {
+    for await (const batch of this.probe(kind, request, hostIds, within)) {
       this.#gaps.add(batch.gaps);
       this.stalenessMs = Math.max(this.stalenessMs, batch.stalenessMs);
       await this.checkpoint('completes' in batch ? PARTITION_WORK : BATCH_WORK);
@@ -75,12 +91,12 @@ export class QueryContext {
     kind: K,
     request: Reads[K]['request'],
     hostIds?: readonly string[],
+    within?: readonly number[],
   ): AsyncIterable<Reads[K]['batch']> {
-    const { reader, partitionCount, ticket } = this.options;
-    const partitions =
-      hostIds === undefined
-        ? Array.from({ length: partitionCount }, (_, partition) => partition)
-        : [...new Set(hostIds.map((hostId) => this.partitionOf(hostId)))].sort((a, b) => a - b);
+    const { reader, ticket } = this.options;
+    const partitions = this.partitionsOf(hostIds).filter(
+      (partition) => within?.includes(partition) !== false,
+    );
     const context = { signal: this.signal, work: () => ticket.work };
     const batches = reader.read({ kind, partitions, request }, context);
     return this.profile?.watch(kind, batches) ?? batches;
@@ -94,6 +110,22 @@ export class QueryContext {
   checkpoint(work: number): Promise<void> | undefined {
     const pause = this.options.ticket.checkpoint(work);
     return pause && (this.profile?.queued(pause) ?? pause);
+  }
+
+  /** Runs a computation with a checkpoint after each step. @returns a promise only if it had to pause. */
+  run(steps: Steps<void>): Promise<void> | undefined {
+    for (let step = steps.next(); step.done !== true; step = steps.next()) {
+      const pause = this.checkpoint(step.value);
+      if (pause !== undefined) return pause.then(() => this.run(steps));
+    }
+    return undefined;
+  }
+
+  /** Counts one series that was read from the head. @throws {Fault} at a limit. */
+  countHeadSeries(samples: number): void {
+    this.countSeries(1);
+    this.countSamples(samples);
+    this.profile?.addHeadSamples(samples);
   }
 
   /** @throws {Fault} when the query has now selected too many series. */

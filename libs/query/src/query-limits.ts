@@ -39,11 +39,15 @@ export type LimitName = keyof typeof TEXTS;
 export const QUERY_LIMIT = 'query_limit';
 export const QUERY_TIMEOUT = 'query_timeout';
 
-/** @param needed how much the query needs, if that is known. */
-export function limitFault(limits: QueryLimits, name: LimitName, needed?: number): Fault {
+/**
+ * @param needed how much the query needs, if that is known.
+ * @param factor multiplies the limit, for the steps of a subquery.
+ */
+export function limitFault(limits: QueryLimits, name: LimitName, needed?: number, factor = 1): Fault {
   const { unit, flag, remedy } = TEXTS[name];
   const amount = needed === undefined ? 'more than the limit of' : `${needed} ${unit}, and the limit is`;
-  const limit = needed === undefined ? `${limits[name]} ${unit}` : String(limits[name]);
-  const detail = `the query needs ${amount} ${limit}. ${remedy}, or raise the broker's ${flag}`;
+  const limit = needed === undefined ? `${limits[name]} ${unit}` : String(limits[name] * factor);
+  const scope = factor === 1 ? '' : ` for a subquery (${factor} times the flag)`;
+  const detail = `the query needs ${amount} ${limit}${scope}. ${remedy}, or raise the broker's ${flag}`;
   return new Fault('out_of_range', detail, { reason: name === 'timeoutMs' ? QUERY_TIMEOUT : QUERY_LIMIT });
 }

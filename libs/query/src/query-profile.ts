@@ -9,6 +9,7 @@ export class QueryProfile {
   readonly #startedMs: number;
   readonly #reads: Partial<Record<ReadKind, { count: number; waitMs: number }>> = {};
   readonly #tiers = {
+    headSamples: 0,
     logReports: 0,
     rawReports: 0,
     chunks: 0,
@@ -78,6 +79,10 @@ export class QueryProfile {
     const fromMs = this.clock.monotonicMs() - this.#queuedMs;
     await encode();
     this.#encodeMs += this.clock.monotonicMs() - this.#queuedMs - fromMs;
+  }
+
+  addHeadSamples(count: number): void {
+    this.#tiers.headSamples += count;
   }
 
   bypassResultCache(reason: string): void {

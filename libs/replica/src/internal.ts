@@ -5,3 +5,5 @@ export type { HostSamplePart, SamplePart, SampleScan } from './read/sample-scan.
 export type { History } from './ports.ts';
 export { HistoryCheck } from './read/history-check.ts';
 export { REVISION_SECONDS } from './read/window-revisions.ts';
+export { deletedHosts, type RetainedEntry } from './log/retained-log.ts';
+export { acceptedGroups } from './log/sample-index.ts';

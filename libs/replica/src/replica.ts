@@ -35,7 +35,7 @@ import { RecentQuery, type RecentQueryOptions } from './read/recent-query.ts';
 import { StoreStartup } from './read/store-startup.ts';
 import { WindowRevisions } from './read/window-revisions.ts';
 import { RefusedReports } from './flush/refused-reports.ts';
-import { deletedHosts, RetainedLog } from './log/retained-log.ts';
+import { deletedHosts, RetainedLog, type RetainedEntry } from './log/retained-log.ts';
 import type { Outcome } from './log/submissions.ts';
 import { SummaryMaker } from './flush/summary-maker.ts';
 import { Targets } from './flush/targets.ts';
@@ -61,6 +61,7 @@ export class Replica {
   readonly refused = new RefusedReports();
   readonly targets: Targets;
   readonly #summaries: SummaryMaker;
+  readonly #listeners = new Set<(entry: RetainedEntry) => void>();
   #leader: Leader | undefined;
   /** Set by `stop`. Later submissions are rejected with this fault. */
   #stopFault: Fault | undefined;
@@ -207,6 +208,15 @@ export class Replica {
     return new SampleScanner(this.#sources, scan).parts();
   }
 
+  /**
+   * Calls `listener` with each entry after it is applied and before it is acknowledged. For ringwatch's own
+   * packages: it carries no compatibility promise. @returns a function that removes the listener.
+   */
+  onApplied(listener: (entry: RetainedEntry) => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
   /** Backfills the target with older reports of one host, unless the host has been deleted meanwhile. */
   async fill({ hostId, sinceIndex }: HostRecord, reports: readonly Report[]): Promise<void> {
     const { target, state } = this.#options;
@@ -250,6 +260,7 @@ export class Replica {
     }
     this.targets.applied(applied);
     this.feed.wake();
+    for (const listener of this.#listeners) listener(entry);
     return applied;
   }
 

@@ -25,6 +25,7 @@ export const queryConfig = z.object({
   ),
   queryResultCacheBytes: cacheBytes(64 * MIB, 'PromQL range query results'),
   queryChunkCacheBytes: cacheBytes(128 * MIB, 'chunks that were read from Redis'),
+  queryHeadBytes: cacheBytes(1024 * MIB, 'recent samples and of the series index'),
   querySource: z
     .enum(['local', 'peer'])
     .default('local')

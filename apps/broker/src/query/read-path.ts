@@ -93,7 +93,16 @@ export class ReadPath {
     lifecycle.on('stop-accepting', 'partition statuses', () => this.statuses.close());
     const [limits, spawn] = [queryLimitsOf(config), workerAt(QUERY_WORKER)];
     const onFinished = durationHistogram(metrics, 'ringwatch_query_duration_seconds', 'Duration of a query');
-    const settings = { partitionCount, limits, resultCacheBytes };
+    const headSources = usesLocal
+      ? { partitions: served, retention, servesAll: () => served.servesAll }
+      : undefined;
+    const settings = {
+      partitionCount,
+      limits,
+      resultCacheBytes,
+      headBytes: config.queryHeadBytes,
+      headSources,
+    };
     this.thread = new QueryThread({ ...settings, reader, spawn, clock, logger, onFinished });
     this.monitor = new Monitor({ reader, partitionCount, limits, thread: this.thread });
     metrics.gauge(
@@ -102,9 +111,22 @@ export class ReadPath {
       [],
       () => this.thread.active,
     );
+    publishHeadUsage(metrics, this.thread);
     publishCacheUsage(metrics, 'result', 'Steps of range queries', () => this.thread.cacheUsage);
     publishCacheUsage(metrics, 'chunk', 'Windows of a host', () => chunkCache?.usage);
     // A running query fails with `unavailable`, and its caller retries at another broker.
     lifecycle.on('stop-accepting', 'queries', () => this.thread.close());
   }
+}
+
+function publishHeadUsage(metrics: ReadPathOptions['process']['metrics'], thread: QueryThread): void {
+  const gauge = (name: string, help: string, field: keyof QueryThread['headUsage']): void =>
+    void metrics.gauge(name, help, [], () => thread.headUsage[field]);
+  gauge('ringwatch_query_head_bytes', 'Estimated size of the series index and the head', 'bytes');
+  gauge('ringwatch_query_head_series', 'Series in the index', 'series');
+  gauge(
+    'ringwatch_query_head_evicted_partitions',
+    'Partitions that exceed --query-head-bytes',
+    'evictedPartitions',
+  );
 }

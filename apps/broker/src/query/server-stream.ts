@@ -2,6 +2,9 @@ import { once } from 'node:events';
 import type { ServerUnaryCall, ServerWritableStream } from '@grpc/grpc-js';
 import { Observable } from 'rxjs';
 
+/** grpc-js also emits `cancelled` after a successful call. An abort without a reason builds a stack trace. */
+const CALL_ENDED = new DOMException('the call has ended', 'AbortError');
+
 /**
  * Serves a server-streaming rpc with backpressure. Messages are written straight to the call, because Nest
  * buffers the values of an observable without a limit. The signal aborts when the caller leaves.
@@ -29,6 +32,6 @@ export function cancellationOf(
 ): AbortSignal {
   const controller = new AbortController();
   if (call.cancelled) controller.abort();
-  call.once('cancelled', () => controller.abort());
+  call.once('cancelled', () => controller.abort(CALL_ENDED));
   return controller.signal;
 }

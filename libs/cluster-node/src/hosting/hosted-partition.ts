@@ -112,6 +112,11 @@ export class HostedPartition {
     return this.#replica.retainedBytes;
   }
 
+  /** A sole voter is always up to date. */
+  get isCurrent(): boolean {
+    return this.failed === undefined && this.#isSoleVoter && this.#options.isRejoining !== true;
+  }
+
   get #isSoleVoter(): boolean {
     const voters = this.#group?.members?.voters;
     return voters?.length === 1 && voters[0] === this.#options.nodeId;
@@ -132,8 +137,7 @@ export class HostedPartition {
         why: `partition ${partition} has stopped: ${this.failed.detail}`,
         cause: 'unavailable',
       };
-    // A sole voter is always up to date.
-    if (this.#isSoleVoter && this.#options.isRejoining !== true) return undefined;
+    if (this.isCurrent) return undefined;
     try {
       await this.#group?.readIndex();
       return undefined;

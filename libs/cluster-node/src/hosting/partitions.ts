@@ -285,6 +285,12 @@ export class Partitions implements ReplicaHost {
     return [...behind, gap].filter((missing) => missing !== undefined);
   }
 
+  /** True if this broker has applied every acknowledged entry of its replicas, without any wait. */
+  get areCurrent(): boolean {
+    for (const { isCurrent } of this.#local.values()) if (!isCurrent) return false;
+    return this.#options.clusterGap?.() === undefined;
+  }
+
   /** @param retired the ids of the groups that have a tombstone. */
   async #open(partition: number, retired: readonly number[]): Promise<void> {
     const { target, otherTarget, logger, clock, retainedMs, hostRetentionMs, logBytesMax, nodeId } =

@@ -60,6 +60,10 @@ export class ServedPartitions {
     return gaps;
   }
 
+  areCurrent(): boolean {
+    return this.partitions.areCurrent;
+  }
+
   hostingOf(partition: number): { leader: NodeId; term: number; historyBytes: number } {
     const hosted = this.partitions.local.get(partition);
     const [leader, term] = [hosted?.leader ?? 0, hosted?.group.term ?? 0];

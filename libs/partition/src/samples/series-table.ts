@@ -74,11 +74,12 @@ export class SeriesTable {
     for (let i = 0; i < count; i++) lastIndexes[(codes[i] as number) >> 1] = index;
   }
 
-  /** Calls `SampleGroup.readCodes` for a group of a retained entry. */
-  readCodes(group: SampleGroup, into: Int32Array, start: number): void {
+  /** Calls `SampleGroup.readCodes` for a group of a retained entry. @returns the numbers of its keys. */
+  readCodes(group: SampleGroup, into: Int32Array, start: number): readonly number[] {
     const { keyList } = group;
     const numbers = keyList && readKeys(keyList).map((key) => this.#numbers.get(key) as number);
     group.readCodes(numbers ?? NO_NUMBERS, into, start);
+    return numbers ?? NO_NUMBERS;
   }
 
   /**

@@ -3,7 +3,7 @@ import { Fault } from '@ringwatch/kernel';
 import { chunkSchemaHash, justAfter, openChunk } from '@ringwatch/metrics';
 import { declaredRows } from '@ringwatch/metrics/internal';
 import type { Missing } from '@ringwatch/replica';
-import type { ScanBatch, ScannedHost, ScannedSchema, ScanRequest } from '../port/scan-batch.ts';
+import type { ScanBatch, ScannedHost, ScannedSchema, ScanRequest, ScanTarget } from '../port/scan-batch.ts';
 import type { QueryContext } from '../query-context.ts';
 import { Column, HostTable, type ColumnMap } from './host-table.ts';
 
@@ -11,7 +11,7 @@ import { Column, HostTable, type ColumnMap } from './host-table.ts';
 export const HOST_WORK = 500;
 export const CHUNK_WORK = 300;
 
-export interface ColumnScan<T> extends ScanRequest {
+export interface ColumnScan<T> extends ScanRequest, ScanTarget {
   readonly content: 'samples' | 'reports';
   /** Returns the function that accepts a series key of the host, with a tag for it, or returns undefined. */
   readonly selectorOf: (host: ScannedHost) => (key: string) => T | undefined;
@@ -39,10 +39,10 @@ export async function* scanColumns<T>(
   context: QueryContext,
   scan: ColumnScan<T>,
 ): AsyncGenerator<HostColumns<T>> {
-  const { selectorOf, keysOf: _keysOf, ...request } = scan;
+  const { selectorOf, keysOf: _keysOf, partitions, ...request } = scan;
   const schemas = new Map<string, ScannedSchema>();
   let decoder: HostDecoder<T> | undefined;
-  for await (const batch of context.read('scan', request, request.hostIds)) {
+  for await (const batch of context.read('scan', request, request.hostIds, partitions)) {
     for (const schema of batch.schemas) schemas.set(schema.hash, schema);
     if (batch.discardsOpenHost === true) decoder = undefined;
     const cursor = { byte: 0, cell: 0 };

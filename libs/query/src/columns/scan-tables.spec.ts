@@ -2,7 +2,7 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { evaluate, parse, type SeriesSource } from '@ringwatch/promql';
 import { expect, test } from 'vitest';
 import { seriesOf } from '../promql/host-series.ts';
-import { ScanSeriesSource } from '../promql/select-series.ts';
+import { StoredSeries } from '../promql/select-series.ts';
 import { parseStoredKey } from '../port/host-labels.ts';
 import { SeriesFilter } from '../port/series-filter.ts';
 import { QueryBench, reportOf } from '../query-bench.suite.ts';
@@ -25,7 +25,7 @@ function oracleOf(context: QueryContext): SeriesSource {
     async *select({ matchers, startMs, endMs }) {
       const [filter, start, end] = [new SeriesFilter(matchers), startMs / 1_000 - 1, endMs / 1_000 + 1];
       const scan = { matchers, start, end, content: 'samples', selectorOf: () => parseStoredKey } as const;
-      for await (const columns of scanColumns(context, scan))
+      for await (const columns of scanColumns(context, { ...scan, sortsHosts: true }))
         yield [...seriesOf(columns)].filter(({ labels }) => filter.matches(labels));
     },
   };
@@ -35,7 +35,7 @@ async function expectSameResults(bench: QueryBench, query: string, hint: string)
   const endMs = Math.round(bench.now * 1_000);
   const time = { startMs: endMs - 1_200_000, endMs, stepMs: 20_000 };
   const [context, other] = [bench.context(), bench.context()];
-  const found = await evaluate(parse(query), { time, source: new ScanSeriesSource(context, undefined) });
+  const found = await evaluate(parse(query), { time, source: new StoredSeries(context, undefined) });
   const expected = await evaluate(parse(query), { time, source: oracleOf(other), usesKernels: false });
   expect(found, `${query}, ${hint}`).toStrictEqual(expected);
   expect(found.value).toHaveProperty('series.0');

@@ -55,10 +55,10 @@ export async function* scanTables<T>(
   scan: ColumnScan<T>,
   unit: 'ms' | 's' = 'ms',
 ): AsyncGenerator<DecodedTable<T> | HostColumns<T> | ImportedHost> {
-  const { selectorOf, keysOf: _keysOf, ...request } = scan;
+  const { selectorOf, keysOf: _keysOf, partitions, ...request } = scan;
   const schemas = new Map<string, ScannedSchema>();
   let [parts, heldBytes] = [[] as Part[], 0];
-  for await (const batch of context.read('scan', request, request.hostIds)) {
+  for await (const batch of context.read('scan', request, request.hostIds, partitions)) {
     for (const schema of batch.schemas) schemas.set(schema.hash, schema);
     if (batch.discardsOpenHost === true) [parts, heldBytes] = [[], 0];
     context.checkMemory((heldBytes += batch.bytes.length + batch.cells.byteLength));

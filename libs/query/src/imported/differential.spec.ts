@@ -2,7 +2,7 @@
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { evaluate, formatLabels, parse, type EvaluateOptions } from '@ringwatch/promql';
 import { expect, test } from 'vitest';
-import { ScanSeriesSource } from '../promql/select-series.ts';
+import { StoredSeries } from '../promql/select-series.ts';
 import { QueryBench } from '../query-bench.suite.ts';
 import { memorySourceOf, submitSamples, type Sample } from './sample-bench.suite.ts';
 
@@ -96,7 +96,7 @@ test.each([
     ];
     for (const [text, time] of queries) {
       const context = bench.context(bench[reader]);
-      const found = await resultOf(text, { source: new ScanSeriesSource(context, undefined), time });
+      const found = await resultOf(text, { source: new StoredSeries(context, undefined), time });
       const expected = await resultOf(text, { source: memory, time, usesKernels: false });
       expect(found, `round ${round}: ${text} at ${JSON.stringify(time)}`).toEqual(expected);
       expect(context.gaps).toEqual([]);

@@ -6,6 +6,7 @@ import type { HostRecord } from '@ringwatch/partition';
 import type { Replica } from '@ringwatch/replica';
 import type { SamplePart, Scan, ScanPart } from '@ringwatch/replica/internal';
 import type { ScanRequest } from '../port/scan-batch.ts';
+import { sortHosts } from '../port/scan-order.ts';
 import { ImportedEncoder, keysOnly, type ImportedPart } from './imported-part.ts';
 import type { KeyFilter } from './key-filter.ts';
 
@@ -42,6 +43,7 @@ export class ImportedScan {
   ): AsyncGenerator<ImportedScanPart> {
     const [importing, reporting] = [new Set(sampleHosts), new Set(reportHosts)];
     const hosts = [...new Set([...reportHosts, ...sampleHosts])];
+    if (this.options.request.sortsHosts === true) sortHosts(hosts);
     const samples = this.#scanSamples(hosts.filter((host) => importing.has(host)));
     try {
       for (const host of hosts) {

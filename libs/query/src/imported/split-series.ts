@@ -1,6 +1,7 @@
 /**
- * Joins a recorded series that is stored under two hosts. Release 0eb16cb assigned every result of a rule by
- * the rule for imported series, so such a series continues under its reporting host after an upgrade.
+ * Joins a series that is stored under two hosts. A reported series belongs to its `instance`, while an
+ * imported series with the same labels belongs to its `host_name`, or to its `instance` without the port.
+ * Release 0eb16cb also stored the results of rules over reports under that second host.
  */
 import { formatLabels, type Labels, type Series } from '@ringwatch/promql';
 import { mergeSeries } from '@ringwatch/samples';
@@ -15,11 +16,12 @@ export class SplitSeries {
   readonly #held = new Map<string, Series>();
   #bytes = 0;
 
-  /** Holds the series that may continue under another host, and returns the others. */
-  hold(stored: readonly Series[]): readonly Series[] {
+  /** Holds the series that may continue under another host, and returns the others. Reports win ties. */
+  hold(stored: readonly Series[], kind?: 'reported'): readonly Series[] {
+    if (!stored.some(({ labels }) => mayBeSplit(labels))) return stored;
     const others: Series[] = [];
     for (const series of stored) {
-      const isHeld = hasTwoOwners(series.labels) && this.#add(series);
+      const isHeld = mayBeSplit(series.labels) && this.#add(series, kind === 'reported');
       if (!isHeld) others.push(series);
     }
     return others;
@@ -30,20 +32,22 @@ export class SplitSeries {
     return [...this.#held.values()];
   }
 
-  #add(series: Series): boolean {
+  #add(series: Series, winsTies: boolean): boolean {
     const { labels } = series;
     const key = formatLabels(labels);
     const known = this.#held.get(key);
     if (known === undefined && this.#bytes > HELD_BYTES_MAX) return false;
-    const joined = known && { labels, ...mergeSeries([known, series].map((part) => ({ ...part, key }))) };
+    const parts = known && (winsTies ? [series, known] : [known, series]);
+    const joined = parts && { labels, ...mergeSeries(parts.map((part) => ({ ...part, key }))) };
     this.#held.set(key, joined ?? series);
     this.#bytes += SERIES_BYTES + 2 * series.values.byteLength;
     return true;
   }
 }
 
-function hasTwoOwners(labels: Labels): boolean {
+export function mayBeSplit(labels: Labels): boolean {
   if (!mayBeReportJob(labels['job'])) return false;
+  if (labels['host_name'] === undefined && !/[:[]/.test(labels['instance'] ?? '')) return false;
   const label = (name: string): string | undefined => labels[name];
   return ownerOfSeries(label, true) !== ownerOfSeries(label, false);
 }

@@ -27,14 +27,19 @@ export class TwinSeries {
   /** Moves on to a host. @returns the series of the previous host that had no twin. */
   enter(hostId: string | undefined): Series[] {
     if (hostId === this.#hostId) return [];
+    this.#hostId = hostId;
+    this.#hostBytes = 0;
+    if (this.#ofHost.size === 0) return [];
     const released = [...this.#ofHost.values()];
     this.#ofHost.clear();
-    [this.#hostId, this.#hostBytes] = [hostId, 0];
     return released;
   }
 
   /** Holds the imported series that may have a twin, and returns the others. */
-  hold({ hostId, skipsReports }: ScannedHost, imported: readonly Series[]): readonly Series[] {
+  hold(
+    { hostId, skipsReports }: Pick<ScannedHost, 'hostId' | 'skipsReports'>,
+    imported: readonly Series[],
+  ): readonly Series[] {
     return imported.filter((series) => {
       const { labels, values } = series;
       if (labels[INSTANCE] !== hostId || !REPORT_JOBS.includes(labels['job'] ?? '')) return true;
@@ -46,15 +51,16 @@ export class TwinSeries {
     });
   }
 
-  *merge(reported: Iterable<Series>): Generator<Series> {
-    for (const series of reported) {
+  merge(reported: readonly Series[]): readonly Series[] {
+    if (this.#ofHost.size === 0 && this.#ups.size === 0) return reported;
+    return reported.map((series) => {
       const held = series.labels[METRIC_NAME] === UP ? this.#ups : this.#ofHost;
       const key = held.size === 0 ? '' : formatLabels(series.labels);
       const twin = held.get(key);
+      if (twin === undefined) return series;
       held.delete(key);
-      if (twin === undefined) yield series;
-      else yield { labels: series.labels, ...mergeSeries([series, twin].map((one) => ({ ...one, key }))) };
-    }
+      return { labels: series.labels, ...mergeSeries([series, twin].map((one) => ({ ...one, key }))) };
+    });
   }
 
   /** The imported `up` series that had no twin. */

@@ -26,6 +26,8 @@ export interface HostedPartitions {
    * @returns a gap if that cannot be confirmed, or if the partition has stopped.
    */
   catchUp(partition: number): Promise<readonly Missing[]>;
+  /** True if no partition needs {@link catchUp}, because this broker is the only voter of each. */
+  areCurrent?(): boolean;
   /**
    * Returns an object that stays the same while this broker serves the partition without interruption, and
    * undefined while it does not serve it. Without this method, every partition is always served.
@@ -110,7 +112,9 @@ export class LocalReader implements PartitionReader, ReplicaSource {
     const session = this.#open(read.partitions, context);
     try {
       await session.pause();
-      const gaps = await Promise.all(read.partitions.map((partition) => this.#catchUp(read, partition)));
+      const gaps = await Promise.all(
+        read.partitions.map((partition) => this.#catchUp(read, partition, context)),
+      );
       yield* this.#run(read, { ...session, gaps: gaps.flat(), isRouted: false });
     } finally {
       session.close();
@@ -125,7 +129,9 @@ export class LocalReader implements PartitionReader, ReplicaSource {
     read: RoutedRead<K>,
     context: ReadContext,
   ): AsyncGenerator<SourceMessage<K>> {
-    const offers = await Promise.all(read.partitions.map((partition) => this.#refusalOf(read, partition)));
+    const offers = await Promise.all(
+      read.partitions.map((partition) => this.#refusalOf(read, partition, context)),
+    );
     const partitions = read.partitions.filter((_, i) => offers[i] === undefined);
     const session = this.#open(partitions, context);
     try {
@@ -140,10 +146,14 @@ export class LocalReader implements PartitionReader, ReplicaSource {
     }
   }
 
-  async #refusalOf<K extends ReadKind>(read: RoutedRead<K>, partition: number): Promise<Refusal | undefined> {
+  async #refusalOf<K extends ReadKind>(
+    read: RoutedRead<K>,
+    partition: number,
+    context: ReadContext,
+  ): Promise<Refusal | undefined> {
     const tenure = this.#tenureOf(partition);
     if (tenure === undefined) return { partition };
-    const gaps = read.lastResortGaps === undefined ? await this.#catchUp(read, partition) : [];
+    const gaps = read.lastResortGaps === undefined ? await this.#catchUp(read, partition, context) : [];
     const [[, replica] = []] = this.#tenureOf(partition) === tenure ? this.#replicaOf(partition) : [];
     if (replica === undefined) return { partition };
     if (read.lastResortGaps !== undefined) return undefined;
@@ -152,8 +162,13 @@ export class LocalReader implements PartitionReader, ReplicaSource {
     return gaps.length === 0 && lostUntil === 0 ? undefined : { partition, degraded: { gaps, lostUntil } };
   }
 
-  async #catchUp({ request }: Read, partition: number): Promise<readonly Missing[]> {
-    return 'allowsStale' in request && request.allowsStale ? [] : this.partitions.catchUp(partition);
+  async #catchUp(
+    { request }: Read,
+    partition: number,
+    { barrier }: ReadContext,
+  ): Promise<readonly Missing[]> {
+    if ('allowsStale' in request && request.allowsStale) return [];
+    return barrier ? barrier.catchUp(this.partitions, partition) : this.partitions.catchUp(partition);
   }
 
   #open(partitions: readonly number[], { signal, work = () => 0 }: ReadContext): Session {

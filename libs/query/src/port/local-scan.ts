@@ -9,6 +9,7 @@ import type { LocalRead } from './local-reader.ts';
 import type { ScanBatch, ScanRequest } from './scan-batch.ts';
 import { newestOf, ScanBatcher } from './scan-batcher.ts';
 import { HOSTS_PER_STEP, ScanHosts } from './scan-hosts.ts';
+import { sortHosts } from './scan-order.ts';
 import { SeriesFilter } from './series-filter.ts';
 
 /** Partitions that are started ahead of their turn, to hide the latency of a shared store. */
@@ -60,6 +61,7 @@ class LocalScan {
     const { request, read } = this;
     const { content, start, sources } = request;
     const reporting = await this.#hosts.withReports(replica);
+    if (request.sortsHosts === true) sortHosts(reporting);
     await this.#addExpiry(replica, reporting);
     // `up` needs the hosts that went silent before the range, too.
     const active = content === 'samples' ? reporting.filter((host) => newestOf(host) >= start) : reporting;

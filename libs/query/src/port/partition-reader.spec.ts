@@ -4,7 +4,7 @@ import { toPlain } from '@ringwatch/metrics';
 import { formatLabels, parseSelector } from '@ringwatch/promql';
 import { describe, expect, test } from 'vitest';
 import { scanColumns } from '../columns/scan-columns.ts';
-import { ScanSeriesSource } from '../promql/select-series.ts';
+import { StoredSeries } from '../promql/select-series.ts';
 import { QueryBench, reportOf, RETENTION_SECONDS, type StoreKind } from '../query-bench.suite.ts';
 import type { PartitionReader } from './partition-reader.ts';
 import type { ScanBatch } from './scan-batch.ts';
@@ -26,7 +26,7 @@ async function select(
     endMs: bench.now * 1_000,
   };
   const series: Record<string, number[]> = {};
-  for await (const batch of new ScanSeriesSource(context, scope).select(request))
+  for await (const batch of new StoredSeries(context, scope).select(request))
     for (const { labels, values } of batch) series[formatLabels(labels)] = [...values];
   return { series, gaps: context.gaps };
 }

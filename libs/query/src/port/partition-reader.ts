@@ -9,6 +9,7 @@
  */
 import type { Missing } from '@ringwatch/replica';
 import type { CohortsBatch, CohortsRequest, HostsBatch, HostsRequest } from './host-reads.ts';
+import type { ReadBarrier } from './read-barrier.ts';
 import type { ReportsBatch, ReportsRequest } from './report-reads.ts';
 import type { RevisionsBatch, RevisionsRequest } from './revision-reads.ts';
 import type { ScanBatch, ScanRequest } from './scan-batch.ts';
@@ -47,6 +48,8 @@ export interface ReadContext {
   readonly signal: AbortSignal;
   /** The work that the query has done so far. When reads compete, the lowest value goes first. Default 0. */
   readonly work?: () => number;
+  /** Shared by the reads of one query. Without it, each read waits for the read index itself. */
+  readonly barrier?: ReadBarrier | undefined;
 }
 
 export interface PartitionReader {

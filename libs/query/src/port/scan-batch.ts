@@ -2,6 +2,7 @@
 import type { Labels } from '@ringwatch/metrics';
 import type { Matcher } from '@ringwatch/promql';
 import type { RowRank } from '@ringwatch/replica/internal';
+import type { TimeSpan } from '@ringwatch/series-index';
 import type { ImportedPart } from '../imported/imported-part.ts';
 import type { BatchCompleteness } from './partition-reader.ts';
 
@@ -15,6 +16,8 @@ export interface ScanRequest {
   readonly scope?: readonly string[] | undefined;
   /** Undefined: all hosts in the scope. The hosts of a partition are returned in this order. */
   readonly hostIds?: readonly string[] | undefined;
+  /** Returns the hosts of a partition by id instead. Brokers up to release 0eb16cb ignore it. */
+  readonly sortsHosts?: boolean;
   /** The hosts that another replica has delivered before a failover. */
   readonly exceptHostIds?: readonly string[] | undefined;
   /**
@@ -34,6 +37,17 @@ export interface ScanRequest {
   readonly sources?: 'all' | 'samples' | undefined;
   /** True if an expired range is not a gap, because the caller may have other sources for it. */
   readonly ignoresExpiry?: boolean;
+}
+
+/** The part of the cluster that a scan reads. */
+export interface ScanTarget extends Pick<ScanRequest, 'hostIds'> {
+  /** Ascending. Undefined: all partitions. */
+  readonly partitions?: readonly number[] | undefined;
+}
+
+/** The times of reports are rounded to milliseconds, so a scan reaches half a millisecond further. */
+export function scanRangeOf({ startMs, endMs }: TimeSpan): Pick<ScanRequest, 'start' | 'end'> {
+  return { start: Math.max(0, (startMs - 0.5) / 1_000), end: Math.max(0, (endMs + 0.5) / 1_000) };
 }
 
 /** The selected columns of a schema. A stream contains each schema before or with its first use. */

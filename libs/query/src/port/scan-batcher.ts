@@ -131,7 +131,7 @@ export class ScanBatcher {
   }
 }
 
-function latestUpOf({ latestSchema, latestValues }: HostRecord): number {
+export function latestUpOf({ latestSchema, latestValues }: HostRecord): number {
   const column = latestSchema?.keys.indexOf(UP) ?? -1;
   return column < 0 ? Number.NaN : latestValues.readDoubleLE(column * 8);
 }

@@ -46,13 +46,19 @@ function hasAbsent(values: Float64Array): boolean {
   return false;
 }
 
-function compact(labels: Labels, allTimestamps: Float64Array, allValues: Float64Array): Series {
-  const [timestamps, values] = [new Float64Array(allValues.length), new Float64Array(allValues.length)];
+function compact(labels: Labels, timestamps: Float64Array, values: Float64Array): Series {
+  return { labels, ...presentSamples(timestamps, values) };
+}
+
+/** Drops absent values, and keeps the first value of each timestamp. */
+export function presentSamples(allTimestamps: Float64Array, allValues: Float64Array): Omit<Series, 'labels'> {
+  const timestamps = new Float64Array(allValues.length);
+  const values = new Float64Array(allValues.length);
   let count = 0;
   for (let row = 0; row < allValues.length; row++) {
     if (Number.isNaN(allValues[row]) || (count > 0 && timestamps[count - 1] === allTimestamps[row])) continue;
     timestamps[count] = allTimestamps[row] as number;
     values[count++] = allValues[row] as number;
   }
-  return { labels, timestamps: timestamps.slice(0, count), values: values.slice(0, count) };
+  return { timestamps: timestamps.slice(0, count), values: values.slice(0, count) };
 }

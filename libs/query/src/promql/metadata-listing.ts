@@ -2,12 +2,12 @@
 import { isCounter } from '@ringwatch/metrics';
 import { compareText, METRIC_NAME, type Matcher } from '@ringwatch/promql';
 import type { MetricMetadata } from '@ringwatch/samples';
+import type { Sources } from '../head/read-plan.ts';
 import type { QueryContext } from '../query-context.ts';
-import { SeriesIndex } from './series-index.ts';
-import { listMetricNames } from './series-listings.ts';
+import { listLabelValues } from './series-listings.ts';
 
-/** `/metadata` has no range. It looks at the series of this many seconds. */
-const METADATA_SECONDS = 3_600;
+/** `/metadata` has no range. It looks at the series of the last hour. */
+const METADATA_MS = 3_600_000;
 /** A metric family's series have its name, followed by one of these suffixes. */
 const SUFFIXES = ['', '_total', '_bucket', '_sum', '_count', '_gsum', '_gcount', '_info'];
 
@@ -17,29 +17,30 @@ export interface MetadataQuery {
   /** The only metric to describe, or an empty string for all. */
   readonly name: string;
   readonly scope: readonly string[] | undefined;
-  /** The end of the range, in Unix seconds. */
-  readonly end: number;
+  /** The end of the range, in Unix milliseconds. */
+  readonly endMs: number;
 }
 
 /** The distinct descriptions of each metric, ordered by its name. */
 export async function listMetadata(
   context: QueryContext,
-  { name, scope, end }: MetadataQuery,
+  { name, scope, endMs }: MetadataQuery,
 ): Promise<[string, Description[]][]> {
-  const indexOf = (suffixes: readonly string[]): SeriesIndex => {
+  const namesOf = (suffixes: readonly string[], sources: Sources): Promise<string[]> => {
     const named = (suffix: string): Matcher[] => [{ name: METRIC_NAME, type: '=', value: name + suffix }];
     const selectors = name === '' ? [[]] : suffixes.map(named);
-    return new SeriesIndex(context, { selectors, start: Date.now() / 1_000 - METADATA_SECONDS, end, scope });
+    const startMs = Date.now() - METADATA_MS;
+    return listLabelValues(context, { selectors, startMs, endMs, scope, sources }, METRIC_NAME);
   };
   const described = await readMetadata(context, name);
   if (scope !== undefined && described.size > 0) {
     // Metadata belongs to no host, so a limited token sees only the families of its own series.
-    const visible = await listMetricNames(indexOf(SUFFIXES), 'samples');
+    const visible = new Set(await namesOf(SUFFIXES, 'samples'));
     for (const family of described.keys())
       if (!SUFFIXES.some((suffix) => visible.has(family + suffix))) described.delete(family);
   }
   // Reports carry no help text or unit. The type follows from the name.
-  for (const metric of await listMetricNames(indexOf(['']), 'reports'))
+  for (const metric of await namesOf([''], 'reports'))
     if (!described.has(metric))
       described.set(metric, [{ type: isCounter(metric) ? 'counter' : 'gauge', help: '', unit: '' }]);
   return [...described].sort(([a], [b]) => compareText(a, b));

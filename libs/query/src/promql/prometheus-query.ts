@@ -8,10 +8,11 @@ import {
   LimitError,
   parse,
   parseSelector,
-  type Matcher,
+  type Expression,
   type QueryResult,
 } from '@ringwatch/promql';
 import type { Missing } from '@ringwatch/replica';
+import { LRUCache } from 'lru-cache';
 import type { StepRange } from '../cache/range-plan.ts';
 import { tsdbStatus } from '../imported/cardinality.ts';
 import { listSampleHosts, writeSamples } from '../imported/sample-export.ts';
@@ -20,8 +21,7 @@ import { limitFault } from '../query-limits.ts';
 import { SeriesOwners } from '../typed/series-owners.ts';
 import { listMetadata } from './metadata-listing.ts';
 import { JsonWriter } from './result-json.ts';
-import { ScanSeriesSource } from './select-series.ts';
-import { SeriesIndex } from './series-index.ts';
+import { StoredSeries } from './select-series.ts';
 import { listLabelNames, listLabelValues, listSeries } from './series-listings.ts';
 
 export interface PrometheusRequest extends QueryRequest {
@@ -42,6 +42,12 @@ export const SELECTORS_MAX = 100;
 const END_OF_TIME = 2 ** 40;
 const LOOKBACK_MS = 300_000;
 const TRUNCATED = 'results truncated due to limit';
+
+/** Rules and dashboards repeat their expressions. The size counts characters. */
+const parsedExpressions = new LRUCache<string, Expression>({
+  maxSize: 1_000_000,
+  sizeCalculation: (_, text) => 100 + text.length,
+});
 
 interface Run {
   readonly request: PrometheusRequest;
@@ -91,18 +97,19 @@ function evaluateRequest(
   owners: SeriesOwners | undefined,
 ): Promise<QueryResult> {
   const { limits, signal, resultCache } = context;
-  const [expression, scope] = [parse(request.expression), request.onlyHosts?.patterns];
+  const expression = parseCached(request.expression);
+  const scope = request.onlyHosts?.patterns;
   const lookbackMs = request.lookbackMs > 0 ? Math.round(request.lookbackMs) : LOOKBACK_MS;
   const evaluateAt = (time: number | StepRange): Promise<QueryResult> =>
     evaluate(expression, {
-      source: new ScanSeriesSource(context, scope, owners && { onSelected: owners.record }),
+      source: new StoredSeries(context, scope, owners && { onSelected: owners.record }),
       time,
       lookbackMs,
       limits,
       signal,
       checkpoint: (work) => context.checkpoint(work),
     }).catch((error: unknown) => {
-      throw error instanceof LimitError ? limitFault(limits, error.limit, error.needed) : error;
+      throw error instanceof LimitError ? limitFault(limits, error.limit, error.needed, error.factor) : error;
     });
   const endMs = Math.round(request.endMs ?? Date.now());
   if (request.kind === 'query') return evaluateAt(endMs);
@@ -115,30 +122,36 @@ function evaluateRequest(
   return evaluateAt(range);
 }
 
+function parseCached(text: string): Expression {
+  const expression = parsedExpressions.get(text) ?? parse(text);
+  parsedExpressions.set(text, expression);
+  return expression;
+}
+
 async function runListing(run: Run): Promise<void> {
   const { request, context, out } = run;
   const { kind, name, limit } = request;
   const scope = request.onlyHosts?.patterns;
-  const indexOf = (selectors: (readonly Matcher[])[]): SeriesIndex =>
-    new SeriesIndex(context, {
-      selectors: selectors.length === 0 ? [[]] : selectors,
-      start: Math.max(0, (request.startMs ?? 0) / 1_000),
-      end: Math.min(END_OF_TIME, ((request.endMs ?? Infinity) + 1) / 1_000),
-      scope,
-    });
   if (request.selectors.length > SELECTORS_MAX)
     throw invalid(`the query has ${request.selectors.length} selectors, and the limit is ${SELECTORS_MAX}`);
   const selectors = request.selectors.map(parseSelector);
+  const query = {
+    selectors: selectors.length === 0 ? [[]] : selectors,
+    startMs: Math.max(0, request.startMs ?? 0),
+    endMs: Math.min(END_OF_TIME * 1_000, request.endMs ?? Infinity),
+    scope,
+    sources: 'all',
+  } as const;
   switch (kind) {
     case 'series':
       if (selectors.length === 0) throw invalid('no match[] parameter provided');
-      return out.writeList(truncate(run, await listSeries(indexOf(selectors), context, limit || Infinity)));
+      return out.writeList(truncate(run, await listSeries(context, query, limit || Infinity)));
     case 'labels':
-      return out.writeList(truncate(run, await listLabelNames(indexOf(selectors))));
+      return out.writeList(truncate(run, await listLabelNames(context, query)));
     case 'label_values':
-      return out.writeList(truncate(run, await listLabelValues(indexOf(selectors), name)));
+      return out.writeList(truncate(run, await listLabelValues(context, query, name)));
     case 'metadata': {
-      const entries = await listMetadata(context, { name, scope, end: END_OF_TIME });
+      const entries = await listMetadata(context, { name, scope, endMs: END_OF_TIME * 1_000 });
       return out.write(JSON.stringify(Object.fromEntries(entries.slice(0, limit || undefined))));
     }
     case 'sample_hosts':

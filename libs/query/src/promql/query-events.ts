@@ -1,6 +1,6 @@
 /** The stream of the rpc `MonitorService.Query`: heartbeats while the query runs, then its result. */
 import type { QueryEvent, QueryRequest } from '@ringwatch/contracts';
-import { sleep, type Clock } from '@ringwatch/kernel';
+import type { Clock } from '@ringwatch/kernel';
 import type { QueryThread } from '../thread/query-thread.ts';
 
 const HEARTBEAT_MS = 1_000;
@@ -12,15 +12,8 @@ export async function* queryEvents(
   clock: Clock,
   signal: AbortSignal,
 ): AsyncGenerator<QueryEvent> {
-  const settled = new AbortController();
   const running = thread.run('prometheus', request, signal);
-  const onSettled = (): void => settled.abort();
-  running.then(onSettled, onSettled);
-  for (;;) {
-    await sleep(clock, HEARTBEAT_MS, settled.signal);
-    if (settled.signal.aborted) break;
-    yield { data: NO_DATA };
-  }
+  while (!(await settlesWithin(running, clock, HEARTBEAT_MS))) yield { data: NO_DATA };
   const { data, end } = await running;
   for (const [i, piece] of data.entries())
     yield {
@@ -28,4 +21,15 @@ export async function* queryEvents(
       ...(i === data.length - 1 && { end }),
     };
   if (data.length === 0) yield { data: NO_DATA, end };
+}
+
+function settlesWithin(running: Promise<unknown>, clock: Clock, delayMs: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const stopTimer = clock.after(delayMs, () => resolve(false));
+    const onSettled = (): void => {
+      stopTimer();
+      resolve(true);
+    };
+    running.then(onSettled, onSettled);
+  });
 }

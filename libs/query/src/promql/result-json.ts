@@ -1,5 +1,6 @@
 /** Encodes results as the JSON of the Prometheus HTTP API, in pieces that fit a gRPC message. */
 import { formatDecimal, formatSampleValue, type Labels, type QueryValue } from '@ringwatch/promql';
+import { derivedOf } from '@ringwatch/promql/internal';
 import type { QueryContext } from '../query-context.ts';
 
 /** A piece has at most three bytes per character. */
@@ -8,9 +9,11 @@ const PIECE_CHARS = 256 * 1024;
 const SAMPLE_WORK = 10;
 const SAMPLES_PER_STEP = 4_096;
 
+const encoder = new TextEncoder();
+
 export class JsonWriter {
   readonly #pieces: Uint8Array[] = [];
-  readonly #encoder = new TextEncoder();
+
   #text = '';
   #bytes = 0;
 
@@ -50,6 +53,7 @@ export class JsonWriter {
   async #writeSeries({ type, series }: Extract<QueryValue, { series: unknown }>): Promise<void> {
     // Series mostly share their timestamps, and formatting a number is the main cost.
     const [times, prefixes] = [[] as number[], [] as string[]];
+    let work = 0;
     const field = type === 'vector' ? '"value":' : '"values":[';
     this.write('[');
     for (const [i, { labels, timestamps, values }] of series.entries()) {
@@ -65,13 +69,16 @@ export class JsonWriter {
         await this.context.checkpoint(SAMPLES_PER_STEP * SAMPLE_WORK);
       }
       this.write(type === 'vector' ? `${text}}` : `${text}]}`);
-      await this.context.checkpoint((values.length % SAMPLES_PER_STEP) * SAMPLE_WORK);
+      work += (1 + (values.length % SAMPLES_PER_STEP)) * SAMPLE_WORK + (text.length >> 4);
+      if (work < SAMPLES_PER_STEP * SAMPLE_WORK) continue;
+      await this.context.checkpoint(work);
+      work = 0;
     }
     this.write(']');
   }
 
   #flush(): void {
-    const bytes = this.#encoder.encode(this.#text);
+    const bytes = encoder.encode(this.#text);
     this.#text = '';
     this.context.checkMemory((this.#bytes += bytes.length));
     for (let at = 0; at < bytes.length; at += 4 * PIECE_CHARS)
@@ -81,8 +88,12 @@ export class JsonWriter {
 
 /** Prometheus writes labels in the order of their names. */
 function labelsJson(labels: Labels): string {
+  const derived = derivedOf(labels);
+  if (derived?.json !== undefined) return derived.json;
   const pairs = Object.keys(labels)
     .sort()
     .map((name) => `${JSON.stringify(name)}:${JSON.stringify(labels[name])}`);
-  return `{${pairs.join(',')}}`;
+  const json = `{${pairs.join(',')}}`;
+  if (derived !== undefined) derived.json = json;
+  return json;
 }

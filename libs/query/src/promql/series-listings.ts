@@ -1,67 +1,95 @@
-/** The listings of the Prometheus API: series, label names and label values. */
+/** The listings of the Prometheus API. They read the index, and scan the hosts that it does not cover. */
 import type { SeriesKey } from '@ringwatch/metrics';
-import { compareText, formatLabels, METRIC_NAME, sortByLabels, type Labels } from '@ringwatch/promql';
+import { compareText, formatLabels, sortByLabels, type Labels, type Matcher } from '@ringwatch/promql';
+import type { Steps, TimeSpan } from '@ringwatch/series-index';
+import { IndexListing } from '../head/index-listing.ts';
+import { ReadPlan, type Sources } from '../head/read-plan.ts';
 import { INSTANCE, seriesLabels } from '../port/host-labels.ts';
 import type { QueryContext } from '../query-context.ts';
-import type { SeriesIndex, Sources } from './series-index.ts';
+import { LabelScan } from './label-scan.ts';
 
 const LABELS_WORK = 100;
 
+export interface ListingQuery extends TimeSpan {
+  /** A series matches if it matches any selector. */
+  readonly selectors: readonly (readonly Matcher[])[];
+  readonly scope: readonly string[] | undefined;
+  readonly sources: Sources;
+}
+
 /** Stops after `limit` + 1 series, which tells the caller that the list is truncated. */
 export async function listSeries(
-  index: SeriesIndex,
   context: QueryContext,
+  query: ListingQuery,
   limit: number,
 ): Promise<Labels[]> {
   const series = new Map<string, Labels>();
-  for await (const host of index.hosts()) {
-    const all = 'imported' in host ? host.imported : host.keys.map((key) => seriesLabels(host.target, key));
-    for (const labels of all) {
-      const key = formatLabels(labels);
-      if (series.has(key) || series.size > limit) continue;
-      context.countSeries(1);
-      series.set(key, labels);
-    }
+  const add = (labels: Labels): boolean => {
+    if (series.size > limit) return false;
+    const key = formatLabels(labels);
+    if (!series.has(key)) context.countSeries(1);
+    series.set(key, labels);
+    return true;
+  };
+  for await (const scan of readIndex(context, query, (index) => index.series(add))) {
     if (series.size > limit) break;
-    await context.checkpoint(all.length * LABELS_WORK);
+    for await (const host of scan.hosts()) {
+      const all = 'imported' in host ? host.imported : host.keys.map((key) => seriesLabels(host.target, key));
+      for (const labels of all) add(labels);
+      if (series.size > limit) break;
+      await context.checkpoint(all.length * LABELS_WORK);
+    }
   }
   return sortByLabels([...series.values()], (labels) => labels);
 }
 
-export async function listLabelNames(index: SeriesIndex): Promise<string[]> {
+export async function listLabelNames(context: QueryContext, query: ListingQuery): Promise<string[]> {
   const names = new Set<string>();
-  await forEachDistinct(index, (labels) => {
-    for (const name in labels) names.add(name);
-  });
+  for await (const scan of readIndex(context, query, (index) => index.names(names)))
+    await forEachDistinct(scan, (labels) => {
+      for (const name in labels) names.add(name);
+    });
   return [...names].sort(compareText);
 }
 
-export async function listLabelValues(index: SeriesIndex, name: string): Promise<string[]> {
-  if (name === INSTANCE) return [...(await index.instances())].sort(compareText);
+export async function listLabelValues(
+  context: QueryContext,
+  query: ListingQuery,
+  name: string,
+): Promise<string[]> {
   const values = new Set<string>();
-  await forEachDistinct(index, (labels) => values.add(labels[name] ?? ''));
+  for await (const scan of readIndex(context, query, (index) => index.values(name, values))) {
+    if (name === INSTANCE && query.sources === 'all') await scan.addInstances(values);
+    else await forEachDistinct(scan, (labels) => values.add(labels[name] ?? ''));
+  }
   values.delete('');
   return [...values].sort(compareText);
 }
 
-export async function listMetricNames(index: SeriesIndex, sources: Sources): Promise<Set<string>> {
-  const names = new Set<string>();
-  await forEachDistinct(index, (labels) => names.add(labels[METRIC_NAME] ?? ''), sources);
-  names.delete('');
-  return names;
+/** Runs `list` on the index for each selector, and yields the scans that complete the listing. */
+async function* readIndex(
+  context: QueryContext,
+  query: ListingQuery,
+  list: (index: IndexListing) => Steps<void>,
+): AsyncGenerator<LabelScan> {
+  for (const matchers of query.selectors) {
+    const plan = await ReadPlan.of(context, {
+      ...query,
+      matchers,
+      needs: matchers.length === 0 ? 'postings' : 'labels',
+    });
+    if (context.head !== undefined) await context.run(list(new IndexListing(plan, context.head.nowMs)));
+    for (const target of plan.targets) yield new LabelScan(context, plan.request, target);
+  }
 }
 
 /**
  * Visits enough series to see every label of every series. The labels that a key contributes depend only on
  * the names of the host's labels, so a key is visited once for all hosts that have the same names.
  */
-async function forEachDistinct(
-  index: SeriesIndex,
-  visit: (labels: Labels) => void,
-  sources?: Sources,
-): Promise<void> {
+async function forEachDistinct(scan: LabelScan, visit: (labels: Labels) => void): Promise<void> {
   const seenByNames = new Map<string, Set<SeriesKey>>();
-  for await (const host of index.hosts(sources)) {
+  for await (const host of scan.hosts()) {
     if ('imported' in host) {
       for (const labels of host.imported) visit(labels);
       continue;

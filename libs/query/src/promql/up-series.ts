@@ -3,9 +3,11 @@
  * then 0 for 24 hours, then absent. A report that contains `up` contributes that sample and no computed
  * samples.
  */
+import type { SeriesKey } from '@ringwatch/metrics';
 import type { Labels, Series } from '@ringwatch/promql';
 
 export const UP = 'up';
+export const UP_KEY: SeriesKey = { name: UP, labels: [] };
 const UP_INTERVALS = 3;
 const DOWN_MS = 86_400_000;
 /** Computed samples are at most this far apart, so that every lookback finds one. */

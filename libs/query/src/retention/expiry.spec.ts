@@ -3,7 +3,7 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { describe, expect, test } from 'vitest';
 import { LocalReader } from '../port/local-reader.ts';
 import type { PartitionReader } from '../port/partition-reader.ts';
-import { ScanSeriesSource } from '../promql/select-series.ts';
+import { StoredSeries } from '../promql/select-series.ts';
 import { reportOf } from '../query-bench.suite.ts';
 import { DAY, HOUR, minutely, TypedBench } from '../typed/typed-bench.suite.ts';
 import { expiredGaps, expiryOf } from './expiry.ts';
@@ -118,7 +118,7 @@ describe.each([false, true])('an expired range, where the retention was raised s
       startMs: origin * 1_000,
       endMs: (origin + HOUR) * 1_000,
     };
-    for await (const series of new ScanSeriesSource(context, undefined).select(request))
+    for await (const series of new StoredSeries(context, undefined).select(request))
       expect(series).toEqual([]);
     expect(context.gaps).toMatchObject([{ what: 'history', why: expect.stringContaining('15 days') }]);
     expect((await bench.aggregate(bench.now, -DAY, 0, {})).partial).toBe(false);

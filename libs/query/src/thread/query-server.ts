@@ -1,14 +1,18 @@
 /** The query thread's side of the protocol: runs queries, and reads partitions through the main thread. */
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { ResultCache } from '../cache/result-cache.ts';
+import type { Barrier, FeedBatch } from '../head/feed-protocol.ts';
+import { HeadEvicted, HeadSession } from '../head/head-session.ts';
+import { Head } from '../head/head.ts';
 import { Pacer } from '../pacer.ts';
 import type { PartitionReader, Read, ReadContext, ReadKind, Reads } from '../port/partition-reader.ts';
-import { QueryContext } from '../query-context.ts';
+import { QueryContext, type QueryContextOptions } from '../query-context.ts';
 import { runQuery, type QueryKind } from '../query-kinds.ts';
 import { QueryProfile } from '../query-profile.ts';
-import { QueryScheduler } from '../query-scheduler.ts';
+import { QueryScheduler, SMALL_WORK_MAX } from '../query-scheduler.ts';
 import {
   fromPlainFault,
+  LOADER_QUERY,
   toPlainFault,
   transferablesOf,
   type FromQueryThread,
@@ -19,6 +23,9 @@ import {
 
 /** A cancellation or a small query waits at most this long for a running query. */
 const SLICE_MS = 4;
+const HEAD_USAGE_EVERY_MS = 4_000;
+/** An abort without a reason would build a stack trace. */
+const ENDED = new Fault('cancelled', 'the query has ended');
 
 interface PendingBatch {
   readonly resolve: (next: IteratorResult<unknown>) => void;
@@ -26,29 +33,40 @@ interface PendingBatch {
 }
 
 export class QueryServer {
+  /** Undefined if the head is off. */
+  readonly head: Head | undefined;
   readonly #scheduler: QueryScheduler;
   readonly #running = new Map<number, AbortController>();
   /** By read. */
   readonly #pending = new Map<number, PendingBatch>();
   readonly #resultCache: ResultCache | undefined;
   #reads = 0;
+  #headUsageSentMs = -Infinity;
 
   constructor(
     private readonly port: ThreadPort<ToQueryThread, FromQueryThread>,
     private readonly settings: ThreadSettings,
     private readonly clock: Clock,
   ) {
-    const { resultCacheBytes = 0 } = settings;
+    const { resultCacheBytes = 0, headBytes = 0 } = settings;
     this.#resultCache = resultCacheBytes > 0 ? new ResultCache(resultCacheBytes, clock) : undefined;
     const pacer = new Pacer({ clock, defer: setImmediate, sliceMs: SLICE_MS });
     this.#scheduler = new QueryScheduler(settings.limits.concurrencyMax, pacer);
+    if (headBytes > 0)
+      this.head = new Head({
+        bytesMax: headBytes,
+        send: (command) => port.postMessage({ type: 'feed-command', command }),
+        loadContext: () => this.#loadContext(pacer),
+      });
     port.on('message', (message) => this.#receive(message));
   }
 
   #receive(message: ToQueryThread): void {
     switch (message.type) {
       case 'run':
-        return void this.#run(message.query, message.kind, message.request);
+        return void this.#run(message);
+      case 'feed':
+        return this.#feed(this.head as Head, message.batch);
       case 'cancel':
         return this.#running.get(message.query)?.abort(new Fault('cancelled', 'the query was cancelled'));
       case 'batch':
@@ -58,17 +76,48 @@ export class QueryServer {
     }
   }
 
-  async #run(query: number, kind: QueryKind, request: unknown): Promise<void> {
+  #feed(head: Head, batch: FeedBatch): void {
+    head.apply(batch);
+    if (Math.abs(batch.nowMs - this.#headUsageSentMs) < HEAD_USAGE_EVERY_MS) return;
+    this.#headUsageSentMs = batch.nowMs;
+    this.port.postMessage({ type: 'head-usage', usage: head.usage });
+  }
+
+  /** A load yields to small queries, precedes large queries, and needs no slot. */
+  #loadContext(pacer: Pacer): QueryContext {
+    const { partitionCount, limits } = this.settings;
+    return new QueryContext({
+      partitionCount,
+      limits: { ...limits, seriesMax: Infinity, samplesMax: Infinity },
+      reader: { read: (what, context) => this.#read(LOADER_QUERY, what, context) },
+      signal: new AbortController().signal,
+      ticket: { work: SMALL_WORK_MAX, checkpoint: () => pacer.pause(SMALL_WORK_MAX) },
+    });
+  }
+
+  async #run({ query, kind, request, barrier }: Extract<ToQueryThread, { type: 'run' }>): Promise<void> {
     const controller = new AbortController();
     const { signal } = controller;
     const ticket = this.#scheduler.admit(signal);
     const reader: PartitionReader = { read: (what, context) => this.#read(query, what, context) };
     this.#running.set(query, controller);
     try {
-      const [resultCache, profile] = [this.#resultCache, QueryProfile.of(request, this.clock)];
-      const context = new QueryContext({ ...this.settings, reader, signal, ticket, resultCache, profile });
-      await context.checkpoint(0);
-      const plain = await runQuery(kind, request, context);
+      const { partitionCount, limits } = this.settings;
+      const resultCache = this.#resultCache;
+      const profile = QueryProfile.of(request, this.clock);
+      const head =
+        this.head &&
+        new HeadSession(this.head, (partitions) => this.#barrier(query, partitions, signal), barrier);
+      const plain = await runWithFallback(kind, request, {
+        partitionCount,
+        limits,
+        reader,
+        signal,
+        ticket,
+        resultCache,
+        profile,
+        head,
+      });
       const result = profile?.attachTo(plain) ?? plain;
       const usage = resultCache?.takeUsage();
       if (usage !== undefined && usage.hits + usage.misses > 0)
@@ -76,12 +125,36 @@ export class QueryServer {
       this.port.postMessage({ type: 'result', query, result }, transferablesOf(result));
     } catch (error) {
       this.port.postMessage({ type: 'failed', query, fault: toPlainFault(error) });
+      // Ends the reads that the query has left running.
+      controller.abort(ENDED);
     } finally {
-      // Ends the reads that a failed query has left running.
-      controller.abort();
+      if (this.#pending.size > 0) controller.abort(ENDED);
       this.#running.delete(query);
       ticket.release();
     }
+  }
+
+  async #barrier(query: number, partitions: readonly number[], signal: AbortSignal): Promise<Barrier> {
+    signal.throwIfAborted();
+    const read = ++this.#reads;
+    const abort = (): void => this.#pending.get(read)?.reject(signal.reason);
+    signal.addEventListener('abort', abort);
+    try {
+      const { value } = await this.#request({ type: 'barrier', query, read, partitions });
+      return value as Barrier;
+    } finally {
+      signal.removeEventListener('abort', abort);
+      this.#pending.delete(read);
+    }
+  }
+
+  #request(message: Extract<FromQueryThread, { read: number }>): Promise<IteratorResult<unknown>> {
+    const reply = new Promise<IteratorResult<unknown>>((resolve, reject) =>
+      this.#pending.set(message.read, { resolve, reject }),
+    );
+    reply.catch(() => undefined); // The consumer may leave before it awaits the reply.
+    this.port.postMessage(message);
+    return reply;
   }
 
   /** Requests the next batch before it yields the current batch, so that both threads work at once. */
@@ -92,20 +165,15 @@ export class QueryServer {
   ): AsyncGenerator<Reads[K]['batch']> {
     signal.throwIfAborted();
     const read = ++this.#reads;
-    const request = (message: FromQueryThread): Promise<IteratorResult<unknown>> => {
-      const reply = new Promise<IteratorResult<unknown>>((resolve, reject) =>
-        this.#pending.set(read, { resolve, reject }),
-      );
-      reply.catch(() => undefined); // The consumer may leave before it awaits the reply.
-      this.port.postMessage(message);
-      return reply;
-    };
     const abort = (): void => this.#pending.get(read)?.reject(signal.reason);
     signal.addEventListener('abort', abort);
     try {
-      for (let next = await request({ type: 'open', query, read, what, work: work() }); next.done !== true;) {
+      for (
+        let next = await this.#request({ type: 'open', query, read, what, work: work() });
+        next.done !== true;
+      ) {
         signal.throwIfAborted();
-        const following = request({ type: 'pull', read, work: work() });
+        const following = this.#request({ type: 'pull', read, work: work() });
         yield next.value as Reads[K]['batch'];
         next = await following;
       }
@@ -114,5 +182,20 @@ export class QueryServer {
       this.#pending.delete(read);
       this.port.postMessage({ type: 'close', read });
     }
+  }
+}
+
+async function runWithFallback(
+  kind: QueryKind,
+  request: unknown,
+  options: QueryContextOptions,
+): Promise<object> {
+  const context = new QueryContext(options);
+  await context.checkpoint(0);
+  try {
+    return await runQuery(kind, request, context);
+  } catch (error) {
+    if (!(error instanceof HeadEvicted)) throw error;
+    return runQuery(kind, request, new QueryContext({ ...options, head: undefined }));
   }
 }

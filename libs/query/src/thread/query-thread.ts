@@ -9,12 +9,17 @@
 import { Worker } from 'node:worker_threads';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { CacheUsage } from '../cache/cache-usage.ts';
+import type { FeedBatch } from '../head/feed-protocol.ts';
+import { HeadFeed, type HeadSources } from '../head/head-feed.ts';
+import type { HeadUsage } from '../head/head.ts';
 import type { PartitionReader } from '../port/partition-reader.ts';
 import type { Queries, QueryKind } from '../query-kinds.ts';
 import { limitFault } from '../query-limits.ts';
 import { ReadRelay } from './read-relay.ts';
 import {
   fromPlainFault,
+  LOADER_QUERY,
+  transferablesOf,
   type FromQueryThread,
   type ThreadPort,
   type ThreadSettings,
@@ -25,6 +30,7 @@ import {
 export const QUERIES_MAX = 1_000;
 /** A thread that has not confirmed a cancellation after this many checks, a second apart, is replaced. */
 const HUNG_CHECKS = 10;
+const NO_HEAD: HeadUsage = { bytes: 0, series: 0, evictedPartitions: 0 };
 const MIB = 1024 * 1024;
 /** The heap for code and small queries, besides the limit of each large query. */
 const HEAP_BASE_MIB = 512;
@@ -36,6 +42,8 @@ export interface QueryWorker extends ThreadPort<FromQueryThread, ToQueryThread> 
 
 export interface QueryThreadOptions extends ThreadSettings {
   readonly reader: PartitionReader;
+  /** The replicas that feed the head. Without them, every query scans. */
+  readonly headSources?: HeadSources | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Starts the thread; see {@link workerAt}. */
@@ -47,8 +55,8 @@ export interface QueryThreadOptions extends ThreadSettings {
 /** @param url a module that imports `@ringwatch/query/worker`. */
 export function workerAt(url: URL): QueryThreadOptions['spawn'] {
   return (workerData) => {
-    const { concurrencyMax, memoryBytesMax } = workerData.limits;
-    const heapBytes = concurrencyMax * memoryBytesMax + (workerData.resultCacheBytes ?? 0);
+    const { limits, resultCacheBytes = 0, headBytes = 0 } = workerData;
+    const heapBytes = limits.concurrencyMax * limits.memoryBytesMax + resultCacheBytes + headBytes;
     const maxOldGenerationSizeMb = HEAP_BASE_MIB + Math.ceil(heapBytes / MIB);
     return new Worker(url, { workerData, resourceLimits: { maxOldGenerationSizeMb } });
   };
@@ -57,6 +65,7 @@ export function workerAt(url: URL): QueryThreadOptions['spawn'] {
 interface RunningThread {
   readonly worker: QueryWorker;
   readonly reads: ReadRelay;
+  readonly feed: HeadFeed | undefined;
   /** The callers that wait for a result, by query. */
   readonly waiting: Map<number, (outcome: Fault | { readonly result: unknown }) => void>;
   /** Cancels the hang check of each cancelled query that the thread has not confirmed. */
@@ -66,6 +75,7 @@ interface RunningThread {
 export class QueryThread {
   /** The result cache. Hits and misses count steps. */
   readonly cacheUsage: CacheUsage = { hits: 0, misses: 0, bytes: 0 };
+  headUsage: HeadUsage = NO_HEAD;
   #thread: RunningThread | undefined;
   #queries = 0;
   #isClosed = false;
@@ -103,7 +113,9 @@ export class QueryThread {
     signal.addEventListener('abort', onAbort);
     const outcome = await new Promise<Fault | { readonly result: unknown }>((resolve) => {
       thread.waiting.set(query, resolve);
-      thread.worker.postMessage({ type: 'run', query, kind, request });
+      const barrier = thread.feed?.immediateBarrier();
+      thread.feed?.flush();
+      thread.worker.postMessage({ type: 'run', query, kind, request, barrier });
     });
     stopTimer();
     onFinished?.(clock.monotonicMs() - startMs);
@@ -118,10 +130,27 @@ export class QueryThread {
   }
 
   #start(): RunningThread {
-    const { spawn, reader, partitionCount, limits, resultCacheBytes = 0 } = this.options;
-    const worker = spawn({ partitionCount, limits, resultCacheBytes });
-    const reads = new ReadRelay(reader, (message, transfer) => worker.postMessage(message, transfer));
-    const thread: RunningThread = { worker, reads, waiting: new Map(), cancelled: new Map() };
+    const {
+      spawn,
+      reader,
+      partitionCount,
+      limits,
+      resultCacheBytes = 0,
+      headSources,
+      clock,
+      logger,
+    } = this.options;
+    const headBytes = headSources === undefined ? 0 : (this.options.headBytes ?? 0);
+    const worker = spawn({ partitionCount, limits, resultCacheBytes, headBytes });
+    const send = (batch: FeedBatch): void =>
+      worker.postMessage({ type: 'feed', batch }, transferablesOf(batch));
+    const feed = headSources && new HeadFeed({ ...headSources, partitionCount, send, clock, logger });
+    const reads = new ReadRelay(reader, (message, transfer) => {
+      // The head is never older than a reply, such as the revisions under which a result is cached.
+      feed?.flush();
+      worker.postMessage(message, transfer);
+    });
+    const thread: RunningThread = { worker, reads, feed, waiting: new Map(), cancelled: new Map() };
     worker.on('message', (message) => this.#receive(thread, message));
     for (const event of ['error', 'exit'] as const)
       worker.once(event, (cause) => this.#replace(thread, cause));
@@ -136,8 +165,19 @@ export class QueryThread {
         if (message.fault.stack !== undefined && thread.waiting.has(message.query))
           this.options.logger.error({ stack: message.fault.stack }, 'a query failed because of a bug');
         return this.#settle(thread, message.query, fromPlainFault(message.fault));
-      case 'open':
+      case 'barrier':
         if (thread.waiting.has(message.query))
+          thread.reads.passBarrier(message.query, message.read, (barrier) =>
+            (thread.feed as HeadFeed).barrier(message.partitions, barrier),
+          );
+        return;
+      case 'feed-command':
+        return thread.feed?.receive(message.command);
+      case 'head-usage':
+        this.headUsage = message.usage;
+        return;
+      case 'open':
+        if (thread.waiting.has(message.query) || (message.query === LOADER_QUERY && this.#thread === thread))
           thread.reads.open(message.query, message.read, message.what, message.work);
         return;
       case 'cache-usage':
@@ -192,6 +232,9 @@ export class QueryThread {
   async #end(thread: RunningThread, fault: Fault): Promise<void> {
     this.#thread = undefined;
     this.cacheUsage.bytes = 0;
+    this.headUsage = NO_HEAD;
+    thread.feed?.close();
+    thread.reads.closeQuery(LOADER_QUERY);
     for (const query of [...thread.waiting.keys(), ...thread.cancelled.keys()])
       this.#settle(thread, query, fault);
     await thread.worker.terminate();

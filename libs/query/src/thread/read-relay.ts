@@ -1,6 +1,7 @@
 /** Serves the query thread's reads on the main thread, one batch per pull. */
 import type { PartitionReader, Read } from '../port/partition-reader.ts';
-import { toPlainFault, transferablesOf, type ToQueryThread } from './thread-protocol.ts';
+import { ReadBarrier } from '../port/read-barrier.ts';
+import { LOADER_QUERY, toPlainFault, transferablesOf, type ToQueryThread } from './thread-protocol.ts';
 
 interface OpenRead {
   readonly batches: AsyncIterator<unknown>;
@@ -11,6 +12,8 @@ interface OpenRead {
 
 export class ReadRelay {
   readonly #open = new Map<number, OpenRead>();
+  /** By query. */
+  readonly #barriers = new Map<number, ReadBarrier>();
 
   constructor(
     private readonly reader: PartitionReader,
@@ -18,8 +21,10 @@ export class ReadRelay {
   ) {}
 
   open(query: number, read: number, what: Read, work: number): void {
-    const [controller, progress] = [new AbortController(), { work }];
-    const batches = this.reader.read(what, { signal: controller.signal, work: () => progress.work });
+    const controller = new AbortController();
+    const progress = { work };
+    const barrier = query === LOADER_QUERY ? undefined : this.#barrierOf(query);
+    const batches = this.reader.read(what, { signal: controller.signal, work: () => progress.work, barrier });
     this.#open.set(read, { batches: batches[Symbol.asyncIterator](), controller, progress, query });
     this.pull(read, work);
   }
@@ -28,10 +33,16 @@ export class ReadRelay {
     const open = this.#open.get(read);
     if (open === undefined) return;
     open.progress.work = work;
-    open.batches
-      .next()
-      .then((next) => this.send({ type: 'batch', read, next }, transferablesOf(next.value)))
-      .catch((error: unknown) => this.send({ type: 'read-failed', read, fault: toPlainFault(error) }));
+    this.#reply(read, open.batches.next());
+  }
+
+  /** Replies with the outcome of a barrier of the head. */
+  passBarrier(query: number, read: number, pass: (barrier: ReadBarrier) => Promise<unknown>): void {
+    const passed = pass(this.#barrierOf(query));
+    this.#reply(
+      read,
+      passed.then((value) => ({ value })),
+    );
   }
 
   close(read: number): void {
@@ -44,5 +55,18 @@ export class ReadRelay {
   /** Stops the reads of a query without waiting for the query thread. */
   closeQuery(query: number): void {
     for (const [read, open] of this.#open) if (open.query === query) this.close(read);
+    this.#barriers.delete(query);
+  }
+
+  #barrierOf(query: number): ReadBarrier {
+    const barrier = this.#barriers.get(query) ?? new ReadBarrier();
+    this.#barriers.set(query, barrier);
+    return barrier;
+  }
+
+  #reply(read: number, outcome: Promise<IteratorResult<unknown>>): void {
+    outcome
+      .then((next) => this.send({ type: 'batch', read, next }, transferablesOf(next.value)))
+      .catch((error: unknown) => this.send({ type: 'read-failed', read, fault: toPlainFault(error) }));
   }
 }

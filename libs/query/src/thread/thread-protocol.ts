@@ -1,6 +1,8 @@
 /** The messages between the main thread and the query thread. */
 import { Fault, toFault, type FaultCode } from '@ringwatch/kernel';
 import type { CacheUsage } from '../cache/cache-usage.ts';
+import type { Barrier, FeedBatch, FeedCommand } from '../head/feed-protocol.ts';
+import type { HeadUsage } from '../head/head.ts';
 import type { Read } from '../port/partition-reader.ts';
 import type { QueryKind } from '../query-kinds.ts';
 import type { QueryLimits } from '../query-limits.ts';
@@ -10,6 +12,8 @@ export interface ThreadSettings {
   readonly limits: QueryLimits;
   /** The size of the result cache. Default: 0, which turns it off. */
   readonly resultCacheBytes?: number;
+  /** The size of the series index and the head. Default: 0, which turns them off. */
+  readonly headBytes?: number;
 }
 
 /** A structured clone of an error would lose its code and reason. */
@@ -21,13 +25,23 @@ export interface PlainFault {
   readonly stack?: string | undefined;
 }
 
+/** The query number of the reads that load the head. */
+export const LOADER_QUERY = 0;
+
 export type ToQueryThread =
-  | { readonly type: 'run'; readonly query: number; readonly kind: QueryKind; readonly request: unknown }
+  | {
+      readonly type: 'run';
+      readonly query: number;
+      readonly kind: QueryKind;
+      readonly request: unknown;
+      readonly barrier?: Barrier | undefined;
+    }
+  | { readonly type: 'feed'; readonly batch: FeedBatch }
   | { readonly type: 'cancel'; readonly query: number }
   | { readonly type: 'batch'; readonly read: number; readonly next: IteratorResult<unknown> }
   | { readonly type: 'read-failed'; readonly read: number; readonly fault: PlainFault };
 
-/** Each `run` gets exactly one `result` or `failed`. Each `open` and `pull` gets at most one reply. */
+/** Each `run` gets one `result` or `failed`. An `open`, `pull` or `barrier` gets at most one reply. */
 export type FromQueryThread =
   | { readonly type: 'result'; readonly query: number; readonly result: unknown }
   | { readonly type: 'failed'; readonly query: number; readonly fault: PlainFault }
@@ -38,6 +52,14 @@ export type FromQueryThread =
       readonly what: Read;
       readonly work: number;
     }
+  | {
+      readonly type: 'barrier';
+      readonly query: number;
+      readonly read: number;
+      readonly partitions: readonly number[];
+    }
+  | { readonly type: 'feed-command'; readonly command: FeedCommand }
+  | { readonly type: 'head-usage'; readonly usage: HeadUsage }
   | { readonly type: 'cache-usage'; readonly usage: CacheUsage }
   | { readonly type: 'pull'; readonly read: number; readonly work: number }
   | { readonly type: 'close'; readonly read: number };

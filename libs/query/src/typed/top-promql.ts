@@ -1,7 +1,7 @@
 /** Reduces the series of a Top-K query by evaluating it as PromQL. */
 import { isSystemHost } from '@ringwatch/kernel';
 import { evaluate, format, LimitError, parse } from '@ringwatch/promql';
-import { ScanSeriesSource, type SourceOptions } from '../promql/select-series.ts';
+import { StoredSeries, type SourceOptions } from '../promql/select-series.ts';
 import type { QueryContext } from '../query-context.ts';
 import { limitFault } from '../query-limits.ts';
 import { selectHosts } from './host-selection.ts';
@@ -27,13 +27,13 @@ export async function reducePromql(
   // An expression may combine the wanted hosts with others, so only a selector is restricted to them.
   const hostIds = wanted && 'matchers' in query.source ? [...wanted] : undefined;
   const { value, warnings, infos } = await evaluate(parse(text), {
-    source: new ScanSeriesSource(context, query.scope, { hostIds, sources, onSelected: owners.record }),
+    source: new StoredSeries(context, query.scope, { hostIds, sources, onSelected: owners.record }),
     time: timeMs,
     limits,
     signal,
     checkpoint: (work) => context.checkpoint(work),
   }).catch((error: unknown) => {
-    throw error instanceof LimitError ? limitFault(limits, error.limit, error.needed) : error;
+    throw error instanceof LimitError ? limitFault(limits, error.limit, error.needed, error.factor) : error;
   });
   for (const { labels, values } of 'series' in value ? value.series : []) {
     const hostId = owners.hostOf(labels);

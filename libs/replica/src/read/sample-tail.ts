@@ -142,7 +142,7 @@ export class SampleTail {
  */
 function earlierUntilMs({ samples, firstSeenMs }: HostRecord): number {
   const firstMs = samples?.firstMs ?? Infinity;
-  return firstMs < firstSeenMs - SENDER_DELAY_MS ? firstSeenMs : firstMs;
+  return firstMs < firstSeenMs - SENDER_DELAY_MS ? firstSeenMs : Math.min(firstMs, firstSeenMs);
 }
 
 /** Returns the first whole millisecond that is not before `seconds`. The product alone may be rounded. */

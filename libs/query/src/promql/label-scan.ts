@@ -1,26 +1,18 @@
 /** Lists the label sets of series from their schemas, without decoding any sample. */
 import type { SeriesKey } from '@ringwatch/metrics';
-import { METRIC_NAME, type Labels, type Matcher } from '@ringwatch/promql';
+import { METRIC_NAME, type Labels } from '@ringwatch/promql';
+import type { PlanRequest, Sources } from '../head/read-plan.ts';
 import { labelsOfKey } from '../imported/key-labels.ts';
 import { INSTANCE, parseStoredKey, seriesLabels, targetLabels } from '../port/host-labels.ts';
-import type { ScannedHost, ScanRequest } from '../port/scan-batch.ts';
-import { hostsOfSelector, reportHostsOf, sampleHostsOf, type HostIds } from '../port/selector-hosts.ts';
+import type { ScannedHost, ScanRequest, ScanTarget } from '../port/scan-batch.ts';
+import { intersectionOf, reportHostsOf, type HostIds } from '../port/selector-hosts.ts';
 import { SeriesFilter } from '../port/series-filter.ts';
 import type { QueryContext } from '../query-context.ts';
-import { UP_KEY } from './select-series.ts';
-import { UP, upReachMs } from './up-series.ts';
+import { CostlyMatchers } from './costly-matchers.ts';
+import { UP, UP_KEY, upReachMs } from './up-series.ts';
 
 /** The work that building one label set counts as. */
 const LABELS_WORK = 100;
-
-export interface IndexQuery {
-  /** A series matches if it matches any selector. */
-  readonly selectors: readonly (readonly Matcher[])[];
-  /** Unix seconds. */
-  readonly start: number;
-  readonly end: number;
-  readonly scope: readonly string[] | undefined;
-}
 
 /** The matching series of one host's reports: the host's labels, and the keys that they combine with. */
 export interface IndexedHost {
@@ -34,53 +26,54 @@ export interface IndexedImports {
 }
 
 type Indexed = IndexedHost | IndexedImports;
-export type Sources = 'all' | 'reports' | 'samples';
 
-const HOSTS_OF = { all: hostsOfSelector, reports: reportHostsOf, samples: sampleHostsOf };
 const LABEL_SETS_PER_STEP = 256;
 
-export class SeriesIndex {
+export class LabelScan {
   readonly #keys = new Map<string, SeriesKey>([[UP, UP_KEY]]);
+  readonly #costly: CostlyMatchers;
 
   constructor(
     private readonly context: QueryContext,
-    private readonly query: IndexQuery,
-  ) {}
-
-  /** Yields each host that has a matching series, once per selector. */
-  async *hosts(sources: Sources = 'all'): AsyncGenerator<Indexed> {
-    for (const matchers of this.query.selectors) yield* this.#scan(matchers, 'schemas', sources);
+    private readonly query: PlanRequest,
+    private readonly target: ScanTarget,
+  ) {
+    this.#costly = new CostlyMatchers(context, query.matchers);
   }
 
-  /** The values of the label `instance`. For most hosts, the latest report proves that a series matches. */
-  async instances(): Promise<Set<string>> {
-    const found = new Set<string>();
-    for (const matchers of this.query.selectors) {
-      const others = new Set<string>();
-      const collect = async (hosts: AsyncIterable<Indexed>): Promise<void> => {
-        for await (const host of hosts)
-          for (const labels of 'imported' in host ? host.imported : [host.target])
-            found.add(labels[INSTANCE] ?? '');
-      };
-      await collect(this.#scan(matchers, 'latest', 'reports', undefined, ({ hostId }) => others.add(hostId)));
-      const hostIds = [...others].filter((hostId) => !found.has(hostId));
-      if (hostIds.length > 0) await collect(this.#scan(matchers, 'schemas', 'reports', hostIds));
-      await collect(this.#scan(matchers, 'schemas', 'samples'));
-    }
-    found.delete('');
-    return found;
+  /** Yields each host that has a matching series. */
+  hosts(): AsyncGenerator<Indexed> {
+    return this.#scan('schemas', this.query.sources, this.target.hostIds);
+  }
+
+  /** Adds the values of `instance`. For most hosts, the latest report proves that a series matches. */
+  async addInstances(found: Set<string>): Promise<void> {
+    const others = new Set<string>();
+    const collect = async (hosts: AsyncIterable<Indexed>): Promise<void> => {
+      for await (const host of hosts)
+        for (const labels of 'imported' in host ? host.imported : [host.target])
+          found.add(labels[INSTANCE] ?? '');
+    };
+    const reporting = intersectionOf(reportHostsOf(this.query.matchers), this.target.hostIds);
+    await collect(this.#scan('latest', 'reports', reporting, ({ hostId }) => others.add(hostId)));
+    const hostIds = [...others].filter((hostId) => !found.has(hostId));
+    if (hostIds.length > 0) await collect(this.#scan('schemas', 'reports', hostIds));
+    await collect(this.#scan('schemas', 'samples', this.target.hostIds));
   }
 
   async *#scan(
-    matchers: readonly Matcher[],
     content: ScanRequest['content'],
     sources: Sources,
-    hostIds: HostIds = HOSTS_OF[sources](matchers),
+    hostIds: HostIds,
     onHost?: (host: ScannedHost) => void,
   ): AsyncGenerator<Indexed> {
-    const { start, end, scope } = this.query;
+    const { startMs, endMs, scope } = this.query;
+    const start = startMs / 1_000;
+    const end = (endMs + 1) / 1_000;
+    const matchers = this.#costly.others;
     const filter = new SeriesFilter(matchers);
-    const [schemas, used] = [new Map<string, readonly SeriesKey[]>(), new Set<string>()];
+    const schemas = new Map<string, readonly SeriesKey[]>();
+    const used = new Set<string>();
     const request = {
       start,
       end,
@@ -90,7 +83,7 @@ export class SeriesIndex {
       hostIds,
       ...(sources !== 'reports' && { sources }),
     };
-    for await (const batch of this.context.read('scan', request, hostIds)) {
+    for await (const batch of this.context.read('scan', request, hostIds, this.target.partitions)) {
       if (batch.discardsOpenHost === true) used.clear();
       for (const { hash, keys } of batch.schemas)
         schemas.set(
@@ -112,10 +105,11 @@ export class SeriesIndex {
         const target = targetLabels(host.hostId, host.labels);
         // The scan has applied the matchers of the name and of the host's labels.
         const isDecided = matchers.every(({ name }) => name === METRIC_NAME || name in target);
-        const keys = isDecided
+        const matching = isDecided
           ? candidates
           : candidates.filter((key) => filter.matches(seriesLabels(target, key)));
         await this.context.checkpoint(candidates.length * (isDecided ? 1 : LABELS_WORK));
+        const keys = await this.#costly.filter(matching, (key) => seriesLabels(target, key));
         if (keys.length > 0) yield { target, keys };
       }
     }
@@ -125,7 +119,7 @@ export class SeriesIndex {
     for (let from = 0; from < keys.length; from += LABEL_SETS_PER_STEP) {
       const imported = keys.slice(from, from + LABEL_SETS_PER_STEP).map(labelsOfKey);
       await this.context.checkpoint(imported.length * LABELS_WORK);
-      yield { imported };
+      yield { imported: await this.#costly.filter(imported, (labels) => labels) };
     }
   }
 

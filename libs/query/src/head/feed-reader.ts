@@ -1,0 +1,154 @@
+/** Applies the feed to the heads of the partitions. Hot path, in the query thread. */
+import type { SeriesKey } from '@ringwatch/metrics';
+import { upgradeSeriesKey } from '@ringwatch/metrics/internal';
+import { labelsOfKey } from '../imported/key-labels.ts';
+import { parseStoredKey } from '../port/host-labels.ts';
+import { Operation, type FeedBatch, type FeedEvent } from './feed-protocol.ts';
+import { HostedHead, HostOrigin, NO_SERIES } from './host-origin.ts';
+
+export class FeedReader {
+  /** By partition. */
+  readonly heads = new Map<number, HostedHead>();
+  readonly #origins = new Map<number, HostOrigin>();
+  readonly #schemas = new Map<number, HostOrigin['schema']>();
+
+  /** @param floorMs the floor of a new head. */
+  apply({ cells, events }: FeedBatch, floorMs: number): void {
+    let nextEvent = 0;
+    for (let at = 0; at < cells.length;) {
+      const operation = cells[at];
+      if (operation === Operation.event) {
+        this.#applyEvent(events[nextEvent] as FeedEvent, floorMs);
+        nextEvent++;
+        at++;
+        continue;
+      }
+      const origin = this.#originOf(cells[at + 1] as number);
+      if (operation === Operation.samples) at = addSamples(origin, cells, at + 2);
+      else if (operation === Operation.latest) at = setLatest(origin, cells, at + 2);
+      else {
+        this.#useSchema(origin, cells[at + 2] as number);
+        at =
+          operation === Operation.report ? addReport(origin, cells, at + 3) : addLate(origin, cells, at + 3);
+      }
+    }
+  }
+
+  #originOf(number: number): HostOrigin {
+    return this.#origins.get(number) as HostOrigin;
+  }
+
+  #applyEvent(event: FeedEvent, floorMs: number): void {
+    switch (event.type) {
+      case 'attach':
+        this.heads.set(event.partition, new HostedHead(event.partition, floorMs));
+        return;
+      case 'ready':
+        (this.heads.get(event.partition) as HostedHead).isReady = true;
+        return;
+      case 'detach':
+        return this.#detach(this.heads.get(event.partition) as HostedHead);
+      case 'origin':
+        this.#origins.set(event.origin, new HostOrigin(this.heads.get(event.partition) as HostedHead, event));
+        return;
+      case 'remove':
+        return this.#remove(event.origin);
+      case 'older':
+        return setOldest(this.#originOf(event.origin), event.oldestMs);
+      case 'keys':
+        return setKeys(this.#originOf(event.origin), event.numbers, event.keys);
+      case 'schema': {
+        const keys = event.keys.map((key) => parseStoredKey(upgradeSeriesKey(key)));
+        this.#schemas.set(event.schema, { number: event.schema, keys });
+        return;
+      }
+      case 'drop-schemas':
+        return this.#schemas.clear();
+    }
+  }
+
+  #detach(head: HostedHead): void {
+    head.isReady = false;
+    this.heads.delete(head.partition);
+    for (const [number, origin] of this.#origins) if (origin.head === head) this.#origins.delete(number);
+  }
+
+  #remove(number: number): void {
+    const origin = this.#originOf(number);
+    origin.isRemoved = true;
+    origin.ids = [];
+    origin.schema = undefined;
+    origin.head.resetBounds();
+    this.#origins.delete(number);
+  }
+
+  #useSchema(origin: HostOrigin, number: number): void {
+    if (origin.schema?.number === number) return;
+    origin.schema = this.#schemas.get(number);
+    const keys = origin.schema?.keys as readonly SeriesKey[];
+    origin.ids = keys.map((key) => origin.internReported(key));
+  }
+}
+
+function setOldest(origin: HostOrigin, oldestMs: number): void {
+  origin.oldestMs = oldestMs;
+  origin.invalidate(Math.floor(origin.retention.firstSeenMs), 'series');
+  origin.head.resetBounds();
+}
+
+function setKeys(origin: HostOrigin, numbers: readonly number[], keys: readonly string[]): void {
+  const { head, ids } = origin;
+  for (const [i, number] of numbers.entries()) {
+    while (ids.length < number) ids.push(NO_SERIES);
+    ids[number] = head.intern(origin, labelsOfKey(keys[i] as string));
+  }
+}
+
+// Each of the following functions returns the position of the next operation.
+
+function addSamples({ head, ids }: HostOrigin, cells: Float64Array, start: number): number {
+  const end = start + 1 + 3 * (cells[start] as number);
+  for (let at = start + 1; at < end; at += 3) {
+    const code = cells[at] as number;
+    head.append(ids[code >> 1] as number, cells[at + 1] as number, cells[at + 2] as number, (code & 1) === 1);
+  }
+  return end;
+}
+
+/** NaN means that the report lacks the value. */
+function addReport(origin: HostOrigin, cells: Float64Array, start: number): number {
+  const { head, ids, upId, latest } = origin;
+  const intervalMs = cells[start + 1] as number;
+  latest.newest = cells[start] as number;
+  latest.intervalMs = intervalMs || latest.intervalMs;
+  latest.latestUp = Number.NaN;
+  const timeMs = Math.round(latest.newest * 1_000);
+  for (let column = 0; column < ids.length; column++) {
+    const id = ids[column] as number;
+    const value = cells[start + 2 + column] as number;
+    if (id === upId) latest.latestUp = value;
+    else if (Number.isNaN(value)) head.observe(id, timeMs);
+    else head.append(id, timeMs, value, false);
+  }
+  head.append(upId, timeMs, latest.latestUp, false);
+  head.append(origin.intervalId, timeMs, intervalMs, false);
+  return start + 2 + ids.length;
+}
+
+/** A report wins or loses its timestamp as a whole. A scan decides that when the host is loaded again. */
+function addLate(origin: HostOrigin, cells: Float64Array, start: number): number {
+  const { head, ids } = origin;
+  const timeMs = Math.round((cells[start] as number) * 1_000);
+  for (const id of ids) head.observe(id, timeMs);
+  head.observe(origin.upId, timeMs);
+  head.observe(origin.intervalId, timeMs);
+  origin.invalidate(timeMs, 'samples');
+  return start + 2 + ids.length;
+}
+
+function setLatest({ latest }: HostOrigin, cells: Float64Array, start: number): number {
+  latest.newest = cells[start] as number;
+  latest.intervalMs = cells[start + 1] as number;
+  latest.latestUp = cells[start + 2] as number;
+  return start + 3;
+}

@@ -1,0 +1,123 @@
+/**
+ * Fills the head in the background with the data that did not arrive through the feed. It loads only the
+ * origins that a query had to scan, and reads them with the same scan.
+ */
+import { Fault } from '@ringwatch/kernel';
+import { SampleBuffer, type TimeSpan } from '@ringwatch/series-index';
+import type { QueryContext } from '../query-context.ts';
+import type { HostedHead, HostOrigin } from './host-origin.ts';
+import { loadKeys, loadSamples } from './origin-loads.ts';
+
+const ORIGINS_PER_READ = 32;
+/** The delay before an origin is loaded again. It doubles while loads fail or are invalidated. */
+const RETRY_MS = { first: 1_000, max: 300_000 };
+
+export interface HeadLoaderOptions {
+  readonly context: () => QueryContext;
+  readonly hasSpareMemory: () => boolean;
+  readonly onGrown: () => void;
+}
+
+export class HeadLoader {
+  /** The requested origins of each head, with the start of the range that a query needed. */
+  readonly #requests = new Map<HostedHead, Map<HostOrigin, number>>();
+  readonly #attempts = new WeakMap<HostOrigin, { readonly atMs: number; readonly delayMs: number }>();
+  /** The origins whose last read had corrupt data or passed a limit. Each is read alone from then on. */
+  readonly #suspects = new WeakSet<HostOrigin>();
+  #running: Promise<void> | undefined;
+
+  constructor(private readonly options: HeadLoaderOptions) {}
+
+  /** Resolves when no load is left. */
+  async idle(): Promise<void> {
+    await this.#running;
+  }
+
+  /** Asks for the origin's recent samples, and for its series from `startMs` on. */
+  request(origin: HostOrigin, startMs: number, nowMs: number): void {
+    if (!lacksSamples(origin) && startMs >= origin.indexedFromMs) return;
+    const requests = this.#requests.get(origin.head) ?? new Map<HostOrigin, number>();
+    const queuedMs = requests.get(origin);
+    const isAdmitted = queuedMs !== undefined || this.#beginAttempt(origin, nowMs);
+    if (!isAdmitted) return;
+    requests.set(origin, Math.min(startMs, queuedMs ?? startMs));
+    this.#requests.set(origin.head, requests);
+    this.#running ??= Promise.resolve().then(() => this.#run());
+  }
+
+  /** @returns false if the previous attempt is too recent. */
+  #beginAttempt(origin: HostOrigin, nowMs: number): boolean {
+    const { atMs = -Infinity, delayMs = 0 } = this.#attempts.get(origin) ?? {};
+    const elapsedMs = Math.abs(nowMs - atMs);
+    if (elapsedMs < delayMs) return false;
+    const nextMs = elapsedMs > 2 * RETRY_MS.max ? RETRY_MS.first : Math.min(2 * delayMs, RETRY_MS.max);
+    this.#attempts.set(origin, { atMs: nowMs, delayMs: nextMs });
+    return true;
+  }
+
+  async #run(): Promise<void> {
+    for (const [head, requests] of this.#requests) {
+      const batch = this.#takeBatch(requests);
+      // The head moves to the end of the map, so that partitions take turns.
+      this.#requests.delete(head);
+      if (!head.isReady) continue;
+      if (requests.size > 0) this.#requests.set(head, requests);
+      const origins = [...batch.keys()].filter(({ isRemoved }) => !isRemoved);
+      await this.#load(origins.filter(lacksSamples), head.floorMs, 'samples');
+      const unindexed = origins.filter((origin) => (batch.get(origin) as number) < origin.indexedFromMs);
+      const startMs = Math.min(...unindexed.map((origin) => batch.get(origin) as number));
+      if (startMs < head.floorMs && this.options.hasSpareMemory())
+        await this.#load(unindexed, startMs, 'series');
+    }
+    this.#running = undefined;
+  }
+
+  /** The origins of a batch are all reports, or all imported. */
+  #takeBatch(requests: Map<HostOrigin, number>): Map<HostOrigin, number> {
+    const batch = new Map<HostOrigin, number>();
+    const [first] = requests.keys();
+    for (const [origin, startMs] of requests) {
+      const isSuspect = this.#suspects.has(origin);
+      const isSameKind = (origin.target === undefined) === (first?.target === undefined);
+      if (!isSameKind || (isSuspect && origin !== first)) continue;
+      requests.delete(origin);
+      batch.set(origin, startMs);
+      if (isSuspect || batch.size === ORIGINS_PER_READ) break;
+    }
+    return batch;
+  }
+
+  async #load(origins: readonly HostOrigin[], startMs: number, what: 'samples' | 'series'): Promise<void> {
+    if (origins.length === 0) return;
+    const context = this.options.context();
+    const ends = origins.map((origin) => (what === 'samples' ? origin.completeFromMs : origin.indexedFromMs));
+    const span = { startMs, endMs: Math.max(...ends) - 1 };
+    const load = { context, span, origins, buffer: new SampleBuffer(), onGrown: this.options.onGrown };
+    for (const origin of origins) origin.beginLoad();
+    try {
+      await (what === 'samples' ? loadSamples(load) : loadKeys(load));
+    } catch (error) {
+      if (!(error instanceof Fault)) throw error;
+      // Queries keep scanning these origins, and report the fault if it affects them.
+      if (error.code === 'out_of_range') for (const origin of origins) this.#suspects.add(origin);
+      return;
+    }
+    const isCorrupt = context.gaps.some(({ cause }) => cause === 'corrupt');
+    const fromMs = completeFromMs(context, span);
+    for (const origin of origins) {
+      origin.endLoad(fromMs, what);
+      origin.head.resetBounds();
+      if (isCorrupt) this.#suspects.add(origin);
+    }
+  }
+}
+
+function lacksSamples({ completeFromMs: fromMs, head }: HostOrigin): boolean {
+  return fromMs > head.floorMs;
+}
+
+/** The time from which a read was complete. */
+function completeFromMs({ gaps, stalenessMs }: QueryContext, { startMs }: TimeSpan): number {
+  if (stalenessMs > 0) return Infinity;
+  return Math.max(startMs, ...gaps.map(({ to = Infinity }) => Math.ceil(to * 1_000) + 1));
+}

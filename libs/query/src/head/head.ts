@@ -1,0 +1,151 @@
+/**
+ * The heads of all partitions in the query thread, within one memory limit.
+ *
+ * Past the limit, it evicts the oldest windows, then the samples of whole partitions, and last their indexes.
+ * Queries scan whatever the head lacks, so eviction changes no result.
+ */
+import { WINDOW_MS } from '@ringwatch/series-index';
+import type { QueryContext } from '../query-context.ts';
+import type { FeedBatch, FeedCommand } from './feed-protocol.ts';
+import { FeedReader } from './feed-reader.ts';
+import { HeadLoader } from './head-loader.ts';
+import type { HostedHead, HostOrigin } from './host-origin.ts';
+import { Selections } from './selections.ts';
+
+/** The time that the head keeps if memory allows, and the time that it keeps before it drops a partition. */
+const KEPT_MS = { max: 2 * 3_600_000 + WINDOW_MS, min: WINDOW_MS };
+/** The part of the limit that cached selections may use. */
+const SELECTIONS_PART = 1 / 8;
+/** Below this part of the limit, the index loads older series and evicted partitions are rebuilt. */
+const SPARE_PART = 0.7;
+const MAINTAIN_EVERY_MS = 60_000;
+/** The time between an eviction of a partition and the next attempt to rebuild one. */
+const RETRY_MS = 600_000;
+/** A head is rebuilt when more than half of its series are unused, and at least this many. */
+const UNUSED_SERIES_MIN = 256;
+
+export interface HeadUsage {
+  readonly bytes: number;
+  readonly series: number;
+  /** The partitions that lack their samples or their index because of the memory limit. */
+  readonly evictedPartitions: number;
+}
+
+export interface HeadOptions {
+  readonly bytesMax: number;
+  readonly send: (command: FeedCommand) => void;
+  /** Creates the context of one read of the loader. */
+  readonly loadContext: () => QueryContext;
+}
+
+export class Head {
+  readonly selections: Selections;
+  readonly loader: HeadLoader;
+  readonly #reader = new FeedReader();
+  readonly #bytesMax: number;
+  /** The evicted partitions, oldest first. */
+  readonly #evicted = new Set<number>();
+  /** The heads that the feed is about to detach. */
+  readonly #retired = new WeakSet<HostedHead>();
+  #floorMs = -Infinity;
+  #nowMs = 0;
+  #maintainedMs = 0;
+  #evictedMs = 0;
+
+  constructor(private readonly options: HeadOptions) {
+    this.#bytesMax = options.bytesMax * (1 - SELECTIONS_PART);
+    this.selections = new Selections(options.bytesMax * SELECTIONS_PART);
+    this.loader = new HeadLoader({
+      context: options.loadContext,
+      hasSpareMemory: () => this.#hasSpareMemory,
+      onGrown: () => this.#enforceLimit(),
+    });
+  }
+
+  get usage(): HeadUsage {
+    const series = this.#heads.reduce((sum, { index }) => sum + index.size, 0);
+    return { bytes: this.#bytes + this.selections.bytes, series, evictedPartitions: this.#evicted.size };
+  }
+
+  /** Undefined while queries must scan the partition. */
+  of(partition: number): HostedHead | undefined {
+    const head = this.#reader.heads.get(partition);
+    return head?.isReady === true ? head : undefined;
+  }
+
+  apply(batch: FeedBatch): void {
+    this.#nowMs = batch.nowMs;
+    if (this.#floorMs > this.#nowMs) this.#restartAfterClockStep();
+    this.#raiseFloor(Math.floor((this.#nowMs - KEPT_MS.max) / WINDOW_MS) * WINDOW_MS);
+    this.#reader.apply(batch, this.#floorMs);
+    if (Math.abs(this.#nowMs - this.#maintainedMs) >= MAINTAIN_EVERY_MS) this.#maintain();
+    this.#enforceLimit();
+    if (batch.sentBytes !== undefined) this.options.send({ type: 'acknowledge', sentBytes: batch.sentBytes });
+  }
+
+  get #heads(): HostedHead[] {
+    return [...this.#reader.heads.values()].filter((head) => !this.#retired.has(head));
+  }
+
+  get #bytes(): number {
+    return this.#heads.reduce((sum, { bytes }) => sum + bytes, 0);
+  }
+
+  get #hasSpareMemory(): boolean {
+    return this.#bytes < SPARE_PART * this.#bytesMax;
+  }
+
+  #raiseFloor(floorMs: number): void {
+    if (floorMs <= this.#floorMs) return;
+    this.#floorMs = floorMs;
+    for (const head of this.#heads) head.evictBefore(floorMs);
+  }
+
+  #restartAfterClockStep(): void {
+    this.#floorMs = -Infinity;
+    for (const { partition } of this.#heads) this.#rebuild(partition);
+  }
+
+  #enforceLimit(): void {
+    while (this.#bytes > this.#bytesMax) {
+      if (this.#floorMs + WINDOW_MS <= this.#nowMs - KEPT_MS.min) this.#raiseFloor(this.#floorMs + WINDOW_MS);
+      else this.#evictPartition();
+    }
+  }
+
+  #evictPartition(): void {
+    const largestFirst = this.#heads.sort((a, b) => b.bytes - a.bytes);
+    const withSamples = largestFirst.find(({ floorMs }) => floorMs !== Infinity);
+    const head = (withSamples ?? largestFirst[0]) as HostedHead;
+    if (withSamples === undefined) this.#pause(head.partition);
+    else head.dropSamples();
+    this.#evicted.add(head.partition);
+    this.#evictedMs = this.#nowMs;
+  }
+
+  /** Rebuilds at most one partition, so that few queries have to scan at any time. */
+  #maintain(): void {
+    this.#maintainedMs = this.#nowMs;
+    const hasSpareMemory = this.#hasSpareMemory;
+    const usedSinceMs = ({ retention }: HostOrigin): number =>
+      hasSpareMemory ? this.#nowMs - retention.retentionMs : this.#floorMs;
+    const wasteful = this.#heads.find(
+      (head) => head.countUnused(usedSinceMs) > Math.max(UNUSED_SERIES_MIN, head.index.size / 2),
+    );
+    const [evicted] = hasSpareMemory && this.#nowMs - this.#evictedMs >= RETRY_MS ? this.#evicted : [];
+    const partition = wasteful?.partition ?? evicted;
+    if (partition !== undefined) this.#rebuild(partition);
+  }
+
+  #pause(partition: number): void {
+    const head = this.#reader.heads.get(partition);
+    if (head !== undefined) this.#retired.add(head);
+    this.options.send({ type: 'pause', partition });
+  }
+
+  #rebuild(partition: number): void {
+    this.#pause(partition);
+    this.#evicted.delete(partition);
+    this.options.send({ type: 'resume', partition });
+  }
+}

@@ -1,0 +1,91 @@
+/** The reports or the imported series of one host in the head, and the partition that holds them. */
+import type { SeriesKey } from '@ringwatch/metrics';
+import type { Labels } from '@ringwatch/promql';
+import { Origin, PartitionHead } from '@ringwatch/series-index';
+import { seriesLabels, targetLabels } from '../port/host-labels.ts';
+import { UP_KEY } from '../promql/up-series.ts';
+import { expiredUntil, expiryOf, type HostRetention } from '../retention/expiry.ts';
+import type { OriginEvent } from './feed-protocol.ts';
+
+export const NO_SERIES = -1;
+const NO_LABELS: Labels = Object.create(null);
+
+export class HostOrigin extends Origin {
+  readonly hostId: string;
+  /** The labels that all series of the reports carry. Undefined for imported series. */
+  readonly target: Labels | undefined;
+  readonly retention: HostRetention;
+  readonly shortestRetentionMs: number;
+  oldestMs: number;
+  /** The id of each series number, or of each column of `schema`. */
+  ids: number[] = [];
+  schema: { readonly number: number; readonly keys: readonly SeriesKey[] } | undefined;
+  /** Two series with a sample per report, from which `up` is computed: the reported `up` and the interval. */
+  readonly upId: number = NO_SERIES;
+  readonly intervalId: number = NO_SERIES;
+  /** As in `ScannedHost`. */
+  readonly latest = { newest: -Infinity, intervalMs: 0, latestUp: Number.NaN };
+
+  constructor(
+    readonly head: HostedHead,
+    { hostId, labels, fromMs, oldestMs, retention }: OriginEvent,
+  ) {
+    super(fromMs);
+    this.hostId = hostId;
+    this.target = labels && targetLabels(hostId, labels);
+    this.oldestMs = oldestMs;
+    this.retention = retention;
+    this.shortestRetentionMs = Math.min(...[retention, ...retention.past].map((one) => one.retentionMs));
+    head.addOrigin(this);
+    head.resetBounds();
+    if (this.target === undefined) return;
+    this.upId = this.internReported(UP_KEY);
+    this.intervalId = head.intern(this, NO_LABELS);
+  }
+
+  internReported(key: SeriesKey): number {
+    return this.head.intern(this, seriesLabels(this.target as Labels, key));
+  }
+
+  /** Data up to the returned time may have expired. -Infinity if no data from `startMs` on has. */
+  expiredUntilMs(startMs: number, nowMs: number): number {
+    const fromMs = Math.max(startMs - 1, this.oldestMs);
+    if (fromMs > nowMs - this.shortestRetentionMs) return -Infinity;
+    const untilMs = Math.ceil(expiredUntil(expiryOf(this.retention, nowMs)) * 1_000);
+    return fromMs > untilMs ? -Infinity : untilMs;
+  }
+}
+
+export class HostedHead extends PartitionHead<HostOrigin> {
+  /** True while the head has all origins of the partition and receives its entries. */
+  isReady = false;
+  #bounds: { readonly indexedFromMs: number; readonly retentionMs: number } | undefined;
+
+  constructor(
+    readonly partition: number,
+    floorMs: number,
+  ) {
+    super(floorMs);
+  }
+
+  /** Whether the index has the series of every origin from `startMs` on, and none of that has expired. */
+  isIndexedFrom(startMs: number, nowMs: number): boolean {
+    this.#bounds ??= this.#computeBounds();
+    return startMs >= this.#bounds.indexedFromMs && startMs - 1 > nowMs - this.#bounds.retentionMs;
+  }
+
+  /** Call it after an origin was added or removed, or its `indexedFromMs` changed. */
+  resetBounds(): void {
+    this.#bounds = undefined;
+  }
+
+  #computeBounds(): { indexedFromMs: number; retentionMs: number } {
+    const bounds = { indexedFromMs: -Infinity, retentionMs: Infinity };
+    for (const { isRemoved, indexedFromMs, shortestRetentionMs } of this.origins) {
+      if (isRemoved) continue;
+      bounds.indexedFromMs = Math.max(bounds.indexedFromMs, indexedFromMs);
+      bounds.retentionMs = Math.min(bounds.retentionMs, shortestRetentionMs);
+    }
+    return bounds;
+  }
+}

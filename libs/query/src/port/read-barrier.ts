@@ -1,0 +1,21 @@
+import type { Missing } from '@ringwatch/replica';
+import type { HostedPartitions } from './local-reader.ts';
+
+/** Lets all reads of one query wait for a replica's read index only once. */
+export class ReadBarrier {
+  /** By partition. */
+  readonly #waits = new Map<
+    number,
+    { readonly tenure: unknown; readonly gaps: Promise<readonly Missing[]> }
+  >();
+
+  /** As `HostedPartitions.catchUp`, for the entries that were acknowledged before the query began. */
+  catchUp(partitions: HostedPartitions, partition: number): Promise<readonly Missing[]> {
+    const tenure = partitions.tenureOf?.(partition);
+    const known = this.#waits.get(partition);
+    if (known !== undefined && known.tenure === tenure) return known.gaps;
+    const gaps = partitions.catchUp(partition);
+    this.#waits.set(partition, { tenure, gaps });
+    return gaps;
+  }
+}

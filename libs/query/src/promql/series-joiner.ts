@@ -1,0 +1,42 @@
+/** Makes the label sets of one selector distinct, by merging the series that are stored more than once. */
+import type { Labels, Series } from '@ringwatch/promql';
+import { mayBeSplit, SplitSeries } from '../imported/split-series.ts';
+import { TwinSeries } from '../imported/twin-series.ts';
+import type { ScannedHost } from '../port/scan-batch.ts';
+
+/** Each method returns the series that are complete. A host's imported series must precede its reports. */
+export class SeriesJoiner {
+  readonly #twins: TwinSeries;
+  readonly #splits = new SplitSeries();
+
+  constructor(checkMemory: (bytes: number) => void) {
+    this.#twins = new TwinSeries(checkMemory);
+  }
+
+  /** Moves on to a host, or past the last host. */
+  enter(hostId: string | undefined): readonly Series[] {
+    return this.#splits.hold(this.#twins.enter(hostId));
+  }
+
+  addImported(
+    host: Pick<ScannedHost, 'hostId' | 'skipsReports'>,
+    series: readonly Series[],
+  ): readonly Series[] {
+    return this.#splits.hold(this.#twins.hold(host, series));
+  }
+
+  /** False if a reported series of the current host may bypass {@link addReported}. */
+  mayJoin(labels: Labels): boolean {
+    return this.#twins.isHolding || mayBeSplit(labels);
+  }
+
+  addReported(series: readonly Series[]): readonly Series[] {
+    return this.#splits.hold(this.#twins.merge(series), 'reported');
+  }
+
+  /** Call it after the computed `up`. */
+  finish(): readonly Series[] {
+    const ups = this.#splits.hold(this.#twins.remainingUps());
+    return [...ups, ...this.#splits.release()];
+  }
+}

@@ -1,0 +1,123 @@
+import { SeededRandom } from '@ringwatch/kernel/fake';
+import { compileMatcher, type Labels, type Matcher } from '@ringwatch/promql';
+import { expect, test } from 'vitest';
+import { Origin, PartitionHead, SampleBuffer, Selector, WINDOW_MS, type Steps } from './index.ts';
+
+const START_MS = 3_000_000 * WINDOW_MS;
+const SEEDS = [1, 2, 3, 4];
+
+function headWithOrigin() {
+  const head = new PartitionHead(START_MS);
+  const origin = new Origin(START_MS);
+  head.addOrigin(origin);
+  return { head, origin };
+}
+
+function finish<T>(steps: Steps<T>): { value: T; steps: number } {
+  for (let count = 0; ; count++) {
+    const step = steps.next();
+    if (step.done === true) return { value: step.value, steps: count };
+  }
+}
+
+function picker(seed: number) {
+  const random = new SeededRandom(seed);
+  const below = (bound: number) => Math.floor(random.next() * bound);
+  return { below, pick: <T>(items: readonly T[]) => items[below(items.length)] as T };
+}
+
+test.each(SEEDS)('reads equal a map of first values, under late samples and eviction (seed %i)', (seed) => {
+  const { below, pick } = picker(seed);
+  const { head, origin } = headWithOrigin();
+  const series = ['a', 'b', 'c'].map((name) => ({
+    id: head.intern(origin, { name }),
+    byTime: new Map<number, number | 'stale'>(),
+  }));
+  const buffer = new SampleBuffer();
+  let nowMs = START_MS;
+  let compared = 0;
+  for (let step = 0; step < 1_500; step++) {
+    nowMs += below(500) === 0 ? 20 * 86_400_000 : pick([1, 15_000, 15_000, 15_000]);
+    for (const { id, byTime } of series.slice(0, below(40) === 0 ? 3 : 2)) {
+      const timeMs = below(25) === 0 ? nowMs - 15_000 * below(45) : nowMs;
+      const value = pick<number | 'stale'>([step, step, step / 7, -0, Infinity, Number.NaN, 'stale']);
+      head.append(id, timeMs, Number(value), value === 'stale');
+      if (!byTime.has(timeMs)) byTime.set(timeMs, value);
+    }
+    if (below(60) === 0) head.evictBefore((Math.floor(nowMs / WINDOW_MS) - below(5)) * WINDOW_MS);
+    const { id, byTime } = pick(series);
+    const startMs = Math.max(head.coveredFromMs(origin), nowMs - 15_000 * below(200));
+    const endMs = startMs + pick([15_000 * below(200), 2 ** 33]);
+    const instantMs = pick([-Infinity, endMs, Math.min(endMs, startMs + 15_000 * below(50))]);
+    const inRange = [...byTime]
+      .filter(([timeMs]) => timeMs >= startMs && timeMs <= endMs)
+      .sort(([a], [b]) => a - b);
+    const expected = inRange.slice(
+      Math.max(
+        0,
+        inRange.findLastIndex(([timeMs]) => timeMs <= instantMs),
+      ),
+    );
+    const read = head.read(id, { startMs, endMs }, buffer, instantMs);
+    const actual = Array.from(read?.timestamps ?? [], (timeMs, i) => [
+      timeMs,
+      read?.stale?.[i] === 1 ? 'stale' : read?.values[i],
+    ]);
+    expect(actual, `step ${step}`).toEqual(expected);
+    compared += expected.length;
+  }
+  expect(compared).toBeGreaterThan(10_000);
+});
+
+test.each(SEEDS)('a selector matches the series that a test of each label set matches (seed %i)', (seed) => {
+  const { below, pick } = picker(seed);
+  const { head, origin } = headWithOrigin();
+  const names = ['a', 'b', '__proto__'];
+  const all: Labels[] = [];
+  for (let i = 0; i < 600; i++) {
+    const labels = Object.create(null);
+    for (const name of pick([names, names.toReversed()])) if (below(4) > 0) labels[name] = `v${below(7)}`;
+    all[head.intern(origin, labels)] = labels;
+  }
+  expect(new Set(all.map((labels) => names.map((name) => labels[name]).join())).size).toBe(head.index.size);
+  for (let i = 0; i < 300; i++) {
+    const matchers = Array.from({ length: below(4) }, (): Matcher => ({
+      name: pick([...names, 'absent']),
+      type: pick(['=', '!=', '=~', '!~'] as const),
+      value: pick(['', 'v1', 'v1|v2|v1', 'v3|', 'v[2-5]', '.*', '.+']),
+    }));
+    const from = pick([0, below(all.length)]);
+    const to = pick([all.length, from + below(all.length - from)]);
+    const tests = matchers.map((matcher) => ({ name: matcher.name, accepts: compileMatcher(matcher) }));
+    const expected = [...all.keys()]
+      .slice(from, to)
+      .filter((id) => tests.every(({ name, accepts }) => accepts(all[id]?.[name] ?? '')));
+    const { value: ids } = finish(new Selector(matchers).match(head.index, from, to));
+    expect(
+      ids.sort((a, b) => a - b),
+      `matchers ${JSON.stringify(matchers)}`,
+    ).toEqual(expected);
+  }
+});
+
+test('the work of a selector follows its shortest postings list, and a regular expression can pause', () => {
+  const { head, origin } = headWithOrigin();
+  for (let i = 0; i < 20_000; i++) head.intern(origin, { job: 'a', pod: `${i}`, zone: `z${i % 5}` });
+  const match = (...matchers: Matcher[]) =>
+    finish(new Selector(matchers).match(head.index, 0, head.index.size));
+  const job = { name: 'job', type: '=', value: 'a' } as const;
+  expect(match(job, { name: 'pod', type: '=', value: '7' })).toEqual({ value: [7], steps: 0 });
+  expect(match({ name: 'zone', type: '=~', value: 'y.*' })).toEqual({ value: [], steps: 5 });
+});
+
+test('two hours of scrapes take about 1 KB a series, and eviction keeps it so', () => {
+  const { head, origin } = headWithOrigin();
+  const ids = Array.from({ length: 512 }, (_, i) =>
+    head.intern(origin, { name: `m${i % 32}`, n: `${i >> 5}` }),
+  );
+  for (let scrape = 0; scrape < 1_500; scrape++) {
+    for (const id of ids) head.append(id, START_MS + scrape * 15_000, id * scrape, false);
+    head.evictBefore(START_MS + (Math.floor(scrape / 40) - 12) * WINDOW_MS);
+  }
+  expect(head.bytes / ids.length).toBeLessThan(1_100);
+});

@@ -1,0 +1,209 @@
+/**
+ * The index and the recent samples of one partition, and the record of how complete they are.
+ *
+ * 1. The index has every series of an origin that has a sample at or after its `indexedFromMs`.
+ * 2. The head has every sample of an origin at or after both its `completeFromMs` and the floor.
+ * 3. Nothing is removed from the index. Its owner replaces a head that has too many unused series.
+ */
+import type { Labels } from '@ringwatch/promql';
+import { mergeSeries } from '@ringwatch/samples';
+import { LabelIndex } from './label-index.ts';
+import { SampleBuffer, type Samples } from './sample-buffer.ts';
+import { SampleStore } from './sample-store.ts';
+import { withCapacity } from './with-capacity.ts';
+
+/** Whole Unix milliseconds, both inclusive. */
+export interface TimeSpan {
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+/** The times of the samples that the head has seen, and the time up to which it may have missed some. */
+const TIMES = { firstMs: 0, lastMs: 1, unseenUntilMs: 2, width: 3 } as const;
+/** The estimated size of an origin, with the data of its subclass. */
+const ORIGIN_BYTES = 1_000;
+
+/** A set of series that are loaded and deleted together, such as the reports of one host. */
+export class Origin {
+  /** Its position in {@link PartitionHead.origins}. */
+  number = -1;
+  isRemoved = false;
+  indexedFromMs: number;
+  completeFromMs: number;
+  /** The highest bounds that {@link invalidate} has set since the last load began. */
+  #indexedMinMs = -Infinity;
+  #completeMinMs = -Infinity;
+
+  /** @param fromMs all samples from this time on are yet to be appended. */
+  constructor(fromMs: number) {
+    this.indexedFromMs = fromMs;
+    this.completeFromMs = fromMs;
+  }
+
+  /** Records that samples up to `timeMs` may be missing, and with `series` that their series may be too. */
+  invalidate(timeMs: number, missing: 'samples' | 'series'): void {
+    this.#completeMinMs = Math.max(this.#completeMinMs, timeMs + 1);
+    this.completeFromMs = Math.max(this.completeFromMs, timeMs + 1);
+    if (missing === 'samples') return;
+    this.#indexedMinMs = Math.max(this.#indexedMinMs, timeMs + 1);
+    this.indexedFromMs = Math.max(this.indexedFromMs, timeMs + 1);
+  }
+
+  /** Call it before the read of a load. Loads of one origin must not overlap. */
+  beginLoad(): void {
+    this.#indexedMinMs = -Infinity;
+    this.#completeMinMs = -Infinity;
+  }
+
+  /** Extends the coverage back to `fromMs`, except for the times that were invalidated during the load. */
+  endLoad(fromMs: number, loaded: 'samples' | 'series'): void {
+    this.indexedFromMs = Math.min(this.indexedFromMs, Math.max(fromMs, this.#indexedMinMs));
+    if (loaded === 'series') return;
+    this.completeFromMs = Math.min(this.completeFromMs, Math.max(fromMs, this.#completeMinMs));
+  }
+}
+
+export class PartitionHead<T extends Origin = Origin> {
+  readonly index = new LabelIndex();
+  /** Includes the removed origins. */
+  readonly origins: T[] = [];
+  #samples: SampleStore | undefined;
+  #times = new Float64Array(0);
+
+  /** @param floorMs the start of a window. */
+  constructor(floorMs: number) {
+    this.#samples = new SampleStore(floorMs);
+  }
+
+  /** The head keeps no older sample. Infinity after {@link dropSamples}. */
+  get floorMs(): number {
+    return this.#samples?.floorMs ?? Infinity;
+  }
+
+  get bytes(): number {
+    const indexBytes = this.index.bytes + this.#times.byteLength + this.origins.length * ORIGIN_BYTES;
+    return indexBytes + (this.#samples?.bytes ?? 0);
+  }
+
+  addOrigin(origin: T): void {
+    origin.number = this.origins.length;
+    this.origins.push(origin);
+  }
+
+  originOf(id: number): T {
+    return this.origins[this.index.ownerOf(id)] as T;
+  }
+
+  /** Returns the id of a series, and adds the series if it is new. */
+  intern(origin: T, labels: Labels): number {
+    const { size } = this.index;
+    const id = this.index.intern(origin.number, labels);
+    if (id < size) return id;
+    const at = id * TIMES.width;
+    this.#times = withCapacity(this.#times, at + TIMES.width);
+    this.#times[at + TIMES.firstMs] = Infinity;
+    this.#times[at + TIMES.lastMs] = -Infinity;
+    this.#times[at + TIMES.unseenUntilMs] = -Infinity;
+    this.#samples?.reserve(id);
+    return id;
+  }
+
+  /** Adds a sample. The first value of a timestamp wins. */
+  append(id: number, timeMs: number, value: number, isStale: boolean): void {
+    this.observe(id, timeMs);
+    const isStored = this.#samples?.append(id, timeMs, value, isStale);
+    if (isStored === false) this.originOf(id).invalidate(timeMs, 'samples');
+  }
+
+  /** Records that a series has a sample at `timeMs`, without storing it. */
+  observe(id: number, timeMs: number): void {
+    const times = this.#times;
+    const at = id * TIMES.width;
+    if (timeMs < (times[at + TIMES.firstMs] as number)) times[at + TIMES.firstMs] = timeMs;
+    if (timeMs > (times[at + TIMES.lastMs] as number)) times[at + TIMES.lastMs] = timeMs;
+  }
+
+  /** Records that a series may have samples at any time up to `untilMs`. */
+  observeEarlier(id: number, untilMs: number): void {
+    const at = id * TIMES.width + TIMES.unseenUntilMs;
+    this.#times[at] = Math.max(this.#times[at] as number, untilMs);
+  }
+
+  /** Merges samples that were read from storage. They win over the head's own values. */
+  load(id: number, stored: Samples, buffer = new SampleBuffer()): void {
+    const { timestamps } = stored;
+    if (timestamps.length === 0) return;
+    this.observe(id, timestamps[0] as number);
+    this.observe(id, timestamps.at(-1) as number);
+    const own = this.read(id, { startMs: this.floorMs, endMs: Infinity }, buffer);
+    if (own === undefined) this.#samples?.replace(id, stored);
+    else if (!startsWith(own, stored))
+      this.#samples?.replace(id, mergeSeries([stored, own].map((part) => ({ ...part, key: '' }))));
+  }
+
+  /** @param instantMs only the newest of the samples up to this time is returned. */
+  read(
+    id: number,
+    { startMs, endMs }: TimeSpan,
+    buffer: SampleBuffer,
+    instantMs = -Infinity,
+  ): Samples | undefined {
+    return this.#samples?.read(id, startMs, endMs, instantMs, buffer);
+  }
+
+  /** The time from which {@link read} returns all samples of the origin. */
+  coveredFromMs(origin: T): number {
+    return Math.max(origin.completeFromMs, this.floorMs);
+  }
+
+  /**
+   * False only if the series certainly has no sample from `startMs` to `endMs`. The start must not precede
+   * the origin's `indexedFromMs`.
+   */
+  mayHaveSamples(id: number, startMs: number, endMs: number): boolean {
+    const times = this.#times;
+    const at = id * TIMES.width;
+    if ((times[at + TIMES.unseenUntilMs] as number) >= startMs) return true;
+    return (times[at + TIMES.firstMs] as number) <= endMs && (times[at + TIMES.lastMs] as number) >= startMs;
+  }
+
+  /** True only if the series certainly has a sample in the span. */
+  hasSampleIn(id: number, span: TimeSpan): boolean {
+    const isInSpan = (field: number): boolean => {
+      const timeMs = this.#times[id * TIMES.width + field] as number;
+      return timeMs >= span.startMs && timeMs <= span.endMs;
+    };
+    if (isInSpan(TIMES.lastMs) || isInSpan(TIMES.firstMs)) return true;
+    return this.read(id, span, new SampleBuffer(), span.endMs) !== undefined;
+  }
+
+  /** The number of series that were removed, or have no sample since the time that `sinceMsOf` returns. */
+  countUnused(sinceMsOf: (origin: T) => number): number {
+    const sinceMs = this.origins.map((origin) => (origin.isRemoved ? Infinity : sinceMsOf(origin)));
+    let count = 0;
+    for (let id = 0; id < this.index.size; id++)
+      if (!this.mayHaveSamples(id, sinceMs[this.index.ownerOf(id)] as number, Infinity)) count++;
+    return count;
+  }
+
+  /** @param floorMs the start of a window. */
+  evictBefore(floorMs: number): void {
+    this.#samples?.evictBefore(floorMs);
+  }
+
+  /** Keeps only the index from now on. */
+  dropSamples(): void {
+    this.#samples = undefined;
+  }
+}
+
+function startsWith(whole: Samples, part: Samples): boolean {
+  for (let i = 0; i < part.values.length; i++) {
+    const isEqual =
+      whole.timestamps[i] === part.timestamps[i] &&
+      Object.is(whole.values[i], part.values[i]) &&
+      (whole.stale?.[i] ?? 0) === (part.stale?.[i] ?? 0);
+    if (!isEqual) return false;
+  }
+  return true;
+}

@@ -1,0 +1,85 @@
+/** Collects the samples of one series after another, in shared slabs, because allocations are expensive. */
+import type { Series } from '@ringwatch/promql';
+import { withCapacity } from './with-capacity.ts';
+
+export type Samples = Omit<Series, 'labels'>;
+
+/** V8 keeps a typed array of this length on its heap, where it costs less than a view of a slab. */
+const INLINE_CELLS_MAX = 8;
+const SLAB_CELLS = { first: 512, max: 16_384 };
+const EMPTY = new Float64Array(0);
+
+/** A stamp is a timestamp in milliseconds, plus one half for a staleness marker. */
+export function stampOf(timeMs: number, isStale: boolean): number {
+  return isStale ? timeMs + 0.5 : timeMs;
+}
+
+/** Samples in time order. Its users are synchronous, so they share one instance. */
+export class SampleList {
+  stamps: Float64Array = EMPTY;
+  values: Float64Array = EMPTY;
+  length = 0;
+
+  /** Makes room for `count` more samples. */
+  reserve(count: number): void {
+    if (this.length + count <= this.stamps.length) return;
+    this.stamps = withCapacity(this.stamps, this.length + count);
+    this.values = withCapacity(this.values, this.length + count);
+  }
+
+  /** The position of the first sample at or after `timeMs`. */
+  search(timeMs: number): number {
+    let low = 0;
+    let high = this.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.stamps[middle] as number) < timeMs) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
+
+export class SampleBuffer {
+  #slab = EMPTY.buffer;
+  #usedBytes = 0;
+  /** The timestamps of the previous series. The series of one scrape or report share them. */
+  #timestamps: Float64Array = EMPTY;
+
+  /** Copies the samples with from <= position < to. The result stays valid. */
+  copy(list: SampleList, from: number, to: number): Samples {
+    const { stamps, values: source } = list;
+    const count = to - from;
+    const values = this.#allocate(count);
+    const previous = this.#timestamps;
+    let isShared = previous.length === count;
+    for (let i = 0; i < count; i++) {
+      values[i] = source[from + i] as number;
+      isShared &&= previous[i] === stamps[from + i];
+    }
+    if (isShared) return { timestamps: previous, values, stale: undefined };
+    const timestamps = this.#allocate(count);
+    let stale: Uint8Array | undefined;
+    for (let i = 0; i < count; i++) {
+      const stamp = stamps[from + i] as number;
+      timestamps[i] = Math.floor(stamp);
+      if (timestamps[i] === stamp) continue;
+      stale ??= new Uint8Array(count);
+      stale[i] = 1;
+    }
+    this.#timestamps = timestamps;
+    return { timestamps, values, stale };
+  }
+
+  #allocate(count: number): Float64Array {
+    if (count <= INLINE_CELLS_MAX) return new Float64Array(count);
+    if (this.#usedBytes + 8 * count > this.#slab.byteLength) {
+      const doubled = Math.min(8 * SLAB_CELLS.max, 2 * this.#slab.byteLength);
+      this.#slab = new ArrayBuffer(Math.max(8 * count, 8 * SLAB_CELLS.first, doubled));
+      this.#usedBytes = 0;
+    }
+    const cells = new Float64Array(this.#slab, this.#usedBytes, count);
+    this.#usedBytes += 8 * count;
+    return cells;
+  }
+}
