@@ -24,6 +24,7 @@ const LONG_WINDOW = ['--history-window-seconds', '3600'];
 const CLOCK_START_MS = (START + 2 * 3_600 + 600) * 1_000;
 /** The log in front of Redis is trimmed only after a window has ended. */
 const SHORT_WINDOW = ['--history-window-seconds', '30'];
+const NO_HEAD = ['--query-head-bytes', '0'];
 const PARTITIONS = 4;
 const TIMEOUT = { timeout: 1_200_000 };
 
@@ -134,20 +135,29 @@ describe.skipIf(programs.reason)(`compared with Prometheus, seed ${SEED} (${prog
 
   describe('with a store', { tags: ['full', 'redis'] }, () => {
     let stored: Record<
-      'embedded' | 'redis' | 'olderEmbedded' | 'olderRedis' | 'olderCluster',
+      'embedded' | 'redis' | 'olderEmbedded' | 'olderRedis' | 'scannedRedis' | 'olderCluster',
       Promise<QuerySystem>
     >;
-    let killedRedis: Server;
+    let killedRedis: Record<'olderRedis' | 'scannedRedis', Server>;
 
     beforeAll(async () => {
       const redis = await startServer(startRedis());
-      killedRedis = await startServer(startRedis());
+      killedRedis = {
+        olderRedis: await startServer(startRedis()),
+        scannedRedis: await startServer(startRedis()),
+      };
       // A system on Redis waits for a window to end, so all systems are prepared at once.
       stored = {
         embedded: storing(all, []),
         redis: storing(all, [...SHORT_WINDOW, '--redis-url', redis.url]),
         olderEmbedded: storing(older, LONG_WINDOW),
-        olderRedis: storing(older, [...SHORT_WINDOW, '--redis-url', killedRedis.url]),
+        olderRedis: storing(older, [...SHORT_WINDOW, '--redis-url', killedRedis.olderRedis.url]),
+        scannedRedis: storing(older, [
+          ...SHORT_WINDOW,
+          ...NO_HEAD,
+          '--redis-url',
+          killedRedis.scannedRedis.url,
+        ]),
         olderCluster: storing(older, [...LONG_WINDOW, '--query-source', 'peer'], 3),
       };
     });
@@ -167,28 +177,35 @@ describe.skipIf(programs.reason)(`compared with Prometheus, seed ${SEED} (${prog
       expect(await differencesAt(await stored.redis)).toEqual([]);
     });
 
-    test.concurrent('results across the log and Redis are equal, or warn without Redis', async () => {
-      const system = await stored.olderRedis;
-      await system.send(newer);
-      expect(await differencesAt(system)).toEqual([]);
+    // The head keeps serving the recent reports that were only in Redis.
+    test.concurrent.for([
+      ['olderRedis', 0],
+      ['scannedRedis', 300],
+    ] as const)(
+      'results across the log and Redis are equal, or warn without Redis: %s',
+      async ([name, partialMin]) => {
+        const system = await stored[name];
+        await system.send(newer);
+        expect(await differencesAt(system)).toEqual([]);
 
-      await killedRedis.kill();
-      const responses = await sendAll(await system.api(), reads);
-      const isPartial = ({ status, body }: ApiResponse): boolean =>
-        status === 200 && (body.warnings ?? []).some((warning) => warning.startsWith('partial response'));
-      const complete = reads.filter((_, i) => !isPartial(responses[i] as ApiResponse));
-      expect(
-        differencesOf(
-          complete,
-          responses.filter((response) => !isPartial(response)),
-        ),
-      ).toEqual([]);
-      // The older reports were only in Redis, and the log still serves the newer reports.
-      expect(reads.length - complete.length).toBeGreaterThan(300);
-      expect(
-        complete.filter((request) => request.path === 'query' && hasData(request)).length,
-      ).toBeGreaterThan(50);
-    });
+        await killedRedis[name].kill();
+        const responses = await sendAll(await system.api(), reads);
+        const isPartial = ({ status, body }: ApiResponse): boolean =>
+          status === 200 && (body.warnings ?? []).some((warning) => warning.startsWith('partial response'));
+        const complete = reads.filter((_, i) => !isPartial(responses[i] as ApiResponse));
+        expect(
+          differencesOf(
+            complete,
+            responses.filter((response) => !isPartial(response)),
+          ),
+        ).toEqual([]);
+        // The older reports were only in Redis, and the log still serves the newer reports.
+        expect(reads.length - complete.length).toBeGreaterThan(partialMin);
+        expect(
+          complete.filter((request) => request.path === 'query' && hasData(request)).length,
+        ).toBeGreaterThan(50);
+      },
+    );
 
     test.concurrent('results are equal when every scan goes to another broker', async () => {
       const system = await stored.olderCluster;
