@@ -27,9 +27,9 @@ import { LeaderClock } from './log/leader-clock.ts';
 import { LoggedSpans } from './log/logged-spans.ts';
 import type { History } from './ports.ts';
 import type { ReplicaOptions } from './replica-options.ts';
-import { SampleScanner, type SamplePart, type SampleScan } from './read/sample-scan.ts';
+import { scanSamples, type SamplePart, type SampleScan } from './read/sample-scan.ts';
 import type { SampleOutcome, SampleWrite } from './log/sample-submissions.ts';
-import { PartitionScan } from './read/partition-scan.ts';
+import { scanReports } from './read/partition-scan.ts';
 import type { Scan, ScanPart } from './read/scan.ts';
 import { RecentQuery, type RecentQueryOptions } from './read/recent-query.ts';
 import { StoreStartup } from './read/store-startup.ts';
@@ -200,12 +200,12 @@ export class Replica {
 
   /** Reads many hosts for a query. For ringwatch's own packages: it carries no compatibility promise. */
   scan(scan: Scan): AsyncGenerator<ScanPart, void, undefined> {
-    return new PartitionScan(this.#sources, scan).parts();
+    return scanReports(this.#sources, scan);
   }
 
   /** Like {@link scan}, for imported samples. */
   scanSamples(scan: SampleScan): AsyncGenerator<SamplePart, void, undefined> {
-    return new SampleScanner(this.#sources, scan).parts();
+    return scanSamples(this.#sources, scan);
   }
 
   /**

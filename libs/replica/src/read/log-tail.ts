@@ -27,19 +27,25 @@ interface WantedRow {
   readonly at: number;
 }
 
+/** The cells of the log that are held at once: 8 MB. */
+const CELLS_MAX = 1_000_000;
 /** Rows copied between two pauses. */
 const ROWS_PER_STEP = 256;
 
 export class LogTail {
   readonly hosts: HostTail[] = [];
   /** The number of cells that {@link read} will copy, estimated by each host's latest schema. */
-  cells = 0;
+  #cells = 0;
   readonly #byIndex = new Map<number, WantedRow[]>();
 
   constructor(
     private readonly replica: RecentQueryOptions,
     private readonly scan: Scan,
   ) {}
+
+  get isFull(): boolean {
+    return this.#cells >= CELLS_MAX;
+  }
 
   /** Notes which log records of the host are needed. This is synchronous, so no trim can intervene. */
   add(host: HostRecord): void {
@@ -59,7 +65,7 @@ export class LogTail {
           const wanted = this.#byIndex.get(index);
           if (wanted === undefined) this.#byIndex.set(index, [{ rows, rank, at }]);
           else wanted.push({ rows, rank, at });
-          this.cells += width;
+          this.#cells += width;
         }
       }
     };
