@@ -9,6 +9,8 @@ export const ensureAlertmanager = () => findProgram('alertmanager');
 export const ensureChromium = () => findProgram('chromium');
 export const ensureStrace = () => findProgram('strace');
 export const ensureGxx = () => findProgram('gxx');
+/** `name` is `prometheus` or `victoria-metrics`. Benchmarks outside the workspace call it too. */
+export const ensurePrometheusProgram = (name) => findProgram(name);
 
 /** `{ path }` of the oldest supported Node. Links are resolved, so that its directory provides `node`. */
 export async function ensureOldestNode() {
@@ -21,7 +23,7 @@ export async function ensurePrometheusPrograms() {
   const paths = {};
   const versions = [];
   for (const name of ['prometheus', 'victoria-metrics']) {
-    const program = await findProgram(name);
+    const program = await ensurePrometheusProgram(name);
     if (program.reason !== undefined) return program;
     Object.assign(paths, program.paths);
     versions.push(`${name} ${readVersion(name, program.path)}`);
