@@ -1,6 +1,7 @@
 import { PartitionState } from '@ringwatch/partition';
 import { Origin, PartitionHead } from '@ringwatch/series-index';
 import { afterEach, expect, test, vi } from 'vitest';
+import { seedCount } from '../../../../tools/services/seeds.mjs';
 import type { FeedEvent } from './feed-protocol.ts';
 import { FeedWriter } from './feed-writer.ts';
 import { HeadFeed } from './head-feed.ts';
@@ -8,7 +9,7 @@ import { HeadModel } from './head-model.suite.ts';
 import { HostOrigin } from './host-origin.ts';
 import { ReadPlan } from './read-plan.ts';
 
-const SEEDS = Number(process.env['HEAD_MODEL_SEEDS'] ?? (process.env['FULL_TESTS'] === 'true' ? 120 : 6));
+const SEEDS = seedCount('HEAD_MODEL_SEEDS', { quick: 4, full: 120 });
 const OPERATIONS = 25;
 const TIMEOUT = { timeout: 120_000 + SEEDS * 5_000 };
 

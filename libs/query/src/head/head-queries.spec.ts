@@ -1,4 +1,4 @@
-import type { QueryRequest } from '@ringwatch/contracts';
+import { AggregateHostsRequest, type QueryRequest } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { submitSamples, type Sample } from '../imported/sample-bench.suite.ts';
@@ -142,6 +142,30 @@ describe.each([true, false])('with a head: %s', (hasHead) => {
     const { warnings } = await request({ expression: 'm + m offset 1s or up' });
     expect(catchUp).toHaveBeenCalledTimes(PARTITIONS);
     expect(warnings).toEqual([expect.stringContaining('no leader')]);
+  });
+
+  test('an aggregate names the imported series that it omits, within the scope of its caller', async () => {
+    const { bench, thread, warmUp, write } = open('local', hasHead);
+    await bench.submit(reportOf('a', bench.now, { load1: 1, load5: 1 }));
+    await write(['load1', 'node_load1'].map((name) => ({ __name__: name, instance: 'b' })));
+    await warmUp();
+    const warningsOf = async (metric: string, patterns = ['*']) => {
+      const range = { start: bench.now - 60, end: bench.now };
+      const request = {
+        ...AggregateHostsRequest.decode(Buffer.alloc(0)),
+        metric,
+        range,
+        stepSeconds: 60,
+        function: 'max',
+        together: 'max',
+        onlyHosts: { patterns },
+      };
+      return (await thread.run('aggregate', request, new AbortController().signal)).warnings?.messages;
+    };
+    for (const metric of ['load1', 'node_load1'])
+      expect(await warningsOf(metric)).toEqual([expect.stringContaining('omits the imported series')]);
+    expect(await warningsOf('load5')).toBeUndefined();
+    expect(await warningsOf('load1', ['a'])).toBeUndefined();
   });
 
   test('a large regular expression never reaches the thread that acknowledges', async () => {

@@ -1,20 +1,18 @@
 /** The listings of the Prometheus API. They read the index, and scan the hosts that it does not cover. */
 import type { SeriesKey } from '@ringwatch/metrics';
 import { compareText, formatLabels, sortByLabels, type Labels, type Matcher } from '@ringwatch/promql';
-import type { Steps, TimeSpan } from '@ringwatch/series-index';
+import type { Steps } from '@ringwatch/series-index';
 import { IndexListing } from '../head/index-listing.ts';
-import { ReadPlan, type Sources } from '../head/read-plan.ts';
+import { ReadPlan, type PlanRequest } from '../head/read-plan.ts';
 import { INSTANCE, seriesLabels } from '../port/host-labels.ts';
 import type { QueryContext } from '../query-context.ts';
 import { LabelScan } from './label-scan.ts';
 
 const LABELS_WORK = 100;
 
-export interface ListingQuery extends TimeSpan {
+export interface ListingQuery extends Omit<PlanRequest, 'matchers' | 'needs'> {
   /** A series matches if it matches any selector. */
   readonly selectors: readonly (readonly Matcher[])[];
-  readonly scope: readonly string[] | undefined;
-  readonly sources: Sources;
 }
 
 /** Stops after `limit` + 1 series, which tells the caller that the list is truncated. */

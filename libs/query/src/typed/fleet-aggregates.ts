@@ -10,6 +10,7 @@ import {
 import { HOUR_SECONDS } from '../port/rollup-reads.ts';
 import type { QueryContext } from '../query-context.ts';
 import { selectHosts, type HostSelection } from './host-selection.ts';
+import { exclusionWarning } from './imported-exclusion.ts';
 import { parseQuantile } from './quantiles.ts';
 import { checkRange, checkStepCount, choiceOf, invalid, scopeOf } from './query-checks.ts';
 import { completenessOf, warningsOf } from './replies.ts';
@@ -50,12 +51,15 @@ export async function aggregateHosts(
       await reduceSteps(context, { ...query, cohort, tiers, aggregationOf: () => reduction });
   }
   const steps = await totals.overall();
+  // The gaps of the following lookup are not gaps of the result.
+  const completeness = completenessOf(context);
+  const exclusion = await exclusionWarning(context, { ...request, range }, hosts);
   return {
     steps,
     groups: needsLabels ? { groups: await totals.groups() } : undefined,
-    completeness: completenessOf(context),
+    completeness,
     narrowed: onlyHosts !== undefined,
-    warnings: steps.length === 0 ? warningsOf(metrics, []) : undefined,
+    warnings: exclusion ?? (steps.length === 0 ? warningsOf(metrics, []) : undefined),
   };
 }
 
