@@ -115,6 +115,19 @@ export class PartitionHead<T extends Origin = Origin> {
     if (isStored === false) this.originOf(id).invalidate(timeMs, 'samples');
   }
 
+  /** As {@link append} for each of `ids`, with the values from `valuesAt` on. NaN means absent. */
+  appendRow(ids: readonly number[], timeMs: number, values: Float64Array, valuesAt: number): void {
+    for (let i = 0; i < ids.length; i++) this.observe(ids[i] as number, timeMs);
+    const samples = this.#samples;
+    if (samples === undefined) return;
+    for (let i = 0; i < ids.length; i++) {
+      i = samples.appendRun(ids, i, timeMs, values, valuesAt);
+      if (i === ids.length) return;
+      const value = values[valuesAt + i] as number;
+      if (!Number.isNaN(value)) this.append(ids[i] as number, timeMs, value, false);
+    }
+  }
+
   /** Records that a series has a sample at `timeMs`, without storing it. */
   observe(id: number, timeMs: number): void {
     const times = this.#times;

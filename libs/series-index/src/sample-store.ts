@@ -57,6 +57,37 @@ export class SampleStore {
     return true;
   }
 
+  /**
+   * Appends the values of one time to the series `ids`, from the position `from` on, as long as each is a number
+   * that is the newest of its series and fits in its slot. @returns the position at which it stopped.
+   */
+  appendRun(
+    ids: readonly number[],
+    from: number,
+    timeMs: number,
+    values: Float64Array,
+    valuesAt: number,
+  ): number {
+    const series = this.#series;
+    const pages = this.#pages;
+    for (let i = from; i < ids.length; i++) {
+      const at = (ids[i] as number) * SERIES.width;
+      const value = values[valuesAt + i] as number;
+      const count = (series[at + SERIES.count] as number) | 0;
+      const offsetMs = timeMs - (series[at + SERIES.baseMs] as number);
+      if (count === 0 || count === CHUNK_SAMPLES || offsetMs > SLOT_MS_MAX) return i;
+      if (timeMs <= (series[at + SERIES.lastMs] as number) || Number.isNaN(value)) return i;
+      const slot = (series[at + SERIES.slot] as number) | 0;
+      const page = pages[slot >> PAGE_BITS] as Page;
+      const cell = cellOf(slot, count);
+      page.offsets[cell] = 2 * offsetMs;
+      page.values[cell] = value;
+      series[at + SERIES.count] = count + 1;
+      series[at + SERIES.lastMs] = timeMs;
+    }
+    return ids.length;
+  }
+
   /** Replaces all samples of a series. */
   replace(id: number, { timestamps, values, stale }: Samples): void {
     list.length = 0;

@@ -121,16 +121,11 @@ function addReport(origin: HostOrigin, cells: Float64Array, start: number): numb
   const intervalMs = cells[start + 1] as number;
   latest.newest = cells[start] as number;
   latest.intervalMs = intervalMs || latest.intervalMs;
-  latest.latestUp = Number.NaN;
+  const upColumn = ids.indexOf(upId);
+  latest.latestUp = upColumn < 0 ? Number.NaN : (cells[start + 2 + upColumn] as number);
   const timeMs = Math.round(latest.newest * 1_000);
-  for (let column = 0; column < ids.length; column++) {
-    const id = ids[column] as number;
-    const value = cells[start + 2 + column] as number;
-    if (id === upId) latest.latestUp = value;
-    else if (Number.isNaN(value)) head.observe(id, timeMs);
-    else head.append(id, timeMs, value, false);
-  }
-  head.append(upId, timeMs, latest.latestUp, false);
+  head.appendRow(ids, timeMs, cells, start + 2);
+  if (Number.isNaN(latest.latestUp)) head.append(upId, timeMs, Number.NaN, false);
   head.append(origin.intervalId, timeMs, intervalMs, false);
   return start + 2 + ids.length;
 }
