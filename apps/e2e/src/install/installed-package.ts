@@ -38,7 +38,11 @@ export interface RunningSystem {
 /** The environment of a user's shell: the machine's own Node, and no variable of npm, Nx or the tests. */
 export function userEnvironment(): NodeJS.ProcessEnv {
   const isOurs = /^(NX_|RINGWATCH_|NODE_COMPILE_CACHE|NODE$|VITEST|FORCE_COLOR|INIT_CWD|npm_)/;
-  const variables = Object.entries(process.env).filter(([name]) => !isOurs.test(name));
+  // A user may configure the way to the registry in the environment.
+  const isNetworkSetting = /^npm_config_(registry|cafile|ca|proxy|https_proxy|noproxy)$/;
+  const variables = Object.entries(process.env).filter(
+    ([name]) => !isOurs.test(name) || isNetworkSetting.test(name),
+  );
   const path = (process.env['PATH'] ?? '')
     .split(delimiter)
     .filter((folder) => !folder.includes('node_modules'));
