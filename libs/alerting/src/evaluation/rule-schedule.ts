@@ -14,6 +14,8 @@ export const FIRST_DELAY_MS_MAX = 15_000;
 /** Shifts are coarse, because rules that run together share thread wake-ups and log syncs. */
 const SHIFT_MS = 3_000;
 const SHIFTS = 2 ** 20;
+/** An evaluation on a whole second would always precede the arrival of the reports of that second. */
+const PHASE_MS = 503;
 
 interface Scheduled {
   readonly rule: Rule;
@@ -55,7 +57,7 @@ export class RuleSchedule {
       const [kind, name] = orderedGroups.has(group) ? ['group', group] : ['expression', expression];
       const task = `${kind} ${name}`;
       const known = before.get(key);
-      const shiftMs = (xxh32(name) % SHIFTS) * SHIFT_MS;
+      const shiftMs = (xxh32(name) % SHIFTS) * SHIFT_MS + PHASE_MS;
       const isSame = known?.shiftMs === shiftMs && known.rule.intervalMs === intervalMs;
       const isKept = isSame && known.rule.broken === undefined;
       const scheduled = { rule, shiftMs, dueMs: isKept ? known.dueMs : firstDueMs(rule, shiftMs, nowMs) };
