@@ -154,6 +154,26 @@ export class PartitionHead<T extends Origin = Origin> {
       this.#samples?.replace(id, mergeSeries([stored, own].map((part) => ({ ...part, key: '' }))));
   }
 
+  /** Removes the samples of a series before `endMs`, except for those at the ascending times `kept`. */
+  retain(id: number, endMs: number, kept: Float64Array, buffer: SampleBuffer): void {
+    const own = this.read(id, { startMs: this.floorMs, endMs: Infinity }, buffer);
+    if (own === undefined) return;
+    const { timestamps, values, stale } = own;
+    const removed = new Set<number>();
+    let next = 0;
+    for (let i = 0; (timestamps[i] ?? Infinity) < endMs; i++) {
+      while ((kept[next] ?? Infinity) < (timestamps[i] as number)) next++;
+      if (kept[next] !== timestamps[i]) removed.add(i);
+    }
+    if (removed.size === 0) return;
+    const stays = (_: number, i: number): boolean => !removed.has(i);
+    this.#samples?.replace(id, {
+      timestamps: timestamps.filter(stays),
+      values: values.filter(stays),
+      stale: stale?.filter(stays),
+    });
+  }
+
   /** @param instantMs only the newest of the samples up to this time is returned. */
   read(
     id: number,

@@ -58,8 +58,8 @@ export class SampleStore {
   }
 
   /**
-   * Appends the values of one time to the series `ids`, from the position `from` on, as long as each is a number
-   * that is the newest of its series and fits in its slot. @returns the position at which it stopped.
+   * Appends the values of one time to the series `ids`, from the position `from` on, as long as each is a
+   * number, is the newest of its series, and fits in its slot. @returns the position at which it stopped.
    */
   appendRun(
     ids: readonly number[],

@@ -124,6 +124,7 @@ function publishHeadUsage(metrics: ReadPathOptions['process']['metrics'], thread
     void metrics.gauge(name, help, [], () => thread.headUsage[field]);
   gauge('ringwatch_query_head_bytes', 'Estimated size of the series index and the head', 'bytes');
   gauge('ringwatch_query_head_series', 'Series in the index', 'series');
+  gauge('ringwatch_query_head_seconds', 'How far back the head keeps samples', 'seconds');
   gauge(
     'ringwatch_query_head_evicted_partitions',
     'Partitions that exceed --query-head-bytes',

@@ -286,7 +286,7 @@ export class Partitions implements ReplicaHost {
   }
 
   /** True if this broker has applied every acknowledged entry of its replicas, without any wait. */
-  get areCurrent(): boolean {
+  areCurrent(): boolean {
     for (const { isCurrent } of this.#local.values()) if (!isCurrent) return false;
     return this.#options.clusterGap?.() === undefined;
   }

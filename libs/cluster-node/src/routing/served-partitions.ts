@@ -61,7 +61,7 @@ export class ServedPartitions {
   }
 
   areCurrent(): boolean {
-    return this.partitions.areCurrent;
+    return this.partitions.areCurrent();
   }
 
   hostingOf(partition: number): { leader: NodeId; term: number; historyBytes: number } {

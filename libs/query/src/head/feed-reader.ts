@@ -9,6 +9,8 @@ import { HostedHead, HostOrigin, NO_SERIES } from './host-origin.ts';
 export class FeedReader {
   /** By partition. */
   readonly heads = new Map<number, HostedHead>();
+  /** The serial number of the newest head. */
+  serial = 0;
   readonly #origins = new Map<number, HostOrigin>();
   readonly #schemas = new Map<number, HostOrigin['schema']>();
 
@@ -41,7 +43,8 @@ export class FeedReader {
   #applyEvent(event: FeedEvent, floorMs: number): void {
     switch (event.type) {
       case 'attach':
-        this.heads.set(event.partition, new HostedHead(event.partition, floorMs));
+        this.serial++;
+        this.heads.set(event.partition, new HostedHead(event.partition, floorMs, this.serial));
         return;
       case 'ready':
         (this.heads.get(event.partition) as HostedHead).isReady = true;
@@ -124,6 +127,8 @@ function addReport(origin: HostOrigin, cells: Float64Array, start: number): numb
   const upColumn = ids.indexOf(upId);
   latest.latestUp = upColumn < 0 ? Number.NaN : (cells[start + 2 + upColumn] as number);
   const timeMs = Math.round(latest.newest * 1_000);
+  // A load in flight would remove a report that its scan has missed.
+  if (timeMs < origin.completeFromMs) origin.invalidate(timeMs, 'samples');
   head.appendRow(ids, timeMs, cells, start + 2);
   if (Number.isNaN(latest.latestUp)) head.append(upId, timeMs, Number.NaN, false);
   head.append(origin.intervalId, timeMs, intervalMs, false);

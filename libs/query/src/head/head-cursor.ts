@@ -48,7 +48,8 @@ export class HeadCursor {
   read(id: number): Samples | undefined {
     const { head, floorMs } = this.plan.heads[this.#head] as PlannedMatches;
     const { request } = this.plan;
-    if (head.floorMs !== floorMs && request.startMs < head.floorMs) throw new HeadEvicted();
+    const isAffected = head.floorMs !== floorMs && request.startMs < head.floorMs;
+    if (isAffected && head.mayHaveSamples(id, request.startMs, head.floorMs - 1)) throw new HeadEvicted();
     return head.read(id, request, this.#buffer, this.instantMs);
   }
 
@@ -59,6 +60,7 @@ export class HeadCursor {
     let work = 0;
     for (let match = this.next(beforeHostId); match !== undefined; match = this.next(beforeHostId)) {
       const { origin, ids } = match;
+      if (match.labelled.length < ids.length && !this.#mayHaveSamples(match)) continue;
       if (match.labelled.length < ids.length)
         await context.run((this.plan.selection as Selection).label(match));
       for (const { id, labels } of match.labelled) {
@@ -79,5 +81,11 @@ export class HeadCursor {
       }
     }
     if (batch.length > 0) yield batch;
+  }
+
+  /** Label sets are expensive, and a host whose matching series have all ended needs none. */
+  #mayHaveSamples({ origin, ids }: Match): boolean {
+    const { startMs, endMs } = this.plan.request;
+    return ids.some((id) => origin.head.mayHaveSamples(id, startMs, endMs));
   }
 }

@@ -7,6 +7,7 @@
  */
 import type { Clock, Logger } from '@ringwatch/kernel';
 import type { Replica } from '@ringwatch/replica';
+import type { RetainedEntry } from '@ringwatch/replica/internal';
 import type { HostedPartitions } from '../port/local-reader.ts';
 import type { ReadBarrier } from '../port/read-barrier.ts';
 import type { RetentionHistory } from '../retention/retention-history.ts';
@@ -30,6 +31,8 @@ export interface HeadFeedOptions extends HeadSources {
   readonly send: (batch: FeedBatch) => void;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** Called if an entry could not be copied. The feed is then invalid, and the callee must close it. */
+  readonly onFailed: (cause: unknown) => void;
 }
 
 interface Attachment {
@@ -97,7 +100,9 @@ export class HeadFeed {
   close(): void {
     this.#stopTicks?.();
     this.#stopTicks = () => undefined;
-    this.#suspend(Infinity);
+    this.#suspendedUntilMs = Infinity;
+    for (const { stopListening } of this.#attached.values()) stopListening();
+    this.#attached.clear();
   }
 
   #scheduleTick(): void {
@@ -142,17 +147,27 @@ export class HeadFeed {
     const { retention, logger } = this.options;
     const feed = new ReplicaFeed(replica, partition, this.#writer, retention);
     const stopListening = replica.onApplied((entry) => {
-      if (this.#writer.sentBytes - this.#acknowledgedBytes <= BACKLOG_BYTES_MAX) return feed.add(entry);
+      if (this.#writer.sentBytes - this.#acknowledgedBytes <= BACKLOG_BYTES_MAX)
+        return this.#add(feed, entry);
       logger.warn(
         { backlogBytesMax: BACKLOG_BYTES_MAX, retryMs: SUSPENDED_MS },
         'the query thread cannot keep up with ingest; queries use scans until the head is rebuilt',
       );
-      this.#suspend(SUSPENDED_MS);
+      this.#suspend();
     });
     const routesSince = replica.state.routes.since;
     const stores = storesOf(replica);
     this.#attached.set(partition, { feed, routesSince, retention: retention.epochs, stores, stopListening });
     this.#introduceHosts(partition, feed);
+  }
+
+  /** Never throws, because it runs while the log is applied. */
+  #add(feed: ReplicaFeed, entry: RetainedEntry): void {
+    try {
+      feed.add(entry);
+    } catch (error) {
+      this.options.onFailed(error);
+    }
   }
 
   #introduceHosts(partition: number, feed: ReplicaFeed): void {
@@ -169,8 +184,8 @@ export class HeadFeed {
     this.#writer.event({ type: 'detach', partition });
   }
 
-  #suspend(durationMs: number): void {
-    this.#suspendedUntilMs = this.options.clock.monotonicMs() + durationMs;
+  #suspend(): void {
+    this.#suspendedUntilMs = this.options.clock.monotonicMs() + SUSPENDED_MS;
     for (const partition of this.#attached.keys()) this.#detach(partition);
   }
 }

@@ -92,7 +92,13 @@ export class HeadLoader {
     const context = this.options.context();
     const ends = origins.map((origin) => (what === 'samples' ? origin.completeFromMs : origin.indexedFromMs));
     const span = { startMs, endMs: Math.max(...ends) - 1 };
-    const load = { context, span, origins, buffer: new SampleBuffer(), onGrown: this.options.onGrown };
+    const onGrown = (): void => {
+      this.options.onGrown();
+      const { head } = origins[0] as HostOrigin;
+      const hasRoom = what === 'samples' ? head.floorMs !== Infinity : this.options.hasSpareMemory();
+      if (!head.isReady || !hasRoom) throw new Fault('cancelled', 'the head has no memory for the load');
+    };
+    const load = { context, span, origins, buffer: new SampleBuffer(), onGrown };
     for (const origin of origins) origin.beginLoad();
     try {
       await (what === 'samples' ? loadSamples(load) : loadKeys(load));

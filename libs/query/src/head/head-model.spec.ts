@@ -93,6 +93,10 @@ const BUGS: Record<string, () => unknown> = {
     ),
   'a partition that has moved away counts as current': () => {
     changeEvents((event) => (event.type === 'detach' ? undefined : event));
+    const barrier = Reflect.get(HeadFeed.prototype, 'barrier');
+    vi.spyOn(HeadFeed.prototype, 'barrier').mockImplementation(async function (this: HeadFeed, ...args) {
+      return { ...(await barrier.apply(this, args)), remote: [] };
+    });
   },
   'a query overtakes the feed': () => vi.spyOn(HeadFeed.prototype, 'flush').mockReturnValue(),
   'scopes do not apply': () =>

@@ -6,6 +6,7 @@ import { Pacer } from '../pacer.ts';
 import type { ScanRequest } from '../port/scan-batch.ts';
 import { ask, PARTITIONS, QueryBench, reportOf, type StoreKind } from '../query-bench.suite.ts';
 import { HeadCursor } from './head-cursor.ts';
+import { ReplicaFeed } from './replica-feed.ts';
 
 function open(kind: StoreKind = 'local', hasHead = true) {
   const bench = new QueryBench(kind);
@@ -91,6 +92,33 @@ test('a load that meets a failed store is not taken for complete, and is repeate
   await warmUp();
   expect(await values('m')).toEqual([1]);
   expect(scans()).toEqual([]);
+});
+
+test('a late report that was loaded while the store was down loses to the stored report', async () => {
+  const { bench, values, warmUp, scans } = open('shared');
+  const time = bench.now;
+  await bench.submit(reportOf('a', time, { first: 1 }));
+  await bench.advance(150);
+  for (const store of bench.stores) store.isFailing = true;
+  await bench.submit(reportOf('a', time, { first: 2, second: 3 }));
+  await warmUp();
+  for (const store of bench.stores) store.isFailing = false;
+  await bench.advance(3);
+  await warmUp();
+  expect(await values('{__name__=~"first|second"}')).toEqual([1]);
+  expect(scans()).toEqual([]);
+});
+
+test('a failure of the feed replaces the query thread, and the write succeeds', async () => {
+  const { thread, values, warmUp, write } = open();
+  await warmUp();
+  const add = vi.spyOn(ReplicaFeed.prototype, 'add').mockImplementationOnce(() => {
+    throw new RangeError('Array buffer allocation failed');
+  });
+  onTestFinished(() => add.mockRestore());
+  await write(pods(2));
+  expect(await values('m')).toEqual([1, 2]);
+  expect(thread.servers).toHaveLength(2);
 });
 
 test('a query whose samples are evicted while it runs starts again with scans', async () => {

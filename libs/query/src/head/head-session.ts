@@ -9,12 +9,18 @@ export class HeadEvicted extends Error {}
 
 const NO_GAPS: readonly Missing[] = [];
 
+interface Passed {
+  /** A later head may belong to another replica, which has not passed the barrier. 0 admits no head. */
+  readonly serialMax: number;
+  readonly gaps: readonly Missing[];
+}
+
 export class HeadSession {
   /** The broker's time at the last barrier. */
   nowMs: number;
-  /** The gaps of each partition that has passed its barrier. */
-  readonly #passed = new Map<number, readonly Missing[] | 'remote'>();
-  readonly #hasPassedAll: boolean;
+  /** By partition. */
+  readonly #passed = new Map<number, Passed>();
+  readonly #passedAll: Passed | undefined;
 
   /** @param immediate the barrier of all partitions, if it came with the query. */
   constructor(
@@ -22,29 +28,31 @@ export class HeadSession {
     private readonly requestBarrier: (partitions: readonly number[]) => Promise<Barrier>,
     immediate?: Barrier,
   ) {
-    this.#hasPassedAll = immediate !== undefined;
+    this.#passedAll = immediate && { serialMax: head.serial, gaps: NO_GAPS };
     this.nowMs = immediate?.nowMs ?? 0;
   }
 
   /** Waits until the heads have all data that was acknowledged before the query began. */
   async pass(partitions: readonly number[]): Promise<void> {
-    if (this.#hasPassedAll) return;
+    if (this.#passedAll !== undefined) return;
     const remaining = partitions.filter((partition) => !this.#passed.has(partition));
     if (remaining.length === 0) return;
     const { nowMs, remote, behind } = await this.requestBarrier(remaining);
     this.nowMs = nowMs;
-    for (const partition of remaining) this.#passed.set(partition, NO_GAPS);
-    for (const partition of remote) this.#passed.set(partition, 'remote');
-    for (const { partition, gaps } of behind) this.#passed.set(partition, gaps);
+    const serialMax = this.head.serial;
+    for (const partition of remaining) this.#passed.set(partition, { serialMax, gaps: NO_GAPS });
+    for (const partition of remote) this.#passed.set(partition, { serialMax: 0, gaps: NO_GAPS });
+    for (const { partition, gaps } of behind) this.#passed.set(partition, { serialMax, gaps });
   }
 
   /** Call it after {@link pass}. Undefined if the partition must be scanned. */
   headOf(partition: number): HostedHead | undefined {
-    return this.#passed.get(partition) === 'remote' ? undefined : this.head.of(partition);
+    const { serialMax } = (this.#passedAll ?? this.#passed.get(partition)) as Passed;
+    const head = this.head.of(partition);
+    return head !== undefined && head.serial <= serialMax ? head : undefined;
   }
 
   gapsOf(partition: number): readonly Missing[] {
-    const gaps = this.#passed.get(partition) ?? NO_GAPS;
-    return gaps === 'remote' ? NO_GAPS : gaps;
+    return this.#passed.get(partition)?.gaps ?? NO_GAPS;
   }
 }

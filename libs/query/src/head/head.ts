@@ -18,6 +18,8 @@ const KEPT_MS = { max: 2 * 3_600_000 + WINDOW_MS, min: WINDOW_MS };
 const SELECTIONS_PART = 1 / 8;
 /** Below this part of the limit, the index loads older series and evicted partitions are rebuilt. */
 const SPARE_PART = 0.7;
+/** Above this part, series without recent samples count as unused. Their loads stop well below it. */
+const FULL_PART = 0.9;
 const MAINTAIN_EVERY_MS = 60_000;
 /** The time between an eviction of a partition and the next attempt to rebuild one. */
 const RETRY_MS = 600_000;
@@ -27,6 +29,8 @@ const UNUSED_SERIES_MIN = 256;
 export interface HeadUsage {
   readonly bytes: number;
   readonly series: number;
+  /** How far back the head keeps samples. */
+  readonly seconds: number;
   /** The partitions that lack their samples or their index because of the memory limit. */
   readonly evictedPartitions: number;
 }
@@ -64,7 +68,18 @@ export class Head {
 
   get usage(): HeadUsage {
     const series = this.#heads.reduce((sum, { index }) => sum + index.size, 0);
-    return { bytes: this.#bytes + this.selections.bytes, series, evictedPartitions: this.#evicted.size };
+    const seconds = (this.#nowMs - this.#floorMs) / 1_000;
+    return {
+      bytes: this.#bytes + this.selections.bytes,
+      series,
+      seconds,
+      evictedPartitions: this.#evicted.size,
+    };
+  }
+
+  /** The serial number of the newest head. */
+  get serial(): number {
+    return this.#reader.serial;
   }
 
   /** Undefined while queries must scan the partition. */
@@ -127,8 +142,9 @@ export class Head {
   #maintain(): void {
     this.#maintainedMs = this.#nowMs;
     const hasSpareMemory = this.#hasSpareMemory;
+    const isFull = this.#bytes > FULL_PART * this.#bytesMax;
     const usedSinceMs = ({ retention }: HostOrigin): number =>
-      hasSpareMemory ? this.#nowMs - retention.retentionMs : this.#floorMs;
+      isFull ? this.#floorMs : this.#nowMs - retention.retentionMs;
     const wasteful = this.#heads.find(
       (head) => head.countUnused(usedSinceMs) > Math.max(UNUSED_SERIES_MIN, head.index.size / 2),
     );
@@ -139,8 +155,10 @@ export class Head {
 
   #pause(partition: number): void {
     const head = this.#reader.heads.get(partition);
-    if (head !== undefined) this.#retired.add(head);
     this.options.send({ type: 'pause', partition });
+    if (head === undefined) return;
+    head.isReady = false;
+    this.#retired.add(head);
   }
 
   #rebuild(partition: number): void {

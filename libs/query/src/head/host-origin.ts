@@ -20,6 +20,8 @@ export class HostOrigin extends Origin {
   /** The id of each series number, or of each column of `schema`. */
   ids: number[] = [];
   schema: { readonly number: number; readonly keys: readonly SeriesKey[] } | undefined;
+  /** All series of the reports. */
+  readonly reportedIds: number[] = [];
   /** Two series with a sample per report, from which `up` is computed: the reported `up` and the interval. */
   readonly upId: number = NO_SERIES;
   readonly intervalId: number = NO_SERIES;
@@ -44,7 +46,10 @@ export class HostOrigin extends Origin {
   }
 
   internReported(key: SeriesKey): number {
-    return this.head.intern(this, seriesLabels(this.target as Labels, key));
+    const { size } = this.head.index;
+    const id = this.head.intern(this, seriesLabels(this.target as Labels, key));
+    if (id === size) this.reportedIds.push(id);
+    return id;
   }
 
   /** Data up to the returned time may have expired. -Infinity if no data from `startMs` on has. */
@@ -64,6 +69,8 @@ export class HostedHead extends PartitionHead<HostOrigin> {
   constructor(
     readonly partition: number,
     floorMs: number,
+    /** Ascends with each new head of the thread. */
+    readonly serial: number,
   ) {
     super(floorMs);
   }

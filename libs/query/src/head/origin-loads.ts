@@ -14,6 +14,7 @@ import type { HostOrigin } from './host-origin.ts';
 
 const SERIES_WORK = 300;
 const SAMPLE_WORK = 5;
+const NO_TIMES = new Float64Array(0);
 
 export interface Load {
   readonly context: QueryContext;
@@ -21,6 +22,7 @@ export interface Load {
   /** At least one. All are reports, or all are imported. */
   readonly origins: readonly HostOrigin[];
   readonly buffer: SampleBuffer;
+  /** @throws {Fault} if the load must stop. */
   readonly onGrown: () => void;
 }
 
@@ -85,10 +87,22 @@ async function loadReports(load: Load): Promise<void> {
 async function storeReports(load: Load, origin: HostOrigin, reports: HostColumns<SeriesKey>): Promise<void> {
   const timestamps = reports.times.map((time) => Math.round(time * 1_000));
   let ups: Float64Array = new Float64Array(timestamps.length).fill(Number.NaN);
+  // An earlier load with a gap may have stored a report that loses its timestamp to a stored report.
+  const retain = (id: number, kept: Float64Array): void =>
+    origin.head.retain(id, Math.min(origin.completeFromMs, load.span.endMs + 1), kept, load.buffer);
+  const absent = new Set(origin.reportedIds.filter((id) => id !== origin.upId));
   for (const { key, tag, values } of reports.columns) {
-    if (key === UP) ups = values;
-    else await store(load, origin, origin.internReported(tag), presentSamples(timestamps, values));
+    if (key === UP) {
+      ups = values;
+      continue;
+    }
+    const id = origin.internReported(tag);
+    const samples = presentSamples(timestamps, values);
+    if (absent.has(id)) retain(id, samples.timestamps);
+    absent.delete(id);
+    await store(load, origin, id, samples);
   }
+  for (const id of absent) retain(id, NO_TIMES);
   // The last of several reports within one millisecond decides `up`. Both series must keep the same rows.
   const isLast = (_: number, row: number): boolean => timestamps[row] !== timestamps[row + 1];
   const distinct = timestamps.filter(isLast);

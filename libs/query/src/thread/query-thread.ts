@@ -30,7 +30,7 @@ import {
 export const QUERIES_MAX = 1_000;
 /** A thread that has not confirmed a cancellation after this many checks, a second apart, is replaced. */
 const HUNG_CHECKS = 10;
-const NO_HEAD: HeadUsage = { bytes: 0, series: 0, evictedPartitions: 0 };
+const NO_HEAD: HeadUsage = { bytes: 0, series: 0, seconds: 0, evictedPartitions: 0 };
 const MIB = 1024 * 1024;
 /** The heap for code and small queries, besides the limit of each large query. */
 const HEAP_BASE_MIB = 512;
@@ -144,7 +144,9 @@ export class QueryThread {
     const worker = spawn({ partitionCount, limits, resultCacheBytes, headBytes });
     const send = (batch: FeedBatch): void =>
       worker.postMessage({ type: 'feed', batch }, transferablesOf(batch));
-    const feed = headSources && new HeadFeed({ ...headSources, partitionCount, send, clock, logger });
+    const onFailed = (cause: unknown): void => this.#replace(thread, cause);
+    const feed =
+      headSources && new HeadFeed({ ...headSources, partitionCount, send, clock, logger, onFailed });
     const reads = new ReadRelay(reader, (message, transfer) => {
       // The head is never older than a reply, such as the revisions under which a result is cached.
       feed?.flush();
