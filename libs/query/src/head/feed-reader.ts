@@ -14,6 +14,9 @@ export class FeedReader {
   readonly #origins = new Map<number, HostOrigin>();
   readonly #schemas = new Map<number, HostOrigin['schema']>();
 
+  /** @param onIntroduced called when a head has all origins of its partition. */
+  constructor(private readonly onIntroduced: (head: HostedHead) => void) {}
+
   /** @param floorMs the floor of a new head. */
   apply({ cells, events }: FeedBatch, floorMs: number): void {
     let nextEvent = 0;
@@ -47,8 +50,7 @@ export class FeedReader {
         this.heads.set(event.partition, new HostedHead(event.partition, floorMs, this.serial));
         return;
       case 'ready':
-        (this.heads.get(event.partition) as HostedHead).isReady = true;
-        return;
+        return this.onIntroduced(this.heads.get(event.partition) as HostedHead);
       case 'detach':
         return this.#detach(this.heads.get(event.partition) as HostedHead);
       case 'origin':

@@ -1,7 +1,7 @@
 /**
  * The main thread's side of the head: it follows the replicas that this broker serves, and runs barriers.
  *
- * 1. The feed starts with the first barrier, so a broker that gets no query pays nothing.
+ * 1. The feed starts with the first PromQL query or rule, so a broker that gets none pays nothing.
  * 2. The feed never delays a write. If the query thread falls behind, the heads are dropped and rebuilt.
  * 3. A head is replaced when its replica, routes, retention or store changes.
  */
@@ -56,6 +56,13 @@ export class HeadFeed {
     this.#writer = new FeedWriter(options.send, options.clock);
   }
 
+  /** Idempotent. */
+  start(): void {
+    if (this.#stopTicks !== undefined) return;
+    this.#scheduleTick();
+    for (let partition = 0; partition < this.options.partitionCount; partition++) this.#follow(partition);
+  }
+
   /** Waits until the replicas have applied all acknowledged entries. Call {@link flush} before the reply. */
   async barrier(wanted: readonly number[], barrier: ReadBarrier): Promise<Barrier> {
     const { partitions, servesAll } = this.options;
@@ -63,7 +70,7 @@ export class HeadFeed {
     const outcomes = await Promise.all(
       wanted.map(async (partition) => this.#replicaOf(partition) && barrier.catchUp(partitions, partition)),
     );
-    if (this.#stopTicks === undefined) this.#scheduleTick();
+    this.start();
     const remote: number[] = [];
     const behind: Barrier['behind'][number][] = [];
     for (const [i, partition] of wanted.entries()) {

@@ -1,6 +1,6 @@
 /**
- * Fills the head in the background with the data that did not arrive through the feed. It loads only the
- * origins that a query had to scan, and reads them with the same scan.
+ * Fills the head in the background with the data that did not arrive through the feed. It scans the
+ * origins of a new head, and later the origins that a query had to scan.
  */
 import { Fault } from '@ringwatch/kernel';
 import { SampleBuffer, type TimeSpan } from '@ringwatch/series-index';
@@ -36,11 +36,19 @@ export class HeadLoader {
   /** Asks for the origin's recent samples, and for its series from `startMs` on. */
   request(origin: HostOrigin, startMs: number, nowMs: number): void {
     if (!lacksSamples(origin) && startMs >= origin.indexedFromMs) return;
+    const isAdmitted =
+      this.#requests.get(origin.head)?.has(origin) === true || this.#beginAttempt(origin, nowMs);
+    if (isAdmitted) this.#enqueue(origin, startMs);
+  }
+
+  /** Asks for the recent samples of all origins. */
+  preload(head: HostedHead): void {
+    for (const origin of head.origins) if (lacksSamples(origin)) this.#enqueue(origin, Infinity);
+  }
+
+  #enqueue(origin: HostOrigin, startMs: number): void {
     const requests = this.#requests.get(origin.head) ?? new Map<HostOrigin, number>();
-    const queuedMs = requests.get(origin);
-    const isAdmitted = queuedMs !== undefined || this.#beginAttempt(origin, nowMs);
-    if (!isAdmitted) return;
-    requests.set(origin, Math.min(startMs, queuedMs ?? startMs));
+    requests.set(origin, Math.min(startMs, requests.get(origin) ?? startMs));
     this.#requests.set(origin.head, requests);
     this.#running ??= Promise.resolve().then(() => this.#run());
   }

@@ -45,7 +45,7 @@ export interface HeadOptions {
 export class Head {
   readonly selections: Selections;
   readonly loader: HeadLoader;
-  readonly #reader = new FeedReader();
+  readonly #reader = new FeedReader((head) => this.#activate(head));
   readonly #bytesMax: number;
   /** The evicted partitions, oldest first. */
   readonly #evicted = new Set<number>();
@@ -108,6 +108,12 @@ export class Head {
 
   get #hasSpareMemory(): boolean {
     return this.#bytes < SPARE_PART * this.#bytesMax;
+  }
+
+  #activate(head: HostedHead): void {
+    if (this.#retired.has(head)) return;
+    head.isReady = true;
+    this.loader.preload(head);
   }
 
   #raiseFloor(floorMs: number): void {

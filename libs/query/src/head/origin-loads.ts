@@ -63,8 +63,10 @@ async function loadImported(load: Load): Promise<void> {
     if (!('imported' in decoded)) continue;
     const origin = originOf(load, decoded.host.hostId);
     for await (const group of new ImportedDecoder(context, decoded, span).groups()) {
-      for (const series of group)
-        await store(load, origin, origin.head.intern(origin, series.labels), series);
+      for (const series of group) {
+        const pause = store(load, origin, origin.head.intern(origin, series.labels), series);
+        if (pause !== undefined) await pause;
+      }
       load.onGrown();
     }
   }
@@ -107,19 +109,20 @@ async function storeReports(load: Load, origin: HostOrigin, reports: HostColumns
   const isLast = (_: number, row: number): boolean => timestamps[row] !== timestamps[row + 1];
   const distinct = timestamps.filter(isLast);
   const intervals = (reports.intervals as Float64Array).filter(isLast);
-  await Promise.all([
+  const pauses = [
     store(load, origin, origin.upId, { timestamps: distinct, values: ups.filter(isLast) }),
     store(load, origin, origin.intervalId, { timestamps: distinct, values: intervals }),
-  ]);
+  ];
+  for (const pause of pauses) await pause;
 }
 
 /** Leaves the complete part of the origin alone, because the scan may turn out to have a gap. */
-async function store(
+function store(
   { context, buffer }: Load,
   origin: HostOrigin,
   id: number,
   samples: Samples,
-): Promise<void> {
+): Promise<void> | undefined {
   const { timestamps, values, stale } = samples;
   const end = timestamps.findLastIndex((timeMs) => timeMs < origin.completeFromMs) + 1;
   const missing =
@@ -131,7 +134,7 @@ async function store(
           stale: stale?.subarray(0, end),
         };
   origin.head.load(id, missing, buffer);
-  await context.checkpoint(SERIES_WORK + end * SAMPLE_WORK);
+  return context.checkpoint(SERIES_WORK + end * SAMPLE_WORK);
 }
 
 function requestOf({ origins, span }: Load): Omit<ScanRequest, 'content'> {
