@@ -56,6 +56,14 @@ async function send(method: string, path: string, body?: unknown, headers: Recor
   };
 }
 
+// It runs first: once documents exist, `beforeEach` empties their family, and the reader then holds it.
+test('readyz names the source of truth', async () => {
+  expect((await send('GET', '/readyz')).value).toEqual({
+    status: 'ready',
+    checks: { embedded: { state: 'ok' } },
+  });
+});
+
 describe('documents over HTTP', () => {
   test('put returns the value, version and copy state; get and list return the document', async () => {
     const put = await send('PUT', `${documents}/a`, { enabled: true });
@@ -352,13 +360,6 @@ test('the mode is dual, and redis-first needs a Redis copy and a valid body', as
     { mode: 'dual', forse: true },
   ])
     expect(await put(body)).toMatchObject({ status: 400, reason: 'mode_invalid' });
-});
-
-test('readyz names the source of truth', async () => {
-  expect((await send('GET', '/readyz')).value).toEqual({
-    status: 'ready',
-    checks: { embedded: { state: 'ok' } },
-  });
 });
 
 test('a second process on the same folder is refused', async () => {
