@@ -1,5 +1,5 @@
 /**
- * Compressed runs of one series' samples, in the column encoding of stored chunks. A chunk lies in the window
+ * Compressed runs of one series' samples, in the encoding of delta-column.ts. A chunk lies in the window
  * of its last sample, and whole windows are evicted.
  *
  *     chunk   f64 address of the series' previous chunk | u32 offset of its clock | column of values
@@ -7,12 +7,13 @@
  *
  * The series of one scrape or report have equal stamps, and then share a clock. Hot path.
  */
-import { ByteReader, ByteWriter, readColumn, writeColumn } from '@ringwatch/metrics/internal';
+import { ByteReader, ByteWriter } from '@ringwatch/metrics/internal';
+import { COLUMN_VALUES_MAX, readDeltaColumn, writeDeltaColumn } from './delta-column.ts';
 import type { SampleList } from './sample-buffer.ts';
 import { withCapacity } from './with-capacity.ts';
 
 export const WINDOW_MS = 600_000;
-export const CHUNK_SAMPLES = 32;
+export const CHUNK_SAMPLES = COLUMN_VALUES_MAX;
 export const NO_CHUNK = -1;
 
 /** An address is the number of a window, counted from the first, times this, plus an offset. */
@@ -64,7 +65,7 @@ export class ChunkStore {
       writer.view.setFloat64(CLOCK.last, last, true);
       writer.view.setUint8(CLOCK.count, count);
       writer.at = CLOCK.stamps;
-      writeColumn(writer, stamps, count);
+      writeDeltaColumn(writer, stamps, count, 0);
       clock.address = this.#appendWritten(number);
       clock.count = count;
       clock.stamps.set(stamps);
@@ -72,7 +73,7 @@ export class ChunkStore {
     writer.view.setFloat64(CHUNK.previous, previous, true);
     writer.view.setUint32(CHUNK.clock, offsetOf(clock.address), true);
     writer.at = CHUNK.values;
-    writeColumn(writer, values, count, valuesAt);
+    writeDeltaColumn(writer, values, count, valuesAt);
     return this.#appendWritten(number);
   }
 
@@ -97,9 +98,9 @@ export class ChunkStore {
     if (clock.address !== address - at + clockAt) {
       clock.address = address - at + clockAt;
       clock.count = view.getUint8(clockAt + CLOCK.count);
-      readColumn(new ByteReader(view, clockAt + CLOCK.stamps), clock.stamps, clock.count);
+      readDeltaColumn(new ByteReader(view, clockAt + CLOCK.stamps), clock.stamps, clock.count);
     }
-    readColumn(new ByteReader(view, at + CHUNK.values), decoded, clock.count);
+    readDeltaColumn(new ByteReader(view, at + CHUNK.values), decoded, clock.count);
     list.reserve(CHUNK_SAMPLES);
     list.stamps.set(clock.stamps, list.length);
     list.values.set(decoded, list.length);
@@ -128,8 +129,9 @@ export class ChunkStore {
   /** Copies the writer's bytes to a window. @returns their address. */
   #appendWritten(number: number): number {
     const window = this.#windowWithRoom(number, writer.at + READ_AHEAD_BYTES);
-    const { bytes, used } = window;
-    for (let i = 0; i < writer.at; i++) bytes[used + i] = writer.bytes[i] as number;
+    const { view, used } = window;
+    const { view: written, at: size } = writer;
+    for (let i = 0; i < size; i += 4) view.setInt32(used + i, written.getInt32(i, true), true);
     window.used += writer.at;
     return number * WINDOW_ADDRESSES + used;
   }

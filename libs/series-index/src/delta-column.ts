@@ -1,0 +1,102 @@
+/**
+ * The column encoding of the head. Every replica encodes every sample, so it trades some size for speed:
+ * decimal values become bit-packed deltas of one width. Other values use the encoding of stored chunks.
+ *
+ *     u8 exponent | z first | z smallest delta | u8 width | if the width is not 0: u8 shift | residuals
+ *
+ * A residual is a delta minus the smallest delta, divided by 2^shift. Hot path.
+ */
+import { readColumn, writeColumn, type ByteReader, type ByteWriter } from '@ringwatch/metrics/internal';
+
+export const COLUMN_VALUES_MAX = 32;
+
+const SCALES = Float64Array.of(1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9);
+/** In place of an exponent: the encoding of stored chunks follows. */
+const GENERAL = 0xff;
+/** Differences of deltas stay exact below this magnitude. */
+const INTEGER_MAX = 2 ** 50;
+/** A residual at any bit offset fits in one 32-bit word. */
+const WIDTH_MAX = 25;
+
+const integers = new Float64Array(COLUMN_VALUES_MAX);
+
+/** Writes `count` values, at least one, from `values[from]` on. */
+export function writeDeltaColumn(to: ByteWriter, values: Float64Array, count: number, from: number): void {
+  to.reserve(32 + 4 * count);
+  let exponent = 0;
+  while (exponent < SCALES.length && !scaleToIntegers(values, count, from, exponent)) exponent++;
+  const isWritten = exponent < SCALES.length && writeIntegers(to, count, exponent);
+  if (isWritten) return;
+  to.u8(GENERAL);
+  writeColumn(to, values, count, from);
+}
+
+/** It may read up to 8 bytes past the end of the column. */
+export function readDeltaColumn(from: ByteReader, into: Float64Array, count: number): void {
+  const exponent = from.u8();
+  if (exponent === GENERAL) return void readColumn(from, into, count);
+  const scale = SCALES[exponent] as number;
+  let integer = from.signed();
+  const smallest = from.signed();
+  const width = from.u8();
+  const factor = width === 0 ? 0 : 1 << from.u8();
+  const mask = (1 << width) - 1;
+  const { view, at } = from;
+  into[0] = integer / scale;
+  for (let i = 1, bit = 0; i < count; i++, bit += width) {
+    const residual = (view.getInt32(at + (bit >> 3), true) >> (bit & 7)) & mask;
+    integer += smallest + residual * factor;
+    into[i] = integer / scale;
+  }
+}
+
+/** Fills `integers`. @returns false if a value would not be restored bit for bit. */
+function scaleToIntegers(values: Float64Array, count: number, from: number, exponent: number): boolean {
+  const scale = SCALES[exponent] as number;
+  for (let i = 0; i < count; i++) {
+    const value = values[from + i] as number;
+    const integer = Math.floor(value * scale + 0.5);
+    if (integer / scale !== value || Math.abs(integer) > INTEGER_MAX || Object.is(value, -0)) return false;
+    integers[i] = integer;
+  }
+  return true;
+}
+
+/** @returns false, and writes nothing, if the residuals are too wide. */
+function writeIntegers(to: ByteWriter, count: number, exponent: number): boolean {
+  let smallest = count === 1 ? 0 : (integers[1] as number) - (integers[0] as number);
+  let largest = smallest;
+  // Sizes in bytes are often multiples of a page, so their deltas end in zero bits.
+  let usedBits = 1 << 30;
+  for (let i = 1; i < count; i++) {
+    const delta = (integers[i] as number) - (integers[i - 1] as number);
+    if (delta < smallest) smallest = delta;
+    if (delta > largest) largest = delta;
+    usedBits |= delta;
+  }
+  const factor = usedBits & -usedBits;
+  const span = (largest - smallest) / factor;
+  if (span >= 1 << WIDTH_MAX) return false;
+  const width = 32 - Math.clz32(span);
+  to.u8(exponent);
+  to.signed(integers[0] as number);
+  to.signed(smallest);
+  to.u8(width);
+  if (width === 0) return true;
+  to.u8(31 - Math.clz32(factor));
+  const reciprocal = 1 / factor;
+  const { view } = to;
+  let { at } = to;
+  let word = 0;
+  let bits = 0;
+  for (let i = 1; i < count; i++) {
+    word |= (((integers[i] as number) - (integers[i - 1] as number) - smallest) * reciprocal) << bits;
+    view.setInt32(at, word, true);
+    bits += width;
+    at += bits >> 3;
+    word = bits === 32 ? 0 : word >>> (bits & 24);
+    bits &= 7;
+  }
+  to.at = at + Math.sign(bits);
+  return true;
+}
