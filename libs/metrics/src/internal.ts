@@ -12,7 +12,7 @@ export { upgradeMetrics, upgradeReport, upgradeSeriesKey } from './legacy-keys.t
 export type { ChunkRange, StoredChunks, WindowCache } from './chunk/stored-chunks.ts';
 export { ByteReader } from './chunk/byte-reader.ts';
 export { ByteWriter } from './chunk/byte-writer.ts';
-export { chunkSchemaHashes, declaredRows, haveSameSchema, OWN_COLUMNS } from './chunk/chunk.ts';
+export { chunkSchemaHashes, chunkBytes, declaredRows, haveSameSchema, OWN_COLUMNS } from './chunk/chunk.ts';
 export { SAMPLES_MAX } from './chunk/chunk-table.ts';
 export { ROWS_MAX } from './chunk/column-format.ts';
 export { SeriesSelector } from './series-selector.ts';

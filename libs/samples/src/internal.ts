@@ -8,3 +8,5 @@ export {
   SYSTEM_JOB,
 } from './series-host.ts';
 export { labelLookupOf } from './key-label.ts';
+export { decodePage } from './pages/page.ts';
+export { firstMsFrom } from './sample-series.ts';

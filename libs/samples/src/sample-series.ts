@@ -54,3 +54,9 @@ function isAscending(timestamps: Float64Array): boolean {
     if ((timestamps[i] as number) <= (timestamps[i - 1] as number)) return false;
   return true;
 }
+
+/** Returns the first whole millisecond that is not before `seconds`. The product alone may be rounded. */
+export function firstMsFrom(seconds: number): number {
+  const nearest = Math.round(seconds * 1_000);
+  return nearest / 1_000 < seconds ? nearest + 1 : nearest;
+}

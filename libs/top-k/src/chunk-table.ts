@@ -52,6 +52,12 @@ export class ChunkTable extends Table {
     return { faults: this.#faults, isAscending: this.#isAscending };
   }
 
+  /** A copy of the timestamps and all columns, each as long as the runs have rows. */
+  cells(): Float64Array {
+    const { kernel, stride } = this.layout();
+    return kernel.doubles.slice(kernel.heap / 8, kernel.heap / 8 + (this.columns + 1) * stride);
+  }
+
   protected load(): Layout {
     const { runs, columns } = this;
     let [stride, inputBytes] = [0, 0];

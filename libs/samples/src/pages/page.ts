@@ -6,8 +6,15 @@
  */
 import { crc32 } from 'node:zlib';
 import { Fault } from '@ringwatch/kernel';
-import { encodeChunkTable, openChunk, type Chunk, type Schema } from '@ringwatch/metrics';
-import { ByteReader, ByteWriter, OWN_COLUMNS, SAMPLES_MAX } from '@ringwatch/metrics/internal';
+import { chunkSchemaHash, encodeChunkTable, openChunk, type Schema } from '@ringwatch/metrics';
+import {
+  ByteReader,
+  ByteWriter,
+  chunkBytes,
+  declaredRows,
+  OWN_COLUMNS,
+  SAMPLES_MAX,
+} from '@ringwatch/metrics/internal';
 import type { SampleSeries } from '../sample-series.ts';
 import type { StoredPage } from '../sample-store.ts';
 
@@ -16,6 +23,9 @@ const VERSION = 1;
 const CHECKSUM_BYTES = 4;
 /** The offset of the chunk's length field in the page. */
 const CHUNK_LENGTH_AT = 5;
+/** The offsets of the retention and of the number of columns in a chunk. */
+const LIFETIME_AT = 8;
+const WIDTH_AT = 12;
 const NAN = 1;
 const STALE = 2;
 
@@ -32,6 +42,12 @@ export interface EncodedPage extends StoredPage {
   /** The retention of each sample, counted from its timestamp. */
   readonly lifetimeSeconds: number;
 }
+
+/**
+ * Verifies a chunk of `width` columns, and returns its timestamps followed by the given columns.
+ * @throws {Fault} if the chunk is corrupt.
+ */
+export type ChunkDecoder = (chunk: Uint8Array, width: number, columns: readonly number[]) => Float64Array;
 
 let scratch: { cells: Float64Array; readonly runs: ByteWriter } | undefined;
 
@@ -90,24 +106,31 @@ function writeRuns(to: ByteWriter, kinds: Uint8Array): void {
  * @throws {Fault} `data_loss` if the page is corrupt, `unimplemented` if its version is unknown.
  */
 export function readPage(
-  { schema, bytes }: Pick<StoredPage, 'schema' | 'bytes'>,
+  page: Pick<StoredPage, 'schema' | 'bytes'>,
   columns: readonly number[] | undefined,
   nowMs: number,
 ): SampleSeries[] {
-  const { chunk, kinds } = openPage(bytes);
-  checkSchema(chunk, schema);
-  const { rows } = chunk;
-  const all = timestampsOf(chunk);
-  const from = firstAfter(all, nowMs - chunk.lifetimeSeconds * 1_000);
+  return decodePage(page, columns ?? [...page.schema.keys.keys()], nowMs, decodeChunk);
+}
+
+/** As {@link readPage}, with the caller's decoder. */
+export function decodePage(
+  { schema, bytes }: Pick<StoredPage, 'schema' | 'bytes'>,
+  columns: readonly number[],
+  nowMs: number,
+  decode: ChunkDecoder,
+): SampleSeries[] {
+  const { chunk, rows, width, lifetimeSeconds, kinds } = openPage(bytes);
+  checkSchema(chunk, width, schema);
+  const cells = decode(chunk, width, columns);
+  const all = cells.subarray(0, rows);
+  checkTimestamps(all);
+  const from = firstAfter(all, nowMs - lifetimeSeconds * 1_000);
   if (from === rows) return [];
   const timestamps = all.subarray(from);
-  const count = columns?.length ?? chunk.columns;
-  const cells = new Float64Array(count * rows);
   const series: SampleSeries[] = [];
-  for (let i = 0; i < count; i++) {
-    const column = columns?.[i] ?? i;
-    const decoded = chunk.column(column, cells.subarray(i * rows, (i + 1) * rows));
-    const values = from === 0 ? decoded : decoded.subarray(from);
+  for (const [i, column] of columns.entries()) {
+    const values = cells.subarray((i + 1) * rows + from, (i + 2) * rows);
     const one = { key: schema.keys[column] as string, timestamps, values };
     const present = values.includes(Number.NaN)
       ? withoutAbsent(one, kinds?.subarray(column * rows + from))
@@ -123,12 +146,18 @@ export function readPage(
  * @throws {Fault} as {@link readPage}.
  */
 export function describePage(bytes: Uint8Array, schemaOf: (hash: string) => Schema): EncodedPage {
-  const { chunk } = openPage(bytes);
-  const schema = schemaOf(chunk.schemaHash);
-  checkSchema(chunk, schema);
-  const timestamps = timestampsOf(chunk);
-  const [firstMs, lastMs] = [timestamps[0] as number, timestamps.at(-1) as number];
-  return { schema, firstMs, lastMs, lifetimeSeconds: chunk.lifetimeSeconds, bytes };
+  const { chunk, width, lifetimeSeconds } = openPage(bytes);
+  const timestamps = decodeChunk(chunk, width, []);
+  const schema = schemaOf(chunkSchemaHash(chunk));
+  checkSchema(chunk, width, schema);
+  checkTimestamps(timestamps);
+  return {
+    schema,
+    firstMs: timestamps[0] as number,
+    lastMs: timestamps.at(-1) as number,
+    lifetimeSeconds,
+    bytes,
+  };
 }
 
 /** The last four bytes of a page, which depend on all its content. */
@@ -165,19 +194,41 @@ function withoutAbsent(column: SampleSeries, kinds: Uint8Array | undefined): Sam
   return stale === undefined ? series : { ...series, stale: stale.subarray(0, size) };
 }
 
-/** `kinds` has one element per cell, column after column, unless the page has no special value. */
-function openPage(bytes: Uint8Array): { readonly chunk: Chunk; readonly kinds: Uint8Array | undefined } {
+function decodeChunk(bytes: Uint8Array, _width: number, columns: readonly number[]): Float64Array {
+  const chunk = openChunk(bytes);
+  const cells = new Float64Array((1 + columns.length) * chunk.rows);
+  chunk.timestamps(cells);
+  for (const [i, column] of columns.entries()) chunk.column(column, cells.subarray((i + 1) * chunk.rows));
+  return cells;
+}
+
+interface PageFrame {
+  /** The chunk and the fields of its header are verified only when it is decoded. */
+  readonly chunk: Uint8Array;
+  readonly rows: number;
+  readonly width: number;
+  readonly lifetimeSeconds: number;
+  /** One element per cell, column after column, unless the page has no special value. */
+  readonly kinds: Uint8Array | undefined;
+}
+
+function openPage(bytes: Uint8Array): PageFrame {
   if (bytes.length < CHUNK_LENGTH_AT + 4) throw corruptPage('it is shorter than its header');
   if (bytes[0] !== VERSION)
     throw new Fault('unimplemented', `unsupported page version ${bytes[0]} (expected ${VERSION})`);
-  const [runsAt, end] = [1 + viewOf(bytes).getUint32(CHUNK_LENGTH_AT, true), bytes.length - CHECKSUM_BYTES];
+  const runsAt = 1 + chunkBytes(bytes, 1);
+  const end = bytes.length - CHECKSUM_BYTES;
   if (runsAt > end) throw corruptPage('it is truncated');
-  const chunk = openChunk(bytes.subarray(1, runsAt));
+  const chunk = bytes.subarray(1, runsAt);
   if (checksumOf(bytes) !== crc32(bytes.subarray(runsAt - CHECKSUM_BYTES, end)))
     throw corruptPage('checksum mismatch');
-  const cells = chunk.rows * chunk.columns;
+  const header = viewOf(chunk);
+  const rows = declaredRows(chunk);
+  const width = header.getUint16(WIDTH_AT, true);
+  const cells = rows * width;
   if (cells > SAMPLES_MAX) throw corruptPage(`it has ${cells} cells (limit ${SAMPLES_MAX})`);
-  return { chunk, kinds: runsAt === end ? undefined : readRuns(bytes.subarray(runsAt, end), cells) };
+  const kinds = runsAt === end ? undefined : readRuns(bytes.subarray(runsAt, end), cells);
+  return { chunk, rows, width, lifetimeSeconds: header.getUint32(LIFETIME_AT, true), kinds };
 }
 
 function readRuns(bytes: Uint8Array, cells: number): Uint8Array {
@@ -197,16 +248,14 @@ function readRuns(bytes: Uint8Array, cells: number): Uint8Array {
   return kinds;
 }
 
-function timestampsOf(chunk: Chunk): Float64Array {
-  const timestamps = chunk.timestamps();
+function checkTimestamps(timestamps: Float64Array): void {
   for (let row = 0, before = -1; row < timestamps.length; before = timestamps[row++] as number)
     if (!Number.isSafeInteger(timestamps[row]) || (timestamps[row] as number) <= before)
       throw corruptPage('its timestamps are not ascending whole milliseconds');
-  return timestamps;
 }
 
-function checkSchema(chunk: Chunk, schema: Schema): void {
-  if (chunk.schemaHash !== schema.hash || chunk.columns !== schema.keys.length)
+function checkSchema(chunk: Uint8Array, width: number, schema: Schema): void {
+  if (chunkSchemaHash(chunk) !== schema.hash || width !== schema.keys.length)
     throw corruptPage('it was written with a different schema');
 }
 
