@@ -7,7 +7,7 @@
  * 3. A scan copies bytes in short steps, and reads ahead by at most one segment of each of a few hosts.
  */
 import { Fault } from '@ringwatch/kernel';
-import type { HostRecord, PartitionState } from '@ringwatch/partition';
+import type { PartitionState } from '@ringwatch/partition';
 import type { History, StorageTarget } from '../ports.ts';
 import { HistoryCheck } from './history-check.ts';
 import { causeOfFailure, MissingParts } from './missing.ts';
@@ -28,10 +28,10 @@ interface Segment {
 }
 
 /** Reads the tails of many hosts in one pass over the log. */
-interface TailReader<T> {
+interface TailReader<Host, T> {
   readonly hosts: readonly T[];
   readonly isFull: boolean;
-  add(host: HostRecord): void;
+  add(host: Host): void;
   read(): Promise<void>;
 }
 
@@ -43,11 +43,11 @@ export interface SegmentRead {
   readonly end: number;
 }
 
-export interface ScanFormat<T extends Tail, S extends Segment, Part> {
+export interface ScanFormat<Host, T extends Tail, S extends Segment, Part> {
   /** Hosts whose first segment is requested from a shared store at once, to hide its latency. */
   readonly hostsAhead: number;
   readonly emptySegment: S;
-  openTail(): TailReader<T>;
+  openTail(): TailReader<Host, T>;
   /** The time up to which the history must be read, in Unix seconds. */
   storeEndOf(tail: T, history: History): number;
   readSegment(tail: T, read: SegmentRead): Promise<S>;
@@ -63,14 +63,14 @@ interface StoreRead {
   failure?: { readonly error: unknown };
 }
 
-export class HostScanner<T extends Tail, S extends Segment, Part> {
+export class HostScanner<Host, T extends Tail, S extends Segment, Part> {
   readonly #gaps = new MissingParts();
   readonly #stores = new Map<StorageTarget, StoreRead>();
 
   constructor(
     private readonly state: PartitionState,
-    private readonly scan: Pick<Scan, 'hosts' | 'start' | 'end' | 'pause'>,
-    private readonly format: ScanFormat<T, S, Part>,
+    private readonly scan: Pick<Scan, 'start' | 'end' | 'pause'> & { readonly hosts: readonly Host[] },
+    private readonly format: ScanFormat<Host, T, S, Part>,
   ) {}
 
   async *parts(): AsyncGenerator<Part | ScanEnd, void, undefined> {
@@ -103,7 +103,7 @@ export class HostScanner<T extends Tail, S extends Segment, Part> {
     for (let attempt = 1; ; attempt++) {
       const tail = this.format.openTail();
       for (let i = from; i < hosts.length && !tail.isFull; i++) {
-        tail.add(hosts[i] as HostRecord);
+        tail.add(hosts[i] as Host);
         await pause();
       }
       try {
@@ -112,9 +112,8 @@ export class HostScanner<T extends Tail, S extends Segment, Part> {
         await pause(); // Rethrows a cancellation.
         if (!(error instanceof Fault)) throw error;
         if (error.code === 'out_of_range' && attempt < TAIL_ATTEMPTS) continue;
-        this.#gaps.add([
-          { what: 'recent', from: start, to: end, why: error.detail, cause: causeOfFailure(error) },
-        ]);
+        const range = { from: start, ...(Number.isFinite(end) && { to: end }) };
+        this.#gaps.add([{ what: 'recent', ...range, why: error.detail, cause: causeOfFailure(error) }]);
       }
       return tail.hosts;
     }

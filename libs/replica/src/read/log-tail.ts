@@ -2,26 +2,40 @@
  * The part of a scan that comes from the retained log. The reports of many hosts are read in one pass over
  * the entries, because an entry that is not cached has to be read back from disk.
  */
-import { justAfter, type Schema } from '@ringwatch/metrics';
+import { justAfter, type Block, type Schema } from '@ringwatch/metrics';
 import type { HostRecord, ReportLocation } from '@ringwatch/partition';
 import type { RecentQueryOptions } from './recent-query.ts';
 import { blockIn, type RetainedEntry } from '../log/retained-log.ts';
 import type { History } from '../ports.ts';
 import { isReadable } from './history-check.ts';
-import { RowRank, RowRuns } from './row-runs.ts';
+import { RowRank } from './row-runs.ts';
 import type { Scan } from './scan.ts';
 
+type TailHost = Pick<HostRecord, 'hostId'>;
+
+/** Receives one host's records of the log. */
+export interface TailRows {
+  /** The estimated number of cells that it keeps of a record. */
+  readonly width: number;
+  addRecord(block: Block, at: number, schemas: readonly Schema[], rank: RowRank): void;
+}
+
+interface TailRequest extends Pick<Scan, 'start' | 'end' | 'pause'> {
+  /** Only this many of a host's oldest reports are needed. Default: all. */
+  readonly limit?: number;
+}
+
 /** How one host is read: rows from the log, and everything before `storeEnd` from its histories. */
-export interface HostTail {
-  readonly host: HostRecord;
+export interface HostTail<Host, Rows> {
+  readonly host: Host;
   readonly histories: readonly History[];
   /** Unix seconds. The log is the only source from here on. */
   readonly storeEnd: number;
-  readonly rows: RowRuns;
+  readonly rows: Rows;
 }
 
 interface WantedRow {
-  readonly rows: RowRuns;
+  readonly rows: TailRows;
   readonly rank: RowRank;
   /** The offset of the record in its block. */
   readonly at: number;
@@ -32,15 +46,16 @@ const CELLS_MAX = 1_000_000;
 /** Rows copied between two pauses. */
 const ROWS_PER_STEP = 256;
 
-export class LogTail {
-  readonly hosts: HostTail[] = [];
+export class LogTail<Host extends TailHost, Rows extends TailRows> {
+  readonly hosts: HostTail<Host, Rows>[] = [];
   /** The number of cells that {@link read} will copy, estimated by each host's latest schema. */
   #cells = 0;
   readonly #byIndex = new Map<number, WantedRow[]>();
 
   constructor(
     private readonly replica: RecentQueryOptions,
-    private readonly scan: Scan,
+    private readonly scan: TailRequest,
+    private readonly rowsOf: (host: Host) => Rows,
   ) {}
 
   get isFull(): boolean {
@@ -48,15 +63,14 @@ export class LogTail {
   }
 
   /** Notes which log records of the host are needed. This is synchronous, so no trim can intervene. */
-  add(host: HostRecord): void {
+  add(host: Host): void {
     const { state, late, historiesOf } = this.replica;
-    const { start, end, columnsOf } = this.scan;
-    const { hostId, latestSchema } = host;
+    const { start, end, limit = Infinity } = this.scan;
+    const { hostId } = host;
     const all = historiesOf(hostId);
     const histories = all.filter((history) => isReadable(hostId, history, state));
     const flushed = histories.length === all.length ? locallyFlushed(histories, start) : 0;
-    const rows = new RowRuns(columnsOf);
-    const width = 2 + (latestSchema === undefined ? 0 : columnsOf(latestSchema).length);
+    const rows = this.rowsOf(host);
     let inStoreUntil = state.retainedAfter(hostId);
     const want = (locations: readonly ReportLocation[], rank: RowRank): void => {
       for (const { timestamp, index, at } of locations) {
@@ -65,40 +79,37 @@ export class LogTail {
           const wanted = this.#byIndex.get(index);
           if (wanted === undefined) this.#byIndex.set(index, [{ rows, rank, at }]);
           else wanted.push({ rows, rank, at });
-          this.#cells += width;
+          this.#cells += rows.width;
         }
       }
     };
-    want(state.locationsOf(hostId, start, end, Infinity), RowRank.log);
-    want(late.locationsOf(hostId, start, end, Infinity, state.appliedIndex), RowRank.logLate);
+    want(state.locationsOf(hostId, start, end, limit), RowRank.log);
+    want(late.locationsOf(hostId, start, end, limit, state.appliedIndex), RowRank.logLate);
     const storeEnd = inStoreUntil >= end ? end : justAfter(inStoreUntil);
     this.hosts.push({ host, histories, storeEnd, rows });
   }
 
   /**
-   * Copies the selected cells of every noted record from the log into its host's rows. @throws {Fault} as
+   * Passes every noted record of the log to its host's rows. @throws {Fault} as
    * `RetainedLog.read`, `out_of_range` after a trim.
    */
   async read(): Promise<void> {
     let entries: readonly RetainedEntry[] = [];
-    let [next, copied] = [0, 0];
+    let next = 0;
+    let copied = 0;
     for (const index of Float64Array.from(this.#byIndex.keys()).sort()) {
       while (next < entries.length && (entries[next] as RetainedEntry).index < index) next++;
-      if (next === entries.length) [entries, next] = [await this.replica.retained.read(index), 0];
+      if (next === entries.length) {
+        entries = await this.replica.retained.read(index);
+        next = 0;
+      }
       const { entry, schemas } = entries[next] as RetainedEntry;
       const block = blockIn(entry);
       if (block === undefined) continue;
       for (const { rows, rank, at } of this.#byIndex.get(index) as WantedRow[]) {
-        const schema = schemas[block.schemaAt(at)] as Schema;
-        rows.add(
-          schema,
-          rank,
-          block.timestampAt(at),
-          block.intervalMsAt(at),
-          block.bytes,
-          block.valuesAt(at),
-        );
-        if (++copied % ROWS_PER_STEP === 0) await this.scan.pause();
+        rows.addRecord(block, at, schemas, rank);
+        copied++;
+        if (copied % ROWS_PER_STEP === 0) await this.scan.pause();
       }
     }
   }

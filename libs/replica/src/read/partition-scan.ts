@@ -4,6 +4,7 @@
  * Tested by the contract suite of the read port in libs/query.
  */
 import type { StoredChunks } from '@ringwatch/metrics/internal';
+import type { HostRecord } from '@ringwatch/partition';
 import { HostScanner, type SegmentRead } from './host-scanner.ts';
 import { LogTail, type HostTail } from './log-tail.ts';
 import type { RecentQueryOptions } from './recent-query.ts';
@@ -18,16 +19,19 @@ interface Segment extends Pick<StoredChunks, 'chunks' | 'schemas' | 'nextStart'>
   readonly runs: readonly RowRun[];
 }
 
+type Tail = HostTail<HostRecord, RowRuns>;
+
 const EMPTY: Segment = { chunks: [], schemas: [], runs: [], nextStart: undefined };
 
 export function scanReports(
   replica: RecentQueryOptions,
   scan: Scan,
 ): AsyncGenerator<ScanPart, void, undefined> {
-  const scanner = new HostScanner<HostTail, Segment, HostPart>(replica.state, scan, {
+  const scanner = new HostScanner<HostRecord, Tail, Segment, HostPart>(replica.state, scan, {
     hostsAhead: HOSTS_AHEAD,
     emptySegment: EMPTY,
-    openTail: () => new LogTail(replica, scan),
+    openTail: () =>
+      new LogTail(replica, scan, (host: HostRecord) => new RowRuns(scan.columnsOf, host.latestSchema)),
     // A new cluster starts on the raw tier, whose reports are slow to decode and also in packed history.
     storeEndOf: ({ storeEnd }, { inheritedUntil = Infinity }) => Math.min(storeEnd, inheritedUntil),
     readSegment: (tail, read) => readSegment(scan, tail, read),
@@ -38,7 +42,7 @@ export function scanReports(
 
 async function readSegment(
   scan: Scan,
-  { host }: HostTail,
+  { host }: Tail,
   { history, check, start, end }: SegmentRead,
 ): Promise<Segment> {
   const { target } = history;
@@ -56,7 +60,7 @@ async function readSegment(
   return { ...EMPTY, runs: rows.runs, nextStart: stored.reports[SEGMENT_REPORTS]?.timestamp };
 }
 
-function partOf({ host, histories, storeEnd, rows }: HostTail, segment: Segment, isLast: boolean): HostPart {
+function partOf({ host, histories, storeEnd, rows }: Tail, segment: Segment, isLast: boolean): HostPart {
   const { chunks, schemas } = segment;
   const mayConflict = histories.length > 1 || rows.runs.some(({ rank }) => rank === RowRank.logLate);
   const runs = isLast ? [...segment.runs, ...rows.runs] : segment.runs;

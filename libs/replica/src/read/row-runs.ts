@@ -1,5 +1,5 @@
 /** Rows that a scan copies from the log or from a store without chunks, narrowed to the selected columns. */
-import type { Schema } from '@ringwatch/metrics';
+import type { Block, Schema } from '@ringwatch/metrics';
 
 /**
  * Where a row came from. If several rows have one timestamp, the lowest rank wins: the log's accepted report,
@@ -29,8 +29,20 @@ function viewOf(bytes: Buffer): DataView {
 
 export class RowRuns {
   readonly runs: RowRun[] = [];
+  readonly width: number;
 
-  constructor(private readonly columnsOf: (schema: Schema) => readonly number[]) {}
+  /** @param expected the schema that most rows will have. */
+  constructor(
+    private readonly columnsOf: (schema: Schema) => readonly number[],
+    expected?: Schema,
+  ) {
+    this.width = 2 + (expected === undefined ? 0 : columnsOf(expected).length);
+  }
+
+  addRecord(block: Block, at: number, schemas: readonly Schema[], rank: RowRank): void {
+    const schema = schemas[block.schemaAt(at)] as Schema;
+    this.add(schema, rank, block.timestampAt(at), block.intervalMsAt(at), block.bytes, block.valuesAt(at));
+  }
 
   /** Hot path. The row's values start at offset `at` of `values`. */
   add(

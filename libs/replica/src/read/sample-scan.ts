@@ -46,23 +46,33 @@ export function scanSamples(
 ): AsyncGenerator<SamplePart, void, undefined> {
   const { wants, selects, isSchemasOnly } = scan;
   const ofSampleHosts = { ...scan, hosts: scan.hosts.filter(({ samples }) => samples !== undefined) };
-  const scanner = new HostScanner<HostSampleTail, Segment, HostSamplePart>(replica.state, ofSampleHosts, {
-    hostsAhead: HOSTS_AHEAD,
-    emptySegment: EMPTY,
-    openTail: () => new SampleTail(replica, scan),
-    storeEndOf: ({ storeEnd }) => storeEnd,
-    async readSegment({ host }, { history, check, start, end }) {
-      const stored = await history.target.pages?.(host.hostId, { start, end, wants, selects, isSchemasOnly });
-      check.add(stored ?? {});
-      return stored ?? EMPTY;
+  const scanner = new HostScanner<HostRecord, HostSampleTail, Segment, HostSamplePart>(
+    replica.state,
+    ofSampleHosts,
+    {
+      hostsAhead: HOSTS_AHEAD,
+      emptySegment: EMPTY,
+      openTail: () => new SampleTail(replica, scan),
+      storeEndOf: ({ storeEnd }) => storeEnd,
+      async readSegment({ host }, { history, check, start, end }) {
+        const stored = await history.target.pages?.(host.hostId, {
+          start,
+          end,
+          wants,
+          selects,
+          isSchemasOnly,
+        });
+        check.add(stored ?? {});
+        return stored ?? EMPTY;
+      },
+      partOf: ({ host, series }, { pages }, isLast) => ({
+        kind: 'host',
+        host,
+        pages,
+        series: isLast ? series : [],
+        isLast,
+      }),
     },
-    partOf: ({ host, series }, { pages }, isLast) => ({
-      kind: 'host',
-      host,
-      pages,
-      series: isLast ? series : [],
-      isLast,
-    }),
-  });
+  );
   return scanner.parts();
 }

@@ -7,6 +7,7 @@ import { justAfter } from '@ringwatch/metrics';
 import type { HostRecord, PartitionState } from '@ringwatch/partition';
 import { gatherSeries, type SampleGroup } from '@ringwatch/partition/internal';
 import type { PageRange, SampleSeries } from '@ringwatch/samples';
+import { firstMsFrom } from '@ringwatch/samples/internal';
 import { gone, type RetainedEntry, type RetainedLog } from '../log/retained-log.ts';
 import type { GroupLocation } from '../log/sample-index.ts';
 import type { History } from '../ports.ts';
@@ -143,10 +144,4 @@ export class SampleTail {
 function earlierUntilMs({ samples, firstSeenMs }: HostRecord): number {
   const firstMs = samples?.firstMs ?? Infinity;
   return firstMs < firstSeenMs - SENDER_DELAY_MS ? firstSeenMs : Math.min(firstMs, firstSeenMs);
-}
-
-/** Returns the first whole millisecond that is not before `seconds`. The product alone may be rounded. */
-function firstMsFrom(seconds: number): number {
-  const nearest = Math.round(seconds * 1_000);
-  return nearest / 1_000 < seconds ? nearest + 1 : nearest;
 }

@@ -7,7 +7,8 @@ const TARGETS = 'libs/replica/src/flush/targets.ts';
 const CARRY = 'libs/replica/src/flush/carry.ts';
 const RESUMPTION = 'libs/replica/src/flush/resumption.ts';
 const STATE = 'libs/partition/src/partition-state.ts';
-const QUERY = 'libs/replica/src/read/recent-query.ts';
+const LOG_TAIL = 'libs/replica/src/read/log-tail.ts';
+const SCANNER = 'libs/replica/src/read/host-scanner.ts';
 const LEADER = 'libs/replica/src/leader.ts';
 const PROGRESS = 'libs/replica/src/flush/flush-progress.ts';
 const WINDOWS = 'libs/metrics-store/src/redis/redis-windows.ts';
@@ -43,9 +44,9 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     replace: 'leader.submissions.stop(why);',
   }),
   bug('P4', 'late reports are read only from the store', 'Queries miss them until they are flushed.', {
-    file: QUERY,
-    find: 'const waiting = lateOnes.map((report) => ({ ...report, late: true }));',
-    replace: 'const waiting: Report[] = [];',
+    file: LOG_TAIL,
+    find: 'want(late.locationsOf(hostId, start, end, limit, state.appliedIndex), RowRank.logLate);',
+    replace: '',
   }),
   bug(
     'P5',
@@ -84,8 +85,8 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'a query that races with a trim fails',
     'The client gets an out-of-range error for a valid query.',
     {
-      file: QUERY,
-      find: "if (error.code === 'out_of_range' && attempt < TRIES) continue;",
+      file: SCANNER,
+      find: "if (error.code === 'out_of_range' && attempt < TAIL_ATTEMPTS) continue;",
       replace: "if (error.code === 'out_of_range') throw error;",
     },
   ),
