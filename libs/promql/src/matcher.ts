@@ -18,6 +18,8 @@ export const METRIC_NAME = '__name__';
 const REGEX_LENGTH_MAX = 16_384;
 /** Alternatives without special characters, which is how dashboards send a list of values. */
 const LITERALS = /^(?:[^\\.+*?()[\]{}^$]|\\[\\.+*?()[\]{}^$-])*$/;
+const PREFIX = /^[\w:/-]*\.\*$/;
+const SPECIAL = /[\\.+*?()[\]{}^$]/g;
 
 /**
  * Returns the test of a label's value. An absent label has the value `''`. A regular expression is anchored
@@ -37,10 +39,18 @@ export function acceptedValues({ type, value }: Matcher): readonly string[] | un
   return type === '=~' ? literalsOf(value) : undefined;
 }
 
-/** The number of RE2 instructions that a matcher may run per character; 0 if it needs no RE2. */
-export function programSizeOf({ type, value }: Matcher): number {
-  const isPlain = type === '=' || type === '!=' || value === '.*' || value === '.+';
-  return isPlain || literalsOf(value) !== undefined ? 0 : compileRegex(value).programSize();
+/** False if a matcher only compares strings. */
+export function needsRegex({ type, value }: Matcher): boolean {
+  const isPlain = type === '=' || type === '!=' || value === '.+';
+  return !isPlain && !PREFIX.test(value) && literalsOf(value) === undefined;
+}
+
+/** A matcher that needs no regular expression, and rejects those of the values that have no `|`. */
+export function excludingMatcher(name: string, values: readonly string[]): Matcher | undefined {
+  const literals = values
+    .filter((value) => !value.includes('|'))
+    .map((value) => value.replaceAll(SPECIAL, '\\$&'));
+  return literals.length === 0 ? undefined : { name, type: '!~', value: literals.join('|') };
 }
 
 function literalsOf(pattern: string): string[] | undefined {
@@ -49,7 +59,10 @@ function literalsOf(pattern: string): string[] | undefined {
 }
 
 function compilePattern(pattern: string): (text: string) => boolean {
-  if (pattern === '.*') return () => true;
+  if (PREFIX.test(pattern)) {
+    const prefix = pattern.slice(0, -2);
+    return (text) => text.startsWith(prefix);
+  }
   if (pattern === '.+') return (text) => text !== '';
   const literals = literalsOf(pattern);
   if (literals !== undefined) {

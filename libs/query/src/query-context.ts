@@ -121,9 +121,8 @@ export class QueryContext {
     return undefined;
   }
 
-  /** Counts one series that was read from the head. @throws {Fault} at a limit. */
-  countHeadSeries(samples: number): void {
-    this.countSeries(1);
+  /** Counts samples that were read from the head. @throws {Fault} at a limit. */
+  countHeadSamples(samples: number): void {
     this.countSamples(samples);
     this.profile?.addHeadSamples(samples);
   }

@@ -7,8 +7,7 @@ import { parseStoredKey } from '../port/host-labels.ts';
 import { SeriesFilter } from '../port/series-filter.ts';
 import { QueryBench, reportOf } from '../query-bench.suite.ts';
 import type { QueryContext } from '../query-context.ts';
-import { scanColumns } from './scan-columns.ts';
-import { scanTables } from './scan-tables.ts';
+import { scanColumns, scanTables } from './scan-tables.ts';
 
 const QUERIES = [
   'a',
@@ -24,7 +23,7 @@ function oracleOf(context: QueryContext): SeriesSource {
   return {
     async *select({ matchers, startMs, endMs }) {
       const [filter, start, end] = [new SeriesFilter(matchers), startMs / 1_000 - 1, endMs / 1_000 + 1];
-      const scan = { matchers, start, end, content: 'samples', selectorOf: () => parseStoredKey } as const;
+      const scan = { matchers, start, end, content: 'reports', selectorOf: () => parseStoredKey } as const;
       for await (const columns of scanColumns(context, { ...scan, sortsHosts: true }))
         yield [...seriesOf(columns)].filter(({ labels }) => filter.matches(labels));
     },

@@ -5,10 +5,10 @@
 import { chunkSchemaHash } from '@ringwatch/metrics';
 import { declaredRows, haveSameSchema } from '@ringwatch/metrics/internal';
 import { ChunkTable, type ChunkRun, type RowRun } from '@ringwatch/top-k/internal';
-import type { ImportedHost } from '../imported/imported-decoder.ts';
 import { sizeOfPart } from '../imported/imported-part.ts';
 import type { ScanBatch, ScannedHost, ScannedSchema } from '../port/scan-batch.ts';
 import type { QueryContext } from '../query-context.ts';
+import { PageDecoder, type KeyedSeries } from './page-decoder.ts';
 import {
   CHUNK_WORK,
   corruptChunkGap,
@@ -16,19 +16,29 @@ import {
   HostDecoder,
   type ColumnScan,
   type HostColumns,
-} from './scan-columns.ts';
+} from './host-decoder.ts';
 
 /** A table has about this many cells, which bounds the time and memory of one decoding step. */
 const TABLE_CELLS = 256 * 1024;
 /** A table is dense, so series that exist in only one of a host's schemas waste its cells. */
 const SCHEMAS_MAX = 8;
 
-/** Some of a host's series: `tags[i]` belongs to column i. */
+/** Some of a host's series: `keys[i]` and `tags[i]` belong to column i. */
 export interface DecodedTable<T> {
   readonly host: ScannedHost;
+  readonly keys: readonly string[];
   readonly tags: readonly T[];
   readonly table: ChunkTable;
 }
+
+/** Some of a host's series, each with its own timestamps in milliseconds. */
+export interface HostSeries {
+  readonly host: Pick<ScannedHost, 'hostId' | 'skipsReports'>;
+  readonly isImported: boolean;
+  readonly series: readonly KeyedSeries[];
+}
+
+export type Decoded<T> = DecodedTable<T> | HostColumns<T> | HostSeries;
 
 interface Part {
   readonly batch: ScanBatch;
@@ -47,66 +57,87 @@ interface Selection<T> {
 type Run = { readonly schema: ScannedSchema } & (Omit<ChunkRun, 'sources'> | Omit<RowRun, 'sources'>);
 
 /**
- * As `scanColumns`. Use each table before the next, which displaces it from the kernel's memory. A host's
- * imported series come before its reports, and are not decoded.
+ * Yields the hosts in partition order, each with its imported series before its reports. Use each table
+ * before the next, which displaces it from the kernel's memory. Corrupt data becomes a gap of the context.
+ * @throws {Fault} when the query passes its limit of series, samples or memory, or is cancelled.
  */
 export async function* scanTables<T>(
   context: QueryContext,
   scan: ColumnScan<T>,
   unit: 'ms' | 's' = 'ms',
-): AsyncGenerator<DecodedTable<T> | HostColumns<T> | ImportedHost> {
-  const { selectorOf, keysOf: _keysOf, partitions, ...request } = scan;
+): AsyncGenerator<Decoded<T>> {
+  const { selectorOf: _selectorOf, keysOf: _keysOf, partitions, ...request } = scan;
   const schemas = new Map<string, ScannedSchema>();
-  let [parts, heldBytes] = [[] as Part[], 0];
+  let open = { parts: [] as Part[], bytes: 0 };
   for await (const batch of context.read('scan', request, request.hostIds, partitions)) {
     for (const schema of batch.schemas) schemas.set(schema.hash, schema);
-    if (batch.discardsOpenHost === true) [parts, heldBytes] = [[], 0];
-    context.checkMemory((heldBytes += batch.bytes.length + batch.cells.byteLength));
-    let [byte, cell] = [0, 0];
+    if (batch.discardsOpenHost === true) open = { parts: [], bytes: 0 };
+    open.bytes += batch.bytes.length + batch.cells.byteLength;
+    let byte = 0;
+    let cell = 0;
     for (const host of batch.hosts) {
-      parts.push({ batch, host, byte, cell });
+      open.parts.push({ batch, host, byte, cell });
       for (const size of host.chunkBytes) byte += size;
       for (const { schema, rows } of host.runs) cell += rows * rowWidth(schemas.get(schema) as ScannedSchema);
-      if (host.imported !== undefined) context.checkMemory((heldBytes += sizeOfPart(host.imported)));
+      if (host.imported !== undefined) open.bytes += sizeOfPart(host.imported);
+      context.checkMemory(open.bytes);
       if (!host.isLast) continue;
-      if (parts[0]?.host.imported !== undefined)
-        yield { host, imported: parts.flatMap((part) => part.host.imported ?? []), nowMs: batch.nowMs };
-      const select = selectorOf(host);
-      const runs = parts.some((part) => part.host.mayConflict) ? undefined : runsOf(parts, schemas, scan);
-      let isMerged = runs === undefined;
-      for (const decoded of tablesOf(host, runs ?? [], { select, keysOf: scan.keysOf, unit })) {
-        const { faults, isAscending } = decoded.table.decode();
-        if (faults.length > 0) context.addGaps(faults.map((fault) => corruptChunkGap(host.hostId, fault)));
-        // A later table fails this test only if the first table has lost a chunk to a corrupt column.
-        isMerged = !isAscending && decoded.isFirst;
-        if (!isAscending) break;
-        if (scan.countsSeries !== false) context.countSeries(decoded.tags.length);
-        const samples = decoded.table.rows * decoded.tags.length;
-        context.countSamples(samples);
-        if (samples > 0) yield decoded;
-        const pause = context.checkpoint(samples + HOST_WORK);
-        if (pause !== undefined) await pause;
-      }
-      if (isMerged) yield await merge(new HostDecoder(context, scan, schemas, host, select), parts, context);
-      [parts, heldBytes] = [[], 0];
+      yield* decodeHost(context, scan, { parts: open.parts, schemas, unit });
+      open = { parts: [], bytes: 0 };
     }
   }
 }
 
-/**
- * As `scanColumns` for the content `samples`, but a host with many series may be yielded in several parts.
- */
-export async function* scanSamples(
+/** As {@link scanTables}, for reports in seconds. The content `samples` may split a host into parts. */
+export async function* scanColumns<T>(
   context: QueryContext,
-  scan: ColumnScan<string>,
-): AsyncGenerator<HostColumns<string>> {
-  for await (const decoded of scanTables(context, scan, 's')) {
-    if ('table' in decoded) {
-      const { host, tags, table } = decoded;
-      const columns = tags.map((key, column) => ({ key, tag: key, values: table.values(column) }));
-      yield { host, times: table.timestamps(), intervals: undefined, columns };
-    } else if ('times' in decoded) yield decoded;
+  scan: ColumnScan<T>,
+): AsyncGenerator<HostColumns<T>> {
+  for await (const decoded of scanTables(context, scan, 's'))
+    if (!('series' in decoded)) yield columnsOf(decoded);
+}
+
+/** Copies a table out of the kernel's memory. Its times keep their unit. */
+export function columnsOf<T>(decoded: DecodedTable<T> | HostColumns<T>): HostColumns<T> {
+  if (!('table' in decoded)) return decoded;
+  const { host, keys, tags, table } = decoded;
+  const columns = keys.map((key, column) => ({ key, tag: tags[column] as T, values: table.values(column) }));
+  return { host, times: table.timestamps(), intervals: undefined, tags, columns };
+}
+
+async function* decodeHost<T>(
+  context: QueryContext,
+  scan: ColumnScan<T>,
+  {
+    parts,
+    schemas,
+    unit,
+  }: { parts: readonly Part[]; schemas: ReadonlyMap<string, ScannedSchema>; unit: 'ms' | 's' },
+): AsyncGenerator<Decoded<T>> {
+  const { host, batch } = parts.at(-1) as Part;
+  if (parts[0]?.host.imported !== undefined) {
+    const imported = parts.flatMap((part) => part.host.imported ?? []);
+    const decoder = new PageDecoder(context, { host, imported, nowMs: batch.nowMs }, scan);
+    for await (const series of decoder.groups()) yield { host, isImported: true, series };
   }
+  const select = scan.selectorOf(host);
+  const needsRows = scan.content === 'reports' || parts.some((part) => part.host.mayConflict);
+  const runs = needsRows ? undefined : runsOf(parts, schemas, scan);
+  let isMerged = runs === undefined;
+  for (const decoded of tablesOf(host, runs ?? [], { select, keysOf: scan.keysOf, unit })) {
+    const { faults, isAscending } = decoded.table.decode();
+    if (faults.length > 0) context.addGaps(faults.map((fault) => corruptChunkGap(host.hostId, fault)));
+    // A later table fails this test only if the first table has lost a chunk to a corrupt column.
+    isMerged = !isAscending && decoded.isFirst;
+    if (!isAscending) break;
+    if (scan.countsSeries !== false) context.countSeries(decoded.tags.length);
+    const samples = decoded.table.rows * decoded.tags.length;
+    context.countSamples(samples);
+    if (samples > 0) yield decoded;
+    const pause = context.checkpoint(samples + HOST_WORK);
+    if (pause !== undefined) await pause;
+  }
+  if (isMerged) yield await merge(new HostDecoder(context, scan, schemas, host, select), parts, context);
 }
 
 async function merge<T>(
@@ -177,6 +208,7 @@ function* tablesOf<T>(
   runs: readonly Run[],
   { select, keysOf, unit }: Selection<T>,
 ): Generator<DecodedTable<T> & { readonly isFirst: boolean }> {
+  const keys: string[] = [];
   const tags: T[] = [];
   /** By key; -1 for a key that the selector rejects. */
   const seriesOf = new Map<string, number>();
@@ -194,7 +226,11 @@ function* tablesOf<T>(
       let series = seriesOf.get(key);
       if (series === undefined) {
         const tag = select(key);
-        seriesOf.set(key, (series = tag === undefined ? -1 : tags.push(tag) - 1));
+        series = tag === undefined ? -1 : tags.length;
+        seriesOf.set(key, series);
+        if (tag === undefined) return;
+        keys.push(key);
+        tags.push(tag);
       }
       // Two keys of release 529322a may have become one key.
       if (series >= 0) positions[series] ??= position;
@@ -215,6 +251,7 @@ function* tablesOf<T>(
       });
       return { ...run, sources };
     });
-    yield { host, tags: some, table: new ChunkTable(mapped, some.length, unit), isFirst: first === 0 };
+    const table = new ChunkTable(mapped, some.length, unit);
+    yield { host, keys: keys.slice(first, first + size), tags: some, table, isFirst: first === 0 };
   }
 }

@@ -129,6 +129,7 @@ function addReport(origin: HostOrigin, cells: Float64Array, start: number): numb
   const upColumn = ids.indexOf(upId);
   latest.latestUp = upColumn < 0 ? Number.NaN : (cells[start + 2 + upColumn] as number);
   const timeMs = Math.round(latest.newest * 1_000);
+  if (timeMs / 1_000 !== latest.newest) origin.isVerbatim = false;
   // A load in flight would remove a report that its scan has missed.
   if (timeMs < origin.completeFromMs) origin.invalidate(timeMs, 'samples');
   head.appendRow(ids, timeMs, cells, start + 2);

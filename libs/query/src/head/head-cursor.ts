@@ -1,9 +1,9 @@
 /** Reads the samples of a plan's matches from the head, host after host. */
-import type { Series } from '@ringwatch/promql';
 import { SampleBuffer, type Samples } from '@ringwatch/series-index';
+import type { KeyedSeries } from '../columns/page-decoder.ts';
+import type { HostSeries } from '../columns/scan-tables.ts';
 import type { QueryContext } from '../query-context.ts';
 import { HeadEvicted } from './head-session.ts';
-import type { HostOrigin } from './host-origin.ts';
 import type { PlannedMatches, ReadPlan } from './read-plan.ts';
 import type { Match, Selection } from './selections.ts';
 
@@ -12,9 +12,8 @@ const SERIES_WORK = 50;
 /** The work of one batch: a fraction of a millisecond. */
 const BATCH_WORK = 20_000;
 
-export interface HeadSeries {
-  readonly origin: HostOrigin;
-  readonly series: Series[];
+interface HeadSeries extends HostSeries {
+  readonly series: KeyedSeries[];
 }
 
 export class HeadCursor {
@@ -54,7 +53,7 @@ export class HeadCursor {
   }
 
   /** Yields the series that have samples, up to the host `beforeHostId`, and pauses between batches. */
-  async *batches(beforeHostId?: string): AsyncGenerator<readonly HeadSeries[]> {
+  async *batches(beforeHostId?: string): AsyncGenerator<readonly HostSeries[]> {
     const { context } = this;
     let batch: HeadSeries[] = [];
     let work = 0;
@@ -63,14 +62,16 @@ export class HeadCursor {
       if (match.labelled.length < ids.length && !this.#mayHaveSamples(match)) continue;
       if (match.labelled.length < ids.length)
         await context.run((this.plan.selection as Selection).label(match));
-      for (const { id, labels } of match.labelled) {
+      for (const { id, key, labels } of match.labelled) {
         const samples = this.read(id);
         work += SERIES_WORK;
         if (samples !== undefined) {
           const { timestamps, values, stale } = samples;
-          if (batch.at(-1)?.origin !== origin) batch.push({ origin, series: [] });
-          batch.at(-1)?.series.push({ labels, timestamps, values, stale });
-          context.countHeadSeries(values.length);
+          if (batch.at(-1)?.host !== origin)
+            batch.push({ host: origin, isImported: origin.target === undefined, series: [] });
+          batch.at(-1)?.series.push({ key, labels, timestamps, values, stale });
+          if (this.plan.request.countsSeries !== false) context.countSeries(1);
+          context.countHeadSamples(values.length);
           work += values.length;
         }
         if (work < BATCH_WORK) continue;

@@ -7,6 +7,7 @@ import { submitSamples, type Sample } from '../imported/sample-bench.suite.ts';
 import type { PartitionReader } from '../port/partition-reader.ts';
 import { runPrometheusQuery, type PrometheusResult } from '../promql/prometheus-query.ts';
 import { PARTITIONS, QueryBench, reportOf } from '../query-bench.suite.ts';
+import { aggregateHosts } from '../typed/fleet-aggregates.ts';
 
 const HOSTS = ['a-1', 'a-2', 'b-1', 'b-2', 'b-3:80'];
 const SCOPES = [undefined, undefined, undefined, ['a-*'], ['b-*']];
@@ -69,6 +70,7 @@ export class HeadModel {
       await this.#thread.servers.at(-1)?.head?.loader.idle();
       for (let query = 0; query < 3; query++) wrong ??= await this.#compare();
       wrong ??= await this.#compareListing();
+      wrong ??= await this.#compareAggregate();
       if (wrong !== undefined) return `after operation ${i} (${changes.join(', ')}): ${wrong}`;
     }
     return undefined;
@@ -238,6 +240,23 @@ export class HeadModel {
     return actual === expected ? undefined : describe(request, actual, expected);
   }
 
+  async #compareAggregate(): Promise<string | undefined> {
+    const { now } = this.#bench;
+    const request = {
+      metric: this.#pick(['load', 'load', 'disk', 'disk{pod="p1"}', 'up']),
+      range: { start: now - this.#pick(RANGES_SECONDS), end: now + 1 },
+      stepSeconds: 30,
+      function: this.#pick(['avg', 'last', 'p50']),
+      together: 'sum',
+      by: this.#pick(['instance', 'pod', 'role']),
+      labels: {},
+      onlyHosts: this.#requestOf({}).onlyHosts,
+    };
+    const actual = await this.#thread.run('aggregate', request, new AbortController().signal);
+    const expected = await aggregateHosts(request, this.#bench.context());
+    return isDeepStrictEqual(actual, expected) ? undefined : describe(request, actual, expected);
+  }
+
   #requestOf(fields: Partial<QueryRequest>): QueryRequest {
     const patterns = this.#pick(SCOPES);
     return {
@@ -274,7 +293,7 @@ export class HeadModel {
   }
 }
 
-function describe(request: QueryRequest, ...results: unknown[]): string {
+function describe(request: object, ...results: unknown[]): string {
   const [actual = '', expected = ''] = results.map((result) => JSON.stringify(result).replaceAll('\\"', ''));
   let at = 0;
   while (at < actual.length && actual[at] === expected[at]) at++;

@@ -172,12 +172,12 @@ describe.each([true, false])('with a head: %s', (hasHead) => {
     expect(warnings).toEqual([expect.stringContaining('no leader')]);
   });
 
-  test('an aggregate names the imported series that it omits, within the scope of its caller', async () => {
+  test('an aggregate includes imported series, within the scope of its caller', async () => {
     const { bench, thread, warmUp, write } = open('local', hasHead);
-    await bench.submit(reportOf('a', bench.now, { load1: 1, load5: 1 }));
+    await bench.submit(reportOf('a', bench.now, { load1: 0.5, load5: 0.5 }));
     await write(['load1', 'node_load1'].map((name) => ({ __name__: name, instance: 'b' })));
     await warmUp();
-    const warningsOf = async (metric: string, patterns = ['*']) => {
+    const maximumOf = async (metric: string, patterns = ['*']) => {
       const range = { start: bench.now - 60, end: bench.now };
       const request = {
         ...AggregateHostsRequest.decode(Buffer.alloc(0)),
@@ -188,15 +188,15 @@ describe.each([true, false])('with a head: %s', (hasHead) => {
         together: 'max',
         onlyHosts: { patterns },
       };
-      return (await thread.run('aggregate', request, new AbortController().signal)).warnings?.messages;
+      return (await thread.run('aggregate', request, new AbortController().signal)).steps.at(-1)?.value;
     };
-    for (const metric of ['load1', 'node_load1'])
-      expect(await warningsOf(metric)).toEqual([expect.stringContaining('omits the imported series')]);
-    expect(await warningsOf('load5')).toBeUndefined();
-    expect(await warningsOf('load1', ['a'])).toBeUndefined();
+    expect(await maximumOf('load1')).toBe(1);
+    expect(await maximumOf('node_load1')).toBe(2);
+    expect(await maximumOf('load5')).toBe(0.5);
+    expect(await maximumOf('load1', ['a'])).toBe(0.5);
   });
 
-  test('a large regular expression never reaches the thread that acknowledges', async () => {
+  test('a regular expression never reaches the thread that acknowledges', async () => {
     const { bench, request, values, scans, write } = open('local', hasHead);
     await write(pods(12));
     await bench.submit(reportOf('web', bench.now, { 'm{pod="1"}': 1, 'm{pod="2"}': 1 }));
@@ -206,6 +206,19 @@ describe.each([true, false])('with a head: %s', (hasHead) => {
     expect(await values('up{instance=~"x(.?){500}"}')).toEqual([]);
     expect(scans().length).toBeGreaterThan(0);
     expect(JSON.stringify(scans())).not.toContain('{500}');
+  });
+
+  test('a scan skips the pages that a regular expression rejects', async () => {
+    const { bench, values, warmUp, write } = open('local', hasHead);
+    const series = ['wanted', 'other'].map((name) => ({ __name__: name, instance: 'x' }));
+    await write(series.slice(0, 1), 5 * 3_600);
+    await write(series.slice(1), 4 * 3_600);
+    await bench.advance(150);
+    await write(series);
+    await warmUp();
+    bench.samplePagesRead = 0;
+    expect(await values('count_over_time({__name__=~"w[a-z]+"}[6h] offset 1h)')).toEqual([1]);
+    expect(bench.samplePagesRead).toBe(1);
   });
 
   test('a reported and an imported series with equal labels and different hosts are one series', async () => {

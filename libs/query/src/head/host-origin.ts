@@ -1,6 +1,6 @@
 /** The reports or the imported series of one host in the head, and the partition that holds them. */
 import type { SeriesKey } from '@ringwatch/metrics';
-import type { Labels } from '@ringwatch/promql';
+import { METRIC_NAME, type Labels } from '@ringwatch/promql';
 import { Origin, PartitionHead } from '@ringwatch/series-index';
 import { seriesLabels, targetLabels } from '../port/host-labels.ts';
 import { UP_KEY } from '../promql/up-series.ts';
@@ -17,6 +17,8 @@ export class HostOrigin extends Origin {
   readonly retention: HostRetention;
   readonly shortestRetentionMs: number;
   oldestMs: number;
+  /** False once the head has rounded the timestamp of a report, or renamed or dropped a label of its key. */
+  isVerbatim = true;
   /** The id of each series number, or of each column of `schema`. */
   ids: number[] = [];
   schema: { readonly number: number; readonly keys: readonly SeriesKey[] } | undefined;
@@ -49,6 +51,9 @@ export class HostOrigin extends Origin {
     const { size } = this.head.index;
     const id = this.head.intern(this, seriesLabels(this.target as Labels, key));
     if (id === size) this.reportedIds.push(id);
+    const isAltered = ([name, value]: SeriesKey['labels'][number]): boolean =>
+      value === '' || name === METRIC_NAME || name in (this.target as Labels);
+    if (key.labels.some(isAltered)) this.isVerbatim = false;
     return id;
   }
 

@@ -1,9 +1,8 @@
 /** Copies the samples or the series keys of some origins from a scan into their head. */
 import type { SeriesKey } from '@ringwatch/metrics';
 import type { SampleBuffer, Samples, TimeSpan } from '@ringwatch/series-index';
-import { scanColumns, type HostColumns } from '../columns/scan-columns.ts';
-import { scanTables } from '../columns/scan-tables.ts';
-import { ImportedDecoder } from '../imported/imported-decoder.ts';
+import type { HostColumns } from '../columns/host-decoder.ts';
+import { scanColumns, scanTables } from '../columns/scan-tables.ts';
 import { labelsOfKey } from '../imported/key-labels.ts';
 import { parseStoredKey } from '../port/host-labels.ts';
 import { scanRangeOf, type ScanRequest } from '../port/scan-batch.ts';
@@ -57,18 +56,16 @@ export async function loadKeys(load: Load): Promise<void> {
 }
 
 async function loadImported(load: Load): Promise<void> {
-  const { context, span } = load;
+  const { context } = load;
   const scan = { ...requestOf(load), content: 'samples', selectorOf: () => () => undefined } as const;
   for await (const decoded of scanTables(context, scan)) {
-    if (!('imported' in decoded)) continue;
+    if (!('series' in decoded)) continue;
     const origin = originOf(load, decoded.host.hostId);
-    for await (const group of new ImportedDecoder(context, decoded, span).groups()) {
-      for (const series of group) {
-        const pause = store(load, origin, origin.head.intern(origin, series.labels), series);
-        if (pause !== undefined) await pause;
-      }
-      load.onGrown();
+    for (const series of decoded.series) {
+      const pause = store(load, origin, origin.head.intern(origin, series.labels), series);
+      if (pause !== undefined) await pause;
     }
+    load.onGrown();
   }
 }
 
@@ -88,6 +85,7 @@ async function loadReports(load: Load): Promise<void> {
 
 async function storeReports(load: Load, origin: HostOrigin, reports: HostColumns<SeriesKey>): Promise<void> {
   const timestamps = reports.times.map((time) => Math.round(time * 1_000));
+  if (timestamps.some((timeMs, row) => timeMs / 1_000 !== reports.times[row])) origin.isVerbatim = false;
   let ups: Float64Array = new Float64Array(timestamps.length).fill(Number.NaN);
   // An earlier load with a gap may have stored a report that loses its timestamp to a stored report.
   const retain = (id: number, kept: Float64Array): void =>

@@ -22,6 +22,11 @@ export interface PlanRequest extends TimeSpan {
   readonly sources: Sources;
   /** `up` needs the reports of the matching hosts. `postings` is a listing that uses no {@link Match}. */
   readonly needs: 'samples' | 'up' | 'labels' | 'postings';
+  /** The origins whose samples the head may serve. See {@link HostOrigin.isVerbatim}. Default: all. */
+  readonly fromHead?: 'verbatim' | 'none';
+  /** As in `ColumnScan`. */
+  readonly countsSeries?: boolean;
+  readonly ignoresExpiry?: boolean;
 }
 
 /** The matches in one head, and its floor when the plan was made. */
@@ -55,7 +60,7 @@ export class ReadPlan {
 
   static async of(context: QueryContext, request: PlanRequest): Promise<ReadPlan> {
     const plan = new ReadPlan(context, request);
-    const { head: session } = context;
+    const session = request.fromHead === 'none' ? undefined : context.head;
     const partitions = context.partitionsOf(plan.#hostIds);
     await session?.pass(partitions);
     for (const partition of partitions) {
@@ -119,7 +124,9 @@ export class ReadPlan {
     this.context.addGaps(session.gapsOf(head.partition));
     if (!head.isIndexedFrom(this.request.startMs, session.nowMs)) this.#scanUnindexed(session, head);
     const admitted = all.filter(({ origin }) => this.admits(origin));
-    for (const match of admitted) if (this.#lacksSamples(match)) this.#scanOrigin(session, match.origin);
+    for (const match of admitted)
+      if (this.#lacksSamples(match) || this.#isUnsuitable(match.origin, session.nowMs))
+        this.#scanOrigin(session, match.origin);
     const matches =
       scannedHosts.size === 0 ? admitted : admitted.filter(({ origin }) => !scannedHosts.has(origin.hostId));
     this.heads.push({ head, floorMs: head.floorMs, matches });
@@ -127,15 +134,22 @@ export class ReadPlan {
 
   /** A scan also serves a range that may have expired, because it filters the samples and reports the gap. */
   #scanUnindexed(session: HeadSession, head: HostedHead): void {
-    const { startMs } = this.request;
+    const { startMs, ignoresExpiry = false } = this.request;
     const reportHostIds = this.selection?.reportHostIds;
     const reporting = reportHostIds && new Set(reportHostIds);
     for (const origin of head.origins) {
-      const mayHaveExpired = this.#readsSamples && origin.expiredUntilMs(startMs, session.nowMs) > -Infinity;
+      const mayHaveExpired =
+        this.#readsSamples && !ignoresExpiry && origin.expiredUntilMs(startMs, session.nowMs) > -Infinity;
       if (startMs >= origin.indexedFromMs && !mayHaveExpired) continue;
       const mayMatch = origin.target === undefined || reporting?.has(origin.hostId) !== false;
       if (mayMatch && this.admits(origin)) this.#scanOrigin(session, origin);
     }
+  }
+
+  #isUnsuitable(origin: HostOrigin, nowMs: number): boolean {
+    const { fromHead, ignoresExpiry = false, startMs } = this.request;
+    if (fromHead === 'verbatim' && !origin.isVerbatim) return true;
+    return ignoresExpiry && origin.expiredUntilMs(startMs, nowMs) > -Infinity;
   }
 
   get #readsSamples(): boolean {

@@ -8,7 +8,7 @@ import type { SamplePart, Scan, ScanPart } from '@ringwatch/replica/internal';
 import type { ScanRequest } from '../port/scan-batch.ts';
 import { sortHosts } from '../port/scan-order.ts';
 import { ImportedEncoder, keysOnly, type ImportedPart } from './imported-part.ts';
-import type { KeyFilter } from './key-filter.ts';
+import type { SeriesFilter } from '../port/series-filter.ts';
 
 /** A part has at most this many pages or series, so that encoding it fits in a few time slices. */
 const PART_PAGES_MAX = 16;
@@ -23,7 +23,7 @@ export type ImportedScanPart =
 export interface ImportedScanOptions extends Pick<Scan, 'wants' | 'pause'> {
   readonly replica: Replica;
   readonly request: ScanRequest;
-  readonly filter: KeyFilter;
+  readonly filter: SeriesFilter;
 }
 
 export class ImportedScan {
@@ -69,8 +69,8 @@ export class ImportedScan {
       end: request.end,
       wants,
       pause,
-      selects: (schema) => filter.columnsOf(schema).length > 0,
-      matchesKey: (key) => filter.matches(key),
+      selects: (schema) => filter.matchingColumnsOf(schema).length > 0,
+      matchesKey: (key) => filter.matchesFullKey(key),
       isSchemasOnly: request.content === 'schemas',
     });
   }
@@ -80,13 +80,13 @@ export class ImportedScan {
     if (request.content === 'latest') {
       const span = host.samples && { firstMs: host.samples.firstMs, lastMs: host.samples.lastMs };
       for (const active of slicesOf(replica.state.series.keysOf(host.hostId), PART_SERIES_MAX)) {
-        const keys = active.filter((key) => filter.matches(key));
+        const keys = active.filter((key) => filter.matchesFullKey(key));
         if (keys.length > 0) yield { ...keysOnly(keys), span };
         await pause();
       }
       return;
     }
-    const columnsOf = (schema: Schema): readonly number[] => filter.columnsOf(schema);
+    const columnsOf = (schema: Schema): readonly number[] => filter.matchingColumnsOf(schema);
     const encoder = new ImportedEncoder(columnsOf, request.content === 'schemas');
     for await (const part of partsOfNextHost(samples)) {
       if (part.kind === 'end') continue;

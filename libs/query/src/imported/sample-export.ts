@@ -1,15 +1,13 @@
 /** The queries `sample_hosts` and `samples`, with which backups and exports read imported series. */
 import type { QueryRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
-import { formatSeriesKey } from '@ringwatch/metrics';
-import { METRIC_NAME, parseSelector, type Labels } from '@ringwatch/promql';
+import { parseSelector } from '@ringwatch/promql';
 import { toSampleLines } from '@ringwatch/samples';
-import { scanTables } from '../columns/scan-tables.ts';
 import { compareHostIds, type SampleSpan } from '../port/host-reads.ts';
 import type { JsonWriter } from '../promql/result-json.ts';
 import type { QueryContext } from '../query-context.ts';
 import { QUERY_LIMIT } from '../query-limits.ts';
-import { ImportedDecoder } from './imported-decoder.ts';
+import { select } from '../select/select.ts';
 
 /** About 50 MB of JSON, which a client parses at once. */
 const SAMPLES_MAX = 2_000_000;
@@ -39,37 +37,34 @@ export async function writeSamples(
     const detail = 'a query of samples needs a host in name, start_ms, end_ms and at most one selector';
     throw new Fault('invalid_argument', detail, { reason: 'query_invalid' });
   }
-  const hosts = scanTables(context, {
-    start: Math.max(0, (startMs - 0.5) / 1_000),
-    end: (endMs + 0.5) / 1_000,
+  const selection = select(context, {
+    startMs,
+    endMs,
     scope: onlyHosts?.patterns,
     hostIds: [hostId],
     matchers: selectors.flatMap(parseSelector),
-    content: 'samples',
+
     sources: 'samples',
     ignoresExpiry: true,
-    selectorOf: () => () => undefined,
+    // A backup must contain the stored data, and report its gaps.
+    fromHead: 'none',
+    // The limit on series bounds the memory of an evaluation, but a series is released once it is written.
+    countsSeries: false,
   });
   let samples = 0;
   out.write('[');
-  for await (const host of hosts) {
-    if (!('imported' in host)) continue;
-    for await (const group of new ImportedDecoder(context, host, { startMs, endMs }).groups()) {
-      // The limit on series bounds the memory of an evaluation, but a group is released once it is written.
-      context.resetSeries();
-      const lines = group.flatMap((series) => [...toSampleLines({ ...series, key: keyOf(series.labels) })]);
-      for (const line of lines) {
+  for await (const selected of selection) {
+    if ('host' in selected) continue;
+    for (const series of selected.flatMap((host) => host.series)) {
+      for (const line of toSampleLines(series)) {
         out.write((samples === 0 ? '' : ',') + JSON.stringify(line));
-        if ((samples += line.values.length) > SAMPLES_MAX) throw tooManySamples(hostId);
+        samples += line.values.length;
+        if (samples > SAMPLES_MAX) throw tooManySamples(hostId);
         await context.checkpoint(line.values.length * SAMPLE_WORK);
       }
     }
   }
   out.write(']');
-}
-
-function keyOf({ [METRIC_NAME]: name = '', ...labels }: Labels): string {
-  return formatSeriesKey(name, labels);
 }
 
 function tooManySamples(hostId: string): Fault {

@@ -3,7 +3,6 @@ import type { HostRecord } from '@ringwatch/partition';
 import { MissingParts, type Replica } from '@ringwatch/replica';
 import type { Scan, ScanPart } from '@ringwatch/replica/internal';
 import { ImportedScan, type ImportedScanPart } from '../imported/imported-scan.ts';
-import { KeyFilter } from '../imported/key-filter.ts';
 import { expiredGaps, expiredUntil } from '../retention/expiry.ts';
 import type { LocalRead } from './local-reader.ts';
 import type { ScanBatch, ScanRequest } from './scan-batch.ts';
@@ -45,7 +44,6 @@ class LocalScan {
   readonly #filter: SeriesFilter;
   readonly #hosts: ScanHosts;
   readonly #wants: Scan['wants'];
-  #keyFilter: KeyFilter | undefined;
 
   constructor(
     private readonly request: ScanRequest,
@@ -68,7 +66,7 @@ class LocalScan {
     const reports = this.#reportParts(replica, active);
     const importing = await this.#hosts.withSamples(replica);
     if (importing.length === 0) return yield* reports;
-    const filter = (this.#keyFilter ??= new KeyFilter(request.matchers));
+    const filter = this.#filter;
     const imported = new ImportedScan({ replica, request, filter, wants: this.#wants, pause: read.pause });
     const recent = importing.filter(({ samples }) => (samples?.lastMs ?? 0) / 1_000 >= start);
     yield* imported.interleave(recent, active, reports);

@@ -3,7 +3,7 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { toPlain } from '@ringwatch/metrics';
 import { formatLabels, parseSelector } from '@ringwatch/promql';
 import { describe, expect, test } from 'vitest';
-import { scanColumns } from '../columns/scan-columns.ts';
+import { scanColumns } from '../columns/scan-tables.ts';
 import { StoredSeries } from '../promql/select-series.ts';
 import { QueryBench, reportOf, RETENTION_SECONDS, type StoreKind } from '../query-bench.suite.ts';
 import type { PartitionReader } from './partition-reader.ts';

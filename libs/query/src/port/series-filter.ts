@@ -1,6 +1,7 @@
 /** Applies label matchers in stages: to a host, to the columns of a schema, and to a whole series. */
 import { metricName, type Schema, type SeriesKey } from '@ringwatch/metrics';
 import { acceptedValues, compileMatcher, METRIC_NAME, type Labels, type Matcher } from '@ringwatch/promql';
+import { labelsOfKey } from '../imported/key-labels.ts';
 import { seriesLabel } from './host-labels.ts';
 
 /** The columns of each metric name. An index lives as long as its schema. */
@@ -13,12 +14,18 @@ export class SeriesFilter {
   /** The only metric names that can match, if the matchers list them. */
   readonly #names: readonly string[] | undefined;
   readonly #columns = new Map<string, readonly number[]>();
+  readonly #matchingColumns = new Map<string, readonly number[]>();
+  /** Text that every matching key contains. It rejects most keys without parsing them. */
+  readonly #needles: readonly string[];
 
   /** @throws {Fault} `invalid_argument` for an invalid regular expression. */
   constructor(matchers: readonly Matcher[]) {
     this.#tests = matchers.map((matcher) => ({ name: matcher.name, test: compileMatcher(matcher) }));
     this.hasLabelMatchers = matchers.some(({ name }) => name !== METRIC_NAME);
     this.#names = listedValues(matchers, METRIC_NAME);
+    this.#needles = matchers
+      .filter(({ name, type, value }) => name !== METRIC_NAME && type === '=' && /^[^"\\\n]+$/.test(value))
+      .map(({ value }) => `="${value}"`);
   }
 
   /** False if no series of a host with these target labels can match. */
@@ -40,6 +47,24 @@ export class SeriesFilter {
       if (name !== METRIC_NAME && !(name in target) && !test(seriesLabel(target, key, name) ?? ''))
         return false;
     return true;
+  }
+
+  /** As {@link matches}, for a key that has all labels of its series. */
+  matchesFullKey(key: string): boolean {
+    if (!this.matchesName(metricName(key))) return false;
+    if (!this.hasLabelMatchers) return true;
+    return this.#needles.every((needle) => key.includes(needle)) && this.matches(labelsOfKey(key));
+  }
+
+  /** The columns that pass {@link matchesFullKey}, ascending. */
+  matchingColumnsOf(schema: Schema): readonly number[] {
+    const named = this.columnsOf(schema);
+    if (named.length === 0 || !this.hasLabelMatchers) return named;
+    const columns =
+      this.#matchingColumns.get(schema.hash) ??
+      named.filter((column) => this.matchesFullKey(schema.keys[column] as string));
+    this.#matchingColumns.set(schema.hash, columns);
+    return columns;
   }
 
   /** The columns whose metric name matches, ascending. */

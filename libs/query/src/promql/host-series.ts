@@ -1,7 +1,7 @@
 /** Turns the decoded columns of a host into the series and tables of PromQL. */
 import type { SeriesKey } from '@ringwatch/metrics';
 import type { Labels, Series, SeriesTable } from '@ringwatch/promql';
-import type { HostColumns } from '../columns/scan-columns.ts';
+import type { HostColumns } from '../columns/host-decoder.ts';
 import type { DecodedTable } from '../columns/scan-tables.ts';
 import { seriesLabel, seriesLabels, targetLabels } from '../port/host-labels.ts';
 

@@ -8,7 +8,7 @@ import type { ScannedHost, ScanRequest, ScanTarget } from '../port/scan-batch.ts
 import { intersectionOf, reportHostsOf, type HostIds } from '../port/selector-hosts.ts';
 import { SeriesFilter } from '../port/series-filter.ts';
 import type { QueryContext } from '../query-context.ts';
-import { CostlyMatchers } from './costly-matchers.ts';
+import { RegexMatchers } from '../select/regex-matchers.ts';
 import { UP, UP_KEY, upReachMs } from './up-series.ts';
 
 /** The work that building one label set counts as. */
@@ -31,19 +31,43 @@ const LABEL_SETS_PER_STEP = 256;
 
 export class LabelScan {
   readonly #keys = new Map<string, SeriesKey>([[UP, UP_KEY]]);
-  readonly #costly: CostlyMatchers;
+  readonly #regexes: RegexMatchers;
 
   constructor(
     private readonly context: QueryContext,
     private readonly query: PlanRequest,
     private readonly target: ScanTarget,
   ) {
-    this.#costly = new CostlyMatchers(context, query.matchers);
+    this.#regexes = new RegexMatchers(context, query.matchers);
   }
 
   /** Yields each host that has a matching series. */
   hosts(): AsyncGenerator<Indexed> {
     return this.#scan('schemas', this.query.sources, this.target.hostIds);
+  }
+
+  /**
+   * Visits enough series to see every label of every series. The labels that a key contributes depend only on
+   * the names of the host's labels, so a key is visited once for all hosts that have the same names.
+   */
+  async forEachDistinct(content: 'schemas' | 'latest', visit: (labels: Labels) => void): Promise<void> {
+    const seenByNames = new Map<string, Set<SeriesKey>>();
+    for await (const host of this.#scan(content, this.query.sources, this.target.hostIds)) {
+      if ('imported' in host) {
+        for (const labels of host.imported) visit(labels);
+        continue;
+      }
+      const { target, keys } = host;
+      const names = JSON.stringify(Object.keys(target));
+      const seen = seenByNames.get(names) ?? new Set();
+      seenByNames.set(names, seen);
+      visit(target);
+      for (const key of keys) {
+        if (seen.has(key)) continue;
+        seen.add(key);
+        visit(seriesLabels(target, key));
+      }
+    }
   }
 
   /** Adds the values of `instance`. For most hosts, the latest report proves that a series matches. */
@@ -70,7 +94,7 @@ export class LabelScan {
     const { startMs, endMs, scope } = this.query;
     const start = startMs / 1_000;
     const end = (endMs + 1) / 1_000;
-    const matchers = this.#costly.others;
+    const matchers = this.#regexes.plain;
     const filter = new SeriesFilter(matchers);
     const schemas = new Map<string, readonly SeriesKey[]>();
     const used = new Set<string>();
@@ -109,7 +133,7 @@ export class LabelScan {
           ? candidates
           : candidates.filter((key) => filter.matches(seriesLabels(target, key)));
         await this.context.checkpoint(candidates.length * (isDecided ? 1 : LABELS_WORK));
-        const keys = await this.#costly.filter(matching, (key) => seriesLabels(target, key));
+        const keys = await this.#regexes.filter(matching, (key) => seriesLabels(target, key));
         if (keys.length > 0) yield { target, keys };
       }
     }
@@ -119,7 +143,7 @@ export class LabelScan {
     for (let from = 0; from < keys.length; from += LABEL_SETS_PER_STEP) {
       const imported = keys.slice(from, from + LABEL_SETS_PER_STEP).map(labelsOfKey);
       await this.context.checkpoint(imported.length * LABELS_WORK);
-      yield { imported: await this.#costly.filter(imported, (labels) => labels) };
+      yield { imported: await this.#regexes.filter(imported, (labels) => labels) };
     }
   }
 

@@ -1,17 +1,20 @@
-/** `select`: the matching series of reports, the imported series and the computed `up`, from all tiers. */
+/** The series source of PromQL: the stored series with distinct label sets, and the computed `up`. */
 import type { SeriesKey } from '@ringwatch/metrics';
-import type { Labels, SelectRequest, Series, SeriesSource, SeriesTable } from '@ringwatch/promql';
-import type { HostColumns } from '../columns/scan-columns.ts';
-import { scanTables, type DecodedTable } from '../columns/scan-tables.ts';
-import { HeadCursor, type HeadSeries } from '../head/head-cursor.ts';
-import { ReadPlan } from '../head/read-plan.ts';
-import { ImportedDecoder, type ImportedHost } from '../imported/imported-decoder.ts';
-import { INSTANCE, parseStoredKey, targetLabels } from '../port/host-labels.ts';
-import { scanRangeOf, type ScannedHost, type ScanTarget } from '../port/scan-batch.ts';
+import {
+  METRIC_NAME,
+  type Labels,
+  type SelectRequest,
+  type Series,
+  type SeriesSource,
+  type SeriesTable,
+} from '@ringwatch/promql';
+import type { HostColumns } from '../columns/host-decoder.ts';
+import type { DecodedTable, HostSeries } from '../columns/scan-tables.ts';
+import { INSTANCE, targetLabels } from '../port/host-labels.ts';
 import type { HostIds } from '../port/selector-hosts.ts';
-import { SeriesFilter } from '../port/series-filter.ts';
+import { listedValues, SeriesFilter } from '../port/series-filter.ts';
 import type { QueryContext } from '../query-context.ts';
-import { CostlyMatchers } from './costly-matchers.ts';
+import { select } from '../select/select.ts';
 import { copiedSeries, labelledTable, seriesOf } from './host-series.ts';
 import { selectUp } from './select-up.ts';
 import { SeriesJoiner } from './series-joiner.ts';
@@ -29,12 +32,9 @@ export interface SourceOptions {
   readonly onSelected?: (hostId: string, imported?: Labels) => void;
 }
 
-type Scanned = DecodedTable<SeriesKey> | HostColumns<SeriesKey> | ImportedHost;
 type Input = DecodedTable<SeriesKey> | readonly Series[];
 
 export class StoredSeries implements SeriesSource {
-  readonly #keys = new Map<string, SeriesKey>();
-
   /** @param scope the host id patterns that the caller may read; undefined for all hosts. */
   constructor(
     private readonly context: QueryContext,
@@ -69,31 +69,20 @@ export class StoredSeries implements SeriesSource {
   async *#inputs(request: SelectRequest): AsyncGenerator<Input> {
     const { context, scope } = this;
     const { hostIds, sources = 'all', onSelected } = this.options;
-    const { matchers, startMs, endMs } = request;
-    const plan = await ReadPlan.of(context, {
-      matchers,
-      startMs,
-      endMs,
+    const joiner = new SeriesJoiner((bytes) => context.checkMemory(bytes));
+    for await (const selected of select(context, {
+      ...request,
       scope,
       hostIds,
       sources,
-      needs: 'samples',
-    });
-    const cursor = new HeadCursor(context, plan, request.firstInstantMs);
-    const joiner = new SeriesJoiner((bytes) => context.checkMemory(bytes));
-    if (plan.targets.length > 0) {
-      const costly = new CostlyMatchers(context, matchers);
-      const cheap = { ...request, matchers: costly.others };
-      for await (const scanned of plan.scan((target) => this.#scan(cheap, target))) {
-        for await (const batch of cursor.batches(scanned.host.hostId)) yield this.#joinHead(batch, joiner);
-        yield* this.#joinScanned(scanned, request, joiner, costly);
-      }
+      decodes: isStored,
+    })) {
+      if ('host' in selected) yield* this.#joinColumns(selected, joiner);
+      else yield this.#joinSeries(selected, joiner);
     }
-    for await (const batch of cursor.batches()) yield this.#joinHead(batch, joiner);
     const unpaired = joiner.enter(undefined);
     if (unpaired.length > 0) yield unpaired;
-    const mayMatchUp = plan.selection?.mayMatchUp ?? new SeriesFilter(matchers).matchesName(UP);
-    if (mayMatchUp && sources === 'all')
+    if (sources === 'all' && mayMatchUp(context, request))
       for await (const batch of selectUp(context, { ...request, scope, hostIds })) {
         for (const { labels } of batch) onSelected?.(labels[INSTANCE] as string);
         yield joiner.addReported(batch);
@@ -102,40 +91,26 @@ export class StoredSeries implements SeriesSource {
     if (joined.length > 0) yield joined;
   }
 
-  #joinHead(batch: readonly HeadSeries[], joiner: SeriesJoiner): Series[] {
+  #joinSeries(batch: readonly HostSeries[], joiner: SeriesJoiner): Series[] {
     const all: Series[] = [];
-    for (const { origin, series } of batch) {
-      for (const released of joiner.enter(origin.hostId)) all.push(released);
-      const isImported = origin.target === undefined;
-      this.#reportSelected(origin.hostId, isImported ? series : undefined);
-      const complete = isImported ? joiner.addImported(origin, series) : joiner.addReported(series);
+    for (const { host, isImported, series } of batch) {
+      for (const released of joiner.enter(host.hostId)) all.push(released);
+      this.#reportSelected(host.hostId, isImported ? series : undefined);
+      const complete = isImported ? joiner.addImported(host, series) : joiner.addReported(series);
       for (const one of complete) all.push(one);
     }
     return all;
   }
 
-  async *#joinScanned(
-    scanned: Scanned,
-    request: SelectRequest,
+  *#joinColumns(
+    decoded: DecodedTable<SeriesKey> | HostColumns<SeriesKey>,
     joiner: SeriesJoiner,
-    costly: CostlyMatchers,
-  ): AsyncGenerator<Input> {
-    const { host } = scanned;
-    const released = joiner.enter(host.hostId);
+  ): Generator<Input> {
+    const released = joiner.enter(decoded.host.hostId);
     if (released.length > 0) yield released;
-    if ('imported' in scanned) {
-      for await (const group of new ImportedDecoder(this.context, scanned, request).groups()) {
-        const series = await costly.filterSeries(group);
-        this.#reportSelected(host.hostId, series);
-        yield joiner.addImported(host, series);
-      }
-      return;
-    }
-    this.#reportSelected(host.hostId, undefined);
-    if (!('table' in scanned))
-      for (const series of seriesOf(scanned)) yield joiner.addReported(await costly.filterSeries([series]));
-    else if (costly.isEmpty && !mayJoin(scanned, joiner)) yield scanned;
-    else yield joiner.addReported(await costly.filterSeries(copiedSeries(scanned)));
+    this.#reportSelected(decoded.host.hostId, undefined);
+    if (!('table' in decoded)) for (const series of seriesOf(decoded)) yield joiner.addReported([series]);
+    else yield mayJoin(decoded, joiner) ? joiner.addReported(copiedSeries(decoded)) : decoded;
   }
 
   #reportSelected(hostId: string, imported: readonly Series[] | undefined): void {
@@ -144,39 +119,17 @@ export class StoredSeries implements SeriesSource {
     if (imported === undefined) onSelected(hostId);
     else for (const { labels } of imported) onSelected(hostId, labels);
   }
+}
 
-  #scan(request: SelectRequest, target: ScanTarget): AsyncGenerator<Scanned> {
-    const { matchers, steps, endMs } = request;
-    const filter = new SeriesFilter(matchers);
-    const selectorOf = ({ hostId, labels }: ScannedHost) => {
-      const hostLabels = filter.hasLabelMatchers ? targetLabels(hostId, labels) : undefined;
-      return (key: string): SeriesKey | undefined => {
-        const parsed = key === UP ? undefined : this.#parse(key);
-        if (parsed === undefined || hostLabels === undefined) return parsed;
-        return filter.matchesKey(hostLabels, parsed) ? parsed : undefined;
-      };
-    };
-    const hint = steps && { last: endMs / 1_000, every: steps.everyMs / 1_000, width: steps.widthMs / 1_000 };
-    return scanTables(this.context, {
-      ...scanRangeOf(request),
-      ...target,
-      matchers,
-      scope: this.scope,
-      sources: this.options.sources ?? 'all',
-      steps: hint,
-      content: 'samples',
-      sortsHosts: true,
-      selectorOf,
-    });
-  }
+/** A reported `up` is only an input of the computed `up`. */
+function isStored(_hostId: string, key: string): boolean {
+  return key !== UP;
+}
 
-  #parse(key: string): SeriesKey {
-    const known = this.#keys.get(key);
-    if (known !== undefined) return known;
-    const parsed = parseStoredKey(key);
-    this.#keys.set(key, parsed);
-    return parsed;
-  }
+function mayMatchUp({ head: session }: QueryContext, { matchers }: SelectRequest): boolean {
+  const names = listedValues(matchers, METRIC_NAME);
+  if (names?.includes(UP) === false) return false;
+  return session?.head.selections.of(matchers).mayMatchUp ?? new SeriesFilter(matchers).matchesName(UP);
 }
 
 function mayJoin({ host, tags }: DecodedTable<SeriesKey>, joiner: SeriesJoiner): boolean {

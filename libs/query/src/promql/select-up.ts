@@ -1,6 +1,7 @@
 /** Selects the computed `up` of the hosts that send reports. */
 import { METRIC_NAME, type Labels, type SelectRequest, type Series } from '@ringwatch/promql';
-import { scanColumns, type HostColumns } from '../columns/scan-columns.ts';
+import type { HostColumns } from '../columns/host-decoder.ts';
+import { scanColumns } from '../columns/scan-tables.ts';
 import { HeadCursor } from '../head/head-cursor.ts';
 import { ReadPlan, type PlanRequest } from '../head/read-plan.ts';
 import type { Selection } from '../head/selections.ts';
@@ -8,7 +9,8 @@ import { seriesLabels, targetLabels } from '../port/host-labels.ts';
 import { scanRangeOf, type ScannedHost } from '../port/scan-batch.ts';
 import { SeriesFilter } from '../port/series-filter.ts';
 import type { QueryContext } from '../query-context.ts';
-import { CostlyMatchers } from './costly-matchers.ts';
+import { RegexMatchers } from '../select/regex-matchers.ts';
+import { scanMatchersOf } from '../select/scan-matchers.ts';
 import { UP, UP_KEY, upReachMs, upSeries, type UpReport } from './up-series.ts';
 
 /** `up` reads this far before its range at first, which finds the previous report of most hosts. */
@@ -96,11 +98,11 @@ async function* readHosts(
   const plan = await ReadPlan.of(context, request);
   const cursor = new HeadCursor(context, plan, instantMs);
   if (plan.targets.length > 0) {
-    const costly = new CostlyMatchers(context, request.matchers);
-    const filter = new SeriesFilter(costly.others);
+    const regexes = new RegexMatchers(context, request.matchers);
+    const filter = new SeriesFilter(regexes.plain);
     const scan = {
       ...scanRangeOf(request),
-      matchers: costly.others,
+      matchers: await scanMatchersOf(context, plan, regexes),
       scope: request.scope,
       content: 'reports',
       sortsHosts: true,
@@ -110,7 +112,7 @@ async function* readHosts(
       const { host } = columns;
       yield* headHosts(context, plan, cursor, host.hostId);
       const labels = seriesLabels(targetLabels(host.hostId, host.labels), UP_KEY);
-      const isMatch = filter.matches(labels) && (await costly.matches(labels));
+      const isMatch = filter.matches(labels) && (await regexes.matches(labels));
       if (isMatch) yield { ...host, labels, reports: scannedReports(columns, instantMs) };
     }
   }

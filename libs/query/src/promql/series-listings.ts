@@ -1,5 +1,4 @@
 /** The listings of the Prometheus API. They read the index, and scan the hosts that it does not cover. */
-import type { SeriesKey } from '@ringwatch/metrics';
 import { compareText, formatLabels, sortByLabels, type Labels, type Matcher } from '@ringwatch/promql';
 import type { Steps } from '@ringwatch/series-index';
 import { IndexListing } from '../head/index-listing.ts';
@@ -44,7 +43,7 @@ export async function listSeries(
 export async function listLabelNames(context: QueryContext, query: ListingQuery): Promise<string[]> {
   const names = new Set<string>();
   for await (const scan of readIndex(context, query, (index) => index.names(names)))
-    await forEachDistinct(scan, (labels) => {
+    await scan.forEachDistinct('schemas', (labels) => {
       for (const name in labels) names.add(name);
     });
   return [...names].sort(compareText);
@@ -58,7 +57,7 @@ export async function listLabelValues(
   const values = new Set<string>();
   for await (const scan of readIndex(context, query, (index) => index.values(name, values))) {
     if (name === INSTANCE && query.sources === 'all') await scan.addInstances(values);
-    else await forEachDistinct(scan, (labels) => values.add(labels[name] ?? ''));
+    else await scan.forEachDistinct('schemas', (labels) => values.add(labels[name] ?? ''));
   }
   values.delete('');
   return [...values].sort(compareText);
@@ -78,29 +77,5 @@ async function* readIndex(
     });
     if (context.head !== undefined) await context.run(list(new IndexListing(plan, context.head.nowMs)));
     for (const target of plan.targets) yield new LabelScan(context, plan.request, target);
-  }
-}
-
-/**
- * Visits enough series to see every label of every series. The labels that a key contributes depend only on
- * the names of the host's labels, so a key is visited once for all hosts that have the same names.
- */
-async function forEachDistinct(scan: LabelScan, visit: (labels: Labels) => void): Promise<void> {
-  const seenByNames = new Map<string, Set<SeriesKey>>();
-  for await (const host of scan.hosts()) {
-    if ('imported' in host) {
-      for (const labels of host.imported) visit(labels);
-      continue;
-    }
-    const { target, keys } = host;
-    const names = JSON.stringify(Object.keys(target));
-    const seen = seenByNames.get(names) ?? new Set();
-    seenByNames.set(names, seen);
-    visit(target);
-    for (const key of keys) {
-      if (seen.has(key)) continue;
-      seen.add(key);
-      visit(seriesLabels(target, key));
-    }
   }
 }

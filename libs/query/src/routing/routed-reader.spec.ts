@@ -5,8 +5,7 @@ import { parseSelector } from '@ringwatch/promql';
 import type { Missing, Replica } from '@ringwatch/replica';
 import { describe, expect, test } from 'vitest';
 import { seedCount } from '../../../../tools/services/seeds.mjs';
-import { scanColumns } from '../columns/scan-columns.ts';
-import { scanSamples } from '../columns/scan-tables.ts';
+import { scanColumns } from '../columns/scan-tables.ts';
 import { LocalReader } from '../port/local-reader.ts';
 import type { PartitionReader, Read } from '../port/partition-reader.ts';
 import type { ScanBatch } from '../port/scan-batch.ts';
@@ -124,11 +123,11 @@ type Row = readonly [hostId: string, ...rest: unknown[]];
 type Query = (context: QueryContext, range: { start: number; end: number }) => Promise<Row[]>;
 
 const scanWith =
-  (scan: typeof scanSamples): Query =>
+  (content: 'samples' | 'reports'): Query =>
   async (context, range) => {
     const rows: Row[] = [];
-    const request = { ...range, matchers: parseSelector('load'), content: 'samples' } as const;
-    for await (const { host, times, columns } of scan(context, {
+    const request = { ...range, matchers: parseSelector('load'), content };
+    for await (const { host, times, columns } of scanColumns(context, {
       ...request,
       selectorOf: () => (key) => key,
     }))
@@ -149,8 +148,8 @@ const stepsOf =
   };
 
 const QUERIES: readonly Query[] = [
-  scanWith(scanSamples),
-  scanWith(scanColumns<string>),
+  scanWith('samples'),
+  scanWith('reports'),
   stepsOf('summaries'),
   stepsOf('rollups'),
   async (context) =>
@@ -244,7 +243,7 @@ describe('a routed reader', () => {
     const scannersOf = async (from: number) => {
       cluster.scanners.clear();
       await cluster.finish(
-        scanWith(scanSamples)(bench.context(cluster.reader), { start: from, end: from + 1 }),
+        scanWith('samples')(bench.context(cluster.reader), { start: from, end: from + 1 }),
       );
       return [...cluster.scanners];
     };

@@ -7,17 +7,21 @@ import {
   summarisedAs,
   type AggregationName,
 } from '@ringwatch/metrics';
+import { labelsOfKey } from '../imported/key-labels.ts';
+import type { Cohort } from '../port/host-reads.ts';
 import { HOUR_SECONDS } from '../port/rollup-reads.ts';
 import type { QueryContext } from '../query-context.ts';
+import type { Tiers } from './history-reader.ts';
 import { selectHosts, type HostSelection } from './host-selection.ts';
-import { exclusionWarning } from './imported-exclusion.ts';
 import { parseQuantile } from './quantiles.ts';
 import { checkRange, checkStepCount, choiceOf, invalid, scopeOf } from './query-checks.ts';
 import { completenessOf, warningsOf } from './replies.ts';
 import { reduceSamples, type SampleFunction } from './sample-steps.ts';
 import { SeriesTable } from './series-table.ts';
-import { reduceSteps } from './step-engine.ts';
+import { reduceSteps, type StepQuery } from './step-engine.ts';
 import { StepTotals } from './step-totals.ts';
+
+type LabelsOf = HostSelection['labelsOf'];
 
 /**
  * @throws {Fault} `invalid_argument` with the reason `metric_missing`, `time_missing`, `range_empty`,
@@ -32,34 +36,36 @@ export async function aggregateHosts(
   const reduction = reductionOf(request);
   const combination = choiceOrQuantile(request.together, COMBINERS, 'the function that combines series');
   checkRange(range);
-  const [metrics, needsLabels] = [[metric], by !== ''];
-  const hosts = await selectHosts(context, { scope: scopeOf(onlyHosts), labels, metrics, needsLabels });
+  const metrics = [metric];
+  const needsLabels = by !== '';
+  const scope = scopeOf(onlyHosts);
+  const hosts = await selectHosts(context, { scope, labels, metrics, needsLabels, needsSampleSpans: true });
   const stepSeconds = stepOf(request.stepSeconds, range, hosts.windowSeconds, context.limits.stepsMax);
   const totals = new StepTotals(context, combination);
-  const groupOf = needsLabels ? grouperOf(hosts, by) : undefined;
-  const emit = (key: string, step: number, value: number, hostId: string): void =>
-    totals.add(step, value, groupOf?.(hostId, key));
-  const query = { ...range, metrics, stepSeconds, emit };
-  if (reduction === 'rate' || typeof reduction === 'object')
-    for (const cohort of hosts.cohorts) await reduceSamples(context, { ...query, cohort }, reduction);
-  else {
-    const isHourly = stepSeconds % HOUR_SECONDS === 0;
-    const summaries = isHourly ? 'summaries+rollups' : 'summaries';
-    const tiers = stepSeconds % hosts.windowSeconds === 0 ? summaries : 'reports';
-    if (tiers !== 'reports') hosts.checkCost(range, isHourly);
-    for (const cohort of hosts.cohorts)
-      await reduceSteps(context, { ...query, cohort, tiers, aggregationOf: () => reduction });
-  }
+  const needsSamples = reduction === 'rate' || typeof reduction === 'object';
+  const reduce = async (cohorts: readonly Cohort[], tiers: Tiers, labelsOf: LabelsOf): Promise<void> => {
+    const groupOf = needsLabels ? grouperOf(labelsOf, by) : undefined;
+    const emit: StepQuery['emit'] = (key, step, value, hostId) =>
+      totals.add(step, value, groupOf?.(hostId, key));
+    for (const cohort of cohorts) {
+      const query = { ...range, metrics, stepSeconds, emit, cohort, tiers };
+      if (needsSamples) await reduceSamples(context, query, reduction);
+      else await reduceSteps(context, { ...query, aggregationOf: () => reduction });
+    }
+  };
+  const isHourly = stepSeconds % HOUR_SECONDS === 0;
+  const summaries = isHourly ? 'summaries+rollups' : 'summaries';
+  const tiers = !needsSamples && stepSeconds % hosts.windowSeconds === 0 ? summaries : 'reports';
+  if (tiers !== 'reports') hosts.checkCost(range, isHourly);
+  await reduce(hosts.cohorts, tiers, (hostId, key) => hosts.labelsOf(hostId, key));
+  await reduce(hosts.importingCohorts, 'imported', (_, key) => labelsOfKey(key));
   const steps = await totals.overall();
-  // The gaps of the following lookup are not gaps of the result.
-  const completeness = completenessOf(context);
-  const exclusion = await exclusionWarning(context, { ...request, range }, hosts);
   return {
     steps,
     groups: needsLabels ? { groups: await totals.groups() } : undefined,
-    completeness,
+    completeness: completenessOf(context),
     narrowed: onlyHosts !== undefined,
-    warnings: exclusion ?? (steps.length === 0 ? warningsOf(metrics, []) : undefined),
+    warnings: steps.length === 0 ? warningsOf(metrics, []) : undefined,
   };
 }
 
@@ -80,11 +86,10 @@ function choiceOrQuantile<T extends string>(
 }
 
 /** Returns a series' value of `label`, which is empty if the series lacks the label. */
-function grouperOf(hosts: HostSelection, label: string): (hostId: string, key: string) => string {
+function grouperOf(labelsOf: LabelsOf, label: string): (hostId: string, key: string) => string {
   const known = new SeriesTable<{ hostId: string; key: string; group: string }>();
   return (hostId, key) =>
-    (known.get(hostId, key) ?? known.add({ hostId, key, group: hosts.labelsOf(hostId, key)[label] ?? '' }))
-      .group;
+    (known.get(hostId, key) ?? known.add({ hostId, key, group: labelsOf(hostId, key)[label] ?? '' })).group;
 }
 
 function stepOf(requested: number, range: Range, windowSeconds: number, stepsMax: number): number {

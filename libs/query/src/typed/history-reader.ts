@@ -2,23 +2,20 @@
  * Reads the history of many hosts from the cheapest tier that a query allows, and passes it to a sink. Each
  * series arrives in time order, as samples, as summaries or as a mix of both.
  */
-import { MetricSelection, STATS } from '@ringwatch/metrics';
-import { SeriesSelector } from '@ringwatch/metrics/internal';
-import { METRIC_NAME, type Matcher } from '@ringwatch/promql';
-import { scanColumns } from '../columns/scan-columns.ts';
-import { scanSamples } from '../columns/scan-tables.ts';
+import { STATS } from '@ringwatch/metrics';
 import type { Cohort } from '../port/host-reads.ts';
 import { HOUR_SECONDS } from '../port/rollup-reads.ts';
 import type { HoursPiece, Piece, RawPiece, WindowPiece } from '../port/summary-batch.ts';
 import type { QueryContext } from '../query-context.ts';
 import { expiredUntil, type TimeRange } from '../retention/expiry.ts';
+import { MetricReader } from './metric-reader.ts';
 
 export interface SeriesSink {
   /** `values` has one value per timestamp; NaN means absent. */
   addSamples(hostId: string, key: string, times: Float64Array, values: Float64Array): void;
   /**
-   * Adds the statistics at offset `at`, which summarise a window or an hour that starts at `time`. Every
-   * tier except `reports` needs it.
+   * Adds the statistics at offset `at`, which summarise a window or an hour that starts at `time`. The
+   * tiers of summaries and rollups need it.
    */
   addSummary?(hostId: string, key: string, time: number, stats: Float64Array, at: number): void;
   /** Limits scans to this range, if the read is wider in order to get more summaries. */
@@ -36,21 +33,20 @@ export interface SeriesSink {
 }
 
 /**
- * - `reports`: samples only.
+ * - `imported`: the imported series, which have no other tier.
+ * - `reports`: the samples of reports only.
  * - `rollups`: each host's hourly rollups, which is cheapest for a few hosts.
  * - `summaries`: each partition's window summaries, which is cheapest for many hosts.
  * - `summaries+rollups`: as `summaries`, and rollups for the hours whose reports may have expired, here
  *   or in the system that a restored backup came from.
  */
-export type Tiers = 'reports' | 'rollups' | 'summaries' | 'summaries+rollups';
+export type Tiers = 'imported' | 'reports' | 'rollups' | 'summaries' | 'summaries+rollups';
 
 /** One scan holds at most this many samples of a host, so that a long range needs little memory. */
 const SLAB_SAMPLES_MAX = 2_000_000;
 /** The bytes that a sample may take in a growing column, with a margin for a wrong estimate. */
 const SLAB_BYTES_PER_SAMPLE = 64;
 const SLAB_SECONDS_MIN = 60;
-/** A scan of more metric names selects all columns, to keep its regular expression small. */
-const NAMES_MAX = 32;
 /** The work that one summary counts as, in samples. */
 const SUMMARY_WORK = 10;
 
@@ -63,8 +59,7 @@ export class HistoryReader {
   hasUsedRollups = false;
   /** The ranges in which the sink has not received the reports that expired. */
   readonly uncovered: TimeRange[] = [];
-  readonly #select: MetricSelection;
-  readonly #matchers: readonly Matcher[];
+  readonly #samples: MetricReader;
 
   /** @param metrics series selectors; empty selects all series. */
   constructor(
@@ -73,13 +68,18 @@ export class HistoryReader {
     private readonly metrics: readonly string[],
     private readonly sink: SeriesSink,
   ) {
-    this.#select = new MetricSelection(metrics);
-    this.#matchers = nameMatchers(metrics);
+    this.#samples = new MetricReader(context, metrics, sink);
   }
 
   async read(tiers: Tiers, { start, end }: TimeRange): Promise<void> {
     const { hostIds } = this.cohort;
     if (start >= end) return;
+    if (tiers === 'imported') {
+      // Rollups may serve the expired range of a metric that only reports have.
+      const hasSamples = await this.#samples.readImported({ start, end, hostIds });
+      if (hasSamples) this.uncovered.push({ start, end });
+      return;
+    }
     if (tiers === 'reports') {
       this.uncovered.push({ start, end });
       return this.#scan({ start, end, hostIds });
@@ -180,36 +180,9 @@ export class HistoryReader {
     const slabSeconds = Math.max(SLAB_SECONDS_MIN, samples / this.cohort.samplesPerSecond);
     for (let from = start; from < end && this.sink.isFull?.() !== true;) {
       const to = Math.min(end, from + slabSeconds);
-      const hasReports = await this.#scanSlab({ start: from, end: to, hostIds });
+      const hasReports = await this.#samples.readReports({ start: from, end: to, hostIds });
       from = hasReports || to === end ? to : await this.#firstTimestamp({ start: to, end, hostIds });
     }
-  }
-
-  /** @returns true if the slab has any report. */
-  async #scanSlab({ start, end, hostIds }: Omit<RawPiece, 'kind'>): Promise<boolean> {
-    const { context, sink } = this;
-    const scan = sink.addReports === undefined ? scanSamples : scanColumns<string>;
-    const hosts = scan(context, {
-      start,
-      end,
-      hostIds,
-      matchers: this.#matchers,
-      content: sink.addReports === undefined ? 'samples' : 'reports',
-      ignoresExpiry: true,
-      countsSeries: false,
-      keysOf: (schema) => this.#select.of(schema).schema.keys,
-      selectorOf: (host) => (key) => (sink.wants?.(host.hostId, key) === false ? undefined : key),
-    });
-    let hasReports = false;
-    for await (const { host, times, columns } of hosts) {
-      hasReports ||= times.length > 0;
-      sink.addReports?.(times);
-      for (const { key, values } of columns) {
-        sink.addSamples(host.hostId, key, times, values);
-        await context.checkpoint(values.length);
-      }
-    }
-    return hasReports;
   }
 
   /** The timestamp of the first report of any of the hosts in the range, or its end if there is none. */
@@ -232,14 +205,4 @@ function inTimeOrder(pieces: readonly Piece[]): Piece[] {
     raw.set(range, { ...piece, hostIds: (raw.get(range)?.hostIds ?? []).concat(piece.hostIds) });
   }
   return [...pieces.filter(({ kind }) => kind !== 'raw'), ...raw.values()].sort((a, b) => a.start - b.start);
-}
-
-function nameMatchers(metrics: readonly string[]): Matcher[] {
-  const names = [...new Set(metrics.map((metric) => new SeriesSelector(metric).name))];
-  const [first] = names;
-  if (first === undefined || names.length > NAMES_MAX) return [];
-  if (names.length === 1) return [{ name: METRIC_NAME, type: '=', value: first }];
-  // Other names would need escapes, and a query may name a metric with any text.
-  if (!names.every((name) => /^[\w:]{1,200}$/.test(name))) return [];
-  return [{ name: METRIC_NAME, type: '=~', value: names.join('|') }];
 }

@@ -27,6 +27,7 @@ export class HostSelection {
   /** Whether any of the hosts has imported series. */
   readonly hasSamples: boolean;
   readonly #hostLabels: ReadonlyMap<string, Labels>;
+  readonly #importing: ReadonlySet<string>;
   readonly #keys = new Map<string, SeriesKey>();
 
   constructor(batches: readonly CohortsBatch[]) {
@@ -36,7 +37,20 @@ export class HostSelection {
     this.windowSeconds = batches.find((batch) => batch.windowSeconds)?.windowSeconds ?? WINDOW_SECONDS;
     this.now = (batches[0]?.nowMs ?? 0) / 1_000;
     this.hasSamples = batches.some((batch) => batch.hasSamples === true);
+    this.#importing = new Set(
+      batches.flatMap((batch) => batch.sampleSpans ?? []).map(({ hostId }) => hostId),
+    );
     this.#hostLabels = new Map(batches.flatMap((batch) => batch.hostLabels ?? []));
+  }
+
+  /** The hosts that have imported series. The request must have set `needsSampleSpans`. */
+  get importingCohorts(): Cohort[] {
+    return this.cohorts
+      .map((cohort) => ({
+        ...cohort,
+        hostIds: cohort.hostIds.filter((hostId) => this.#importing.has(hostId)),
+      }))
+      .filter(({ hostIds }) => hostIds.length > 0);
   }
 
   /** The labels that PromQL gives a series. The request must have set `needsLabels`. */

@@ -16,7 +16,7 @@ const RATE_LOOKBACK_SECONDS = 600;
 export const HELD_VALUE_BYTES = 12;
 
 export type SampleFunction = 'rate' | { readonly quantile: number };
-type SampleQuery = Pick<StepQuery, 'start' | 'end' | 'cohort' | 'metrics' | 'stepSeconds' | 'emit'>;
+type SampleQuery = Pick<StepQuery, 'start' | 'end' | 'cohort' | 'metrics' | 'stepSeconds' | 'tiers' | 'emit'>;
 
 /** The state of one series. Samples arrive in time order. */
 interface Reducer {
@@ -69,8 +69,8 @@ export async function reduceSamples(
   };
   const reader = new HistoryReader(context, cohort, query.metrics, { addSamples });
   const from = reduction === 'rate' ? Math.max(0, start - RATE_LOOKBACK_SECONDS) : start;
-  await reader.read('reports', { start: from, end });
-  context.addGaps(expiredGaps(cohort.expiry, { start, end }));
+  await reader.read(query.tiers, { start: from, end });
+  if (reader.uncovered.length > 0) context.addGaps(expiredGaps(cohort.expiry, { start, end }));
   for (const series of all.values()) {
     const pause = context.checkpoint(1 + series.reducer.held);
     closeStep(series);

@@ -92,7 +92,8 @@ async function findBaselines(context: QueryContext, query: StepQuery, all: First
     const start = Math.max(0, Math.floor((query.start - seconds) / alignment) * alignment);
     // Whole hours can come from rollups, so a round ends at the full hour after the previous round's start.
     const aligned = Math.min(Math.ceil(end / HOUR_SECONDS) * HOUR_SECONDS, query.start);
-    await reader.read(hostIds.length <= FEW_HOSTS ? 'rollups' : 'summaries+rollups', { start, end: aligned });
+    const ofReports = hostIds.length <= FEW_HOSTS ? 'rollups' : 'summaries+rollups';
+    await reader.read(query.tiers === 'imported' ? 'imported' : ofReports, { start, end: aligned });
     end = start;
   }
 }

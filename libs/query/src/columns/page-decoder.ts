@@ -3,12 +3,16 @@
  * are held in their stored form, and decoded for a few series at a time.
  */
 import { Fault } from '@ringwatch/kernel';
+import { declaredRows } from '@ringwatch/metrics/internal';
 import type { Series } from '@ringwatch/promql';
-import { mergeSeries, readPage, type SampleSeries, type StoredPage } from '@ringwatch/samples';
+import { mergeSeries, type SampleSeries, type StoredPage } from '@ringwatch/samples';
+import { decodePage } from '@ringwatch/samples/internal';
+import { ChunkTable } from '@ringwatch/top-k/internal';
 import type { ScannedHost } from '../port/scan-batch.ts';
 import type { QueryContext } from '../query-context.ts';
-import { unflushedSeries, type ImportedPart, type PageLayout } from './imported-part.ts';
-import { labelsOfKey } from './key-labels.ts';
+import { unflushedSeries, type ImportedPart, type PageLayout } from '../imported/imported-part.ts';
+import { labelsOfKey } from '../imported/key-labels.ts';
+import type { ColumnScan } from './host-decoder.ts';
 
 /** A group of series has about this many samples, judging by the previous group. */
 const GROUP_SAMPLES = 500_000;
@@ -18,8 +22,13 @@ const PAGE_WORK = 1_000;
 const SERIES_WORK = 200;
 const SAMPLE_BYTES = 16;
 
+/** `key` is the stored key, which lacks the host's labels in a report. */
+export interface KeyedSeries extends Series {
+  readonly key: string;
+}
+
 /** All imported parts of a host. */
-export interface ImportedHost {
+interface ImportedHost {
   readonly host: ScannedHost;
   readonly imported: readonly ImportedPart[];
   /** The time at which samples are tested for expiry. */
@@ -34,7 +43,7 @@ interface PageSet {
   next: number;
 }
 
-export class ImportedDecoder {
+export class PageDecoder {
   readonly #keys: readonly string[];
   /** By the number of the series. */
   readonly #unflushed = new Map<number, SampleSeries[]>();
@@ -43,8 +52,7 @@ export class ImportedDecoder {
   constructor(
     private readonly context: QueryContext,
     private readonly source: ImportedHost,
-    /** Unix milliseconds, both inclusive. */
-    private readonly range: { readonly startMs: number; readonly endMs: number },
+    private readonly scan: Pick<ColumnScan<unknown>, 'start' | 'end' | 'countsSeries'>,
   ) {
     this.#keys = source.imported.flatMap(({ keys }) => keys);
   }
@@ -54,7 +62,7 @@ export class ImportedDecoder {
    * replicas cut their pages differently. A corrupt page becomes a gap of the context.
    * @throws {Fault} when the query passes its limit of series, samples or memory, or is cancelled.
    */
-  async *groups(): AsyncGenerator<Series[]> {
+  async *groups(): AsyncGenerator<KeyedSeries[]> {
     await this.#index();
     const keys = this.#keys;
     const order = Array.from(keys.keys()).sort((a, b) =>
@@ -64,7 +72,7 @@ export class ImportedDecoder {
       const group = await this.#decode(order.slice(from, from + size));
       from += size;
       const samples = group.reduce((sum, { values }) => sum + values.length, 0);
-      this.context.countSeries(group.length);
+      if (this.scan.countsSeries !== false) this.context.countSeries(group.length);
       this.context.countSamples(samples);
       size = Math.min(GROUP_SERIES.max, 4 * size, Math.ceil((GROUP_SAMPLES * size) / (samples + 1)));
       if (group.length > 0) yield group;
@@ -93,7 +101,7 @@ export class ImportedDecoder {
   /**
    * @param numbers the next series in the order of their keys, which is also the order of a page's columns.
    */
-  async #decode(numbers: readonly number[]): Promise<Series[]> {
+  async #decode(numbers: readonly number[]): Promise<KeyedSeries[]> {
     const parts = new Map(numbers.map((number) => [number, [] as SampleSeries[]]));
     const reads = this.#sets.flatMap((set) => {
       const { columns, series } = set.layout;
@@ -117,7 +125,7 @@ export class ImportedDecoder {
       const pause = this.context.checkpoint(PAGE_WORK + samples - before);
       if (pause !== undefined) await pause;
     }
-    const group: Series[] = [];
+    const group: KeyedSeries[] = [];
     for (const [number, stored] of parts) {
       const all = [...stored, ...(this.#unflushed.get(number) ?? [])];
       const series = all.length === 0 ? undefined : this.#withinRange(mergeSeries(all));
@@ -130,7 +138,7 @@ export class ImportedDecoder {
 
   #read(page: StoredPage, columns: readonly number[]): readonly SampleSeries[] {
     try {
-      return readPage(page, columns, this.source.nowMs);
+      return decodePage(page, columns, this.source.nowMs, decodeWithKernel);
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
       const why = `a page of samples of ${this.source.host.hostId} cannot be read: ${error.detail}`;
@@ -141,16 +149,29 @@ export class ImportedDecoder {
     }
   }
 
-  #withinRange({ key, timestamps, values, stale }: SampleSeries): Series | undefined {
-    let [from, to] = [0, timestamps.length];
-    while (from < to && (timestamps[from] as number) < this.range.startMs) from++;
-    while (from < to && (timestamps[to - 1] as number) > this.range.endMs) to--;
+  #withinRange({ key, timestamps, values, stale }: SampleSeries): KeyedSeries | undefined {
+    let from = 0;
+    let to = timestamps.length;
+    while (from < to && (timestamps[from] as number) / 1_000 < this.scan.start) from++;
+    while (from < to && (timestamps[to - 1] as number) / 1_000 >= this.scan.end) to--;
     if (from === to) return undefined;
     return {
+      key,
       labels: labelsOfKey(key),
       timestamps: timestamps.subarray(from, to),
       values: values.subarray(from, to),
       stale: stale?.subarray(from, to),
     };
   }
+}
+
+/** A page has its timestamps in milliseconds, so the kernel neither converts nor filters them. */
+function decodeWithKernel(bytes: Uint8Array, width: number, sources: readonly number[]): Float64Array {
+  const rows = declaredRows(bytes);
+  const run = { bytes, sizes: [bytes.length], rows, width, sources, start: 0, end: Infinity, now: -1 };
+  const table = new ChunkTable([run], sources.length, 's');
+  const [fault] = table.decode().faults;
+  if (fault !== undefined) throw fault;
+  if (table.rows !== rows) throw new Fault('data_loss', 'a page is corrupt: a timestamp is out of range');
+  return table.cells();
 }

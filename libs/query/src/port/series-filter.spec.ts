@@ -3,9 +3,9 @@ import { formatSeriesKey, schemaOf } from '@ringwatch/metrics';
 import { compileMatcher, parseSelector, type Matcher, type MatchType } from '@ringwatch/promql';
 import { hostOfSeries } from '@ringwatch/samples';
 import { expect, test } from 'vitest';
-import { hostsOfSelector, sampleHostsOf } from '../port/selector-hosts.ts';
-import { KeyFilter } from './key-filter.ts';
-import { labelsOfKey } from './key-labels.ts';
+import { hostsOfSelector, sampleHostsOf } from './selector-hosts.ts';
+import { SeriesFilter } from './series-filter.ts';
+import { labelsOfKey } from '../imported/key-labels.ts';
 
 const NAMES = ['host_name', 'instance', 'host', 'job', 'a.b', 'constructor'];
 const VALUES = ['', '', '', 'a', 'a:9100', ':80', '[::1]:9', 'job:', 'x",job="a', ',job=', '\\', '\n', '{}'];
@@ -32,8 +32,11 @@ test(
         return random.next() < 0.5 ? [{ name: label, type, value }] : [];
       });
       const matches = matchers.every((one) => compileMatcher(one)(labels.get(one.name) ?? ''));
-      const filter = new KeyFilter(matchers);
-      expect([filter.matches(key), filter.columnsOf(schemaOf([key])).length]).toEqual([matches, +matches]);
+      const filter = new SeriesFilter(matchers);
+      expect([filter.matchesFullKey(key), filter.matchingColumnsOf(schemaOf([key])).length]).toEqual([
+        matches,
+        +matches,
+      ]);
       const hostIds = matches ? sampleHostsOf(matchers) : undefined;
       if (hostIds === undefined) continue;
       narrowed++;

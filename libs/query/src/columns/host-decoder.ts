@@ -1,4 +1,4 @@
-/** Runs a scan and decodes its batches into the columns of one host after another. */
+/** Merges the chunks and rows of one host into columns, and keeps the winning row of each timestamp. */
 import { Fault } from '@ringwatch/kernel';
 import { chunkSchemaHash, justAfter, openChunk } from '@ringwatch/metrics';
 import { declaredRows } from '@ringwatch/metrics/internal';
@@ -27,34 +27,10 @@ export interface HostColumns<T> {
   readonly times: Float64Array;
   /** For the content `reports`: the interval of each report in milliseconds, or 0 if it states none. */
   readonly intervals: Float64Array | undefined;
+  /** The tags of all selected series, including those without a column. */
+  readonly tags: readonly T[];
   /** A column has a value for each report; NaN means absent. Columns are made one at a time, on demand. */
   readonly columns: Iterable<{ readonly key: string; readonly tag: T; readonly values: Float64Array }>;
-}
-
-/**
- * Yields the hosts in partition order. Corrupt data becomes a gap of the context.
- * @throws {Fault} when the query passes its limit of series, samples or memory, or is cancelled.
- */
-export async function* scanColumns<T>(
-  context: QueryContext,
-  scan: ColumnScan<T>,
-): AsyncGenerator<HostColumns<T>> {
-  const { selectorOf, keysOf: _keysOf, partitions, ...request } = scan;
-  const schemas = new Map<string, ScannedSchema>();
-  let decoder: HostDecoder<T> | undefined;
-  for await (const batch of context.read('scan', request, request.hostIds, partitions)) {
-    for (const schema of batch.schemas) schemas.set(schema.hash, schema);
-    if (batch.discardsOpenHost === true) decoder = undefined;
-    const cursor = { byte: 0, cell: 0 };
-    for (const host of batch.hosts) {
-      decoder ??= new HostDecoder(context, scan, schemas, host, selectorOf(host));
-      const samples = decoder.add(batch, host, cursor);
-      await context.checkpoint(samples + HOST_WORK + host.chunkBytes.length * CHUNK_WORK);
-      if (!host.isLast) continue;
-      yield decoder.finish();
-      decoder = undefined;
-    }
-  }
 }
 
 export function corruptChunkGap(hostId: string, { detail }: Fault): Missing {
@@ -110,7 +86,14 @@ export class HostDecoder<T> {
       }
     };
     const intervals = this.request.content === 'reports' ? table.valuesOf(table.intervals, order) : undefined;
-    return { host: this.host, times: table.valuesOf(table.times, order), intervals, columns: columns() };
+    const tags = [...series.values()].flatMap((selected) => (selected ? [selected.tag] : []));
+    return {
+      host: this.host,
+      times: table.valuesOf(table.times, order),
+      intervals,
+      tags,
+      columns: columns(),
+    };
   }
 
   #addChunk(bytes: Uint8Array, storeEnd: number, nowMs: number): number {
