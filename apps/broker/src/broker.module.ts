@@ -3,7 +3,7 @@ import { ClusterLoads, ControlGroup, HistoryMover, Partitions } from '@ringwatch
 import { Clients, Lifecycle, Readiness, type ServiceProcess } from '@ringwatch/service';
 import type { RouteRights } from '@ringwatch/service/nest';
 import { AlertingModule, type AlertingParts } from './alerting/alerting.module.ts';
-import { BACKUP_RIGHTS, BackupModule, type BackupParts } from './backup/backup.module.ts';
+import { BackupModule, type BackupParts } from './backup/backup.module.ts';
 import { ClusterView } from './cluster/cluster-view.ts';
 import { CLUSTER_RIGHTS, ClusterModule, type ClusterModuleParts } from './cluster/cluster.module.ts';
 import { INGEST_RIGHTS, IngestModule, type IngestParts } from './ingest/ingest.module.ts';
@@ -11,15 +11,13 @@ import { Reporters } from './ingest/reporters.ts';
 import { QUERY_RIGHTS, QueryModule, type QueryParts } from './query/query.module.ts';
 import { SettingsHolder } from './settings.ts';
 import { SIGN_OUT_RIGHTS, SignOutsModule, type SignOutParts } from './sign-outs.module.ts';
-import { STATUS_RIGHTS, StatusModule, type StatusParts } from './status/status.module.ts';
+import { StatusModule, type StatusParts } from './status/status.module.ts';
 
-/** The right that each HTTP route and gRPC method of a broker requires. */
+/** The right that each gRPC method of a broker requires. */
 export const ROUTE_RIGHTS: RouteRights = {
   ...INGEST_RIGHTS,
   ...QUERY_RIGHTS,
   ...CLUSTER_RIGHTS,
-  ...STATUS_RIGHTS,
-  ...BACKUP_RIGHTS,
   ...SIGN_OUT_RIGHTS,
 };
 

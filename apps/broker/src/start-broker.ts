@@ -50,7 +50,6 @@ import { BrokerStatus } from './status/broker-status.ts';
 import { publishRaft } from './status/raft-metrics.ts';
 import { StorageMetrics } from './status/storage-metrics.ts';
 import { publishCluster } from './cluster/cluster-metrics.ts';
-import { QUERY_PARAMETERS } from './cluster/cluster.module.ts';
 import { ClusterView } from './cluster/cluster-view.ts';
 import { openLoads } from './cluster/open-loads.ts';
 import { foldersOf, hasOthers, type BrokerConfig } from './config.ts';
@@ -148,7 +147,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     access: service.access,
     rights: ROUTE_RIGHTS,
     https: httpsOf(config.https, certificates),
-    http: { bodyBytesMax: LIMITS_CEILING.requestBytesMax, queryParameters: QUERY_PARAMETERS },
+    http: { bodyBytesMax: LIMITS_CEILING.requestBytesMax },
     grpc: grpcOf(service, certificates),
     configure: async (app) => {
       readiness.clear(STARTING);

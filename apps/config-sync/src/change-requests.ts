@@ -51,15 +51,6 @@ export const applyRequest = z.strictObject({
   allowBroken,
 });
 
-/** @throws {Fault} `invalid_argument`, reason `request_invalid`, naming the invalid fields. */
-export function readRequest<T extends z.ZodType>(schema: T, body: unknown): z.output<T> {
-  const result = schema.safeParse(body);
-  if (result.success) return result.data;
-  const issues = result.error.issues.slice(0, 10);
-  const detail = issues.map(({ path, message }) => `${path.join('.') || 'body'}: ${message}`).join('; ');
-  throw new Fault('invalid_argument', detail, { reason: 'request_invalid' });
-}
-
 /** @throws {Fault} `invalid_argument`, reason `request_invalid`. */
 export function readVersion(text: string): ConfigVersion {
   const parsed = parseVersion(text);

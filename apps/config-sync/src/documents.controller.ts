@@ -1,29 +1,32 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import {
-  Body,
-  Controller,
-  Delete,
-  Get,
-  Headers,
-  HttpCode,
-  Param,
-  Post,
-  Put,
-  Query,
-  Res,
-} from '@nestjs/common';
+import { Body, Controller, Headers, Param, Query, Res } from '@nestjs/common';
 import { ConfigStore, type WriteOptions } from '@ringwatch/config-store';
 import { Clients } from '@ringwatch/service';
+import { Route, validateRequest } from '@ringwatch/service/internal/routes';
 import type { FastifyReply } from 'fastify';
-import { readRequest, readVersion, rollbackRequest } from './change-requests.ts';
+import { z } from 'zod';
+import { readVersion, rollbackRequest } from './change-requests.ts';
 import { conditionOf, etagOf, isSet, textOf } from './conditions.ts';
 import { StoredAnswers, withVersionText, writeAnswer } from './document-answer.ts';
+import {
+  documentPath,
+  etagHeader,
+  familyPath,
+  keyPath,
+  putQuery,
+  rollbackQuery,
+  ruleQuery,
+  writeConditions,
+  writeQuery,
+} from './document-parameters.ts';
+import { perFamily } from './family-variants.ts';
+import { deletedDocument, historyAnswer, releaseAnswer, writtenDocument } from './rest-schemas.ts';
 import { checkWriteRight } from './write-rights.ts';
 
-/** `QUERY_PARAMETERS` defines which of these each route accepts. */
+/** Each route's `query` defines which of these parameters it accepts. */
 type WriteQuery = Partial<Record<'dryRun' | 'allowBroken' | 'reason', unknown>>;
 
-/** The HTTP handlers for documents. */
+/** The HTTP handlers for documents. Each checks the right to the family before it validates the request. */
 @Controller('api/v1/config')
 export class DocumentsController {
   constructor(
@@ -32,14 +35,33 @@ export class DocumentsController {
     private readonly clients: Clients,
   ) {}
 
-  @Get(':family')
+  @Route({
+    get: ':family',
+    right: 'configure',
+    id: 'list',
+    summary: 'The documents of a family, by key',
+    status: 200,
+    variants: perFamily(({ stored }) => ({
+      response: z.object({ documents: z.array(stored), unreadable: z.array(z.string()) }),
+    })),
+  })
   async list(@Param('family') family: string, @Headers() headers: IncomingHttpHeaders): Promise<object> {
     this.clients.check(headers, `configure:${family}`);
     const { documents, unreadable } = await this.store.list(family);
     return { documents: documents.map((document) => this.answers.of(document)), unreadable };
   }
 
-  @Get(':family/:key')
+  @Route({
+    get: ':family/:key',
+    right: 'configure',
+    id: 'get',
+    summary: 'A document of a family',
+    params: keyPath,
+    status: 200,
+    success: { headers: etagHeader },
+    validate: 'in-handler',
+    variants: perFamily(({ stored }) => ({ response: stored })),
+  })
   async get(
     @Param('family') family: string,
     @Param('key') key: string,
@@ -51,7 +73,23 @@ export class DocumentsController {
     return this.answers.of(document);
   }
 
-  @Put(':family/:key')
+  @Route({
+    put: ':family/:key',
+    right: 'configure',
+    id: 'put',
+    summary: 'Writes a document of a family',
+    params: keyPath,
+    query: putQuery,
+    headers: writeConditions,
+    status: 200,
+    success: { headers: etagHeader },
+    validate: 'in-handler',
+    variants: perFamily(({ name, value }) => ({
+      query: name === 'alert-rules' ? ruleQuery : writeQuery,
+      body: value,
+      response: writtenDocument(value),
+    })),
+  })
   async put(
     @Param('family') family: string,
     @Param('key') key: string,
@@ -65,7 +103,18 @@ export class DocumentsController {
     return writeAnswer(result, options);
   }
 
-  @Delete(':family/:key')
+  @Route({
+    delete: ':family/:key',
+    right: 'configure',
+    id: 'delete',
+    summary: 'Deletes a document of a family',
+    params: keyPath,
+    query: writeQuery,
+    headers: writeConditions,
+    response: deletedDocument,
+    validate: 'in-handler',
+    variants: perFamily(() => ({})),
+  })
   async delete(
     @Param('family') family: string,
     @Param('key') key: string,
@@ -76,7 +125,15 @@ export class DocumentsController {
     return writeAnswer(await this.store.delete(family, key, options), options);
   }
 
-  @Get(':family/:key/history')
+  @Route({
+    get: ':family/:key/history',
+    right: 'configure',
+    id: 'getHistory',
+    summary: 'The last versions of a document',
+    params: documentPath,
+    response: historyAnswer,
+    validate: 'in-handler',
+  })
   async history(
     @Param('family') family: string,
     @Param('key') key: string,
@@ -86,8 +143,18 @@ export class DocumentsController {
     return { versions: (await this.store.history(family, key)).map(withVersionText) };
   }
 
-  @Post(':family/:key/rollback')
-  @HttpCode(200)
+  @Route({
+    post: ':family/:key/rollback',
+    right: 'configure',
+    id: 'rollback',
+    summary: 'Writes an earlier version as a new one',
+    params: documentPath,
+    query: rollbackQuery,
+    headers: writeConditions,
+    body: rollbackRequest,
+    response: z.union([writtenDocument(z.unknown()), deletedDocument]),
+    validate: 'in-handler',
+  })
   async rollback(
     @Param('family') family: string,
     @Param('key') key: string,
@@ -96,7 +163,7 @@ export class DocumentsController {
     @Res({ passthrough: true }) reply: FastifyReply,
   ): Promise<object> {
     const options = this.#optionsOf(family, reply.request.headers, query);
-    const { version, reason } = readRequest(rollbackRequest, body);
+    const { version, reason } = validateRequest(rollbackRequest, body);
     const result = await this.store.rollback(family, key, readVersion(version), { ...options, reason });
     if (result.document.text !== undefined) void reply.header('etag', etagOf(result.document.version));
     return writeAnswer(result, options);
@@ -115,8 +182,15 @@ export class DocumentsController {
   }
 
   /** Lets an operator confirm that the missing documents were deleted on purpose. */
-  @Post(':family/release')
-  @HttpCode(200)
+  @Route({
+    post: ':family/release',
+    right: 'configure',
+    id: 'release',
+    summary: 'Releases a held family by deleting its missing documents',
+    params: familyPath,
+    response: releaseAnswer,
+    validate: 'in-handler',
+  })
   async release(@Headers() headers: IncomingHttpHeaders, @Param('family') family: string): Promise<object> {
     this.#optionsOf(family, headers);
     return { family, deleted: await this.store.release(family) };

@@ -1,9 +1,11 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { Body, Controller, Get, Headers, Put } from '@nestjs/common';
+import { Body, Controller, Headers } from '@nestjs/common';
 import { ConfigStore, type ModeRecord } from '@ringwatch/config-store';
 import { Fault } from '@ringwatch/kernel';
 import { Clients } from '@ringwatch/service';
-import { modeRequest } from './rest-schemas.ts';
+import { Route } from '@ringwatch/service/internal/routes';
+import type { z } from 'zod';
+import { modeAnswer, modeRequest } from './rest-schemas.ts';
 
 /** Reads and switches the read mode. */
 @Controller('api/v1/mode')
@@ -13,18 +15,31 @@ export class ModeController {
     private readonly clients: Clients,
   ) {}
 
-  @Get()
+  @Route({ get: '', right: 'configure', id: 'getMode', summary: 'The read mode', response: modeAnswer })
   get(): Promise<ModeRecord> {
     return this.store.mode.get();
   }
 
-  @Put()
-  put(@Body() body: unknown, @Headers() headers: IncomingHttpHeaders): Promise<ModeRecord> {
-    const { data } = modeRequest.safeParse(body);
-    if (data === undefined) {
-      const detail = 'the body must be {"mode": "dual" or "redis-first"}, with an optional boolean "force"';
-      throw new Fault('invalid_argument', detail, { reason: 'mode_invalid' });
-    }
-    return this.store.mode.set(data.mode, { force: data.force, by: this.clients.nameOf(headers) });
+  @Route({
+    put: '',
+    right: 'configure:*',
+    id: 'putMode',
+    summary: 'Switches the read mode',
+    body: modeRequest,
+    response: modeAnswer,
+    validate: validateMode,
+  })
+  put(
+    @Body() { mode, force }: z.output<typeof modeRequest>,
+    @Headers() headers: IncomingHttpHeaders,
+  ): Promise<ModeRecord> {
+    return this.store.mode.set(mode, { force, by: this.clients.nameOf(headers) });
   }
+}
+
+function validateMode(schema: z.ZodType, body: unknown): unknown {
+  const { data } = schema.safeParse(body);
+  if (data !== undefined) return data;
+  const detail = 'the body must be {"mode": "dual" or "redis-first"}, with an optional boolean "force"';
+  throw new Fault('invalid_argument', detail, { reason: 'mode_invalid' });
 }

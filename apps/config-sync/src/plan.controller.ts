@@ -1,9 +1,12 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { Body, Controller, Headers, HttpCode, Post } from '@nestjs/common';
+import { Body, Controller, Headers } from '@nestjs/common';
 import { ConfigStore } from '@ringwatch/config-store';
 import { Clients } from '@ringwatch/service';
-import { applyRequest, planRequest, readRequest, readVersion } from './change-requests.ts';
+import { Route } from '@ringwatch/service/internal/routes';
+import type { z } from 'zod';
+import { applyRequest, planRequest, readVersion } from './change-requests.ts';
 import { withVersionText } from './document-answer.ts';
+import { applyAnswer, planAnswer } from './rest-schemas.ts';
 import { checkWriteRight } from './write-rights.ts';
 
 /** The HTTP handlers that change many documents. Both require the right to write each family they name. */
@@ -14,19 +17,35 @@ export class PlanController {
     private readonly clients: Clients,
   ) {}
 
-  @Post('plan')
-  @HttpCode(200)
-  async plan(@Body() body: unknown, @Headers() headers: IncomingHttpHeaders): Promise<object> {
-    const request = readRequest(planRequest, body);
+  @Route({
+    post: 'plan',
+    right: 'configure',
+    id: 'plan',
+    summary: 'Compares documents with the stored ones',
+    body: planRequest,
+    response: planAnswer,
+  })
+  async plan(
+    @Body() request: z.output<typeof planRequest>,
+    @Headers() headers: IncomingHttpHeaders,
+  ): Promise<object> {
     this.#admit(headers, [...request.documents.map(({ family }) => family), ...(request.prune ?? [])]);
     const plan = await this.store.plan(request);
     return { ...plan, changes: plan.changes.map(withVersionText) };
   }
 
-  @Post('apply')
-  @HttpCode(200)
-  async apply(@Body() body: unknown, @Headers() headers: IncomingHttpHeaders): Promise<object> {
-    const request = readRequest(applyRequest, body);
+  @Route({
+    post: 'apply',
+    right: 'configure',
+    id: 'apply',
+    summary: 'Writes the changes of a plan',
+    body: applyRequest,
+    response: applyAnswer,
+  })
+  async apply(
+    @Body() request: z.output<typeof applyRequest>,
+    @Headers() headers: IncomingHttpHeaders,
+  ): Promise<object> {
     const changes = request.changes.map((change) => ({ ...change, version: readVersion(change.version) }));
     this.#admit(
       headers,

@@ -23,7 +23,7 @@ import { openConfigStore } from './open-config-store.ts';
 import { publishStorages } from './publish-storages.ts';
 import { registerEmbedded } from './register-embedded.ts';
 import { reportSelf } from './report-self.ts';
-import { QUERY_PARAMETERS, ROUTE_RIGHTS } from './route-rights.ts';
+import { ROUTE_RIGHTS } from './route-rights.ts';
 
 /** Returns the certificate roles that may call a gRPC method. */
 function rolesOf(path: string): readonly Role[] {
@@ -77,7 +77,6 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
     rights: ROUTE_RIGHTS,
     https,
     http: {
-      queryParameters: QUERY_PARAMETERS,
       configure: async (fastify) => {
         allowBulkBodies(fastify);
         if (embedded === undefined) return;

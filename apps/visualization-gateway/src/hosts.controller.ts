@@ -1,25 +1,15 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import {
-  Controller,
-  Delete,
-  Get,
-  Headers,
-  HttpCode,
-  Param,
-  Query,
-  Req,
-  UseInterceptors,
-} from '@nestjs/common';
+import { Controller, Headers, Param, Query, Req, UseInterceptors } from '@nestjs/common';
 import { Clients } from '@ringwatch/service';
 import type { FastifyRequest } from 'fastify';
 import type { z } from 'zod';
 import { QueryCache } from './cache/query-cache.ts';
-import { checkQuery } from './check-query.ts';
 import { ClientSignal } from './client-signal.ts';
 import { FairTurns } from './fair-turns.ts';
 import { FleetViews } from './fleet-views.ts';
-import type { host, hostsResponse } from './response-schemas.ts';
+import { host, hostsResponse } from './response-schemas.ts';
 import { hostPath, hostQuery, hostsQuery } from './rest-schemas.ts';
+import { Route } from './route.ts';
 
 /** Lists, returns and deletes hosts. */
 @UseInterceptors(FairTurns)
@@ -31,47 +21,85 @@ export class HostsController {
     private readonly cache: QueryCache,
   ) {}
 
-  @Get('hosts')
+  @Route({
+    get: 'hosts',
+    right: 'read',
+    id: 'listHosts',
+    summary: 'Lists hosts in id order, with pagination',
+    query: hostsQuery,
+    response: hostsResponse,
+    batch: (queries, query, signal) => queries.hosts(query, signal),
+  })
   async list(
     @Headers() headers: IncomingHttpHeaders,
-    @Query() query: unknown,
+    @Query() query: z.output<typeof hostsQuery>,
     @ClientSignal() signal: AbortSignal,
   ): Promise<z.output<typeof hostsResponse>> {
     const { queries } = await this.views.begun(headers);
-    return queries.hosts(checkQuery(hostsQuery, query), signal);
+    return queries.hosts(query, signal);
   }
 
-  @Get('hosts/:hostId')
+  @Route({
+    get: 'hosts/:hostId',
+    right: 'read',
+    id: 'getHost',
+    summary: 'Returns one host',
+    params: hostPath,
+    response: host,
+  })
   async get(
     @Headers() headers: IncomingHttpHeaders,
-    @Param() path: unknown,
+    @Param() path: z.output<typeof hostPath>,
     @ClientSignal() signal: AbortSignal,
   ): Promise<z.output<typeof host>> {
     const { queries } = await this.views.begun(headers);
-    return queries.host(checkQuery(hostPath, path).hostId, signal);
+    return queries.host(path.hostId, signal);
   }
 
-  @Delete('hosts/:hostId')
-  @HttpCode(204)
-  deleteHost(@Req() { raw }: Pick<FastifyRequest, 'raw'>, @Param() path: unknown): Promise<void> {
+  @Route({
+    delete: 'hosts/:hostId',
+    right: 'operate',
+    id: 'deleteHost',
+    summary: 'Deletes a host with its reports and history; its next report recreates it',
+    params: hostPath,
+  })
+  deleteHost(
+    @Req() { raw }: Pick<FastifyRequest, 'raw'>,
+    @Param() path: z.output<typeof hostPath>,
+  ): Promise<void> {
     const by = this.clients.nameOf(raw.headers) ?? this.clients.keyOf(raw);
-    const deleted = this.views.all.queries.deleteHost(checkQuery(hostPath, path).hostId, by);
+    const deleted = this.views.all.queries.deleteHost(path.hostId, by);
     return deleted.finally(() => this.cache.results?.clear());
   }
 
   /** Like {@link get}, for ids that URL parsers and proxies rewrite in a path, such as `..` and `a/b`. */
-  @Get('host')
+  @Route({
+    get: 'host',
+    right: 'read',
+    id: 'getHostByQuery',
+    summary: 'Returns one host; also works for ids that are not valid path segments, such as ".."',
+    query: hostQuery,
+    response: host,
+  })
   getByQuery(
     @Headers() headers: IncomingHttpHeaders,
-    @Query() query: unknown,
+    @Query() query: z.output<typeof hostQuery>,
     @ClientSignal() signal: AbortSignal,
   ): Promise<z.output<typeof host>> {
-    return this.get(headers, { hostId: checkQuery(hostQuery, query).id }, signal);
+    return this.get(headers, { hostId: query.id }, signal);
   }
 
-  @Delete('host')
-  @HttpCode(204)
-  deleteByQuery(@Req() request: Pick<FastifyRequest, 'raw'>, @Query() query: unknown): Promise<void> {
-    return this.deleteHost(request, { hostId: checkQuery(hostQuery, query).id });
+  @Route({
+    delete: 'host',
+    right: 'operate',
+    id: 'deleteHostByQuery',
+    summary: 'Deletes a host; also works for ids that are not valid path segments, such as ".."',
+    query: hostQuery,
+  })
+  deleteByQuery(
+    @Req() request: Pick<FastifyRequest, 'raw'>,
+    @Query() query: z.output<typeof hostQuery>,
+  ): Promise<void> {
+    return this.deleteHost(request, { hostId: query.id });
   }
 }

@@ -1,12 +1,13 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { Controller, Get, Headers } from '@nestjs/common';
+import { Controller, Headers } from '@nestjs/common';
 import { Clients, nearestFirst } from '@ringwatch/service';
 import type { z } from 'zod';
 import { brokerFault } from './broker-fault.ts';
 import { QueryAdmission } from './query-admission.ts';
 import { FleetViews } from './fleet-views.ts';
 import { Admission } from './live-adapter.ts';
-import type { limitsResponse } from './response-schemas.ts';
+import { limitsResponse } from './response-schemas.ts';
+import { Route } from './route.ts';
 
 /** Clients' usage of their limits. A client sees its own usage, and an operator sees that of all clients. */
 @Controller('api/v1/limits')
@@ -18,7 +19,13 @@ export class LimitsController {
     private readonly clients: Clients,
   ) {}
 
-  @Get()
+  @Route({
+    get: '',
+    right: 'read',
+    id: 'getLimits',
+    summary: "Returns the caller's usage of its limits; an operator gets the usage of all clients",
+    response: limitsResponse,
+  })
   async read(@Headers() headers: IncomingHttpHeaders): Promise<z.output<typeof limitsResponse>> {
     const { uses, missing } = await this.views.all.queries.clientUses();
     const all = [...uses, ...this.queries.inFlight.uses(), ...this.admission.viewing.uses()];

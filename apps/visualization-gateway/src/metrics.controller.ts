@@ -1,13 +1,13 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { Controller, Get, Headers, Query, Req, UseInterceptors } from '@nestjs/common';
+import { Controller, Headers, Query, Req, UseInterceptors } from '@nestjs/common';
 import type { z } from 'zod';
 import { TypedResults, type TypedRequest } from './cache/typed-results.ts';
-import { checkQuery } from './check-query.ts';
 import { ClientSignal } from './client-signal.ts';
 import { FairTurns } from './fair-turns.ts';
 import { FleetViews } from './fleet-views.ts';
-import type { aggregateResponse, latestResponse, metricsResponse, topResponse } from './response-schemas.ts';
+import { aggregateResponse, latestResponse, metricsResponse, topResponse } from './response-schemas.ts';
 import { aggregateQuery, latestQuery, metricsQuery, topQuery } from './rest-schemas.ts';
+import { Route } from './route.ts';
 
 /** The typed queries over reports. */
 @UseInterceptors(FairTurns)
@@ -18,46 +18,75 @@ export class MetricsController {
     private readonly results: TypedResults,
   ) {}
 
-  @Get('metrics')
-  async metrics(
-    @Req() request: TypedRequest,
-    @Query() query: unknown,
-    @ClientSignal() signal: AbortSignal,
-  ): Promise<z.output<typeof metricsResponse>> {
-    const { queries } = await this.views.begun(request.headers);
-    const checked = checkQuery(metricsQuery, query);
-    return this.results.serve(request, signal, (shared) => queries.metrics(checked, shared));
-  }
-
-  @Get('aggregate')
-  async aggregate(
-    @Req() request: TypedRequest,
-    @Query() query: unknown,
-    @ClientSignal() signal: AbortSignal,
-  ): Promise<z.output<typeof aggregateResponse>> {
-    const { queries } = await this.views.begun(request.headers);
-    const checked = checkQuery(aggregateQuery, query);
-    return this.results.serve(request, signal, (shared) => queries.aggregate(checked, shared));
-  }
-
-  @Get('top')
-  async top(
-    @Req() request: TypedRequest,
-    @Query() query: unknown,
-    @ClientSignal() signal: AbortSignal,
-  ): Promise<z.output<typeof topResponse>> {
-    const { queries } = await this.views.begun(request.headers);
-    const checked = checkQuery(topQuery, query);
-    return this.results.serve(request, signal, (shared) => queries.top(checked, shared));
-  }
-
-  @Get('latest')
+  @Route({
+    get: 'latest',
+    right: 'read',
+    id: 'getLatest',
+    summary: 'Returns the latest report of each host, now or at a past time',
+    query: latestQuery,
+    response: latestResponse,
+    batch: (queries, query, signal) => queries.latest(query, signal),
+  })
   async latest(
     @Headers() headers: IncomingHttpHeaders,
-    @Query() query: unknown,
+    @Query() query: z.output<typeof latestQuery>,
     @ClientSignal() signal: AbortSignal,
   ): Promise<z.output<typeof latestResponse>> {
     const { queries } = await this.views.begun(headers);
-    return queries.latest(checkQuery(latestQuery, query), signal);
+    return queries.latest(query, signal);
+  }
+
+  @Route({
+    get: 'metrics',
+    right: 'read',
+    id: 'getMetrics',
+    summary: "Returns one host's report at a time, or its reports in a range, oldest first",
+    query: metricsQuery,
+    response: metricsResponse,
+    batch: (queries, query, signal) => queries.metrics(query, signal),
+  })
+  async metrics(
+    @Req() request: TypedRequest,
+    @Query() query: z.output<typeof metricsQuery>,
+    @ClientSignal() signal: AbortSignal,
+  ): Promise<z.output<typeof metricsResponse>> {
+    const { queries } = await this.views.begun(request.headers);
+    return this.results.serve(request, signal, (shared) => queries.metrics(query, shared));
+  }
+
+  @Route({
+    get: 'aggregate',
+    right: 'read',
+    id: 'aggregateHosts',
+    summary: 'Aggregates one metric across hosts, with one value per step',
+    query: aggregateQuery,
+    response: aggregateResponse,
+    batch: (queries, query, signal) => queries.aggregate(query, signal),
+  })
+  async aggregate(
+    @Req() request: TypedRequest,
+    @Query() query: z.output<typeof aggregateQuery>,
+    @ClientSignal() signal: AbortSignal,
+  ): Promise<z.output<typeof aggregateResponse>> {
+    const { queries } = await this.views.begun(request.headers);
+    return this.results.serve(request, signal, (shared) => queries.aggregate(query, shared));
+  }
+
+  @Route({
+    get: 'top',
+    right: 'read',
+    id: 'topHosts',
+    summary: 'Ranks hosts by a metric or a PromQL expression',
+    query: topQuery,
+    response: topResponse,
+    batch: (queries, query, signal) => queries.top(query, signal),
+  })
+  async top(
+    @Req() request: TypedRequest,
+    @Query() query: z.output<typeof topQuery>,
+    @ClientSignal() signal: AbortSignal,
+  ): Promise<z.output<typeof topResponse>> {
+    const { queries } = await this.views.begun(request.headers);
+    return this.results.serve(request, signal, (shared) => queries.top(query, shared));
   }
 }

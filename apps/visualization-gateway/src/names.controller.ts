@@ -1,31 +1,45 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { Controller, Get, Headers, Query } from '@nestjs/common';
+import { Controller, Headers, Query } from '@nestjs/common';
 import type { z } from 'zod';
-import { checkQuery } from './check-query.ts';
 import { FleetViews } from './fleet-views.ts';
-import type { labelsResponse, metricNamesResponse } from './response-schemas.ts';
+import { labelsResponse, metricNamesResponse } from './response-schemas.ts';
 import { labelsQuery, metricNamesQuery } from './rest-schemas.ts';
+import { Route } from './route.ts';
 
 /** Lists metric names and host labels. */
 @Controller('api/v1')
 export class NamesController {
   constructor(private readonly views: FleetViews) {}
 
-  @Get('metric-names')
+  @Route({
+    get: 'metric-names',
+    right: 'read',
+    id: 'listMetricNames',
+    summary: 'Lists the metric names in the latest reports, in order and with pagination',
+    query: metricNamesQuery,
+    response: metricNamesResponse,
+  })
   async metrics(
     @Headers() headers: IncomingHttpHeaders,
-    @Query() query: unknown,
+    @Query() query: z.output<typeof metricNamesQuery>,
   ): Promise<z.output<typeof metricNamesResponse>> {
     const { names } = await this.views.begun(headers);
-    return names.metrics(checkQuery(metricNamesQuery, query));
+    return names.metrics(query);
   }
 
-  @Get('labels')
+  @Route({
+    get: 'labels',
+    right: 'read',
+    id: 'listLabels',
+    summary: 'Lists the names of host labels, in order and with pagination',
+    query: labelsQuery,
+    response: labelsResponse,
+  })
   async labels(
     @Headers() headers: IncomingHttpHeaders,
-    @Query() query: unknown,
+    @Query() query: z.output<typeof labelsQuery>,
   ): Promise<z.output<typeof labelsResponse>> {
     const { names } = await this.views.begun(headers);
-    return names.labels(checkQuery(labelsQuery, query));
+    return names.labels(query);
   }
 }

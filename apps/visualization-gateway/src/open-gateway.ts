@@ -180,7 +180,6 @@ function httpOptions(
     connectionsPerAddressMax: config.socketsPerAddressMax + CONNECTIONS_PER_ADDRESS_MAX,
     formPrefix: PROMETHEUS_ROOT,
     allowedOrigins: allowedOriginsOf(config),
-    queryParameters: { 'DELETE /api/v1/host': ['id'] },
     configure: (fastify) => {
       fastify.setReplySerializer(jsonText);
       useFormBodies(fastify);

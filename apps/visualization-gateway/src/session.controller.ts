@@ -1,10 +1,11 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { Body, Controller, Delete, Headers, HttpCode, Post, Res } from '@nestjs/common';
+import { Body, Controller, Headers, Res } from '@nestjs/common';
 import { Fault } from '@ringwatch/kernel';
 import { Clients, type Access } from '@ringwatch/service';
 import type { FastifyReply } from 'fastify';
-import { checkQuery } from './check-query.ts';
+import type { z } from 'zod';
 import { signInBody } from './rest-schemas.ts';
+import { Route } from './route.ts';
 import { BrowserSessions } from './sign-in/browser-sessions.ts';
 import { isSecureUrl } from './sign-in/sign-in-config.ts';
 
@@ -16,10 +17,17 @@ export class SessionController {
     private readonly sessions: BrowserSessions,
   ) {}
 
-  @Post()
-  @HttpCode(204)
-  signIn(@Body() body: unknown, @Res({ passthrough: true }) reply: FastifyReply): void {
-    const { token } = checkQuery(signInBody, body);
+  @Route({
+    post: '',
+    right: 'open',
+    id: 'signIn',
+    summary: 'Starts a session, and sets a cookie that replaces the token',
+    body: signInBody,
+  })
+  signIn(
+    @Body() { token }: z.output<typeof signInBody>,
+    @Res({ passthrough: true }) reply: FastifyReply,
+  ): void {
     if (!keepsCookies(reply.request.headers.origin))
       throw new Fault('failed_precondition', 'browsers keep a session cookie only over HTTPS; use https://', {
         reason: 'sign_in_needs_https',
@@ -27,8 +35,12 @@ export class SessionController {
     void reply.header('set-cookie', this.#access.signIn(token, this.clients.addressOf(reply.request.raw)));
   }
 
-  @Delete()
-  @HttpCode(204)
+  @Route({
+    delete: '',
+    right: 'open',
+    id: 'signOut',
+    summary: 'Ends the session and its live connections at every gateway',
+  })
   async signOut(
     @Headers() headers: IncomingHttpHeaders,
     @Res({ passthrough: true }) reply: FastifyReply,

@@ -1,28 +1,41 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { Controller, Get, Headers } from '@nestjs/common';
+import { Controller, Headers } from '@nestjs/common';
+import { ModulesContainer } from '@nestjs/core';
+import { OPENAPI_ROUTE, routesOfApp } from '@ringwatch/service/internal/routes';
 import type { z } from 'zod';
 import { FleetViews } from './fleet-views.ts';
 import { GatewayStatus } from './gateway-status.ts';
 import { Admission } from './live-adapter.ts';
 import { openApiDocument } from './openapi.ts';
-import type { statusResponse } from './response-schemas.ts';
+import { statusResponse } from './response-schemas.ts';
+import { Route } from './route.ts';
 
 /** The gateway's status and its OpenAPI document. */
 @Controller('api/v1')
 export class StatusController {
+  #document: object | undefined;
+
   constructor(
     private readonly views: FleetViews,
     private readonly status: GatewayStatus,
     private readonly admission: Admission,
+    private readonly modules: ModulesContainer,
   ) {}
 
-  @Get('status')
+  @Route({
+    get: 'status',
+    right: 'read',
+    id: 'getStatus',
+    summary: "Returns the gateway's state and the caller's rights",
+    response: statusResponse,
+  })
   async read(@Headers() headers: IncomingHttpHeaders): Promise<z.output<typeof statusResponse>> {
     return { ...this.status.read(await this.views.begun(headers)), ...this.admission.describe(headers) };
   }
 
-  @Get('openapi.json')
+  @Route(OPENAPI_ROUTE)
   openApi(): object {
-    return openApiDocument();
+    this.#document ??= openApiDocument(routesOfApp(this.modules));
+    return this.#document;
   }
 }

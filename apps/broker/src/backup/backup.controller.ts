@@ -1,10 +1,14 @@
-import { Body, Controller, Delete, Get, HttpCode, Inject, Post, Put, Query } from '@nestjs/common';
+import { Body, Controller, Inject, Query } from '@nestjs/common';
 import { ClusterRollups, partOf, Partitions } from '@ringwatch/cluster-node';
 import { Fault } from '@ringwatch/kernel';
 import { checkHostId, LIMITS_CEILING } from '@ringwatch/metrics';
 import { rollupRecordFromJson, rollupRecordToJson } from '@ringwatch/metrics/internal';
+import { Route } from '@ringwatch/service/internal/routes';
 import type { z } from 'zod';
 import {
+  backupAnswer,
+  restoreModeAnswer,
+  rollupsAnswer,
   rollupsBody,
   rollupsQuery,
   type BackupAnswer,
@@ -31,7 +35,13 @@ export class BackupController {
     @Inject(CONFIG_SYNC_FINDER) private readonly findConfigSync: ConfigSyncFinder,
   ) {}
 
-  @Get()
+  @Route({
+    get: '',
+    right: 'operate',
+    id: 'describeBackup',
+    summary: 'Returns retention, store kind and config-sync address',
+    response: backupAnswer,
+  })
   async describe(): Promise<BackupAnswer> {
     const { isShared, retention, hasSource: hasConfiguration } = this.settings;
     const configSync = await this.findConfigSync();
@@ -44,22 +54,40 @@ export class BackupController {
     };
   }
 
-  @Get('rollups')
-  async readRollups(@Query() query: unknown): Promise<RollupsAnswer> {
-    const { hostId, start } = parse(rollupsQuery, query);
+  @Route({
+    get: 'rollups',
+    right: 'operate',
+    id: 'getRollups',
+    summary: 'One page of the hourly rollups of a host, about 512 KiB',
+    query: rollupsQuery,
+    response: rollupsAnswer,
+    validate: validateHostRequest,
+  })
+  async readRollups(@Query() { hostId, start }: z.output<typeof rollupsQuery>): Promise<RollupsAnswer> {
     const { records, corruptDays, next } = await this.rollups.read(hostId, start);
     const encoded = records.map(rollupRecordToJson).map((one) => ({ ...one, schemas: [...one.schemas] }));
     return { records: encoded, corruptDays: [...corruptDays], next };
   }
 
-  @Post('rollups')
-  @HttpCode(204)
-  async mergeRollups(@Body() body: unknown): Promise<void> {
-    const { hostId, records } = parse(rollupsBody, body);
+  @Route({
+    post: 'rollups',
+    right: 'operate',
+    id: 'mergeRollups',
+    summary: "Adds hourly rollups to the stores of the host's partition; idempotent",
+    body: rollupsBody,
+    validate: validateHostRequest,
+  })
+  async mergeRollups(@Body() { hostId, records }: z.output<typeof rollupsBody>): Promise<void> {
     await this.rollups.merge(hostId, records.map(rollupRecordFromJson));
   }
 
-  @Put('restore-mode')
+  @Route({
+    put: 'restore-mode',
+    right: 'operate',
+    id: 'renewRestoreMode',
+    summary: "Lifts this broker's ingest limits for 60 s",
+    response: restoreModeAnswer,
+  })
   renewRestoreMode(): RestoreModeAnswer {
     this.restoreMode.renew();
     const { isShared, retention, documents, current } = this.settings;
@@ -74,22 +102,27 @@ export class BackupController {
     return { isShared, retention, isReady, documents };
   }
 
-  @Delete('restore-mode')
-  @HttpCode(204)
+  @Route({
+    delete: 'restore-mode',
+    right: 'operate',
+    id: 'endRestoreMode',
+    summary: 'Restores the ingest limits',
+  })
   endRestoreMode(): void {
     this.restoreMode.end();
   }
 }
 
 /** @throws {Fault} `invalid_argument`: `request_invalid`, `host_id_invalid`. */
-function parse<T extends { readonly hostId: string }>(schema: z.ZodType<T>, value: unknown): T {
+function validateHostRequest(schema: z.ZodType, value: unknown): unknown {
   const { data, error } = schema.safeParse(value);
   if (data === undefined) {
     const [issue] = error?.issues ?? [];
     const detail = `invalid request: ${issue?.path.join('.') || 'body'}: ${issue?.message.slice(0, 200)}`;
     throw new Fault('invalid_argument', detail, { reason: 'request_invalid' });
   }
-  const fault = checkHostId(data.hostId, LIMITS_CEILING);
+  const { hostId } = data as { readonly hostId: string };
+  const fault = checkHostId(hostId, LIMITS_CEILING);
   if (fault !== undefined) throw fault;
   return data;
 }

@@ -2,23 +2,11 @@ import { Module, type DynamicModule } from '@nestjs/common';
 import { ClusterRollups, Snapshots } from '@ringwatch/cluster-node';
 import type { Clock } from '@ringwatch/kernel';
 import type { ServiceProcess } from '@ringwatch/service';
-import type { RouteRights } from '@ringwatch/service/nest';
 import type { SettingsHolder } from '../settings.ts';
 import { BackupPeerController } from './backup-peer.controller.ts';
 import { BackupController, CONFIG_SYNC_FINDER, type ConfigSyncFinder } from './backup.controller.ts';
 import { RestoreMode } from './restore-mode.ts';
 import { SnapshotsController } from './snapshots.controller.ts';
-
-/** The right that each route of this module requires. */
-export const BACKUP_RIGHTS: RouteRights = {
-  'POST /api/v1/snapshots': 'operate',
-  'GET /api/v1/snapshots/:name': 'operate',
-  'GET /api/v1/backup': 'operate',
-  'GET /api/v1/backup/rollups': 'operate',
-  'POST /api/v1/backup/rollups': 'operate',
-  'PUT /api/v1/backup/restore-mode': 'operate',
-  'DELETE /api/v1/backup/restore-mode': 'operate',
-};
 
 export interface BackupParts {
   readonly process: Pick<ServiceProcess, 'lifecycle' | 'logger'>;

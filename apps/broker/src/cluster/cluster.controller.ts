@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { Controller, Delete, Get, Headers, HttpCode, Inject, Param, Post, Put, Query } from '@nestjs/common';
+import { Controller, Headers, Inject, Param, Query } from '@nestjs/common';
 import {
   CLUSTER_VERSION,
   withPreferredLeader,
@@ -12,6 +12,10 @@ import type { Cluster } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import type { DeletedHost } from '@ringwatch/partition';
 import { Clients } from '@ringwatch/service';
+import { Route } from '@ringwatch/service/internal/routes';
+import { z } from 'zod';
+import { changesAnswer, clusterAnswer, planAnswer } from '../rest-schemas.ts';
+import { clusterQuery, joinQuery, leaveQuery, weightPath } from './cluster-schemas.ts';
 import { ClusterView } from './cluster-view.ts';
 
 /** Three missed heartbeats: brokers exchange one per second. */
@@ -32,14 +36,31 @@ export class ClusterController {
     private readonly clients: Clients,
   ) {}
 
-  @Get()
+  @Route({
+    get: '',
+    // The response counts all hosts.
+    right: 'read:*',
+    id: 'getCluster',
+    summary: 'Lists the brokers and partitions',
+    query: clusterQuery,
+    response: clusterAnswer,
+    validate: 'in-handler',
+  })
   async read(@Query('consistent') consistent?: string, @Query('load') withLoad?: string): Promise<Cluster> {
     const load = withLoad === 'true' ? await this.loads.read() : undefined;
     return { ...(consistent === 'true' ? await this.view.readConsistent() : this.view.read()), load };
   }
 
   /** Plans the join of a broker, which has the id `new` in the response. */
-  @Get('join')
+  @Route({
+    get: 'join',
+    right: 'operate',
+    id: 'planJoin',
+    summary: 'Previews the moves if a broker joins; its id is "new"',
+    query: joinQuery,
+    response: planAnswer,
+    validate: 'in-handler',
+  })
   planJoin(@Query('zone') zone: unknown = '', @Query('weight') weight: unknown = '1'): Promise<SizedPlan> {
     if (typeof zone !== 'string' || zone.length > ZONE_CHARS_MAX) {
       const detail = `cannot plan a join: zone must be one name of at most ${ZONE_CHARS_MAX} characters`;
@@ -51,13 +72,25 @@ export class ClusterController {
   }
 
   /** Lists the changes that clients requested, newest first. */
-  @Get('changes')
+  @Route({
+    get: 'changes',
+    right: 'operate',
+    id: 'listChanges',
+    summary: 'Lists the changes that authenticated clients requested, newest first',
+    response: changesAnswer,
+  })
   async changes(): Promise<readonly (NamedChange | DeletedHost)[]> {
     const deletions = (await this.view.readDeletions()).map((one) => ({ kind: 'delete-host', ...one }));
     return [...this.control.state.changes, ...deletions].sort((a, b) => b.timeMs - a.timeMs);
   }
 
-  @Get('members/:id/leave')
+  @Route({
+    get: 'members/:id/leave',
+    right: 'operate',
+    id: 'planLeave',
+    summary: 'Previews the moves if a broker leaves',
+    response: planAnswer,
+  })
   planLeave(@Param('id') id: string): Promise<SizedPlan> {
     return this.#plan({ kind: 'state', id, state: 'leaving' });
   }
@@ -66,8 +99,14 @@ export class ClusterController {
    * Reassigns a member's partitions and then removes it. This also works for a permanently lost broker.
    * `force` gives up the history that only this broker holds.
    */
-  @Post('members/:id/leave')
-  @HttpCode(204)
+  @Route({
+    post: 'members/:id/leave',
+    right: 'operate',
+    id: 'leave',
+    summary: "Reassigns a broker's partitions, then removes it",
+    query: leaveQuery,
+    validate: 'in-handler',
+  })
   async leave(
     @Headers() headers: IncomingHttpHeaders,
     @Param('id') id: string,
@@ -79,14 +118,28 @@ export class ClusterController {
     await this.#change(headers, { kind: 'state', id, state: 'leaving', ...(isForced && { force: true }) });
   }
 
-  @Get('members/:id/weight/:weight')
+  @Route({
+    get: 'members/:id/weight/:weight',
+    right: 'operate',
+    id: 'planWeight',
+    summary: 'Previews the moves for a new weight',
+    params: weightPath,
+    response: planAnswer,
+    validate: 'in-handler',
+  })
   planWeight(@Param('id') id: string, @Param('weight') weight: string): Promise<SizedPlan> {
     return this.#plan({ kind: 'weight', id, weight: numberIn(weight) });
   }
 
   /** Sets a member's relative share of partitions. With weight 0 it is a voter of none. */
-  @Put('members/:id/weight/:weight')
-  @HttpCode(204)
+  @Route({
+    put: 'members/:id/weight/:weight',
+    right: 'operate',
+    id: 'setWeight',
+    summary: "Sets a broker's relative share of partitions",
+    params: weightPath,
+    validate: 'in-handler',
+  })
   weigh(
     @Headers() headers: IncomingHttpHeaders,
     @Param('id') id: string,
@@ -96,21 +149,35 @@ export class ClusterController {
   }
 
   /** A broker in maintenance leads no partition, but keeps replicating. */
-  @Put('members/:id/maintenance')
-  @HttpCode(204)
+  @Route({
+    put: 'members/:id/maintenance',
+    right: 'operate',
+    id: 'beginMaintenance',
+    summary: 'Moves all leadership off a broker',
+  })
   beginMaintenance(@Headers() headers: IncomingHttpHeaders, @Param('id') id: string): Promise<void> {
     return this.#change(headers, { kind: 'maintenance', id, isOn: true });
   }
 
-  @Delete('members/:id/maintenance')
-  @HttpCode(204)
+  @Route({
+    delete: 'members/:id/maintenance',
+    right: 'operate',
+    id: 'endMaintenance',
+    summary: 'Lets a broker lead again',
+  })
   endMaintenance(@Headers() headers: IncomingHttpHeaders, @Param('id') id: string): Promise<void> {
     return this.#change(headers, { kind: 'maintenance', id, isOn: false });
   }
 
   /** Transfers a partition's leadership. The broker must be a voter of the partition. */
-  @Put('partitions/:partition/leader/:id')
-  @HttpCode(204)
+  @Route({
+    put: 'partitions/:partition/leader/:id',
+    right: 'operate',
+    id: 'setLeader',
+    summary: "Transfers a partition's leadership to one of its voters",
+    params: z.object({ partition: z.number().int(), id: z.string() }),
+    validate: 'in-handler',
+  })
   async lead(
     @Headers() headers: IncomingHttpHeaders,
     @Param('partition') partition: string,
@@ -121,21 +188,25 @@ export class ClusterController {
   }
 
   /** Pauses partition moves until they are resumed. */
-  @Put('moves/paused')
-  @HttpCode(204)
+  @Route({ put: 'moves/paused', right: 'operate', id: 'pauseMoves', summary: 'Pauses partition moves' })
   pauseMoves(@Headers() headers: IncomingHttpHeaders): Promise<void> {
     return this.#change(headers, { kind: 'moves', arePaused: true });
   }
 
-  @Delete('moves/paused')
-  @HttpCode(204)
+  @Route({ delete: 'moves/paused', right: 'operate', id: 'resumeMoves', summary: 'Resumes partition moves' })
   resumeMoves(@Headers() headers: IncomingHttpHeaders): Promise<void> {
     return this.#change(headers, { kind: 'moves', arePaused: false });
   }
 
   /** Sets the rate limit for copying history between brokers. */
-  @Put('moves/rate/:bytesPerSecond')
-  @HttpCode(204)
+  @Route({
+    put: 'moves/rate/:bytesPerSecond',
+    right: 'operate',
+    id: 'setCopyRate',
+    summary: 'Sets the rate limit for copying history between brokers; 0 means no limit',
+    params: z.object({ bytesPerSecond: z.number().min(0) }),
+    validate: 'in-handler',
+  })
   limitCopying(
     @Headers() headers: IncomingHttpHeaders,
     @Param('bytesPerSecond') bytesPerSecond: string,
@@ -144,8 +215,14 @@ export class ClusterController {
   }
 
   /** Raises the cluster version after all brokers are upgraded. Older releases can then no longer join. */
-  @Put('version/:version')
-  @HttpCode(204)
+  @Route({
+    put: 'version/:version',
+    right: 'operate',
+    id: 'setVersion',
+    summary: 'Raises the cluster version after all brokers are upgraded',
+    params: z.object({ version: z.number().int() }),
+    validate: 'in-handler',
+  })
   raiseVersion(@Headers() headers: IncomingHttpHeaders, @Param('version') version: string): Promise<void> {
     return this.#change(headers, { kind: 'version', version: numberIn(version) });
   }

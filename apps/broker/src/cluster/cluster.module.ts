@@ -7,23 +7,9 @@ import { LoadController } from './load.controller.ts';
 import { PeerController } from './peer.controller.ts';
 import { RecoveryController, RecoveryPeerController } from './recovery.controller.ts';
 
-/** The right that each route of this module requires. */
+/** The right that each gRPC method of this module requires. */
 export const CLUSTER_RIGHTS: RouteRights = {
-  // The response counts all hosts.
-  'GET /api/v1/cluster': 'read:*',
-  'GET /api/v1/cluster/*': 'operate',
-  'POST /api/v1/cluster/*': 'operate',
-  'PUT /api/v1/cluster/*': 'operate',
-  'DELETE /api/v1/cluster/*': 'operate',
-  'GET /api/v1/recovery': 'operate',
-  'POST /api/v1/recovery': 'operate',
   'CALL /ringwatch.v1.PeerService/*': 'member',
-};
-
-/** The query parameters of mutating routes. Administrative routes reject all other parameters. */
-export const QUERY_PARAMETERS = {
-  'POST /api/v1/cluster/members/:id/leave': ['force'],
-  'POST /api/v1/recovery': ['restartEmpty'],
 };
 
 export interface ClusterModuleParts {

@@ -15,11 +15,8 @@ import { RoutingController } from './routing.controller.ts';
 import { sampleCounter } from './sample-metrics.ts';
 import { SelfReportController } from './self-report.controller.ts';
 
-/** The right that each route of this module requires. */
+/** The right that each gRPC method of this module requires. */
 export const INGEST_RIGHTS: RouteRights = {
-  'POST /api/v1/reports': 'report',
-  'POST /api/v1/write': 'report',
-  'POST /otlp/v1/metrics': 'report',
   'CALL /opentelemetry.proto.collector.metrics.v1.MetricsService/Export': 'report',
   'CALL /ringwatch.v1.IngestService/*': 'report',
   'CALL /ringwatch.v1.RoutingService/*': 'report',

@@ -1,4 +1,4 @@
-import { Body, Controller, HttpCode, Post, Req, Res } from '@nestjs/common';
+import { Body, Controller, Req, Res } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 import type { Metadata, ServerUnaryCall } from '@grpc/grpc-js';
 import { FairIngest, type Reporter } from '@ringwatch/ingest';
@@ -11,7 +11,9 @@ import {
   type ExportRequest,
   type ExportResponse,
 } from '@ringwatch/otlp';
+import { Route } from '@ringwatch/service/internal/routes';
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import { z } from 'zod';
 import { BinaryBody } from './binary-body.ts';
 import { inflate } from './json-body.ts';
 import { Reporters } from './reporters.ts';
@@ -24,8 +26,14 @@ export class OtlpController {
     private readonly reporters: Reporters,
   ) {}
 
-  @Post()
-  @HttpCode(200)
+  @Route({
+    post: '',
+    right: 'report',
+    id: 'exportOtlp',
+    summary: 'Stores samples: OTLP metrics, optionally with gzip',
+    accepts: { 'application/x-protobuf': {}, 'application/json': {} },
+    response: z.looseObject({}),
+  })
   @BinaryBody(OTLP_LIMITS.bodyBytesMax)
   async post(
     @Body() body: Buffer,

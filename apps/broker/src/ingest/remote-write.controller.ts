@@ -1,4 +1,4 @@
-import { Body, Controller, HttpCode, Post, Req, Res } from '@nestjs/common';
+import { Body, Controller, Req, Res } from '@nestjs/common';
 import { FairIngest } from '@ringwatch/ingest';
 import { systemClock } from '@ringwatch/kernel/system';
 import {
@@ -8,6 +8,7 @@ import {
   writeVersionOf,
   writtenHeaders,
 } from '@ringwatch/remote-write';
+import { Route } from '@ringwatch/service/internal/routes';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { BinaryBody } from './binary-body.ts';
 import { Reporters } from './reporters.ts';
@@ -23,8 +24,13 @@ export class RemoteWriteController {
     private readonly reporters: Reporters,
   ) {}
 
-  @Post()
-  @HttpCode(204)
+  @Route({
+    post: '',
+    right: 'report',
+    id: 'remoteWrite',
+    summary: 'Stores samples: Prometheus remote_write 1.0 or 2.0, with snappy',
+    accepts: { 'application/x-protobuf': {} },
+  })
   @BinaryBody(WRITE_BODY_BYTES_MAX)
   async post(
     @Body() body: Buffer,

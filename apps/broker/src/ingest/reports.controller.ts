@@ -1,8 +1,9 @@
-import { Body, Controller, HttpCode, Post, Req } from '@nestjs/common';
+import { Body, Controller, Req } from '@nestjs/common';
 import { FairIngest, type IngestResult } from '@ringwatch/ingest';
+import { Route } from '@ringwatch/service/internal/routes';
 import type { FastifyRequest } from 'fastify';
 import { Reporters } from './reporters.ts';
-import type { ReportsAnswer } from '../rest-schemas.ts';
+import { report, reportsAnswer, reportsBody, type ReportsAnswer } from '../rest-schemas.ts';
 
 /** Accepts one report or an array of reports as JSON, optionally compressed with gzip. */
 @Controller('api/v1/reports')
@@ -12,8 +13,16 @@ export class ReportsController {
     private readonly reporters: Reporters,
   ) {}
 
-  @Post()
-  @HttpCode(200)
+  @Route({
+    post: '',
+    right: 'report',
+    id: 'postReports',
+    summary: 'Stores one or more reports',
+    body: reportsBody,
+    accepts: { 'application/x-ndjson': { schema: report } },
+    response: reportsAnswer,
+    validate: 'in-handler',
+  })
   async post(@Body() body: unknown, @Req() { raw }: FastifyRequest): Promise<ReportsAnswer> {
     return answerOf(await this.ingest.storeJson(body, this.reporters.of(raw)));
   }

@@ -9,11 +9,8 @@ import { QueryController } from './query.controller.ts';
 import { ReadPath } from './read-path.ts';
 import { StreamController } from './stream.controller.ts';
 
-/** The right that each route of this module requires. */
+/** The right that each gRPC method of this module requires. */
 export const QUERY_RIGHTS: RouteRights = {
-  'GET /api/v1/hosts/:hostId/refused': 'read',
-  'GET /api/v1/hosts/:hostId/storage': 'operate',
-  'DELETE /api/v1/hosts/:hostId': 'operate',
   // Clients that are restricted to a subset of hosts must query a gateway.
   'CALL /ringwatch.v1.MonitorService/*': 'read:*',
   'CALL /ringwatch.v1.MonitorService/DeleteHost': 'operate',

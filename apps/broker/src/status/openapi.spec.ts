@@ -1,3 +1,4 @@
+import { routesOfControllers } from '@ringwatch/service/internal/routes';
 import 'reflect-metadata';
 import { DEFAULT_LIMITS, JsonReportDecoder, SchemaTable } from '@ringwatch/metrics';
 import { Fault } from '@ringwatch/kernel';
@@ -29,7 +30,9 @@ const VERBS = ['get', 'post', 'put', 'delete'];
 
 test('the document lists every route', () => {
   const routes = CONTROLLERS.flatMap(routesOf);
-  const { paths } = openApiDocument() as { readonly paths: Readonly<Record<string, object>> };
+  const { paths } = openApiDocument(routesOfControllers(CONTROLLERS)) as {
+    readonly paths: Readonly<Record<string, object>>;
+  };
   const documented = Object.entries(paths).flatMap(([path, item]) =>
     Object.keys(item).map((verb) => `${verb} ${path}`),
   );
@@ -54,7 +57,7 @@ function routesOf(controller: { readonly prototype: object }): string[] {
     const handler = Reflect.get(prototype, name) as object;
     const method = Reflect.getMetadata('method', handler) as number | undefined;
     if (method === undefined) return [];
-    const path = Reflect.getMetadata('path', handler) as string;
+    const path = (Reflect.getMetadata('path', handler) as string[])[0];
     const whole = `/${base}/${path}`
       .replace(/\/+$/, '')
       .replaceAll(/:(\w+)/g, '{$1}')

@@ -1,5 +1,6 @@
-import { Controller, Get, Header, Inject } from '@nestjs/common';
+import { Controller, Header, Inject } from '@nestjs/common';
 import { Readiness } from '@ringwatch/service';
+import { Route } from '@ringwatch/service/internal/routes';
 import { ClusterView } from '../cluster/cluster-view.ts';
 import { statusPage } from './status-page.ts';
 
@@ -11,7 +12,15 @@ export class StatusPageController {
     @Inject(Readiness) private readonly readiness: Readiness,
   ) {}
 
-  @Get()
+  @Route({
+    get: '',
+    // The response counts all hosts.
+    right: 'read:*',
+    id: 'getStatusPage',
+    summary: 'Returns the status page',
+    status: 200,
+    variants: () => [],
+  })
   @Header('content-type', 'text/html; charset=utf-8')
   read(): string {
     return statusPage(this.view.self, this.view.read(), this.readiness.report().checks);

@@ -1,21 +1,36 @@
-import { Controller, Get } from '@nestjs/common';
+import { Controller } from '@nestjs/common';
+import { ModulesContainer } from '@nestjs/core';
+import { OPENAPI_ROUTE, Route, routesOfApp } from '@ringwatch/service/internal/routes';
 import { BrokerStatus } from './broker-status.ts';
-import type { StatusAnswer } from '../rest-schemas.ts';
+import { statusAnswer, type StatusAnswer } from '../rest-schemas.ts';
 
 /** Serves the broker's status and its OpenAPI document. */
 @Controller('api/v1')
 export class StatusController {
-  constructor(private readonly status: BrokerStatus) {}
+  #document: object | undefined;
 
-  @Get('status')
+  constructor(
+    private readonly status: BrokerStatus,
+    private readonly modules: ModulesContainer,
+  ) {}
+
+  @Route({
+    get: 'status',
+    // The response counts all hosts.
+    right: 'read:*',
+    id: 'getStatus',
+    summary: 'Returns log, store and settings status',
+    response: statusAnswer,
+  })
   read(): StatusAnswer {
     return this.status.read();
   }
 
   /** The module is loaded on demand, to save memory in an idle broker. */
-  @Get('openapi.json')
+  @Route(OPENAPI_ROUTE)
   async openApi(): Promise<object> {
     const { openApiDocument } = await import('./openapi.ts');
-    return openApiDocument();
+    this.#document ??= openApiDocument(routesOfApp(this.modules));
+    return this.#document;
   }
 }

@@ -4,7 +4,6 @@ import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import { checkQuery } from '../check-query.ts';
 import { problem } from '../response-schemas.ts';
-import { BATCH_KINDS } from './batch-kinds.ts';
 
 export const BATCH_PATH = '/api/v1/batch';
 const BODY_BYTES_MAX = 1024 * 1024;
@@ -17,21 +16,25 @@ const id = z
   .meta({ description: 'Any text, which the result repeats' });
 const value = z.union([z.string(), z.number(), z.boolean()]);
 
-export const batchedQuery = z.strictObject({
-  id,
-  kind: z.enum(BATCH_KINDS).meta({ description: 'The last segment of the path of the equivalent GET route' }),
-  params: z
-    .record(
-      z.string(),
-      z.union([value, z.array(value)], { error: 'expected a string, a number, a boolean or a list of them' }),
-    )
-    .default({})
-    .meta({ description: 'The parameters of that route. A list stands for a repeated parameter' }),
-});
+export const batchedQueryOf = (kinds: readonly string[]) =>
+  z.strictObject({
+    id,
+    kind: z.enum(kinds).meta({ description: 'The last segment of the path of the equivalent GET route' }),
+    params: z
+      .record(
+        z.string(),
+        z.union([value, z.array(value)], {
+          error: 'expected a string, a number, a boolean or a list of them',
+        }),
+      )
+      .default({})
+      .meta({ description: 'The parameters of that route. A list stands for a repeated parameter' }),
+  });
 
-export const batchBody = z
-  .strictObject({ queries: z.array(batchedQuery).min(1).max(BATCH_QUERIES_MAX) })
-  .meta({ id: 'Batch' });
+export const batchBodyOf = (kinds: readonly string[]) =>
+  z
+    .strictObject({ queries: z.array(batchedQueryOf(kinds)).min(1).max(BATCH_QUERIES_MAX) })
+    .meta({ id: 'Batch' });
 
 export const batchResponse = z
   .object({

@@ -1,19 +1,22 @@
 import type { IncomingMessage } from 'node:http';
-import { Controller, HttpCode, Post, Req, Res } from '@nestjs/common';
+import { Controller, Req, Res } from '@nestjs/common';
+import { ModulesContainer } from '@nestjs/core';
 import { HostScope } from '@ringwatch/access';
 import { BATCH_CONCURRENCY, runBatch, type Sized } from '@ringwatch/broker-client/internal';
-import { Fault, toFault } from '@ringwatch/kernel';
+import { assert, Fault, toFault } from '@ringwatch/kernel';
 import { Clients } from '@ringwatch/service';
+import { routesOfApp } from '@ringwatch/service/internal/routes';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { checkQuery } from '../check-query.ts';
 import { ClientSignal } from '../client-signal.ts';
 import { QueryAdmission } from '../query-admission.ts';
 import { FleetViews } from '../fleet-views.ts';
 import { PrometheusApi } from '../prometheus/prometheus-api.ts';
+import { Route } from '../route.ts';
 import type { ResponseWriter } from '../stream/response-writer.ts';
 import { Streaming } from '../stream/streaming.ts';
-import { prepareQuery, type RunQuery } from './batch-kinds.ts';
-import { BATCH_PATH, batchedQuery, idOf, queriesOf } from './batch-schemas.ts';
+import { batchKindsOf, prepareQuery, type Prepare, type RunQuery } from './batch-query.ts';
+import { BATCH_PATH, batchBodyOf, batchedQueryOf, batchResponse, idOf, queriesOf } from './batch-schemas.ts';
 
 interface Result extends Sized {
   readonly pieces: readonly Buffer[];
@@ -22,16 +25,29 @@ interface Result extends Sized {
 /** Runs a batch of queries. Each query is authorized and admitted as if it were a request of its own. */
 @Controller()
 export class BatchController {
+  readonly #kinds: ReadonlyMap<string, Prepare>;
+  readonly #querySchema: ReturnType<typeof batchedQueryOf>;
+
   constructor(
     private readonly streaming: Streaming,
     private readonly views: FleetViews,
     private readonly prometheus: PrometheusApi,
     private readonly admission: QueryAdmission,
     private readonly clients: Clients,
-  ) {}
+    modules: ModulesContainer,
+  ) {
+    this.#kinds = batchKindsOf(routesOfApp(modules));
+    this.#querySchema = batchedQueryOf([...this.#kinds.keys()]);
+  }
 
-  @Post(BATCH_PATH)
-  @HttpCode(200)
+  @Route({
+    post: BATCH_PATH,
+    right: 'read',
+    id: 'batchQuery',
+    summary: 'Runs up to 50 queries, and returns the result or the error of each',
+    response: batchResponse,
+    variants: (routes) => [{ body: batchBodyOf([...batchKindsOf(routes).keys()]) }],
+  })
   async batch(
     @Req() { raw, body }: FastifyRequest,
     @Res() reply: FastifyReply,
@@ -41,7 +57,7 @@ export class BatchController {
     const queries = queriesOf(body);
     // `now` is the same time in all queries of a batch.
     const nowMs = clock.nowMs();
-    const prepared = queries.map((query) => prepare(query, nowMs));
+    const prepared = queries.map((query) => this.#prepare(query, nowMs));
     // A batch must not exceed the role's limit through its own concurrency.
     const roleLimit = this.clients.identify(raw.headers)?.limits.queries ?? Infinity;
     const concurrency = Math.max(1, Math.min(BATCH_CONCURRENCY, roleLimit));
@@ -53,6 +69,17 @@ export class BatchController {
       const writer = this.streaming.begin(reply, 'application/json; charset=utf-8');
       await this.#write(writer, queries.map(idOf), outcomes).finally(stopTimer);
     });
+  }
+
+  #prepare(query: unknown, nowMs: number): RunQuery | Fault {
+    try {
+      const { kind, params } = checkQuery(this.#querySchema, query);
+      const prepare = this.#kinds.get(kind);
+      assert(prepare !== undefined, 'the schema accepts only known kinds');
+      return prepareQuery(prepare, params, nowMs);
+    } catch (error) {
+      return toFault(error);
+    }
   }
 
   async #run(request: IncomingMessage, query: RunQuery | Fault, signal: AbortSignal): Promise<Result> {
@@ -86,15 +113,6 @@ export class BatchController {
     }
     await writer.write(']}');
     await writer.end();
-  }
-}
-
-function prepare(query: unknown, nowMs: number): RunQuery | Fault {
-  try {
-    const { kind, params } = checkQuery(batchedQuery, query);
-    return prepareQuery(kind, params, nowMs);
-  } catch (error) {
-    return toFault(error);
   }
 }
 

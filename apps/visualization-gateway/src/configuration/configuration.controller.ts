@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { Controller, Get, Header, Headers, Param, Query } from '@nestjs/common';
+import { Controller, Header, Headers, Param, Query } from '@nestjs/common';
 import { ALL_FAMILIES } from '@ringwatch/config-store';
 import { checkKey, familyOfId, pageOfDocuments } from '@ringwatch/config-store/internal';
 import { Fault } from '@ringwatch/kernel';
@@ -7,6 +7,7 @@ import { Clients } from '@ringwatch/service';
 import type { z } from 'zod';
 import { checkQuery } from '../check-query.ts';
 import { ClientSignal } from '../client-signal.ts';
+import { Route } from '../route.ts';
 import { ConfigSyncApi } from './config-sync-api.ts';
 import * as schemas from './configuration-schemas.ts';
 
@@ -21,7 +22,13 @@ export class ConfigurationController {
     private readonly clients: Clients,
   ) {}
 
-  @Get()
+  @Route({
+    get: '',
+    right: 'configure',
+    id: 'getConfiguration',
+    summary: 'The configuration stores, their drift, and the state of each broker and gateway',
+    response: schemas.overviewResponse,
+  })
   @Header('cache-control', 'no-store')
   async overview(
     @Headers() headers: IncomingHttpHeaders,
@@ -45,7 +52,16 @@ export class ConfigurationController {
     };
   }
 
-  @Get(':family')
+  @Route({
+    get: ':family',
+    right: 'configure',
+    id: 'listConfigurationDocuments',
+    summary: 'One page of the documents of a family, by key',
+    query: schemas.documentsQuery,
+    response: schemas.documentsResponse,
+    // The right to the family is checked first.
+    validate: 'in-handler',
+  })
   @Header('cache-control', 'no-store')
   async documents(
     @Param('family') name: string,
@@ -60,7 +76,13 @@ export class ConfigurationController {
     return { ...pageOfDocuments(listing.documents, { ...wanted, size: schemas.PAGE_DOCUMENTS }), unreadable };
   }
 
-  @Get(':family/:key/history')
+  @Route({
+    get: ':family/:key/history',
+    right: 'configure',
+    id: 'getConfigurationHistory',
+    summary: 'The versions of a document, newest first',
+    response: schemas.historyResponse,
+  })
   @Header('cache-control', 'no-store')
   history(
     @Param('family') name: string,

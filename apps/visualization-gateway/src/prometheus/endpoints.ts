@@ -33,6 +33,8 @@ export type Endpoint = {
   readonly summary: string;
   readonly required?: readonly ParameterName[];
   readonly optional?: readonly ParameterName[];
+  /** True if a batch may contain this query. */
+  readonly batch?: boolean;
 } & (
   | {
       /** Builds the broker request. `name` is the path parameter, if the endpoint has one. */
@@ -55,6 +57,7 @@ export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
     summary: 'Evaluates a PromQL expression at one time',
     required: ['query'],
     optional: ['time', ...EVALUATION],
+    batch: true,
     request: (given) => ({ ...evaluation(given), kind: 'query', endMs: given.timeMs('time') ?? Date.now() }),
   },
   query_range: {
@@ -62,6 +65,7 @@ export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
     summary: 'Evaluates a PromQL expression at each step of a range',
     required: ['query', 'start', 'end', 'step'],
     optional: EVALUATION,
+    batch: true,
     request: (given) => ({ ...evaluation(given), ...steps(given), kind: 'query_range' }),
   },
   series: {

@@ -1,11 +1,13 @@
 import { Readable } from 'node:stream';
-import { Controller, Get, HttpCode, Post, Req, Res, UseInterceptors } from '@nestjs/common';
+import { Controller, Req, Res, UseInterceptors } from '@nestjs/common';
 import { HostScope } from '@ringwatch/access';
 import { assert } from '@ringwatch/kernel';
 import { Clients } from '@ringwatch/service';
+import { Route } from '@ringwatch/service/internal/routes';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { ClientSignal } from '../client-signal.ts';
 import { FairTurns } from '../fair-turns.ts';
+import { endpointRoutes } from './endpoint-routes.ts';
 import { API_PREFIX, ENDPOINTS } from './endpoints.ts';
 import { JSON_TYPE } from './error-envelope.ts';
 import { Parameters } from './parameters.ts';
@@ -13,7 +15,6 @@ import { PrometheusApi } from './prometheus-api.ts';
 
 type Request = FastifyRequest<{ Params: { readonly name?: string }; Body: string | undefined }>;
 
-const PATHS = Object.keys(ENDPOINTS);
 /** A smaller body is copied into one buffer, which is faster than a stream. */
 const STREAMED_BYTES_MIN = 256 * 1024;
 
@@ -26,7 +27,7 @@ export class PrometheusController {
     private readonly clients: Clients,
   ) {}
 
-  @Get(PATHS)
+  @Route(...endpointRoutes('get'))
   async get(
     @Req() request: Request,
     @Res() reply: FastifyReply,
@@ -50,8 +51,7 @@ export class PrometheusController {
       .send(bytes < STREAMED_BYTES_MIN ? Buffer.concat(body) : Readable.from(body));
   }
 
-  @Post(PATHS)
-  @HttpCode(200)
+  @Route(...endpointRoutes('post'))
   post(
     @Req() request: Request,
     @Res() reply: FastifyReply,

@@ -1,7 +1,8 @@
-import { Controller, Get, Header, HttpCode, Post, Req } from '@nestjs/common';
+import { Controller, Header, Req } from '@nestjs/common';
 import type { FastifyRequest } from 'fastify';
 import type { z } from 'zod';
-import type { capabilitiesResponse, ticketResponse } from './quic-schemas.ts';
+import { Route } from '../route.ts';
+import { capabilitiesResponse, ticketResponse } from './quic-schemas.ts';
 import { QuicTransport } from './quic-transport.ts';
 
 /** Lists the transports for live updates, and issues the tickets that open QUIC sessions. */
@@ -9,7 +10,13 @@ import { QuicTransport } from './quic-transport.ts';
 export class TransportsController {
   constructor(private readonly quic: QuicTransport) {}
 
-  @Get('capabilities')
+  @Route({
+    get: 'capabilities',
+    right: 'read',
+    id: 'getLiveCapabilities',
+    summary: 'Lists the transports for live updates, with the reason if one is unavailable',
+    response: capabilitiesResponse,
+  })
   capabilities(): z.output<typeof capabilitiesResponse> {
     const reason = this.quic.unavailable;
     return {
@@ -20,8 +27,13 @@ export class TransportsController {
     };
   }
 
-  @Post('tickets')
-  @HttpCode(200)
+  @Route({
+    post: 'tickets',
+    right: 'read',
+    id: 'createLiveTicket',
+    summary: 'Issues a one-use ticket that opens a WebTransport session',
+    response: ticketResponse,
+  })
   @Header('cache-control', 'no-store')
   issueTicket(@Req() request: FastifyRequest): z.output<typeof ticketResponse> {
     return this.quic.issueTicket(request.raw);

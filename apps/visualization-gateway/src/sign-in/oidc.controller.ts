@@ -1,10 +1,11 @@
-import { Controller, Get, Header, Headers, Res } from '@nestjs/common';
+import { Controller, Header, Headers, Res } from '@nestjs/common';
 import { Clients } from '@ringwatch/service';
 import type { FastifyReply } from 'fastify';
-import type { z } from 'zod';
+import { z } from 'zod';
+import { Route } from '../route.ts';
 import { BrowserSessions } from './browser-sessions.ts';
 import { OIDC_PATH, type Redirect } from './oidc-sign-in.ts';
-import type { oidcResponse } from './openapi-paths.ts';
+import { oidcResponse, returnPath } from './oidc-schemas.ts';
 
 const SEE_OTHER = 303;
 /** The dashboard, relative to `start` and `callback`. Without an issuer, it offers the token form. */
@@ -18,18 +19,43 @@ export class OidcController {
     private readonly clients: Clients,
   ) {}
 
-  @Get()
+  @Route({
+    get: '',
+    right: 'open',
+    id: 'getOidcSignIn',
+    summary: 'Returns whether sign-in through an OIDC issuer is available',
+    response: oidcResponse,
+    failure: null,
+  })
   @Header('cache-control', 'no-store')
   describe(@Headers('cookie') cookies: string | undefined): z.output<typeof oidcResponse> {
     return this.sessions.oidc?.describe(cookies) ?? { url: null, error: null };
   }
 
-  @Get('start')
+  @Route({
+    get: 'start',
+    right: 'open',
+    id: 'startOidcSignIn',
+    summary: 'Starts a sign-in by authorization code with PKCE',
+    query: z.object({ return: returnPath }),
+    status: SEE_OTHER,
+    success: { description: 'To the issuer, or after a failure to the dashboard' },
+    failure: null,
+    validate: 'in-handler',
+  })
   async start(@Res() reply: FastifyReply): Promise<void> {
     redirect(reply, await this.sessions.oidc?.start(queryOf(reply).get('return') ?? '/'));
   }
 
-  @Get('callback')
+  @Route({
+    get: 'callback',
+    right: 'open',
+    id: 'finishOidcSignIn',
+    summary: "Receives the issuer's redirect and sets the session cookie",
+    status: SEE_OTHER,
+    success: { description: 'To the dashboard' },
+    failure: null,
+  })
   async callback(@Res() reply: FastifyReply): Promise<void> {
     const { headers, raw } = reply.request;
     const address = this.clients.addressOf(raw);

@@ -1,14 +1,15 @@
-import { Controller, Get, Req, Res, UseInterceptors } from '@nestjs/common';
+import { Controller, Query, Req, Res, UseInterceptors } from '@nestjs/common';
 import { HostScope } from '@ringwatch/access';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { Clients } from '@ringwatch/service';
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import { z } from 'zod';
 import { brokerFault } from '../broker-fault.ts';
-import { checkQuery } from '../check-query.ts';
 import { ClientSignal } from '../client-signal.ts';
 import { FairTurns } from '../fair-turns.ts';
+import { Route } from '../route.ts';
 import { NDJSON_TYPE, writeLines } from './report-lines.ts';
-import { streamQuery, streamRequestOf } from './stream-schemas.ts';
+import { streamedReport, streamEnd, streamQuery, streamRequestOf } from './stream-schemas.ts';
 import { Streaming } from './streaming.ts';
 
 /** Streams the reports of many hosts as NDJSON. A stream counts as one query until it ends. */
@@ -20,15 +21,27 @@ export class StreamController {
     private readonly clients: Clients,
   ) {}
 
-  @Get('metrics/stream')
+  @Route({
+    get: 'metrics/stream',
+    right: 'read',
+    id: 'streamMetrics',
+    summary: 'Streams the reports of many hosts in a range, by host id and then by time',
+    query: streamQuery,
+    status: 200,
+    success: {
+      description: 'One JSON object per line',
+      content: { [NDJSON_TYPE]: { schema: z.union([streamedReport, streamEnd]) } },
+    },
+  })
   async stream(
-    @Req() { raw, headers, query, method }: FastifyRequest,
+    @Req() { raw, headers, method }: FastifyRequest,
+    @Query() query: z.output<typeof streamQuery>,
     @Res() reply: FastifyReply,
     @ClientSignal() disconnected: AbortSignal,
   ): Promise<void> {
     const { brokers, stopping } = this.streaming.options;
     const scope = this.clients.identify(headers)?.reads ?? HostScope.ALL;
-    const request = streamRequestOf(checkQuery(streamQuery, query), scope);
+    const request = streamRequestOf(query, scope);
     // A HEAD response has no body, and therefore no backpressure.
     if (method === 'HEAD') return this.streaming.begin(reply, NDJSON_TYPE).end();
     const revoked = new AbortController();

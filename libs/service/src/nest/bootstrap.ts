@@ -8,7 +8,7 @@
 import 'reflect-metadata';
 import type { Server as TlsServer } from 'node:tls';
 import type { DynamicModule, Type } from '@nestjs/common';
-import { NestFactory } from '@nestjs/core';
+import { ModulesContainer, NestFactory } from '@nestjs/core';
 import type { NestFastifyApplication } from '@nestjs/platform-fastify';
 import type { ServerCredentials } from '@grpc/grpc-js';
 import type { FastifyInstance } from 'fastify';
@@ -16,6 +16,7 @@ import type { Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { TrustedProxies } from '../client-address.ts';
 import type { Https } from '../https.ts';
+import { routesOfApp } from '../routes/declared-routes.ts';
 import { formatHostPort, logListening, type ServiceProcess } from '../start-process.ts';
 import { refuseForms, useJsonParser } from './body-parsers.ts';
 import type { PackageDefinition } from './decode-strictly.ts';
@@ -38,7 +39,7 @@ export interface BootstrapOptions extends Pick<
     readonly grpcPort?: number;
     readonly trustedProxies?: readonly string[];
   };
-  /** The right that each route requires. */
+  /** The right that each route requires, unless its handler declares a right. */
   readonly rights: RouteRights;
   /** Default: HTTP is not encrypted. */
   readonly https?: Https | undefined;
@@ -110,6 +111,7 @@ export async function bootstrap(options: BootstrapOptions): Promise<RunningApp> 
     forceCloseConnections: false,
   });
   lifecycle.on('close', 'nest', () => app.close());
+  http.declare(routesOfApp(app.get(ModulesContainer)));
   app.useGlobalFilters(new FaultFilter(logger));
   refuseForms(app, formPrefix);
   await options.configure?.(app);

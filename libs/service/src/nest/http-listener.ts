@@ -28,6 +28,7 @@ import { answerHealth, HEALTH_PATHS, type HealthSources } from '../health-server
 import { httpsOptions } from '../https.ts';
 import { foreignOriginRefusal, hostRefusal, originRefusal, siteRefusal } from '../host-guard.ts';
 import { httpRequestCounter } from '../request-metrics.ts';
+import type { DeclaredRoute } from '../routes/route-declaration.ts';
 import { faultOfFastify } from './fault-filter.ts';
 import { queryRefusal, type QueryParameters } from './query-parameters.ts';
 import { GuardedRoutes, needOfToken, type GuardedRoute, type RouteRights } from './route-rights.ts';
@@ -71,6 +72,9 @@ export class HttpListener {
   readonly #options: HttpListenerOptions;
   readonly #connections: Connections;
   readonly #routes: GuardedRoutes;
+  /** By method and registered path. */
+  readonly #declaredRights = new Map<string, GuardedRoute['right']>();
+  readonly #queryParameters: Record<string, readonly string[]>;
   #bodiesBytes = 0;
 
   /** @throws {Fault} `invalid_argument` for a numeric option that is invalid or out of range. */
@@ -78,6 +82,7 @@ export class HttpListener {
     checkIntegers(options, RANGES);
     this.#options = options;
     this.#routes = new GuardedRoutes(options.rights);
+    this.#queryParameters = { ...options.queryParameters };
     this.adapter = new FastifyAdapter({
       bodyLimit: options.bodyBytesMax ?? BODY_BYTES_MAX,
       trustProxy: false,
@@ -115,6 +120,16 @@ export class HttpListener {
     return (this.#server.address() as AddressInfo).port;
   }
 
+  /** Records the rights and query parameters of routes. Must run before Nest registers the routes. */
+  declare(routes: readonly DeclaredRoute[]): void {
+    for (const { method, path, right, query } of routes) {
+      const key = `${method.toUpperCase()} ${path}`;
+      this.#declaredRights.set(key, right);
+      if (method === 'get') this.#declaredRights.set(`HEAD ${path}`, right);
+      if (query !== undefined) this.#queryParameters[key] = Object.keys(query.shape);
+    }
+  }
+
   /** Stops accepting connections. Existing connections are still served. */
   stopListening(): void {
     // http.Server.close would cut idle connections; its parent only stops accepting.
@@ -140,7 +155,10 @@ export class HttpListener {
 
   #addHooks(fastify: FastifyInstance): void {
     const sources = this.#options;
-    fastify.addHook('onRoute', ({ method, url }) => this.#routes.add(method, url));
+    fastify.addHook('onRoute', ({ method: methods, url }) => {
+      for (const method of [methods].flat())
+        this.#routes.add(method, url, this.#declaredRights.get(`${method} ${url}`));
+    });
     const count = httpRequestCounter(sources.metrics);
     fastify.addHook('onRequest', (request, reply, done) => {
       const { url } = request.routeOptions;
@@ -200,7 +218,7 @@ export class HttpListener {
   #queryRefusal({ method, url: target, query, routeOptions: { url } }: FastifyRequest): Fault | undefined {
     if (method === 'GET' || method === 'HEAD' || url === undefined || !target.includes('?')) return undefined;
     const right = this.#routes.rightFor(method, url);
-    return queryRefusal(this.#options.queryParameters ?? {}, {
+    return queryRefusal(this.#queryParameters, {
       route: `${method} ${url}`,
       names: Object.keys(query as object).filter((name) => name !== ''),
       isAdministrative: right !== 'open' && isChange(method, needOfToken(right), url),

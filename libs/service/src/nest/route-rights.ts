@@ -1,6 +1,6 @@
 /**
- * Each process declares the rights of all its routes in one table, so that they can be reviewed together. A
- * route that is missing from the table prevents startup.
+ * The rights table of a listener. It combines the rights that controllers declare with `@Route` and the
+ * process's {@link RouteRights}. A route that has neither prevents startup.
  *
  * Tested by bootstrap.spec.ts, and for all processes by apps/e2e/src/access/access.e2e.spec.ts.
  */
@@ -46,10 +46,10 @@ export class GuardedRoutes {
     return [...this.#routes.values()];
   }
 
-  /** Records a registered route, which must be in the table. */
-  add(methods: string | readonly string[], url: string): void {
+  /** Records a registered route, which must be in the table unless it has its own right. */
+  add(methods: string | readonly string[], url: string, ownRight?: GuardedRoute['right']): void {
     for (const method of [methods].flat()) {
-      const right = this.#declared(method, url);
+      const right = ownRight ?? this.#declared(method, url);
       assert(right !== undefined, `${method} ${url} declares no required right`);
       this.#routes.set(`${method} ${url}`, { method, url, right });
     }

@@ -1,8 +1,9 @@
-/** The Prometheus API in the gateway's OpenAPI document. */
+/** Converts the endpoints of the Prometheus API to route declarations. */
+import type { RouteDeclaration } from '@ringwatch/service/internal/routes';
 import { z } from 'zod';
-import type { ZodOpenApiPathItemObject, ZodOpenApiPathsObject } from 'zod-openapi';
+import { promqlKind, type Batchable } from '../batch/batch-query.ts';
 import { cacheParameters, explain } from '../cache/cache-parameters.ts';
-import { API_PREFIX, ENDPOINTS, type Endpoint, type ParameterName } from './endpoints.ts';
+import { ENDPOINTS, type Endpoint, type ParameterName } from './endpoints.ts';
 import { JSON_TYPE } from './error-envelope.ts';
 import { FORM_TYPE } from './form-bodies.ts';
 
@@ -44,36 +45,29 @@ const failure = z
   .object({ status: z.literal('error'), errorType: z.string(), error: z.string() })
   .meta({ id: 'PrometheusError' });
 
-export const PROMETHEUS_PATHS: ZodOpenApiPathsObject = Object.fromEntries(
-  Object.entries(ENDPOINTS).map(([path, endpoint]) => [
-    `${API_PREFIX}${path.replace(':name', '{name}')}`,
-    pathItem(endpoint, path.includes(':name') ? { path: labelPath } : {}),
-  ]),
-);
+export function endpointRoutes(method: 'get' | 'post'): RouteDeclaration[] {
+  return Object.entries(ENDPOINTS).map(([path, endpoint]) => routeOf(method, path, endpoint));
+}
 
-function pathItem(endpoint: Endpoint, path: { readonly path?: z.ZodObject }): ZodOpenApiPathItemObject {
+function routeOf(method: 'get' | 'post', path: string, endpoint: Endpoint): RouteDeclaration & Batchable {
   const { operationId, summary, required = [], optional = [] } = endpoint;
   const schema = z.object({
     ...Object.fromEntries(required.map((name) => [name, PARAMETERS[name]])),
     ...Object.fromEntries(optional.map((name) => [name, PARAMETERS[name].optional()])),
   });
-  const responses = {
-    '200': { description: 'OK', content: { [JSON_TYPE]: { schema: success } } },
-    default: { description: 'An error', content: { [JSON_TYPE]: { schema: failure } } },
-  };
-  return {
-    get: {
-      operationId: `prometheus${operationId}`,
-      summary,
-      requestParams: { ...path, query: schema },
-      responses,
-    },
-    post: {
-      operationId: `prometheus${operationId}Post`,
-      summary,
-      requestParams: path,
-      requestBody: { content: { [FORM_TYPE]: { schema } } },
-      responses,
-    },
-  };
+  const id = `prometheus${operationId}`;
+  const shared = {
+    // A POST to the Prometheus API only reads.
+    right: 'read',
+    summary,
+    ...(path.includes(':name') && { params: labelPath }),
+    status: 200,
+    success: { description: 'OK', content: { [JSON_TYPE]: { schema: success } } },
+    failure: { description: 'An error', content: { [JSON_TYPE]: { schema: failure } } },
+    validate: 'in-handler',
+  } as const;
+  if (method === 'post')
+    return { ...shared, post: path, id: `${id}Post`, accepts: { [FORM_TYPE]: { schema } } };
+  const route = { ...shared, get: path, id, query: schema };
+  return endpoint.batch === true ? { ...route, prepareBatched: promqlKind(endpoint) } : route;
 }

@@ -1,15 +1,15 @@
-/** The kinds of query in a batch. Each has the validation and the response body of its GET route. */
+/** Prepares one query of a batch, with the validation and the response body of its GET route. */
 import type { HostScope } from '@ringwatch/access';
 import { assert } from '@ringwatch/kernel';
 import { parseTime } from '@ringwatch/kernel/internal/text';
 import { jsonText } from '@ringwatch/live';
+import type { DeclaredRoute } from '@ringwatch/service/internal/routes';
 import type { z } from 'zod';
 import { checkQuery } from '../check-query.ts';
-import { ENDPOINTS } from '../prometheus/endpoints.ts';
+import type { Endpoint } from '../prometheus/endpoints.ts';
 import { invalidParameter, Parameters } from '../prometheus/parameters.ts';
 import type { PrometheusApi } from '../prometheus/prometheus-api.ts';
 import type { Queries } from '../queries.ts';
-import { aggregateQuery, hostsQuery, latestQuery, metricsQuery, topQuery } from '../rest-schemas.ts';
 
 export interface BatchContext {
   /** Returns the typed queries of the caller's host scope. */
@@ -24,47 +24,49 @@ type Value = string | number | boolean;
 type TextParams = Readonly<Record<string, string | string[]>>;
 /** Runs a validated query, and returns the pieces of its JSON result. */
 export type RunQuery = (context: BatchContext) => Promise<Buffer[]>;
-type Prepare = (params: TextParams, nowMs: number) => RunQuery;
+export type Prepare = (params: TextParams, nowMs: number) => RunQuery;
+export type TypedQuery<Query> = (queries: Queries, query: Query, signal: AbortSignal) => Promise<object>;
+
+/** The part of a route's declaration that makes the route a kind of batched query. */
+export interface Batchable {
+  readonly prepareBatched?: Prepare;
+}
 
 const PROMQL_TIMES = new Set(['time', 'start', 'end']);
 
-const KINDS = {
-  hosts: typed(hostsQuery, (queries, query, signal) => queries.hosts(query, signal)),
-  latest: typed(latestQuery, (queries, query, signal) => queries.latest(query, signal)),
-  metrics: typed(metricsQuery, (queries, query, signal) => queries.metrics(query, signal)),
-  aggregate: typed(aggregateQuery, (queries, query, signal) => queries.aggregate(query, signal)),
-  top: typed(topQuery, (queries, query, signal) => queries.top(query, signal)),
-  query: promql('query'),
-  query_range: promql('query_range'),
-} as const;
-
-export const BATCH_KINDS = Object.keys(KINDS) as (keyof typeof KINDS)[];
+/** Returns the kinds of query by name, which is the last segment of the route's path. */
+export function batchKindsOf(routes: readonly (DeclaredRoute & Batchable)[]): ReadonlyMap<string, Prepare> {
+  const kinds = new Map<string, Prepare>();
+  for (const { path, right, prepareBatched } of routes) {
+    if (prepareBatched === undefined) continue;
+    const kind = path.slice(path.lastIndexOf('/') + 1);
+    assert(right === 'read', `${path} requires ${right}, but a batch checks only the right read`);
+    assert(!kinds.has(kind), `two routes have the batch kind ${kind}`);
+    kinds.set(kind, prepareBatched);
+  }
+  return kinds;
+}
 
 /** @throws {Fault} `invalid_argument` for invalid parameters. */
 export function prepareQuery(
-  kind: keyof typeof KINDS,
+  prepare: Prepare,
   params: Readonly<Record<string, Value | Value[]>>,
   nowMs: number,
 ): RunQuery {
   const texts = Object.entries(params).map(
     ([name, value]) => [name, Array.isArray(value) ? value.map(String) : String(value)] as const,
   );
-  return KINDS[kind](Object.fromEntries(texts), nowMs);
+  return prepare(Object.fromEntries(texts), nowMs);
 }
 
-function typed<S extends z.ZodType>(
-  schema: S,
-  run: (queries: Queries, query: z.output<S>, signal: AbortSignal) => Promise<object>,
-): Prepare {
+export function typedKind<S extends z.ZodType>(schema: S, run: TypedQuery<z.output<S>>): Prepare {
   return (params, nowMs) => {
     const query = checkQuery(schema, params, nowMs);
     return async ({ queries, signal }) => [Buffer.from(jsonText(await run(await queries(), query, signal)))];
   };
 }
 
-function promql(path: string): Prepare {
-  const endpoint = ENDPOINTS[path];
-  assert(endpoint !== undefined, 'the Prometheus API has this endpoint');
+export function promqlKind(endpoint: Endpoint): Prepare {
   const known: readonly string[] = [...(endpoint.required ?? []), ...(endpoint.optional ?? [])];
   return (params, nowMs) => {
     const form = new URLSearchParams();

@@ -1,0 +1,6 @@
+/** Route declarations for ringwatch's own apps. This entry point carries no compatibility promise. */
+export { routesOfApp, routesOfControllers } from './declared-routes.ts';
+export { OPENAPI_ROUTE, openApiPaths } from './openapi-paths.ts';
+export type { DeclaredRoute, OperationVariant, RouteDeclaration } from './route-declaration.ts';
+export { Route } from './route.ts';
+export { validateRequest } from './validation.ts';
