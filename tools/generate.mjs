@@ -1,5 +1,5 @@
 // Generates the protocol's code, the references of flags, commands and built-in rules, the list of known
-// variables, and the rule file and Grafana dashboard in monitoring/.
+// variables, the HTTP response types, and the rule file and Grafana dashboard in monitoring/.
 // `--check` writes nothing and fails when a file differs.
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,9 +10,11 @@ import { cliPage } from './cli-reference.ts';
 import { configurationPage, readConfiguration, variablesModule } from './configuration.ts';
 import { grafanaDashboard } from './monitoring-dashboard.ts';
 import { readRuleGroups, ruleFile, rulesPage } from './monitoring-rules.ts';
+import { responseTypesModule } from './response-types.ts';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const check = process.argv.includes('--check');
+const responseTypesPath = join(root, 'libs/contracts/src/gen/http-responses.ts');
 
 /** Lists the files under `folder` as sorted relative paths. */
 function filesBelow(folder) {
@@ -55,7 +57,9 @@ function protocol() {
       cpSync(join(contracts, name), join(scratch, name), { recursive: true });
     execFileSync('buf', ['generate'], { cwd: scratch, stdio: 'inherit' });
     shareBlocks(scratch);
-    return differences(join(scratch, 'src/gen'), join(contracts, 'src/gen'));
+    const differing = differences(join(scratch, 'src/gen'), join(contracts, 'src/gen'));
+    // derivedFiles() checks the response types.
+    return differing.filter((path) => path !== responseTypesPath);
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }
@@ -78,6 +82,7 @@ async function derivedFiles() {
     [join(root, 'docs/reference/flags.md'), configurationPage(read)],
     [join(root, 'docs/reference/cli.md'), await cliPage()],
     [join(root, 'libs/service/src/config/app-variables.ts'), variablesModule(read)],
+    [responseTypesPath, await responseTypesModule()],
     [join(root, 'docs/reference/built-in-rules.md'), rulesPage(rules)],
     [join(root, 'monitoring/ringwatch-rules.yaml'), ruleFile(rules)],
     [join(root, 'monitoring/grafana-dashboard.json'), grafanaDashboard()],

@@ -18,11 +18,14 @@ export async function importSources(entrySource: string, inlined: readonly strin
   const bundle = await rolldown({
     input: entry,
     platform: 'node',
+    checks: { ineffectiveDynamicImport: false },
     external: (id) =>
       !id.startsWith('.') &&
       !id.startsWith('/') &&
       !id.startsWith('#') &&
       !id.startsWith('@ringwatch/') &&
+      // Rolldown supplies the helpers that decorators need.
+      !id.includes('@oxc-project/runtime') &&
       ![entry, ...inlined].includes(id),
     resolve: { conditionNames: ['@ringwatch/source', 'node'] },
     plugins: [

@@ -4,6 +4,7 @@ import type { AccessDocument } from '@ringwatch/access';
 import type { BrokerQueriesOptions } from '@ringwatch/broker-client';
 import type { ClusterPlan } from '@ringwatch/cluster';
 import type { Cluster } from '@ringwatch/contracts';
+import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
 import type { Build } from '@ringwatch/service/internal';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import { BrokerAddresses } from './broker-addresses.ts';
@@ -22,57 +23,18 @@ export interface GlobalFlags {
 type Link = Pick<BrokerQueriesOptions, 'brokers' | 'credentials'>;
 
 /** The groups that have lost their quorum, with the log position of the responding broker in each. */
-export interface Recovery {
-  /** The ids of the unreachable brokers. */
-  readonly gone: readonly string[];
-  /** True if a group has no leader but it is too early to declare brokers lost. */
-  readonly isOpen: boolean;
-  readonly isClusterStuck: boolean;
-  /** The partitions that no surviving broker holds. */
-  readonly withoutReplica?: readonly number[];
-  /** The brokers that neither respond nor count as lost. */
-  readonly unreachable?: readonly string[];
-  readonly partitions: readonly {
-    readonly partition: number;
-    /** The survivor with the longest log. Absent below cluster version 7. */
-    readonly broker?: string;
-    readonly term: number;
-    readonly lastIndex: number;
-    /** Unix milliseconds. */
-    readonly lastMs: number;
-  }[];
-}
+export type Recovery = BrokerResponses['planRecovery'];
 
-export interface HostStorage {
-  /** The storage cluster that receives the host's new reports. */
-  readonly cluster: string;
-  /** The identity of that cluster's Redis, or null until a broker has reached it. */
-  readonly identity: { readonly server: string; readonly data: string } | null;
-  /**
-   * The log position up to which all stores of the host have settled; null until then after a route change.
-   */
-  readonly settled: { readonly log: string; readonly index: number; readonly appliedIndex: number } | null;
-}
+export type HostStorage = Pick<BrokerResponses['getHostStorage'], 'cluster' | 'identity' | 'settled'>;
 
 /** The body of a `/readyz` response. */
 interface Readiness {
   readonly checks?: Readonly<Record<string, { readonly state: string; readonly detail?: string }>>;
 }
 
-interface Status {
-  readonly name?: string;
-  readonly build?: Build;
-  readonly settings: { readonly rawRetentionMs: number; readonly historyRetentionMs: number };
-}
+type Status = BrokerResponses['getStatus'];
 
-export interface Snapshot {
-  readonly name: string;
-  /** The path on the broker's disk. */
-  readonly folder: string;
-  readonly bytes: number;
-  /** History up to this time is missing from the snapshot, Unix seconds. */
-  readonly lostUntil?: number;
-}
+export type Snapshot = BrokerResponses['saveSnapshot'];
 
 export { EXIT };
 
@@ -220,7 +182,7 @@ export class BrokerApi {
   }
 
   /** Returns the retention settings. */
-  async settings(): Promise<Status['settings']> {
+  async settings(): Promise<Pick<Status['settings'], 'rawRetentionMs' | 'historyRetentionMs'>> {
     return ((await this.#request('GET', 'status')) as Status).settings;
   }
 

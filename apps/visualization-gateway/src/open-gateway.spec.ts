@@ -256,7 +256,10 @@ describe('REST', () => {
     expect(paths['/api/v1/metrics']?.get.parameters?.map(({ name }) => name)).toEqual(
       'host at start end metrics step aggregate limit explain nocache'.split(' '),
     );
-    expect(Object.keys(paths)).toHaveLength(35);
+    const registered = app.routes
+      .map(({ url }) => url.replaceAll(/:(\w+)/g, '{$1}'))
+      .filter((url) => url.includes('/api/') && !url.endsWith('openapi.json'));
+    expect(new Set(Object.keys(paths))).toEqual(new Set(registered));
   });
 });
 

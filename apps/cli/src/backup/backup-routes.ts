@@ -1,30 +1,17 @@
 /** A client of a broker's routes below `/api/v1/backup`. */
 import { setTimeout as delay } from 'node:timers/promises';
+import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
 import { compileGlob } from '@ringwatch/kernel';
 import type { JsonRollupRecord } from '@ringwatch/metrics/internal';
+import type { AddedLater } from '../added-later.ts';
 import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
 
 /** Report retention by glob of host ids; the first match applies. */
-export type Retention = readonly { readonly hosts: string; readonly keptMs: number }[];
+export type Retention = SystemDescription['retention'];
 
-export interface SystemDescription {
-  /** True with Redis; otherwise each broker has its own store. */
-  readonly isShared: boolean;
-  readonly retention: Retention;
-  readonly hasConfiguration: boolean;
-  /** True if rollups that are sent to one broker reach every store. */
-  readonly forwardsRollups?: boolean;
-  /** The likely `host:port` of config-sync. */
-  readonly configSync?: string;
-}
+export type SystemDescription = AddedLater<BrokerResponses['describeBackup'], 'forwardsRollups'>;
 
-export interface RestoreModeState {
-  readonly retention: Retention;
-  /** True once every partition has lifted its quotas. */
-  readonly isReady: boolean;
-  /** The settings and routes in force, as `family/key`. */
-  readonly documents: readonly string[];
-}
+export type RestoreModeState = BrokerResponses['renewRestoreMode'];
 
 /** A line of the part `rollups`, and the body of a request that restores it. */
 export interface HostRollups {
@@ -32,10 +19,7 @@ export interface HostRollups {
   readonly records: readonly JsonRollupRecord[];
 }
 
-interface RollupPage extends Pick<HostRollups, 'records'> {
-  readonly corruptDays: readonly number[];
-  readonly next?: number;
-}
+type RollupPage = BrokerResponses['getRollups'];
 
 /** A restarting broker is waited for this long. */
 const ATTEMPTS_MAX = 30;

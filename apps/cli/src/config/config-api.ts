@@ -1,5 +1,7 @@
 /** A client of config-sync's HTTP API, which docs/reference/configuration-api.md describes. */
-import { ALL_FAMILIES, type Drift } from '@ringwatch/config-store';
+import { ALL_FAMILIES } from '@ringwatch/config-store';
+import type { ConfigSyncResponses } from '@ringwatch/contracts/internal/http';
+import type { AddedLater } from '../added-later.ts';
 import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
 import { CONFIG_SYNC_REMEDY, configSyncOf, type ConfigSyncFlags } from './find-config-sync.ts';
 
@@ -12,13 +14,10 @@ export interface Document extends DocumentId {
   readonly value: unknown;
 }
 
-export interface StoredDocument extends Document {
-  readonly version: string;
-  readonly source: string;
-  readonly atMs?: number;
-  readonly by?: string;
-  readonly unreadable?: string;
-}
+/** A response of a document route. The families differ only in `value`. */
+type OfAnyFamily<Response> = Omit<Response, 'family' | 'value'> & Document;
+
+export type StoredDocument = OfAnyFamily<ConfigSyncResponses['getBrokers']>;
 
 export interface Listing {
   readonly documents: readonly StoredDocument[];
@@ -26,21 +25,9 @@ export interface Listing {
 }
 
 /** A deletion has no `value`. */
-export interface HistoryRecord {
-  readonly version: string;
-  readonly value?: unknown;
-  readonly atMs?: number;
-  readonly by?: string;
-  readonly reason?: string;
-}
+export type HistoryRecord = ConfigSyncResponses['getHistory']['versions'][number];
 
-export interface WriteResponse extends DocumentId {
-  readonly version: string;
-  readonly changed: boolean;
-  /** Why the history lacks this write, if it does. */
-  readonly history?: string;
-  readonly value?: unknown;
-}
+export type WriteResponse = OfAnyFamily<ConfigSyncResponses['rollback']>;
 
 /** A write against the expected `version`. A deletion has no `value`. */
 export interface Change extends DocumentId {
@@ -48,45 +35,20 @@ export interface Change extends DocumentId {
   readonly value?: unknown;
 }
 
-export interface Plan {
-  readonly changes: readonly (Change & { readonly action: string; readonly before?: unknown })[];
-  readonly unchanged: number;
-  readonly warnings: readonly string[];
-  readonly errors: readonly (DocumentId & { readonly field?: string; readonly detail: string })[];
-}
+export type Plan = ConfigSyncResponses['plan'];
 
-export interface ApplyResponse extends Pick<WriteResponse, 'history'> {
-  readonly applied: readonly Change[];
-}
+export type ApplyResponse = ConfigSyncResponses['apply'];
 
-export interface StoreStatus {
-  readonly store: string;
-  readonly fault: string | null;
-  readonly held: readonly string[];
-  readonly unreadable: readonly string[];
-  readonly orphans?: readonly string[];
-}
+export type StoreStatus =
+  | (SyncStatus['authority'] & { readonly orphans?: never })
+  | NonNullable<SyncStatus['copy']>;
 
-export interface SyncStatus {
-  /** The source of truth. */
-  readonly authority: StoreStatus;
-  readonly copy: StoreStatus | null;
-  readonly drift: readonly Drift[];
-  readonly driftTotal: number;
-  readonly mode?: string;
-  readonly comparisons?: number;
-  readonly mismatches?: number;
-  readonly lagMs?: number | null;
-}
+export type SyncStatus = AddedLater<
+  ConfigSyncResponses['getStatus'],
+  'mode' | 'comparisons' | 'mismatches' | 'lagMs'
+>;
 
-export interface Consumer {
-  readonly role: string;
-  readonly name: string;
-  readonly state: 'current' | 'behind' | 'rejecting' | 'silent';
-  readonly lastSeenMs: number;
-  readonly behind: readonly string[];
-  readonly rejected: readonly { readonly id: string; readonly detail: string }[];
-}
+export type Consumer = ConfigSyncResponses['listConsumers']['consumers'][number];
 
 export interface WriteFlags {
   readonly dryRun?: boolean;

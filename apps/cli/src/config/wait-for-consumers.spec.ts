@@ -49,7 +49,7 @@ test.each([
 });
 
 test('the status shows drift, and escapes the text of consumers', () => {
-  const authority = { store: 'consul', fault: null, held: [], unreadable: [] };
+  const authority = { store: 'consul' as const, fault: null, held: [], unreadable: [] };
   const drift = [{ id: 'routes/a', what: 'edited', atMs: 0 }];
   const text = formatStatus({ authority, copy: null, drift, driftTotal: 1 }, [consumer('a', 'rejecting')]);
   expect(text).toContain('1970-01-01T00:00:00Z  routes/a: edited');

@@ -1,17 +1,12 @@
 /** Lists and deletes hosts through a gateway. */
+import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { compileGlob } from '@ringwatch/kernel';
 import { Failure, type BrokerApi } from '../broker-api.ts';
 import { plural } from '../plural.ts';
 import { showProgress } from '../progress.ts';
 import { gatewayFailure, RESPONSE_MS_MAX, throwUnreachable, UPGRADE_REMEDY } from '../query/gateway-flag.ts';
 
-export interface Host {
-  readonly hostId: string;
-  readonly status: string;
-  /** Unix seconds. */
-  readonly lastSeen: number;
-  readonly labels: Readonly<Record<string, string>>;
-}
+export type Host = Pick<GatewayResponses['getHost'], 'hostId' | 'status' | 'lastSeen' | 'labels'>;
 
 /** A host must match one of `patterns`, if there are any, and every other field. */
 export interface HostFilter {
@@ -41,7 +36,7 @@ export async function listHosts(gateway: BrokerApi, filter: HostFilter): Promise
     lastSeen <= seenBefore && (globs.length === 0 || globs.some((matches) => matches(hostId)));
   const [hosts, missing] = [[] as Host[], new Set<string>()];
   for (let partial = false; ;) {
-    const page = await get<HostListing & { nextAfter?: string }>(gateway, 'hosts', parameters, 'hosts');
+    const page = await get<GatewayResponses['listHosts']>(gateway, 'hosts', parameters, 'hosts');
     hosts.push(...page.hosts.filter(isWanted));
     for (const gap of page.missing) missing.add(gap);
     partial ||= page.partial;

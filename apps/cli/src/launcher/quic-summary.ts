@@ -1,10 +1,9 @@
 /** The gateway's QUIC port, and the launcher's summary of it. */
+import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { getJson } from './local-json.ts';
 import type { Ports } from './ports.ts';
 
-interface Capabilities {
-  readonly transports?: readonly { readonly name: string; readonly reason?: string }[];
-}
+type Capabilities = Partial<GatewayResponses['getLiveCapabilities']>;
 
 /** The UDP port has the number of the gateway's HTTP port, unless the variable overrides it. */
 export function quicPortOf(ports: Ports, env: NodeJS.ProcessEnv): string {

@@ -1,4 +1,5 @@
 /** `ringwatch top`: ranks hosts through a gateway's `/api/v1/top`, which also validates the flags. */
+import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import type { Command } from 'commander';
 import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
 import { table } from '../cluster-view.ts';
@@ -23,12 +24,7 @@ interface Flags extends GatewayFlags, Partial<Record<(typeof PARAMETERS)[number]
   readonly json?: boolean;
 }
 
-interface TopResponse {
-  readonly hosts: readonly { readonly hostId: string; readonly value: number }[];
-  readonly function: string;
-  readonly missing: readonly string[];
-  readonly warnings?: readonly string[];
-}
+type TopResponse = GatewayResponses['topHosts'];
 
 export function addTopCommand(program: Command, { api }: CommandContext): void {
   program

@@ -1,52 +1,16 @@
 /** The gateway's read-only configuration routes. Times are Unix milliseconds. */
+import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { getJson } from '../live/rest.ts';
 
-export interface Consumer {
-  readonly role: string;
-  readonly name: string;
-  readonly state: 'current' | 'behind' | 'rejecting' | 'silent';
-  readonly lastSeenMs: number;
-  readonly behind: readonly string[];
-  readonly rejected: readonly { readonly id: string; readonly detail: string }[];
-}
+export type Consumer = Overview['consumers'][number];
 
-export interface StoreStatus {
-  readonly store: string;
-  readonly fault: string | null;
-}
+export type StoreStatus = Overview['authority'];
 
-export interface Overview {
-  /** The families that the viewer may read. */
-  readonly families: readonly string[];
-  /** The source of truth. */
-  readonly authority: StoreStatus;
-  readonly copy: StoreStatus | null;
-  readonly mode?: string | null;
-  readonly comparisons?: number | null;
-  readonly mismatches?: number | null;
-  readonly lagMs?: number | null;
-  /** Oldest first. */
-  readonly drift: readonly { readonly id: string; readonly what: string; readonly atMs: number }[];
-  readonly consumers: readonly Consumer[];
-}
+export type Overview = GatewayResponses['getConfiguration'];
 
-export interface DocumentVersion {
-  readonly version: string;
-  /** Absent for a deletion. */
-  readonly value?: unknown;
-  readonly atMs?: number;
-  readonly by?: string;
-  readonly reason?: string;
-}
+export type DocumentVersion = GatewayResponses['getConfigurationHistory']['versions'][number];
 
-export interface DocumentsPage {
-  readonly documents: readonly (DocumentVersion & { readonly key: string })[];
-  readonly unreadable: readonly string[];
-  readonly total: number;
-  readonly matching: number;
-  readonly page: number;
-  readonly pages: number;
-}
+export type DocumentsPage = GatewayResponses['listConfigurationDocuments'];
 
 const ROOT = '/api/v1/configuration';
 
@@ -73,5 +37,5 @@ export async function getHistory(
   signal: AbortSignal,
 ): Promise<readonly DocumentVersion[]> {
   const path = `${ROOT}/${encodeURIComponent(family)}/${encodeURIComponent(key)}/history`;
-  return (await getJson<{ readonly versions: readonly DocumentVersion[] }>(path, signal)).versions;
+  return (await getJson<GatewayResponses['getConfigurationHistory']>(path, signal)).versions;
 }

@@ -1,6 +1,7 @@
 /** The client for the gateway's REST API. */
 import { signal } from '@preact/signals';
 import type { ClientUse, Cluster } from '@ringwatch/contracts';
+import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { withBase } from './base-path.ts';
 
 /** An error response from the gateway (RFC 9457). Status 0 means that there was no response. */
@@ -17,23 +18,10 @@ export class Problem extends Error {
 }
 
 /** The reports behind one step. Steps from hourly rollups have no `lastTimestamp`. */
-export interface StepSamples {
-  readonly reports?: number;
-  readonly lastTimestamp?: number;
-}
+export type StepSamples = Partial<NonNullable<MetricsPage['stepSamples']>[number]>;
 
 /** One page of a metrics query. */
-export interface MetricsPage {
-  readonly reports: readonly {
-    readonly timestamp: number;
-    readonly metrics: Readonly<Record<string, number>>;
-  }[];
-  /** One entry per report, if the query has a step. */
-  readonly stepSamples?: readonly StepSamples[];
-  readonly nextStart?: number;
-  readonly partial: boolean;
-  readonly missing: readonly string[];
-}
+export type MetricsPage = Omit<GatewayResponses['getMetrics'], 'host' | 'stalenessMs'>;
 
 const NOT_FOUND = 404;
 const UNAUTHENTICATED = 401;
@@ -50,9 +38,7 @@ export async function findHost(hostId: string, signal: AbortSignal): Promise<Kno
   }
 }
 
-interface Capabilities {
-  readonly transports: readonly { readonly name: string; readonly reason?: string }[];
-}
+type Capabilities = GatewayResponses['getLiveCapabilities'];
 
 /** Returns why the gateway has QUIC off, or undefined if it is on. @throws {Problem} */
 export async function quicOffReason(signal: AbortSignal): Promise<string | undefined> {
@@ -83,15 +69,9 @@ export function getMetrics(
 }
 
 /** A metric name and the number of hosts that report it. */
-export interface KnownName {
-  readonly name: string;
-  readonly hosts: number;
-}
+export type KnownName = NamesPage['metrics'][number];
 
-interface NamesPage {
-  readonly metrics: readonly KnownName[];
-  readonly nextAfter?: string;
-}
+type NamesPage = GatewayResponses['listMetricNames'];
 
 /** Requested page size. Pages with large items are shorter. */
 const PAGE_ITEMS = 1_000;
@@ -107,19 +87,9 @@ export async function knownMetricNames(signal: AbortSignal): Promise<readonly Kn
 }
 
 /** A host's report as of a time in the past. */
-export interface PastReport {
-  readonly hostId: string;
-  readonly timestamp: number;
-  readonly intervalMs?: number;
-  readonly labels?: Readonly<Record<string, string>>;
-  readonly metrics: Readonly<Record<string, number>>;
-}
+export type PastReport = LatestPage['reports'][number];
 
-interface LatestPage {
-  readonly reports: readonly PastReport[];
-  readonly missing: readonly string[];
-  readonly nextAfter?: string;
-}
+type LatestPage = GatewayResponses['getLatest'];
 
 /**
  * Returns each host's last two reports as of `at` (Unix seconds), newest first, and any gaps.
@@ -142,17 +112,7 @@ export async function latestAt(
 }
 
 /** A host that the brokers know. */
-export interface KnownHost {
-  readonly hostId: string;
-  readonly status: 'online' | 'late' | 'offline';
-  /** When its first and its newest data arrived, Unix seconds. */
-  readonly firstSeen: number;
-  readonly lastSeen: number;
-  /** Absent if the host has only reports. */
-  readonly source?: 'samples' | 'both';
-  readonly intervalMs: number;
-  readonly labels: Readonly<Record<string, string>>;
-}
+export type KnownHost = Omit<GatewayResponses['getHost'], 'latestTimestamp'>;
 
 /** Returns all listed hosts, including those that have only samples. @throws {Problem} */
 export async function knownHosts(
@@ -160,11 +120,7 @@ export async function knownHosts(
   filter: Pick<KnownHost, 'source'> = {},
 ): Promise<readonly KnownHost[]> {
   const hosts: KnownHost[] = [];
-  const pages = pagesOf<{ hosts: readonly KnownHost[]; nextAfter?: string }>(
-    '/api/v1/hosts',
-    new URLSearchParams(filter),
-    signal,
-  );
+  const pages = pagesOf<GatewayResponses['listHosts']>('/api/v1/hosts', new URLSearchParams(filter), signal);
   for await (const page of pages) hosts.push(...page.hosts);
   return hosts;
 }
@@ -177,9 +133,7 @@ export interface BrokerAddresses {
 
 /** Returns the addresses of the broker that the gateway queries, where known. @throws {Problem} */
 export async function brokerAddresses(signal: AbortSignal): Promise<BrokerAddresses> {
-  const { brokers } = await getJson<{
-    brokers: { queries: Readonly<Record<string, string>>; httpAddress: string | null };
-  }>('/api/v1/status', signal);
+  const { brokers } = await getJson<GatewayResponses['getStatus']>('/api/v1/status', signal);
   return { grpc: Object.keys(brokers.queries)[0], http: brokers.httpAddress ?? undefined };
 }
 
@@ -190,15 +144,11 @@ export function getCluster(signal: AbortSignal, withLoad = false): Promise<Clust
 
 /** Returns limit usage, highest first. Other clients' usage requires `operate`. @throws {Problem} */
 export async function getLimits(signal: AbortSignal): Promise<readonly ClientUse[]> {
-  return (await getJson<{ readonly uses: readonly ClientUse[] }>('/api/v1/limits', signal)).uses;
+  return (await getJson<GatewayResponses['getLimits']>('/api/v1/limits', signal)).uses;
 }
 
 /** The authenticated client and its rights, such as `operate` or `read:*`. */
-export interface Viewer {
-  /** Null if authentication is off. */
-  readonly client: { readonly name: string; readonly hasSession: boolean } | null;
-  readonly rights: readonly string[];
-}
+export type Viewer = Pick<GatewayResponses['getStatus'], 'client' | 'rights'>;
 
 /** @throws {Problem} */
 export function getViewer(signal: AbortSignal): Promise<Viewer> {
@@ -216,7 +166,7 @@ export async function signIn(token: string): Promise<void> {
 }
 
 /** Returns the URL that starts an OIDC sign-in, and why the last one failed. @throws {Problem} */
-export function getOidcSignIn(): Promise<Readonly<Record<'url' | 'error', string | null>>> {
+export function getOidcSignIn(): Promise<GatewayResponses['getOidcSignIn']> {
   return getJson(`${SESSION}/oidc`, AbortSignal.timeout(SIGN_IN_MS));
 }
 

@@ -1,17 +1,12 @@
 /** Loads a ranking from `/api/v1/top`, and compares it with the ranking of an earlier range. */
+import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { PARTIAL } from '../chart/prometheus-api.ts';
 import { stepFor } from '../chart/query-steps.ts';
 import { getJson } from '../live/rest.ts';
 import type { TimeSpan } from '../route.ts';
 import type { TopQuery } from './top-query.ts';
 
-export interface TopResponse {
-  readonly hosts: readonly { readonly hostId: string; readonly value: number }[];
-  /** The number of hosts that have a value. */
-  readonly total: number;
-  readonly missing: readonly string[];
-  readonly warnings?: readonly string[];
-}
+export type TopResponse = Pick<GatewayResponses['topHosts'], 'hosts' | 'total' | 'missing' | 'warnings'>;
 
 export interface RankedHost {
   readonly hostId: string;
