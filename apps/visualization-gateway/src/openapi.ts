@@ -1,4 +1,4 @@
-import { openApiPaths, type DeclaredRoute } from '@ringwatch/service/internal/routes';
+import { openApiPaths, type DeclaredRoute } from '@ringwatch/service/internal/nest';
 import { createDocument } from 'zod-openapi';
 import { problem } from './response-schemas.ts';
 

@@ -1,5 +1,5 @@
 import { assert } from '@ringwatch/kernel';
-import { Route as ServiceRoute, type RouteDeclaration } from '@ringwatch/service/internal/routes';
+import { Route as ServiceRoute, type RouteDeclaration } from '@ringwatch/service/internal/nest';
 import type { z } from 'zod';
 import { typedKind, type Batchable, type TypedQuery } from './batch/batch-query.ts';
 import { checkQuery } from './check-query.ts';

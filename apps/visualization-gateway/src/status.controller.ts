@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Controller, Headers } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
-import { OPENAPI_ROUTE, routesOfApp } from '@ringwatch/service/internal/routes';
+import { OPENAPI_ROUTE, routesOfApp } from '@ringwatch/service/internal/nest';
 import type { z } from 'zod';
 import { FleetViews } from './fleet-views.ts';
 import { GatewayStatus } from './gateway-status.ts';

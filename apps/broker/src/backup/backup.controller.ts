@@ -3,7 +3,7 @@ import { ClusterRollups, partOf, Partitions } from '@ringwatch/cluster-node';
 import { Fault } from '@ringwatch/kernel';
 import { checkHostId, LIMITS_CEILING } from '@ringwatch/metrics';
 import { rollupRecordFromJson, rollupRecordToJson } from '@ringwatch/metrics/internal';
-import { Route } from '@ringwatch/service/internal/routes';
+import { Route } from '@ringwatch/service/internal/nest';
 import type { z } from 'zod';
 import {
   backupAnswer,

@@ -12,7 +12,7 @@ import type { Cluster } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import type { DeletedHost } from '@ringwatch/partition';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/routes';
+import { Route } from '@ringwatch/service/internal/nest';
 import { z } from 'zod';
 import { changesAnswer, clusterAnswer, planAnswer } from '../rest-schemas.ts';
 import { clusterQuery, joinQuery, leaveQuery, weightPath } from './cluster-schemas.ts';

@@ -11,7 +11,7 @@ import {
   type ExportRequest,
   type ExportResponse,
 } from '@ringwatch/otlp';
-import { Route } from '@ringwatch/service/internal/routes';
+import { Route } from '@ringwatch/service/internal/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { BinaryBody } from './binary-body.ts';

@@ -8,7 +8,7 @@ import {
   writeVersionOf,
   writtenHeaders,
 } from '@ringwatch/remote-write';
-import { Route } from '@ringwatch/service/internal/routes';
+import { Route } from '@ringwatch/service/internal/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { BinaryBody } from './binary-body.ts';
 import { Reporters } from './reporters.ts';

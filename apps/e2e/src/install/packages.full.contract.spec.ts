@@ -74,7 +74,9 @@ beforeAll(async () => {
 }, 60_000);
 
 describe.each(LIBRARIES)('$name', ({ name, exports }) => {
-  const entries = Object.keys(exports).filter((entry) => entry !== './package.json' && entry !== './nest');
+  const entries = Object.keys(exports).filter(
+    (entry) => entry !== './package.json' && !entry.endsWith('/nest'),
+  );
   const specifiers = entries.map((entry) => join(name, entry));
 
   const tarball = (): Uint8Array<ArrayBuffer> => new Uint8Array(readFileSync(tarballs.get(name) as string));

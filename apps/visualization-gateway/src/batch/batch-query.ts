@@ -3,7 +3,7 @@ import type { HostScope } from '@ringwatch/access';
 import { assert } from '@ringwatch/kernel';
 import { parseTime } from '@ringwatch/kernel/internal/text';
 import { jsonText } from '@ringwatch/live';
-import type { DeclaredRoute } from '@ringwatch/service/internal/routes';
+import type { DeclaredRoute } from '@ringwatch/service/internal/nest';
 import type { z } from 'zod';
 import { checkQuery } from '../check-query.ts';
 import type { Endpoint } from '../prometheus/endpoints.ts';

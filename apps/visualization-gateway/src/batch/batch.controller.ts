@@ -5,7 +5,7 @@ import { HostScope } from '@ringwatch/access';
 import { BATCH_CONCURRENCY, runBatch, type Sized } from '@ringwatch/broker-client/internal';
 import { assert, Fault, toFault } from '@ringwatch/kernel';
 import { Clients } from '@ringwatch/service';
-import { routesOfApp } from '@ringwatch/service/internal/routes';
+import { routesOfApp } from '@ringwatch/service/internal/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { checkQuery } from '../check-query.ts';
 import { ClientSignal } from '../client-signal.ts';

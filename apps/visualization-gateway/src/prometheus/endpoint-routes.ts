@@ -1,5 +1,5 @@
 /** Converts the endpoints of the Prometheus API to route declarations. */
-import type { RouteDeclaration } from '@ringwatch/service/internal/routes';
+import type { RouteDeclaration } from '@ringwatch/service/internal/nest';
 import { z } from 'zod';
 import { promqlKind, type Batchable } from '../batch/batch-query.ts';
 import { cacheParameters, explain } from '../cache/cache-parameters.ts';

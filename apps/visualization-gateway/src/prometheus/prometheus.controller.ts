@@ -3,7 +3,7 @@ import { Controller, Req, Res, UseInterceptors } from '@nestjs/common';
 import { HostScope } from '@ringwatch/access';
 import { assert } from '@ringwatch/kernel';
 import { Clients } from '@ringwatch/service';
-import { Route } from '@ringwatch/service/internal/routes';
+import { Route } from '@ringwatch/service/internal/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { ClientSignal } from '../client-signal.ts';
 import { FairTurns } from '../fair-turns.ts';
