@@ -10,7 +10,6 @@
 import { ByteReader, ByteWriter } from '@ringwatch/metrics/internal';
 import { COLUMN_VALUES_MAX, readDeltaColumn, writeDeltaColumn } from './delta-column.ts';
 import type { SampleList } from './sample-buffer.ts';
-import { withCapacity } from './with-capacity.ts';
 
 export const WINDOW_MS = 600_000;
 export const CHUNK_SAMPLES = COLUMN_VALUES_MAX;
@@ -25,9 +24,14 @@ const READ_AHEAD_BYTES = 8;
 /** A prime, so that regular timestamps spread over the entries. */
 const CACHED_CLOCKS = 127;
 
+/** An offset is the number of a block, shifted by this, plus a position. Blocks are never copied. */
+const BLOCK_BITS = 16;
+const FIRST_BLOCK_BITS = 9;
+
 interface Window {
-  bytes: Uint8Array;
-  view: DataView;
+  /** Each is twice as large as the previous block, up to the largest size. */
+  readonly blocks: DataView[];
+  /** The bytes that the last block holds. */
   used: number;
 }
 
@@ -50,57 +54,84 @@ export class ChunkStore {
   /** @param startMs the start of a window. No chunk ends before it. */
   constructor(private readonly startMs: number) {}
 
-  /** Stores `count` samples, whose values begin at `valuesAt`. @returns the chunk's address. */
-  write(
-    previous: number,
-    stamps: Float64Array,
-    count: number,
-    values: Float64Array,
-    valuesAt: number,
-  ): number {
-    const last = stamps[count - 1] as number;
-    const number = Math.floor((last - this.startMs) / WINDOW_MS);
+  /** Stores `count` samples, from the position `from` on. @returns the chunk's address. */
+  write(previous: number, { stamps, values }: SampleList, from: number, count: number): number {
+    return this.writeValues(previous, this.writeClock(stamps, from, count), values, from, count);
+  }
+
+  /** @returns the address of a clock with these stamps. */
+  writeClock(stamps: Float64Array, from: number, count: number): number {
+    const last = stamps[from + count - 1] as number;
     const clock = this.#cachedClock(last);
-    if (!hasStamps(clock, stamps, count)) {
-      writer.view.setFloat64(CLOCK.last, last, true);
-      writer.view.setUint8(CLOCK.count, count);
-      writer.at = CLOCK.stamps;
-      writeDeltaColumn(writer, stamps, count, 0);
-      clock.address = this.#appendWritten(number);
-      clock.count = count;
-      clock.stamps.set(stamps);
-    }
+    if (hasStamps(clock, stamps, from, count)) return clock.address;
+    writer.view.setFloat64(CLOCK.last, last, true);
+    writer.view.setUint8(CLOCK.count, count);
+    writer.at = CLOCK.stamps;
+    writeDeltaColumn(writer, stamps, count, from);
+    clock.address = this.#appendWritten(Math.floor((last - this.startMs) / WINDOW_MS));
+    clock.count = count;
+    clock.stamps.set(stamps.subarray(from, from + count));
+    return clock.address;
+  }
+
+  /** As {@link write}, for the values of a clock, which are `stride` apart. */
+  writeValues(
+    previous: number,
+    clock: number,
+    values: Float64Array,
+    from: number,
+    count: number,
+    stride = 1,
+  ): number {
     writer.view.setFloat64(CHUNK.previous, previous, true);
-    writer.view.setUint32(CHUNK.clock, offsetOf(clock.address), true);
+    writer.view.setUint32(CHUNK.clock, offsetOf(clock), true);
     writer.at = CHUNK.values;
-    writeDeltaColumn(writer, values, count, valuesAt);
-    return this.#appendWritten(number);
+    writeDeltaColumn(writer, values, count, from, stride);
+    return this.#appendWritten(Math.floor(clock / WINDOW_ADDRESSES));
   }
 
   /** The last stamp of a chunk, or -Infinity for {@link NO_CHUNK} and for an evicted chunk. */
   lastStampOf(address: number): number {
-    const view = this.#windowOf(address)?.view;
-    if (view === undefined) return -Infinity;
-    const clockAt = view.getUint32(offsetOf(address) + CHUNK.clock, true);
-    return view.getFloat64(clockAt + CLOCK.last, true);
+    const window = this.#windowOf(address);
+    if (window === undefined) return -Infinity;
+    const clock = clockOffsetOf(window, address);
+    return blockOf(window, clock).getFloat64(positionOf(clock) + CLOCK.last, true);
   }
 
   previousOf(address: number): number {
-    return (this.#windowOf(address) as Window).view.getFloat64(offsetOf(address) + CHUNK.previous, true);
+    return blockOf(this.#windowOf(address) as Window, address).getFloat64(
+      positionOf(address) + CHUNK.previous,
+      true,
+    );
+  }
+
+  /** Makes `earlier` precede the oldest chunk of the series. @returns the series' newest chunk. */
+  prepend(newest: number, earlier: number): number {
+    if (this.#windowOf(newest) === undefined) return earlier;
+    let oldest = newest;
+    while (this.#windowOf(this.previousOf(oldest)) !== undefined) oldest = this.previousOf(oldest);
+    blockOf(this.#windowOf(oldest) as Window, oldest).setFloat64(
+      positionOf(oldest) + CHUNK.previous,
+      earlier,
+      true,
+    );
+    return newest;
   }
 
   /** Appends the samples of a chunk to `list`. */
   read(address: number, list: SampleList): void {
-    const { view } = this.#windowOf(address) as Window;
-    const at = offsetOf(address);
-    const clockAt = view.getUint32(at + CHUNK.clock, true);
+    const window = this.#windowOf(address) as Window;
+    const clockAddress = address - offsetOf(address) + clockOffsetOf(window, address);
+    const view = blockOf(window, clockAddress);
+    const clockAt = positionOf(clockAddress);
     const clock = this.#cachedClock(view.getFloat64(clockAt + CLOCK.last, true));
-    if (clock.address !== address - at + clockAt) {
-      clock.address = address - at + clockAt;
+    if (clock.address !== clockAddress) {
+      clock.address = clockAddress;
       clock.count = view.getUint8(clockAt + CLOCK.count);
       readDeltaColumn(new ByteReader(view, clockAt + CLOCK.stamps), clock.stamps, clock.count);
     }
-    readDeltaColumn(new ByteReader(view, at + CHUNK.values), decoded, clock.count);
+    const values = new ByteReader(blockOf(window, address), positionOf(address) + CHUNK.values);
+    readDeltaColumn(values, decoded, clock.count);
     list.reserve(CHUNK_SAMPLES);
     list.stamps.set(clock.stamps, list.length);
     list.values.set(decoded, list.length);
@@ -112,7 +143,7 @@ export class ChunkStore {
     for (const [number, window] of this.#windows) {
       if (this.startMs + number * WINDOW_MS >= timeMs) continue;
       this.#windows.delete(number);
-      this.bytes -= window.bytes.length;
+      for (const block of window.blocks) this.bytes -= block.byteLength;
     }
   }
 
@@ -129,20 +160,22 @@ export class ChunkStore {
   /** Copies the writer's bytes to a window. @returns their address. */
   #appendWritten(number: number): number {
     const window = this.#windowWithRoom(number, writer.at + READ_AHEAD_BYTES);
-    const { view, used } = window;
+    const { blocks, used } = window;
+    const view = blocks.at(-1) as DataView;
     const { view: written, at: size } = writer;
     for (let i = 0; i < size; i += 4) view.setInt32(used + i, written.getInt32(i, true), true);
     window.used += writer.at;
-    return number * WINDOW_ADDRESSES + used;
+    return number * WINDOW_ADDRESSES + (blocks.length - 1) * 2 ** BLOCK_BITS + used;
   }
 
   #windowWithRoom(number: number, count: number): Window {
-    const known = this.#windows.get(number);
-    if (known !== undefined && known.used + count <= known.bytes.length) return known;
-    const { bytes: before = new Uint8Array(0), used = 0 } = known ?? {};
-    const bytes = withCapacity(before, used + count);
-    const window = { bytes, view: new DataView(bytes.buffer), used };
-    this.bytes += bytes.length - before.length;
+    const window = this.#windows.get(number) ?? { blocks: [], used: 0 };
+    const { blocks } = window;
+    if (window.used + count <= (blocks.at(-1)?.byteLength ?? 0)) return window;
+    const size = 1 << Math.min(BLOCK_BITS, FIRST_BLOCK_BITS + blocks.length);
+    blocks.push(new DataView(new ArrayBuffer(size)));
+    window.used = 0;
+    this.bytes += size;
     this.#windows.set(number, window);
     return window;
   }
@@ -152,8 +185,20 @@ function offsetOf(address: number): number {
   return address >>> 0;
 }
 
-function hasStamps(clock: Clock, stamps: Float64Array, count: number): boolean {
+function blockOf({ blocks }: Window, address: number): DataView {
+  return blocks[address >>> BLOCK_BITS] as DataView;
+}
+
+function positionOf(address: number): number {
+  return address & ((1 << BLOCK_BITS) - 1);
+}
+
+function clockOffsetOf(window: Window, address: number): number {
+  return blockOf(window, address).getUint32(positionOf(address) + CHUNK.clock, true);
+}
+
+function hasStamps(clock: Clock, stamps: Float64Array, from: number, count: number): boolean {
   if (clock.count !== count) return false;
-  for (let i = 0; i < count; i++) if (clock.stamps[i] !== stamps[i]) return false;
+  for (let i = 0; i < count; i++) if (clock.stamps[i] !== stamps[from + i]) return false;
   return true;
 }

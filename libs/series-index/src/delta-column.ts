@@ -20,15 +20,21 @@ const WIDTH_MAX = 25;
 
 const integers = new Float64Array(COLUMN_VALUES_MAX);
 
-/** Writes `count` values, at least one, from `values[from]` on. */
-export function writeDeltaColumn(to: ByteWriter, values: Float64Array, count: number, from: number): void {
+/** Writes `count` values, at least one, from `values[from]` on and `stride` apart. */
+export function writeDeltaColumn(
+  to: ByteWriter,
+  values: Float64Array,
+  count: number,
+  from: number,
+  stride = 1,
+): void {
   to.reserve(32 + 4 * count);
   let exponent = 0;
-  while (exponent < SCALES.length && !scaleToIntegers(values, count, from, exponent)) exponent++;
+  while (exponent < SCALES.length && !scaleToIntegers(values, count, from, stride, exponent)) exponent++;
   const isWritten = exponent < SCALES.length && writeIntegers(to, count, exponent);
   if (isWritten) return;
   to.u8(GENERAL);
-  writeColumn(to, values, count, from);
+  writeColumn(to, values, count, from, stride);
 }
 
 /** It may read up to 8 bytes past the end of the column. */
@@ -51,10 +57,16 @@ export function readDeltaColumn(from: ByteReader, into: Float64Array, count: num
 }
 
 /** Fills `integers`. @returns false if a value would not be restored bit for bit. */
-function scaleToIntegers(values: Float64Array, count: number, from: number, exponent: number): boolean {
+function scaleToIntegers(
+  values: Float64Array,
+  count: number,
+  from: number,
+  stride: number,
+  exponent: number,
+): boolean {
   const scale = SCALES[exponent] as number;
   for (let i = 0; i < count; i++) {
-    const value = values[from + i] as number;
+    const value = values[from + i * stride] as number;
     const integer = Math.floor(value * scale + 0.5);
     if (integer / scale !== value || Math.abs(integer) > INTEGER_MAX || Object.is(value, -0)) return false;
     integers[i] = integer;

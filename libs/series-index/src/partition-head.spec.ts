@@ -121,3 +121,60 @@ test('two hours of scrapes take about 1 KB a series, and eviction keeps it so', 
   }
   expect(head.bytes / ids.length).toBeLessThan(1_100);
 });
+
+test.each([1, 32, 33, 100])('loads of earlier samples join %i appended samples', (appended) => {
+  const { head, origin } = headWithOrigin();
+  const id = head.intern(origin, { name: 'a' });
+  const values = Float64Array.from({ length: 80 + appended }, (_, i) => i * i);
+  const timestamps = values.map((_, i) => START_MS + 15_000 * i);
+  const ids = [id];
+  const load = (from: number, to: number) =>
+    head.load(id, { timestamps: timestamps.subarray(from, to), values: values.subarray(from, to) });
+  for (let i = 80; i < values.length; i++) head.appendRow(ids, timestamps[i] as number, values, i);
+  load(35, 80);
+  load(0, 35);
+  expect(head.read(id, { startMs: 0, endMs: Infinity }, new SampleBuffer())).toEqual({ timestamps, values });
+  head.dropSamples();
+  expect(head.mayHaveSamples(id, timestamps.at(-1) as number, Infinity)).toBe(true);
+});
+
+test.each(SEEDS)(
+  'rows equal single samples, under schema changes, absent values and eviction (seed %i)',
+  (seed) => {
+    const { below, pick } = picker(seed);
+    const rows = headWithOrigin();
+    const singles = headWithOrigin();
+    for (const { head, origin } of [rows, singles]) for (const name of 'abcd') head.intern(origin, { name });
+    const schemas = [[0, 1, 2], [0, 1, 2, 3], [3], [2, 2], []];
+    let ids = schemas[0] as number[];
+    let absent = -1;
+    let nowMs = START_MS;
+    for (let step = 0; step < 3_000; step++) {
+      if (below(100) === 0) ids = pick(schemas);
+      if (below(50) === 0) absent = below(6);
+      nowMs += below(100) === 0 ? pick([0, 3_600_000]) : 15_000;
+      const values = Float64Array.from(ids, (id) =>
+        id === absent || below(200) === 0 ? Number.NaN : below(99),
+      );
+      rows.head.appendRow(ids, nowMs, values, 0);
+      for (const [i, value] of values.entries())
+        if (Number.isNaN(value)) singles.head.observe(ids[i] as number, nowMs);
+        else singles.head.append(ids[i] as number, nowMs, value, false);
+      const floorMs = (Math.floor(nowMs / WINDOW_MS) - 3) * WINDOW_MS;
+      const span = {
+        startMs: Math.max(floorMs, nowMs - below(2_000_000)),
+        endMs: nowMs - pick([0, below(900_000)]),
+      };
+      const instantMs = pick([-Infinity, span.endMs]);
+      const id = below(4);
+      const [actual, expected] = [rows, singles].map(({ head }) => {
+        head.evictBefore(floorMs);
+        return [
+          head.read(id, span, new SampleBuffer(), instantMs),
+          head.mayHaveSamples(id, span.startMs, nowMs),
+        ];
+      });
+      expect(actual, `step ${step}`).toEqual(expected);
+    }
+  },
+);

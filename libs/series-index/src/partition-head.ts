@@ -72,7 +72,7 @@ export class PartitionHead<T extends Origin = Origin> {
 
   /** @param floorMs the start of a window. */
   constructor(floorMs: number) {
-    this.#samples = new SampleStore(floorMs);
+    this.#samples = new SampleStore(floorMs, (id, timeMs) => this.observe(id, timeMs));
   }
 
   /** The head keeps no older sample. Infinity after {@link dropSamples}. */
@@ -117,14 +117,12 @@ export class PartitionHead<T extends Origin = Origin> {
 
   /** As {@link append} for each of `ids`, with the values from `valuesAt` on. NaN means absent. */
   appendRow(ids: readonly number[], timeMs: number, values: Float64Array, valuesAt: number): void {
-    for (let i = 0; i < ids.length; i++) this.observe(ids[i] as number, timeMs);
-    const samples = this.#samples;
-    if (samples === undefined) return;
+    const isStored = this.#samples?.appendRow(ids, timeMs, values, valuesAt);
+    if (isStored === true) return;
     for (let i = 0; i < ids.length; i++) {
-      i = samples.appendRun(ids, i, timeMs, values, valuesAt);
-      if (i === ids.length) return;
       const value = values[valuesAt + i] as number;
-      if (!Number.isNaN(value)) this.append(ids[i] as number, timeMs, value, false);
+      if (Number.isNaN(value)) this.observe(ids[i] as number, timeMs);
+      else this.append(ids[i] as number, timeMs, value, false);
     }
   }
 
@@ -147,25 +145,28 @@ export class PartitionHead<T extends Origin = Origin> {
     const { timestamps } = stored;
     if (timestamps.length === 0) return;
     this.observe(id, timestamps[0] as number);
-    this.observe(id, timestamps.at(-1) as number);
-    const own = this.read(id, { startMs: this.floorMs, endMs: Infinity }, buffer);
-    if (own === undefined) this.#samples?.replace(id, stored);
-    else if (!startsWith(own, stored))
-      this.#samples?.replace(id, mergeSeries([stored, own].map((part) => ({ ...part, key: '' }))));
+    const endMs = timestamps.at(-1) as number;
+    this.observe(id, endMs);
+    const overlap = this.read(id, { startMs: -Infinity, endMs }, buffer);
+    if (overlap === undefined) return this.#samples?.prepend(id, stored);
+    if (startsWith(overlap, stored)) return;
+    const own = this.read(id, { startMs: -Infinity, endMs: Infinity }, buffer) as Samples;
+    this.#samples?.replace(id, mergeSeries([stored, own].map((part) => ({ ...part, key: '' }))));
   }
 
   /** Removes the samples of a series before `endMs`, except for those at the ascending times `kept`. */
   retain(id: number, endMs: number, kept: Float64Array, buffer: SampleBuffer): void {
-    const own = this.read(id, { startMs: this.floorMs, endMs: Infinity }, buffer);
-    if (own === undefined) return;
-    const { timestamps, values, stale } = own;
+    const startMs = this.floorMs;
+    const earlier = this.read(id, { startMs, endMs: endMs - 1 }, buffer);
+    if (earlier === undefined) return;
     const removed = new Set<number>();
     let next = 0;
-    for (let i = 0; (timestamps[i] ?? Infinity) < endMs; i++) {
-      while ((kept[next] ?? Infinity) < (timestamps[i] as number)) next++;
-      if (kept[next] !== timestamps[i]) removed.add(i);
+    for (const [i, timeMs] of earlier.timestamps.entries()) {
+      while ((kept[next] ?? Infinity) < timeMs) next++;
+      if (kept[next] !== timeMs) removed.add(i);
     }
     if (removed.size === 0) return;
+    const { timestamps, values, stale } = this.read(id, { startMs, endMs: Infinity }, buffer) as Samples;
     const stays = (_: number, i: number): boolean => !removed.has(i);
     this.#samples?.replace(id, {
       timestamps: timestamps.filter(stays),
@@ -197,16 +198,14 @@ export class PartitionHead<T extends Origin = Origin> {
     const times = this.#times;
     const at = id * TIMES.width;
     if ((times[at + TIMES.unseenUntilMs] as number) >= startMs) return true;
-    return (times[at + TIMES.firstMs] as number) <= endMs && (times[at + TIMES.lastMs] as number) >= startMs;
+    return (times[at + TIMES.firstMs] as number) <= endMs && this.#lastMsOf(id) >= startMs;
   }
 
   /** True only if the series certainly has a sample in the span. */
   hasSampleIn(id: number, span: TimeSpan): boolean {
-    const isInSpan = (field: number): boolean => {
-      const timeMs = this.#times[id * TIMES.width + field] as number;
-      return timeMs >= span.startMs && timeMs <= span.endMs;
-    };
-    if (isInSpan(TIMES.lastMs) || isInSpan(TIMES.firstMs)) return true;
+    const isInSpan = (timeMs: number): boolean => timeMs >= span.startMs && timeMs <= span.endMs;
+    const firstMs = this.#times[id * TIMES.width + TIMES.firstMs] as number;
+    if (isInSpan(this.#lastMsOf(id)) || isInSpan(firstMs)) return true;
     return this.read(id, span, new SampleBuffer(), span.endMs) !== undefined;
   }
 
@@ -226,7 +225,17 @@ export class PartitionHead<T extends Origin = Origin> {
 
   /** Keeps only the index from now on. */
   dropSamples(): void {
+    for (let id = 0; id < this.index.size; id++)
+      this.#times[id * TIMES.width + TIMES.lastMs] = this.#lastMsOf(id);
     this.#samples = undefined;
+  }
+
+  /** The sample store reports the last row of a block only when it closes the block. */
+  #lastMsOf(id: number): number {
+    return Math.max(
+      this.#times[id * TIMES.width + TIMES.lastMs] as number,
+      this.#samples?.lastMsOf(id) ?? -Infinity,
+    );
   }
 }
 

@@ -1,104 +1,100 @@
 /**
- * The recent samples of many series. The newest samples of a series lie uncompressed in a slot of fixed size,
- * and a full slot becomes a chunk. The first value of a timestamp wins. Hot path: no object per series.
+ * The recent samples of many series. A series has a chain of chunks, and then its newest samples either in a
+ * slot or in a column of a row block. The first value of a timestamp wins. Hot path: no object per series.
  */
 import { CHUNK_SAMPLES, ChunkStore, NO_CHUNK } from './chunk-store.ts';
+import { RowBlock } from './row-block.ts';
 import { SampleList, stampOf, type SampleBuffer, type Samples } from './sample-buffer.ts';
+import { SlotStore } from './slot-store.ts';
 import { withCapacity } from './with-capacity.ts';
 
-/** A series has a slot exactly while `count` is positive. Its other fields are then valid. */
-const SERIES = { count: 0, slot: 1, baseMs: 2, lastMs: 3, chunk: 4, width: 5 } as const;
-const PAGE_BITS = 6;
-const PAGE_SLOTS = 1 << PAGE_BITS;
-const PAGE_CELLS = PAGE_SLOTS * CHUNK_SAMPLES;
-const PAGE_BYTES = PAGE_CELLS * (Int32Array.BYTES_PER_ELEMENT + Float64Array.BYTES_PER_ELEMENT);
-/** The time that one slot can span: 12 days. */
-const SLOT_MS_MAX = 2 ** 30 - 1;
-
-/** Row i has the i-th sample of each slot, so that a scrape or report writes consecutive memory. */
-interface Page {
-  /** Twice the distance of each stamp from its series' `baseMs`. */
-  readonly offsets: Int32Array;
-  readonly values: Float64Array;
-}
+const SERIES_BYTES = 28;
 
 const list = new SampleList();
-const sealedStamps = new Float64Array(CHUNK_SAMPLES);
-const sealedValues = new Float64Array(CHUNK_SAMPLES);
+/** The samples of the next chunk. */
+const sealed = new SampleList();
 
 export class SampleStore {
   readonly #chunks: ChunkStore;
-  readonly #pages: Page[] = [];
-  readonly #freeSlots: number[] = [];
-  #series = new Float64Array(0);
+  readonly #slots = new SlotStore();
+  /** By series id. A block has at least one row. */
+  readonly #blocks: (RowBlock | undefined)[] = [];
+  #columns = new Int32Array(0);
+  #newestChunks = new Float64Array(0);
+  /** The time of the last sample in the chunks and the slot. */
+  #lastsMs = new Float64Array(0);
+  #blockBytes = 0;
 
-  /** @param floorMs the start of a window. Older samples are not kept. */
-  constructor(public floorMs: number) {
+  /**
+   * @param floorMs the start of a window. Older samples are not kept.
+   * @param onRow called for each series of a block's first and last row.
+   */
+  constructor(
+    public floorMs: number,
+    private readonly onRow: (id: number, timeMs: number) => void,
+  ) {
     this.#chunks = new ChunkStore(floorMs);
   }
 
   get bytes(): number {
-    return this.#chunks.bytes + this.#pages.length * PAGE_BYTES + this.#series.byteLength;
+    return this.#chunks.bytes + this.#slots.bytes + this.#blockBytes + this.#columns.length * SERIES_BYTES;
   }
 
-  /** Call it before any other use of the id. */
+  /** Call it once for each id, in ascending order, before any other use of the id. */
   reserve(id: number): void {
-    this.#series = withCapacity(this.#series, (id + 1) * SERIES.width);
+    this.#slots.reserve(id);
+    this.#blocks.push(undefined);
+    this.#columns = withCapacity(this.#columns, id + 1);
+    this.#newestChunks = withCapacity(this.#newestChunks, id + 1);
+    this.#lastsMs = withCapacity(this.#lastsMs, id + 1);
+    this.#newestChunks[id] = NO_CHUNK;
+    this.#lastsMs[id] = -Infinity;
+  }
+
+  /** The time of the series' last sample or row, even if it is evicted. */
+  lastMsOf(id: number): number {
+    return this.#blocks[id]?.lastMs ?? (this.#lastsMs[id] as number);
   }
 
   /** @returns false if the sample is too far out of order to be stored. */
   append(id: number, timeMs: number, value: number, isStale: boolean): boolean {
     if (timeMs < this.floorMs) return true;
-    const at = id * SERIES.width;
+    this.#closeBlockOf(id);
     const stamp = stampOf(timeMs, isStale);
-    if (this.#series[at + SERIES.count] !== 0 && timeMs <= (this.#series[at + SERIES.lastMs] as number))
-      return this.#insert(at, stamp, value);
-    this.#push(at, stamp, value);
+    if (timeMs <= (this.#lastsMs[id] as number)) return this.#insert(id, stamp, value);
+    this.#push(id, stamp, value);
     return true;
   }
 
   /**
-   * Appends the values of one time to the series `ids`, from the position `from` on, as long as each is a
-   * number, is the newest of its series, and fits in its slot. @returns the position at which it stopped.
+   * Appends one value to each of `ids`, which must be the same array for all rows of one schema.
+   * @returns false, and stores nothing, if the values must be appended one by one.
    */
-  appendRun(
-    ids: readonly number[],
-    from: number,
-    timeMs: number,
-    values: Float64Array,
-    valuesAt: number,
-  ): number {
-    const series = this.#series;
-    const pages = this.#pages;
-    for (let i = from; i < ids.length; i++) {
-      const at = (ids[i] as number) * SERIES.width;
-      const value = values[valuesAt + i] as number;
-      const count = (series[at + SERIES.count] as number) | 0;
-      const offsetMs = timeMs - (series[at + SERIES.baseMs] as number);
-      if (count === 0 || count === CHUNK_SAMPLES || offsetMs > SLOT_MS_MAX) return i;
-      if (timeMs <= (series[at + SERIES.lastMs] as number) || Number.isNaN(value)) return i;
-      const slot = (series[at + SERIES.slot] as number) | 0;
-      const page = pages[slot >> PAGE_BITS] as Page;
-      const cell = cellOf(slot, count);
-      page.offsets[cell] = 2 * offsetMs;
-      page.values[cell] = value;
-      series[at + SERIES.count] = count + 1;
-      series[at + SERIES.lastMs] = timeMs;
-    }
-    return ids.length;
+  appendRow(ids: readonly number[], timeMs: number, values: Float64Array, valuesAt: number): boolean {
+    if (ids.length === 0 || timeMs < this.floorMs) return false;
+    const current = this.#blocks[ids[0] as number];
+    const block = current?.ids === ids && timeMs > current.lastMs ? current : this.#openBlock(ids, timeMs);
+    if (block === undefined) return false;
+    if (block.count === CHUNK_SAMPLES) this.#sealBlock(block);
+    block.push(timeMs, values, valuesAt);
+    return true;
   }
 
   /** Replaces all samples of a series. */
-  replace(id: number, { timestamps, values, stale }: Samples): void {
-    list.length = 0;
-    list.reserve(values.length);
-    list.stamps.set(timestamps);
-    list.values.set(values);
-    list.length = values.length;
-    stale?.forEach((isStale, i) => {
-      list.stamps[i] = stampOf(timestamps[i] as number, isStale === 1);
-    });
-    this.#rewrite(id * SERIES.width, NO_CHUNK);
+  replace(id: number, samples: Samples): void {
+    this.#closeBlockOf(id);
+    listSamples(samples);
+    this.#rewrite(id, NO_CHUNK);
+  }
+
+  /** Adds samples that are older than all samples of the series, without rewriting those. */
+  prepend(id: number, samples: Samples): void {
+    const lastMs = samples.timestamps.at(-1) as number;
+    if (lastMs >= (this.#blocks[id]?.firstMs ?? Infinity)) this.#closeBlockOf(id);
+    listSamples(samples);
+    const chunk = this.#writeListed(NO_CHUNK, list.search(this.floorMs), list.length);
+    this.#newestChunks[id] = this.#chunks.prepend(this.#newestChunks[id] as number, chunk);
+    this.#lastsMs[id] = Math.max(this.#lastsMs[id] as number, lastMs);
   }
 
   /**
@@ -112,13 +108,20 @@ export class SampleStore {
     instantMs: number,
     buffer: SampleBuffer,
   ): Samples | undefined {
-    const at = id * SERIES.width;
-    if (this.#field(at, SERIES.count) === 0 || this.#field(at, SERIES.lastMs) < startMs) return undefined;
+    if (this.lastMsOf(id) < startMs) return undefined;
     const neededMs = Math.max(startMs, instantMs);
-    const baseMs = this.#field(at, SERIES.baseMs);
+    const block = this.#blocks[id];
     list.length = 0;
-    if (baseMs > neededMs) this.#listChunks(at, startMs, neededMs, endMs);
-    if (baseMs <= endMs) this.#listSlot(at, neededMs);
+    if (block === undefined) {
+      const firstMs = this.#slots.firstMsOf(id);
+      if (firstMs > neededMs) this.#listChunks(id, startMs, neededMs, endMs);
+      if (firstMs <= endMs) this.#slots.list(id, neededMs, list);
+    } else {
+      const column = this.#columns[id] as number;
+      const row = block.rowAt(column, neededMs);
+      if (row < 0) this.#listChunks(id, startMs, neededMs, endMs);
+      if (block.firstMs <= endMs) block.list(column, Math.max(0, row), list);
+    }
     const from = Math.max(list.search(startMs), list.search(instantMs + 1) - 1);
     const to = list.search(endMs + 1);
     return from < to ? buffer.copy(list, from, to) : undefined;
@@ -129,37 +132,24 @@ export class SampleStore {
     if (floorMs <= this.floorMs) return;
     this.floorMs = floorMs;
     this.#chunks.evictBefore(floorMs);
-    for (let at = 0; at + SERIES.width <= this.#series.length; at += SERIES.width)
-      if (this.#field(at, SERIES.lastMs) < floorMs) this.#release(at);
-  }
-
-  #field(at: number, field: number): number {
-    return this.#series[at + field] as number;
-  }
-
-  #push(at: number, stamp: number, value: number): void {
-    const series = this.#series;
-    const timeMs = Math.floor(stamp);
-    let count = (series[at + SERIES.count] as number) | 0;
-    if (count === 0) this.#acquireSlot(at);
-    else if (count === CHUNK_SAMPLES || timeMs - (series[at + SERIES.baseMs] as number) > SLOT_MS_MAX) {
-      this.#seal(at, count);
-      count = 0;
+    for (let id = 0; id < this.#blocks.length; id++) {
+      if (this.lastMsOf(id) >= floorMs) continue;
+      this.#closeBlockOf(id);
+      this.#slots.release(id);
     }
-    if (count === 0) series[at + SERIES.baseMs] = timeMs;
-    const slot = series[at + SERIES.slot] as number;
-    const page = this.#pages[slot >> PAGE_BITS] as Page;
-    const cell = cellOf(slot, count);
-    page.offsets[cell] = 2 * (stamp - (series[at + SERIES.baseMs] as number));
-    page.values[cell] = value;
-    series[at + SERIES.count] = count + 1;
-    series[at + SERIES.lastMs] = timeMs;
+  }
+
+  #push(id: number, stamp: number, value: number): void {
+    const timeMs = Math.floor(stamp);
+    if (!this.#slots.hasRoom(id, timeMs)) this.#sealSlot(id);
+    this.#slots.push(id, stamp, value);
+    this.#lastsMs[id] = timeMs;
   }
 
   /** Rewrites the slot, and the newest chunk if necessary, so the cost of a late sample is bounded. */
-  #insert(at: number, stamp: number, value: number): boolean {
+  #insert(id: number, stamp: number, value: number): boolean {
     const timeMs = Math.floor(stamp);
-    let kept = this.#field(at, SERIES.chunk);
+    let kept = this.#newestChunks[id] as number;
     list.length = 0;
     if (this.#chunks.lastStampOf(kept) >= timeMs) {
       const reopened = kept;
@@ -167,7 +157,7 @@ export class SampleStore {
       if (this.#chunks.lastStampOf(kept) >= timeMs) return false;
       this.#chunks.read(reopened, list);
     }
-    this.#listSlot(at, -Infinity);
+    this.#slots.list(id, -Infinity, list);
     const position = list.search(timeMs);
     if (Math.floor(list.stamps[position] as number) === timeMs) return true;
     list.reserve(1);
@@ -176,41 +166,98 @@ export class SampleStore {
     list.stamps[position] = stamp;
     list.values[position] = value;
     list.length++;
-    this.#rewrite(at, kept);
+    this.#rewrite(id, kept);
     return true;
   }
 
   /** Makes the listed samples the only samples that follow the chunk `kept`. */
-  #rewrite(at: number, kept: number): void {
-    this.#release(at);
-    let chunk = kept;
-    let first = list.search(this.floorMs);
-    for (; list.length - first > CHUNK_SAMPLES; first += CHUNK_SAMPLES) {
-      for (let i = 0; i < CHUNK_SAMPLES; i++) sealedStamps[i] = list.stamps[first + i] as number;
-      chunk = this.#chunks.write(chunk, sealedStamps, CHUNK_SAMPLES, list.values, first);
+  #rewrite(id: number, kept: number): void {
+    this.#slots.release(id);
+    const first = list.search(this.floorMs);
+    const open = first + Math.trunc((list.length - first - 1) / CHUNK_SAMPLES) * CHUNK_SAMPLES;
+    this.#newestChunks[id] = this.#writeListed(kept, first, open);
+    this.#lastsMs[id] = -Infinity;
+    this.#pushListed(id, open);
+  }
+
+  #pushListed(id: number, first: number): void {
+    for (let i = first; i < list.length; i++)
+      this.#push(id, list.stamps[i] as number, list.values[i] as number);
+  }
+
+  /** @returns the newest chunk. */
+  #writeListed(previous: number, from: number, to: number): number {
+    let chunk = previous;
+    for (let first = from; first < to; first += CHUNK_SAMPLES)
+      chunk = this.#chunks.write(chunk, list, first, Math.min(CHUNK_SAMPLES, to - first));
+    return chunk;
+  }
+
+  /** Waits until the slots are empty or one is full, so that alternating schemas make no tiny chunks. */
+  #openBlock(ids: readonly number[], timeMs: number): RowBlock | undefined {
+    let fullest = 0;
+    for (const id of ids) {
+      this.#closeBlockOf(id);
+      if (timeMs <= this.lastMsOf(id)) return undefined;
+      fullest = Math.max(fullest, this.#slots.countOf(id));
     }
-    for (let i = first; i < list.length; i++) {
-      this.#push(at, list.stamps[i] as number, list.values[i] as number);
-      if (i === first) this.#series[at + SERIES.chunk] = chunk;
+    if (fullest % CHUNK_SAMPLES !== 0 || new Set(ids).size < ids.length) return undefined;
+    const block = new RowBlock(ids);
+    this.#blockBytes += block.bytes;
+    for (const [column, id] of ids.entries()) {
+      this.#sealSlot(id);
+      this.#blocks[id] = block;
+      this.#columns[id] = column;
+      this.onRow(id, timeMs);
+    }
+    return block;
+  }
+
+  /** Moves the rows of the series' block into slots. */
+  #closeBlockOf(member: number): void {
+    const block = this.#blocks[member];
+    if (block === undefined) return;
+    this.#blockBytes -= block.bytes;
+    for (const [column, id] of block.ids.entries()) {
+      this.#blocks[id] = undefined;
+      list.length = 0;
+      block.list(column, 0, list);
+      this.#pushListed(id, list.search(this.floorMs));
+      this.onRow(id, block.lastMs);
     }
   }
 
-  #seal(at: number, count: number): void {
-    const slot = this.#field(at, SERIES.slot);
-    const baseMs = this.#field(at, SERIES.baseMs);
-    const { offsets, values } = this.#pages[slot >> PAGE_BITS] as Page;
-    for (let row = 0; row < count; row++) {
-      const cell = cellOf(slot, row);
-      sealedStamps[row] = baseMs + (offsets[cell] as number) / 2;
-      sealedValues[row] = values[cell] as number;
-    }
-    const previous = this.#field(at, SERIES.chunk);
-    this.#series[at + SERIES.chunk] = this.#chunks.write(previous, sealedStamps, count, sealedValues, 0);
+  #sealBlock(block: RowBlock): void {
+    const { ids, lastMs } = block;
+    const isDense = block.writeDense(this.#chunks, this.#newestChunks);
+    if (isDense) for (const id of ids) this.#lastsMs[id] = lastMs;
+    else
+      for (let column = 0; column < ids.length; column++) {
+        block.list(column, 0, sealed);
+        this.#writeSealed(ids[column] as number);
+      }
+    block.count = 0;
   }
 
-  #listChunks(at: number, startMs: number, neededMs: number, endMs: number): void {
+  #sealSlot(id: number): void {
+    this.#slots.list(id, -Infinity, sealed);
+    this.#slots.release(id);
+    this.#writeSealed(id);
+  }
+
+  #writeSealed(id: number): void {
+    const count = sealed.length;
+    if (count === 0) return;
+    sealed.length = 0;
+    const lastMs = Math.floor(sealed.stamps[count - 1] as number);
+    if (lastMs < this.floorMs) return;
+    this.#newestChunks[id] = this.#chunks.write(this.#newestChunks[id] as number, sealed, 0, count);
+    this.#lastsMs[id] = lastMs;
+  }
+
+  #listChunks(id: number, startMs: number, neededMs: number, endMs: number): void {
     const newestFirst: number[] = [];
-    for (let chunk = this.#field(at, SERIES.chunk); ; chunk = this.#chunks.previousOf(chunk)) {
+    for (let chunk = this.#newestChunks[id] as number; ; chunk = this.#chunks.previousOf(chunk)) {
       const last = this.#chunks.lastStampOf(chunk);
       if (last === -Infinity || last < startMs) break;
       if (last >= endMs) newestFirst.length = 0;
@@ -219,41 +266,15 @@ export class SampleStore {
     }
     for (let i = newestFirst.length - 1; i >= 0; i--) this.#chunks.read(newestFirst[i] as number, list);
   }
-
-  /** Lists the slot's samples, from the newest sample up to `neededMs` on. */
-  #listSlot(at: number, neededMs: number): void {
-    const slot = this.#field(at, SERIES.slot);
-    const baseMs = this.#field(at, SERIES.baseMs);
-    const { offsets, values } = this.#pages[slot >> PAGE_BITS] as Page;
-    const count = this.#field(at, SERIES.count) | 0;
-    let row = baseMs > neededMs ? 0 : count - 1;
-    while (row > 0 && baseMs + (offsets[cellOf(slot, row)] as number) / 2 > neededMs) row--;
-    list.reserve(count - row);
-    for (; row < count; row++) {
-      const cell = cellOf(slot, row);
-      list.stamps[list.length] = baseMs + (offsets[cell] as number) / 2;
-      list.values[list.length] = values[cell] as number;
-      list.length++;
-    }
-  }
-
-  #acquireSlot(at: number): void {
-    if (this.#freeSlots.length === 0) {
-      const first = this.#pages.length * PAGE_SLOTS;
-      this.#pages.push({ offsets: new Int32Array(PAGE_CELLS), values: new Float64Array(PAGE_CELLS) });
-      for (let slot = first + PAGE_SLOTS - 1; slot >= first; slot--) this.#freeSlots.push(slot);
-    }
-    this.#series[at + SERIES.slot] = this.#freeSlots.pop() as number;
-    this.#series[at + SERIES.chunk] = NO_CHUNK;
-  }
-
-  #release(at: number): void {
-    if (this.#field(at, SERIES.count) === 0) return;
-    this.#freeSlots.push(this.#field(at, SERIES.slot));
-    this.#series[at + SERIES.count] = 0;
-  }
 }
 
-function cellOf(slot: number, row: number): number {
-  return (row << PAGE_BITS) | (slot & (PAGE_SLOTS - 1));
+function listSamples({ timestamps, values, stale }: Samples): void {
+  list.length = 0;
+  list.reserve(values.length);
+  list.stamps.set(timestamps);
+  list.values.set(values);
+  list.length = values.length;
+  stale?.forEach((isStale, i) => {
+    list.stamps[i] = stampOf(timestamps[i] as number, isStale === 1);
+  });
 }

@@ -4,7 +4,7 @@ import { upgradeSeriesKey } from '@ringwatch/metrics/internal';
 import { labelsOfKey } from '../imported/key-labels.ts';
 import { parseStoredKey } from '../port/host-labels.ts';
 import { Operation, type FeedBatch, type FeedEvent } from './feed-protocol.ts';
-import { HostedHead, HostOrigin, NO_SERIES } from './host-origin.ts';
+import { UNREPORTED_UP, HostedHead, HostOrigin, NO_SERIES } from './host-origin.ts';
 
 export class FeedReader {
   /** By partition. */
@@ -63,8 +63,8 @@ export class FeedReader {
       case 'keys':
         return setKeys(this.#originOf(event.origin), event.numbers, event.keys);
       case 'schema': {
-        const keys = event.keys.map((key) => parseStoredKey(upgradeSeriesKey(key)));
-        this.#schemas.set(event.schema, { number: event.schema, keys });
+        const texts = event.keys.map(upgradeSeriesKey);
+        this.#schemas.set(event.schema, { number: event.schema, texts, keys: texts.map(parseStoredKey) });
         return;
       }
       case 'drop-schemas':
@@ -82,6 +82,7 @@ export class FeedReader {
     const origin = this.#originOf(number);
     origin.isRemoved = true;
     origin.ids = [];
+    origin.rowIds = [];
     origin.schema = undefined;
     origin.head.resetBounds();
     this.#origins.delete(number);
@@ -92,6 +93,8 @@ export class FeedReader {
     origin.schema = this.#schemas.get(number);
     const keys = origin.schema?.keys as readonly SeriesKey[];
     origin.ids = keys.map((key) => origin.internReported(key));
+    origin.upColumn = origin.ids.indexOf(origin.upId);
+    origin.rowIds = [...(origin.upColumn < 0 ? [origin.upId] : []), origin.intervalId, ...origin.ids];
   }
 }
 
@@ -122,20 +125,21 @@ function addSamples({ head, ids }: HostOrigin, cells: Float64Array, start: numbe
 
 /** NaN means that the report lacks the value. */
 function addReport(origin: HostOrigin, cells: Float64Array, start: number): number {
-  const { head, ids, upId, latest } = origin;
+  const { head, rowIds, upColumn, latest } = origin;
   const intervalMs = cells[start + 1] as number;
   latest.newest = cells[start] as number;
   latest.intervalMs = intervalMs || latest.intervalMs;
-  const upColumn = ids.indexOf(upId);
+
   latest.latestUp = upColumn < 0 ? Number.NaN : (cells[start + 2 + upColumn] as number);
   const timeMs = Math.round(latest.newest * 1_000);
   if (timeMs / 1_000 !== latest.newest) origin.isVerbatim = false;
   // A load in flight would remove a report that its scan has missed.
   if (timeMs < origin.completeFromMs) origin.invalidate(timeMs, 'samples');
-  head.appendRow(ids, timeMs, cells, start + 2);
-  if (Number.isNaN(latest.latestUp)) head.append(upId, timeMs, Number.NaN, false);
-  head.append(origin.intervalId, timeMs, intervalMs, false);
-  return start + 2 + ids.length;
+  // Without a column of its own, `up` takes the cell of the timestamp.
+  if (Number.isNaN(latest.latestUp)) cells[upColumn < 0 ? start : start + 2 + upColumn] = UNREPORTED_UP;
+  const rowAt = upColumn < 0 ? start : start + 1;
+  head.appendRow(rowIds, timeMs, cells, rowAt);
+  return rowAt + rowIds.length;
 }
 
 /** A report wins or loses its timestamp as a whole. A scan decides that when the host is loaded again. */

@@ -80,9 +80,12 @@ export class FeedWriter {
 
   /** Sends a batch even if it is empty, so that the head's time advances. */
   heartbeat(): void {
+    // Unlike `slice`, this does not zero the memory first.
+    const cells = new Float64Array(Buffer.allocUnsafeSlow(8 * this.#length).buffer, 0, this.#length);
+    cells.set(this.cells.subarray(0, this.#length));
     const batch = {
       nowMs: this.clock.nowMs(),
-      cells: this.cells.slice(0, this.#length),
+      cells,
       events: this.#events,
     };
     this.sentBytes += 8 * this.#length + this.#eventBytes;

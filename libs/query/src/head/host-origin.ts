@@ -8,6 +8,8 @@ import { expiredUntil, expiryOf, type HostRetention } from '../retention/expiry.
 import type { OriginEvent } from './feed-protocol.ts';
 
 export const NO_SERIES = -1;
+/** The value of `up` for a report that has none. Reported values are finite, and NaN means no sample. */
+export const UNREPORTED_UP = -Infinity;
 const NO_LABELS: Labels = Object.create(null);
 
 export class HostOrigin extends Origin {
@@ -21,10 +23,16 @@ export class HostOrigin extends Origin {
   isVerbatim = true;
   /** The id of each series number, or of each column of `schema`. */
   ids: number[] = [];
-  schema: { readonly number: number; readonly keys: readonly SeriesKey[] } | undefined;
+  schema:
+    | { readonly number: number; readonly texts: readonly string[]; readonly keys: readonly SeriesKey[] }
+    | undefined;
+  /** The series of a row: `up` unless the schema has it, the interval, and `ids`. */
+  rowIds: readonly number[] = [];
+  /** The column of `schema` that has `up`, or -1. */
+  upColumn = -1;
   /** All series of the reports. */
   readonly reportedIds: number[] = [];
-  /** Two series with a sample per report, from which `up` is computed: the reported `up` and the interval. */
+  /** Two series with a sample per report, from which `up` is computed: its value of `up` and its interval. */
   readonly upId: number = NO_SERIES;
   readonly intervalId: number = NO_SERIES;
   /** As in `ScannedHost`. */

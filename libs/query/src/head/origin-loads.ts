@@ -9,7 +9,7 @@ import { scanRangeOf, type ScanRequest } from '../port/scan-batch.ts';
 import { presentSamples } from '../promql/host-series.ts';
 import { UP } from '../promql/up-series.ts';
 import type { QueryContext } from '../query-context.ts';
-import type { HostOrigin } from './host-origin.ts';
+import { UNREPORTED_UP, type HostOrigin } from './host-origin.ts';
 
 const SERIES_WORK = 300;
 const SAMPLE_WORK = 5;
@@ -86,21 +86,24 @@ async function loadReports(load: Load): Promise<void> {
 async function storeReports(load: Load, origin: HostOrigin, reports: HostColumns<SeriesKey>): Promise<void> {
   const timestamps = reports.times.map((time) => Math.round(time * 1_000));
   if (timestamps.some((timeMs, row) => timeMs / 1_000 !== reports.times[row])) origin.isVerbatim = false;
-  let ups: Float64Array = new Float64Array(timestamps.length).fill(Number.NaN);
+  let ups: Float64Array = new Float64Array(timestamps.length).fill(UNREPORTED_UP);
   // An earlier load with a gap may have stored a report that loses its timestamp to a stored report.
   const retain = (id: number, kept: Float64Array): void =>
     origin.head.retain(id, Math.min(origin.completeFromMs, load.span.endMs + 1), kept, load.buffer);
+  // Most keys are in the host's current schema, and need no lookup of their labels.
+  const currentIds = new Map(origin.schema?.texts.map((key, column) => [key, origin.ids[column]]));
   const absent = new Set(origin.reportedIds.filter((id) => id !== origin.upId));
   for (const { key, tag, values } of reports.columns) {
     if (key === UP) {
-      ups = values;
+      ups = values.map((value) => (Number.isNaN(value) ? UNREPORTED_UP : value));
       continue;
     }
-    const id = origin.internReported(tag);
+    const id = currentIds.get(key) ?? origin.internReported(tag);
     const samples = presentSamples(timestamps, values);
     if (absent.has(id)) retain(id, samples.timestamps);
     absent.delete(id);
-    await store(load, origin, id, samples);
+    const pause = store(load, origin, id, samples);
+    if (pause !== undefined) await pause;
   }
   for (const id of absent) retain(id, NO_TIMES);
   // The last of several reports within one millisecond decides `up`. Both series must keep the same rows.

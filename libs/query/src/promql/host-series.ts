@@ -1,6 +1,6 @@
 /** Turns the decoded columns of a host into the series and tables of PromQL. */
 import type { SeriesKey } from '@ringwatch/metrics';
-import type { Labels, Series, SeriesTable } from '@ringwatch/promql';
+import type { Series, SeriesTable } from '@ringwatch/promql';
 import type { HostColumns } from '../columns/host-decoder.ts';
 import type { DecodedTable } from '../columns/scan-tables.ts';
 import { seriesLabel, seriesLabels, targetLabels } from '../port/host-labels.ts';
@@ -17,28 +17,20 @@ export function labelledTable({ host, tags, table }: DecodedTable<SeriesKey>): S
 
 /** Copies the series out of the kernel's memory, without their absent values. */
 export function copiedSeries({ host, tags, table }: DecodedTable<SeriesKey>): Series[] {
-  const [target, timestamps] = [targetLabels(host.hostId, host.labels), table.timestamps()];
-  return tags.map((key, column) => {
-    const [labels, values] = [seriesLabels(target, key), table.values(column)];
-    return hasAbsent(values) ? compact(labels, timestamps, values) : { labels, timestamps, values };
-  });
+  const target = targetLabels(host.hostId, host.labels);
+  const timestamps = table.timestamps();
+  return tags.map((key, column) => ({
+    labels: seriesLabels(target, key),
+    ...presentSamples(timestamps, table.values(column)),
+  }));
 }
 
 /** Drops absent values. Of several reports within one millisecond, the first counts. */
 export function* seriesOf({ host, times, columns }: HostColumns<SeriesKey>): Generator<Series> {
   const target = targetLabels(host.hostId, host.labels);
-  const timestamps = new Float64Array(times.length);
-  let isDistinct = true;
-  for (let row = 0; row < times.length; row++) {
-    timestamps[row] = Math.round((times[row] as number) * 1_000);
-    if (row > 0 && timestamps[row] === timestamps[row - 1]) isDistinct = false;
-  }
-  for (const { tag, values } of columns) {
-    const labels = seriesLabels(target, tag);
-    yield isDistinct && !hasAbsent(values)
-      ? { labels, timestamps, values }
-      : compact(labels, timestamps, values);
-  }
+  const timestamps = times.map((time) => Math.round(time * 1_000));
+  for (const { tag, values } of columns)
+    yield { labels: seriesLabels(target, tag), ...presentSamples(timestamps, values) };
 }
 
 function hasAbsent(values: Float64Array): boolean {
@@ -46,12 +38,15 @@ function hasAbsent(values: Float64Array): boolean {
   return false;
 }
 
-function compact(labels: Labels, timestamps: Float64Array, values: Float64Array): Series {
-  return { labels, ...presentSamples(timestamps, values) };
+function hasRepeats(timestamps: Float64Array): boolean {
+  for (let row = 1; row < timestamps.length; row++) if (timestamps[row] === timestamps[row - 1]) return true;
+  return false;
 }
 
 /** Drops absent values, and keeps the first value of each timestamp. */
 export function presentSamples(allTimestamps: Float64Array, allValues: Float64Array): Omit<Series, 'labels'> {
+  if (!hasAbsent(allValues) && !hasRepeats(allTimestamps))
+    return { timestamps: allTimestamps, values: allValues };
   const timestamps = new Float64Array(allValues.length);
   const values = new Float64Array(allValues.length);
   let count = 0;

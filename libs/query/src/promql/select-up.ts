@@ -3,6 +3,7 @@ import { METRIC_NAME, type Labels, type SelectRequest, type Series } from '@ring
 import type { HostColumns } from '../columns/host-decoder.ts';
 import { scanColumns } from '../columns/scan-tables.ts';
 import { HeadCursor } from '../head/head-cursor.ts';
+import { UNREPORTED_UP } from '../head/host-origin.ts';
 import { ReadPlan, type PlanRequest } from '../head/read-plan.ts';
 import type { Selection } from '../head/selections.ts';
 import { seriesLabels, targetLabels } from '../port/host-labels.ts';
@@ -136,7 +137,7 @@ async function* headHosts(
       reports.push({
         timeMs,
         intervalMs: intervals?.[row] || intervalMs,
-        reported: ups.values[row] as number,
+        reported: ups.values[row] === UNREPORTED_UP ? Number.NaN : (ups.values[row] as number),
       });
     });
     context.countSamples(reports.length);

@@ -1,0 +1,103 @@
+/** The newest samples of series that are written one by one, uncompressed, in a slot per series. Hot path. */
+import { CHUNK_SAMPLES } from './chunk-store.ts';
+import type { SampleList } from './sample-buffer.ts';
+import { withCapacity } from './with-capacity.ts';
+
+const SERIES_BYTES = 13;
+const PAGE_BITS = 6;
+const PAGE_SLOTS = 1 << PAGE_BITS;
+const PAGE_CELLS = PAGE_SLOTS * CHUNK_SAMPLES;
+const PAGE_BYTES = PAGE_CELLS * (Int32Array.BYTES_PER_ELEMENT + Float64Array.BYTES_PER_ELEMENT);
+/** The time that one slot can span: 12 days. */
+const SLOT_MS_MAX = 2 ** 30 - 1;
+
+/** Row i has the i-th sample of each slot, so that a scrape writes consecutive memory. */
+interface Page {
+  /** Twice the distance of each stamp from the first time of its slot. */
+  readonly offsets: Int32Array;
+  readonly values: Float64Array;
+}
+
+export class SlotStore {
+  readonly #pages: Page[] = [];
+  readonly #free: number[] = [];
+  /** By series id. A series has a slot exactly while its count is positive. */
+  #counts = new Uint8Array(0);
+  #slots = new Int32Array(0);
+  #firstsMs = new Float64Array(0);
+
+  get bytes(): number {
+    return this.#pages.length * PAGE_BYTES + this.#counts.length * SERIES_BYTES;
+  }
+
+  reserve(id: number): void {
+    this.#counts = withCapacity(this.#counts, id + 1);
+    this.#slots = withCapacity(this.#slots, id + 1);
+    this.#firstsMs = withCapacity(this.#firstsMs, id + 1);
+  }
+
+  countOf(id: number): number {
+    return this.#counts[id] as number;
+  }
+
+  /** Infinity if the series has no slot. */
+  firstMsOf(id: number): number {
+    return this.#counts[id] === 0 ? Infinity : (this.#firstsMs[id] as number);
+  }
+
+  hasRoom(id: number, timeMs: number): boolean {
+    return this.countOf(id) < CHUNK_SAMPLES && timeMs - this.firstMsOf(id) <= SLOT_MS_MAX;
+  }
+
+  push(id: number, stamp: number, value: number): void {
+    const count = this.countOf(id);
+    if (count === 0) this.#acquire(id, Math.floor(stamp));
+    const slot = this.#slots[id] as number;
+    const page = this.#pages[slot >> PAGE_BITS] as Page;
+    const cell = cellOf(slot, count);
+    page.offsets[cell] = 2 * (stamp - (this.#firstsMs[id] as number));
+    page.values[cell] = value;
+    this.#counts[id] = count + 1;
+  }
+
+  /** Appends the slot's samples to `list`, from the newest sample up to `neededMs` on. */
+  list(id: number, neededMs: number, list: SampleList): void {
+    const count = this.countOf(id);
+    if (count === 0) return;
+    const slot = this.#slots[id] as number;
+    const firstMs = this.#firstsMs[id] as number;
+    const { offsets, values } = this.#pages[slot >> PAGE_BITS] as Page;
+    let row = firstMs > neededMs ? 0 : count - 1;
+    while (row > 0 && firstMs + (offsets[cellOf(slot, row)] as number) / 2 > neededMs) row--;
+    list.reserve(count - row);
+    const { stamps, values: listed } = list;
+    let { length } = list;
+    for (; row < count; row++, length++) {
+      const cell = cellOf(slot, row);
+      stamps[length] = firstMs + (offsets[cell] as number) / 2;
+      listed[length] = values[cell] as number;
+    }
+    list.length = length;
+  }
+
+  /** The next series that needs a slot gets this one. */
+  release(id: number): void {
+    if (this.#counts[id] === 0) return;
+    this.#free.push(this.#slots[id] as number);
+    this.#counts[id] = 0;
+  }
+
+  #acquire(id: number, firstMs: number): void {
+    if (this.#free.length === 0) {
+      const first = this.#pages.length * PAGE_SLOTS;
+      this.#pages.push({ offsets: new Int32Array(PAGE_CELLS), values: new Float64Array(PAGE_CELLS) });
+      for (let slot = first + PAGE_SLOTS - 1; slot >= first; slot--) this.#free.push(slot);
+    }
+    this.#slots[id] = this.#free.pop() as number;
+    this.#firstsMs[id] = firstMs;
+  }
+}
+
+function cellOf(slot: number, row: number): number {
+  return (row << PAGE_BITS) | (slot & (PAGE_SLOTS - 1));
+}
