@@ -37,7 +37,7 @@ test('columns of any scale, width and common factor are restored bit for bit (se
 test.each([
   ['a constant', () => 0.25, 4],
   ['regular timestamps', (i: number) => 1.8e12 + 15_000 * i, 11],
-  ['a number of pages', (i: number) => 4_096 * (1_000 + (i % 2)), 17],
+  ['a number of pages', (i: number) => 4_096 * (1_000 + (i % 2)), 13],
 ])('%s takes few bytes', (_name, valueOf, bytes) => {
   expect(roundTrip(Float64Array.from({ length: 32 }, (_, i) => valueOf(i))).bytes).toBe(bytes);
 });

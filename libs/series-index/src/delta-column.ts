@@ -18,7 +18,12 @@ const INTEGER_MAX = 2 ** 50;
 /** A residual at any bit offset fits in one 32-bit word. */
 const WIDTH_MAX = 25;
 
+/** Keeps the arithmetic on deviations within 32 bits. */
+const DEVIATION_MAX = 2 ** 30 - 1;
+
 const integers = new Float64Array(COLUMN_VALUES_MAX);
+/** Each delta minus the first delta. */
+const deviations = new Int32Array(COLUMN_VALUES_MAX);
 
 /** Writes `count` values, at least one, from `values[from]` on and `stride` apart. */
 export function writeDeltaColumn(
@@ -76,33 +81,36 @@ function scaleToIntegers(
 
 /** @returns false, and writes nothing, if the residuals are too wide. */
 function writeIntegers(to: ByteWriter, count: number, exponent: number): boolean {
-  let smallest = count === 1 ? 0 : (integers[1] as number) - (integers[0] as number);
-  let largest = smallest;
+  const slope = count === 1 ? 0 : (integers[1] as number) - (integers[0] as number);
+  let lowest = 0;
+  let highest = 0;
   // Sizes in bytes are often multiples of a page, so their deltas end in zero bits.
   let usedBits = 1 << 30;
   for (let i = 1; i < count; i++) {
-    const delta = (integers[i] as number) - (integers[i - 1] as number);
-    if (delta < smallest) smallest = delta;
-    if (delta > largest) largest = delta;
-    usedBits |= delta;
+    const exact = (integers[i] as number) - (integers[i - 1] as number) - slope;
+    if (Math.abs(exact) > DEVIATION_MAX) return false;
+    const deviation = exact | 0;
+    deviations[i] = deviation;
+    lowest += negativePart(deviation - lowest);
+    highest -= negativePart(highest - deviation);
+    usedBits |= deviation;
   }
-  const factor = usedBits & -usedBits;
-  const span = (largest - smallest) / factor;
+  const shift = 31 - Math.clz32(usedBits & -usedBits);
+  const span = (highest - lowest) >> shift;
   if (span >= 1 << WIDTH_MAX) return false;
   const width = 32 - Math.clz32(span);
   to.u8(exponent);
   to.signed(integers[0] as number);
-  to.signed(smallest);
+  to.signed(slope + lowest);
   to.u8(width);
   if (width === 0) return true;
-  to.u8(31 - Math.clz32(factor));
-  const reciprocal = 1 / factor;
+  to.u8(shift);
   const { view } = to;
   let { at } = to;
   let word = 0;
   let bits = 0;
   for (let i = 1; i < count; i++) {
-    word |= (((integers[i] as number) - (integers[i - 1] as number) - smallest) * reciprocal) << bits;
+    word |= (((deviations[i] as number) - lowest) >> shift) << bits;
     view.setInt32(at, word, true);
     bits += width;
     at += bits >> 3;
@@ -111,4 +119,9 @@ function writeIntegers(to: ByteWriter, count: number, exponent: number): boolean
   }
   to.at = at + Math.sign(bits);
   return true;
+}
+
+/** `Math.min(value, 0)` without a branch, which noisy values would mispredict. */
+function negativePart(value: number): number {
+  return value & (value >> 31);
 }

@@ -37,10 +37,10 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
   publishNotifier(parts.process, receivers, notifier);
   const log = alertLogOf(control);
   const source = new ConfiguredRules(reader, config.ruleIntervalMs);
-  const query = ruleQueryOf(readPath.thread);
+  const queries = { query: ruleQueryOf(readPath.thread), prepareQueries: () => readPath.thread.prepare() };
   let ingest: FairIngest;
   const writes = { write: ruleWriteOf(() => ingest, clock), hasAlertSeries: config.alertSeries };
-  const evaluator = new RuleEvaluator({ log, source, query, ...writes, notifier, clock, logger });
+  const evaluator = new RuleEvaluator({ log, source, ...queries, ...writes, notifier, clock, logger });
   publishEvaluation(metrics, evaluator);
   lifecycle.signal.addEventListener('abort', () => evaluator.stop(), { once: true });
   const ruleListing = new RuleListing(config.evaluateRules ? evaluator : undefined, control, credentials);

@@ -27,6 +27,8 @@ export interface EvaluatorOptions {
   readonly log: AlertLog;
   readonly source: RuleSource;
   readonly query: RunRuleQuery;
+  /** Called when this broker begins to evaluate, some seconds before its first query. */
+  readonly prepareQueries?: () => void;
   readonly write: WriteSamples;
   /** If false, `ALERTS` is not written. Default: true. */
   readonly hasAlertSeries?: boolean;

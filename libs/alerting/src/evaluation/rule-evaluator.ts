@@ -86,6 +86,7 @@ export class RuleEvaluator {
       return logger.debug({ fault: toFault(error).detail }, 'cannot start rule evaluation yet');
     }
     if (log.leaderTerm !== term || this.#end.signal.aborted) return;
+    this.options.prepareQueries?.();
     this.#term = new LeaderTerm(term, this.options, this.counts);
     logger.info({ term }, 'this broker evaluates the alerting rules');
     if (!log.isDurable) logger.warn({}, NOT_DURABLE);

@@ -3,7 +3,7 @@ import type { SeriesKey } from '@ringwatch/metrics';
 import { upgradeSeriesKey } from '@ringwatch/metrics/internal';
 import { labelsOfKey } from '../imported/key-labels.ts';
 import { parseStoredKey } from '../port/host-labels.ts';
-import { Operation, type FeedBatch, type FeedEvent } from './feed-protocol.ts';
+import { Operation, type FeedBatch, type FeedEvent, type OriginEvent } from './feed-protocol.ts';
 import { UNREPORTED_UP, HostedHead, HostOrigin, NO_SERIES } from './host-origin.ts';
 
 export class FeedReader {
@@ -14,8 +14,14 @@ export class FeedReader {
   readonly #origins = new Map<number, HostOrigin>();
   readonly #schemas = new Map<number, HostOrigin['schema']>();
 
-  /** @param onIntroduced called when a head has all origins of its partition. */
-  constructor(private readonly onIntroduced: (head: HostedHead) => void) {}
+  /**
+   * @param onIntroduced called when a head has all origins of its partition.
+   * @param onNewHost called with the origins of each later host.
+   */
+  constructor(
+    private readonly onIntroduced: (head: HostedHead) => void,
+    private readonly onNewHost: (origin: HostOrigin) => void,
+  ) {}
 
   /** @param floorMs the floor of a new head. */
   apply({ cells, events }: FeedBatch, floorMs: number): void {
@@ -54,8 +60,7 @@ export class FeedReader {
       case 'detach':
         return this.#detach(this.heads.get(event.partition) as HostedHead);
       case 'origin':
-        this.#origins.set(event.origin, new HostOrigin(this.heads.get(event.partition) as HostedHead, event));
-        return;
+        return this.#addOrigin(event);
       case 'remove':
         return this.#remove(event.origin);
       case 'older':
@@ -70,6 +75,12 @@ export class FeedReader {
       case 'drop-schemas':
         return this.#schemas.clear();
     }
+  }
+
+  #addOrigin(event: OriginEvent): void {
+    const origin = new HostOrigin(this.heads.get(event.partition) as HostedHead, event);
+    this.#origins.set(event.origin, origin);
+    if (origin.head.isReady && event.fromMs <= event.retention.firstSeenMs + 1) this.onNewHost(origin);
   }
 
   #detach(head: HostedHead): void {

@@ -1,7 +1,7 @@
 /**
  * The main thread's side of the head: it follows the replicas that this broker serves, and runs barriers.
  *
- * 1. The feed starts with the first PromQL query or rule, so a broker that gets none pays nothing.
+ * 1. The feed starts with rule evaluation or the first PromQL query, so any other broker pays nothing.
  * 2. The feed never delays a write. If the query thread falls behind, the heads are dropped and rebuilt.
  * 3. A head is replaced when its replica, routes, retention or store changes.
  */

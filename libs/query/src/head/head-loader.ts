@@ -1,6 +1,6 @@
 /**
  * Fills the head in the background with the data that did not arrive through the feed. It scans the
- * origins of a new head, and later the origins that a query had to scan.
+ * origins of a new head or host, and later the origins that a query had to scan.
  */
 import { Fault } from '@ringwatch/kernel';
 import { SampleBuffer, type TimeSpan } from '@ringwatch/series-index';
@@ -41,9 +41,9 @@ export class HeadLoader {
     if (isAdmitted) this.#enqueue(origin, startMs);
   }
 
-  /** Asks for the recent samples of all origins. */
-  preload(head: HostedHead): void {
-    for (const origin of head.origins) if (lacksSamples(origin)) this.#enqueue(origin, Infinity);
+  /** Asks for the recent samples of the origins. */
+  preload(origins: readonly HostOrigin[]): void {
+    for (const origin of origins) if (lacksSamples(origin)) this.#enqueue(origin, Infinity);
   }
 
   #enqueue(origin: HostOrigin, startMs: number): void {

@@ -45,7 +45,10 @@ export interface HeadOptions {
 export class Head {
   readonly selections: Selections;
   readonly loader: HeadLoader;
-  readonly #reader = new FeedReader((head) => this.#activate(head));
+  readonly #reader = new FeedReader(
+    (head) => this.#activate(head),
+    (origin) => this.loader.preload([origin]),
+  );
   readonly #bytesMax: number;
   /** The evicted partitions, oldest first. */
   readonly #evicted = new Set<number>();
@@ -113,7 +116,7 @@ export class Head {
   #activate(head: HostedHead): void {
     if (this.#retired.has(head)) return;
     head.isReady = true;
-    this.loader.preload(head);
+    this.loader.preload(head.origins);
   }
 
   #raiseFloor(floorMs: number): void {

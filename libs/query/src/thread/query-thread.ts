@@ -125,6 +125,13 @@ export class QueryThread {
     return outcome.result as Queries[K]['result'];
   }
 
+  /** Starts the head ahead of the first query. Receiving a sample costs much less than loading it later. */
+  prepare(): void {
+    if (this.#isClosed) return;
+    this.#thread ??= this.#start();
+    this.#thread.feed?.start();
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
     if (this.#thread !== undefined) await this.#end(this.#thread, stopping());
