@@ -64,6 +64,7 @@ async function killBroker(
 ): Promise<void> {
   const victim = await controlLeaderOf(brokers);
   const survivors = brokers.filter((broker) => broker !== victim);
+  trial.killedPid = victim.pid;
   trial.killedAtMs = Date.now();
   process.kill(victim.pid, 'SIGKILL');
   trial.print(`killed ${victim.name}, which evaluated the rules`);

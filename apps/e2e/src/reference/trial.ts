@@ -11,6 +11,7 @@ const PROBLEMS_PER_CHECK_MAX = 10;
 export class Trial {
   readonly plan: Plan;
   readonly startedAtMs = Date.now();
+  killedPid: number | undefined;
   /** The outage lasts from the kill until the observed recovery. Both are Unix milliseconds. */
   killedAtMs = Infinity;
   recoveredAtMs = Infinity;

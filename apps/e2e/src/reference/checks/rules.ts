@@ -1,6 +1,6 @@
 /**
- * Every rule is evaluated without an error outside the outage, also by the next leader. Timeouts and missed
- * evaluations are only printed.
+ * Every rule is evaluated without an error outside the outage, also by the next leader. No broker misses an
+ * evaluation. Timeouts are only printed.
  */
 import { listRules, type ApiRule } from '../../alerts/alert-history.ts';
 import { send } from '../../prometheus/api-client.ts';
@@ -37,6 +37,7 @@ export function checkRules(trial: Trial, system: ReferenceSystem): Check {
       const rules = [...(await listRules(system.api)), ...(await listRules(system.prometheus.url))];
       await trial.until('an evaluation of every rule', () => rules.every(({ name }) => evaluated.has(name)));
       counters = await describeCounters(system);
+      await checkMissed(trial, system);
     },
     async settle() {
       const params = { query: `timestamp(${RECORDED_METRIC}) > ${trial.recoveredAtMs / 1_000}` };
@@ -45,6 +46,7 @@ export function checkRules(trial: Trial, system: ReferenceSystem): Check {
       });
     },
     async finish() {
+      await checkMissed(trial, system);
       // The number of CPUs is constant, so the evaluation times do not matter.
       const params = { query: `max_over_time(${RECORDED_METRIC}[5m])`, time: Math.floor(Date.now() / 1_000) };
       const request = { path: 'query', params };
@@ -68,6 +70,15 @@ export async function pollRules(trial: Trial, { api }: ReferenceSystem): Promise
   } catch (error) {
     if (trial.overlapsOutage(sentAtMs)) return [];
     throw error;
+  }
+}
+
+/** The killed broker loses its counter, so this check runs before the kill and at the end. */
+async function checkMissed(trial: Trial, { brokers }: ReferenceSystem): Promise<void> {
+  for (const { url, pid } of brokers) {
+    if (pid === trial.killedPid) continue;
+    const [missed] = await scrape(url, 'ringwatch_rule_evaluations_missed_total');
+    if (missed !== 0) trial.fail(CHECK, `the broker at ${url} missed ${missed} rule evaluations (limit 0)`);
   }
 }
 
