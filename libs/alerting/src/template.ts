@@ -192,9 +192,13 @@ class Parser {
   }
 }
 
+export function isLiteral(text: string): boolean {
+  return !text.includes('{{');
+}
+
 /** @throws {TemplateError} with the position of the first error. */
 export function compileTemplate(text: string): Template {
-  if (!text.includes('{{')) return () => text;
+  if (isLiteral(text)) return () => text;
   const parts = new Parser(text).parts();
   return (data) => {
     try {

@@ -1,4 +1,5 @@
 /** The kinds of query that run in the query thread. A new kind adds a line to each of the two tables. */
+import type { RuleQuery, RuleQueryResult } from '@ringwatch/alerting/internal';
 import type {
   AggregateHostsReply,
   AggregateHostsRequest,
@@ -12,6 +13,7 @@ import {
   type PrometheusRequest,
   type PrometheusResult,
 } from './promql/prometheus-query.ts';
+import { runRuleQuery } from './promql/rule-query.ts';
 import type { QueryContext } from './query-context.ts';
 import { aggregateHosts } from './typed/fleet-aggregates.ts';
 import { pastReports, type PastRequest } from './typed/past-reports.ts';
@@ -21,6 +23,7 @@ import { topHosts } from './typed/top-hosts.ts';
 /** Requests and results must survive a structured clone. */
 export interface Queries {
   readonly prometheus: { readonly request: PrometheusRequest; readonly result: PrometheusResult };
+  readonly rule: { readonly request: RuleQuery; readonly result: RuleQueryResult };
   readonly stepped: { readonly request: SteppedRequest; readonly result: GetMetricsReply };
   readonly aggregate: { readonly request: AggregateHostsRequest; readonly result: AggregateHostsReply };
   readonly top: { readonly request: TopHostsRequest; readonly result: TopHostsReply };
@@ -36,6 +39,7 @@ const RUNNERS: {
   ) => Promise<Queries[K]['result']>;
 } = {
   prometheus: runPrometheusQuery,
+  rule: runRuleQuery,
   stepped: steppedReports,
   aggregate: aggregateHosts,
   top: topHosts,

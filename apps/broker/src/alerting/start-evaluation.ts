@@ -1,6 +1,6 @@
 /** Wires the rule evaluator to the control group, the configuration, queries, writes and the notifier. */
 import type { ChannelCredentials } from '@grpc/grpc-js';
-import { Notifier, RuleEvaluator, type AlertLog } from '@ringwatch/alerting';
+import { Notifier, RuleEvaluator, type AlertLog, type RunRuleQuery } from '@ringwatch/alerting';
 import { ALERTING_VERSION } from '@ringwatch/cluster';
 import type { ControlGroup } from '@ringwatch/cluster-node';
 import type { ConfigReader } from '@ringwatch/config-store';
@@ -12,7 +12,6 @@ import type { ReadPath } from '../query/read-path.ts';
 import { ConfiguredRules } from './configured-rules.ts';
 import type { EvaluationConfig } from './evaluation-config.ts';
 import { RuleListing } from './rule-listing.ts';
-import { ruleQueryOf } from './rule-query.ts';
 import { ruleWriteOf } from './rule-write.ts';
 
 export interface EvaluationParts {
@@ -37,7 +36,8 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
   publishNotifier(parts.process, receivers, notifier);
   const log = alertLogOf(control);
   const source = new ConfiguredRules(reader, config.ruleIntervalMs);
-  const queries = { query: ruleQueryOf(readPath.thread), prepareQueries: () => readPath.thread.prepare() };
+  const query: RunRuleQuery = (request, signal) => readPath.thread.run('rule', request, signal);
+  const queries = { query, prepareQueries: () => readPath.thread.prepare() };
   let ingest: FairIngest;
   const writes = { write: ruleWriteOf(() => ingest, clock), hasAlertSeries: config.alertSeries };
   const evaluator = new RuleEvaluator({ log, source, ...queries, ...writes, notifier, clock, logger });

@@ -4,8 +4,10 @@ import type { SampleBatch } from '@ringwatch/samples';
 import { onTestFinished } from 'vitest';
 import { stateOf, type RuleSample } from '../rule-state.ts';
 import type { AlertNotice, Rule } from '../rule.ts';
+import { compileTemplate } from '../template.ts';
 import { ALERT_LIMITS, type AlertLimits } from './alert-store.ts';
 import { ControlModel, ControlReplica } from './control-model.suite.ts';
+import { expandTemplates } from './expansion.ts';
 import type { RuleQuery } from './ports.ts';
 import { RuleEvaluator } from './rule-evaluator.ts';
 
@@ -59,7 +61,10 @@ export class Bench {
     const query = async (request: RuleQuery) => {
       this.queries.push(request);
       await sleep(clock, this.durationMsOf(request.expression));
-      return { samples: this.samplesOf(request), gaps: this.gaps };
+      const samples = this.samplesOf(request);
+      const context = { compile: compileTemplate, checkpoint: () => undefined };
+      const expansions = await expandTemplates(request.templates, samples, context);
+      return { samples, expansions, gaps: this.gaps };
     };
     const write = async (batch: SampleBatch): Promise<Fault | undefined> => {
       await this.beforeWrite();

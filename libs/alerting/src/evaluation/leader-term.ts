@@ -4,6 +4,7 @@ import type { Notifier } from '../notifier.ts';
 import type { Rule } from '../rule.ts';
 import { AlertSender } from './alert-sender.ts';
 import { ALERT_LIMITS, AlertStore, type AlertLimits } from './alert-store.ts';
+import { templatesOf } from './expansion.ts';
 import type {
   AlertLog,
   RuleQuery,
@@ -172,7 +173,9 @@ export class LeaderTerm {
   async #query(rules: Step, timeMs: number): Promise<QueryOutcome> {
     const [{ clock, query }, [{ expression }]] = [this.options, rules];
     const samplesMax = 1 + rules.reduce((most, { limit }) => Math.max(most, limit), 0);
-    const [request, startMs] = [{ expression, timeMs, samplesMax }, clock.monotonicMs()];
+    const templates = rules.filter(({ isRecording }) => !isRecording).map(templatesOf);
+    const request = { expression, timeMs, samplesMax, templates };
+    const startMs = clock.monotonicMs();
     if (this.isOver) return { ...request, startMs, result: new Fault('unavailable', 'the term has ended') };
     const result = await query(request, this.#end.signal).catch(toFault);
     if (clock.monotonicMs() - startMs > SLOW_QUERY_MS) this.#slow.add(expression);
@@ -182,14 +185,16 @@ export class LeaderTerm {
 
   /** @param unrecorded the metrics whose recording rules have failed in this run of the task. */
   async #evaluate(rules: Step, outcome: QueryOutcome, unrecorded: Set<string>): Promise<void> {
-    const [{ clock }, { expression, timeMs, samplesMax, startMs, result }] = [this.options, outcome];
-    for (const { key } of rules) {
+    const { clock } = this.options;
+    const { expression, timeMs, startMs, result } = outcome;
+    for (const queried of rules) {
+      const { key } = queried;
       if (this.isOver) return;
       // The rule may have been changed or removed during the query.
       this.#updateRules();
       const rule = this.#schedule.ruleOf(key);
       if (rule?.expression !== expression || rule.broken !== undefined || this.#writing.has(key)) continue;
-      if (rule.limit >= samplesMax) continue;
+      if (!acceptsResultOf(rule, queried)) continue;
       const fault =
         result instanceof Error ? result : await this.#apply(rule, timeMs, result, unrecorded).catch(toFault);
       this.#record(key, { expression, timeMs, durationMs: clock.monotonicMs() - startMs, fault });
@@ -201,10 +206,10 @@ export class LeaderTerm {
   async #apply(
     rule: Rule,
     timeMs: number,
-    { samples, gaps }: RuleQueryResult,
+    { samples, gaps, expansions }: RuleQueryResult,
     unrecorded: ReadonlySet<string>,
   ): Promise<undefined> {
-    const result = { samples, gaps: [...gaps, ...unrecordedGaps(rule.expression, unrecorded)] };
+    const result = { samples, expansions, gaps: [...gaps, ...unrecordedGaps(rule.expression, unrecorded)] };
     if (rule.isRecording) return this.#series.record(rule, timeMs, result);
     return this.#write(rule.key, () => this.#runner.apply(rule, timeMs, result));
   }
@@ -245,4 +250,12 @@ export class LeaderTerm {
       this.#isSending = false;
     }
   }
+}
+
+/** A result has only the samples and expansions that the rule needed when its query started. */
+function acceptsResultOf(rule: Rule, queried: Rule): boolean {
+  if (rule === queried) return true;
+  if (rule.limit > queried.limit || rule.isRecording !== queried.isRecording) return false;
+  const { texts } = templatesOf(queried);
+  return templatesOf(rule).texts.every((text) => texts.includes(text));
 }

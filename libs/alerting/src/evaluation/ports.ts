@@ -4,6 +4,7 @@ import type { Fault } from '@ringwatch/kernel';
 import type { SampleBatch } from '@ringwatch/samples';
 import type { RuleSample } from '../rule-state.ts';
 import type { Rule } from '../rule.ts';
+import type { Expansion, RuleTemplates } from './expansion.ts';
 
 /** This broker's replica of the control group. */
 export interface AlertLog {
@@ -31,12 +32,16 @@ export interface RuleQuery {
   readonly timeMs: number;
   /** The result may be truncated to this many samples. */
   readonly samplesMax: number;
+  /** The templates of the alerting rules that share the query. */
+  readonly templates: readonly RuleTemplates[];
 }
 
 export interface RuleQueryResult {
   readonly samples: readonly RuleSample[];
   /** The reason for each gap of a partial result. */
   readonly gaps: readonly string[];
+  /** By rule key. */
+  readonly expansions: ReadonlyMap<string, Expansion>;
 }
 
 export type RunRuleQuery = (query: RuleQuery, signal: AbortSignal) => Promise<RuleQueryResult>;

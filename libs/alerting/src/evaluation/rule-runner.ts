@@ -12,21 +12,14 @@ import { xxh32 } from '@ringwatch/hash-ring';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { retireAlerts, stepRule } from '../rule-state.ts';
 import type { Rule } from '../rule.ts';
-import { compileTemplate, type Template } from '../template.ts';
 import type { AlertStore, RuleRecord } from './alert-store.ts';
-import { expandPaced } from './paced-expansion.ts';
+import { lookupOf } from './expansion.ts';
 import type { RuleQueryResult, RuleSource } from './ports.ts';
 
 export const TAKEOVER_HOLD_MS = 30_000;
 
-interface CompiledRule {
-  readonly definition: number;
-  /** By their text. */
-  readonly templates: ReadonlyMap<string, Template>;
-}
-
 export class RuleRunner {
-  readonly #compiled = new WeakMap<Rule, CompiledRule>();
+  readonly #definitions = new WeakMap<Rule, number>();
   readonly #inherited = new Map<string, RuleRecord | undefined>();
   readonly #holdUntilMs: number;
 
@@ -41,16 +34,10 @@ export class RuleRunner {
   }
 
   /** @throws {Fault} if the evaluation failed, or after it was applied if it could resolve nothing. */
-  async apply(rule: Rule, timeMs: number, { samples, gaps }: RuleQueryResult): Promise<void> {
+  async apply(rule: Rule, timeMs: number, { samples, gaps, expansions }: RuleQueryResult): Promise<void> {
     const { key, expression } = rule;
-    const { definition, templates } = this.#compile(rule);
-    // Above the limit, `stepRule` fails before it expands anything.
-    const expand = await expandPaced(
-      templates,
-      samples.length > rule.limit ? [] : samples,
-      this.clock,
-      this.signal,
-    );
+    const definition = this.#definitionOf(rule);
+    const expand = lookupOf(expansions.get(key), samples);
     const before = this.store.read(key);
     const isStale = before !== undefined && before.definition !== definition && !this.source.isCurrent(key);
     const inherited = this.#inheritedOf(key)?.alerts;
@@ -75,18 +62,13 @@ export class RuleRunner {
     return this.#inherited.get(key);
   }
 
-  #compile(rule: Rule): CompiledRule {
-    const known = this.#compiled.get(rule);
+  #definitionOf(rule: Rule): number {
+    const known = this.#definitions.get(rule);
     if (known !== undefined) return known;
-    const { name, expression, forMs, keepFiringForMs, labels, annotations } = rule;
-    const texts = [...Object.values(labels), ...Object.values(annotations)];
-    const templates = new Map(texts.map((text) => [text, compileTemplate(text)]));
-    const compiled: CompiledRule = {
-      definition: xxh32(JSON.stringify([name, expression, forMs, keepFiringForMs, labels])),
-      templates,
-    };
-    this.#compiled.set(rule, compiled);
-    return compiled;
+    const { name, expression, forMs, keepFiringForMs, labels } = rule;
+    const definition = xxh32(JSON.stringify([name, expression, forMs, keepFiringForMs, labels]));
+    this.#definitions.set(rule, definition);
+    return definition;
   }
 }
 

@@ -23,7 +23,7 @@ const BUGS: Record<string, (options: EvaluatorOptions) => Partial<EvaluatorOptio
     query: async (...call) => ({ ...(await query(...call)), gaps: [] }),
   }),
   'a failed query counts as empty': ({ query }) => ({
-    query: (...call) => query(...call).catch(() => ({ samples: [], gaps: [] })),
+    query: (...call) => query(...call).catch(() => ({ samples: [], gaps: [], expansions: new Map() })),
   }),
   'unread configuration counts as current': ({ source }) => ({
     source: Object.assign(source, { isCurrent: () => true }),

@@ -14,7 +14,9 @@ import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { Notifier } from '../notifier.ts';
 import { stateOf, type Alert } from '../rule-state.ts';
 import type { AlertLabels } from '../rule.ts';
+import { compileTemplate } from '../template.ts';
 import { ControlModel, ControlReplica } from './control-model.suite.ts';
+import { expandTemplates } from './expansion.ts';
 import type { EvaluatorOptions } from './leader-term.ts';
 import type { RuleQuery, RuleQueryResult } from './ports.ts';
 import { RuleEvaluator } from './rule-evaluator.ts';
@@ -158,14 +160,17 @@ export class AlertSimulation {
     return { replica, evaluator };
   }
 
-  readonly #query = async ({ timeMs }: RuleQuery): Promise<RuleQueryResult> => {
+  readonly #query = async ({ timeMs, templates }: RuleQuery): Promise<RuleQueryResult> => {
     await sleep(this.#clock, this.#below(10) === 0 ? 3_000 : 5);
     const nowMs = this.#clock.nowMs();
     if (nowMs < this.#untilMs.failing) throw new Fault('unavailable', 'the query failed');
     const isPartial = nowMs < this.#untilMs.partial;
     const hosts = HOSTS.filter((host) => this.#isTrue(host, timeMs) && !(isPartial && this.#below(2) === 0));
-    const samples = hosts.map((instance) => ({ labels: { instance }, value: 1 }));
-    return { samples: nowMs < this.#untilMs.empty ? [] : samples, gaps: isPartial ? ['a gap'] : [] };
+    const present = nowMs < this.#untilMs.empty ? [] : hosts;
+    const samples = present.map((instance) => ({ labels: { instance }, value: 1 }));
+    const context = { compile: compileTemplate, checkpoint: () => undefined };
+    const expansions = await expandTemplates(templates, samples, context);
+    return { samples, expansions, gaps: isPartial ? ['a gap'] : [] };
   };
 
   readonly #post = async (url: string, body: string, signal: AbortSignal): Promise<number> => {

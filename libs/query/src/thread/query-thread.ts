@@ -113,7 +113,7 @@ export class QueryThread {
     signal.addEventListener('abort', onAbort);
     const outcome = await new Promise<Fault | { readonly result: unknown }>((resolve) => {
       thread.waiting.set(query, resolve);
-      if (kind === 'prometheus') thread.feed?.start();
+      if (kind === 'prometheus' || kind === 'rule') thread.feed?.start();
       const barrier = thread.feed?.immediateBarrier();
       thread.feed?.flush();
       thread.worker.postMessage({ type: 'run', query, kind, request, barrier });

@@ -1,0 +1,2 @@
+export { expandTemplates } from './evaluation/expansion.ts';
+export type { RuleQuery, RuleQueryResult } from './evaluation/ports.ts';
