@@ -1,155 +1,162 @@
 /**
- * Missed evaluations, and the CPU of one broker compared with Prometheus 3 on the same rules and data: 200
+ * Missed evaluations, and the CPU of ringwatch compared with Prometheus 3 on the same rules and data: 200
  * rules over the reports of 1,000 hosts, or the published rules in ECOSYSTEM_DIR over node exporter targets.
  *
- * 1. Both servers run at the same time. They hold ten minutes of data, and receive more every 15 s.
- * 2. The CPU of the rules is the CPU with rules minus the CPU of a preceding phase with ingest alone. The
- *    built-in rules are replaced by a constant and not counted. No two measured expressions are identical.
+ * 1. All servers run at the same time. They hold ten minutes of data, and receive more every 15 s.
+ * 2. Each server has a twin with the same input and no rules. The CPU of the rules is their difference over
+ *    the same period, in which both flush and merge. Missed and failed evaluations include the warm-up.
  * 3. The run fails if an evaluation fails, or if the servers have different numbers of active alerts.
  *
- * usage: npm run bench -- alerts [hosts, default 1000] [rules, 200] [measured intervals, 6] [--redis]
- *        npm run bench -- alerts published [targets, default 30] [measured intervals, 6] [--redis]
+ * usage: npm run bench -- alerts [hosts, default 1000] [rules, 200] [measured intervals, 4] [flags]
+ *        npm run bench -- alerts published [targets, default 30] [measured intervals, 2] [flags]
+ *        flags: --redis or --both-stores, --brokers N (1), --warm-up SECONDS (45)
  */
-import { execFile } from 'node:child_process';
-import { mkdtempSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { parseArgs, promisify } from 'node:util';
-import { BUILT_IN_RULES } from '@ringwatch/alerting';
-import { ChildApp, stopAll } from '@ringwatch/testing';
-import { startPrometheus, startRedis } from '../../../tools/services/index.mjs';
-import { configure } from '../src/chaos/configuration.ts';
-import { QuerySystem } from '../src/prometheus/query-system.ts';
-import { required } from '../src/prometheus/reference-programs.ts';
-import { appMain, turnOffSelfReports } from '../src/system.ts';
+import { parseArgs } from 'node:util';
+import { stopAll } from '@ringwatch/testing';
+import { turnOffSelfReports } from '../src/system.ts';
 import { cpuMsOf } from '../src/process-usage.ts';
-import { scrape } from '../src/scrape.ts';
+import { STORE_OPTIONS, storesOf } from './compared-stores.ts';
 import { SCRAPE_SECONDS } from './exporter-fleet.ts';
+import { startRulePrometheus, startRuleSystem, type RuleServer } from './rule-servers.ts';
 import { HISTORY_SECONDS, publishedWorkload, reportWorkload } from './rule-workloads.ts';
 
-const BASELINE_SECONDS = 30;
-const WARM_UP_INTERVALS = 2;
-const BUILT_IN_INTERVAL_SECONDS = 15;
 /** Covers the startup and the loading of the history. */
 const SETUP_SECONDS = 180;
 /** Alerts on noisy values may differ, because the servers evaluate at different times. */
 const ALERTS_TOLERANCE = 0.3;
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
-  options: { redis: { type: 'boolean' } },
+  options: { ...STORE_OPTIONS, 'warm-up': { type: 'string', default: '45' } },
 });
 const isPublished = positionals[0] === 'published';
 const hosts = Number(isPublished ? (positionals[1] ?? 30) : (positionals[0] ?? 1_000));
 const ruleCount = isPublished ? 1 : Number(positionals[1] ?? 200);
-const intervals = Number(positionals[2] ?? 6);
-if (![hosts, ruleCount, intervals].every((value) => Number.isInteger(value) && value > 0))
-  throw new Error('usage: npm run bench -- alerts [HOSTS RULES | published TARGETS] [INTERVALS] [--redis]');
-const aheadSeconds = SETUP_SECONDS + BASELINE_SECONDS + (WARM_UP_INTERVALS + intervals) * SCRAPE_SECONDS;
+const intervals = Number(positionals[2] ?? (isPublished ? 2 : 4));
+const brokers = Number(flags.brokers);
+const warmUpSeconds = Number(flags['warm-up']);
+if (
+  ![hosts, ruleCount, intervals, brokers, warmUpSeconds].every(
+    (value) => Number.isInteger(value) && value > 0,
+  )
+)
+  throw new Error('usage: npm run bench -- alerts [HOSTS RULES | published TARGETS] [INTERVALS] [FLAGS]');
+const aheadSeconds = SETUP_SECONDS + warmUpSeconds + intervals * SCRAPE_SECONDS;
 const workload = isPublished
   ? await publishedWorkload(hosts)
   : reportWorkload(hosts, ruleCount, aheadSeconds);
 
-turnOffSelfReports();
-const folder = mkdtempSync(join(tmpdir(), 'ringwatch-alerts-'));
-const ruleFile = join(folder, 'rules.yaml');
-writeFileSync(ruleFile, 'groups: []');
-const prometheus = await required(startPrometheus({ configuration: `rule_files: ["${ruleFile}"]` }));
-const redis = flags.redis === true ? await required(startRedis()) : undefined;
+interface Pair {
+  readonly name: string;
+  readonly server: RuleServer;
+  readonly twin: RuleServer;
+}
+
+interface Usage {
+  readonly cores: number;
+  readonly evaluated: number;
+}
+
+const servers: RuleServer[] = [];
 let sentUntil = Math.floor(Date.now() / 1_000) - HISTORY_SECONDS;
 
-function print(name: string, value: number, unit: string, more: object = {}): void {
-  console.log(JSON.stringify({ bench: 'alerts', name, value: Number(value.toPrecision(3)), unit, ...more }));
+function rounded(value: number): number {
+  return Number(value.toPrecision(3));
 }
 
-async function sendUntilNow(system: QuerySystem): Promise<void> {
+function print(name: string, value: number, unit: string, more: object = {}): void {
+  console.log(JSON.stringify({ bench: 'alerts', name, value: rounded(value), unit, ...more }));
+}
+
+async function startPair(name: string, start: () => Promise<RuleServer>): Promise<Pair> {
+  const server = await start();
+  servers.push(server);
+  const twin = await start();
+  servers.push(twin);
+  return { name, server, twin };
+}
+
+async function sendUntilNow(): Promise<void> {
   const from = sentUntil;
   sentUntil = Math.floor(Date.now() / 1_000);
-  await workload.send(system, prometheus.url, from, sentUntil);
+  await workload.send(servers, from, sentUntil);
 }
 
-/** Sends data for `seconds`. @returns the cores that the broker with its store, and Prometheus, used. */
-async function coresDuring(system: QuerySystem, seconds: number): Promise<number[]> {
-  const cpuMs = (): number[] => [
-    cpuMsOf(system.broker.pid) + (redis ? cpuMsOf(redis.pid) : 0),
-    cpuMsOf(prometheus.pid),
-  ];
+async function sendFor(seconds: number): Promise<void> {
   const startMs = performance.now();
-  const before = cpuMs();
-  for (let i = 1; i * SCRAPE_SECONDS <= seconds; i++) {
-    await sendUntilNow(system);
-    await delay(Math.max(0, startMs + i * SCRAPE_SECONDS * 1_000 - performance.now()));
+  for (let elapsed = 0; elapsed < seconds; elapsed += SCRAPE_SECONDS) {
+    await sendUntilNow();
+    const restMs = startMs + (elapsed + SCRAPE_SECONDS) * 1_000 - performance.now();
+    if (restMs < 0) console.error('alerts: WARNING: ingest is behind; measure fewer servers at once');
+    await delay(Math.max(0, restMs));
   }
-  return cpuMs().map((ms, i) => (ms - (before[i] as number)) / (performance.now() - startMs));
 }
 
-async function loadRules(sync: ChildApp): Promise<void> {
-  const groups = workload.groups.map((group) => ({ interval: `${workload.intervalSeconds}s`, ...group }));
-  writeFileSync(ruleFile, JSON.stringify({ groups }));
-  process.kill(prometheus.pid, 'SIGHUP');
-  await promisify(execFile)(process.execPath, [
-    appMain('cli'),
-    'rules',
-    'import',
-    '--config-sync',
-    new URL(sync.http).host,
-    ruleFile,
-  ]);
+/** @returns the function that ends the measurement. */
+async function startMeasuring(server: RuleServer): Promise<() => Promise<Usage>> {
+  const cpuMs = (): number => server.pids.reduce((sum, pid) => sum + cpuMsOf(pid), 0);
+  const before = await server.counts();
+  const startCpuMs = cpuMs();
+  const startMs = performance.now();
+  return async () => {
+    const cores = (cpuMs() - startCpuMs) / (performance.now() - startMs);
+    const after = await server.counts();
+    return { cores, evaluated: after.evaluated - before.evaluated };
+  };
 }
 
-async function countersOf({ broker }: QuerySystem): Promise<number[]> {
-  const own = ['evaluations_total', 'evaluations_missed_total', 'evaluation_failures_total'];
-  const theirs = ['evaluations_total', 'group_iterations_missed_total', 'evaluation_failures_total'];
-  return [
-    ...(await scrape(broker.http, ...own.map((name) => `ringwatch_rule_${name}`))),
-    ...(await scrape(prometheus.url, ...theirs.map((name) => `prometheus_rule_${name}`))),
-  ];
+/** @param usages in the order of `servers`. */
+function costOf({ server, twin }: Pair, usages: readonly Usage[]) {
+  const total = usages[servers.indexOf(server)] as Usage;
+  const baseline = usages[servers.indexOf(twin)] as Usage;
+  return {
+    total: total.cores,
+    baseline: baseline.cores,
+    rules: total.cores - baseline.cores,
+    evaluated: total.evaluated - baseline.evaluated,
+  };
 }
 
-async function checkAlerts({ broker }: QuerySystem): Promise<void> {
-  const [own = 0] = await scrape(broker.http, 'ringwatch_alerts');
-  const response = await fetch(`${prometheus.url}/api/v1/alerts`);
-  const { length } = ((await response.json()) as { data: { alerts: unknown[] } }).data.alerts;
-  print('active alerts', own, 'alerts', { prometheus: length });
-  if (Math.abs(own - length) > 5 + ALERTS_TOLERANCE * length) throw new Error('the alerts differ');
-}
-
-async function measure(sync: ChildApp, system: QuerySystem): Promise<void> {
-  for (const { key } of BUILT_IN_RULES)
-    await configure(sync, `alert-rules/${key}`, { expression: 'vector(0) > 0', severity: 'info' });
-  await sendUntilNow(system);
-  // The load of the history leaves garbage and compilation work, which would inflate the baseline.
-  await coresDuring(system, SCRAPE_SECONDS);
-  const baseline = await coresDuring(system, BASELINE_SECONDS);
-  await loadRules(sync);
-  await coresDuring(system, WARM_UP_INTERVALS * workload.intervalSeconds);
-  const before = await countersOf(system);
-  const seconds = intervals * workload.intervalSeconds;
-  const total = await coresDuring(system, seconds);
-  const counts = (await countersOf(system)).map((count, i) => count - (before[i] as number));
-  const [all = 0, missed = 0, failed, theirEvaluated = 0, theirMissed, theirFailed] = counts;
-  const evaluated = all - (BUILT_IN_RULES.length * seconds) / BUILT_IN_INTERVAL_SECONDS;
-  const [cores = 0, theirCores = 0] = total.map((value, i) => value - (baseline[i] as number));
-  print('evaluations', evaluated, 'evaluations', { prometheus: theirEvaluated });
-  print('missed evaluations', missed, 'evaluations', { prometheusGroups: theirMissed });
-  print('CPU of the rules: Prometheus', theirCores, 'cores');
+function printCost(pair: Pair, reference: Pair, usages: readonly Usage[]): void {
+  const own = costOf(pair, usages);
+  const theirs = costOf(reference, usages);
+  const against = (ratio: number): object =>
+    pair === reference ? {} : { against: reference.name, ratio: rounded(ratio) };
+  print(`total CPU: ${pair.name}`, own.total, 'cores', against(own.total / theirs.total));
+  print(`CPU without rules: ${pair.name}`, own.baseline, 'cores', against(own.baseline / theirs.baseline));
   // A server that misses evaluations saves CPU, so the ratio is per evaluation.
-  const ratio = Number((cores / evaluated / (theirCores / theirEvaluated)).toPrecision(3));
-  print('CPU of the rules: ringwatch', cores, 'cores', { against: 'Prometheus', ratio });
-  await checkAlerts(system);
-  if (failed !== 0 || theirFailed !== 0) throw new Error(`evaluations failed: ${failed} and ${theirFailed}`);
+  const ratio = own.rules / own.evaluated / (theirs.rules / theirs.evaluated);
+  print(`CPU of the rules: ${pair.name}`, own.rules, 'cores', against(ratio));
+  print(`evaluations: ${pair.name}`, own.evaluated, 'evaluations');
 }
 
+async function checkOutcome({ name, server }: Pair, expectedAlerts: number): Promise<void> {
+  const { missed, failed } = await server.counts();
+  const alerts = await server.activeAlerts();
+  print(`missed evaluations: ${name}`, missed, server.system ? 'evaluations' : 'group iterations');
+  print(`active alerts: ${name}`, alerts, 'alerts');
+  if (failed !== 0) throw new Error(`${failed} evaluations failed in ${name}`);
+  if (Math.abs(alerts - expectedAlerts) > 5 + ALERTS_TOLERANCE * expectedAlerts)
+    throw new Error(`${name} has ${alerts} active alerts, and Prometheus has ${expectedAlerts}`);
+}
+
+turnOffSelfReports();
 try {
-  const args = ['--http-port', '0', '--grpc-port', '0', '--data-dir', join(folder, 'sync')];
-  const sync = await ChildApp.start({ main: appMain('config-sync'), args });
-  const system = await QuerySystem.start(16, [
-    '--consul-url',
-    sync.http,
-    ...(redis ? ['--redis-url', redis.url] : []),
-  ]);
-  await measure(sync, system);
-  await system.stop();
+  const reference = await startPair('Prometheus', startRulePrometheus);
+  const pairs = [reference];
+  for (const store of storesOf(flags))
+    pairs.push(await startPair(store, () => startRuleSystem(store, brokers)));
+  await sendUntilNow();
+  const groups = workload.groups.map((group) => ({ interval: `${workload.intervalSeconds}s`, ...group }));
+  await Promise.all(pairs.map(({ server }) => server.loadRules(JSON.stringify({ groups }))));
+  await sendFor(warmUpSeconds);
+  const measurements = await Promise.all(servers.map(startMeasuring));
+  await sendFor(intervals * workload.intervalSeconds);
+  const usages = await Promise.all(measurements.map((end) => end()));
+  for (const pair of pairs) printCost(pair, reference, usages);
+  const expectedAlerts = await reference.server.activeAlerts();
+  for (const pair of pairs) await checkOutcome(pair, expectedAlerts);
 } finally {
-  await Promise.all([prometheus.stop(), redis?.stop(), stopAll()]);
+  await Promise.all(servers.map((server) => server.stop()));
+  await stopAll();
 }

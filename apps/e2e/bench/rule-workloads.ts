@@ -2,11 +2,11 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import type { QuerySystem } from '../src/prometheus/query-system.ts';
 import { remoteWrite } from '../src/prometheus/remote-write.ts';
 import { corpusFolder } from '../src/reference/host-rules.ts';
 import { ExporterFleet } from './exporter-fleet.ts';
 import { QueryData } from './query-data.ts';
+import type { RuleServer } from './rule-servers.ts';
 
 export const HISTORY_SECONDS = 600;
 
@@ -19,8 +19,8 @@ interface RuleGroup {
 export interface RuleWorkload {
   readonly intervalSeconds: number;
   readonly groups: readonly RuleGroup[];
-  /** Sends the data from `from` to `to`, in Unix seconds, to both servers. */
-  send(system: QuerySystem, prometheusUrl: string, from: number, to: number): Promise<void>;
+  /** Sends the data from `from` to `to`, in Unix seconds, to all servers. */
+  send(servers: readonly RuleServer[], from: number, to: number): Promise<void>;
 }
 
 /** Each function returns a different expression for each `n` from 0 to 1. Few hosts match. */
@@ -53,9 +53,13 @@ export function reportWorkload(hosts: number, ruleCount: number, aheadSeconds: n
   return {
     intervalSeconds: 15,
     groups,
-    async send(system, prometheusUrl, from, to) {
-      await system.send(data.reports(hosts, from, to));
-      for (const body of data.writeRequests(from, to)) await remoteWrite(prometheusUrl, body);
+    async send(servers, from, to) {
+      const bodies = [...data.writeRequests(from, to)];
+      const sendTo = async ({ system, url }: RuleServer): Promise<void> => {
+        if (system !== undefined) await system.send(data.reports(hosts, from, to));
+        else for (const body of bodies) await remoteWrite(url, body);
+      };
+      await Promise.all(servers.map(sendTo));
     },
   };
 }
@@ -72,9 +76,9 @@ export async function publishedWorkload(targets: number): Promise<RuleWorkload> 
   return {
     intervalSeconds: 30,
     groups: files.flatMap(readGroups),
-    async send(system, prometheusUrl, from, to) {
+    async send(servers, from, to) {
       for (const body of fleet.writeRequests(from, to))
-        await Promise.all([system.broker.http, prometheusUrl].map((url) => remoteWrite(url, body)));
+        await Promise.all(servers.map(({ url }) => remoteWrite(url, body)));
     },
   };
 }
