@@ -1,4 +1,4 @@
-/** Many targets with the series of this machine's node exporter. Counters grow at their measured rates. */
+/** Many targets with the same series, as remote_write requests. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { isCounter, parseSeriesKey, type Labels } from '@ringwatch/metrics';
 import { startNodeExporter } from '../../../tools/services/index.mjs';
@@ -8,33 +8,35 @@ import { encodeWriteRequest } from '../src/prometheus/remote-write.ts';
 export const SCRAPE_SECONDS = 15;
 const RATE_SECONDS = 2;
 
-interface ExportedSeries {
+export interface ExportedSeries {
   readonly labels: Labels;
-  readonly value: number;
-  readonly perSecond: number;
+  readonly valueAt: (timeMs: number, target: number) => number;
 }
 
 export class ExporterFleet {
   readonly #targets: number;
   readonly #series: readonly ExportedSeries[];
-  /** Counters have their scraped value a day ago, so they are never negative. */
-  readonly #originMs = Date.now() - 86_400_000;
 
-  private constructor(targets: number, series: readonly ExportedSeries[]) {
+  constructor(targets: number, series: readonly ExportedSeries[]) {
     this.#targets = targets;
     this.#series = series;
   }
 
+  /** Uses the series of this machine's node exporter. Counters grow at their measured rates. */
   static async of(targets: number, job: string): Promise<ExporterFleet> {
     const exporter = await required(startNodeExporter());
     try {
       const before = await scrapeValues(exporter.port);
       await delay(RATE_SECONDS * 1_000);
       const after = await scrapeValues(exporter.port);
+      // Counters have their scraped value a day ago, so they are never negative.
+      const originMs = Date.now() - 86_400_000;
       const series = Array.from(after.set('up', 1), ([key, value]) => {
         const { name, labels } = parseSeriesKey(key);
         const perSecond = isCounter(key) ? (value - (before.get(key) ?? value)) / RATE_SECONDS : 0;
-        return { labels: { ...Object.fromEntries(labels), __name__: name, job }, value, perSecond };
+        const valueAt = (timeMs: number): number =>
+          value + Math.round((perSecond * (timeMs - originMs)) / 10) / 100;
+        return { labels: { ...Object.fromEntries(labels), __name__: name, job }, valueAt };
       });
       return new ExporterFleet(targets, series);
     } finally {
@@ -49,12 +51,10 @@ export class ExporterFleet {
       for (let time = from; time < to; time++)
         if ((time + target) % SCRAPE_SECONDS === 0) timesMs.push(time * 1_000 + (target % 1_000));
       if (timesMs.length === 0) continue;
-      const series = this.#series.map(({ labels, value, perSecond }) => ({
+      const series = this.#series.map(({ labels, valueAt }) => ({
         labels: { ...labels, instance: `node-${target}:9100` },
         timesMs,
-        values: timesMs.map(
-          (timeMs) => value + Math.round((perSecond * (timeMs - this.#originMs)) / 10) / 100,
-        ),
+        values: timesMs.map((timeMs) => valueAt(timeMs, target)),
       }));
       yield encodeWriteRequest(series);
     }

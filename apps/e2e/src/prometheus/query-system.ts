@@ -51,6 +51,18 @@ export class QuerySystem {
     return this.#cluster.brokers;
   }
 
+  /** The brokers, and the gateway if it is running. */
+  get pids(): number[] {
+    return [...this.brokers, ...(this.#gateway ? [this.#gateway] : [])].map(({ pid }) => pid);
+  }
+
+  /** A stopping broker flushes its log. */
+  async restart(): Promise<void> {
+    await this.#stopGateway();
+    await this.#stopBrokers();
+    await this.#startBrokers(this.#flags);
+  }
+
   /** Starts the gateway if it is not running. @returns the base URL of its Prometheus API. */
   async api(): Promise<string> {
     const args = [
