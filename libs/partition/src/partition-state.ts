@@ -105,6 +105,8 @@ export class PartitionState {
   beforeChange: ((host: HostRecord) => void) | undefined;
 
   settings: PartitionSettings;
+  /** The hosts of the accepted and late reports of the last entry, in order. It carries no promise. */
+  readonly lastReporters: HostRecord[] = [];
   readonly #relabelled = new WeakMap<HostRecord, number>();
 
   /**
@@ -270,6 +272,7 @@ export class PartitionState {
   }
 
   #applyReports(index: number, block: Block): Uint8Array {
+    this.lastReporters.length = 0;
     const statuses = new Uint8Array(block.count);
     const schemas = this.#schemasOf(index, block);
     for (let at = block.start, i = 0; at < block.end; at = block.next(at), i++) {
@@ -339,6 +342,7 @@ export class PartitionState {
     if (!this.#admitsSchema(host, schema, hour)) return ReportStatus.schemaQuota;
     const isLate = timestamp <= host.timeline.forgotten;
     if (observe(host, { block, at, schema }, this.timeMs, isLate)) this.#relabelled.set(host, index);
+    this.lastReporters.push(host);
     if (isLate) return ReportStatus.late;
     host.timeline.insert(timestamp, index, at, fingerprint);
     return ReportStatus.accepted;

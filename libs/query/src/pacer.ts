@@ -4,6 +4,7 @@
  * 1. All tasks together get one time slice per event-loop tick, however many tasks there are.
  * 2. The waiting task that has done the least work goes next, so a small query overtakes large queries.
  * 3. Every fourth slice goes to the task that has waited longest instead, so no task starves.
+ * 4. After a long tick, a slice may grow to a fifth of the thread's time, so other work starves no task.
  */
 import type { Clock } from '@ringwatch/kernel';
 
@@ -12,9 +13,12 @@ export interface PacerOptions {
   /** Runs a function in the next event-loop tick: `setImmediate`. */
   readonly defer: (run: () => void) => void;
   readonly sliceMs: number;
+  /** Default: `sliceMs`. */
+  readonly sliceMsMax?: number;
 }
 
 const OLDEST_EVERY_SLICES = 4;
+const SLICE_PER_OTHER_WORK = 1 / 4;
 
 interface WaitingTask {
   readonly work: number;
@@ -47,14 +51,16 @@ export class Pacer {
     return waiting.splice(least, 1)[0];
   }
 
-  #beginSlice(): void {
-    const { clock, defer, sliceMs } = this.options;
-    this.#sliceEndMs = clock.monotonicMs() + sliceMs;
+  #beginSlice(otherWorkMs = 0): void {
+    const { clock, defer, sliceMs, sliceMsMax = sliceMs } = this.options;
+    const endMs =
+      clock.monotonicMs() + Math.min(sliceMsMax, Math.max(sliceMs, otherWorkMs * SLICE_PER_OTHER_WORK));
+    this.#sliceEndMs = endMs;
     defer(() => {
       this.#sliceEndMs = undefined;
       const next = this.#takeNext();
       if (next === undefined) return;
-      this.#beginSlice();
+      this.#beginSlice(clock.monotonicMs() - endMs);
       next.resume();
     });
   }

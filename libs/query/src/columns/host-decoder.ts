@@ -58,7 +58,9 @@ export class HostDecoder<T> {
     let samples = 0;
     const chunks = part.chunkBytes.map((size) => bytes.subarray(cursor.byte, (cursor.byte += size)));
     const chunkRows = chunks.reduce((sum, chunk) => sum + declaredRows(chunk), 0);
-    this.#table.expect(part.runs.reduce((sum, { rows }) => sum + rows, chunkRows));
+    // Chunks cover whole windows, so most of their rows may follow the range.
+    const storedRows = this.request.end > part.newest ? chunkRows : 0;
+    this.#table.expect(part.runs.reduce((sum, { rows }) => sum + rows, storedRows));
     for (const chunk of chunks) {
       samples += this.#addChunk(chunk, part.storeEnd, nowMs);
       this.context.checkMemory(this.#table.memory.bytes);

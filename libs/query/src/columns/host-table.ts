@@ -70,7 +70,7 @@ export class HostTable {
   /** @param needs which of the built-in columns to decode. */
   constructor(private readonly needs: { readonly intervals: boolean; readonly ranks: boolean }) {}
 
-  /** Announces that at most `rows` rows are about to be added. */
+  /** Announces that about `rows` rows are about to be added. */
   expect(rows: number): void {
     this.memory.expectedRows = this.#rows + rows;
   }

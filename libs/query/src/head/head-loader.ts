@@ -8,7 +8,7 @@ import type { QueryContext } from '../query-context.ts';
 import type { HostedHead, HostOrigin } from './host-origin.ts';
 import { loadKeys, loadSamples } from './origin-loads.ts';
 
-const ORIGINS_PER_READ = 32;
+const ORIGINS_PER_READ = { reports: 256, imported: 32 };
 /** The delay before an origin is loaded again. It doubles while loads fail or are invalidated. */
 const RETRY_MS = { first: 1_000, max: 300_000 };
 
@@ -84,13 +84,14 @@ export class HeadLoader {
   #takeBatch(requests: Map<HostOrigin, number>): Map<HostOrigin, number> {
     const batch = new Map<HostOrigin, number>();
     const [first] = requests.keys();
+    const sizeMax = ORIGINS_PER_READ[first?.target === undefined ? 'imported' : 'reports'];
     for (const [origin, startMs] of requests) {
       const isSuspect = this.#suspects.has(origin);
       const isSameKind = (origin.target === undefined) === (first?.target === undefined);
       if (!isSameKind || (isSuspect && origin !== first)) continue;
       requests.delete(origin);
       batch.set(origin, startMs);
-      if (isSuspect || batch.size === ORIGINS_PER_READ) break;
+      if (isSuspect || batch.size === sizeMax) break;
     }
     return batch;
   }

@@ -288,3 +288,19 @@ test('a large task progresses while small tasks keep the thread busy', async () 
   await Promise.all([run('large', 1e9), ...Array.from({ length: 6 }, () => run('small', 1))]);
   expect(slices.large).toBeGreaterThan(50);
 });
+
+test.each([
+  [0, 1],
+  [20, 5],
+  [200, 8],
+])('after %i ms of other work, a slice lasts %i ms', async (otherWorkMs, expectedMs) => {
+  let nowMs = 0;
+  const clock = { ...systemClock, monotonicMs: () => nowMs };
+  const pacer = new Pacer({ clock, defer: setImmediate, sliceMs: 1, sliceMsMax: 8 });
+  await pacer.pause(0);
+  nowMs += 1 + otherWorkMs;
+  await pacer.pause(0);
+  const startMs = nowMs;
+  while (pacer.pause(0) === undefined) nowMs++;
+  expect(nowMs - startMs).toBe(expectedMs);
+});

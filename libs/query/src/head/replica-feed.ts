@@ -13,7 +13,6 @@ import type { FeedWriter } from './feed-writer.ts';
 const HOSTS_PER_STEP = 128;
 
 interface FedReports {
-  readonly host: HostRecord;
   readonly origin: number;
   readonly labelledIndex: number;
   newestMs: number;
@@ -55,7 +54,7 @@ export class ReplicaFeed {
         this.#remaining = undefined;
         this.writer.event({ type: 'ready', partition: this.partition });
       } else if (this.replica.state.hosts.get(next.value.hostId) === next.value) {
-        if (next.value.latestSchema !== undefined) this.#reportsOf(next.value.hostId);
+        if (next.value.latestSchema !== undefined) this.#reportsOf(next.value);
         if (next.value.samples !== undefined) this.#samplesOf(next.value);
       }
     }
@@ -77,9 +76,11 @@ export class ReplicaFeed {
 
   #addReports(block: Block, { statuses, schemas }: RetainedEntry): void {
     const { writer } = this;
+    const hosts = this.replica.state.lastReporters.values();
     for (let at = block.start, i = 0; at < block.end; at = block.next(at), i++) {
       if (statuses[i] !== ReportStatus.accepted && statuses[i] !== ReportStatus.late) continue;
-      const fed = this.#reportsOf(block.hostIdAt(at));
+      const host = hosts.next().value as HostRecord;
+      const fed = this.#reportsOf(host);
       const schema = schemas[block.schemaAt(at)] as Schema;
       if (fed.schemaHash !== schema.hash) fed.schema = writer.schemaNumber(schema);
       fed.schemaHash = schema.hash;
@@ -93,7 +94,7 @@ export class ReplicaFeed {
       writer.cells[cell + 3] = block.intervalMsAt(at);
       block.bytes.copy(writer.bytes, 8 * (cell + 4), block.valuesAt(at), block.next(at));
       if (isNewest) fed.newestMs = timeMs;
-      else this.#writeLatest(fed.origin, fed.host);
+      else this.#writeLatest(fed.origin, host);
     }
   }
 
@@ -142,16 +143,15 @@ export class ReplicaFeed {
   }
 
   /** The series of reports carry the host's current labels, so new labels begin a new origin. */
-  #reportsOf(hostId: string): FedReports {
-    const known = this.#reports.get(hostId);
-    const host = (known?.host ?? this.replica.state.hosts.get(hostId)) as HostRecord;
+  #reportsOf(host: HostRecord): FedReports {
+    const known = this.#reports.get(host.hostId);
     const labelledIndex = this.replica.state.labelledIndexOf(host);
     if (known?.labelledIndex === labelledIndex) return known;
     this.#remove(this.#reports, host.hostId);
     const isNew = known === undefined && this.#remaining === undefined;
     const newestMs = isNew ? -Infinity : Math.round(newestOf(host) * 1_000);
     const origin = this.#introduce(host, newestMs, { labels: cachedLabelsOf(host), oldestMs: -Infinity });
-    const fed = { host, origin, labelledIndex, newestMs, schemaHash: '', schema: 0 };
+    const fed = { origin, labelledIndex, newestMs, schemaHash: '', schema: 0 };
     this.#reports.set(host.hostId, fed);
     this.#writeLatest(origin, host);
     return fed;

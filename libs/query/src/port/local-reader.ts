@@ -86,6 +86,7 @@ const UNKNOWN_HOSTING: ReplicaHosting = { leader: 0, term: 0, historyBytes: 0 };
 
 /** An acknowledgement needs several event-loop ticks, and each tick may contain one slice. */
 const SLICE_MS = 1;
+const SLICE_MS_MAX = 8;
 
 export function isReadKind(kind: string): kind is ReadKind {
   return Object.hasOwn(READS, kind);
@@ -102,7 +103,7 @@ export class LocalReader implements PartitionReader, ReplicaSource {
     private readonly retention = new RetentionHistory(),
     private readonly chunkCache?: ChunkCache,
   ) {
-    this.#pacer = new Pacer({ clock, defer, sliceMs: SLICE_MS });
+    this.#pacer = new Pacer({ clock, defer, sliceMs: SLICE_MS, sliceMsMax: SLICE_MS_MAX });
   }
 
   /**
