@@ -76,8 +76,12 @@ test('five hung mounts, and pipes in place of files, do not affect other metrics
   });
   const told = (): boolean => collector.check().detail?.includes('/stuck5 does not answer') === true;
   let values: ReadonlyMap<string, number> = new Map();
-  await vi.waitUntil(async () => (values = await collector.collect()) && told());
   const ownRoot = 'filesystem_size_bytes{fstype="ext4",mountpoint="/"}';
+  // The subprocess for the healthy mount may respond only in time for a later collection.
+  await vi.waitUntil(async () => {
+    values = await collector.collect();
+    return told() && values.has(ownRoot);
+  });
   const network = 'network_receive_bytes_total{device="eth0"}';
   for (const key of ['context_switches_total', 'memory_total_bytes', network, ownRoot])
     expect(values.has(key)).toBe(true);
