@@ -6,10 +6,12 @@
  * 2. Each server has a twin with the same input and no rules. The CPU of the rules is their difference over
  *    the same period, in which both flush and merge. Missed and failed evaluations include the warm-up.
  * 3. The run fails if an evaluation fails, or if the servers have different numbers of active alerts.
+ * 4. The published rules are so cheap that JIT compilation dominates their first minutes. All servers
+ *    therefore run them at a short interval first, unless --cold is given.
  *
  * usage: npm run bench -- alerts [hosts, default 1000] [rules, 200] [measured intervals, 4] [flags]
- *        npm run bench -- alerts published [targets, default 30] [measured intervals, 2] [flags]
- *        flags: --redis or --both-stores, --brokers N (1), --warm-up SECONDS (45)
+ *        npm run bench -- alerts published [targets, default 30] [measured intervals, 3] [flags]
+ *        flags: --redis or --both-stores, --brokers N (1), --warm-up SECONDS (30), --cold
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -23,16 +25,22 @@ import { HISTORY_SECONDS, publishedWorkload, reportWorkload } from './rule-workl
 
 /** Covers the startup and the loading of the history. */
 const SETUP_SECONDS = 180;
+/** As many evaluations as in the first eleven minutes at the published interval. */
+const RUN_IN = { interval: '2s', seconds: 45 };
 /** Alerts on noisy values may differ, because the servers evaluate at different times. */
 const ALERTS_TOLERANCE = 0.3;
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
-  options: { ...STORE_OPTIONS, 'warm-up': { type: 'string', default: '45' } },
+  options: {
+    ...STORE_OPTIONS,
+    'warm-up': { type: 'string', default: '30' },
+    cold: { type: 'boolean', default: false },
+  },
 });
 const isPublished = positionals[0] === 'published';
 const hosts = Number(isPublished ? (positionals[1] ?? 30) : (positionals[0] ?? 1_000));
 const ruleCount = isPublished ? 1 : Number(positionals[1] ?? 200);
-const intervals = Number(positionals[2] ?? (isPublished ? 2 : 4));
+const intervals = Number(positionals[2] ?? (isPublished ? 3 : 4));
 const brokers = Number(flags.brokers);
 const warmUpSeconds = Number(flags['warm-up']);
 if (
@@ -147,8 +155,13 @@ try {
   for (const store of storesOf(flags))
     pairs.push(await startPair(store, () => startRuleSystem(store, brokers)));
   await sendUntilNow();
-  const groups = workload.groups.map((group) => ({ interval: `${workload.intervalSeconds}s`, ...group }));
-  await Promise.all(pairs.map(({ server }) => server.loadRules(JSON.stringify({ groups }))));
+  const loadRules = (groups: readonly object[]) =>
+    Promise.all(pairs.map(({ server }) => server.loadRules(JSON.stringify({ groups }))));
+  if (isPublished && !flags.cold) {
+    await loadRules(workload.groups.map((group) => ({ ...group, interval: RUN_IN.interval })));
+    await sendFor(RUN_IN.seconds);
+  }
+  await loadRules(workload.groups.map((group) => ({ interval: `${workload.intervalSeconds}s`, ...group })));
   await sendFor(warmUpSeconds);
   const measurements = await Promise.all(servers.map(startMeasuring));
   await sendFor(intervals * workload.intervalSeconds);

@@ -123,6 +123,7 @@ export class ReadPlan {
     const { scannedHosts } = this;
     this.context.addGaps(session.gapsOf(head.partition));
     if (!head.isIndexedFrom(this.request.startMs, session.nowMs)) this.#scanUnindexed(session, head);
+    if (all.length === 0 && this.request.needs !== 'postings') return;
     const admitted = all.filter(({ origin }) => this.admits(origin));
     for (const match of admitted)
       if (this.#lacksSamples(match) || this.#isUnsuitable(match.origin, session.nowMs))

@@ -8,7 +8,7 @@ import { listedValues } from './series-filter.ts';
 export type HostIds = readonly string[] | undefined;
 
 /** The labels that `hostOfSeries` reads, in its order of precedence. */
-const HOST_LABELS = ['host_name', INSTANCE, 'host', 'job'];
+export const HOST_LABELS = ['host_name', INSTANCE, 'host', 'job'];
 const HOST_WITHOUT_LABELS = hostOfSeries(() => undefined);
 
 export function reportHostsOf(matchers: readonly Matcher[]): HostIds {
