@@ -119,7 +119,10 @@ export function startNodeExporter(
   options?: Pick<ServerOptions, 'args'>,
 ): Promise<(Server & { readonly version: string }) | Missing>;
 /** The server accepts samples at `/api/v1/write`. */
-export function startPrometheus(options?: { readonly configuration?: string }): Promise<Server | Missing>;
+export function startPrometheus(options?: {
+  readonly configuration?: string;
+  readonly args?: readonly string[];
+}): Promise<Server | Missing>;
 export function startVmagent(options: {
   /** The text of a prometheus.yml. */
   readonly configuration: string;

@@ -28,6 +28,7 @@ export async function startPrometheus(options = {}) {
       `--web.listen-address=127.0.0.1:${port}`,
       '--web.enable-remote-write-receiver',
       '--log.level=warn',
+      ...(options.args ?? []),
     ],
     probe: async () => (await fetch(`${url}/-/ready`, { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) })).ok,
   });

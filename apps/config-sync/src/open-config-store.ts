@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { checkRuleDocument } from '@ringwatch/alerting';
 import { ALERTING_VERSION } from '@ringwatch/cluster';
+import { RULE_FILES_VERSION } from '@ringwatch/cluster/internal';
 import { ConfigStore, RedisCopy } from '@ringwatch/config-store';
 import { ConsulKv, EmbeddedConsul, type KvStore } from '@ringwatch/consul-client';
 import type { Logger } from '@ringwatch/kernel';
@@ -36,7 +37,11 @@ export async function openConfigStore(
   const copy = redisUrl === undefined ? undefined : new RedisCopy({ url: redisUrl, logger });
   const snapshotPath = join(dataDir, 'snapshot');
   const version = new ClusterVersion({ brokers, consul: login, embedded, certificates });
-  const alertRules = { check: checkRuleDocument, isFinalised: () => version.isAtLeast(ALERTING_VERSION) };
+  const alertRules = {
+    check: checkRuleDocument,
+    isFinalised: () => version.isAtLeast(ALERTING_VERSION),
+    hasRuleFiles: () => version.isAtLeast(RULE_FILES_VERSION),
+  };
   const store = new ConfigStore({
     kv,
     snapshotPath,

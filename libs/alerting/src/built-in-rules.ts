@@ -337,6 +337,7 @@ function groupOf(
     labels: { severity },
     annotations,
     limit,
+    isCapped: true,
     isBuiltIn: true,
   }));
 }

@@ -5,7 +5,7 @@ import { Fault } from '@ringwatch/kernel';
 import { formatSeriesKey } from '@ringwatch/metrics';
 import { METRIC_NAME } from '@ringwatch/promql';
 import { ownerOfSeries } from '@ringwatch/samples/internal';
-import { isReportedAs, stateOf, type Alerts, type RuleSample } from './rule-state.ts';
+import { isReportedAs, ownLabelsOf, stateOf, type Alerts, type RuleSample } from './rule-state.ts';
 import type { AlertLabels, Rule } from './rule.ts';
 
 /** The host and the value of each series, by canonical series key. */
@@ -42,7 +42,7 @@ export function alertSeries(alerts: Alerts): DerivedSeries {
   for (const alert of alerts.values()) {
     const alertstate = stateOf(alert);
     if (alertstate === 'resolved') continue;
-    const { key, hostId } = identify('ALERTS', { ...alert.labels, alertstate }, alert.isReported);
+    const { key, hostId } = identify('ALERTS', { ...ownLabelsOf(alert), alertstate }, alert.isReported);
     series.set(key, { hostId, value: 1 });
   }
   return series;

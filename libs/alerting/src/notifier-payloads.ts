@@ -15,11 +15,13 @@ const NO_END = '0001-01-01T00:00:00Z';
 /**
  * @param alerts for a webhook, alerts with one `alertname`; at least one.
  * @param externalUrl the dashboard's URL without a final slash, or an empty string.
+ * @param isGroupFiring whether any alert of that name fires, even if it is not among `alerts`.
  */
 export function payloadOf(
   kind: Receiver['kind'],
   alerts: readonly AlertNotice[],
   externalUrl: string,
+  isGroupFiring = false,
 ): object {
   const postable = ({ labels, annotations, startsAtMs, endsAtMs, expression }: AlertNotice) => ({
     labels,
@@ -35,7 +37,7 @@ export function payloadOf(
     version: '4',
     groupKey: `{}:{alertname=${JSON.stringify(alertname)}}`,
     truncatedAlerts: 0,
-    status: alerts.every(({ isResolved }) => isResolved) ? 'resolved' : 'firing',
+    status: !isGroupFiring && alerts.every(({ isResolved }) => isResolved) ? 'resolved' : 'firing',
     receiver: 'ringwatch',
     groupLabels: { alertname },
     commonLabels: commonPairs(alerts.map(({ labels }) => labels)),

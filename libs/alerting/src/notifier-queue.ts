@@ -6,6 +6,7 @@
  * 3. A group's batch halves and rotates with each failure, which isolates an alert that causes the failure.
  */
 import { backoffMs, sleep, type Clock, type Logger, type Random } from '@ringwatch/kernel';
+import { FiringAlerts } from './firing-alerts.ts';
 import { payloadOf, sortedPairs, type Receiver } from './notifier-payloads.ts';
 import type { AlertNotice } from './rule.ts';
 
@@ -69,6 +70,7 @@ export class NotifierQueue {
   readonly #groups = new Map<string, Group>();
   /** For a webhook: the monotonic time of each delivery in the last {@link REMINDER_MS}, oldest first. */
   readonly #delivered = new Map<string, number>();
+  readonly #firing = new FiringAlerts();
   readonly #counts = { sent: 0, errors: 0, dropped: 0 };
   #problem: string | undefined;
   #running: AbortController | undefined;
@@ -93,6 +95,7 @@ export class NotifierQueue {
     for (const alert of alerts) {
       const series = JSON.stringify(sortedPairs(alert.labels));
       const key = keyOf(series, alert.startsAtMs, alert.isResolved);
+      if (this.receiver.kind === 'webhook') this.#firing.record(series, alert);
       if (!this.#delivered.has(key)) this.#enqueue(key, series, alert);
     }
     for (const key of this.#entries.keys()) {
@@ -111,6 +114,7 @@ export class NotifierQueue {
     this.#running = undefined;
     this.#problem = undefined;
     this.#groups.clear();
+    this.#firing.clear();
     this.#entries.clear();
   }
 
@@ -201,7 +205,8 @@ export class NotifierQueue {
     const cancel = clock.after(TIMEOUT_MS, () => timeout.abort());
     try {
       const alerts = batch.map(({ alert }) => alert);
-      const payload = payloadOf(this.receiver.kind, alerts, externalUrl.replace(/\/+$/, ''));
+      const isFiring = this.#firing.has((batch[0] as Entry).group.name, clock.nowMs());
+      const payload = payloadOf(this.receiver.kind, alerts, externalUrl.replace(/\/+$/, ''), isFiring);
       return await post(
         this.receiver.url,
         JSON.stringify(payload),

@@ -12,7 +12,7 @@ interface Payload {
   alerts: { status: string; labels: Record<string, string> }[];
 }
 
-function setUp(queuedMax = 1_000) {
+function setUp(queuedMax = 1_000, externalLabels = {}) {
   const clock = new FakeClock();
   const behaviour: Record<string, number | 'hang'> = { alertmanager: 200, webhook: 200 };
   const bodies: Record<string, Payload[]> = { alertmanager: [], webhook: [] };
@@ -23,6 +23,7 @@ function setUp(queuedMax = 1_000) {
     logger: silentLogger,
     externalUrl: 'https://example.com/rw/',
     queuedMax,
+    externalLabels,
     post: async (url, body, signal) => {
       const status = behaviour[body.includes('Odd') ? 'odd' : url]!;
       await sleep(clock, status === 'hang' ? 60 * MINUTE : 5, signal);
@@ -144,4 +145,24 @@ test.each([400, 500])('one alert that fails with %i blocks no other alert of its
   notifier.send([alert('Odd'), ...Array.from({ length: 100 }, (_, i) => alert(`h${i}`))]);
   await clock.advance(MINUTE);
   expect(notifier.stats).toMatchObject([{ sent: 100 }, { sent: 100 }]);
+});
+
+test("a webhook's group is resolved only with its last alert", async () => {
+  const { clock, bodies, notifier, alert } = setUp();
+  for (const alerts of [[alert('a'), alert('b')], [alert('a', true)], [alert('b', true)]]) {
+    notifier.send(alerts);
+    await clock.advance(100);
+  }
+  expect(bodies['webhook']).toMatchObject([
+    { status: 'firing' },
+    { status: 'firing' },
+    { status: 'resolved' },
+  ]);
+});
+
+test('external labels are added, and replace no label of an alert', async () => {
+  const { clock, bodies, notifier, alert } = setUp(10, { site: 'west', instance: 'other' });
+  notifier.send([alert('a')]);
+  await clock.advance(100);
+  expect(bodies['alertmanager']).toMatchObject([[{ labels: { site: 'west', instance: 'a' } }]]);
 });

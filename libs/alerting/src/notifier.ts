@@ -6,16 +6,18 @@
  */
 import { NotifierQueue, type DeliveryOptions, type DeliveryStats } from './notifier-queue.ts';
 import type { Receiver } from './notifier-payloads.ts';
-import type { AlertNotice } from './rule.ts';
+import type { AlertLabels, AlertNotice } from './rule.ts';
 
 export interface NotifierOptions extends DeliveryOptions {
   readonly receivers: readonly Receiver[];
+  /** Added to each alert that lacks them. */
+  readonly externalLabels?: AlertLabels;
 }
 
 export class Notifier {
   readonly #queues: readonly NotifierQueue[];
 
-  constructor(options: NotifierOptions) {
+  constructor(private readonly options: NotifierOptions) {
     this.#queues = options.receivers.map((receiver) => new NotifierQueue(receiver, options));
   }
 
@@ -25,7 +27,9 @@ export class Notifier {
   }
 
   send(alerts: readonly AlertNotice[]): void {
-    for (const queue of this.#queues) queue.add(alerts);
+    const { externalLabels } = this.options;
+    const labelled = alerts.map((alert) => ({ ...alert, labels: { ...externalLabels, ...alert.labels } }));
+    for (const queue of this.#queues) queue.add(labelled);
   }
 
   /**

@@ -2,7 +2,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { stepRule, type Alerts, type RuleEvaluation, type RuleSample } from './rule-state.ts';
 import type { AlertLabels, Rule } from './rule.ts';
-import { compileTemplate } from './template.ts';
+import { compileTemplate } from './template/template.ts';
 
 /** Times are Unix milliseconds. Both ends are included. */
 interface Range {

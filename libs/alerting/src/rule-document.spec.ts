@@ -14,7 +14,7 @@ test('a rule that does not parse is broken and affects no other', () => {
   ];
   expect(rulesOf(documents, { builtIn: [] }).map(({ key, broken }) => [key, broken])).toEqual([
     ['prose', expect.stringMatching(/^expression: 1:6: /)],
-    ['text', expect.stringMatching(/^summary: 1:4: /)],
+    ['text', expect.stringMatching(/^summary: 1:7: /)],
     ['load', undefined],
   ]);
 });
@@ -35,7 +35,11 @@ test('a rule survives the round trip through a document, with any severity or no
   ];
   const others = severities.map((labels) => ({ ...ruleOf('load', load, defaults), labels }));
   for (const rule of [...BUILT_IN_RULES, ...others])
-    expect(ruleOf(rule.key, documentOf(rule), { builtIn: [] })).toEqual({ ...rule, isBuiltIn: false });
+    expect(ruleOf(rule.key, documentOf(rule), { builtIn: [] })).toEqual({
+      ...rule,
+      isBuiltIn: false,
+      isCapped: undefined,
+    });
 });
 
 test('a write is refused with every invalid field', () => {

@@ -2,7 +2,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { parse, ParseError, typeOf, type Position } from '@ringwatch/promql';
 import type { AlertLabels, Rule } from './rule.ts';
-import { compileTemplate, TemplateError } from './template.ts';
+import { compileTemplate, TemplateError } from './template/template.ts';
 
 /** The value of a document. The configuration API's reference describes the fields. */
 export interface RuleDocument {
@@ -23,6 +23,8 @@ export interface RuleDocument {
   /** The metric name of a recording rule. Such a rule ignores the field `severity`. */
   readonly record?: string | undefined;
   readonly order?: number | undefined;
+  readonly file?: string | undefined;
+  readonly queryOffsetMs?: number | undefined;
 }
 
 /** A document as a configuration reader lists it. A deleted document has no value. */
@@ -35,7 +37,7 @@ export interface RuleDefaults {
   readonly builtIn: readonly Rule[];
   /** The interval of a rule whose document sets none. Default: 15 s. */
   readonly intervalMs?: number;
-  /** The limit of an alerting rule whose document sets none. Default: 1,000 alerts. */
+  /** The limit of an alerting rule whose document sets none. Default: 10,000 alerts. */
   readonly limit?: number;
 }
 
@@ -51,11 +53,14 @@ export interface RuleProblem {
 
 const DEFAULT_GROUP = 'default';
 const DEFAULT_INTERVAL_MS = 15_000;
-const DEFAULT_LIMIT = 1_000;
+export const DEFAULT_LIMIT = 10_000;
 const DEFAULT_RECORDING_LIMIT = 100_000;
 const ALERTING_FIELDS = ['name', 'forMs', 'keepFiringForMs', 'summary', 'annotations'] as const;
 const START: Position = { line: 1, column: 1 };
 const SEVERITIES = ['info', 'warning', 'critical'] as const;
+
+/** The problems of each document, so that a change of one rule does not parse all rules again. */
+const checked = new WeakMap<RuleDocument, string>();
 
 function checkExpression(text: string): void {
   const type = typeOf(parse(text));
@@ -104,11 +109,12 @@ export function checkRuleDocument(document: RuleDocument): void {
 
 /** Returns the rule of one document, even if it is disabled. */
 export function ruleOf(key: string, document: RuleDocument, defaults: RuleDefaults): Rule {
-  const { summary, annotations, record, order } = document;
+  const { summary, annotations, record, order, file, queryOffsetMs } = document;
   const isRecording = record !== undefined;
   const replaced = isRecording ? undefined : defaults.builtIn.find((rule) => rule.key === key);
   const { severity = document.severity, ...labels } = document.labels ?? {};
-  const broken = describe(problemsOf(document));
+  const broken = checked.get(document) ?? describe(problemsOf(document));
+  checked.set(document, broken);
   return {
     key,
     name: document.name ?? key,
@@ -128,6 +134,9 @@ export function ruleOf(key: string, document: RuleDocument, defaults: RuleDefaul
       limit: document.limit ?? DEFAULT_RECORDING_LIMIT,
     }),
     ...(order !== undefined && { order }),
+    ...(file !== undefined && { file }),
+    ...(queryOffsetMs !== undefined && { queryOffsetMs }),
+    ...(!isRecording && document.limit === undefined && { isCapped: true }),
     ...(broken !== '' && { broken }),
   };
 }
@@ -165,6 +174,7 @@ export function documentOf(
     ...(summary !== undefined && { summary }),
     ...(rule.isRecording ? { record: rule.name } : rule.name !== rule.key && { name: rule.name }),
     ...(rule.order !== undefined && { order: rule.order }),
+    ...((rule.queryOffsetMs ?? 0) > 0 && { queryOffsetMs: rule.queryOffsetMs }),
     ...(rule.group !== DEFAULT_GROUP && { group: rule.group }),
     ...(rule.intervalMs !== undefined && { intervalMs: rule.intervalMs }),
     ...(rule.keepFiringForMs > 0 && { keepFiringForMs: rule.keepFiringForMs }),

@@ -35,6 +35,9 @@ export interface RuleEvaluation {
   readonly samples: readonly RuleSample[];
   /** Expands a label or annotation template for a sample. Must not throw. */
   readonly expand: (template: string, sample: RuleSample) => string;
+  /** Returns true if an alert's presence in `samples` proves nothing. A pending alert then stays pending. */
+  readonly isUnconfirmed?: (id: string) => boolean;
+  readonly queried?: Alert['queried'];
   /** Returns true if an alert's absence from `samples` proves nothing. That alert stays unchanged. */
   readonly isHeld?: (id: string) => boolean;
 }
@@ -42,6 +45,12 @@ export interface RuleEvaluation {
 /** Returns `sample.isReported`, unless the rule's labels have replaced the `instance` that it describes. */
 export function isReportedAs(labels: AlertLabels, sample: RuleSample): boolean | undefined {
   return labels['instance'] === sample.labels['instance'] ? sample.isReported : undefined;
+}
+
+/** The labels that a reader of only the alert's host may see. */
+export function ownLabelsOf({ labels, queried }: Alert): AlertLabels {
+  if (queried === undefined) return labels;
+  return Object.fromEntries(Object.entries(labels).filter(([name]) => !queried.labels.includes(name)));
 }
 
 export function stateOf(alert: Alert): 'pending' | 'firing' | 'resolved' {
@@ -55,7 +64,7 @@ export function stateOf(alert: Alert): 'pending' | 'firing' | 'resolved' {
  *   labels.
  */
 export function stepRule(rule: Rule, before: Alerts, evaluation: RuleEvaluation): Alerts {
-  const { timeMs, samples, isHeld } = evaluation;
+  const { timeMs, samples, isHeld, queried } = evaluation;
   if (samples.length > rule.limit) {
     const detail =
       `the rule yields more alerts than its limit of ${rule.limit}; ` +
@@ -70,12 +79,14 @@ export function stepRule(rule: Rule, before: Alerts, evaluation: RuleEvaluation)
     const known = before.get(id);
     const active = known?.resolvedAtMs === undefined ? known : undefined;
     const activeAtMs = active?.activeAtMs ?? timeMs;
-    const firedAtMs = active?.firedAtMs ?? (timeMs - activeAtMs >= rule.forMs ? timeMs : undefined);
+    const isWaiting = active !== undefined && evaluation.isUnconfirmed?.(id) === true;
+    const firedAtMs =
+      active?.firedAtMs ?? (timeMs - activeAtMs >= rule.forMs && !isWaiting ? timeMs : undefined);
     const annotations = Object.fromEntries(expandAll(rule.annotations, sample, evaluation));
     const previous = firedAtMs === undefined ? resolutionOf(known, timeMs) : undefined;
     const value = formatSampleValue(sample.value);
     const isReported = isReportedAs(labels, sample);
-    after.set(id, { labels, annotations, value, activeAtMs, firedAtMs, previous, isReported });
+    after.set(id, { labels, annotations, value, activeAtMs, firedAtMs, previous, isReported, queried });
   }
   for (const [id, alert] of before) {
     if (after.has(id)) continue;

@@ -10,11 +10,15 @@ export interface Rule {
   readonly name: string;
   readonly isRecording?: true;
   readonly group: string;
-  /** The position in a group that has a recording rule. Default: 0. */
+  /** The rule file that owns the rule. Groups of different files are distinct. */
+  readonly file?: string;
+  /** The position in a group with a rule that {@link isOrderDependent}. Default: 0. */
   readonly order?: number;
   readonly intervalMs: number;
   /** PromQL. */
   readonly expression: string;
+  /** The query runs this long before the evaluation time, and the rule's series are stored at that time. */
+  readonly queryOffsetMs?: number;
   readonly forMs: number;
   readonly keepFiringForMs: number;
   /** The values of labels and annotations are templates, except in a recording rule. */
@@ -22,6 +26,8 @@ export interface Rule {
   readonly annotations: AlertLabels;
   /** An evaluation that yields more alerts or series fails. */
   readonly limit: number;
+  /** The limit is a default, so a failing evaluation still raises the alerts up to it. */
+  readonly isCapped?: true;
   readonly isBuiltIn: boolean;
   /** Why the rule cannot be evaluated. A broken rule is listed, and affects no other rule. */
   readonly broken?: string;
@@ -38,6 +44,20 @@ export interface AlertNotice {
   readonly endsAtMs: number;
   /** The rule's expression, for the link to its chart. */
   readonly expression: string;
+}
+
+/** It may also be true for an expression that only mentions the name. */
+export function readsAlerts({ expression }: Pick<Rule, 'expression'>): boolean {
+  return /\bALERTS\b/.test(expression);
+}
+
+/** Whether a rule makes the order of its group observable. The rules of other groups run concurrently. */
+export function isOrderDependent(rule: Pick<Rule, 'expression' | 'isRecording'>): boolean {
+  return rule.isRecording === true || readsAlerts(rule);
+}
+
+export function groupIdOf({ file = '', group }: Rule): string {
+  return file === '' ? group : `${file}\n${group}`;
 }
 
 /** Orders the rules of a group. A stable sort keeps the configuration's order among equal positions. */

@@ -41,3 +41,14 @@ test('transitions that were computed from an older revision have no effect', () 
   expect(state.apply(6, SET_ENTRY)?.reason).toBe('stale_alerts');
   expect(state.snapshot().alerts).toEqual(SNAPSHOT.alerts);
 });
+
+test('a stored entry with queried texts needs cluster version 8, and the snapshot keeps their names', () => {
+  const alerts =
+    '[{"labels":{"alertname":"Hot"},"annotations":{"summary":"3 of 9"},"value":"1","activeAtMs":1000,' +
+    '"queried":{"labels":[],"annotations":["summary"]}}]';
+  const entry = Buffer.from(`${HEAD},"base":0,"set":${alerts},"remove":[]}`);
+  const state = new ControlState({ ...(JSON.parse(EMPTY_SNAPSHOT) as ControlSnapshot), clusterVersion: 8 });
+  expect(state.apply(5, entry)).toBeUndefined();
+  expect(JSON.stringify(new ControlState(state.snapshot()).snapshot())).toContain(alerts);
+  expect(versionFor(readControl(entry))).toBe(8);
+});

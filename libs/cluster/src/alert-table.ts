@@ -19,6 +19,10 @@ export interface StoredAlert {
   readonly resolvedAtMs?: number | undefined;
   /** The resolved alert that this pending alert replaced. Its resolution may not be delivered yet. */
   readonly previous?: { readonly firedAtMs: number; readonly resolvedAtMs: number } | undefined;
+  /** The names of the texts whose templates ran a query, and which may thus hold data of any host. */
+  readonly queried?:
+    | { readonly labels: readonly string[]; readonly annotations: readonly string[] }
+    | undefined;
 }
 
 /** The rule that produced a set of alerts. It outlives the rule's document. */

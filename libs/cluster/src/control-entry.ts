@@ -106,7 +106,7 @@ type ControlChange =
   | { readonly kind: 'version'; readonly version: number };
 
 /** The newest version that this release supports. Its entries are written once every member supports it. */
-export const CLUSTER_VERSION = 7;
+export const CLUSTER_VERSION = 8;
 /** The first version in which partitions support several storage clusters. */
 export const STORAGE_ROUTES_VERSION = 4;
 /** The first version in which partitions support the packed storage tier. */
@@ -121,6 +121,8 @@ export const COMMITTED_SETTINGS_VERSION = 7;
 export const PARTIAL_PLACEMENT_VERSION = 7;
 /** The cluster version from which the log and the stores hold imported samples. */
 export const SAMPLES_VERSION = 7;
+/** The first version in which rules belong to files, and their templates may run queries. */
+export const RULE_FILES_VERSION = 8;
 
 const FORMAT = 1;
 /** The cluster version that introduced each kind of entry. */
@@ -144,6 +146,8 @@ const KINDS: Readonly<Record<ControlEntry['kind'], number>> = {
 
 /** Returns the cluster version required to write `entry`, or Infinity for an unknown kind. */
 export function versionFor(entry: ControlEntry): number {
+  if (entry.kind === 'alerts' && entry.set.some(({ queried }) => queried !== undefined))
+    return RULE_FILES_VERSION;
   if (entry.kind === 'moved' && entry.learners !== undefined) return PARTIAL_PLACEMENT_VERSION;
   if (entry.kind === 'moved' && entry.rising !== undefined) return 2;
   return Object.hasOwn(KINDS, entry.kind) ? KINDS[entry.kind] : Infinity;

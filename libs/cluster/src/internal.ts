@@ -18,3 +18,4 @@ export {
 export type { CopyState, RecoveredCopy } from './control-entry.ts';
 export { FULL_COPY_MEMBERS_MAX, type CopyTable } from './copy-table.ts';
 export { BROKERS_MAX } from './member-refusals.ts';
+export { RULE_FILES_VERSION } from './control-entry.ts';

@@ -32,3 +32,26 @@ test.each([
   );
   expect((await writer.put('alert-rules', 'load', extended)).changed).toBe(true);
 });
+
+test.each([
+  { file: 'a.yml' },
+  { queryOffsetMs: 1 },
+  { labels: { 'k8s.team': 'a' } },
+  { labels: { team: 'a'.repeat(300) } },
+  { annotations: { größe: 'a' } },
+  { expression: '1'.repeat(5_000) },
+])('a rule with a field of version 8 is written only from that version on (%#)', async (fields) => {
+  const kv = await EmbeddedConsul.open();
+  onTestFinished(() => kv.close());
+  const put = (hasRuleFiles: boolean) => {
+    const alertRules = {
+      check: () => undefined,
+      isFinalised: async () => true,
+      hasRuleFiles: async () => hasRuleFiles,
+    };
+    const writer = new ConfigWriter({ authority: new SourceOfTruth(kv), alertRules });
+    return writer.put('alert-rules', 'load', { ...rule, ...fields });
+  };
+  await expect(put(false)).rejects.toThrow('requires cluster version 8');
+  expect((await put(true)).changed).toBe(true);
+});

@@ -8,16 +8,14 @@ import { DIGITS_MAX, LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
 import { z } from 'zod';
 import { canonicalJson } from './canonical-json.ts';
 import { credentialsName, queryRoute, queryStorage } from './query-schemas.ts';
+import { alertRule, plainLabels } from './rule-schema.ts';
 
 const SECOND_MS = 1_000;
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const COUNT_MAX = 1_000_000;
-const TEXT_CHARS_MAX = 4_096;
-const LABELS_MAX = 32;
+
 const PORT_MAX = 65_535;
-const RULE_WAIT_MS_MAX = 30 * DAY_MS;
-const RULE_ALERTS_MAX = 100_000;
 
 /** The maximum size of a document as canonical JSON. */
 export const DOCUMENT_BYTES_MAX = 64 * 1024;
@@ -28,12 +26,11 @@ const EXAMPLE_HASH = '9c56cc51b374c3ba189210d5b6d4bf57790d351c96c47c02190ecf1e43
 export const DOCUMENTS_MAX = 1_000;
 /** Replaces {@link DOCUMENTS_MAX} in the query families. */
 export const QUERY_DOCUMENTS_MAX = 10_000;
+/** Replaces {@link DOCUMENTS_MAX} for rules: 10,000 rules can all be replaced within a day. */
+export const RULE_DOCUMENTS_MAX = 20_000;
 
 const durationMs = (maxMs: number): z.ZodNumber => z.number().int().min(SECOND_MS).max(maxMs);
 const name = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$/);
-const labels = z
-  .record(z.string().regex(/^[A-Za-z][A-Za-z0-9_]{0,127}$/), z.string().max(256))
-  .refine((given) => Object.keys(given).length <= LABELS_MAX, `at most ${LABELS_MAX} labels`);
 
 const limit = (name: keyof Limits, min = 1): z.ZodNumber =>
   z.number().int().min(min).max(LIMITS_CEILING[name]);
@@ -174,68 +171,6 @@ const route = z
   })
   .meta({ examples: [{ hosts: 'web-*', storageCluster: 'main', layout: 'raw', priority: 10 }] });
 
-const waitMs = z.number().int().min(0).max(RULE_WAIT_MS_MAX);
-const ruleName = z.string().regex(/^\P{Cc}{1,256}$/u, 'expected 1 to 256 characters on one line');
-
-/** The fields that every cluster version reads. */
-const basicRuleFields = {
-  expression: z.string().min(1).max(TEXT_CHARS_MAX).describe('The condition that fires the alert, in PromQL'),
-  forMs: waitMs.optional().describe('How long it must hold before the alert fires, milliseconds'),
-  severity: z.enum(['info', 'warning', 'critical']).describe('The severity of the alert'),
-  labels: labels.optional().describe('Added to the alert; the values are templates'),
-  summary: z.string().max(TEXT_CHARS_MAX).optional().describe('The annotation summary, a template'),
-};
-
-const alertRule = z
-  .strictObject({
-    ...basicRuleFields,
-    name: ruleName.optional().describe('The name of the alert; default: the key'),
-    group: ruleName.optional().describe('The group in which the rule is listed'),
-    intervalMs: durationMs(DAY_MS).optional().describe('The evaluation interval, milliseconds'),
-    keepFiringForMs: waitMs
-      .optional()
-      .describe('How long the alert keeps firing after the condition ends, milliseconds'),
-    annotations: z
-      .record(z.string().regex(/^[A-Za-z_][\w./-]{0,127}$/), z.string().max(TEXT_CHARS_MAX))
-      .refine((given) => Object.keys(given).length <= LABELS_MAX, `at most ${LABELS_MAX} annotations`)
-      .optional()
-      .describe('Descriptions of the alert; the values are templates'),
-    limit: z
-      .number()
-      .int()
-      .min(1)
-      .max(RULE_ALERTS_MAX)
-      .optional()
-      .describe('An evaluation that yields more alerts or series fails'),
-    disabled: z.boolean().optional().describe('If true, the rule is not evaluated'),
-    record: z
-      .string()
-      .regex(
-        /^(?!__proto__$)[^\p{C}\p{Zl}\p{Zp}{}]{1,256}$/u,
-        'expected a metric name of 1 to 256 characters, without braces',
-      )
-      .optional()
-      .describe(
-        'Makes this a recording rule, which stores its result under this metric name and ignores severity',
-      ),
-    order: z
-      .number()
-      .int()
-      .min(0)
-      .max(COUNT_MAX)
-      .optional()
-      .describe('The position in a group that has a recording rule; lower numbers are evaluated first'),
-  })
-  .meta({
-    examples: [{ expression: 'load1 > 8', forMs: 60_000, severity: 'warning', labels: { team: 'web' } }],
-  });
-
-/** Lists the parts of a rule that processes before cluster version 7 cannot read. */
-export function extendedFieldsOf(rule: FamilyValue<'alert-rules'>): string[] {
-  const fields = Object.keys(rule).filter((field) => !Object.hasOwn(basicRuleFields, field));
-  return (rule.forMs ?? 0) > DAY_MS ? [...fields, 'forMs above one day'] : fields;
-}
-
 const featureFlag = z
   .strictObject({
     enabled: z.boolean().describe('If false, the flag is off for every host'),
@@ -245,7 +180,7 @@ const featureFlag = z
       .max(100)
       .optional()
       .describe('The percentage of hosts for which an enabled flag is on'),
-    labels: labels.optional().describe('Only hosts with these labels'),
+    labels: plainLabels.optional().describe('Only hosts with these labels'),
   })
   .meta({ examples: [{ enabled: true, percentage: 12.5, labels: { rack: 'r7' } }] });
 

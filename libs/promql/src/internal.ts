@@ -1,3 +1,3 @@
 /** For ringwatch's own packages. This entry point carries no compatibility promise. */
 export { derivedOf, markReused } from './reused-labels.ts';
-export { excludingMatcher, needsRegex } from './matcher.ts';
+export { compileRegex, excludingMatcher, needsRegex } from './matcher.ts';

@@ -49,6 +49,20 @@ export class QueryContext {
     this.head = options.head;
   }
 
+  /** A context for a nested query, with its own limits and gaps. It also stops when `deadline` aborts. */
+  nested(deadline: AbortSignal): QueryContext {
+    const signal = AbortSignal.any([this.signal, deadline]);
+    const checkpoint = (work: number): Promise<void> | undefined => {
+      signal.throwIfAborted();
+      return this.checkpoint(work);
+    };
+    return new QueryContext({
+      ...this.options,
+      signal,
+      ticket: { work: this.options.ticket.work, checkpoint },
+    });
+  }
+
   /** The gaps of all reads so far, merged by cause. */
   get gaps(): readonly Missing[] {
     return this.#gaps.all;

@@ -5,14 +5,11 @@ import type {
   AggregateHostsRequest,
   GetLatestReply,
   GetMetricsReply,
+  QueryRequest,
   TopHostsReply,
   TopHostsRequest,
 } from '@ringwatch/contracts';
-import {
-  runPrometheusQuery,
-  type PrometheusRequest,
-  type PrometheusResult,
-} from './promql/prometheus-query.ts';
+import { runPrometheusQuery, type PrometheusResult } from './promql/prometheus-query.ts';
 import { runRuleQuery } from './promql/rule-query.ts';
 import type { QueryContext } from './query-context.ts';
 import { aggregateHosts } from './typed/fleet-aggregates.ts';
@@ -22,7 +19,7 @@ import { topHosts } from './typed/top-hosts.ts';
 
 /** Requests and results must survive a structured clone. */
 export interface Queries {
-  readonly prometheus: { readonly request: PrometheusRequest; readonly result: PrometheusResult };
+  readonly prometheus: { readonly request: QueryRequest; readonly result: PrometheusResult };
   readonly rule: { readonly request: RuleQuery; readonly result: RuleQueryResult };
   readonly stepped: { readonly request: SteppedRequest; readonly result: GetMetricsReply };
   readonly aggregate: { readonly request: AggregateHostsRequest; readonly result: AggregateHostsReply };

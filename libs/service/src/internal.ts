@@ -4,6 +4,7 @@ export { configFileFields, readConfigFile } from './config/config-file.ts';
 export { unknownVariableWarnings } from './config/unknown-variables.ts';
 export { publishCacheUsage } from './cache-metrics.ts';
 export {
+  externalOf,
   notificationConfig,
   postJson,
   publishNotifier,

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import type { ServiceProcess } from './start-process.ts';
 
 const RECEIVERS_MAX = 16;
+const EXTERNAL_LABELS_MAX = 32;
 
 const httpUrl = z.url({ protocol: /^https?$/, error: 'expected an http:// or https:// URL' });
 const receiverUrls = (description: string): z.ZodDefault<z.ZodArray<z.ZodURL>> =>
@@ -12,6 +13,11 @@ export const notificationConfig = z.object({
   alertmanagerUrl: receiverUrls('Base URL of an Alertmanager that receives alerts; list every instance'),
   webhookUrl: receiverUrls("URL that receives alerts in the format of Alertmanager's webhook"),
   externalUrl: httpUrl.optional().describe('URL of the dashboard, for the links in notifications'),
+  externalLabel: z
+    .array(z.string().regex(/^[^=]{1,128}=.{1,1024}$/, 'expected NAME=VALUE'))
+    .max(EXTERNAL_LABELS_MAX)
+    .default([])
+    .describe('NAME=VALUE that notifications add to alerts, and that templates read as $externalLabels'),
 });
 
 export type NotificationConfig = z.output<typeof notificationConfig>;
@@ -20,6 +26,15 @@ interface Receiver {
   readonly kind: 'alertmanager' | 'webhook';
   readonly url: string;
   readonly name: string;
+}
+
+/** The URL and the labels that identify this system to receivers and templates. */
+export function externalOf({ externalUrl, externalLabel }: NotificationConfig): {
+  readonly externalUrl: string | undefined;
+  readonly externalLabels: Readonly<Record<string, string>>;
+} {
+  const pairs = externalLabel.map((text) => text.split(/=(.*)/, 2) as [string, string]);
+  return { externalUrl: externalUrl?.replace(/\/+$/, ''), externalLabels: Object.fromEntries(pairs) };
 }
 
 /** A receiver's name omits the credentials, path and query of its URL, which may all be secret. */

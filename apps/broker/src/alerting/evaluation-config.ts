@@ -1,3 +1,4 @@
+import { DEFAULT_ALERTS_MAX } from '@ringwatch/alerting';
 import { durationMsField } from '@ringwatch/service';
 import { notificationConfig } from '@ringwatch/service/internal';
 import { z } from 'zod';
@@ -16,6 +17,13 @@ export const evaluationConfig = z.object({
     minMs: 100,
     maxMs: 3_600_000,
   }),
+  ruleAlertsMax: z
+    .number()
+    .int()
+    .min(1)
+    .max(20_000)
+    .default(DEFAULT_ALERTS_MAX)
+    .describe('Alerts that a stored rule without a limit raises at most'),
   ...notificationConfig.shape,
 });
 

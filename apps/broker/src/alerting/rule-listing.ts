@@ -49,11 +49,16 @@ export class RuleListing {
   #listLocally(scope: HostScope): GetRulesReply {
     const { evaluator, control } = this;
     const mayRead = scope.isAll ? undefined : (hostId: string): boolean => scope.has(hostId);
-    const { data, omitted } = encodeRules(evaluator?.statuses ?? [], { mayRead, bytesMax: DATA_BYTES_MAX });
+    const { data, omitted, omittedRules } = encodeRules(evaluator?.statuses ?? [], {
+      mayRead,
+      bytesMax: DATA_BYTES_MAX,
+    });
     if (evaluator === undefined) return { data, warnings: [TURNED_OFF] };
     const warnings = [
       !evaluator.isEvaluating && NOT_EVALUATING,
       control.state.clusterVersion < ALERTING_VERSION && NOT_DURABLE,
+      omittedRules > 0 &&
+        `${omittedRules} rules are omitted, inactive rules first; "ringwatch rules list" shows all`,
       omitted > 0 && `${omitted} alerts are omitted: the response is limited to ${MESSAGE_BYTES_MAX} bytes`,
     ];
     return { data, warnings: warnings.filter((warning) => warning !== false) };

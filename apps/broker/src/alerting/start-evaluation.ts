@@ -3,11 +3,12 @@ import type { ChannelCredentials } from '@grpc/grpc-js';
 import { Notifier, RuleEvaluator, type AlertLog, type RunRuleQuery } from '@ringwatch/alerting';
 import { ALERTING_VERSION } from '@ringwatch/cluster';
 import type { ControlGroup } from '@ringwatch/cluster-node';
+import { RULE_FILES_VERSION } from '@ringwatch/cluster/internal';
 import type { ConfigReader } from '@ringwatch/config-store';
 import type { FairIngest } from '@ringwatch/ingest';
 import { systemRandom as random } from '@ringwatch/kernel/system';
 import type { ServiceProcess } from '@ringwatch/service';
-import { postJson, publishNotifier, receiversOf } from '@ringwatch/service/internal';
+import { externalOf, postJson, publishNotifier, receiversOf } from '@ringwatch/service/internal';
 import type { ReadPath } from '../query/read-path.ts';
 import { ConfiguredRules } from './configured-rules.ts';
 import type { EvaluationConfig } from './evaluation-config.ts';
@@ -31,12 +32,17 @@ export interface Evaluation {
 export function prepareEvaluation(parts: EvaluationParts): Evaluation {
   const { control, reader, readPath, credentials } = parts;
   const { config, logger, lifecycle, metrics } = parts.process;
-  const [{ clock }, { externalUrl }, receivers] = [readPath, config, receiversOf(config)];
-  const notifier = new Notifier({ receivers, externalUrl, post: postJson, clock, random, logger });
+  const { clock } = readPath;
+  const receivers = receiversOf(config);
+  const external = externalOf(config);
+  const notifier = new Notifier({ receivers, ...external, post: postJson, clock, random, logger });
   publishNotifier(parts.process, receivers, notifier);
   const log = alertLogOf(control);
-  const source = new ConfiguredRules(reader, config.ruleIntervalMs);
-  const query: RunRuleQuery = (request, signal) => readPath.thread.run('rule', request, signal);
+  const source = new ConfiguredRules(reader, config.ruleIntervalMs, config.ruleAlertsMax);
+  const query: RunRuleQuery = (request, signal) => {
+    const allowsQueries = control.state.clusterVersion >= RULE_FILES_VERSION;
+    return readPath.thread.run('rule', { ...request, ...external, allowsQueries }, signal);
+  };
   const queries = { query, prepareQueries: () => readPath.thread.prepare() };
   let ingest: FairIngest;
   const writes = { write: ruleWriteOf(() => ingest, clock), hasAlertSeries: config.alertSeries };

@@ -33,7 +33,7 @@ test('a changed rule keeps its key, and a removed rule is reported', () => {
     'updated Load',
     'unchanged Load.2',
   ]);
-  expect(planImport([high], stored).leftover).toEqual(['Load']);
+  expect(planImport([high], stored).unowned).toEqual(['Load']);
 });
 
 test('a namesake in another group is not overwritten', () => {
@@ -54,4 +54,47 @@ test('a recording rule replaces neither an alert nor a built-in rule of its name
   expect(actionsOf(plan)).toEqual(['created Load.3', 'created HostOffline.2', 'created job_load1_max']);
   expect(plan.rules.map(({ value }) => value)).toEqual(sources.map(({ document }) => document));
   expect(planImport(sources, storedBy(plan)).rules.every(({ action }) => action === 'unchanged')).toBe(true);
+});
+
+function inFile(file: string, source: FileRule, fields: Partial<FileRule['document']> = {}): FileRule {
+  return { ...source, document: { ...source.document, file, ...fields } };
+}
+
+const shop = rule('Down', 'up{job="shop"} == 0');
+const mail = rule('Down', 'up{job="mail"} == 0');
+
+test.each([
+  ['another file', inFile('shop.yml', shop)],
+  ['no file', shop],
+])('a namesake with %s and other series is neither changed nor removed', (_name, existing) => {
+  const plan = planImport(
+    [inFile('mail.yml', mail)],
+    storedBy(planImport([existing], [])),
+    (file) => file === 'mail.yml',
+  );
+  expect([actionsOf(plan), plan.removed]).toEqual([['created Down.2'], []]);
+});
+
+test('rules without a file are adopted, also with a new threshold', () => {
+  const sources = [high, rule('Load', 'load1 > 5')].map((source) => inFile('a.yml', source));
+  expect(actionsOf(planImport(sources, stored))).toEqual(['updated Load.2', 'updated Load']);
+});
+
+test('namesakes are paired by their labels, so an edited rule does not become disabled', () => {
+  const warning = inFile('a.yml', low, { severity: 'warning', disabled: true });
+  const critical = inFile('a.yml', high, { severity: 'critical' });
+  const edited = inFile('a.yml', critical, { expression: 'load1 > 9' });
+  const plan = planImport([edited], storedBy(planImport([warning, critical], [])), () => true);
+  expect([actionsOf(plan), plan.rules[0]?.value.disabled, plan.removed]).toEqual([
+    ['updated Load.2'],
+    undefined,
+    ['Load'],
+  ]);
+});
+
+test('a rule follows its renamed group, and the rules of a removed group are named', () => {
+  const before = [low, rule('Other', 'x', 'gone')].map((source) => inFile('a.yml', source));
+  const moved = inFile('a.yml', rule('Load', 'load5 > 1', 'renamed'));
+  const plan = planImport([moved], storedBy(planImport(before, [])), () => true);
+  expect([actionsOf(plan), plan.removed]).toEqual([['updated Load'], ['Other']]);
 });

@@ -1,9 +1,7 @@
-/**
- * Assigns document keys to the rules of files. A rule is identified by its group, type and name, so a
- * repeated import changes nothing, and a rule never overwrites its namesake in another group.
- */
+/** Assigns document keys to the rules of files, so that a repeated import changes nothing. */
 import { isDeepStrictEqual } from 'node:util';
-import { BUILT_IN_RULES, ruleOf, type RuleDocument } from '@ringwatch/alerting';
+import { BUILT_IN_RULES, type RuleDocument } from '@ringwatch/alerting';
+import { pairRules } from './pair-rules.ts';
 import type { FileRule } from './rule-file.ts';
 import type { StoredRule } from './stored-rules.ts';
 
@@ -16,8 +14,10 @@ export interface PlannedRule {
 
 export interface ImportPlan {
   readonly rules: readonly PlannedRule[];
-  /** The keys of the stored rules that belong to an imported group, but are in none of the files. */
-  readonly leftover: readonly string[];
+  /** The keys of the stored rules that their imported file no longer has. */
+  readonly removed: readonly string[];
+  /** The keys of the other rules in the imported groups that belong to no file. */
+  readonly unowned: readonly string[];
 }
 
 /** Leaves room for a suffix within the 128 characters of a key. */
@@ -48,38 +48,27 @@ function freeKey({ name, document }: FileRule, taken: ReadonlySet<string>): stri
   return key;
 }
 
-export function planImport(sources: readonly FileRule[], stored: readonly StoredRule[]): ImportPlan {
-  const unmatched = new Map(
-    stored
-      .toSorted((a, b) => a.key.localeCompare(b.key, 'en', { numeric: true }))
-      .map((one) => [one, ruleOf(one.key, one.value, { builtIn: BUILT_IN_RULES })]),
-  );
-  const isEqual = (source: FileRule, one: StoredRule): boolean =>
-    isDeepStrictEqual(valueAt(one.key, source, one), one.value);
-  const matches = new Map<FileRule, StoredRule>();
-  // Equal rules are paired first, so that reordering or removing namesakes leaves the others unchanged.
-  for (const fits of [isEqual, () => true]) {
-    for (const source of sources.filter((one) => !matches.has(one))) {
-      for (const [one, { name, group }] of unmatched) {
-        if (name !== source.name || group !== source.group || !fits(source, one)) continue;
-        if (one.value.record !== source.document.record) continue;
-        matches.set(source, one);
-        unmatched.delete(one);
-        break;
-      }
-    }
-  }
+/**
+ * @param sources each has the field `file`, unless the cluster is too old for it.
+ * @param isImported whether the import covers a file, even if the file no longer has any rule.
+ */
+export function planImport(
+  sources: readonly FileRule[],
+  stored: readonly StoredRule[],
+  isImported: (file: string) => boolean = () => false,
+): ImportPlan {
+  const { pairs, unpaired } = pairRules(sources, stored);
   const taken = new Set(stored.map(({ key }) => key));
   const rules = sources.map((source): PlannedRule => {
-    const match = matches.get(source);
+    const match = pairs.get(source);
     const key = match?.key ?? freeKey(source, taken);
     taken.add(key);
-    const action = match === undefined ? 'created' : isEqual(source, match) ? 'unchanged' : 'updated';
-    return { source, key, value: valueAt(key, source, match), action };
+    const value = valueAt(key, source, match);
+    if (match === undefined) return { source, key, value, action: 'created' };
+    return { source, key, value, action: isDeepStrictEqual(value, match.value) ? 'unchanged' : 'updated' };
   });
   const groups = new Set(sources.map(({ group }) => group));
-  return {
-    rules,
-    leftover: [...unmatched.values()].filter(({ group }) => groups.has(group)).map(({ key }) => key),
-  };
+  const removed = unpaired.filter(({ file }) => file !== undefined && isImported(file));
+  const unowned = unpaired.filter(({ file, group }) => file === undefined && groups.has(group));
+  return { rules, removed: removed.map(({ key }) => key), unowned: unowned.map(({ key }) => key) };
 }

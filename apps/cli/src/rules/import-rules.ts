@@ -4,21 +4,33 @@ import type { CommandContext } from '../command-context.ts';
 import { plural } from '../plural.ts';
 import type { ConfigSyncFlags } from '../config/find-config-sync.ts';
 import { asLines } from '../terminal.ts';
-import { planImport, type PlannedRule } from './import-plan.ts';
+import { findRuleFiles, OwnerNames } from './find-rule-files.ts';
+import { planImport, type ImportPlan, type PlannedRule } from './import-plan.ts';
 import { readRuleFiles, titleOf, type RuleFiles } from './rule-file.ts';
 import { builtInRule, StoredRules } from './stored-rules.ts';
 
 type Print = CommandContext['print'];
 
+interface ImportFlags extends ConfigSyncFlags {
+  readonly dryRun?: boolean;
+  readonly prune?: boolean;
+  readonly as?: string;
+}
+
+const NOT_FINALISED =
+  'until "ringwatch finalise", rules belong to no file: a rule replaces its namesake in the same group, ' +
+  'and --prune deletes nothing';
+
 /** @throws {Failure} after printing every error of the files. */
 export async function readValidFiles(
-  files: readonly string[],
+  args: readonly string[],
   print: Print,
   outcome = '',
-): Promise<RuleFiles> {
+): Promise<RuleFiles & { files: string[] }> {
+  const files = await findRuleFiles(args);
   const result = await readRuleFiles(files);
   const { errors } = result;
-  if (errors.length === 0) return result;
+  if (errors.length === 0) return { ...result, files };
   const lines = errors.map(
     ({ file, line, message }) => `${file}${line === undefined ? '' : `:${line}`}: ${message}`,
   );
@@ -36,51 +48,94 @@ export async function checkRules(files: readonly string[], print: Print): Promis
   print(result, `${counts.join(', ')}, no errors\n`);
 }
 
-/** Plans first, so that an error names the rule's file and line. */
-async function writeAll(
+/** Before cluster version 8, rules cannot name their file, and are identified by their group instead. */
+async function planChecked(
   stored: StoredRules,
-  changes: readonly PlannedRule[],
-  isDryRun: boolean,
-): Promise<void> {
-  if (changes.length === 0) return;
-  const [error] = await stored.validate(changes);
-  if (error !== undefined) {
-    const source = changes.find(({ key }) => key === error.key)?.source;
-    const location = source && `${source.file}:${source.line}: ${titleOf(source)}`;
-    const detail = [location, error.field, error.detail].filter(Boolean).join(': ');
-    throw new Failure(`${detail}; nothing was imported`);
+  { rules, files }: RuleFiles & { files: string[] },
+  names: OwnerNames,
+): Promise<ImportPlan & { readonly warnings: string[] }> {
+  const owners = new Map<string, string>();
+  for (const file of files) owners.set(file, await names.ofFile(file));
+  const prefixes = await names.prefixes();
+  const imported = new Set(owners.values());
+  const isImported = (file: string): boolean =>
+    imported.has(file) || prefixes.some((prefix) => file.startsWith(prefix));
+  const owned = rules.map((rule) => ({
+    ...rule,
+    document: { ...rule.document, file: owners.get(rule.file) },
+  }));
+  let plan = planImport(owned, stored.documents, isImported);
+  let errors = await stored.validate(changesOf(plan));
+  const isOld = errors.some(({ reason }) => reason === 'old_cluster_version');
+  if (isOld) {
+    plan = planImport(rules, stored.documents);
+    errors = await stored.validate(changesOf(plan));
   }
-  if (isDryRun) return;
-  await stored.putAll(changes, 'rules import').catch(({ message, exitCode }: Failure) => {
-    throw new Failure(`${message}; repeat the import`, exitCode);
-  });
+  const [error] = errors;
+  if (error === undefined)
+    return { ...plan, warnings: isOld ? [NOT_FINALISED] : copyWarnings(plan, stored, isImported) };
+  const source = plan.rules.find(({ key }) => key === error.key)?.source;
+  const location = source && `${source.file}:${source.line}: ${titleOf(source)}`;
+  const detail = [location, error.field, error.detail].filter(Boolean).join(': ');
+  throw new Failure(`${detail}; nothing was imported`);
 }
 
-export async function importRules(
-  files: readonly string[],
-  flags: ConfigSyncFlags & { readonly dryRun?: boolean },
-  print: Print,
-): Promise<void> {
-  const { dryRun = false } = flags;
-  const result = await readValidFiles(files, print, '; nothing was imported');
+function changesOf({ rules }: ImportPlan): PlannedRule[] {
+  return rules.filter(({ action }) => action !== 'unchanged');
+}
+
+/** A file that has moved gets a new name, so its rules would exist twice. */
+function copyWarnings(
+  { rules }: ImportPlan,
+  stored: StoredRules,
+  isImported: (file: string) => boolean,
+): string[] {
+  const idOf = ({ key, value }: Pick<PlannedRule, 'key' | 'value'>): string =>
+    JSON.stringify([value.group, value.record ?? value.name ?? key, value.expression]);
+  const owners = new Map(stored.documents.map((one) => [idOf(one), one.value.file]));
+  const warnings = rules.flatMap((rule) => {
+    const owner = rule.action === 'created' ? owners.get(idOf(rule)) : undefined;
+    if (owner === undefined || isImported(owner)) return [];
+    return [
+      `${rule.source.file} repeats rules of ${owner}; if the file has moved, delete those, or use --as`,
+    ];
+  });
+  return [...new Set(warnings)];
+}
+
+export async function importRules(args: readonly string[], flags: ImportFlags, print: Print): Promise<void> {
+  const { dryRun = false, prune = false } = flags;
+  const names = new OwnerNames(args, flags.as);
+  const result = await readValidFiles(args, print, '; nothing was imported');
   const stored = await StoredRules.read(flags);
-  const plan = planImport(result.rules, stored.documents);
-  const changes = plan.rules.filter(({ action }) => action !== 'unchanged');
-  await writeAll(stored, changes, dryRun);
+  const plan = await planChecked(stored, result, names);
+  const pruned = prune ? plan.removed : [];
+  const kept = prune ? [] : plan.removed;
+  if (!dryRun)
+    await stored.apply(changesOf(plan), pruned, 'rules import').catch(({ message, exitCode }: Failure) => {
+      throw new Failure(`${message}; repeat the import`, exitCode);
+    });
   const rules = plan.rules.map(({ key, action, value, source: { name, group, file, line } }) => {
-    const [replacesBuiltIn, disabled] = [builtInRule(key) !== undefined, value.disabled === true];
-    return { key, name, group, file, line, action, replacesBuiltIn, disabled };
+    const replacesBuiltIn = builtInRule(key) !== undefined;
+    return { key, name, group, file, line, action, replacesBuiltIn, disabled: value.disabled === true };
   });
   const counts = ['created', 'updated', 'unchanged'].map(
     (kind) => `${rules.filter(({ action }) => action === kind).length} ${kind}`,
   );
+  if (prune) counts.push(`${pruned.length} deleted`);
   const lines = [
     ...rules.flatMap(({ key, action, replacesBuiltIn, disabled }) => {
       const note = replacesBuiltIn ? ', which replaces the built-in rule' : '';
       return action === 'unchanged' ? [] : [`${action} ${key}${note}${disabled ? ' (disabled)' : ''}`];
     }),
-    ...plan.leftover.map((key) => `kept ${key}, which is in an imported group but in none of the files`),
+    ...pruned.map((key) => `deleted ${key}`),
+    ...kept.map((key) => `kept ${key}, which its file no longer has; --prune deletes it`),
+    ...plan.unowned.map((key) => `kept ${key}, which is in an imported group but belongs to no file`),
+    ...plan.warnings.map((warning) => `warning: ${warning}`),
     `${counts.join(', ')}${dryRun ? '; dry run: nothing was written' : ''}`,
   ];
-  print({ dryRun, rules, leftover: plan.leftover }, asLines(lines));
+  print(
+    { dryRun, rules, leftover: [...kept, ...plan.unowned], pruned, warnings: plan.warnings },
+    asLines(lines),
+  );
 }

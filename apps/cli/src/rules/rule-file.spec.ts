@@ -69,14 +69,14 @@ test('all errors are reported at once, with their lines', () => {
         lables: {}
       - alert: B
         labels:
-          my-team: x
+          '': x
           host: {{ $labels.instance }}
         annotations:
-          summary: '{{ query "up" }}'
+          summary: '{{ fetch "up" }}'
       - expr: up
         expr: up
   - name: a
-    query_offset: 1m
+    query_offset: 1
 `;
   expect(errorsOf(text)).toEqual(
     [
@@ -86,13 +86,13 @@ test('all errors are reported at once, with their lines', () => {
       /^9: for "5" is not a duration/,
       /^10: unknown field "lables"/,
       /^11: alert B: expr: .*no expression/,
-      /^13: alert B: labels.my-team: a name/,
+      /^13: alert B: labels.: a name/,
       /^14: label host must be text; put .* in quotes/,
-      /^16: alert B: annotations.summary: 1:4: .*"query"/,
+      /^16: alert B: annotations.summary: 1:4: .*"fetch"/,
       /^17: a rule needs either/,
       /^18: .*"expr" twice/,
       /^19: the group name "a" is repeated/,
-      /^20: query_offset is not supported/,
+      /^20: query_offset "1" is not a duration/,
     ].map((pattern) => expect.stringMatching(pattern)),
   );
 });
@@ -101,11 +101,12 @@ test.each([
   ['groups:\n\t- name: a', /^2: invalid YAML/],
   ['groups:\u00A0[]', /^1: .*no-break space/],
   ['groups: []\n---\ngroups: []', /^3: a second YAML document/],
-  ['kind: PrometheusRule\nspec: {}', /^1: this is a Kubernetes resource/],
+  ['kind: Service\nspec: {}', /^1: the resource is a Service/],
   ['- alert: A', /^1: a rule file must be a mapping/],
   ['groups: *absent', /^1: alias \*absent has no anchor/],
   ['&a { <<: *a }', /^1: merge keys are nested deeper/],
-  [`groups: ${'['.repeat(20_000)}`, /invalid YAML/],
+  [`groups: ${'['.repeat(100_000)}`, /^1: .*limit of 100 levels/],
+  [`groups:\n${'- '.repeat(100_000)}`, /^2: .*limit of 100 levels/],
 ])('a file that is no rule file is refused (%#)', (text, pattern) => {
   expect(errorsOf(text)[0]).toMatch(pattern);
 });
@@ -113,5 +114,34 @@ test.each([
 test('aliases cannot multiply a small file beyond the limit', () => {
   const group = `&g { name: a, rules: [&r { expr: a }${', *r'.repeat(500)}] }`;
   const text = `groups: [${group}${', *g'.repeat(500)}]`;
-  expect(errorsOf(text).join()).toContain('limit of 100000 values');
+  expect(errorsOf(text).join()).toContain('limit of 250000 values');
+});
+
+test('PrometheusRule resources are read from several documents and from a list', () => {
+  const resource = (alert: string) =>
+    `{ kind: PrometheusRule, spec: { groups: [{ name: g, rules: [{ alert: ${alert}, expr: up }] }] } }`;
+  const text = `---\n${resource('A')}\n---\nkind: List\nitems: [${resource('B')}, ${resource('C')}]\n---\n`;
+  expect(parseRuleFile('a.yml', text)).toMatchObject({
+    errors: [],
+    rules: [{ name: 'A' }, { name: 'B' }, { name: 'C' }],
+  });
+});
+
+test('an offset, UTF-8 names, long values and long expressions are read', () => {
+  const labels = { 'k8s.team': 'a', _team: 'b'.repeat(300), größe: 'c' };
+  const expr = Array.from({ length: 150 }, (_, i) => `absent(up{job="service-${i}"})`).join(' or ');
+  const groups = [
+    {
+      name: 'g',
+      query_offset: '1m',
+      rules: [
+        { alert: 'A', expr, labels },
+        { alert: 'B', expr: 'ALERTS' },
+      ],
+    },
+  ];
+  expect(parseRuleFile('a.yml', JSON.stringify({ groups }))).toMatchObject({
+    errors: [],
+    rules: [{ document: { labels, queryOffsetMs: 60_000 } }, { document: { order: 1 } }],
+  });
 });

@@ -1,6 +1,6 @@
 /** Reads Prometheus rule files, and checks each rule as config-sync would. */
 import { readFile, stat } from 'node:fs/promises';
-import { documentOf, problemsOf, type RuleDocument } from '@ringwatch/alerting';
+import { documentOf, problemsOf, readsAlerts, type RuleDocument } from '@ringwatch/alerting';
 import { DOCUMENT_BYTES_MAX, familySchema } from '@ringwatch/config-store';
 import { toFault } from '@ringwatch/kernel';
 import { decodeText } from '@ringwatch/kernel/internal/text';
@@ -31,10 +31,20 @@ interface Group {
   readonly labels: Fields;
   readonly intervalMs: number;
   readonly limit: number;
+  readonly queryOffsetMs: number;
 }
 
-const FILE_BYTES_MAX = 4 * 1024 * 1024;
-const GROUP_FIELDS = ['name', 'interval', 'limit', 'labels', 'query_offset', 'rules'];
+const FILE_BYTES_MAX = 16 * 1024 * 1024;
+/** Only Thanos reads the last field. The Prometheus Operator ignores it too. */
+const GROUP_FIELDS = [
+  'name',
+  'interval',
+  'limit',
+  'labels',
+  'query_offset',
+  'rules',
+  'partial_response_strategy',
+];
 const RULE_FIELDS = ['alert', 'record', 'expr', 'for', 'keep_firing_for', 'labels', 'annotations'];
 /** The file's names for the fields of a document, where they differ. */
 const FILE_NAMES: Readonly<Record<string, string>> = {
@@ -42,6 +52,7 @@ const FILE_NAMES: Readonly<Record<string, string>> = {
   forMs: 'for',
   keepFiringForMs: 'keep_firing_for',
   intervalMs: 'interval',
+  queryOffsetMs: 'query_offset',
   name: 'alert',
   group: 'name',
 };
@@ -59,7 +70,7 @@ class RuleFileParser {
   constructor(file: string, text: string) {
     this.#file = file;
     this.#tree = new YamlTree(text);
-    if (this.#tree.root !== undefined) this.#readGroups(this.#tree.root);
+    for (const [i, root] of this.#tree.roots.entries()) this.#readDocument(root, i === 0);
     // An error in a group's labels or in an anchor is found once per rule.
     const unique = new Map(this.#tree.errors.map((error) => [`${error.line} ${error.message}`, error]));
     const lines = text.split(/\r\n?|\n/);
@@ -69,11 +80,24 @@ class RuleFileParser {
     }
   }
 
-  #readGroups(root: Entry): void {
+  #readDocument(root: Entry, isFirst: boolean): void {
     const tree = this.#tree;
     const top = tree.fields(root, 'a rule file');
-    if (top.has('spec') && top.has('kind'))
-      return tree.fail(root.line, 'this is a Kubernetes resource; save the content of "spec" as a rule file');
+    if (!top.has('kind')) {
+      if (!isFirst) tree.fail(root.line, 'a second YAML document starts here; move it to a file of its own');
+      return this.#readGroups(top);
+    }
+    const isList = tree.text(top.get('kind'), 'kind').endsWith('List');
+    for (const resource of isList ? tree.list(top.get('items'), 'items') : [root]) {
+      const fields = tree.fields(resource, 'a resource');
+      const kind = tree.text(fields.get('kind'), 'kind');
+      if (kind === 'PrometheusRule') this.#readGroups(tree.fields(fields.get('spec'), 'spec'));
+      else tree.fail(resource.line, `the resource is a ${kind}, and not a PrometheusRule; leave it out`);
+    }
+  }
+
+  #readGroups(top: Fields): void {
+    const tree = this.#tree;
     this.#checkNames(top, ['groups']);
     const names = new Set<string>();
     for (const entry of tree.list(top.get('groups'), 'groups')) {
@@ -84,8 +108,8 @@ class RuleFileParser {
       const rules = tree
         .list(group.fields.get('rules'), 'rules')
         .flatMap((rule) => this.#readRule(rule, group) ?? []);
-      // Only recording rules make the order matter. Without them, moving a rule changes no document.
-      const isOrdered = rules.some(({ document }) => document.record !== undefined);
+      // In other groups the order has no effect, so moving a rule changes no document.
+      const isOrdered = rules.some(({ document }) => document.record !== undefined || readsAlerts(document));
       for (const [order, rule] of rules.entries())
         this.result.rules.push(isOrdered ? { ...rule, document: { ...rule.document, order } } : rule);
     }
@@ -96,8 +120,7 @@ class RuleFileParser {
     const fields = tree.fields(entry, 'a group');
     const lineOf = (name: string): number => (fields.get(name) ?? entry).line;
     this.#checkNames(fields, GROUP_FIELDS);
-    if (this.#duration(fields, 'query_offset') > 0)
-      tree.fail(lineOf('query_offset'), 'query_offset is not supported; use "offset" in the expressions');
+
     const limit = tree.text(fields.get('limit'), 'limit');
     const isCount = /^\d*$/.test(limit);
     if (!isCount) tree.fail(lineOf('limit'), `limit "${limit}" is not a whole number`);
@@ -106,6 +129,7 @@ class RuleFileParser {
       fields,
       labels: tree.fields(fields.get('labels'), 'labels'),
       intervalMs: this.#duration(fields, 'interval'),
+      queryOffsetMs: this.#duration(fields, 'query_offset'),
       limit: isCount ? Number(limit) : 0,
     };
   }
@@ -138,6 +162,7 @@ class RuleFileParser {
       keepFiringForMs: this.#duration(fields, 'keep_firing_for'),
       labels: texts(labels, 'label'),
       annotations: texts(annotations, 'annotation'),
+      queryOffsetMs: group.queryOffsetMs,
       // In a rule file, 0 selects the default.
       intervalMs: group.intervalMs > 0 ? group.intervalMs : undefined,
       limit: group.limit > 0 ? group.limit : undefined,
@@ -186,7 +211,7 @@ function errorsOf(document: RuleDocument): { path: readonly string[]; textLine?:
       .filter(({ path }) => path[0] !== 'expression' || document.expression !== '')
       .map(({ path, code, message }) => {
         const unit = String(path[0]).endsWith('Ms') ? ' milliseconds' : '';
-        const badName = 'a name starts with a letter, and has at most 128 letters, digits and underscores';
+        const badName = 'a name has 1 to 128 characters on one line';
         return { path: path.map(String), detail: code === 'invalid_key' ? badName : message + unit };
       }),
     ...problemsOf(document).map(({ path, position, detail }) => ({ path, textLine: position.line, detail })),
@@ -197,10 +222,10 @@ export function parseRuleFile(file: string, text: string): RuleFiles {
   return new RuleFileParser(file, text).result;
 }
 
-/** Collects the rules and all errors of the files. A file that is named twice is read once. */
+/** Collects the rules and all errors of the files.  */
 export async function readRuleFiles(files: readonly string[]): Promise<RuleFiles> {
   const results: RuleFiles[] = [];
-  for (const file of new Set(files)) {
+  for (const file of files) {
     try {
       const { size } = await stat(file);
       if (size > FILE_BYTES_MAX)

@@ -25,9 +25,11 @@ export function addRulesCommands(program: Command, context: CommandContext): voi
       .option('--config-sync <address>', 'host:port of config-sync; default: as reported by the broker');
   rules
     .command('check <files...>')
-    .description('validate Prometheus rule files, without a running system')
+    .description('validate Prometheus rule files, directories or globs, without a running system')
     .action((files: string[]) => checkRules(files, print));
-  add('import <files...>', 'store the rules of Prometheus rule files')
+  add('import <files...>', 'store the rules of Prometheus rule files, directories or globs')
+    .option('--prune', 'delete the stored rules that these files and directories no longer have')
+    .option('--as <name>', 'the name that owns the rules; default: the Git origin and path, or the full path')
     .option('--dry-run', 'list the changes and write nothing')
     .action((files: string[], _: unknown, command: Command) => importRules(files, flagsOf(command), print));
   add('preview [rule]', 'show when a stored rule, the rules of a file or an expression would have fired')
@@ -60,11 +62,11 @@ export function addRulesCommands(program: Command, context: CommandContext): voi
 
 function listRules(stored: StoredRules, print: Print): void {
   const [rules, { unreadable }] = [stored.list(), stored];
-  const rows = rules.map(({ key, group, labels, state, origin, isRecording, name }) =>
-    [key, group, labels['severity'] ?? '-', state, origin, isRecording ? name : '-'].map(tableCell),
+  const rows = rules.map(({ key, group, labels, state, origin, isRecording, name, file = '-' }) =>
+    [key, group, labels['severity'] ?? '-', state, origin, isRecording ? name : '-', file].map(tableCell),
   );
   const broken = rules.flatMap((rule) => (rule.broken === undefined ? [] : [`${rule.key}: ${rule.broken}`]));
-  const header = ['KEY', 'GROUP', 'SEVERITY', 'STATE', 'ORIGIN', 'RECORDS'];
+  const header = ['KEY', 'GROUP', 'SEVERITY', 'STATE', 'ORIGIN', 'RECORDS', 'FILE'];
   print({ rules, unreadable }, table([header, ...rows]) + asLines([...broken, ...unreadable]));
 }
 

@@ -32,12 +32,16 @@ function isCopyOfBuiltIn({ key, value: stored }: StoredRule): boolean {
 }
 
 export class StoredRules {
+  readonly #byKey: ReadonlyMap<string, StoredRule>;
+
   private constructor(
     private readonly configSync: BrokerApi,
     readonly documents: readonly StoredRule[],
     /** A message for each document that is corrupt in the source of truth. */
     readonly unreadable: readonly string[],
-  ) {}
+  ) {
+    this.#byKey = new Map(documents.map((one) => [one.key, one]));
+  }
 
   /** Reads the documents. Later writes fail if their document has changed since. */
   static async read(flags: ConfigSyncFlags): Promise<StoredRules> {
@@ -82,13 +86,15 @@ export class StoredRules {
     await this.configSync.request('PUT', `${FAMILY}/${key}${query}`, { headers, value });
   }
 
-  /** Returns the errors that {@link putAll} would meet. */
+  /** Returns the errors that {@link apply} would meet. */
   async validate(rules: readonly RuleWrite[]): Promise<Plan['errors']> {
+    if (rules.length === 0) return [];
     return (await new ConfigApi(this.configSync).plan(this.#changesOf(rules))).errors;
   }
 
-  async putAll(rules: readonly RuleWrite[], reason: string): Promise<void> {
-    await new ConfigApi(this.configSync).apply(this.#changesOf(rules), reason);
+  async apply(rules: readonly RuleWrite[], deletedKeys: readonly string[], reason: string): Promise<void> {
+    const changes = this.#changesOf([...rules, ...deletedKeys.map((key) => ({ key, value: undefined }))]);
+    if (changes.length > 0) await new ConfigApi(this.configSync).apply(changes, reason);
   }
 
   /** @throws {Failure} unless a document has the key. */
@@ -113,13 +119,13 @@ export class StoredRules {
     return true;
   }
 
-  #changesOf(rules: readonly RuleWrite[]): (Change & Document)[] {
+  #changesOf(rules: readonly Pick<Document, 'key' | 'value'>[]): (Change & Document)[] {
     return rules.map(({ key, value }) => {
       return { family: 'alert-rules', key, value, version: this.#find(key)?.version ?? '0-0' };
     });
   }
 
   #find(key: string): StoredRule | undefined {
-    return this.documents.find((one) => one.key === key);
+    return this.#byKey.get(key);
   }
 }

@@ -1,5 +1,17 @@
 /** Reads YAML as Prometheus does: every scalar is text, and aliases and merge keys are resolved. */
-import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments, visit, type Node } from 'yaml';
+import {
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  Lexer,
+  LineCounter,
+  parseAllDocuments,
+  Parser,
+  visit,
+  type Document,
+  type Node,
+} from 'yaml';
 
 export interface LineError {
   readonly line: number;
@@ -15,42 +27,47 @@ export interface Entry {
 export type Fields = ReadonlyMap<string, Entry>;
 
 /** Bounds the work for aliases, with which a small file can describe a huge tree. */
-const ENTRIES_MAX = 100_000;
+const ENTRIES_MAX = 250_000;
+/** The library recurses, and would otherwise overflow the stack. */
+const DEPTH_MAX = 100;
 const MERGE_DEPTH_MAX = 16;
 
 /** Each accessor records a value of the wrong type in `errors`, and returns an empty value for it. */
 export class YamlTree {
   readonly errors: LineError[] = [];
-  /** Undefined after a syntax error. */
-  readonly root: Entry | undefined;
+  /** The documents that are not empty. There is none after a syntax error. */
+  readonly roots: Entry[] = [];
   readonly #lines = new LineCounter();
   readonly #targets = new Map<Node, Node | undefined>();
   #entriesLeft = ENTRIES_MAX;
 
   constructor(text: string) {
+    const source = text.replaceAll(/\r\n?/g, '\n');
+    const deepLine = lineBeyondDepth(source);
+    if (deepLine !== undefined) {
+      this.fail(deepLine, `invalid YAML: the nesting exceeds the limit of ${DEPTH_MAX} levels`);
+      return;
+    }
     // The library's check for duplicate keys takes quadratic time.
     const options = { lineCounter: this.#lines, prettyErrors: false, uniqueKeys: false };
-    const documents = parseAllDocuments(text.replaceAll(/\r\n?/g, '\n'), options);
+    const documents = parseAllDocuments(source, options);
     for (const { pos, message } of documents.flatMap(({ errors }) => errors))
       this.fail(this.#lines.linePos(pos[0]).line, `invalid YAML: ${message}`);
     if (this.errors.length > 0) return;
-    const [first, second] = documents.filter(
-      ({ contents }) => this.#entry(contents, contents).node !== undefined,
-    );
-    if (second !== undefined)
-      this.fail(
-        this.#lineOf(second.contents),
-        'a second YAML document starts here; move it to a file of its own',
-      );
+    for (const document of documents) this.#addDocument(document);
+  }
+
+  #addDocument(document: Document): void {
     const anchors = new Map<string, Node>();
-    visit(first ?? null, {
+    visit(document, {
       Node: (_, node) => {
         if (!isAlias(node)) return void (node.anchor !== undefined && anchors.set(node.anchor, node));
         this.#targets.set(node, anchors.get(node.source));
         if (!anchors.has(node.source)) this.fail(this.#lineOf(node), `alias *${node.source} has no anchor`);
       },
     });
-    this.root = this.#entry(first?.contents, first?.contents);
+    const root = this.#entry(document.contents, document.contents);
+    if (root.node !== undefined) this.roots.push(root);
   }
 
   fail(line: number, message: string): void {
@@ -113,4 +130,14 @@ export class YamlTree {
     const isNull = node === null || (isScalar(node) && node.value === null);
     return { line: this.#lineOf(at), node: isNull ? undefined : node };
   }
+}
+
+function lineBeyondDepth(source: string): number | undefined {
+  let line = 1;
+  const parser = new Parser(() => line++);
+  for (const token of new Lexer().lex(source)) {
+    Array.from(parser.next(token));
+    if (parser.stack.length > DEPTH_MAX) return line;
+  }
+  return undefined;
 }

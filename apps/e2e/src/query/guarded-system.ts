@@ -17,7 +17,7 @@ export interface GuardedSystem {
 }
 
 export function ringwatch(...words: readonly string[]): Promise<{ stdout: string; stderr: string }> {
-  return promisify(execFile)(process.execPath, [appMain('cli'), ...words]);
+  return promisify(execFile)(process.execPath, [appMain('cli'), ...words], { maxBuffer: 2 ** 26 });
 }
 
 export async function startGuardedSystem(): Promise<GuardedSystem> {

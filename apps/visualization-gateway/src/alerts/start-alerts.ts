@@ -4,14 +4,14 @@ import { ClusterWatch, Notifier, type ClusterHealth } from '@ringwatch/alerting'
 import type { BrokerQueries } from '@ringwatch/broker-client';
 import { systemClock as clock, systemRandom as random } from '@ringwatch/kernel/system';
 import type { ServiceProcess } from '@ringwatch/service';
-import { postJson, publishNotifier, receiversOf } from '@ringwatch/service/internal';
+import { externalOf, postJson, publishNotifier, receiversOf } from '@ringwatch/service/internal';
 import type { AlertsConfig } from './alerts-config.ts';
 import { RulesApi } from './rules-api.ts';
 
 export function startAlerts(service: ServiceProcess<AlertsConfig>, brokers: BrokerQueries): RulesApi {
   const { config, logger, lifecycle } = service;
-  const [receivers, { externalUrl }] = [receiversOf(config), config];
-  const notifier = new Notifier({ receivers, externalUrl, post: postJson, clock, random, logger });
+  const receivers = receiversOf(config);
+  const notifier = new Notifier({ receivers, ...externalOf(config), post: postJson, clock, random, logger });
   publishNotifier(service, receivers, notifier);
   if (!config.evaluateRules) return new RulesApi(brokers, { statuses: [] });
   const watch = new ClusterWatch({

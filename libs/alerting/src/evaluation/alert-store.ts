@@ -118,7 +118,8 @@ export class AlertStore {
         continue;
       }
       refusal ??= bytes > alertBytesMax ? alertTooLarge(bytes, this.limits) : tableFull(this.limits);
-      if (known !== undefined) alerts.set(id, { ...alert, annotations: known.annotations });
+      if (known !== undefined)
+        alerts.set(id, { ...alert, annotations: known.annotations, queried: known.queried });
     }
     return { alerts, refusal };
   }

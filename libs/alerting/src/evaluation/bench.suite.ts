@@ -4,7 +4,7 @@ import type { SampleBatch } from '@ringwatch/samples';
 import { onTestFinished } from 'vitest';
 import { stateOf, type RuleSample } from '../rule-state.ts';
 import type { AlertNotice, Rule } from '../rule.ts';
-import { compileTemplate } from '../template.ts';
+import { compileTemplate } from '../template/template.ts';
 import { ALERT_LIMITS, type AlertLimits } from './alert-store.ts';
 import { ControlModel, ControlReplica } from './control-model.suite.ts';
 import { expandTemplates } from './expansion.ts';
@@ -62,7 +62,8 @@ export class Bench {
       this.queries.push(request);
       await sleep(clock, this.durationMsOf(request.expression));
       const samples = this.samplesOf(request);
-      const context = { compile: compileTemplate, checkpoint: () => undefined };
+      const runQuery = async (expression: string) => this.samplesOf({ ...request, expression });
+      const context = { runQuery, compile: compileTemplate, checkpoint: () => undefined };
       const expansions = await expandTemplates(request.templates, samples, context);
       return { samples, expansions, gaps: this.gaps };
     };

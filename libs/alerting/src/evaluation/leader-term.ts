@@ -17,8 +17,8 @@ import { RuleRunner } from './rule-runner.ts';
 import { RuleSchedule, type Step } from './rule-schedule.ts';
 import { RuleSeries, unrecordedGaps } from './rule-series.ts';
 
-/** Rule queries in flight, besides one slow query. */
-const QUERIES_MAX = 2;
+/** Rule queries in flight, besides one slow query. Several share one wake-up of each thread. */
+const QUERIES_MAX = 6;
 /** An expression whose last query took longer waits in a queue of its own, where it delays no fast rule. */
 const SLOW_QUERY_MS = 1_000;
 /** How often the alerts and series of removed rules are checked. */
@@ -171,10 +171,11 @@ export class LeaderTerm {
 
   /** Never rejects. */
   async #query(rules: Step, timeMs: number): Promise<QueryOutcome> {
-    const [{ clock, query }, [{ expression }]] = [this.options, rules];
+    const { clock, query } = this.options;
+    const { expression, queryOffsetMs } = rules[0];
     const samplesMax = 1 + rules.reduce((most, { limit }) => Math.max(most, limit), 0);
     const templates = rules.filter(({ isRecording }) => !isRecording).map(templatesOf);
-    const request = { expression, timeMs, samplesMax, templates };
+    const request = { expression, timeMs, queryOffsetMs, samplesMax, templates };
     const startMs = clock.monotonicMs();
     if (this.isOver) return { ...request, startMs, result: new Fault('unavailable', 'the term has ended') };
     const result = await query(request, this.#end.signal).catch(toFault);
@@ -199,7 +200,9 @@ export class LeaderTerm {
         result instanceof Error ? result : await this.#apply(rule, timeMs, result, unrecorded).catch(toFault);
       this.#record(key, { expression, timeMs, durationMs: clock.monotonicMs() - startMs, fault });
       if (rule.isRecording && fault !== undefined) unrecorded.add(rule.name);
-      if (!rule.isRecording && !this.isOver) this.#series.publishAlerts(key, timeMs);
+      if (rule.isRecording || this.isOver) continue;
+      const published = this.#series.publishAlerts(key, timeMs - (rule.queryOffsetMs ?? 0));
+      if (this.#schedule.isAwaited(rule)) await published;
     }
   }
 
@@ -210,7 +213,7 @@ export class LeaderTerm {
     unrecorded: ReadonlySet<string>,
   ): Promise<undefined> {
     const result = { samples, expansions, gaps: [...gaps, ...unrecordedGaps(rule.expression, unrecorded)] };
-    if (rule.isRecording) return this.#series.record(rule, timeMs, result);
+    if (rule.isRecording) return this.#series.record(rule, timeMs - (rule.queryOffsetMs ?? 0), result);
     return this.#write(rule.key, () => this.#runner.apply(rule, timeMs, result));
   }
 
@@ -256,6 +259,13 @@ export class LeaderTerm {
 function acceptsResultOf(rule: Rule, queried: Rule): boolean {
   if (rule === queried) return true;
   if (rule.limit > queried.limit || rule.isRecording !== queried.isRecording) return false;
-  const { texts } = templatesOf(queried);
-  return templatesOf(rule).texts.every((text) => texts.includes(text));
+  return (
+    rule.queryOffsetMs === queried.queryOffsetMs &&
+    textsOf(rule).every((text) => textsOf(queried).includes(text))
+  );
+}
+
+function textsOf(rule: Rule): string[] {
+  const { labels, annotations } = templatesOf(rule);
+  return [...labels, ...annotations];
 }

@@ -3,7 +3,7 @@ import type { AlertsChange, RuleAlerts } from '@ringwatch/cluster/internal';
 import type { Fault } from '@ringwatch/kernel';
 import type { SampleBatch } from '@ringwatch/samples';
 import type { RuleSample } from '../rule-state.ts';
-import type { Rule } from '../rule.ts';
+import type { AlertLabels, Rule } from '../rule.ts';
 import type { Expansion, RuleTemplates } from './expansion.ts';
 
 /** This broker's replica of the control group. */
@@ -34,6 +34,12 @@ export interface RuleQuery {
   readonly samplesMax: number;
   /** The templates of the alerting rules that share the query. */
   readonly templates: readonly RuleTemplates[];
+  /** The expression runs this long before `timeMs`. The queries of templates do not. */
+  readonly queryOffsetMs?: number | undefined;
+  readonly externalLabels?: AlertLabels | undefined;
+  readonly externalUrl?: string | undefined;
+  /** False while older brokers could show the results of a template's queries to a limited token. */
+  readonly allowsQueries?: boolean;
 }
 
 export interface RuleQueryResult {

@@ -1,3 +1,4 @@
+import { sleep } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
 import { Bench } from './bench.suite.ts';
 import { TAKEOVER_HOLD_MS } from './rule-runner.ts';
@@ -125,4 +126,82 @@ test("a restricted caller sees only its hosts' alerts and no error text", async 
   expect(data).not.toContain('secret');
   const whole = encodeRules(statuses, { mayRead: undefined, bytesMax: 10_000 });
   expect(encodeRules(statuses, { mayRead: undefined, bytesMax: whole.data.length - 1 }).omitted).toBe(1);
+});
+
+test("a restricted caller sees no result of a template's query, even after a rule change", async () => {
+  const template = '{{ range query "all" }}{{ .Labels.instance }}{{ end }}';
+  const bench = new Bench([
+    testRule('Hot', { labels: { peers: template }, annotations: { all: template, own: '{{ $value }}' } }),
+  ]);
+  bench.hosts = ['web', 'secret'];
+  await bench.after();
+  expect(bench.sent[0]).toMatchObject({ labels: { peers: 'websecret' }, annotations: { all: 'websecret' } });
+  expect(JSON.stringify(bench.written.filter(({ hostId }) => hostId === 'web'))).toMatch(
+    /^(?!.*secret).*ALERTS/,
+  );
+  bench.evaluator.stop();
+  bench.rules = [testRule('Hot')];
+  const { data } = encodeRules(bench.evaluator.statuses, {
+    mayRead: (host) => host === 'web',
+    bytesMax: 9_999,
+  });
+  expect(data).toContain('"own":"7"');
+  expect(data).not.toContain('secret');
+});
+
+test('beyond a default limit, alerts fire up to the limit and none resolves', async () => {
+  const bench = new Bench([testRule('Hot', { limit: 2, isCapped: true })]);
+  await bench.after();
+  bench.hosts = ['b', 'c', 'a', 'd'];
+  expect(await bench.after()).toEqual(['a firing', 'b firing', 'c firing']);
+  expect(bench.reasons).toEqual(['alert_limit']);
+});
+
+test('a rule reads the ALERTS that an earlier rule of its group has just raised', async () => {
+  const bench = new Bench([
+    testRule('B', { order: 1, expression: 'hot unless on () ALERTS' }),
+    testRule('A', { order: 0 }),
+  ]);
+  bench.beforeWrite = () => sleep(bench.clock, 100);
+  bench.samplesOf = ({ expression, timeMs }) => {
+    const isInhibited = expression !== 'hot' && bench.written.some((sample) => sample.timeMs === timeMs);
+    return isInhibited ? [] : [{ labels: {}, value: 1 }];
+  };
+  await bench.after(20_000);
+  expect(bench.sent.map(({ labels }) => labels['alertname'])).toEqual(['A']);
+});
+
+test('an offset shifts the stored series, and rules with different offsets share no query', async () => {
+  const bench = new Bench([testRule('A'), testRule('B', { queryOffsetMs: 60_000 })]);
+  await bench.after();
+  const timeOf = (name: string) => bench.written.find(({ key }) => key.includes(`"${name}"`))?.timeMs ?? 0;
+  expect(timeOf('A') - timeOf('B')).toBe(60_000);
+  expect(bench.queries.slice(0, 2).map(({ queryOffsetMs }) => queryOffsetMs)).toEqual([undefined, 60_000]);
+});
+
+test('a listing that is too large omits inactive rules first', async () => {
+  const quiet = Array.from({ length: 50 }, (_, i) => testRule(`Quiet${i}`, { expression: 'quiet' }));
+  const bench = new Bench([...quiet, testRule('Hot')]);
+  bench.samplesOf = ({ expression }) => (expression === 'hot' ? [{ labels: {}, value: 1 }] : []);
+  await bench.after();
+  const { data, omitted, omittedRules } = encodeRules(bench.evaluator.statuses, {
+    mayRead: undefined,
+    bytesMax: 2_000,
+  });
+  expect(data.length).toBeLessThan(2_000);
+  expect(data).toContain('"alertname":"Hot"');
+  expect([omitted, omittedRules > 40]).toEqual([0, true]);
+});
+
+test('after downtime, a pending alert fires only if the delayed samples confirm it', async () => {
+  const bench = new Bench([testRule('Hot', { forMs: 25_000 })]);
+  bench.hosts = ['blip', 'lasting'];
+  await bench.after();
+  bench.evaluator.stop();
+  await bench.after(30_000);
+  bench.startLeader();
+  expect(await bench.after()).toEqual(['blip pending', 'lasting pending']);
+  bench.hosts = ['lasting'];
+  expect(await bench.after(TAKEOVER_HOLD_MS)).toEqual(['lasting firing']);
+  expect(bench.sent).toHaveLength(1);
 });

@@ -2,9 +2,9 @@
  * Applies query results to the alerts of rules during one leadership term, and decides when an alert's
  * absence from a result may end it. An alert is held, which means that it stays as it is, in three cases:
  *
- * 1. The result is partial. It can still raise alerts, because outages are what causes partial results.
+ * 1. The result is partial or truncated. It can still raise alerts, because outages cause such results.
  * 2. The alert was inherited less than TAKEOVER_HOLD_MS ago. After a failover or a restart, agents may not
- *    have delivered their buffered reports yet.
+ *    have delivered their buffered reports yet. The result may be outdated, so it does not fire either.
  * 3. The alert comes from a definition of the rule that this broker lacks, and its configuration may be
  *    stale.
  */
@@ -34,17 +34,28 @@ export class RuleRunner {
   }
 
   /** @throws {Fault} if the evaluation failed, or after it was applied if it could resolve nothing. */
-  async apply(rule: Rule, timeMs: number, { samples, gaps, expansions }: RuleQueryResult): Promise<void> {
+  async apply(rule: Rule, timeMs: number, result: RuleQueryResult): Promise<void> {
+    const { gaps, expansions } = result;
+    const isTruncated = rule.isCapped === true && result.samples.length > rule.limit;
+    const samples = isTruncated ? result.samples.slice(0, rule.limit) : result.samples;
     const { key, expression } = rule;
     const definition = this.#definitionOf(rule);
-    const expand = lookupOf(expansions.get(key), samples);
+    const lookup = lookupOf(rule, expansions.get(key), samples);
     const before = this.store.read(key);
     const isStale = before !== undefined && before.definition !== definition && !this.source.isCurrent(key);
     const inherited = this.#inheritedOf(key)?.alerts;
-    const isHeld = (id: string): boolean => gaps.length > 0 || isStale || inherited?.has(id) === true;
-    const alerts = stepRule(rule, before?.alerts ?? new Map(), { timeMs, samples, expand, isHeld });
+    const isUnconfirmed = (id: string): boolean => inherited?.has(id) === true;
+    const isHeld = (id: string): boolean => gaps.length > 0 || isTruncated || isStale || isUnconfirmed(id);
+    const alerts = stepRule(rule, before?.alerts ?? new Map(), {
+      timeMs,
+      samples,
+      ...lookup,
+      isHeld,
+      isUnconfirmed,
+    });
     const origin = isStale ? originOf(before) : { expression, definition };
     await this.store.write(key, origin, alerts, this.signal);
+    if (isTruncated) throw truncatedResult(rule);
     if (gaps.length > 0) throw partialResult(gaps);
     if (isStale) throw staleRule();
   }
@@ -80,6 +91,13 @@ function partialResult(gaps: readonly string[]): Fault {
   const more = gaps.length > 1 ? ` (and ${gaps.length - 1} more gaps)` : '';
   const detail = `the query result is partial, so alerts can fire but not resolve: ${gaps[0]}${more}`;
   return new Fault('unavailable', detail, { reason: 'partial_result' });
+}
+
+function truncatedResult({ limit }: Rule): Fault {
+  const detail =
+    `the rule yields more than ${limit} alerts, so the others are not raised and none can resolve; ` +
+    'aggregate the expression, or raise --rule-alerts-max';
+  return new Fault('out_of_range', detail, { reason: 'alert_limit' });
 }
 
 function staleRule(): Fault {

@@ -1,18 +1,19 @@
 /**
- * The evaluation times of the rules, which are scheduled in tasks. A group that has a recording rule is one
- * task, whose rules run in order. The other rules form one task per expression, and share its query.
+ * The evaluation times of the rules, which are scheduled in tasks. A group that records series or reads
+ * `ALERTS` is one task, whose rules run in order. The other rules form one task per expression and offset,
+ * and share its query.
  *
  * A rule is evaluated at multiples of its interval, shifted by a hash of its group or expression. The shift
  * spreads the load, is equal on all brokers, and makes the rules of a task due together.
  */
 import { xxh32 } from '@ringwatch/hash-ring';
-import { byOrder, type Rule } from '../rule.ts';
+import { byOrder, groupIdOf, isOrderDependent, readsAlerts, type Rule } from '../rule.ts';
 
 /** A new rule, and every rule of a new leader, is first evaluated within this time. */
 export const FIRST_DELAY_MS_MAX = 15_000;
 
-/** Shifts are coarse, because rules that run together share thread wake-ups and log syncs. */
-const SHIFT_MS = 3_000;
+/** Shifts are coarse, because rules that run together share CPU caches, wake-ups and log syncs. */
+const SHIFT_MS = 15_000;
 const SHIFTS = 2 ** 20;
 /** An evaluation on a whole second would always precede the arrival of the reports of that second. */
 const PHASE_MS = 503;
@@ -38,6 +39,13 @@ export class RuleSchedule {
   #byKey = new Map<string, Scheduled>();
   #byTask = new Map<string, Scheduled[]>();
 
+  #groupsReadingAlerts = new Set<string>();
+
+  /** Whether later rules of the group must wait until the rule's `ALERTS` are stored. */
+  isAwaited(rule: Rule): boolean {
+    return this.#groupsReadingAlerts.has(groupIdOf(rule));
+  }
+
   ruleOf(key: string): Rule | undefined {
     return this.#byKey.get(key)?.rule;
   }
@@ -51,11 +59,13 @@ export class RuleSchedule {
     const before = this.#byKey;
     this.#byKey = new Map();
     this.#byTask = new Map();
-    const orderedGroups = new Set(rules.filter(({ isRecording }) => isRecording).map(({ group }) => group));
+    this.#groupsReadingAlerts = new Set(rules.filter(readsAlerts).map(groupIdOf));
+    const orderedGroups = new Set(rules.filter(isOrderDependent).map(groupIdOf));
     for (const rule of rules.toSorted(byOrder)) {
-      const { key, group, expression, intervalMs } = rule;
-      const [kind, name] = orderedGroups.has(group) ? ['group', group] : ['expression', expression];
-      const task = `${kind} ${name}`;
+      const { key, group, expression, intervalMs, queryOffsetMs = 0 } = rule;
+      const isOrdered = orderedGroups.has(groupIdOf(rule));
+      const name = isOrdered ? group : expression;
+      const task = isOrdered ? `group ${groupIdOf(rule)}` : `expression ${queryOffsetMs} ${expression}`;
       const known = before.get(key);
       const shiftMs = (xxh32(name) % SHIFTS) * SHIFT_MS + PHASE_MS;
       const isSame = known?.shiftMs === shiftMs && known.rule.intervalMs === intervalMs;
@@ -98,13 +108,15 @@ export class RuleSchedule {
   }
 }
 
-/** Neighbours with one expression share a step, unless a recording rule may change its result. */
+/** Neighbours with one expression share a step, unless the first may change the result of the second. */
 function stepsOf(rules: readonly Rule[]): Step[] {
   const steps: [Rule, ...Rule[]][] = [];
   for (const rule of rules) {
     const step = steps.at(-1);
     const previous = step?.at(-1);
-    if (previous?.expression === rule.expression && previous.isRecording !== true) step?.push(rule);
+    const isSameQuery =
+      previous?.expression === rule.expression && previous.queryOffsetMs === rule.queryOffsetMs;
+    if (isSameQuery && !isOrderDependent(previous)) step?.push(rule);
     else steps.push([rule]);
   }
   return steps;

@@ -53,12 +53,10 @@ export class RuleSeries {
     return undefined;
   }
 
-  /** Writes a rule's `ALERTS` in the background. A failure affects neither its alerts nor its health. */
-  publishAlerts(rule: string, timeMs: number): void {
+  /** Writes a rule's `ALERTS`. Never rejects: a failure affects neither its alerts nor its health. */
+  async publishAlerts(rule: string, timeMs: number): Promise<void> {
     if (!this.options.log.isDurable) return;
-    void this.#writer
-      .write(rule, timeMs, this.#alertSeriesOf(rule))
-      .then((fault) => this.#count(rule, fault));
+    this.#count(rule, await this.#writer.write(rule, timeMs, this.#alertSeriesOf(rule)));
   }
 
   /** Ends the series of the rules that have been removed for REMOVAL_GRACE_MS. */

@@ -14,7 +14,7 @@ import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { Notifier } from '../notifier.ts';
 import { stateOf, type Alert } from '../rule-state.ts';
 import type { AlertLabels } from '../rule.ts';
-import { compileTemplate } from '../template.ts';
+import { compileTemplate } from '../template/template.ts';
 import { ControlModel, ControlReplica } from './control-model.suite.ts';
 import { expandTemplates } from './expansion.ts';
 import type { EvaluatorOptions } from './leader-term.ts';

@@ -90,9 +90,11 @@ export class Draft {
   /** Runs the checks that need the complete set. @throws {Fault} if the cluster version is unknown. */
   async check(checks: AlertRuleChecks | undefined, allowBroken: boolean): Promise<void> {
     let isFinalised: Promise<boolean> | undefined;
+    let hasRuleFiles: Promise<boolean> | undefined;
     const cached: AlertRuleChecks | undefined = checks && {
       check: (rule) => checks.check(rule),
       isFinalised: () => (isFinalised ??= checks.isFinalised()),
+      hasRuleFiles: () => (hasRuleFiles ??= checks.hasRuleFiles?.() ?? Promise.resolve(false)),
     };
     let unavailable: Fault | undefined;
     for (const change of this.#changes) {

@@ -9,7 +9,7 @@
  */
 import type { KvOperation, KvStore } from '@ringwatch/consul-client';
 import { Fault } from '@ringwatch/kernel';
-import { DOCUMENTS_MAX, QUERY_DOCUMENTS_MAX, type Family } from '../families.ts';
+import { DOCUMENTS_MAX, QUERY_DOCUMENTS_MAX, RULE_DOCUMENTS_MAX, type Family } from '../families.ts';
 import {
   advanceHead,
   decodeHead,
@@ -27,7 +27,8 @@ import { storageInUse, targetMissing, targetOf } from './references.ts';
 
 /** @throws {Fault} `resource_exhausted`, reason `family_full`, if `count` keys exceed the family's limit. */
 export function checkCount(family: Family, count: number): void {
-  const max = isQueryFamily(family) ? QUERY_DOCUMENTS_MAX : DOCUMENTS_MAX;
+  const ownMax = family === 'alert-rules' ? RULE_DOCUMENTS_MAX : DOCUMENTS_MAX;
+  const max = isQueryFamily(family) ? QUERY_DOCUMENTS_MAX : ownMax;
   if (count <= max) return;
   const detail = `family ${family} is full (limit ${max} documents, deleted ones included)`;
   throw new Fault('resource_exhausted', detail, { reason: 'family_full' });

@@ -2,7 +2,8 @@
 import { readAccess } from '@ringwatch/access';
 import { checkNewDates, hasRoleList, normalizeAccess } from '@ringwatch/access/internal';
 import { Fault } from '@ringwatch/kernel';
-import { extendedFieldsOf, valueOf, type Family, type FamilyValue } from '../families.ts';
+import { valueOf, type Family, type FamilyValue } from '../families.ts';
+import { extendedFieldsOf, version8FieldsOf } from '../rule-schema.ts';
 import type { Change } from './change.ts';
 
 /** The checks of a write to `alert-rules` that go beyond the schema. Readers never apply them. */
@@ -14,6 +15,8 @@ export interface AlertRuleChecks {
    * @throws {Fault} if its version is unknown.
    */
   isFinalised(): Promise<boolean>;
+  /** As `isFinalised`, for version 8. If absent, the fields of that version are refused. */
+  hasRuleFiles?(): Promise<boolean>;
 }
 
 /** Returns the form of `value` that is validated and stored. */
@@ -39,15 +42,21 @@ export async function checkChange(
     if (!allowBroken) checks?.check(rule);
     const fields = extendedFieldsOf(rule);
     if (fields.length > 0) await requireFinalised(`a rule with ${fields.join(', ')}`, checks);
+    const newest = version8FieldsOf(rule);
+    if (newest.length > 0 && (await checks?.hasRuleFiles?.()) !== true)
+      throw oldCluster(`a rule with this value of ${newest.join(', ')}`, 8);
   }
   if (family === 'storage-clusters' && valueOf(family, text).credentials !== undefined)
     await requireFinalised('a storage cluster with credentials', checks);
 }
 
 async function requireFinalised(subject: string, checks: AlertRuleChecks | undefined): Promise<void> {
-  if ((await checks?.isFinalised()) === true) return;
+  if ((await checks?.isFinalised()) !== true) throw oldCluster(subject, 7);
+}
+
+function oldCluster(subject: string, version: number): Fault {
   const detail =
-    `${subject} requires cluster version 7, because older brokers cannot read it; ` +
+    `${subject} requires cluster version ${version}, because older brokers cannot read it; ` +
     'upgrade every process and run "ringwatch finalise"';
-  throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
+  return new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
 }

@@ -647,8 +647,12 @@ export interface ConfigSyncResponses {
         readonly disabled?: boolean;
         /** Makes this a recording rule, which stores its result under this metric name and ignores severity */
         readonly record?: string;
-        /** The position in a group that has a recording rule; lower numbers are evaluated first */
+        /** The position in its group; lower numbers are evaluated first */
         readonly order?: number;
+        /** The rule file that owns the rule; groups of different files are distinct */
+        readonly file?: string;
+        /** How far before the evaluation time the query runs, milliseconds */
+        readonly queryOffsetMs?: number;
       };
       /** SHA-256 of the canonical JSON, hex */
       readonly hash: string;
@@ -1120,8 +1124,12 @@ export interface ConfigSyncResponses {
       readonly disabled?: boolean;
       /** Makes this a recording rule, which stores its result under this metric name and ignores severity */
       readonly record?: string;
-      /** The position in a group that has a recording rule; lower numbers are evaluated first */
+      /** The position in its group; lower numbers are evaluated first */
       readonly order?: number;
+      /** The rule file that owns the rule; groups of different files are distinct */
+      readonly file?: string;
+      /** How far before the evaluation time the query runs, milliseconds */
+      readonly queryOffsetMs?: number;
     };
     /** SHA-256 of the canonical JSON, hex */
     readonly hash: string;
@@ -1179,8 +1187,12 @@ export interface ConfigSyncResponses {
       readonly disabled?: boolean;
       /** Makes this a recording rule, which stores its result under this metric name and ignores severity */
       readonly record?: string;
-      /** The position in a group that has a recording rule; lower numbers are evaluated first */
+      /** The position in its group; lower numbers are evaluated first */
       readonly order?: number;
+      /** The rule file that owns the rule; groups of different files are distinct */
+      readonly file?: string;
+      /** How far before the evaluation time the query runs, milliseconds */
+      readonly queryOffsetMs?: number;
     };
     readonly hash: string;
   };

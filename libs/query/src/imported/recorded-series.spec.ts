@@ -1,4 +1,3 @@
-import { QueryRequest } from '@ringwatch/contracts';
 import { HostSamples } from '@ringwatch/samples';
 import { expect, test } from 'vitest';
 import { ask, QueryBench, reportOf } from '../query-bench.suite.ts';
@@ -33,15 +32,9 @@ test.each([
   ['absent(load{instance="gone:1"})', undefined],
 ])('a rule learns whether %s comes from reports: %s', async (expression, expected) => {
   const { thread, endMs } = await fleet();
-  const request = {
-    ...QueryRequest.decode(Buffer.alloc(0)),
-    kind: 'query',
-    expression,
-    endMs,
-    tracksOwners: true,
-  };
-  const { isReported } = await thread.run('prometheus', request, new AbortController().signal);
-  expect(isReported).toEqual([expected]);
+  const request = { expression, timeMs: endMs, samplesMax: 9, templates: [] };
+  const { samples } = await thread.run('rule', request, new AbortController().signal);
+  expect(samples.map(({ isReported }) => isReported)).toEqual([expected]);
 });
 
 test.each([

@@ -18,23 +18,16 @@ import { tsdbStatus } from '../imported/cardinality.ts';
 import { listSampleHosts, writeSamples } from '../imported/sample-export.ts';
 import type { QueryContext } from '../query-context.ts';
 import { limitFault } from '../query-limits.ts';
-import { SeriesOwners } from '../typed/series-owners.ts';
+import type { SeriesOwners } from '../typed/series-owners.ts';
 import { listMetadata } from './metadata-listing.ts';
 import { JsonWriter } from './result-json.ts';
 import { StoredSeries } from './select-series.ts';
 import { listLabelNames, listLabelValues, listSeries } from './series-listings.ts';
 
-export interface PrometheusRequest extends QueryRequest {
-  /** For the instant query of a rule: requests {@link PrometheusResult.isReported}. */
-  readonly tracksOwners?: boolean;
-}
-
 export interface PrometheusResult {
   /** The JSON of the response's `data`, in pieces of at most 1 MiB. */
   readonly data: readonly Uint8Array[];
   readonly end: QueryEnd;
-  /** For each series of the result: the second argument of `ownerOfSeries`. */
-  readonly isReported?: readonly (boolean | undefined)[];
 }
 
 export const SELECTORS_MAX = 100;
@@ -50,17 +43,16 @@ const parsedExpressions = new LRUCache<string, Expression>({
 });
 
 interface Run {
-  readonly request: PrometheusRequest;
+  readonly request: QueryRequest;
   readonly context: QueryContext;
   readonly out: JsonWriter;
   readonly warnings: string[];
   readonly infos: string[];
-  isReported?: (boolean | undefined)[];
 }
 
 /** @throws {Fault} as the rpc `MonitorService.Query` describes. */
 export async function runPrometheusQuery(
-  request: PrometheusRequest,
+  request: QueryRequest,
   context: QueryContext,
 ): Promise<PrometheusResult> {
   const patterns = request.onlyHosts?.patterns.length ?? 0;
@@ -75,26 +67,24 @@ export async function runPrometheusQuery(
   const { gaps, stalenessMs } = context;
   const completeness = { partial: gaps.length > 0, missing: gaps, stalenessMs };
   const warnings = [...gaps.map(describeGap), ...run.warnings];
-  const { out, infos, isReported } = run;
-  return { data: out.finish(), end: { warnings, infos, completeness }, ...(isReported && { isReported }) };
+  const { out, infos } = run;
+  return { data: out.finish(), end: { warnings, infos, completeness } };
 }
 
 async function runExpression(run: Run): Promise<void> {
-  const owners = run.request.tracksOwners === true ? new SeriesOwners() : undefined;
-  const { value, warnings, infos } = await evaluateRequest(run.request, run.context, owners);
+  const { value, warnings, infos } = await evaluateRequest(run.request, run.context);
   run.warnings.push(...warnings);
   run.infos.push(...infos);
   const shown = 'series' in value ? { ...value, series: truncate(run, value.series) } : value;
-  if (owners !== undefined && 'series' in shown)
-    run.isReported = shown.series.map(({ labels }) => owners.isReported(labels));
+
   const encode = (): Promise<void> => run.out.writeValue(shown);
   await (run.context.profile?.encoding(encode) ?? encode());
 }
 
-function evaluateRequest(
+export function evaluateRequest(
   request: QueryRequest,
   context: QueryContext,
-  owners: SeriesOwners | undefined,
+  owners?: SeriesOwners,
 ): Promise<QueryResult> {
   const { limits, signal, resultCache } = context;
   const expression = parseCached(request.expression);

@@ -2,20 +2,18 @@
 import { compileTemplate, type RuleSample, type Template } from '@ringwatch/alerting';
 import { expandTemplates, type RuleQuery, type RuleQueryResult } from '@ringwatch/alerting/internal';
 import type { QueryRequest } from '@ringwatch/contracts';
+import { Fault } from '@ringwatch/kernel';
 import { isRetentionGap } from '@ringwatch/metrics/internal';
-import { parseSampleValue } from '@ringwatch/promql';
 import { LRUCache } from 'lru-cache';
 import type { QueryContext } from '../query-context.ts';
-import { runPrometheusQuery, type PrometheusResult } from './prometheus-query.ts';
+import { SeriesOwners } from '../typed/series-owners.ts';
+import { evaluateRequest } from './prometheus-query.ts';
 
-type JsonSample = readonly [time: number, value: string];
-
-type InstantResult =
-  | { readonly resultType: 'scalar'; readonly result: JsonSample }
-  | {
-      readonly resultType: 'vector';
-      readonly result: readonly { readonly metric: RuleSample['labels']; readonly value: JsonSample }[];
-    };
+/** Templates stop after this part of the query's timeout, so that their alerts still fire. */
+const TEMPLATES_UNTIL_PART = 0.5;
+const TIMED_OUT = 'the templates of the rule exceed their time limit';
+const SAMPLE_BYTES = 500;
+const EXPANSION_WORK = 100;
 
 const INSTANT_QUERY = {
   kind: 'query',
@@ -23,6 +21,7 @@ const INSTANT_QUERY = {
   selectors: [],
   name: '',
   lookbackMs: 0,
+  limit: 0,
 } satisfies Partial<QueryRequest>;
 
 /** The size counts characters. */
@@ -33,38 +32,78 @@ const compiledTemplates = new LRUCache<string, Template>({
 });
 
 export async function runRuleQuery(query: RuleQuery, context: QueryContext): Promise<RuleQueryResult> {
-  const { expression, timeMs: endMs, samplesMax: limit } = query;
-  const request = { ...INSTANT_QUERY, expression, endMs, limit, tracksOwners: true };
-  const { samples, gaps } = decodeResult(await runPrometheusQuery(request, context));
+  const { expression, timeMs, queryOffsetMs = 0, samplesMax, externalLabels, externalUrl } = query;
+  const deadlineMs = performance.now() + context.limits.timeoutMs * TEMPLATES_UNTIL_PART;
+  const { samples, gaps } = await evaluateInstant(expression, timeMs - queryOffsetMs, samplesMax, context);
   let bytes = 0;
+  const runQuery = async (text: string): Promise<readonly RuleSample[] | string> => {
+    const outcome = await runTemplateQuery(text, timeMs, deadlineMs, context);
+    if (typeof outcome === 'string') return outcome;
+    if (bytes + outcome.length * SAMPLE_BYTES > context.limits.memoryBytesMax / 2)
+      return 'the results of the templates exceed their memory limit';
+    bytes += outcome.length * SAMPLE_BYTES;
+    return outcome;
+  };
   const expansions = await expandTemplates(query.templates, samples, {
+    timeMs,
+    externalLabels,
+    externalUrl,
+    runQuery: query.allowsQueries === true ? runQuery : undefined,
+    isLate: () => performance.now() > deadlineMs,
     compile: (text) => compiledTemplates.memo(text),
     checkpoint(characters) {
       bytes += 2 * characters;
       context.checkMemory(bytes);
-      return context.checkpoint(characters);
+      return context.checkpoint(EXPANSION_WORK + characters);
     },
   });
   return { samples, gaps, expansions };
 }
 
-export function decodeResult({
-  data,
-  end,
-  isReported,
-}: PrometheusResult): Omit<RuleQueryResult, 'expansions'> {
-  const { resultType, result } = JSON.parse(Buffer.concat(data).toString()) as InstantResult;
-  const series = resultType === 'scalar' ? [{ metric: {}, value: result }] : result;
-  const samples = series.map(({ metric, value }, i) => ({
-    labels: metric,
-    value: numberOf(value),
-    isReported: isReported?.[i],
-  }));
-  // Expired or evicted data never returns. As a gap, it would keep the rule's alerts from ever resolving.
-  const gaps = (end.completeness?.missing ?? []).filter((gap) => !isRetentionGap(gap));
-  return { samples, gaps: gaps.map(({ why }) => why) };
+/** @returns the reason if the query fails, so that only its template fails. */
+async function runTemplateQuery(
+  expression: string,
+  timeMs: number,
+  deadlineMs: number,
+  context: QueryContext,
+): Promise<readonly RuleSample[] | string> {
+  const timeoutMs = Math.ceil(deadlineMs - performance.now());
+  if (timeoutMs <= 0) return TIMED_OUT;
+  const deadline = new AbortController();
+  const timer = setTimeout(() => deadline.abort(new Fault('deadline_exceeded', TIMED_OUT)), timeoutMs);
+  try {
+    const { samples, gaps } = await evaluateInstant(
+      expression,
+      timeMs,
+      Infinity,
+      context.nested(deadline.signal),
+    );
+    return gaps.length === 0 ? samples : `its result is partial: ${gaps[0]}`;
+  } catch (error) {
+    if (context.signal.aborted || !(error instanceof Fault)) throw error;
+    return error.detail;
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
-function numberOf([, text]: JsonSample): number {
-  return parseSampleValue(text) ?? Number.NaN;
+async function evaluateInstant(
+  expression: string,
+  endMs: number,
+  samplesMax: number,
+  context: QueryContext,
+): Promise<Omit<RuleQueryResult, 'expansions'>> {
+  const owners = new SeriesOwners();
+  const { value } = await evaluateRequest({ ...INSTANT_QUERY, expression, endMs }, context, owners);
+  // Expired or evicted data never returns. As a gap, it would keep the rule's alerts from ever resolving.
+  const gaps = context.gaps.filter((gap) => !isRetentionGap(gap)).map(({ why }) => why);
+  if (value.type === 'scalar') return { samples: [{ labels: {}, value: value.value }], gaps };
+  if (value.type !== 'vector')
+    throw new Fault('invalid_argument', `the result is a ${value.type}; use an instant vector or a scalar`);
+  const samples = value.series.slice(0, samplesMax).map(({ labels, values }) => ({
+    labels,
+    value: values[0] as number,
+    isReported: owners.isReported(labels),
+  }));
+  return { samples, gaps };
 }

@@ -1,5 +1,6 @@
 /** The `humanize` functions of Prometheus' templates. */
-import { formatFloat } from './template-float.ts';
+import { formatFloat } from './float.ts';
+import { timeAt } from './time.ts';
 
 const DECIMAL_PREFIXES = ['k', 'M', 'G', 'T', 'P', 'E', 'Z', 'Y'];
 const BINARY_PREFIXES = DECIMAL_PREFIXES.map((prefix) => `${prefix}i`);
@@ -31,10 +32,7 @@ function duration(seconds: number): string | undefined {
 }
 
 function timestamp(seconds: number): string | undefined {
-  const nanoseconds = Math.trunc(seconds * 1e9);
-  if (Math.abs(nanoseconds) > INT64_LIMIT) return undefined;
-  const text = new Date(Number(BigInt(nanoseconds) / 1_000_000n)).toISOString();
-  return `${text.replace('T', ' ').replace(/\.?0{0,3}Z$/, '')} +0000 UTC`;
+  return Math.abs(seconds * 1e9) > INT64_LIMIT ? undefined : timeAt(seconds).text;
 }
 
 /** Returns undefined for a value that is out of range. */

@@ -10,6 +10,15 @@ const SEEDS = 3_000;
 const LABEL_VALUES = ['web-1', '{{ $value }}', '%s%d', '$&', ' a ', '<b>"\\', '}}', '😀'];
 const NOISE = ['{{', '}}', '(', ')', '|', '"', '`', '\\', '%', '-', ' ', '\n', '/*', '.', '$', '9', '\ud800'];
 
+/** The text around a template, and how often it then prints. */
+const BLOCKS = [
+  ['{{ if gt $value 0.0 }}', '{{ else }}no{{ end }}', 1],
+  ['{{ if $labels.b }}', '{{ else if not .Value }}no{{ end }}', 0],
+  ['{{ with $labels.b }}no{{ else }}', '{{ end }}', 1],
+  ['{{ range $key, $one := args . . }}', '{{ continue }}no{{ end }}', 2],
+  ['{{ range args . . }}', '{{ if true }}{{ break }}{{ end }}no{{ end }}', 1],
+] as const;
+
 function generate(random: Random): { text: string; data: TemplateData; expected: string } {
   const pick = <T>(items: readonly T[]): T => items[randomBelow(random, items.length)] as T;
   // Sixteenths are exact in binary, so many of them are ties for rounding.
@@ -41,6 +50,10 @@ function generate(random: Random): { text: string; data: TemplateData; expected:
     ]);
     text += `x \n${open}${action}${close}\t}`;
     expected += `x${before}${output}${after}}`;
+    if (randomBelow(random, 3) > 0) continue;
+    const [head, tail, repeats] = pick(BLOCKS);
+    text = head + text + tail;
+    expected = expected.repeat(repeats);
   }
   return { text, data, expected };
 }
@@ -105,6 +118,7 @@ test.each<[string, Compile]>([
         ),
       )(data),
   ],
+  ['break does not end a loop', (text) => compileTemplate(text.replaceAll('{{ break }}', '{{ continue }}'))],
   ['trim markers are ignored', (text) => compileTemplate(text.replaceAll('{{- ', '{{ '))],
   ['a syntax error is a crash', rethrowing(({ message }) => new TypeError(message))],
   [

@@ -35,23 +35,46 @@ test.each([
 });
 
 test.each([
-  ['a\n b {{ if $value }}x{{ end }}', '2:7: template error: "if" is not supported'],
-  ['{{ $value | query }}', '1:13: template error: "query" is not supported'],
-  ['{{ $externalLabels.cluster }}', '1:4: template error: "$externalLabels.cluster" is not supported'],
-  ['{{ $labels.a.b }}', '1:4'],
+  ['a\n b {{ if $value }}x', '2:4: template error: the block is not closed'],
+  ['{{ $value | round }}', '1:13: template error: the function "round" is not defined'],
+  ['{{ $label.cluster }}', '1:4: template error: the variable "$label" is not defined'],
+  ['{{ define "a" }}{{ $value }}{{ end }}', '1:20: template error: the variable "$value"'],
+  ['{{ if 1 }}{{ $a := 1 }}{{ end }}{{ $a }}', '1:36'],
+  ['{{ end }}', 'no matching'],
+  ['{{ break }}', 'outside a range'],
+  ['{{ if 1 }}'.repeat(2_000), 'limit of 100'],
   ['x {{ $value', '1:3: template error: unclosed action'],
   ['{{ }}', '1:4: template error: expected a value'],
-  ['{{ $value $value }}', '1:11: template error: expected "}}"'],
-  ['{{ $value | humanize 1 }}', 'exactly one argument'],
-  ['{{ $labels.a | printf }}', 'must be a quoted string'],
-  ['{{ printf "%x" $value }}', '1:11: template error: printf directive "%x" is not supported'],
-  ['{{ printf "%999999999f" $value }}', 'limit of 256'],
+
   ['{{ printf "a }}', '1:11: template error: unterminated string'],
-  [`{{ ${'('.repeat(2_000)} }}`, 'limit of 16'],
+  [`{{ ${'('.repeat(2_000)} }}`, 'limit of 100'],
 ])('a template is refused with its position (%#)', (text, message) => {
   expect(() => compileTemplate(text)).toThrow(message);
 });
 
 test('output that doubles with each command ends at the limit', () => {
   expect(expand(`{{ $labels.évil ${'| printf "%q"'.repeat(200)} }}`)).toContain('limit of 16384 characters');
+});
+
+test.each([
+  ['{{ range 1000000000 }}{{ end }}', 'limit of 100000 steps'],
+  ['{{ define "a" }}{{ template "a" }}{{ end }}{{ template "a" }}', 'limit of 200 levels'],
+  ['{{ $a := 1 }}{{ range 30 }}{{ $a = args $a $a }}{{ end }}{{ $a }}', 'limit of 16384 characters'],
+  ['{{ $a := 1 }}{{ range 9000 }}{{ $a = args $a }}{{ end }}{{ $a }}', 'nested deeper than 32'],
+  ['{{ range 99 }}{{ match "(.?){1000}" (printf "%256s" "") }}{{ end }}', 'limit of 100000 steps'],
+  ['{{ printf "%999999999f" $value }}', 'limit of 256'],
+  ['{{ gt $value 1 }}', 'cannot compare float64 with int; write a constant as 1.0'],
+  ['{{ $value | humanize 1 }}', 'humanize has 2 arguments, and needs 1'],
+  ['{{ .constructor }}', 'has no field named constructor'],
+])('%s fails with its reason', (text, reason) => {
+  expect(expand(text)).toMatch(new RegExp(`^<error expanding template: .*${reason}`));
+});
+
+test('the functions that are newer than Prometheus 3.5 use the evaluation time', () => {
+  const text =
+    '{{ (now | toTime).Add (parseDuration "-90m" | toDuration) }} {{ toDuration 5400.5 }} ' +
+    '{{ urlQueryEscape "a b&é" }}';
+  expect(compileTemplate(text)({ labels, value: 0 }, { timeMs: 86_400_000 })).toBe(
+    '1970-01-01 22:30:00 +0000 UTC 1h30m0.5s a+b%26%C3%A9',
+  );
 });

@@ -1,0 +1,214 @@
+/** Expands a parsed template once, within a budget of steps. */
+import type { CallContext, TemplateEnvironment, TemplateFunction } from './call-context.ts';
+import { FUNCTIONS } from './functions.ts';
+import { formatValue } from './printf.ts';
+import {
+  ALERT_VARIABLES,
+  type Branch,
+  type Command,
+  type Operand,
+  type Pipeline,
+  type Program,
+  type Statement,
+} from './syntax.ts';
+import {
+  bounded,
+  entryOf,
+  ExpansionError,
+  isTrue,
+  sortedEntries,
+  typeName,
+  wrongType,
+  type GoStruct,
+  type Value,
+} from './value.ts';
+
+/** A step is a statement, an operand, an element, or about 16 characters that a function handles. */
+const STEPS_MAX = 100_000;
+const CHARACTERS_PER_STEP = 16;
+/** Of blocks and calls of templates together. */
+const DEPTH_MAX = 200;
+
+type Jump = 'break' | 'continue' | undefined;
+
+interface Variable {
+  readonly name: string;
+  value: Value;
+}
+
+export class Interpreter implements CallContext {
+  #output = '';
+  #variables: Variable[] = [];
+  #steps = 0;
+  #depth = 0;
+
+  constructor(
+    private readonly program: Program,
+    readonly environment: TemplateEnvironment,
+  ) {}
+
+  /** @throws {ExpansionError}, and the errors of the environment's `query`. */
+  expand(alert: GoStruct): string {
+    this.#variables.push({ name: '$', value: alert });
+    for (const [name, field] of Object.entries(ALERT_VARIABLES))
+      this.#variables.push({ name, value: alert.members[field] as Value });
+    this.#block(this.program.body, alert);
+    return this.#output;
+  }
+
+  spend(steps: number): void {
+    this.#steps += steps;
+    if (this.#steps > STEPS_MAX)
+      throw new ExpansionError(`the expansion exceeds the limit of ${STEPS_MAX} steps`);
+  }
+
+  #block(statements: readonly Statement[], dot: Value): Jump {
+    if (this.#depth === DEPTH_MAX)
+      throw new ExpansionError(`the nesting exceeds the limit of ${DEPTH_MAX} levels`);
+    const outerVariables = this.#variables.length;
+    let jump: Jump;
+    this.spend(1 + statements.length);
+    this.#depth++;
+    for (const statement of statements) jump ??= this.#statement(statement, dot);
+    this.#depth--;
+    this.#variables.length = outerVariables;
+    return jump;
+  }
+
+  #statement(statement: Statement, dot: Value): Jump {
+    if (statement.kind === 'break' || statement.kind === 'continue') return statement.kind;
+    if (statement.kind === 'text') this.#print(statement.text);
+    else if (statement.kind === 'template')
+      this.#callTemplate(statement.name, statement.pipeline && this.#pipeline(statement.pipeline, dot));
+    else if (statement.kind === 'pipeline') {
+      const value = this.#pipeline(statement, dot);
+      // An action prints the struct that a pointer refers to.
+      const text = statement.variables.length > 0 ? '' : formatValue(value ?? '<no value>');
+      this.#print(typeof value === 'object' ? text.replace(/^&/, '') : text);
+    } else return this.#branch(statement, dot);
+    return undefined;
+  }
+
+  #print(text: string): void {
+    this.#output = bounded(this.#output + text);
+  }
+
+  #callTemplate(name: string, dot: Value): void {
+    const body = this.program.definitions.get(name);
+    if (body === undefined) throw new ExpansionError(`the template "${name}" is not defined`);
+    const outer = this.#variables;
+    this.#variables = [{ name: '$', value: dot }];
+    this.#block(body, dot);
+    this.#variables = outer;
+  }
+
+  #branch(branch: Branch, dot: Value): Jump {
+    const { kind, pipeline, body, otherwise } = branch;
+    const outerVariables = this.#variables.length;
+    const value = this.#pipeline(pipeline, dot);
+    const isEntered = kind === 'range' ? this.#range(branch, value) : isTrue(value);
+    let jump: Jump;
+    if (!isEntered) jump = this.#block(otherwise, dot);
+    else if (kind !== 'range') jump = this.#block(body, kind === 'with' ? value : dot);
+    this.#variables.length = outerVariables;
+    return jump;
+  }
+
+  /** @returns false if the collection is empty. */
+  #range({ pipeline, body }: Branch, collection: Value): boolean {
+    const [element, key] = pipeline.variables.map((name) => this.#variable(name)).reverse();
+    if (key !== undefined && typeof collection === 'bigint') throw wrongType('a list or a map', collection);
+    let isEntered = false;
+    this.spend(stepsOf(collection));
+    for (const [position, value] of elementsOf(collection)) {
+      isEntered = true;
+      if (key !== undefined) key.value = position;
+      if (element !== undefined) element.value = value;
+      const jump = this.#block(body, value);
+      if (jump === 'break') break;
+    }
+    return isEntered;
+  }
+
+  #pipeline({ commands, variables, isAssignment }: Pipeline, dot: Value): Value {
+    let piped: Operand[] = [];
+    let value: Value;
+    for (const command of commands) {
+      value = this.#command([...command, ...piped], dot);
+      piped = [{ kind: 'constant', value }];
+    }
+    for (const name of variables) {
+      if (isAssignment) this.#variable(name).value = value;
+      else this.#variables.push({ name, value });
+    }
+    return value;
+  }
+
+  #command([head, ...operands]: Command, dot: Value): Value {
+    this.spend(1);
+    if (head.kind === 'function') return this.#call(head.name, operands, dot);
+    if (head.kind === 'member') {
+      const args = operands.map((operand) => this.#command([operand], dot));
+      let value = this.#command([head.of], dot);
+      this.spend(head.path.length + stepsOf(args[0]));
+      for (const [i, name] of head.path.entries())
+        value = memberOf(value, name, i === head.path.length - 1 ? args : []);
+      return value;
+    }
+    if (operands.length > 0) throw new ExpansionError('only a function accepts arguments');
+    if (head.kind === 'pipeline') return this.#pipeline(head, dot);
+    if (head.kind === 'variable') return this.#variable(head.name).value;
+    return head.kind === 'dot' ? dot : head.value;
+  }
+
+  #call(name: string, operands: readonly Operand[], dot: Value): Value {
+    const { arity, isVariadic = false, isDecisive, call } = FUNCTIONS.get(name) as TemplateFunction;
+    if (operands.length < arity || (operands.length > arity && !isVariadic))
+      throw new ExpansionError(`${name} has ${operands.length} arguments, and needs ${arity}`);
+    const args: Value[] = [];
+    for (const operand of operands) {
+      const value = this.#command([operand], dot);
+      if (isDecisive?.(value) === true) return value;
+      this.spend(stepsOf(value));
+      args.push(value);
+    }
+    const result = call(args, this);
+    this.spend(stepsOf(result));
+    return typeof result === 'string' ? bounded(result) : result;
+  }
+
+  #variable(name: string): Variable {
+    const variable = this.#variables.findLast((one) => one.name === name);
+    if (variable === undefined) throw new ExpansionError(`the variable "${name}" is not defined`);
+    return variable;
+  }
+}
+
+function stepsOf(value: Value): number {
+  if (typeof value === 'string') return value.length / CHARACTERS_PER_STEP;
+  if (typeof value !== 'object' || value.kind === 'struct') return 0;
+  return value.kind === 'map' ? Object.keys(value.entries).length : value.items.length / CHARACTERS_PER_STEP;
+}
+
+function* elementsOf(collection: Value): Generator<readonly [Value, Value]> {
+  if (collection === undefined) return;
+  if (typeof collection === 'bigint') for (let i = 0n; i < collection; i++) yield [i, i];
+  else if (typeof collection !== 'object' || collection.kind === 'struct')
+    throw wrongType('a list, a map or an integer', collection);
+  else if (collection.kind === 'map') yield* sortedEntries(collection);
+  else for (const [i, item] of collection.items.entries()) yield [BigInt(i), item];
+}
+
+function memberOf(value: Value, name: string, args: readonly Value[]): Value {
+  if (value === undefined) return undefined;
+  const isMap = typeof value === 'object' && value.kind === 'map';
+  const isStruct = typeof value === 'object' && value.kind === 'struct';
+  if (isMap && args.length === 0) return entryOf(value, name);
+  if (isStruct && Object.hasOwn(value.members, name)) {
+    const member = value.members[name];
+    const arity = typeof member === 'function' ? member.length : 0;
+    if (args.length === arity) return typeof member === 'function' ? member(...args) : member;
+  }
+  const kind = args.length === 0 ? 'field' : `method with ${args.length} arguments`;
+  throw new ExpansionError(`the type ${typeName(value)} has no ${kind} named ${name}`);
+}

@@ -1,0 +1,50 @@
+/** The syntax tree of a template. */
+import type { Value } from './value.ts';
+
+export type Operand =
+  | { readonly kind: 'constant'; readonly value: Value }
+  | { readonly kind: 'dot' }
+  | { readonly kind: 'variable'; readonly name: string }
+  | { readonly kind: 'function'; readonly name: string }
+  | { readonly kind: 'member'; readonly of: Operand; readonly path: readonly string[] }
+  | Pipeline;
+
+/** A value or a function, and its arguments. */
+export type Command = readonly [Operand, ...Operand[]];
+
+export interface Pipeline {
+  readonly kind: 'pipeline';
+  /** The variables that receive the result. */
+  readonly variables: readonly string[];
+  /** True for `=`, and false for `:=`. */
+  readonly isAssignment: boolean;
+  readonly commands: readonly Command[];
+}
+
+export interface Branch {
+  readonly kind: 'if' | 'with' | 'range';
+  readonly pipeline: Pipeline;
+  readonly body: readonly Statement[];
+  readonly otherwise: readonly Statement[];
+}
+
+export type Statement =
+  | { readonly kind: 'text'; readonly text: string }
+  | { readonly kind: 'break' }
+  | { readonly kind: 'continue' }
+  | { readonly kind: 'template'; readonly name: string; readonly pipeline: Pipeline | undefined }
+  | Branch
+  | Pipeline;
+
+export interface Program {
+  readonly body: readonly Statement[];
+  readonly definitions: ReadonlyMap<string, readonly Statement[]>;
+}
+
+/** The variables that Prometheus declares before each template, with the fields that they hold. */
+export const ALERT_VARIABLES = {
+  $labels: 'Labels',
+  $externalLabels: 'ExternalLabels',
+  $externalURL: 'ExternalURL',
+  $value: 'Value',
+} as const;
