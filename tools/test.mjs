@@ -106,6 +106,8 @@ async function preparePrograms(phases) {
 
 const { options, wanted } = readArguments();
 process.chdir(dirname(import.meta.dirname));
+// Nx sets FORCE_COLOR. With both variables, every child process would print a warning.
+delete process.env.NO_COLOR;
 if (options.full) process.env.FULL_TESTS = 'true';
 const stages = planStages(selectScope(options.affected), options.full);
 const unknown = wanted.filter((name) => !stages.flat(2).some((phase) => phase.name === name));

@@ -98,3 +98,9 @@ test('a rule follows its renamed group, and the rules of a removed group are nam
   const plan = planImport([moved], storedBy(planImport(before, [])), () => true);
   expect([actionsOf(plan), plan.removed]).toEqual([['updated Load'], ['Other']]);
 });
+
+test('a rule that moves between the files of one import keeps its key, and stays disabled', () => {
+  const before = storedBy(planImport([inFile('rules/a.yml', low, { disabled: true })], []));
+  const plan = planImport([inFile('rules/b.yml', low)], before, (file) => file.startsWith('rules/'));
+  expect(plan).toMatchObject({ rules: [{ key: 'Load', value: { disabled: true } }], removed: [] });
+});

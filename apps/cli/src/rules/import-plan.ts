@@ -57,7 +57,7 @@ export function planImport(
   stored: readonly StoredRule[],
   isImported: (file: string) => boolean = () => false,
 ): ImportPlan {
-  const { pairs, unpaired } = pairRules(sources, stored);
+  const { pairs, unpaired } = pairRules(sources, stored, isImported);
   const taken = new Set(stored.map(({ key }) => key));
   const rules = sources.map((source): PlannedRule => {
     const match = pairs.get(source);

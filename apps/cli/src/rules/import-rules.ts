@@ -1,4 +1,5 @@
 /** `ringwatch rules check` and `ringwatch rules import`. */
+import { formatLabels } from '@ringwatch/promql';
 import { Failure } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
 import { plural } from '../plural.ts';
@@ -58,6 +59,9 @@ async function planChecked(
   for (const file of files) owners.set(file, await names.ofFile(file));
   const prefixes = await names.prefixes();
   const imported = new Set(owners.values());
+  // A file that gets a name with --as keeps the rules that it has under its path.
+  const paths = new OwnerNames([], undefined);
+  for (const file of files) imported.add(await paths.ofFile(file));
   const isImported = (file: string): boolean =>
     imported.has(file) || prefixes.some((prefix) => file.startsWith(prefix));
   const owned = rules.map((rule) => ({
@@ -91,13 +95,13 @@ function copyWarnings(
   isImported: (file: string) => boolean,
 ): string[] {
   const idOf = ({ key, value }: Pick<PlannedRule, 'key' | 'value'>): string =>
-    JSON.stringify([value.group, value.record ?? value.name ?? key, value.expression]);
+    JSON.stringify([value.group, value.record ?? value.name ?? key, value.expression, value.severity, formatLabels(value.labels ?? {})]);
   const owners = new Map(stored.documents.map((one) => [idOf(one), one.value.file]));
   const warnings = rules.flatMap((rule) => {
     const owner = rule.action === 'created' ? owners.get(idOf(rule)) : undefined;
     if (owner === undefined || isImported(owner)) return [];
     return [
-      `${rule.source.file} repeats rules of ${owner}; if the file has moved, delete those, or use --as`,
+      `${rule.source.file} repeats rules of ${owner}; if it is the same file, delete one copy`,
     ];
   });
   return [...new Set(warnings)];
@@ -110,7 +114,8 @@ export async function importRules(args: readonly string[], flags: ImportFlags, p
   const stored = await StoredRules.read(flags);
   const plan = await planChecked(stored, result, names);
   const pruned = prune ? plan.removed : [];
-  const kept = prune ? [] : plan.removed;
+  const fileOf = new Map(stored.documents.map(({ key, value }) => [key, value.file]));
+const kept = prune ? [] : plan.removed;
   if (!dryRun)
     await stored.apply(changesOf(plan), pruned, 'rules import').catch(({ message, exitCode }: Failure) => {
       throw new Failure(`${message}; repeat the import`, exitCode);
@@ -128,8 +133,8 @@ export async function importRules(args: readonly string[], flags: ImportFlags, p
       const note = replacesBuiltIn ? ', which replaces the built-in rule' : '';
       return action === 'unchanged' ? [] : [`${action} ${key}${note}${disabled ? ' (disabled)' : ''}`];
     }),
-    ...pruned.map((key) => `deleted ${key}`),
-    ...kept.map((key) => `kept ${key}, which its file no longer has; --prune deletes it`),
+    ...pruned.map((key) => `deleted ${key} of ${fileOf.get(key)}`),
+    ...kept.map((key) => `kept ${key}, which ${fileOf.get(key)} no longer has; --prune deletes it`),
     ...plan.unowned.map((key) => `kept ${key}, which is in an imported group but belongs to no file`),
     ...plan.warnings.map((warning) => `warning: ${warning}`),
     `${counts.join(', ')}${dryRun ? '; dry run: nothing was written' : ''}`,

@@ -1,4 +1,4 @@
-/** Finds the stored rule that each rule of a file replaces. A rule of another file is never a candidate. */
+/** Finds the stored rule that each rule of a file replaces. Files outside the import keep their rules. */
 import { BUILT_IN_RULES, ruleOf, type Rule } from '@ringwatch/alerting';
 import { format, parse, selectorsOf } from '@ringwatch/promql';
 import type { FileRule } from './rule-file.ts';
@@ -10,7 +10,9 @@ type Traits = (rule: Rule) => readonly unknown[] | undefined;
 interface Pass {
   readonly traits: Traits;
   /** The stored rule must have no file, instead of the same file. */
-  readonly adopts?: true;
+readonly adopts?: true;
+/** The stored rule may belong to any file that the import covers. */
+readonly moves?: true;
 }
 
 const textOf = (texts: Rule['labels']): string => JSON.stringify(texts, Object.keys(texts).sort());
@@ -34,7 +36,8 @@ const PASSES: readonly Pass[] = [
   { traits: (rule) => (rule.file === undefined ? undefined : [labelsOf(rule), rule.expression]) },
   { traits: (rule) => (rule.file === undefined ? undefined : [labelsOf(rule)]) },
   { traits: (rule) => [rule.group] },
-  // A rule without a file may be the namesake of another team, so it must at least read the same series.
+  { moves: true, traits: (rule) => [rule.group, labelsOf(rule), rule.expression] },
+// A rule without a file may be the namesake of another team, so it must at least read the same series.
   { adopts: true, traits: whole },
   { adopts: true, traits: (rule) => [rule.group, labelsOf(rule), selectorTextsOf(rule)] },
   { adopts: true, traits: (rule) => [rule.group, selectorTextsOf(rule)] },
@@ -44,6 +47,7 @@ const PASSES: readonly Pass[] = [
 export function pairRules(
   sources: readonly FileRule[],
   stored: readonly StoredRule[],
+isImported: (file: string) => boolean,
 ): { readonly pairs: ReadonlyMap<FileRule, StoredRule>; readonly unpaired: readonly Rule[] } {
   const { compare } = new Intl.Collator('en', { numeric: true });
   const byKey = stored.toSorted((a, b) => compare(a.key, b.key));
@@ -54,10 +58,11 @@ export function pairRules(
     sources.map((source) => [source, ruleOf(source.name, source.document, { builtIn: [] })]),
   );
   const pairs = new Map<FileRule, StoredRule>();
-  for (const { traits, adopts = false } of PASSES) {
+  for (const { traits, adopts = false, moves = false } of PASSES) {
     const idOf = (rule: Rule, file: string | undefined): string | undefined => {
       const own = traits(rule);
-      return own && JSON.stringify([file, rule.name, rule.isRecording, own]);
+      const owner = moves && file !== undefined && isImported(file) ? true : file;
+return own && JSON.stringify([owner, rule.name, rule.isRecording, own]);
     };
     const byId = groupBy(candidates, (rule) => idOf(rule, rule.file));
     for (const [source, rule] of open) {

@@ -19,7 +19,7 @@ const LAST_RELEASE = '0eb16cb';
  * The releases with an older cluster version. A migration from the single-broker release bootstraps a new
  * cluster, which starts finalised.
  */
-const UNFINALISED_RELEASES = new Set(['3ab8ab0']);
+const UNFINALISED_RELEASES = new Set(['3ab8ab0', '0eb16cb']);
 
 const CASES: Case[] = [
   ...[LAST_RELEASE, ...REPORTS_ONLY_RELEASES].flatMap((release) =>
