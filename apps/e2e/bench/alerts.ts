@@ -4,7 +4,7 @@
  *
  * 1. All servers run at the same time. They hold ten minutes of data, and receive more every 15 s.
  * 2. Each server has a twin with the same input and no rules. The CPU of the rules is their difference over
- *    the same period, in which both flush and merge. Missed and failed evaluations include the warm-up.
+ *    the same period, in which both flush and merge. Failed evaluations include the warm-up.
  * 3. The run fails if an evaluation fails, or if the servers have different numbers of active alerts.
  * 4. The published rules are so cheap that JIT compilation dominates their first minutes. All servers
  *    therefore run them at a short interval first, unless --cold is given.
@@ -66,6 +66,7 @@ interface Usage {
 }
 
 const servers: RuleServer[] = [];
+const missedInWarmUp = new Map<RuleServer, number>();
 let sentUntil = Math.floor(Date.now() / 1_000) - HISTORY_SECONDS;
 
 function rounded(value: number): number {
@@ -141,7 +142,10 @@ function printCost(pair: Pair, reference: Pair, usages: readonly Usage[]): void 
 async function checkOutcome({ name, server }: Pair, expectedAlerts: number): Promise<void> {
   const { missed, failed } = await server.counts();
   const alerts = await server.activeAlerts();
-  print(`missed evaluations: ${name}`, missed, server.system ? 'evaluations' : 'group iterations');
+  const earlier = missedInWarmUp.get(server) ?? 0;
+  const unit = server.system ? 'evaluations' : 'group iterations';
+  print(`missed evaluations: ${name}`, missed - earlier, unit);
+  print(`missed in the warm-up: ${name}`, earlier, unit);
   print(`active alerts: ${name}`, alerts, 'alerts');
   if (failed !== 0) throw new Error(`${failed} evaluations failed in ${name}`);
   if (Math.abs(alerts - expectedAlerts) > 5 + ALERTS_TOLERANCE * expectedAlerts)
@@ -163,6 +167,7 @@ try {
   }
   await loadRules(workload.groups.map((group) => ({ interval: `${workload.intervalSeconds}s`, ...group })));
   await sendFor(warmUpSeconds);
+  for (const { server } of pairs) missedInWarmUp.set(server, (await server.counts()).missed);
   const measurements = await Promise.all(servers.map(startMeasuring));
   await sendFor(intervals * workload.intervalSeconds);
   const usages = await Promise.all(measurements.map((end) => end()));

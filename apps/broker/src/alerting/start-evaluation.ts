@@ -53,7 +53,10 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
   lifecycle.on('close', 'rule listing', () => ruleListing.close());
   const start = (writePath: FairIngest): void => {
     ingest = writePath;
-    if (config.evaluateRules) void evaluator.run();
+    if (!config.evaluateRules) return;
+    // A single broker is about to lead, and its head should miss no write.
+    if (control.state.members.size === 1) readPath.thread.prepare();
+    void evaluator.run();
   };
   return { ruleListing, start };
 }

@@ -80,14 +80,14 @@ export class HeadLoader {
     this.#running = undefined;
   }
 
-  /** The origins of a batch are all reports, or all imported. */
+  /** The origins of a batch have the same {@link kindOf}. */
   #takeBatch(requests: Map<HostOrigin, number>): Map<HostOrigin, number> {
     const batch = new Map<HostOrigin, number>();
     const [first] = requests.keys();
     const sizeMax = ORIGINS_PER_READ[first?.target === undefined ? 'imported' : 'reports'];
     for (const [origin, startMs] of requests) {
       const isSuspect = this.#suspects.has(origin);
-      const isSameKind = (origin.target === undefined) === (first?.target === undefined);
+      const isSameKind = kindOf(origin) === kindOf(first as HostOrigin);
       if (!isSameKind || (isSuspect && origin !== first)) continue;
       requests.delete(origin);
       batch.set(origin, startMs);
@@ -125,6 +125,15 @@ export class HeadLoader {
       if (isCorrupt) this.#suspects.add(origin);
     }
   }
+}
+
+/**
+ * A read ends at the latest time that any of its origins lacks. New imported origins therefore share it only
+ * with origins of the same time, because it would otherwise decode their first samples again.
+ */
+function kindOf({ target, completeFromMs: fromMs, oldestMs }: HostOrigin): 'reports' | 'imported' | number {
+  if (target !== undefined) return 'reports';
+  return fromMs === oldestMs ? fromMs : 'imported';
 }
 
 function lacksSamples({ completeFromMs: fromMs, head }: HostOrigin): boolean {

@@ -11,6 +11,8 @@ import { Operation, type OriginEvent } from './feed-protocol.ts';
 import type { FeedWriter } from './feed-writer.ts';
 
 const HOSTS_PER_STEP = 128;
+/** As in a scan: the first samples of a new host usually reach the log within this time. */
+const SENDER_DELAY_MS = 60_000;
 
 interface FedReports {
   readonly origin: number;
@@ -173,7 +175,10 @@ export class ReplicaFeed {
     const { hostId, firstSeenMs } = host;
     const origin = this.writer.nextNumber();
     // A store may have history from before the host's record, if an earlier log was lost.
-    const fromMs = Math.floor(Math.max(missedMs, firstSeenMs)) + 1;
+    // That history precedes a recent first sample, so the load need not read the sample back from the log.
+    const isRecent = fields.oldestMs >= firstSeenMs - SENDER_DELAY_MS;
+    const storedUntilMs = isRecent ? Math.min(fields.oldestMs - 1, firstSeenMs) : firstSeenMs;
+    const fromMs = Math.floor(Math.max(missedMs, storedUntilMs)) + 1;
     const retentionMs = this.replica.retentionMsOf(hostId);
     const retention = { firstSeenMs, retentionMs, past: this.retention.pastOf(hostId) };
     this.writer.event({
