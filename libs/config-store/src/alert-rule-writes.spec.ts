@@ -33,7 +33,7 @@ test.each([
   expect((await writer.put('alert-rules', 'load', extended)).changed).toBe(true);
 });
 
-test.each([
+test.each<object>([
   { file: 'a.yml' },
   { queryOffsetMs: 1 },
   { labels: { 'k8s.team': 'a' } },

@@ -28,7 +28,10 @@ async function expand(arg: string): Promise<string[]> {
       : (await glob('**/*.{yml,yaml,rules}', { cwd: arg, caseSensitiveMatch: false })).map((file) =>
           join(arg, file),
         );
-  if (files.length === 0) throw new Failure(`found no rule file in ${arg}; check the path, or add an empty file to prune all rules`);
+  if (files.length === 0)
+    throw new Failure(
+      `found no rule file in ${arg}; check the path, or add an empty file to prune all rules`,
+    );
   return files.sort();
 }
 

@@ -95,14 +95,18 @@ function copyWarnings(
   isImported: (file: string) => boolean,
 ): string[] {
   const idOf = ({ key, value }: Pick<PlannedRule, 'key' | 'value'>): string =>
-    JSON.stringify([value.group, value.record ?? value.name ?? key, value.expression, value.severity, formatLabels(value.labels ?? {})]);
+    JSON.stringify([
+      value.group,
+      value.record ?? value.name ?? key,
+      value.expression,
+      value.severity,
+      formatLabels(value.labels ?? {}),
+    ]);
   const owners = new Map(stored.documents.map((one) => [idOf(one), one.value.file]));
   const warnings = rules.flatMap((rule) => {
     const owner = rule.action === 'created' ? owners.get(idOf(rule)) : undefined;
     if (owner === undefined || isImported(owner)) return [];
-    return [
-      `${rule.source.file} repeats rules of ${owner}; if it is the same file, delete one copy`,
-    ];
+    return [`${rule.source.file} repeats rules of ${owner}; if it is the same file, delete one copy`];
   });
   return [...new Set(warnings)];
 }
@@ -115,7 +119,7 @@ export async function importRules(args: readonly string[], flags: ImportFlags, p
   const plan = await planChecked(stored, result, names);
   const pruned = prune ? plan.removed : [];
   const fileOf = new Map(stored.documents.map(({ key, value }) => [key, value.file]));
-const kept = prune ? [] : plan.removed;
+  const kept = prune ? [] : plan.removed;
   if (!dryRun)
     await stored.apply(changesOf(plan), pruned, 'rules import').catch(({ message, exitCode }: Failure) => {
       throw new Failure(`${message}; repeat the import`, exitCode);

@@ -10,9 +10,9 @@ type Traits = (rule: Rule) => readonly unknown[] | undefined;
 interface Pass {
   readonly traits: Traits;
   /** The stored rule must have no file, instead of the same file. */
-readonly adopts?: true;
-/** The stored rule may belong to any file that the import covers. */
-readonly moves?: true;
+  readonly adopts?: true;
+  /** The stored rule may belong to any file that the import covers. */
+  readonly moves?: true;
 }
 
 const textOf = (texts: Rule['labels']): string => JSON.stringify(texts, Object.keys(texts).sort());
@@ -37,7 +37,7 @@ const PASSES: readonly Pass[] = [
   { traits: (rule) => (rule.file === undefined ? undefined : [labelsOf(rule)]) },
   { traits: (rule) => [rule.group] },
   { moves: true, traits: (rule) => [rule.group, labelsOf(rule), rule.expression] },
-// A rule without a file may be the namesake of another team, so it must at least read the same series.
+  // A rule without a file may be the namesake of another team, so it must at least read the same series.
   { adopts: true, traits: whole },
   { adopts: true, traits: (rule) => [rule.group, labelsOf(rule), selectorTextsOf(rule)] },
   { adopts: true, traits: (rule) => [rule.group, selectorTextsOf(rule)] },
@@ -47,7 +47,7 @@ const PASSES: readonly Pass[] = [
 export function pairRules(
   sources: readonly FileRule[],
   stored: readonly StoredRule[],
-isImported: (file: string) => boolean,
+  isImported: (file: string) => boolean,
 ): { readonly pairs: ReadonlyMap<FileRule, StoredRule>; readonly unpaired: readonly Rule[] } {
   const { compare } = new Intl.Collator('en', { numeric: true });
   const byKey = stored.toSorted((a, b) => compare(a.key, b.key));
@@ -62,7 +62,7 @@ isImported: (file: string) => boolean,
     const idOf = (rule: Rule, file: string | undefined): string | undefined => {
       const own = traits(rule);
       const owner = moves && file !== undefined && isImported(file) ? true : file;
-return own && JSON.stringify([owner, rule.name, rule.isRecording, own]);
+      return own && JSON.stringify([owner, rule.name, rule.isRecording, own]);
     };
     const byId = groupBy(candidates, (rule) => idOf(rule, rule.file));
     for (const [source, rule] of open) {
