@@ -304,3 +304,14 @@ test.each([
   while (pacer.pause(0) === undefined) nowMs++;
   expect(nowMs - startMs).toBe(expectedMs);
 });
+
+test('a memory limit of 0 turns the head and its feed off', async () => {
+  const { bench, write } = open();
+  const thread = bench.headThread(0);
+  const add = vi.spyOn(ReplicaFeed.prototype, 'add');
+  onTestFinished(() => add.mockRestore());
+  thread.prepare();
+  await write(pods(2));
+  expect((await ask(thread, { expression: 'm', endMs: bench.now * 1_000 })).data.result).toHaveLength(2);
+  expect(add).not.toHaveBeenCalled();
+});

@@ -154,7 +154,9 @@ export class QueryThread {
       worker.postMessage({ type: 'feed', batch }, transferablesOf(batch));
     const onFailed = (cause: unknown): void => this.#replace(thread, cause);
     const feed =
-      headSources && new HeadFeed({ ...headSources, partitionCount, send, clock, logger, onFailed });
+      headSources === undefined || headBytes === 0
+        ? undefined
+        : new HeadFeed({ ...headSources, partitionCount, send, clock, logger, onFailed });
     const reads = new ReadRelay(reader, (message, transfer) => {
       // The head is never older than a reply, such as the revisions under which a result is cached.
       feed?.flush();
