@@ -17,8 +17,8 @@ import { RuleRunner } from './rule-runner.ts';
 import { RuleSchedule, type Step } from './rule-schedule.ts';
 import { RuleSeries, unrecordedGaps } from './rule-series.ts';
 
-/** Rule queries in flight, besides one slow query. Several share one wake-up of each thread. */
-const QUERIES_MAX = 6;
+/** Rule queries in flight, besides one slow query. */
+const QUERIES_MAX = 2;
 /** An expression whose last query took longer waits in a queue of its own, where it delays no fast rule. */
 const SLOW_QUERY_MS = 1_000;
 /** How often the alerts and series of removed rules are checked. */

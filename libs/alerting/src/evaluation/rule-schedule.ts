@@ -13,7 +13,7 @@ import { byOrder, groupIdOf, isOrderDependent, readsAlerts, type Rule } from '..
 export const FIRST_DELAY_MS_MAX = 15_000;
 
 /** Shifts are coarse, because rules that run together share CPU caches, wake-ups and log syncs. */
-const SHIFT_MS = 15_000;
+const SHIFT_MS = 3_000;
 const SHIFTS = 2 ** 20;
 /** An evaluation on a whole second would always precede the arrival of the reports of that second. */
 const PHASE_MS = 503;
