@@ -3,6 +3,7 @@ import { ALL_FAMILIES, parseVersion, type ConfigVersion } from '@ringwatch/confi
 import { Fault } from '@ringwatch/kernel';
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
+import { reason } from './document-parameters.ts';
 import { version } from './rest-schemas.ts';
 
 /** More than all families can hold together. */
@@ -12,10 +13,7 @@ const BULK_BYTES_MAX = 32 * 1024 * 1024;
 const BULK_LIMITS = { depthMax: 64, itemsMax: 1_000_000, containersMax: 200_000, lengthMax: 100_000 };
 
 const name = z.string().max(1_024);
-const reason = z
-  .string()
-  .optional()
-  .meta({ description: 'Recorded in the history; at most 1,000 characters' });
+
 const allowBroken = z
   .boolean()
   .optional()

@@ -15,7 +15,7 @@ export const writeConditions = z.object({ 'if-match': ifMatch, 'if-none-match': 
 export const etagHeader = z.object({ etag: version });
 
 const dryRun = z.boolean().optional().meta({ description: 'Validate the request without writing anything' });
-const reason = z
+export const reason = z
   .string()
   .optional()
   .meta({ description: 'Recorded in the history; at most 1,000 characters' });
