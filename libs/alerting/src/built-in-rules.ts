@@ -351,3 +351,7 @@ export const BUILT_IN_RULES: readonly Rule[] = [
   ...groupOf('ringwatch-storage', STORAGE),
   ...groupOf('ringwatch-configuration', CONFIGURATION),
 ];
+
+export function builtInRule(key: string): Rule | undefined {
+  return BUILT_IN_RULES.find((rule) => rule.key === key);
+}

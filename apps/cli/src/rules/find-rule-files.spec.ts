@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { findRuleFiles, OwnerNames } from './find-rule-files.ts';
+import { findRuleFiles, findVanished, OwnerNames } from './find-rule-files.ts';
 
 function folderWith(...files: string[]): string {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-rule-files-'));
@@ -40,4 +40,10 @@ test('an alias replaces the path of a file or a directory', async () => {
   expect(await new OwnerNames([file], 'shop').ofFile(file)).toBe('shop');
   expect(await new OwnerNames([folder], 'shop').ofFile(file)).toBe('shop/a.yml');
   expect(() => new OwnerNames([file, folder], 'shop')).toThrow('exactly one');
+});
+
+test('only an absolute path without a file has vanished', async () => {
+  const folder = folderWith('a.yml');
+  const names = [join(folder, 'a.yml'), join(folder, 'b.yml'), 'team/rules/b.yml'];
+  expect([...(await findVanished(names))]).toEqual([join(folder, 'b.yml')]);
 });

@@ -75,6 +75,19 @@ export class OwnerNames {
   }
 }
 
+/** Returns the owner names that are absolute paths without a file. An unreadable directory proves nothing. */
+export async function findVanished(names: readonly string[]): Promise<Set<string>> {
+  const vanished = new Set<string>();
+  for (const path of new Set(names.filter((name) => isAbsolute(name)))) {
+    try {
+      await stat(path);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') vanished.add(path);
+    }
+  }
+  return vanished;
+}
+
 async function nameInRepository(cwd: string): Promise<string | undefined> {
   const git = async (...args: string[]): Promise<string> =>
     (await promisify(execFile)('git', args, { cwd, timeout: GIT_TIMEOUT_MS })).stdout.trim();

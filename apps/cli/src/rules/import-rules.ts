@@ -1,14 +1,14 @@
 /** `ringwatch rules check` and `ringwatch rules import`. */
+import { builtInRule, planImport, type ImportPlan, type PlannedRule } from '@ringwatch/alerting/internal';
 import { formatLabels } from '@ringwatch/promql';
 import { Failure } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
 import { plural } from '../plural.ts';
 import type { ConfigSyncFlags } from '../config/find-config-sync.ts';
 import { asLines } from '../terminal.ts';
-import { findRuleFiles, OwnerNames } from './find-rule-files.ts';
-import { planImport, type ImportPlan, type PlannedRule } from './import-plan.ts';
+import { findRuleFiles, findVanished, OwnerNames } from './find-rule-files.ts';
 import { readRuleFiles, titleOf, type RuleFiles } from './rule-file.ts';
-import { builtInRule, StoredRules } from './stored-rules.ts';
+import { StoredRules } from './stored-rules.ts';
 
 type Print = CommandContext['print'];
 
@@ -68,7 +68,11 @@ async function planChecked(
     ...rule,
     document: { ...rule.document, file: owners.get(rule.file) },
   }));
-  let plan = planImport(owned, stored.documents, isImported);
+  const others = stored.documents
+    .flatMap(({ value }) => value.file ?? [])
+    .filter((file) => !isImported(file));
+  const vanished = await findVanished(others);
+  let plan = planImport(owned, stored.documents, { isImported, isVanished: (file) => vanished.has(file) });
   let errors = await stored.validate(changesOf(plan));
   const isOld = errors.some(({ reason }) => reason === 'old_cluster_version');
   if (isOld) {
@@ -88,7 +92,7 @@ function changesOf({ rules }: ImportPlan): PlannedRule[] {
   return rules.filter(({ action }) => action !== 'unchanged');
 }
 
-/** A file that has moved gets a new name, so its rules would exist twice. */
+/** A copy of a file gets a new name, so its rules would exist twice. */
 function copyWarnings(
   { rules }: ImportPlan,
   stored: StoredRules,
@@ -139,7 +143,9 @@ export async function importRules(args: readonly string[], flags: ImportFlags, p
     }),
     ...pruned.map((key) => `deleted ${key} of ${fileOf.get(key)}`),
     ...kept.map((key) => `kept ${key}, which ${fileOf.get(key)} no longer has; --prune deletes it`),
-    ...plan.unowned.map((key) => `kept ${key}, which is in an imported group but belongs to no file`),
+    ...plan.unowned.map(
+      (key) => `kept ${key}, which is in an imported group but belongs to ${fileOf.get(key) ?? 'no file'}`,
+    ),
     ...plan.warnings.map((warning) => `warning: ${warning}`),
     `${counts.join(', ')}${dryRun ? '; dry run: nothing was written' : ''}`,
   ];

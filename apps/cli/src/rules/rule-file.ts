@@ -1,6 +1,7 @@
 /** Reads Prometheus rule files, and checks each rule as config-sync would. */
 import { readFile, stat } from 'node:fs/promises';
 import { documentOf, problemsOf, readsAlerts, type RuleDocument } from '@ringwatch/alerting';
+import type { FileRule } from '@ringwatch/alerting/internal';
 import { DOCUMENT_BYTES_MAX, familySchema } from '@ringwatch/config-store';
 import { toFault } from '@ringwatch/kernel';
 import { decodeText } from '@ringwatch/kernel/internal/text';
@@ -10,13 +11,6 @@ import { YamlTree, type Entry, type Fields } from './yaml-tree.ts';
 interface Place {
   readonly file: string;
   readonly line: number;
-}
-
-export interface FileRule extends Place {
-  readonly name: string;
-  readonly group: string;
-  /** Without the field `name`, which depends on the key. */
-  readonly document: RuleDocument;
 }
 
 export interface RuleFiles {

@@ -1,4 +1,5 @@
 /** `ringwatch rules`: manages alerting and recording rules. */
+import { builtInRule } from '@ringwatch/alerting/internal';
 import { Option, type Command } from 'commander';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
@@ -7,7 +8,7 @@ import type { ConfigSyncFlags } from '../config/find-config-sync.ts';
 import { asLines, tableCell } from '../terminal.ts';
 import { checkRules, importRules } from './import-rules.ts';
 import { previewRules, type PreviewFlags } from './preview-rules.ts';
-import { builtInRule, StoredRules } from './stored-rules.ts';
+import { StoredRules } from './stored-rules.ts';
 
 type Print = CommandContext['print'];
 

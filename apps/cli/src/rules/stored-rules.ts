@@ -1,15 +1,10 @@
 /** Reads and writes the family `alert-rules` through config-sync. */
 import { isDeepStrictEqual } from 'node:util';
 import { BUILT_IN_RULES, documentOf, ruleOf, type Rule, type RuleDocument } from '@ringwatch/alerting';
+import { builtInRule, type StoredRule } from '@ringwatch/alerting/internal';
 import { Failure, type BrokerApi } from '../broker-api.ts';
 import { ConfigApi, type Change, type Document, type Plan } from '../config/config-api.ts';
 import { CONFIG_SYNC_REMEDY, configSyncOf, type ConfigSyncFlags } from '../config/find-config-sync.ts';
-
-export interface StoredRule {
-  readonly key: string;
-  readonly value: RuleDocument;
-  readonly version: string;
-}
 
 type RuleWrite = Omit<StoredRule, 'version'>;
 
@@ -19,10 +14,6 @@ export interface ListedRule extends Omit<Rule, 'isBuiltIn'> {
 }
 
 const FAMILY = 'config/alert-rules';
-
-export function builtInRule(key: string): Rule | undefined {
-  return BUILT_IN_RULES.find((rule) => rule.key === key);
-}
 
 /** True if the document differs from the built-in rule of its key at most in being disabled. */
 function isCopyOfBuiltIn({ key, value: stored }: StoredRule): boolean {

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { planImport, type ImportPlan } from './import-plan.ts';
-import type { FileRule } from './rule-file.ts';
-import type { StoredRule } from './stored-rules.ts';
+import type { FileRule, StoredRule } from './pair-rules.ts';
 
 function rule(name: string, expression: string, group = 'node'): FileRule {
   return { file: 'a.yml', line: 1, name, group, document: { expression, severity: 'info', group } };
@@ -67,11 +66,9 @@ test.each([
   ['another file', inFile('shop.yml', shop)],
   ['no file', shop],
 ])('a namesake with %s and other series is neither changed nor removed', (_name, existing) => {
-  const plan = planImport(
-    [inFile('mail.yml', mail)],
-    storedBy(planImport([existing], [])),
-    (file) => file === 'mail.yml',
-  );
+  const plan = planImport([inFile('mail.yml', mail)], storedBy(planImport([existing], [])), {
+    isImported: (file) => file === 'mail.yml',
+  });
   expect([actionsOf(plan), plan.removed]).toEqual([['created Down.2'], []]);
 });
 
@@ -84,7 +81,9 @@ test('namesakes are paired by their labels, so an edited rule does not become di
   const warning = inFile('a.yml', low, { severity: 'warning', disabled: true });
   const critical = inFile('a.yml', high, { severity: 'critical' });
   const edited = inFile('a.yml', critical, { expression: 'load1 > 9' });
-  const plan = planImport([edited], storedBy(planImport([warning, critical], [])), () => true);
+  const plan = planImport([edited], storedBy(planImport([warning, critical], [])), {
+    isImported: () => true,
+  });
   expect([actionsOf(plan), plan.rules[0]?.value.disabled, plan.removed]).toEqual([
     ['updated Load.2'],
     undefined,
@@ -95,12 +94,28 @@ test('namesakes are paired by their labels, so an edited rule does not become di
 test('a rule follows its renamed group, and the rules of a removed group are named', () => {
   const before = [low, rule('Other', 'x', 'gone')].map((source) => inFile('a.yml', source));
   const moved = inFile('a.yml', rule('Load', 'load5 > 1', 'renamed'));
-  const plan = planImport([moved], storedBy(planImport(before, [])), () => true);
+  const plan = planImport([moved], storedBy(planImport(before, [])), { isImported: () => true });
   expect([actionsOf(plan), plan.removed]).toEqual([['updated Load'], ['Other']]);
 });
 
 test('a rule that moves between the files of one import keeps its key, and stays disabled', () => {
   const before = storedBy(planImport([inFile('rules/a.yml', low, { disabled: true })], []));
-  const plan = planImport([inFile('rules/b.yml', low)], before, (file) => file.startsWith('rules/'));
+  const plan = planImport([inFile('rules/b.yml', low)], before, {
+    isImported: (file) => file.startsWith('rules/'),
+  });
   expect(plan).toMatchObject({ rules: [{ key: 'Load', value: { disabled: true } }], removed: [] });
+});
+
+test('a temporary copy replaces the rules of the previous copy, except a namesake with other series', () => {
+  const before = storedBy(
+    planImport(
+      [low, high, shop].map((source) => inFile('/tmp/a1.yml', source)),
+      [],
+    ),
+  );
+  const sources = [high, rule('Load', 'load1 > 5'), mail].map((source) => inFile('/tmp/b2.yml', source));
+  const plan = planImport(sources, before, { isVanished: (file) => file === '/tmp/a1.yml' });
+  expect(actionsOf(plan)).toEqual(['updated Load.2', 'updated Load', 'created Down.2']);
+  expect(plan).toMatchObject({ removed: [], unowned: ['Down'] });
+  expect(planImport(sources, before).rules.every(({ action }) => action === 'created')).toBe(true);
 });

@@ -1,9 +1,8 @@
 /** Assigns document keys to the rules of files, so that a repeated import changes nothing. */
 import { isDeepStrictEqual } from 'node:util';
-import { BUILT_IN_RULES, type RuleDocument } from '@ringwatch/alerting';
-import { pairRules } from './pair-rules.ts';
-import type { FileRule } from './rule-file.ts';
-import type { StoredRule } from './stored-rules.ts';
+import { builtInRule } from '../built-in-rules.ts';
+import type { RuleDocument } from '../rule-document.ts';
+import { pairRules, type FileRule, type ImportScope, type StoredRule } from './pair-rules.ts';
 
 export interface PlannedRule {
   readonly source: FileRule;
@@ -16,14 +15,14 @@ export interface ImportPlan {
   readonly rules: readonly PlannedRule[];
   /** The keys of the stored rules that their imported file no longer has. */
   readonly removed: readonly string[];
-  /** The keys of the other rules in the imported groups that belong to no file. */
+  /** The keys of the other rules in the imported groups that belong to no file, or to a vanished file. */
   readonly unowned: readonly string[];
 }
 
 /** Leaves room for a suffix within the 128 characters of a key. */
 const STEM_CHARS_MAX = 120;
 
-const isBuiltInKey = (key: string): boolean => BUILT_IN_RULES.some((rule) => rule.key === key);
+const isBuiltInKey = (key: string): boolean => builtInRule(key) !== undefined;
 
 function valueAt(key: string, { name, group, document }: FileRule, stored?: StoredRule): RuleDocument {
   return {
@@ -48,16 +47,13 @@ function freeKey({ name, document }: FileRule, taken: ReadonlySet<string>): stri
   return key;
 }
 
-/**
- * @param sources each has the field `file`, unless the cluster is too old for it.
- * @param isImported whether the import covers a file, even if the file no longer has any rule.
- */
+/** @param sources each has the field `file`, unless the cluster is too old for it. */
 export function planImport(
   sources: readonly FileRule[],
   stored: readonly StoredRule[],
-  isImported: (file: string) => boolean = () => false,
+  scope: ImportScope = {},
 ): ImportPlan {
-  const { pairs, unpaired } = pairRules(sources, stored, isImported);
+  const { pairs, unpaired } = pairRules(sources, stored, scope);
   const taken = new Set(stored.map(({ key }) => key));
   const rules = sources.map((source): PlannedRule => {
     const match = pairs.get(source);
@@ -68,7 +64,9 @@ export function planImport(
     return { source, key, value, action: isDeepStrictEqual(value, match.value) ? 'unchanged' : 'updated' };
   });
   const groups = new Set(sources.map(({ group }) => group));
-  const removed = unpaired.filter(({ file }) => file !== undefined && isImported(file));
-  const unowned = unpaired.filter(({ file, group }) => file === undefined && groups.has(group));
+  const removed = unpaired.filter(({ file }) => file !== undefined && scope.isImported?.(file) === true);
+  const isOrphan = (file: string | undefined): boolean =>
+    file === undefined || scope.isVanished?.(file) === true;
+  const unowned = unpaired.filter(({ file, group }) => groups.has(group) && isOrphan(file));
   return { rules, removed: removed.map(({ key }) => key), unowned: unowned.map(({ key }) => key) };
 }
