@@ -39,6 +39,8 @@ export interface Merge {
 /** The documents of all families. */
 export class DocumentTable {
   readonly #families = new Map<Family, Map<string, Known>>(ALL_FAMILIES.map((family) => [family, new Map()]));
+  /** Brokers poll {@link documents}, and it may have thousands of rules. */
+  #documents: readonly ConfigDocument[] | undefined;
 
   get(family: Family, key: string): Known | undefined {
     return this.#of(family).get(key);
@@ -51,7 +53,8 @@ export class DocumentTable {
 
   /** Every document, deleted ones included. */
   get documents(): readonly ConfigDocument[] {
-    return ALL_FAMILIES.flatMap((family) => this.list(family)).map(({ document }) => document);
+    this.#documents ??= ALL_FAMILIES.flatMap((family) => this.list(family)).map(({ document }) => document);
+    return this.#documents;
   }
 
   get isEmpty(): boolean {
@@ -86,6 +89,7 @@ export class DocumentTable {
       const isAuthoritative =
         source === 'authority' || (known?.isAuthoritative === true && isSame(document, known));
       table.set(document.key, { document, source, isAuthoritative });
+      this.#documents = undefined;
       if (known?.document.text !== document.text) changed.push(document);
     }
     return changed;
@@ -95,7 +99,9 @@ export class DocumentTable {
   dropExpired(family: Family, present: Pick<ReadonlySet<string>, 'has'>, nowMs: number): void {
     const table = this.#of(family);
     for (const [key, { document }] of table) {
-      if (isExpired(document, nowMs) && !present.has(key)) table.delete(key);
+      if (!isExpired(document, nowMs) || present.has(key)) continue;
+      table.delete(key);
+      this.#documents = undefined;
     }
   }
 
