@@ -8,5 +8,6 @@ import { SHORT } from './plan.ts';
 import { runTrial } from './run-trial.ts';
 
 test(`the installed package passes the short reference trial, with ${rulesNote}`, async ({ signal }) => {
-  expect(await runTrial(SHORT, signal)).toEqual([]);
+  const problems = await runTrial(SHORT, signal);
+  expect(problems, problems.join('; ')).toEqual([]);
 });

@@ -1,5 +1,5 @@
 /** Evaluates the rules and sends their alerts while this broker leads the control group in one Raft term. */
-import { Fault, Semaphore, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { Notifier } from '../notifier.ts';
 import type { Rule } from '../rule.ts';
 import { AlertSender } from './alert-sender.ts';
@@ -13,14 +13,11 @@ import type {
   RunRuleQuery,
   WriteSamples,
 } from './ports.ts';
+import { QuerySlots } from './query-slots.ts';
 import { RuleRunner } from './rule-runner.ts';
 import { RuleSchedule, type Step } from './rule-schedule.ts';
 import { RuleSeries, unrecordedGaps } from './rule-series.ts';
 
-/** Rule queries in flight, besides one slow query. */
-const QUERIES_MAX = 2;
-/** An expression whose last query took longer waits in a queue of its own, where it delays no fast rule. */
-const SLOW_QUERY_MS = 1_000;
 /** How often the alerts and series of removed rules are checked. */
 const RETIRE_EVERY_MS = 1_000;
 
@@ -69,10 +66,9 @@ export class LeaderTerm {
   readonly #runner: RuleRunner;
   readonly #sender: AlertSender;
   readonly #series: RuleSeries;
-  readonly #queues = { fast: new Semaphore(QUERIES_MAX), slow: new Semaphore(1) };
+  readonly #slots = new QuerySlots();
   /** The tasks that are queued or being evaluated. */
   readonly #running = new Set<string>();
-  readonly #slow = new Set<string>();
   /** The keys of the rules whose alerts are being committed. */
   readonly #writing = new Set<string>();
   readonly #end = new AbortController();
@@ -126,7 +122,7 @@ export class LeaderTerm {
     for (const [key, { expression }] of this.evaluations) {
       if (this.#schedule.ruleOf(key)?.expression === expression) continue;
       this.evaluations.delete(key);
-      this.#slow.delete(expression);
+      this.#slots.removeExpression(expression);
     }
   }
 
@@ -148,25 +144,19 @@ export class LeaderTerm {
   async #run(task: string): Promise<void> {
     this.#running.add(task);
     // The evaluation time is chosen after the wait for a slot, so that a queued task reads current data.
-    const { timeMs, steps, first } = await this.#queueOf(this.#schedule.firstExpressionOf(task)).run(
-      async () => {
-        const due = this.#schedule.take(task, this.options.clock.nowMs());
-        this.counts.missed += due.missed;
-        return { ...due, first: due.steps[0] && (await this.#query(due.steps[0], due.timeMs)) };
-      },
-    );
+    const { timeMs, steps, first } = await this.#slots.run(this.#schedule.mostFrequentOf(task), async () => {
+      const due = this.#schedule.take(task, this.options.clock.nowMs());
+      this.counts.missed += due.missed;
+      return { ...due, first: due.steps[0] && (await this.#query(due.steps[0], due.timeMs)) };
+    });
     const unrecorded = new Set<string>();
     for (const rules of steps) {
       const outcome =
         (rules === steps[0] ? first : undefined) ??
-        (await this.#queueOf(rules[0].expression).run(() => this.#query(rules, timeMs)));
+        (await this.#slots.run(rules[0], () => this.#query(rules, timeMs)));
       await this.#evaluate(rules, outcome, unrecorded);
     }
     this.#running.delete(task);
-  }
-
-  #queueOf(expression: string): Semaphore {
-    return this.#slow.has(expression) ? this.#queues.slow : this.#queues.fast;
   }
 
   /** Never rejects. */
@@ -179,8 +169,7 @@ export class LeaderTerm {
     const startMs = clock.monotonicMs();
     if (this.isOver) return { ...request, startMs, result: new Fault('unavailable', 'the term has ended') };
     const result = await query(request, this.#end.signal).catch(toFault);
-    if (clock.monotonicMs() - startMs > SLOW_QUERY_MS) this.#slow.add(expression);
-    else this.#slow.delete(expression);
+    this.#slots.recordDuration(expression, clock.monotonicMs() - startMs);
     return { ...request, startMs, result };
   }
 

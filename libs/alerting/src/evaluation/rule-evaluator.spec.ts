@@ -45,6 +45,22 @@ test('slow rules miss evaluations without delaying a fast rule', async () => {
   expect(bench.evaluator.counts.missed).toBeGreaterThan(20);
 });
 
+test('a backlog of infrequent rules makes a frequent group miss no evaluation', async () => {
+  const backlog = Array.from({ length: 200 }, (_, i) =>
+    testRule(`Rare${i}`, { expression: `rare${i}`, intervalMs: 60_000 }),
+  );
+  const group = [
+    testRule('recorded', { expression: 'first', isRecording: true, group: 'frequent', order: 0 }),
+    testRule('Hot', { expression: 'second', group: 'frequent', order: 1 }),
+  ];
+  const bench = new Bench([...backlog, ...group]);
+  bench.hosts = [];
+  bench.durationMsOf = () => 900;
+  await bench.after(120_000);
+  expect(bench.queries.filter(({ expression }) => expression === 'second').length).toBeGreaterThan(22);
+  expect(bench.evaluator.counts.missed).toBe(0);
+});
+
 test('evaluation continues after the wall clock goes back', async () => {
   const bench = new Bench([testRule('Hot')]);
   await bench.after();

@@ -13,7 +13,7 @@ import { byOrder, groupIdOf, isOrderDependent, readsAlerts, type Rule } from '..
 export const FIRST_DELAY_MS_MAX = 15_000;
 
 /** Shifts are coarse, because rules that run together share CPU caches, wake-ups and log syncs. */
-const SHIFT_MS = 3_000;
+const SHIFT_MS = 15_000;
 const SHIFTS = 2 ** 20;
 /** An evaluation on a whole second would always precede the arrival of the reports of that second. */
 const PHASE_MS = 503;
@@ -50,8 +50,10 @@ export class RuleSchedule {
     return this.#byKey.get(key)?.rule;
   }
 
-  firstExpressionOf(task: string): string {
-    return this.#byTask.get(task)?.[0]?.rule.expression ?? '';
+  /** The first rule with the shortest interval. The task must exist. */
+  mostFrequentOf(task: string): Rule {
+    const rules = (this.#byTask.get(task) as Scheduled[]).map(({ rule }) => rule);
+    return rules.reduce((first, rule) => (rule.intervalMs < first.intervalMs ? rule : first));
   }
 
   /** Replaces the rules. Broken rules are known, but never due. */
@@ -100,7 +102,8 @@ export class RuleSchedule {
     for (const scheduled of due) {
       const { intervalMs } = scheduled.rule;
       const latestMs = latestTimeMs(intervalMs, scheduled.shiftMs, nowMs);
-      missed += Math.max(0, Math.ceil((latestMs - scheduled.dueMs) / intervalMs));
+      // The early first evaluation is additional, so it may coincide with the first regular evaluation.
+      missed += Math.max(0, Math.floor((latestMs - scheduled.dueMs) / intervalMs));
       timeMs = Math.max(timeMs, latestMs, scheduled.dueMs);
       scheduled.dueMs = latestMs + intervalMs;
     }
