@@ -77,9 +77,16 @@ export class SeriesTable {
   /** Calls `SampleGroup.readCodes` for a group of a retained entry. @returns the numbers of its keys. */
   readCodes(group: SampleGroup, into: Int32Array, start: number): readonly number[] {
     const { keyList } = group;
-    const numbers = keyList && readKeys(keyList).map((key) => this.#numbers.get(key) as number);
-    group.readCodes(numbers ?? NO_NUMBERS, into, start);
-    return numbers ?? NO_NUMBERS;
+    const numbers = keyList ? this.#numbersOf(readKeys(keyList)) : NO_NUMBERS;
+    group.readCodes(numbers, into, start);
+    return numbers;
+  }
+
+  /** Keys that were added together usually have consecutive numbers, and then need no hashing. */
+  #numbersOf(keys: readonly string[]): number[] {
+    const numbers: number[] = [];
+    for (const key of keys) numbers.push(this.numberOf(key, (numbers.at(-1) ?? -1) + 1) as number);
+    return numbers;
   }
 
   /**
