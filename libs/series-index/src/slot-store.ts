@@ -1,33 +1,24 @@
 /** The newest samples of series that are written one by one, uncompressed, in a slot per series. Hot path. */
 import { CHUNK_SAMPLES } from './chunk-store.ts';
 import type { SampleList } from './sample-buffer.ts';
+import { PAGE_BITS, PAGE_BYTES, PAGE_SLOTS, SlotPage } from './slot-page.ts';
 import { withCapacity } from './with-capacity.ts';
 
 const SERIES_BYTES = 13;
-const PAGE_BITS = 6;
-const PAGE_SLOTS = 1 << PAGE_BITS;
-const PAGE_CELLS = PAGE_SLOTS * CHUNK_SAMPLES;
-const PAGE_BYTES = PAGE_CELLS * (Int32Array.BYTES_PER_ELEMENT + Float64Array.BYTES_PER_ELEMENT);
 /** The time that one slot can span: 12 days. */
 const SLOT_MS_MAX = 2 ** 30 - 1;
 
-/** Row i has the i-th sample of each slot, so that a scrape writes consecutive memory. */
-interface Page {
-  /** Twice the distance of each stamp from the first time of its slot. */
-  readonly offsets: Int32Array;
-  readonly values: Float64Array;
-}
-
 export class SlotStore {
-  readonly #pages: Page[] = [];
+  readonly #pages: SlotPage[] = [];
   readonly #free: number[] = [];
+  #pageBytes = 0;
   /** By series id. A series has a slot exactly while its count is positive. */
   #counts = new Uint8Array(0);
   #slots = new Int32Array(0);
   #firstsMs = new Float64Array(0);
 
   get bytes(): number {
-    return this.#pages.length * PAGE_BYTES + this.#counts.length * SERIES_BYTES;
+    return this.#pageBytes + this.#counts.length * SERIES_BYTES;
   }
 
   reserve(id: number): void {
@@ -53,10 +44,9 @@ export class SlotStore {
     const count = this.countOf(id);
     if (count === 0) this.#acquire(id, Math.floor(stamp));
     const slot = this.#slots[id] as number;
-    const page = this.#pages[slot >> PAGE_BITS] as Page;
-    const cell = cellOf(slot, count);
-    page.offsets[cell] = 2 * (stamp - (this.#firstsMs[id] as number));
-    page.values[cell] = value;
+    const page = this.#pageOf(slot);
+    const offset = 2 * (stamp - (this.#firstsMs[id] as number));
+    this.#pageBytes += page.set(slot, count, offset, value);
     this.#counts[id] = count + 1;
   }
 
@@ -66,16 +56,15 @@ export class SlotStore {
     if (count === 0) return;
     const slot = this.#slots[id] as number;
     const firstMs = this.#firstsMs[id] as number;
-    const { offsets, values } = this.#pages[slot >> PAGE_BITS] as Page;
+    const page = this.#pageOf(slot);
     let row = firstMs > neededMs ? 0 : count - 1;
-    while (row > 0 && firstMs + (offsets[cellOf(slot, row)] as number) / 2 > neededMs) row--;
+    while (row > 0 && firstMs + page.offsetAt(slot, row) / 2 > neededMs) row--;
     list.reserve(count - row);
     const { stamps, values: listed } = list;
     let { length } = list;
     for (; row < count; row++, length++) {
-      const cell = cellOf(slot, row);
-      stamps[length] = firstMs + (offsets[cell] as number) / 2;
-      listed[length] = values[cell] as number;
+      stamps[length] = firstMs + page.offsetAt(slot, row) / 2;
+      listed[length] = page.valueAt(slot, row);
     }
     list.length = length;
   }
@@ -83,21 +72,24 @@ export class SlotStore {
   /** The next series that needs a slot gets this one. */
   release(id: number): void {
     if (this.#counts[id] === 0) return;
-    this.#free.push(this.#slots[id] as number);
+    const slot = this.#slots[id] as number;
+    this.#pageOf(slot).release(this.countOf(id));
+    this.#free.push(slot);
     this.#counts[id] = 0;
+  }
+
+  #pageOf(slot: number): SlotPage {
+    return this.#pages[slot >> PAGE_BITS] as SlotPage;
   }
 
   #acquire(id: number, firstMs: number): void {
     if (this.#free.length === 0) {
       const first = this.#pages.length * PAGE_SLOTS;
-      this.#pages.push({ offsets: new Int32Array(PAGE_CELLS), values: new Float64Array(PAGE_CELLS) });
+      this.#pages.push(new SlotPage());
+      this.#pageBytes += PAGE_BYTES;
       for (let slot = first + PAGE_SLOTS - 1; slot >= first; slot--) this.#free.push(slot);
     }
     this.#slots[id] = this.#free.pop() as number;
     this.#firstsMs[id] = firstMs;
   }
-}
-
-function cellOf(slot: number, row: number): number {
-  return (row << PAGE_BITS) | (slot & (PAGE_SLOTS - 1));
 }

@@ -1,0 +1,67 @@
+/**
+ * The memory of neighbouring slots. Row i has the i-th sample of each slot, so that a scrape writes
+ * consecutive memory. An offset is twice the distance of a stamp from the first time of its slot.
+ *
+ * The series of one target have equal offsets, so a page stores one offset per row until two slots disagree.
+ */
+import { CHUNK_SAMPLES } from './chunk-store.ts';
+
+export const PAGE_BITS = 6;
+export const PAGE_SLOTS = 1 << PAGE_BITS;
+const PAGE_CELLS = PAGE_SLOTS * CHUNK_SAMPLES;
+/** The size of a new page. */
+export const PAGE_BYTES = PAGE_CELLS * 8 + CHUNK_SAMPLES * 5;
+
+export class SlotPage {
+  readonly #values = new Float64Array(PAGE_CELLS);
+  readonly #rowOffsets = new Int32Array(CHUNK_SAMPLES);
+  /** The number of slots that have a sample in each row. */
+  readonly #rowUsers = new Uint8Array(CHUNK_SAMPLES);
+  /** Once it exists, it replaces the two arrays of rows. */
+  #cellOffsets: Int32Array | undefined;
+
+  /** @returns the bytes by which the page has grown. */
+  set(slot: number, row: number, offset: number, value: number): number {
+    const cell = cellOf(slot, row);
+    this.#values[cell] = value;
+    if (this.#cellOffsets !== undefined) {
+      this.#cellOffsets[cell] = offset;
+      return 0;
+    }
+    const users = this.#rowUsers[row] as number;
+    if (users === 0 || this.#rowOffsets[row] === offset) {
+      this.#rowOffsets[row] = offset;
+      this.#rowUsers[row] = users + 1;
+      return 0;
+    }
+    this.#cellOffsets = this.#expandOffsets();
+    this.#cellOffsets[cell] = offset;
+    return this.#cellOffsets.byteLength;
+  }
+
+  offsetAt(slot: number, row: number): number {
+    if (this.#cellOffsets === undefined) return this.#rowOffsets[row] as number;
+    return this.#cellOffsets[cellOf(slot, row)] as number;
+  }
+
+  valueAt(slot: number, row: number): number {
+    return this.#values[cellOf(slot, row)] as number;
+  }
+
+  /** Records that a slot with `count` samples is empty again. */
+  release(count: number): void {
+    if (this.#cellOffsets !== undefined) return;
+    for (let row = 0; row < count; row++) this.#rowUsers[row] = (this.#rowUsers[row] as number) - 1;
+  }
+
+  #expandOffsets(): Int32Array {
+    const offsets = new Int32Array(PAGE_CELLS);
+    for (const [row, offset] of this.#rowOffsets.entries())
+      offsets.fill(offset, row * PAGE_SLOTS, (row + 1) * PAGE_SLOTS);
+    return offsets;
+  }
+}
+
+function cellOf(slot: number, row: number): number {
+  return (row << PAGE_BITS) | (slot & (PAGE_SLOTS - 1));
+}
