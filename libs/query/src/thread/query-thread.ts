@@ -34,6 +34,8 @@ const NO_HEAD: HeadUsage = { bytes: 0, series: 0, seconds: 0, evictedPartitions:
 const MIB = 1024 * 1024;
 /** The heap for code and small queries, besides the limit of each large query. */
 const HEAP_BASE_MIB = 512;
+/** The default of Node 20. Node 24 would let the young generation grow to 192 MiB. */
+const YOUNG_HEAP_MIB = 48;
 
 export interface QueryWorker extends ThreadPort<FromQueryThread, ToQueryThread> {
   once(event: 'error' | 'exit', listener: (cause: unknown) => void): unknown;
@@ -58,7 +60,8 @@ export function workerAt(url: URL): QueryThreadOptions['spawn'] {
     const { limits, resultCacheBytes = 0, headBytes = 0 } = workerData;
     const heapBytes = limits.concurrencyMax * limits.memoryBytesMax + resultCacheBytes + headBytes;
     const maxOldGenerationSizeMb = HEAP_BASE_MIB + Math.ceil(heapBytes / MIB);
-    return new Worker(url, { workerData, resourceLimits: { maxOldGenerationSizeMb } });
+    const resourceLimits = { maxOldGenerationSizeMb, maxYoungGenerationSizeMb: YOUNG_HEAP_MIB };
+    return new Worker(url, { workerData, resourceLimits });
   };
 }
 
