@@ -165,7 +165,8 @@ export class LeaderTerm {
     const { expression, queryOffsetMs } = rules[0];
     const samplesMax = 1 + rules.reduce((most, { limit }) => Math.max(most, limit), 0);
     const templates = rules.filter(({ isRecording }) => !isRecording).map(templatesOf);
-    const request = { expression, timeMs, queryOffsetMs, samplesMax, templates };
+    const sharesBarrier = !this.#schedule.isOrdered(rules[0]);
+    const request = { expression, timeMs, sharesBarrier, queryOffsetMs, samplesMax, templates };
     const startMs = clock.monotonicMs();
     if (this.isOver) return { ...request, startMs, result: new Fault('unavailable', 'the term has ended') };
     const result = await query(request, this.#end.signal).catch(toFault);

@@ -30,6 +30,8 @@ export interface RuleSource {
 export interface RuleQuery {
   readonly expression: string;
   readonly timeMs: number;
+  /** True if the query needs only the writes that were acknowledged before `timeMs`, which has passed. */
+  readonly sharesBarrier?: boolean;
   /** The result may be truncated to this many samples. */
   readonly samplesMax: number;
   /** The templates of the alerting rules that share the query. */

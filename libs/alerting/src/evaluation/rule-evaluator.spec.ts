@@ -221,3 +221,14 @@ test('after downtime, a pending alert fires only if the delayed samples confirm 
   expect(await bench.after(TAKEOVER_HOLD_MS)).toEqual(['lasting firing']);
   expect(bench.sent).toHaveLength(1);
 });
+
+test('only the rules outside ordered groups share a read barrier', async () => {
+  const bench = new Bench([
+    testRule('recorded', { expression: 'first', isRecording: true, group: 'ordered' }),
+    testRule('Dependent', { expression: 'recorded', group: 'ordered' }),
+    testRule('Hot'),
+  ]);
+  await bench.after();
+  const shares = Object.fromEntries(bench.queries.map((query) => [query.expression, query.sharesBarrier]));
+  expect(shares).toEqual({ first: false, recorded: false, hot: true });
+});

@@ -40,6 +40,12 @@ export class RuleSchedule {
   #byTask = new Map<string, Scheduled[]>();
 
   #groupsReadingAlerts = new Set<string>();
+  #orderedGroups = new Set<string>();
+
+  /** Whether the rule may read the results of the earlier rules of its group. */
+  isOrdered(rule: Rule): boolean {
+    return this.#orderedGroups.has(groupIdOf(rule));
+  }
 
   /** Whether later rules of the group must wait until the rule's `ALERTS` are stored. */
   isAwaited(rule: Rule): boolean {
@@ -62,10 +68,10 @@ export class RuleSchedule {
     this.#byKey = new Map();
     this.#byTask = new Map();
     this.#groupsReadingAlerts = new Set(rules.filter(readsAlerts).map(groupIdOf));
-    const orderedGroups = new Set(rules.filter(isOrderDependent).map(groupIdOf));
+    this.#orderedGroups = new Set(rules.filter(isOrderDependent).map(groupIdOf));
     for (const rule of rules.toSorted(byOrder)) {
       const { key, group, expression, intervalMs, queryOffsetMs = 0 } = rule;
-      const isOrdered = orderedGroups.has(groupIdOf(rule));
+      const isOrdered = this.isOrdered(rule);
       const name = isOrdered ? group : expression;
       const task = isOrdered ? `group ${groupIdOf(rule)}` : `expression ${queryOffsetMs} ${expression}`;
       const known = before.get(key);

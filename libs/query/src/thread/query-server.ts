@@ -83,15 +83,25 @@ export class QueryServer {
     this.port.postMessage({ type: 'head-usage', usage: head.usage });
   }
 
-  /** A load yields to small queries, precedes large queries, and needs no slot. */
+  /**
+   * A load needs no slot. It starts ahead of all queries, whose scans it makes unnecessary. As its work grows,
+   * it yields to small queries, but still precedes large queries.
+   */
   #loadContext(pacer: Pacer): QueryContext {
     const { partitionCount, limits } = this.settings;
+    const ticket = {
+      work: -1,
+      checkpoint(work: number): Promise<void> | undefined {
+        ticket.work = Math.min(ticket.work + work, SMALL_WORK_MAX);
+        return pacer.pause(ticket.work);
+      },
+    };
     return new QueryContext({
       partitionCount,
       limits: { ...limits, seriesMax: Infinity, samplesMax: Infinity },
       reader: { read: (what, context) => this.#read(LOADER_QUERY, what, context) },
       signal: new AbortController().signal,
-      ticket: { work: SMALL_WORK_MAX, checkpoint: () => pacer.pause(SMALL_WORK_MAX) },
+      ticket,
     });
   }
 

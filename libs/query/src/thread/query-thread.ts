@@ -117,6 +117,8 @@ export class QueryThread {
     const outcome = await new Promise<Fault | { readonly result: unknown }>((resolve) => {
       thread.waiting.set(query, resolve);
       if (kind === 'prometheus' || kind === 'rule') thread.feed?.start();
+      const rule = kind === 'rule' ? (request as Queries['rule']['request']) : undefined;
+      if (rule?.sharesBarrier === true) thread.reads.shareBarrier(query, rule.timeMs);
       const barrier = thread.feed?.immediateBarrier();
       thread.feed?.flush();
       thread.worker.postMessage({ type: 'run', query, kind, request, barrier });

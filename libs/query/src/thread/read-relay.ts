@@ -1,7 +1,11 @@
 /** Serves the query thread's reads on the main thread, one batch per pull. */
+import { LRUCache } from 'lru-cache';
 import type { PartitionReader, Read } from '../port/partition-reader.ts';
 import { ReadBarrier } from '../port/read-barrier.ts';
 import { LOADER_QUERY, toPlainFault, transferablesOf, type ToQueryThread } from './thread-protocol.ts';
+
+/** The evaluation times whose barriers are kept. */
+const SHARED_BARRIERS_MAX = 8;
 
 interface OpenRead {
   readonly batches: AsyncIterator<unknown>;
@@ -14,11 +18,21 @@ export class ReadRelay {
   readonly #open = new Map<number, OpenRead>();
   /** By query. */
   readonly #barriers = new Map<number, ReadBarrier>();
+  /** By evaluation time. */
+  readonly #sharedBarriers = new LRUCache<number, ReadBarrier>({
+    max: SHARED_BARRIERS_MAX,
+    memoMethod: () => new ReadBarrier(),
+  });
 
   constructor(
     private readonly reader: PartitionReader,
     private readonly send: (message: ToQueryThread, transfer?: readonly ArrayBuffer[]) => void,
   ) {}
+
+  /** Lets the query use the barrier of the earlier queries with the same evaluation time. */
+  shareBarrier(query: number, timeMs: number): void {
+    this.#barriers.set(query, new ReadBarrier(this.#sharedBarriers.memo(timeMs)));
+  }
 
   open(query: number, read: number, what: Read, work: number): void {
     const controller = new AbortController();
