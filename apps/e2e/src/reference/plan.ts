@@ -32,8 +32,9 @@ const COLLECTORS = ['cpu', 'filesystem', 'loadavg', 'meminfo', 'netdev', 'stat',
 export const SHORT: Plan = {
   env: {
     RINGWATCH_HISTORY_WINDOW_SECONDS: '5',
-    RINGWATCH_RETAINED_MS: '12000',
-    RINGWATCH_TRIM_DELAY_MS: '5000',
+    RINGWATCH_RETAINED_MS: '20000',
+    // A replica whose flush lags further behind must copy its history, and has partial results meanwhile.
+    RINGWATCH_TRIM_DELAY_MS: '15000',
   },
   exporterFlags: ['disable-defaults', ...COLLECTORS].map((name) => `--collector.${name}`),
   scrapeSeconds: 4,
