@@ -2,12 +2,13 @@
 // @module-tag prometheus
 // @module-tag node-exporter
 // @module-tag oldest-node
-import { expect, test } from 'vitest';
+import { assert, test } from 'vitest';
 import { rulesNote } from './host-rules.ts';
 import { SHORT } from './plan.ts';
 import { runTrial } from './run-trial.ts';
 
 test(`the installed package passes the short reference trial, with ${rulesNote}`, async ({ signal }) => {
   const problems = await runTrial(SHORT, signal);
-  expect(problems, problems.join('; ')).toEqual([]);
+  // The message of a failed matcher would abbreviate the problems.
+  assert(problems.length === 0, problems.join('; '));
 });
