@@ -8,11 +8,6 @@ import { decodeText } from '@ringwatch/kernel/internal/text';
 import { parseDuration } from '@ringwatch/promql';
 import { YamlTree, type Entry, type Fields } from './yaml-tree.ts';
 
-interface Place {
-  readonly file: string;
-  readonly line: number;
-}
-
 export interface RuleFiles {
   readonly rules: FileRule[];
   /** `line` is absent if the file cannot be read. */
