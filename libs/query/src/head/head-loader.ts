@@ -8,7 +8,7 @@ import type { QueryContext } from '../query-context.ts';
 import type { HostedHead, HostOrigin } from './host-origin.ts';
 import { loadKeys, loadSamples } from './origin-loads.ts';
 
-const ORIGINS_PER_READ = { reports: 256, imported: 32 };
+const ORIGINS_PER_READ = { reports: 256, imported: 32, new: 128 };
 /** The delay before an origin is loaded again. It doubles while loads fail or are invalidated. */
 const RETRY_MS = { first: 1_000, max: 300_000 };
 
@@ -84,7 +84,7 @@ export class HeadLoader {
   #takeBatch(requests: Map<HostOrigin, number>): Map<HostOrigin, number> {
     const batch = new Map<HostOrigin, number>();
     const [first] = requests.keys();
-    const sizeMax = ORIGINS_PER_READ[first?.target === undefined ? 'imported' : 'reports'];
+    const sizeMax = ORIGINS_PER_READ[kindOf(first as HostOrigin)];
     for (const [origin, startMs] of requests) {
       const isSuspect = this.#suspects.has(origin);
       const isSameKind = kindOf(origin) === kindOf(first as HostOrigin);
@@ -127,13 +127,10 @@ export class HeadLoader {
   }
 }
 
-/**
- * A read ends at the latest time that any of its origins lacks. New imported origins therefore share it only
- * with origins of the same time, because it would otherwise decode their first samples again.
- */
-function kindOf({ target, completeFromMs: fromMs, oldestMs }: HostOrigin): 'reports' | 'imported' | number {
+/** A new imported origin needs only the store's history, which is usually empty. */
+function kindOf({ target, hasWholeLog }: HostOrigin): keyof typeof ORIGINS_PER_READ {
   if (target !== undefined) return 'reports';
-  return fromMs === oldestMs ? fromMs : 'imported';
+  return hasWholeLog ? 'new' : 'imported';
 }
 
 function lacksSamples({ completeFromMs: fromMs, head }: HostOrigin): boolean {

@@ -55,6 +55,11 @@ export class HostOrigin extends Origin {
     this.intervalId = head.intern(this, NO_LABELS);
   }
 
+  /** True for an imported origin that has received every sample of the host's log entries. */
+  get hasWholeLog(): boolean {
+    return this.target === undefined && this.completeFromMs <= this.oldestMs;
+  }
+
   internReported(key: SeriesKey): number {
     const { size } = this.head.index;
     const id = this.head.intern(this, seriesLabels(this.target as Labels, key));

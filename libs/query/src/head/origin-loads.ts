@@ -145,6 +145,7 @@ function requestOf({ origins, span }: Load): Omit<ScanRequest, 'content'> {
     matchers: [],
     sources: origins[0]?.target === undefined ? 'samples' : undefined,
     ignoresExpiry: true,
+    skipsLog: origins.every(({ hasWholeLog }) => hasWholeLog),
   };
 }
 

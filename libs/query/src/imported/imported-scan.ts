@@ -72,6 +72,7 @@ export class ImportedScan {
       selects: (schema) => filter.matchingColumnsOf(schema).length > 0,
       matchesKey: (key) => filter.matchesFullKey(key),
       isSchemasOnly: request.content === 'schemas',
+      skipsLog: request.skipsLog,
     });
   }
 

@@ -37,6 +37,8 @@ export interface ScanRequest {
   readonly sources?: 'all' | 'samples' | undefined;
   /** True if an expired range is not a gap, because the caller may have other sources for it. */
   readonly ignoresExpiry?: boolean;
+  /** True if the caller has all imported samples of the hosts' log entries, so the scan may omit them. */
+  readonly skipsLog?: boolean;
 }
 
 /** The part of the cluster that a scan reads. */

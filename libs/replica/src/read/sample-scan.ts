@@ -15,6 +15,8 @@ export interface SampleScan extends PageRange {
   readonly hosts: readonly HostRecord[];
   /** Selects the series of the log. Default: all. */
   readonly matchesKey?: ((key: string) => boolean) | undefined;
+  /** If true, only the samples before each host's first log entry are certain to be returned. */
+  readonly skipsLog?: boolean | undefined;
   /** Called between steps. It yields to the event loop when a time slice ends, and throws to cancel. */
   readonly pause: () => Promise<void> | undefined;
 }

@@ -25,6 +25,7 @@ export interface SampleSources {
 
 interface TailRequest extends PageRange {
   readonly matchesKey?: ((key: string) => boolean) | undefined;
+  readonly skipsLog?: boolean | undefined;
   readonly pause: () => Promise<void> | undefined;
 }
 
@@ -74,7 +75,8 @@ export class SampleTail {
     const all = historiesOf(host.hostId).filter(({ target }) => target.pages !== undefined);
     const histories = all.filter((history) => isReadable(host.hostId, history, state));
     const flushed = locallyFlushed(histories, start);
-    const located = retained.samples.locate(host, this.#startMs, this.#endMs);
+    const located =
+      this.scan.skipsLog === true ? [] : retained.samples.locate(host, this.#startMs, this.#endMs);
     const wanted = located.filter(({ index }) => index > flushed);
     const storeEnd = wanted.length < located.length ? end : Math.min(end, earlierUntilMs(host) / 1_000);
     const tail = { host, histories, storeEnd, series: [] };
