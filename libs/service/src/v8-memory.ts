@@ -38,11 +38,14 @@ export function preferMemory(): void {
  *   once a second under full load.
  * - Pretenuring is off. Otherwise V8 sees that a summary's reports are long-lived and allocates every query's
  *   reports in the old generation too, which makes long reads 50% slower.
+ * - A function must run ten times longer before TurboFan compiles it. Maglev's code serves periodic tasks
+ *   and rules well, and compiling them again costs about as much as running them.
  */
 export function preferSpeed(): void {
   setFlagsFromString('--heap-growing-percent=100');
   setFlagsFromString('--no-allocation-site-pretenuring');
-  // Older V8 versions print a warning for this flag.
-  if (Number.parseInt(process.versions.node, 10) >= 24)
-    setFlagsFromString('--external-memory-accounted-in-global-limit');
+  // Older V8 versions print a warning for these flags, or lack Maglev.
+  if (Number.parseInt(process.versions.node, 10) < 24) return;
+  setFlagsFromString('--external-memory-accounted-in-global-limit');
+  setFlagsFromString('--invocation-count-for-turbofan=30000');
 }
