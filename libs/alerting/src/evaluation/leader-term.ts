@@ -17,6 +17,7 @@ import { QuerySlots } from './query-slots.ts';
 import { RuleRunner } from './rule-runner.ts';
 import { RuleSchedule, type Step } from './rule-schedule.ts';
 import { RuleSeries, unrecordedGaps } from './rule-series.ts';
+import { stagesOf } from './stages.ts';
 
 /** How often the alerts and series of removed rules are checked. */
 const RETIRE_EVERY_MS = 1_000;
@@ -53,6 +54,7 @@ export interface LastEvaluation {
 }
 
 interface QueryOutcome extends RuleQuery {
+  readonly rules: Step;
   /** The monotonic time at which the query started. */
   readonly startMs: number;
   readonly result: RuleQueryResult | Fault;
@@ -150,11 +152,11 @@ export class LeaderTerm {
       return { ...due, first: due.steps[0] && (await this.#query(due.steps[0], due.timeMs)) };
     });
     const unrecorded = new Set<string>();
-    for (const rules of steps) {
-      const outcome =
-        (rules === steps[0] ? first : undefined) ??
-        (await this.#slots.run(rules[0], () => this.#query(rules, timeMs)));
-      await this.#evaluate(rules, outcome, unrecorded);
+    const query = async (rules: Step): Promise<QueryOutcome> =>
+      first?.rules === rules ? first : this.#slots.run(rules[0], () => this.#query(rules, timeMs));
+    for (const stage of stagesOf(steps)) {
+      const outcomes = await Promise.all(stage.map(query));
+      await Promise.all(outcomes.map((outcome) => this.#evaluate(outcome, unrecorded)));
     }
     this.#running.delete(task);
   }
@@ -168,16 +170,17 @@ export class LeaderTerm {
     const sharesBarrier = !this.#schedule.isOrdered(rules[0]);
     const request = { expression, timeMs, sharesBarrier, queryOffsetMs, samplesMax, templates };
     const startMs = clock.monotonicMs();
-    if (this.isOver) return { ...request, startMs, result: new Fault('unavailable', 'the term has ended') };
+    if (this.isOver)
+      return { ...request, rules, startMs, result: new Fault('unavailable', 'the term has ended') };
     const result = await query(request, this.#end.signal).catch(toFault);
     this.#slots.recordDuration(expression, clock.monotonicMs() - startMs);
-    return { ...request, startMs, result };
+    return { ...request, rules, startMs, result };
   }
 
   /** @param unrecorded the metrics whose recording rules have failed in this run of the task. */
-  async #evaluate(rules: Step, outcome: QueryOutcome, unrecorded: Set<string>): Promise<void> {
+  async #evaluate(outcome: QueryOutcome, unrecorded: Set<string>): Promise<void> {
     const { clock } = this.options;
-    const { expression, timeMs, startMs, result } = outcome;
+    const { rules, expression, timeMs, startMs, result } = outcome;
     for (const queried of rules) {
       const { key } = queried;
       if (this.isOver) return;
