@@ -40,6 +40,8 @@ export class QueryServer {
   /** By read. */
   readonly #pending = new Map<number, PendingBatch>();
   readonly #resultCache: ResultCache | undefined;
+  /** By query: the results that the end of this tick sends. */
+  #ruleResults = new Map<number, unknown>();
   #reads = 0;
   #headUsageSentMs = -Infinity;
 
@@ -132,7 +134,8 @@ export class QueryServer {
       const usage = resultCache?.takeUsage();
       if (usage !== undefined && usage.hits + usage.misses > 0)
         this.port.postMessage({ type: 'cache-usage', usage });
-      this.port.postMessage({ type: 'result', query, result }, transferablesOf(result));
+      if (kind === 'rule') this.#sendRuleResult(query, result);
+      else this.port.postMessage({ type: 'result', query, result }, transferablesOf(result));
     } catch (error) {
       this.port.postMessage({ type: 'failed', query, fault: toPlainFault(error) });
       // Ends the reads that the query has left running.
@@ -142,6 +145,16 @@ export class QueryServer {
       this.#running.delete(query);
       ticket.release();
     }
+  }
+
+  /** Most rules cost less than waking the main thread, so their results share a message. */
+  #sendRuleResult(query: number, result: object): void {
+    this.#ruleResults.set(query, result);
+    if (this.#ruleResults.size > 1) return;
+    setImmediate(() => {
+      this.port.postMessage({ type: 'rule-results', results: this.#ruleResults });
+      this.#ruleResults = new Map();
+    });
   }
 
   async #barrier(query: number, partitions: readonly number[], signal: AbortSignal): Promise<Barrier> {

@@ -178,6 +178,9 @@ export class QueryThread {
     switch (message.type) {
       case 'result':
         return this.#settle(thread, message.query, message);
+      case 'rule-results':
+        for (const [query, result] of message.results) this.#settle(thread, query, { result });
+        return;
       case 'failed':
         if (message.fault.stack !== undefined && thread.waiting.has(message.query))
           this.options.logger.error({ stack: message.fault.stack }, 'a query failed because of a bug');

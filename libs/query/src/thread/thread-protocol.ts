@@ -44,6 +44,8 @@ export type ToQueryThread =
 /** Each `run` gets one `result` or `failed`. An `open`, `pull` or `barrier` gets at most one reply. */
 export type FromQueryThread =
   | { readonly type: 'result'; readonly query: number; readonly result: unknown }
+  /** The results of the rule queries that ended in one event-loop tick, by query. */
+  | { readonly type: 'rule-results'; readonly results: ReadonlyMap<number, unknown> }
   | { readonly type: 'failed'; readonly query: number; readonly fault: PlainFault }
   | {
       readonly type: 'open';
