@@ -1,6 +1,7 @@
 /** A seeded run of writes and queries, in which a thread with a head must give the results of the scan. */
 import { isDeepStrictEqual } from 'node:util';
 import { QueryRequest } from '@ringwatch/contracts';
+import { toFault } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import type { Report } from '@ringwatch/metrics';
 import { submitSamples, type Sample } from '../imported/sample-bench.suite.ts';
@@ -212,11 +213,10 @@ export class HeadModel {
         { expression: 'stddev(load > 0)', ...steps },
       ]),
     });
-    const result = await this.#thread.run(
-      'prometheus',
-      { ...request, explain: true },
-      new AbortController().signal,
-    );
+    const result = await this.#thread
+      .run('prometheus', { ...request, explain: true }, new AbortController().signal)
+      .catch(toFault);
+    if (result instanceof Error) return describe(request, result.message, (await this.#scan(request)).end);
     const { reads, tiers } = JSON.parse(result.end.explanation ?? '');
     if (reads.scan === undefined) this.counts.head++;
     else this.counts[tiers.headSamples > 0 ? 'mixed' : 'scan']++;
