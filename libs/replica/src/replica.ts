@@ -188,6 +188,11 @@ export class Replica {
     return this.targets.isShared ? undefined : this.flusher.mark?.lostUntil;
   }
 
+  /** True from a trim that passes the local target until the flusher has recorded {@link lostUntil}. */
+  get isTargetBehind(): boolean {
+    return !this.targets.isShared && (this.flusher.position ?? Infinity) + 1 < this.state.firstIndex;
+  }
+
   /** True once the local target's progress is known. Always true for a shared target. */
   get knowsTarget(): boolean {
     return this.targets.isShared || this.flusher.mark !== undefined;

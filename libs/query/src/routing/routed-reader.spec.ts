@@ -50,6 +50,7 @@ class RoutedCluster extends FaultyCluster {
   /** The brokers that have scanned a partition. */
   readonly scanners = new Set<string>();
   readonly lostUntil = new Map<string, number>();
+  readonly behind = new Set<string>();
 
   constructor(
     private readonly bench: TypedBench,
@@ -110,6 +111,7 @@ class RoutedCluster extends FaultyCluster {
     return new Proxy(replica, {
       get: (target, name) => {
         if (name === 'scan') return scan;
+        if (name === 'isTargetBehind') return this.behind.has(id);
         if (name === 'lostUntil') return this.lostUntil.get(id);
         const value: unknown = Reflect.get(target, name);
         return typeof value === 'function' ? value.bind(target) : value;
@@ -258,6 +260,12 @@ describe('a routed reader', () => {
     expect(await scannersOf(origin)).toEqual(['c']);
     cluster.failures.set('c', 'crashed');
     expect(await scannersOf(origin)).toEqual(['b']);
+  });
+
+  test('avoids a replica whose store a trim has passed', async () => {
+    const { bench, cluster, scannersOf } = await start();
+    cluster.behind.add('self').add('b');
+    expect(await scannersOf(bench.origin)).toEqual(['c']);
   });
 
   test('waits for a hung peer once, and uses it again when it responds', async () => {

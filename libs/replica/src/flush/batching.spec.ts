@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { loadReport as report, ReplicaBench } from '../fake.ts';
+import { WriteBatcher } from './batching.ts';
 
 function newBench(): ReplicaBench {
   const bench = new ReplicaBench();
@@ -78,4 +79,20 @@ test('does not wait if the unflushed entries have no reports', async () => {
   await bench.submit(report('a', bench.now));
   await bench.clock.advance(20_000);
   expect(bench.replica.unflushedBytes).toBeGreaterThan(0);
+});
+
+test('a trim that passes the target ends the wait', () => {
+  const retained = { firstIndex: 4, newestReports: 9, ledger: { bytesAfter: () => 1 } };
+  const options = {
+    retained,
+    clock: newBench().clock,
+    state: { appliedIndex: 9 },
+    target: { gatherMs: 600_000 },
+    random: { next: () => 0 },
+    nowMs: () => 0,
+  };
+  const batcher = new WriteBatcher(options as never);
+  expect(batcher.leftMs(3)).toBeGreaterThan(600_000);
+  retained.firstIndex = 5;
+  expect(batcher.leftMs(3)).toBe(0);
 });

@@ -4,6 +4,7 @@
  * 1. A full batch is written immediately. The remainder keeps batching, to avoid chunks of one or two rows,
  * but its original deadline still applies.
  * 2. At the deadline, everything batched so far is written, however many writes that takes.
+ * 3. A trim that passes the target ends the wait, because the target has a gap that must be backfilled.
  *
  * Tested by batching.spec.ts.
  */
@@ -29,6 +30,7 @@ export class WriteBatcher {
     const { clock, retained, target, random, nowMs } = this.options;
     const { gatherMs = 0, writeBytes = WRITE_BYTES } = target;
     if (gatherMs === 0 || retained.newestReports <= flushed) this.end();
+    if (flushed + 1 < retained.firstIndex) this.end();
     if (flushed < this.#dueIndex) return 0;
     this.#dueMs ??=
       clock.monotonicMs() + (1 + LATE_PART + random.next() * SPREAD_PART) * gatherMs - (nowMs() % gatherMs);
