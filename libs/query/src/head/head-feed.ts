@@ -35,11 +35,14 @@ export interface HeadFeedOptions extends HeadSources {
   readonly onFailed: (cause: unknown) => void;
 }
 
+/** By tier. Undefined for a store whose identity is not known yet. */
+type StoreStates = readonly (string | undefined)[];
+
 interface Attachment {
   readonly feed: ReplicaFeed;
   readonly routesSince: number;
   readonly retention: RetentionHistory['epochs'];
-  readonly stores: string;
+  stores: StoreStates;
   readonly stopListening: () => void;
 }
 
@@ -115,8 +118,10 @@ export class HeadFeed {
   #scheduleTick(): void {
     this.#stopTicks = this.options.clock.after(TICK_MS, () => {
       for (const [partition, attachment] of this.#attached) {
-        const isValid = this.#isValid(partition, attachment);
-        if (!isValid || attachment.stores !== storesOf(attachment.feed.replica)) this.#detach(partition);
+        const stores = storesOf(attachment.feed.replica);
+        if (!this.#isValid(partition, attachment) || hasChanged(attachment.stores, stores))
+          this.#detach(partition);
+        attachment.stores = stores;
       }
       this.#writer.heartbeat();
       this.#scheduleTick();
@@ -198,7 +203,14 @@ export class HeadFeed {
 }
 
 /** Changes when a store gains or loses history without a log entry. A failover alone changes nothing. */
-function storesOf({ targets }: Replica): string {
+function storesOf({ targets }: Replica): StoreStates {
   const marks = targets.histories.map(({ mark }) => mark());
-  return marks.map((mark) => `${mark?.identity.data} ${mark?.lostUntil} ${mark?.ends}`).join();
+  return marks.map((mark) =>
+    mark?.identity.data ? `${mark.identity.data} ${mark.lostUntil} ${mark.ends}` : undefined,
+  );
+}
+
+/** A first identity is no change, because no load from an unidentified store counts as complete. */
+function hasChanged(before: StoreStates, now: StoreStates): boolean {
+  return before.length !== now.length || before.some((state, i) => state !== undefined && state !== now[i]);
 }

@@ -315,3 +315,19 @@ test('a memory limit of 0 turns the head and its feed off', async () => {
   expect((await ask(thread, { expression: 'm', endMs: bench.now * 1_000 })).data.result).toHaveLength(2);
   expect(add).not.toHaveBeenCalled();
 });
+
+test('a head survives the first identity of its store, and is replaced with the store', async () => {
+  const { bench, thread, warmUp } = open('shared');
+  const unknown = bench.benches.map(({ replica }) =>
+    vi.spyOn(replica.targets, 'markOf').mockReturnValue(undefined),
+  );
+  thread.prepare();
+  for (const spy of unknown) spy.mockRestore();
+  await bench.advance(10);
+  await warmUp();
+  expect(thread.servers[0]?.head?.serial).toBe(PARTITIONS);
+  for (const store of bench.stores) store.data = 'replaced';
+  for (let second = 0; second < 20; second++) await bench.advance(1);
+  await warmUp();
+  expect(thread.servers[0]?.head?.serial).toBe(2 * PARTITIONS);
+});
