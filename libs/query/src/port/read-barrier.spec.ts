@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import type { HostedPartitions } from './local-reader.ts';
 import { ReadBarrier } from './read-barrier.ts';
 
-test('queries share a passed barrier, but neither a failure nor the barrier of a replaced replica', async () => {
+test('queries share a passed barrier, but not after a failure or a change of the replica', async () => {
   const gap = { what: 'recent', why: 'no leader' } as const;
   const catchUp = vi.fn<HostedPartitions['catchUp']>().mockResolvedValue([]).mockResolvedValueOnce([gap]);
   let tenure = {};

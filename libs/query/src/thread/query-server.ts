@@ -86,7 +86,7 @@ export class QueryServer {
   }
 
   /**
-   * A load needs no slot. It starts ahead of all queries, whose scans it makes unnecessary. As its work grows,
+   * A load needs no slot. It starts ahead of all queries, whose scans it replaces. As its work grows,
    * it yields to small queries, but still precedes large queries.
    */
   #loadContext(pacer: Pacer): QueryContext {
