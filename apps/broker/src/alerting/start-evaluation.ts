@@ -12,6 +12,7 @@ import { externalOf, postJson, publishNotifier, receiversOf } from '@ringwatch/s
 import type { ReadPath } from '../query/read-path.ts';
 import { ConfiguredRules } from './configured-rules.ts';
 import type { EvaluationConfig } from './evaluation-config.ts';
+import { publishEvaluation } from './evaluation-metrics.ts';
 import { RuleListing } from './rule-listing.ts';
 import { ruleWriteOf } from './rule-write.ts';
 
@@ -31,7 +32,7 @@ export interface Evaluation {
 
 export function prepareEvaluation(parts: EvaluationParts): Evaluation {
   const { control, reader, readPath, credentials } = parts;
-  const { config, logger, lifecycle, metrics } = parts.process;
+  const { config, logger, lifecycle } = parts.process;
   const { clock } = readPath;
   const receivers = receiversOf(config);
   const external = externalOf(config);
@@ -47,7 +48,7 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
   let ingest: FairIngest;
   const writes = { write: ruleWriteOf(() => ingest, clock), hasAlertSeries: config.alertSeries };
   const evaluator = new RuleEvaluator({ log, source, ...queries, ...writes, notifier, clock, logger });
-  publishEvaluation(metrics, evaluator);
+  publishEvaluation(parts.process, evaluator);
   lifecycle.signal.addEventListener('abort', () => evaluator.stop(), { once: true });
   const ruleListing = new RuleListing(config.evaluateRules ? evaluator : undefined, control, credentials);
   lifecycle.on('close', 'rule listing', () => ruleListing.close());
@@ -75,25 +76,4 @@ function alertLogOf(control: ControlGroup): AlertLog {
     catchUp: () => control.group.readIndex(),
     commit: (change) => control.proposeHere({ kind: 'alerts', ...change }),
   };
-}
-
-function publishEvaluation(metrics: ServiceProcess['metrics'], evaluator: RuleEvaluator): void {
-  const counters = [
-    ['ringwatch_rule_evaluations_total', 'Evaluations of alerting and recording rules', 'evaluated'],
-    ['ringwatch_rule_evaluation_failures_total', 'Evaluations that failed or had a partial result', 'failed'],
-    [
-      'ringwatch_rule_evaluations_missed_total',
-      'Evaluations skipped because earlier ones ran late',
-      'missed',
-    ],
-    [
-      'ringwatch_alert_series_write_failures_total',
-      'Evaluations whose ALERTS series were not stored completely',
-      'alertWritesFailed',
-    ],
-  ] as const;
-  for (const [name, help, count] of counters) metrics.counter(name, help, [], () => evaluator.counts[count]);
-  metrics.gauges('ringwatch_alerts', 'Alerts by state; 0 unless this broker evaluates', ['state'], () =>
-    (['pending', 'firing'] as const).map((state) => [{ state }, evaluator.countAlerts(state)]),
-  );
 }
