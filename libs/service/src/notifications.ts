@@ -88,6 +88,13 @@ export function publishNotifier(
   metrics.counter(`${prefix}_errors_total`, 'Failed requests to receivers', [], total('errors'));
   metrics.counter(`${prefix}_dropped_total`, 'Alerts dropped from a queue', [], total('dropped'));
   metrics.gauge(`${prefix}_queued`, 'Alerts that wait for delivery', [], total('queued'));
+  metrics.gauges(
+    'ringwatch_notification_receiver_failing',
+    '1 while deliveries to a receiver fail',
+    ['receiver'],
+    () =>
+      receivers.map(({ name }, i) => [{ receiver: name }, Number(notifier.stats[i]?.problem !== undefined)]),
+  );
   lifecycle.on('close', 'notifications', () => notifier.clear());
   if (receivers.length === 0) return;
   readiness.watch('notifications', () => {
