@@ -2,7 +2,7 @@ import { Module, type DynamicModule } from '@nestjs/common';
 import { ClusterLoads, ControlGroup, HistoryMover, Partitions } from '@ringwatch/cluster-node';
 import { Clients, Lifecycle, Readiness, type ServiceProcess } from '@ringwatch/service';
 import type { RouteRights } from '@ringwatch/service/nest';
-import { AlertingModule, type AlertingParts } from './alerting/alerting.module.ts';
+import { ALERTING_RIGHTS, AlertingModule, type AlertingParts } from './alerting/alerting.module.ts';
 import { BackupModule, type BackupParts } from './backup/backup.module.ts';
 import { ClusterView } from './cluster/cluster-view.ts';
 import { CLUSTER_RIGHTS, ClusterModule, type ClusterModuleParts } from './cluster/cluster.module.ts';
@@ -17,6 +17,7 @@ import { StatusModule, type StatusParts } from './status/status.module.ts';
 export const ROUTE_RIGHTS: RouteRights = {
   ...INGEST_RIGHTS,
   ...QUERY_RIGHTS,
+  ...ALERTING_RIGHTS,
   ...CLUSTER_RIGHTS,
   ...SIGN_OUT_RIGHTS,
 };

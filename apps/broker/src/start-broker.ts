@@ -22,6 +22,7 @@ import { LIMITS_CEILING } from '@ringwatch/metrics';
 import { hasRawReports } from '@ringwatch/metrics-store/internal';
 import { inspectLegacyFolder, migrationGap, type LegacyFolder, type Migration } from '@ringwatch/migration';
 import { METRICS_SERVICE, otlpDefinition } from '@ringwatch/otlp';
+import { openReceivers } from '@ringwatch/receivers';
 import { parseRedisUrl } from '@ringwatch/redis-client';
 import {
   Clients,
@@ -44,6 +45,7 @@ import {
 import { bootstrap, tokenInterceptor, type RunningApp } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates, ROLES, type Certificates, type Role } from '@ringwatch/tls';
 import { channelCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
+import { ALERTING_RIGHTS } from './alerting/alerting.module.ts';
 import { prepareEvaluation } from './alerting/start-evaluation.ts';
 import { BrokerModule, ROUTE_RIGHTS } from './broker.module.ts';
 import { BrokerStatus } from './status/broker-status.ts';
@@ -67,6 +69,7 @@ import { openBackup } from './backup/open-backup.ts';
 /** Returns the certificate roles that may call a gRPC method. */
 function rolesOf(path: string): readonly Role[] {
   if (path.startsWith(`/${PACKAGE}.PeerService/`)) return ['broker'];
+  if (`CALL ${path}` in ALERTING_RIGHTS) return ['broker', 'gateway'];
   if (path.startsWith(`/${PACKAGE}.SignOutService/`)) return ['broker', 'gateway'];
   if (path.startsWith(`/${PACKAGE}.SelfReportService/`)) return ['gateway', 'config-sync'];
   return /\/(DeleteHost|GetClientUses)$/.test(path) ? ['gateway', 'operator'] : ROLES;
@@ -96,6 +99,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const { config, logger, lifecycle, metrics, readiness } = service;
   const { dataDir, restore, offlineAfterMs: offlineMs } = config;
   const clock = systemClock;
+  const receivers = await openReceivers(config);
   const legacyFolder = await lockFolder(service);
   const certificates = processCertificates(config.certificates, 'broker', service, clock);
   readiness.set(STARTING, 'failed', 'waiting for the other brokers');
@@ -136,9 +140,14 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const findConfigSync = async (): Promise<string | undefined> => directory?.findConfigSync(formatHostPort);
   const parts = { partitions, control, view, recovery, ...backup, clients, reporters, findConfigSync };
   const shared = { process: service, ...parts, history, readPath, loads: openLoads(service, opened, others) };
-  const { ruleListing, start: startEvaluation } = prepareEvaluation({ ...shared, ...identity, reader });
+  const { alerting, start: startEvaluation } = prepareEvaluation({
+    ...shared,
+    ...identity,
+    reader,
+    receivers,
+  });
   const running = await bootstrap({
-    module: BrokerModule.of({ ...shared, ...identity, ruleListing, settings, status, clock, httpPort }),
+    module: BrokerModule.of({ ...shared, ...identity, ...alerting, settings, status, clock, httpPort }),
     config,
     logger,
     lifecycle,

@@ -27,6 +27,7 @@ const DAY_MS = 86_400_000;
 const ROLES: AccessDocument['roles'] = {
   admin: ['report', 'read', 'metrics', 'configure', 'operate'],
   viewer: ['read'],
+  'on-call': ['read', 'configure:silences'],
   sender: ['report'],
   scraper: ['metrics'],
 };

@@ -16,6 +16,7 @@ import { PROCESS_COMMANDS } from './process-commands.ts';
 import { pauseProgress, startProgress } from './progress.ts';
 import { addAlertsCommand } from './query/alerts-command.ts';
 import { addQueryCommand } from './query/query-command.ts';
+import { addSilenceCommands } from './query/silence-commands.ts';
 import { addTopCommand } from './query/top-command.ts';
 import { addWatchCommand } from './query/watch-command.ts';
 import { addRulesCommands } from './rules/rules-commands.ts';
@@ -62,6 +63,7 @@ export function createProgram(): Command {
   addWatchCommand(program, context);
   addHostsCommands(program, context);
   addAlertsCommand(program, context);
+  addSilenceCommands(program, context);
   addRulesCommands(program, context);
   addConfigCommands(program, context);
   addStatusCommands(program, context);

@@ -7,7 +7,7 @@ export const ClientSignal = createParamDecorator((_data: unknown, context: Execu
   disconnectSignal(context.switchToHttp().getResponse<FastifyReply>().raw),
 );
 
-function disconnectSignal(response: ServerResponse): AbortSignal {
+export function disconnectSignal(response: ServerResponse): AbortSignal {
   // The client may have left while the request was queued.
   if (response.destroyed || response.req.socket.destroyed) return AbortSignal.abort();
   const disconnected = new AbortController();

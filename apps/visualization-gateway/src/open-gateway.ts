@@ -66,6 +66,7 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
   const reader = await openConfigReader({ consul, redisUrl, folder, logger });
   followAccess(access, reader);
   const brokers = new BrokerQueries({ ...link, connect: connection.observe(connectNest), queryDeadlineMs });
+  const alerts = await startAlerts(service, brokers, link);
   const backends = backendsOf(config);
   const settings = new GatewaySettings(reader, backends['config']);
   const clock = systemClock;
@@ -105,7 +106,8 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
       clients: new Clients(access, trustedProxies),
       sessions,
       status,
-      prometheus: new PrometheusApi(brokers, queryDeadlineMs, cache, startAlerts(service, brokers)),
+      prometheus: new PrometheusApi(brokers, queryDeadlineMs, cache, alerts.rules),
+      alerts,
       cache,
       configSync: connectConfigSync(service, reader, consul, certificates),
       streaming: new Streaming({ brokers, queryDeadlineMs, clock, logger, metrics, stopping }),

@@ -1,6 +1,10 @@
 import { Module, type DynamicModule } from '@nestjs/common';
 import { ConsulModule, type ConsulModuleOptions } from '@ringwatch/consul-client/nest';
 import { Clients } from '@ringwatch/service';
+import { AlertsController } from './alerts/alerts.controller.ts';
+import { RulesApi } from './alerts/rules-api.ts';
+import { SilencesApi } from './alerts/silences-api.ts';
+import type { AlertParts } from './alerts/start-alerts.ts';
 import { BatchController } from './batch/batch.controller.ts';
 import { QueryCache } from './cache/query-cache.ts';
 import { TypedResults } from './cache/typed-results.ts';
@@ -35,6 +39,7 @@ export interface GatewayParts {
   readonly sessions: BrowserSessions;
   readonly status: GatewayStatus;
   readonly prometheus: PrometheusApi;
+  readonly alerts: AlertParts;
   readonly streaming: Streaming;
   readonly cache: QueryCache;
   readonly configSync: ConfigSyncApi;
@@ -54,6 +59,7 @@ export class VisualizationGatewayModule {
     status,
     prometheus,
     streaming,
+    alerts,
     cache,
     configSync,
     consul,
@@ -62,6 +68,7 @@ export class VisualizationGatewayModule {
       module: VisualizationGatewayModule,
       imports: consul === undefined ? [] : [ConsulModule.register(consul)],
       controllers: [
+        AlertsController,
         BatchController,
         ClusterController,
         ConfigurationController,
@@ -89,6 +96,8 @@ export class VisualizationGatewayModule {
         { provide: QuicTransport, useValue: quic },
         { provide: GatewayStatus, useValue: status },
         { provide: PrometheusApi, useValue: prometheus },
+        { provide: RulesApi, useValue: alerts.rules },
+        { provide: SilencesApi, useValue: alerts.silences },
         { provide: Streaming, useValue: streaming },
       ],
     };

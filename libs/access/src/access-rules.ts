@@ -173,7 +173,9 @@ function validNow({ identity, expiresAtMs, isRevoked }: KnownToken, nowMs: numbe
 
 function rightsOf(role: string, texts: readonly string[], limits: RoleLimits = {}): RoleRights {
   const given = texts.map(splitRight);
-  const rights = new Set(given.map(({ right }) => right));
+  // Silences are not documents, so their right opens no route of the configuration.
+  const general = given.filter(({ right, scope }) => right !== 'configure' || scope !== 'silences');
+  const rights = new Set(general.map(({ right }) => right));
   const reports = new HostScope(scopesOf(given, 'report'));
   const reads = new HostScope(scopesOf(given, 'read'));
   return { role, rights, reports, reads, configures: new Set(scopesOf(given, 'configure')), limits };

@@ -30,9 +30,9 @@ test.each<[AlertLabels, boolean | undefined, AlertLabels, string]>([
     const { statuses } = bench.evaluator;
     expect([...alertSeries(statuses[0]!.alerts).values()]).toMatchObject([{ hostId }]);
     const listing = (mayRead: (id: string) => boolean) =>
-      encodeRules(statuses, { mayRead, bytesMax: Infinity }).data;
-    expect(listing((id) => id === hostId)).toContain('firing');
-    expect(listing((id) => id !== hostId)).not.toContain('firing');
+      encodeRules(statuses, { mayRead, bytesMax: Infinity, clock: bench.clock }).then(({ data }) => data);
+    expect(await listing((id) => id === hostId)).toContain('firing');
+    expect(await listing((id) => id !== hostId)).not.toContain('firing');
     expect(bench.group.entries).toHaveLength(1);
     expect(JSON.stringify(bench.group.entries)).not.toContain('isReported');
   },

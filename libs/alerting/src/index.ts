@@ -17,6 +17,6 @@ export {
 } from './rule-document.ts';
 export { compileTemplate, TemplateError, type Template, type TemplateData } from './template/template.ts';
 export { stateOf, stepRule, type Alert, type Alerts, type RuleSample } from './rule-state.ts';
-export { Notifier, type NotifierOptions } from './notifier.ts';
-export type { Receiver } from './notifier-payloads.ts';
+export { Notifier, type NotifierOptions } from './delivery/notifier.ts';
+export type { Receiver } from './delivery/receiver.ts';
 export { previewRule, type Firing, type PreviewSeries } from './preview.ts';

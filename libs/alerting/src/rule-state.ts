@@ -10,7 +10,8 @@
 import { alertIdOf, type StoredAlert } from '@ringwatch/cluster/internal';
 import { Fault } from '@ringwatch/kernel';
 import { formatLabels, formatSampleValue, METRIC_NAME } from '@ringwatch/promql';
-import type { AlertLabels, Rule } from './rule.ts';
+import { namesMachine, ownerOfSeries } from '@ringwatch/samples/internal';
+import type { AlertIdentity, AlertLabels, Rule } from './rule.ts';
 
 /** How long a resolved alert is retained. */
 const RESOLVED_RETENTION_MS = 15 * 60_000;
@@ -48,9 +49,15 @@ export function isReportedAs(labels: AlertLabels, sample: RuleSample): boolean |
 }
 
 /** The labels that a reader of only the alert's host may see. */
-export function ownLabelsOf({ labels, queried }: Alert): AlertLabels {
+export function ownLabelsOf({ labels, queried }: AlertIdentity): AlertLabels {
   if (queried === undefined) return labels;
   return Object.fromEntries(Object.entries(labels).filter(([name]) => !queried.labels.includes(name)));
+}
+
+/** Returns undefined for an alert that names no machine, and may thus aggregate any hosts. */
+export function hostOf({ labels, isReported }: AlertIdentity): string | undefined {
+  const label = (name: string): string | undefined => labels[name];
+  return namesMachine(label) ? ownerOfSeries(label, isReported) : undefined;
 }
 
 export function stateOf(alert: Alert): 'pending' | 'firing' | 'resolved' {
@@ -86,7 +93,9 @@ export function stepRule(rule: Rule, before: Alerts, evaluation: RuleEvaluation)
     const previous = firedAtMs === undefined ? resolutionOf(known, timeMs) : undefined;
     const value = formatSampleValue(sample.value);
     const isReported = isReportedAs(labels, sample);
-    after.set(id, { labels, annotations, value, activeAtMs, firedAtMs, previous, isReported, queried });
+    const firstFiredAtMs = known?.firstFiredAtMs ?? resolutionOf(known, timeMs)?.firedAtMs;
+    const times = { activeAtMs, firedAtMs, firstFiredAtMs, previous };
+    after.set(id, { labels, annotations, value, ...times, isReported, queried });
   }
   for (const [id, alert] of before) {
     if (after.has(id)) continue;

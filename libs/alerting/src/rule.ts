@@ -33,13 +33,23 @@ export interface Rule {
   readonly broken?: string;
 }
 
-/** A firing or resolved alert, as Alertmanager's v2 API describes it. Times are Unix milliseconds. */
-export interface AlertNotice {
+/** The fields that decide who may read and silence an alert. */
+export interface AlertIdentity {
   readonly labels: AlertLabels;
+  /** Whether the alert comes from the reports of the host in `instance`. Undefined if that is unknown. */
+  readonly isReported?: boolean | undefined;
+  /** The labels whose templates ran a query. */
+  readonly queried?: { readonly labels: readonly string[] } | undefined;
+}
+
+/** A firing or resolved alert, as Alertmanager's v2 API describes it. Times are Unix milliseconds. */
+export interface AlertNotice extends AlertIdentity {
   readonly annotations: AlertLabels;
   readonly isResolved: boolean;
   /** When the alert began to fire. */
   readonly startsAtMs: number;
+  /** The start of an earlier alert with these labels, whose resolution a receiver may have missed. */
+  readonly firstFiredAtMs?: number | undefined;
   /** When the alert was resolved, or when a firing alert expires unless it is sent again. */
   readonly endsAtMs: number;
   /** The rule's expression, for the link to its chart. */

@@ -151,3 +151,7 @@ function isBrokerFailure({ code, reason }: Fault, wasSilent: boolean): boolean {
   if (code === 'deadline_exceeded') return wasSilent;
   return code === 'unavailable' || code === 'internal' || code === 'unknown';
 }
+
+export function unary<R>(method: MonitorMethod, request: object): Rpc<R> {
+  return { method, request, result: ([reply]) => reply as R };
+}

@@ -29,10 +29,10 @@ import { systemClock, systemRandom } from '@ringwatch/kernel/system';
 import { causeOfGap } from '@ringwatch/metrics/internal';
 import { batchRpc, type BatchedRequest, type BatchedResult } from './batch-query.ts';
 import type { BreakerState } from './breaker.ts';
-import type { Rpc } from './broker-link.ts';
+import { unary } from './broker-link.ts';
 import { BrokerPool, type CallLimits } from './broker-pool.ts';
 import type { BrokerList } from './channel.ts';
-import { connectGrpc, type Connect, type MonitorMethod } from './monitor-connection.ts';
+import { connectGrpc, type Connect } from './monitor-connection.ts';
 import { hostsRequest, plainHost, type HostSelector, type PlainHost } from './plain-host.ts';
 import { queryRpc, type QueryResult } from './query-result.ts';
 import { streamMetrics, type MetricsStreamEvent, type StreamLink } from './stream-metrics.ts';
@@ -192,7 +192,7 @@ export class BrokerQueries {
   }
 
   /** The alerting rules and their alerts, as the JSON of Prometheus. @throws as {@link getMetrics}. */
-  getRules(request: Pick<GetRulesRequest, 'onlyHosts'> = {}, options?: QueryOptions): Promise<GetRulesReply> {
+  getRules(request: Omit<GetRulesRequest, 'isLocal'> = {}, options?: QueryOptions): Promise<GetRulesReply> {
     const rpc = unary<GetRulesReply>('getRules', { ...request, isLocal: false });
     return this.#pool.callAny(rpc, limitsOf(options, this.#deadlineMs));
   }
@@ -219,10 +219,6 @@ export class BrokerQueries {
     this.#closed.abort();
     this.#pool.close();
   }
-}
-
-function unary<R>(method: MonitorMethod, request: object): Rpc<R> {
-  return { method, request, result: ([reply]) => reply as R };
 }
 
 function limitsOf(options: QueryOptions | undefined, defaultMs: number): CallLimits {

@@ -5,6 +5,7 @@
 import { Fault } from '@ringwatch/kernel';
 import type { AlertsChange } from './alert-table.ts';
 import type { SettingsChange } from './settings-table.ts';
+import type { Silence } from './silence-table.ts';
 
 /** A broker's listeners, each as `host:port`. */
 export interface MemberAddresses {
@@ -100,6 +101,10 @@ type ControlChange =
   | { readonly kind: 'copying'; readonly bytesPerSecond: number }
   /** Records transitions of one rule's alerts. Only the leader proposes it. */
   | ({ readonly kind: 'alerts' } & AlertsChange)
+  /** Adds a silence. `atMs` is the proposer's wall time. */
+  | { readonly kind: 'silence'; readonly silence: Silence; readonly atMs: number }
+  /** Ends a silence at `atMs`. */
+  | { readonly kind: 'unsilence'; readonly id: string; readonly atMs: number }
   /** Records changed configuration documents that affect stored data. Only the leader proposes it. */
   | ({ readonly kind: 'settings' } & SettingsChange)
   /** Raises the cluster version, which enables that version's entries. All members must support it. */
@@ -124,6 +129,9 @@ export const SAMPLES_VERSION = 7;
 /** The first version in which rules belong to files, and their templates may run queries. */
 export const RULE_FILES_VERSION = 8;
 
+/** The first version with silences. */
+const SILENCES_VERSION = 8;
+
 const FORMAT = 1;
 /** The cluster version that introduced each kind of entry. */
 const KINDS: Readonly<Record<ControlEntry['kind'], number>> = {
@@ -142,6 +150,8 @@ const KINDS: Readonly<Record<ControlEntry['kind'], number>> = {
   copy: PARTIAL_PLACEMENT_VERSION,
   release: PARTIAL_PLACEMENT_VERSION,
   recover: PARTIAL_PLACEMENT_VERSION,
+  silence: SILENCES_VERSION,
+  unsilence: SILENCES_VERSION,
 };
 
 /** Returns the cluster version required to write `entry`, or Infinity for an unknown kind. */

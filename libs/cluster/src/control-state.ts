@@ -31,6 +31,7 @@ import {
   maintenanceRefusal,
   recoveryRefusal,
 } from './member-refusals.ts';
+import { SilenceTable, type Silence } from './silence-table.ts';
 
 export interface ClusterMember extends MemberProfile {
   /** The Raft node id, starting at 1. */
@@ -70,6 +71,8 @@ export interface ControlSnapshot {
   readonly changes?: readonly NamedChange[];
   /** Absent while there are no alerts, and therefore before cluster version 7. */
   readonly alerts?: readonly RuleAlertsSnapshot[];
+  /** Absent while there are no silences, and therefore before cluster version 8. */
+  readonly silences?: readonly Silence[];
   /** Absent until settings are committed. */
   readonly settings?: SettingsSnapshot;
   /** Absent before cluster version 7. */
@@ -103,6 +106,7 @@ export class ControlState {
   readonly #members = new Map<string, ClusterMember>();
   readonly #placements: PartitionPlacement[];
   readonly #alerts: AlertTable;
+  readonly #silences: SilenceTable;
   readonly #settings: SettingsTable;
   #copies: CopyTable | undefined;
   #map: PartitionMap;
@@ -123,6 +127,7 @@ export class ControlState {
     this.#nextNodeId = snapshot.nextNodeId;
     this.#map = snapshot.map;
     this.#alerts = new AlertTable(snapshot.alerts);
+    this.#silences = new SilenceTable(snapshot.silences);
     this.#settings = new SettingsTable(snapshot.settings);
     this.#placements = [...snapshot.places];
     for (const member of snapshot.members) this.#members.set(member.id, member);
@@ -200,6 +205,11 @@ export class ControlState {
     return this.#alerts.rules;
   }
 
+  /** The current and the retained ended silences. A change replaces the array. */
+  get silences(): readonly Silence[] {
+    return this.#silences.all;
+  }
+
   /** The committed configuration documents. */
   get settings(): SettingsSnapshot {
     return this.#settings.current;
@@ -255,6 +265,7 @@ export class ControlState {
       copyBytesPerSecond: this.#copyBytesPerSecond,
       changes: this.#changes,
       ...(this.alerts.size > 0 && { alerts: this.#alerts.snapshot() }),
+      ...(this.silences.length > 0 && { silences: this.silences }),
       ...(this.settings.revision > 0 && { settings: this.settings }),
       ...(this.#copies && this.#placements.length > 0 && { copies: this.#copies.snapshot() }),
     };
@@ -293,6 +304,10 @@ export class ControlState {
         return undefined;
       case 'alerts':
         return this.#alerts.apply(this.#appliedIndex, entry);
+      case 'silence':
+        return this.#silences.add(entry.silence, entry.atMs);
+      case 'unsilence':
+        return this.#silences.expire(entry.id, entry.atMs);
       case 'settings':
         return this.#settings.apply(this.#appliedIndex, entry);
       case 'version':

@@ -1,4 +1,4 @@
-/** The flags, HTTP transport and metrics of alert notifications, for the broker and the gateway. */
+/** The flags and metrics of alert notifications, for the broker and the gateway. */
 import { z } from 'zod';
 import type { ServiceProcess } from './start-process.ts';
 
@@ -12,6 +12,11 @@ const receiverUrls = (description: string): z.ZodDefault<z.ZodArray<z.ZodURL>> =
 export const notificationConfig = z.object({
   alertmanagerUrl: receiverUrls('Base URL of an Alertmanager that receives alerts; list every instance'),
   webhookUrl: receiverUrls("URL that receives alerts in the format of Alertmanager's webhook"),
+  receivers: z
+    .string()
+    .min(1)
+    .optional()
+    .describe('YAML file of Slack, e-mail, webhook and heartbeat receivers'),
   externalUrl: httpUrl.optional().describe('URL of the dashboard, for the links in notifications'),
   externalLabel: z
     .array(z.string().regex(/^[^=]{1,128}=.{1,1024}$/, 'expected NAME=VALUE'))
@@ -22,12 +27,6 @@ export const notificationConfig = z.object({
 
 export type NotificationConfig = z.output<typeof notificationConfig>;
 
-interface Receiver {
-  readonly kind: 'alertmanager' | 'webhook';
-  readonly url: string;
-  readonly name: string;
-}
-
 /** The URL and the labels that identify this system to receivers and templates. */
 export function externalOf({ externalUrl, externalLabel }: NotificationConfig): {
   readonly externalUrl: string | undefined;
@@ -37,49 +36,13 @@ export function externalOf({ externalUrl, externalLabel }: NotificationConfig): 
   return { externalUrl: externalUrl?.replace(/\/+$/, ''), externalLabels: Object.fromEntries(pairs) };
 }
 
-/** A receiver's name omits the credentials, path and query of its URL, which may all be secret. */
-export function receiversOf({ alertmanagerUrl, webhookUrl }: NotificationConfig): Receiver[] {
-  const list = (kind: Receiver['kind'], urls: readonly string[]): Receiver[] =>
-    [...new Set(urls)].map((text, i) => {
-      const url = new URL(text);
-      if (kind === 'alertmanager')
-        url.pathname = `${url.pathname.replace(/(\/api\/v2\/alerts)?\/*$/, '')}/api/v2/alerts`;
-      return { kind, url: url.href, name: `${kind} ${i + 1} (${url.host})` };
-    });
-  return [...list('alertmanager', alertmanagerUrl), ...list('webhook', webhookUrl)];
-}
-
-/** Credentials in the URL become basic authentication. A redirect is a failure, and is not followed. */
-export async function postJson(address: string, body: string, signal: AbortSignal): Promise<number> {
-  const url = new URL(address);
-  const headers = new Headers({ 'content-type': 'application/json', 'user-agent': 'ringwatch' });
-  if (url.username !== '' || url.password !== '') {
-    const credentials = unescapeBuffer(`${url.username}:${url.password}`);
-    headers.set('authorization', `Basic ${credentials.toString('base64')}`);
-    [url.username, url.password] = ['', ''];
-  }
-  const response = await fetch(url, { method: 'POST', headers, body, signal, redirect: 'manual' }).catch(
-    (error: Error) => {
-      const { code, message } = (error.cause ?? error) as NodeJS.ErrnoException;
-      throw new Error(`the request failed: ${code ?? message}`, { cause: error });
-    },
-  );
-  await response.body?.cancel().catch(() => undefined);
-  return response.status;
-}
-
-function unescapeBuffer(text: string): Buffer {
-  const byteOf = (_: string, hex: string): string => String.fromCharCode(Number.parseInt(hex, 16));
-  return Buffer.from(text.replaceAll(/%([\da-f]{2})/gi, byteOf), 'latin1');
-}
-
 type Count = 'sent' | 'errors' | 'dropped' | 'queued';
 type Stats = Readonly<Record<Count, number>> & { readonly problem: string | undefined };
 
 /** Exports a notifier's totals, reports failing receivers on `/readyz`, and stops it with the process. */
 export function publishNotifier(
   { metrics, readiness, lifecycle }: ServiceProcess,
-  receivers: readonly Receiver[],
+  receivers: readonly { readonly name: string }[],
   notifier: { readonly stats: readonly Stats[]; clear(): void },
 ): void {
   const total = (count: Count) => (): number => notifier.stats.reduce((sum, stats) => sum + stats[count], 0);

@@ -1,19 +1,39 @@
 import { Module, type DynamicModule } from '@nestjs/common';
+import { Notifier } from '@ringwatch/alerting';
+import { SilenceAdmin } from '@ringwatch/alerting/internal';
+import type { RouteRights } from '@ringwatch/service/nest';
+import { LeaderClient } from './leader-client.ts';
+import { NotificationsController } from './notifications.controller.ts';
 import { RuleListing } from './rule-listing.ts';
 import { RulesController } from './rules.controller.ts';
 
+/** Only gateways and brokers may call these methods, because the requests name a client and its scope. */
+export const ALERTING_RIGHTS: RouteRights = {
+  'CALL /ringwatch.v1.MonitorService/ListSilences': 'member',
+  'CALL /ringwatch.v1.MonitorService/ChangeSilence': 'member',
+  'CALL /ringwatch.v1.MonitorService/TestReceivers': 'member',
+};
+
 export interface AlertingParts {
   readonly ruleListing: RuleListing;
+  readonly leader: LeaderClient;
+  readonly silenceAdmin: SilenceAdmin;
+  readonly notifier: Notifier;
 }
 
-/** Serves the alerting rules and their alerts. */
+/** Serves the alerting rules, their alerts and silences. */
 @Module({})
 export class AlertingModule {
-  static of({ ruleListing }: AlertingParts): DynamicModule {
+  static of({ ruleListing, leader, silenceAdmin, notifier }: AlertingParts): DynamicModule {
     return {
       module: AlertingModule,
-      controllers: [RulesController],
-      providers: [{ provide: RuleListing, useValue: ruleListing }],
+      controllers: [RulesController, NotificationsController],
+      providers: [
+        { provide: RuleListing, useValue: ruleListing },
+        { provide: LeaderClient, useValue: leader },
+        { provide: SilenceAdmin, useValue: silenceAdmin },
+        { provide: Notifier, useValue: notifier },
+      ],
     };
   }
 }

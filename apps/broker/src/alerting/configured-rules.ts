@@ -7,6 +7,7 @@ import {
   type Rule,
   type RuleSource,
 } from '@ringwatch/alerting';
+import { heartbeatRule } from '@ringwatch/alerting/internal';
 import type { ConfigReader } from '@ringwatch/config-store';
 
 const FAMILY = 'alert-rules';
@@ -21,6 +22,7 @@ export class ConfiguredRules implements RuleSource {
     private readonly reader: Pick<ConfigReader, 'list' | 'onChange' | 'sources'>,
     private readonly intervalMs: number,
     private readonly limit = DEFAULT_ALERTS_MAX,
+    private readonly hasHeartbeat = false,
   ) {
     reader.onChange(({ family, key }) => {
       if (family !== FAMILY) return;
@@ -35,7 +37,7 @@ export class ConfiguredRules implements RuleSource {
     const documents = reader.list(FAMILY).map((document) => this.#documents.get(document.key) ?? document);
     for (const document of documents) this.#documents.set(document.key, document);
     this.#rules = rulesOf(documents, {
-      builtIn: builtInRulesEvery(intervalMs),
+      builtIn: [...builtInRulesEvery(intervalMs), ...(this.hasHeartbeat ? [heartbeatRule(intervalMs)] : [])],
       intervalMs,
       limit,
     });

@@ -24,6 +24,10 @@ export const evaluationConfig = z.object({
     .max(20_000)
     .default(DEFAULT_ALERTS_MAX)
     .describe('Alerts that a stored rule without a limit raises at most'),
+  heartbeat: z
+    .boolean()
+    .default(false)
+    .describe('Always fire RingwatchHeartbeat, for Alertmanager; a heartbeat receiver implies it'),
   ...notificationConfig.shape,
 });
 

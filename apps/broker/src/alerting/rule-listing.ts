@@ -1,19 +1,25 @@
 /**
  * Serves `GetRules` from the evaluating broker, or from the committed alerts if that broker is unreachable.
  */
-import { Metadata, type ChannelCredentials } from '@grpc/grpc-js';
+import { promisify } from 'node:util';
+import { constants, gzip } from 'node:zlib';
 import { HostScope, PATTERNS_MAX } from '@ringwatch/access';
 import { encodeRules, NOT_DURABLE, type RuleEvaluator } from '@ringwatch/alerting';
-import { CHANNEL_OPTIONS, MESSAGE_BYTES_MAX } from '@ringwatch/broker-client';
+import { LISTING_BYTES_MAX, type SilenceIndex } from '@ringwatch/alerting/internal';
+import { MESSAGE_BYTES_MAX } from '@ringwatch/broker-client';
 import { ALERTING_VERSION } from '@ringwatch/cluster';
 import type { ControlGroup } from '@ringwatch/cluster-node';
-import { MonitorServiceClient, type GetRulesReply, type GetRulesRequest } from '@ringwatch/contracts';
-import { Fault } from '@ringwatch/kernel';
+import type { GetRulesReply, GetRulesRequest } from '@ringwatch/contracts';
+import { Fault, type Clock } from '@ringwatch/kernel';
+import type { LeaderClient } from './leader-client.ts';
 
 /**
  * Clients fail over after 1 s. A shorter timeout lets this broker respond with the committed alerts first.
  */
 const FORWARD_TIMEOUT_MS = 700;
+/** A client that accepts a large listing has a longer deadline. */
+const LARGE_FORWARD_TIMEOUT_MS = 2_500;
+const GZIP_LENGTH_MIN = 256 * 1024;
 /** Leaves capacity in the message for the warnings. */
 const DATA_BYTES_MAX = MESSAGE_BYTES_MAX - 4_096;
 
@@ -21,15 +27,17 @@ const TURNED_OFF = 'rule evaluation is turned off on this broker (--no-evaluate-
 const NOT_EVALUATING =
   'the broker that evaluates rules is unreachable; alerts are as last committed, and rule health is unknown';
 
-export class RuleListing {
-  #leader: { readonly address: string; readonly client: MonitorServiceClient } | undefined;
+export interface ListingParts {
+  /** Undefined if evaluation is turned off. */
+  readonly evaluator: RuleEvaluator | undefined;
+  readonly control: ControlGroup;
+  readonly leader: LeaderClient;
+  readonly silences: SilenceIndex;
+  readonly clock: Clock;
+}
 
-  /** @param evaluator undefined if evaluation is turned off. */
-  constructor(
-    private readonly evaluator: RuleEvaluator | undefined,
-    private readonly control: ControlGroup,
-    private readonly credentials: ChannelCredentials,
-  ) {}
+export class RuleListing {
+  constructor(private readonly parts: ListingParts) {}
 
   async getRules(request: GetRulesRequest, signal: AbortSignal): Promise<GetRulesReply> {
     const patterns = request.onlyHosts?.patterns ?? ['*'];
@@ -37,53 +45,39 @@ export class RuleListing {
       const detail = `the request has ${patterns.length} host patterns, and the limit is ${PATTERNS_MAX}`;
       throw new Fault('invalid_argument', detail);
     }
-    const address = request.isLocal ? undefined : this.control.remoteLeader?.addresses.grpc;
-    const forwarded = address === undefined ? undefined : await this.#forward(address, request, signal);
-    return forwarded ?? this.#listLocally(new HostScope(patterns));
+
+    const timeoutMs = request.acceptsGzip === true ? LARGE_FORWARD_TIMEOUT_MS : FORWARD_TIMEOUT_MS;
+    const forwarded = await this.parts.leader
+      .forward<GetRulesReply>('getRules', request, { timeoutMs, signal })
+      .catch(() => undefined);
+    if (forwarded !== undefined) return forwarded;
+    const scope = new HostScope(patterns);
+    if (request.acceptsGzip === true) {
+      const { data, warnings } = await this.#listLocally(request, scope, LISTING_BYTES_MAX);
+      if (data.length < GZIP_LENGTH_MIN) return { data, warnings };
+      const gzipData = await promisify(gzip)(data, { level: constants.Z_BEST_SPEED });
+      if (gzipData.length <= DATA_BYTES_MAX) return { data: '', gzipData, warnings };
+    }
+    return this.#listLocally(request, scope, DATA_BYTES_MAX);
   }
 
-  close(): void {
-    this.#leader?.client.close();
-  }
-
-  #listLocally(scope: HostScope): GetRulesReply {
-    const { evaluator, control } = this;
+  async #listLocally(
+    { isOverview, omitsAlerts }: GetRulesRequest,
+    scope: HostScope,
+    bytesMax: number,
+  ): Promise<GetRulesReply> {
+    const { evaluator, control, silences, clock } = this.parts;
     const mayRead = scope.isAll ? undefined : (hostId: string): boolean => scope.has(hostId);
-    const { data, omitted, omittedRules } = encodeRules(evaluator?.statuses ?? [], {
-      mayRead,
-      bytesMax: DATA_BYTES_MAX,
-    });
+    const options = { mayRead, bytesMax, clock, omitsAlerts, overview: isOverview ? silences : undefined };
+    const { data, omitted, omittedRules } = await encodeRules(evaluator?.statuses ?? [], options);
     if (evaluator === undefined) return { data, warnings: [TURNED_OFF] };
     const warnings = [
       !evaluator.isEvaluating && NOT_EVALUATING,
       control.state.clusterVersion < ALERTING_VERSION && NOT_DURABLE,
       omittedRules > 0 &&
         `${omittedRules} rules are omitted, inactive rules first; "ringwatch rules list" shows all`,
-      omitted > 0 && `${omitted} alerts are omitted: the response is limited to ${MESSAGE_BYTES_MAX} bytes`,
+      omitted > 0 && `${omitted} alerts are omitted: the response is limited to ${bytesMax} bytes`,
     ];
     return { data, warnings: warnings.filter((warning) => warning !== false) };
-  }
-
-  /** Resolves with undefined if the call fails. */
-  #forward(
-    address: string,
-    request: GetRulesRequest,
-    signal: AbortSignal,
-  ): Promise<GetRulesReply | undefined> {
-    if (this.#leader?.address !== address) {
-      this.close();
-      this.#leader = {
-        address,
-        client: new MonitorServiceClient(address, this.credentials, CHANNEL_OPTIONS),
-      };
-    }
-    const { client } = this.#leader;
-    const options = { deadline: Date.now() + FORWARD_TIMEOUT_MS };
-    return new Promise((resolve) => {
-      const call = client.getRules({ ...request, isLocal: true }, new Metadata(), options, (error, reply) =>
-        resolve(error === null ? reply : undefined),
-      );
-      signal.addEventListener('abort', () => call.cancel(), { once: true });
-    });
   }
 }

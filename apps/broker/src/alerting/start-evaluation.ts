@@ -1,18 +1,28 @@
 /** Wires the rule evaluator to the control group, the configuration, queries, writes and the notifier. */
 import type { ChannelCredentials } from '@grpc/grpc-js';
-import { Notifier, RuleEvaluator, type AlertLog, type RunRuleQuery } from '@ringwatch/alerting';
+import {
+  Notifier,
+  RuleEvaluator,
+  type AlertLog,
+  type Receiver,
+  type RunRuleQuery,
+} from '@ringwatch/alerting';
+import { SilenceAdmin, SilenceIndex } from '@ringwatch/alerting/internal';
 import { ALERTING_VERSION } from '@ringwatch/cluster';
 import type { ControlGroup } from '@ringwatch/cluster-node';
 import { RULE_FILES_VERSION } from '@ringwatch/cluster/internal';
 import type { ConfigReader } from '@ringwatch/config-store';
 import type { FairIngest } from '@ringwatch/ingest';
 import { systemRandom as random } from '@ringwatch/kernel/system';
+import { postJson } from '@ringwatch/receivers';
 import type { ServiceProcess } from '@ringwatch/service';
-import { externalOf, postJson, publishNotifier, receiversOf } from '@ringwatch/service/internal';
+import { externalOf, publishNotifier } from '@ringwatch/service/internal';
 import type { ReadPath } from '../query/read-path.ts';
+import type { AlertingParts } from './alerting.module.ts';
 import { ConfiguredRules } from './configured-rules.ts';
 import type { EvaluationConfig } from './evaluation-config.ts';
 import { publishEvaluation } from './evaluation-metrics.ts';
+import { LeaderClient } from './leader-client.ts';
 import { RuleListing } from './rule-listing.ts';
 import { ruleWriteOf } from './rule-write.ts';
 
@@ -21,25 +31,28 @@ export interface EvaluationParts {
   readonly control: ControlGroup;
   readonly reader: ConfigReader;
   readonly readPath: ReadPath;
+  readonly receivers: readonly Receiver[];
   readonly credentials: ChannelCredentials;
 }
 
 export interface Evaluation {
-  readonly ruleListing: RuleListing;
+  readonly alerting: AlertingParts;
   /** Call it once the write path exists. */
   readonly start: (ingest: FairIngest) => void;
 }
 
 export function prepareEvaluation(parts: EvaluationParts): Evaluation {
-  const { control, reader, readPath, credentials } = parts;
+  const { control, reader, readPath, credentials, receivers } = parts;
   const { config, logger, lifecycle } = parts.process;
   const { clock } = readPath;
-  const receivers = receiversOf(config);
+
   const external = externalOf(config);
-  const notifier = new Notifier({ receivers, ...external, post: postJson, clock, random, logger });
+  const silences = new SilenceIndex(() => control.state.silences, clock, external.externalLabels);
+  const notifier = new Notifier({ receivers, silences, ...external, post: postJson, clock, random, logger });
   publishNotifier(parts.process, receivers, notifier);
   const log = alertLogOf(control);
-  const source = new ConfiguredRules(reader, config.ruleIntervalMs, config.ruleAlertsMax);
+  const hasHeartbeat = config.heartbeat || receivers.some(({ kind }) => kind === 'heartbeat');
+  const source = new ConfiguredRules(reader, config.ruleIntervalMs, config.ruleAlertsMax, hasHeartbeat);
   const query: RunRuleQuery = (request, signal) => {
     const allowsQueries = control.state.clusterVersion >= RULE_FILES_VERSION;
     return readPath.thread.run('rule', { ...request, ...external, allowsQueries }, signal);
@@ -50,8 +63,15 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
   const evaluator = new RuleEvaluator({ log, source, ...queries, ...writes, notifier, clock, logger });
   publishEvaluation(parts.process, evaluator);
   lifecycle.signal.addEventListener('abort', () => evaluator.stop(), { once: true });
-  const ruleListing = new RuleListing(config.evaluateRules ? evaluator : undefined, control, credentials);
-  lifecycle.on('close', 'rule listing', () => ruleListing.close());
+  const leader = new LeaderClient(control, credentials);
+  lifecycle.on('close', 'evaluating broker', () => leader.close());
+  const ruleListing = new RuleListing({
+    evaluator: config.evaluateRules ? evaluator : undefined,
+    control,
+    leader,
+    silences,
+    clock,
+  });
   const start = (writePath: FairIngest): void => {
     ingest = writePath;
     if (!config.evaluateRules) return;
@@ -59,7 +79,10 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
     if (control.state.members.size === 1) readPath.thread.prepare();
     void evaluator.run();
   };
-  return { ruleListing, start };
+  return {
+    alerting: { ruleListing, leader, notifier, silenceAdmin: new SilenceAdmin(control, clock) },
+    start,
+  };
 }
 
 function alertLogOf(control: ControlGroup): AlertLog {

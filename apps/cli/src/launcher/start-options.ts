@@ -16,6 +16,8 @@ export interface StartOptions {
   /** The receivers of alerts that flags name. The processes inherit receivers from variables. */
   readonly alertmanagers: readonly string[];
   readonly webhooks: readonly string[];
+  /** The absolute path of the receivers file. */
+  readonly receivers?: string;
   readonly json?: boolean;
 }
 
@@ -42,6 +44,7 @@ export function parseStartOptions(
       data: { type: 'string' },
       'alertmanager-url': { type: 'string', multiple: true },
       'webhook-url': { type: 'string', multiple: true },
+      receivers: { type: 'string' },
       json: { type: 'boolean' },
       help: { type: 'boolean', short: 'h' },
       version: { type: 'boolean' },
@@ -50,6 +53,7 @@ export function parseStartOptions(
   if (values.help) return 'help';
   if (values.version) return 'version';
   const data = dataFolder(values.data, cwd);
+  const receivers = values.receivers ?? (env['RINGWATCH_RECEIVERS'] || undefined);
   return {
     brokers: brokerCount(values.brokers, data),
     demo: integerIn('--demo', values.demo, 0, 1_000) ?? 0,
@@ -58,6 +62,7 @@ export function parseStartOptions(
     consul: serverUrl('Consul', values.consul, env),
     data,
     ...(values.json === true && { json: true }),
+    ...(receivers !== undefined && { receivers: resolve(cwd, receivers) }),
     alertmanagers: receiverUrls('--alertmanager-url', values['alertmanager-url']),
     webhooks: receiverUrls('--webhook-url', values['webhook-url']),
   };

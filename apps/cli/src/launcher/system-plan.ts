@@ -46,6 +46,7 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
   const notifications = {
     RINGWATCH_EXTERNAL_URL: env['RINGWATCH_EXTERNAL_URL'] || `http://${local('gateway')}`,
     ...(options.alertmanagers.length > 0 && { RINGWATCH_ALERTMANAGER_URL: options.alertmanagers.join(',') }),
+    ...(options.receivers !== undefined && { RINGWATCH_RECEIVERS: options.receivers }),
     ...(options.webhooks.length > 0 && { RINGWATCH_WEBHOOK_URL: options.webhooks.join(',') }),
   };
   const configSync = { RINGWATCH_CONFIG_SYNC_GRPC: local('syncGrpc') };

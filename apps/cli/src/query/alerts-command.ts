@@ -1,13 +1,16 @@
-/** `ringwatch alerts`: lists the pending and firing alerts through a gateway. */
+/** `ringwatch alerts`: lists the pending and firing alerts through a gateway, and tests the receivers. */
+import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import type { Command } from 'commander';
 import { Failure, type BrokerApi } from '../broker-api.ts';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
-import { tableCell } from '../terminal.ts';
+import { EXIT } from '../exit-codes.ts';
+import { asLines, tableCell } from '../terminal.ts';
 import {
   gatewayFailure,
   gatewayOf,
   gatewayOption,
+  requestGateway,
   RESPONSE_MS_MAX,
   throwUnreachable,
   UPGRADE_REMEDY,
@@ -19,6 +22,7 @@ interface Alert {
   readonly annotations: Readonly<Record<string, string>>;
   readonly state: string;
   readonly activeAt: string;
+  readonly isSilenced?: boolean;
 }
 
 interface Rule {
@@ -28,16 +32,20 @@ interface Rule {
   readonly alerts?: readonly Alert[];
 }
 
-interface RulesResponse {
-  readonly data?: { readonly groups?: readonly { readonly rules: readonly Rule[] }[] };
+interface Groups {
+  readonly groups?: readonly { readonly rules: readonly Rule[] }[];
+}
+
+interface RulesResponse extends Groups {
+  readonly data?: Groups;
   readonly warnings?: readonly string[];
   readonly error?: string;
 }
 
 const SEVERITIES = ['critical', 'warning', 'info'];
 
-export function addAlertsCommand(program: Command, { api }: CommandContext): void {
-  program
+export function addAlertsCommand(program: Command, { api, print }: CommandContext): void {
+  const parent = program
     .command('alerts')
     .description('list the firing and pending alerts, most severe first')
     .addOption(gatewayOption())
@@ -48,24 +56,45 @@ export function addAlertsCommand(program: Command, { api }: CommandContext): voi
       for (const warning of warnings) process.stderr.write(`warning: ${tableCell(warning)}\n`);
       const alerts = rules
         .flatMap((rule) => rule.alerts ?? [])
-        .filter(({ state }) => flags.firing !== true || state === 'firing')
+        .filter(({ state }) => state === 'firing' || (state === 'pending' && flags.firing !== true))
         .sort((a, b) => urgencyOf(a) - urgencyOf(b) || a.activeAt.localeCompare(b.activeAt));
       if (flags.json === true)
         process.stdout.write(`${JSON.stringify({ alerts, warnings }, undefined, 2)}\n`);
       else process.stdout.write(alerts.length === 0 ? 'no alerts\n' : tableOf(alerts));
     });
+
+  parent
+    .command('test [receiver]')
+    .description('send a test message to one receiver or to all, regardless of filters and silences')
+    .configureHelp({ showGlobalOptions: true })
+    .action(async (name: string | undefined, _flags: unknown, command: Command) => {
+      const gateway = await gatewayOf(command.optsWithGlobals<GatewayFlags>(), api);
+      const { results } = await requestGateway<GatewayResponses['testReceivers']>(
+        gateway,
+        'POST',
+        'receivers/test',
+        { name },
+      );
+      const lines = results.map(
+        (result) => `${result.name}: ${result.problem === undefined ? 'sent' : `failed: ${result.problem}`}`,
+      );
+      print({ results }, asLines(lines));
+      if (results.some(({ problem }) => problem !== undefined)) process.exitCode = EXIT.failed;
+    });
 }
 
 /** A rule that fails is a warning, because its alerts may be missing. */
 async function readRules(gateway: BrokerApi): Promise<{ rules: Rule[]; warnings: string[] }> {
-  const { status, body } = await gateway
-    .get('/prometheus/api/v1/rules', RESPONSE_MS_MAX)
-    .catch(throwUnreachable);
-  const { data, warnings = [], error } = (body ?? {}) as RulesResponse;
+  const get = (path: string): ReturnType<BrokerApi['get']> =>
+    gateway.get(path, RESPONSE_MS_MAX).catch(throwUnreachable);
+  const overview = await get('/api/v1/alerts');
+  // Gateways of earlier releases have only Prometheus' route.
+  const { status, body } = overview.status === 200 ? overview : await get('/prometheus/api/v1/rules');
+  const { data, groups = data?.groups, warnings = [], error } = (body ?? {}) as RulesResponse;
   if (status !== 200 && status !== 404 && error !== undefined) throw gatewayFailure(status, error);
-  if (data?.groups === undefined)
+  if (groups === undefined)
     throw new Failure(`the server returned status ${status} and no rules; ${UPGRADE_REMEDY}`);
-  const rules = data.groups.flatMap((group) => group.rules);
+  const rules = groups.flatMap((group) => group.rules);
   const failures = rules.flatMap(({ name, lastError }) =>
     lastError ? [`rule ${name} fails: ${lastError}`] : [],
   );
@@ -78,10 +107,10 @@ function urgencyOf({ state, labels }: Alert): number {
 }
 
 function tableOf(alerts: readonly Alert[]): string {
-  const rows = alerts.map(({ state, labels, annotations, activeAt }) => {
+  const rows = alerts.map(({ state, labels, annotations, activeAt, isSilenced }) => {
     const since = activeAt.replace(/\.\d+Z$/, 'Z');
     const cells = [
-      state,
+      isSilenced === true ? `${state}, silenced` : state,
       labels['severity'],
       labels['alertname'],
       labels['instance'],

@@ -52,6 +52,23 @@ export async function checkSameCluster(broker: BrokerApi, gateway: BrokerApi): P
   throw new Failure(`${detail}; set the gateway's address with --gateway`, EXIT.usage);
 }
 
+/** Sends a request to `/api/v1/PATH` of a gateway. @returns the parsed response. @throws {Failure} */
+export async function requestGateway<T>(
+  gateway: BrokerApi,
+  method: string,
+  path: string,
+  value?: object,
+): Promise<T> {
+  try {
+    return (await gateway.request(method, path, value && { headers: {}, value }, RESPONSE_MS_MAX)) as T;
+  } catch (error) {
+    if (!(error instanceof Failure)) throw error;
+    if (error.exitCode === EXIT.unavailable && error.reason === undefined) throwUnreachable(error);
+    if (error.reason === 'not_found') throw new Failure(`${error.message}; ${UPGRADE_REMEDY}`);
+    throw error;
+  }
+}
+
 /** Adds the remedy to a connection error. */
 export function throwUnreachable({ message }: Error): never {
   throw new Failure(`${message}; set the gateway's address with --gateway`, EXIT.unavailable);

@@ -6,7 +6,7 @@ import { DOCUMENT_BYTES_MAX, familySchema } from '@ringwatch/config-store';
 import { toFault } from '@ringwatch/kernel';
 import { decodeText } from '@ringwatch/kernel/internal/text';
 import { parseDuration } from '@ringwatch/promql';
-import { YamlTree, type Entry, type Fields } from './yaml-tree.ts';
+import { YamlTree, type Entry, type Fields } from '@ringwatch/yaml-tree';
 
 export interface RuleFiles {
   readonly rules: FileRule[];

@@ -80,6 +80,7 @@ beforeAll(async () => {
   tokens.set('admin', execFileSync(process.execPath, init, { encoding: 'utf8' }).trim());
   for (const right of RIGHTS) addToken(right, right);
   addToken('web', 'web');
+  addToken('pager', 'on-call');
   addToken('expired', 'read', { expires: PAST });
   addToken('revoked', 'read', { revoked: PAST });
   const start = async (name: string, ...more: readonly string[]): Promise<void> => {
@@ -131,13 +132,30 @@ test.each(APPS)('%s enforces the rights of a token on every route', async (name)
     const isOpen = route.right === 'open';
     for (const who of ['nothing', 'garbage', 'expired', 'revoked'])
       await expected(route, who, isOpen ? undefined : 401);
-    const needed = route.right.replace(/^member or |:\*$/, '');
+    const needed = route.right.replace(/^member or |:.*$/, '');
     for (const right of RIGHTS) await expected(route, right, isOpen || right === needed ? undefined : 403);
     // The token is restricted to hosts other than the requested one.
     const isForAll = /(^|or )(report|read)$/.test(route.right) && !route.url.includes(':hostId');
     await expected(route, 'web', isOpen || isForAll ? undefined : 403);
   }
   expect(wrong).toEqual([]);
+});
+
+test('the role on-call adds silences under its own name, and cannot read the configuration', async () => {
+  const url = `${appOf('visualization-gateway').http}/api/v1/silences`;
+  const body = JSON.stringify({ matchers: 'a=b', end: 'now+1h', author: 'admin', comment: 'c' });
+  const init = { method: 'POST', headers: { ...bearer('pager'), 'content-type': 'application/json' }, body };
+  await expect
+    .poll(async () => (await fetch(url, init)).json(), WAIT)
+    .toMatchObject({ state: 'active', author: 'pager (admin)' });
+  expect(await (await fetch(url, { headers: bearer('web') })).json()).toMatchObject({
+    silences: [],
+    mayChange: false,
+  });
+  const guarded = routesOf(appOf('config-sync'), 'http').filter(({ right }) => right === 'configure');
+  expect(
+    new Set(await Promise.all(guarded.map((route) => ask('config-sync', route, bearer('pager'))))),
+  ).toEqual(new Set([403]));
 });
 
 test('responses do not reveal whether a forbidden resource exists', async () => {

@@ -7,7 +7,7 @@
 // @module-tag alertmanager
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -20,6 +20,7 @@ import { startAlertmanager, type Server } from '../../../../tools/services/index
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { programs, programsNote, required } from '../prometheus/reference-programs.ts';
 import { appMain } from '../system.ts';
+import { openMailbox, type Mailbox } from './mailbox.ts';
 
 const HOST = '<b>"web"\\{{ 1 }}';
 const WAIT = { timeout: 180_000, interval: 250 };
@@ -42,6 +43,7 @@ describe.skipIf(programs.reason !== undefined)(`notifications (${programsNote})`
   });
   let [alertmanager, cluster, gateway] = [] as unknown as [Server, BrokerCluster, ChildApp];
 
+  let mailbox: Mailbox;
   const payloadsOf = (path: string, name: string) =>
     payloads.filter((one) => one.path === path && one.body.groupLabels.alertname === name);
   const statusesAt = (path: string, name: string) => [
@@ -56,8 +58,8 @@ describe.skipIf(programs.reason !== undefined)(`notifications (${programsNote})`
     const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
     return (await fetch(`${cluster.brokers[0]!.http}/api/v1/reports`, init)).ok;
   };
-  const cli = () =>
-    promisify(execFile)(process.execPath, [appMain('cli'), 'alerts', '--gateway', gateway.http]);
+  const cli = (words = ['alerts']) =>
+    promisify(execFile)(process.execPath, [appMain('cli'), ...words, '--gateway', gateway.http]);
 
   beforeAll(async () => {
     await once(receiver.listen(0, '127.0.0.1'), 'listening');
@@ -74,6 +76,10 @@ describe.skipIf(programs.reason !== undefined)(`notifications (${programsNote})`
       ['--alertmanager-url', alertmanager.url],
     ].flat();
     const folder = mkdtempSync(join(tmpdir(), 'ringwatch-notifications-'));
+    mailbox = await openMailbox();
+    const file = join(folder, 'receivers.yml');
+    writeFileSync(file, JSON.stringify({ receivers: [{ ...mailbox.receiver, group_wait: '0s' }] }));
+    flags.push('--receivers', file);
     cluster = await BrokerCluster.start(3, folder, flags);
     const brokers = cluster.brokers.flatMap(({ grpc }) => ['--brokers', grpc]);
     const args = ['--http-port', '0', '--data-dir', join(folder, 'gateway'), ...brokers, ...flags];
@@ -81,6 +87,7 @@ describe.skipIf(programs.reason !== undefined)(`notifications (${programsNote})`
   });
 
   afterAll(async () => {
+    mailbox.close();
     receiver.close().closeAllConnections();
     await Promise.all([alertmanager.stop(), stopAll()]);
   });
@@ -95,11 +102,40 @@ describe.skipIf(programs.reason !== undefined)(`notifications (${programsNote})`
     expect(direct!.body.alerts[0]!.annotations.summary).toContain(HOST);
     expect(direct!.authorization).toBe(`Basic ${btoa('ops:s@cret')}`);
     expect((await cli()).stdout).toMatch(/^firing +\w+ +HostOffline +<b>"web"/m);
+    await expect.poll(() => mailbox.messages.join(), WAIT).toContain('Host &lt;b&gt;');
+
+    const added = await cli([
+      'silence',
+      'add',
+      `instance=${JSON.stringify(HOST)}`,
+      '--comment',
+      'repair',
+      '--json',
+    ]);
+    expect((await cli()).stdout).toMatch(/^firing, silenced +\w+ +HostOffline/m);
+    await cli(['silence', 'expire', JSON.parse(added.stdout).id]);
+    expect((await cli(['silence'])).stdout).toBe('no silences\n');
     await expect
       .poll(async () => (await report()) && statusesAt('/routed', 'HostOffline'), WAIT)
       .toContain('resolved');
     await expectAtBoth('HostOffline', ['firing', 'resolved']);
   });
+
+  test('a test message reaches the named receiver', async () => {
+    expect((await cli(['alerts', 'test', 'mail'])).stdout).toBe('mail: sent\n');
+    expect(mailbox.subjects().join()).toContain('RingwatchTest');
+    await expect(cli(['alerts', 'test', 'chat'])).rejects.toThrow('no receiver is named "chat"');
+  });
+
+  test.each<Record<string, string>>([{ 'sec-fetch-site': 'cross-site' }, { origin: 'https://example.org' }])(
+    'another site cannot add a silence: %j',
+    async (site) => {
+      const body = JSON.stringify({ matchers: 'a=b', end: 'now+1h', author: 'a', comment: 'c' });
+      const headers = { ...site, 'content-type': 'application/json' };
+      const response = await fetch(`${gateway.http}/api/v1/silences`, { method: 'POST', headers, body });
+      expect(await response.json()).toMatchObject({ status: 403, reason: 'other_site' });
+    },
+  );
 
   test(
     'the hanging receiver is named on /readyz, and no log line has a password',

@@ -1,5 +1,6 @@
 import { HostScope } from '@ringwatch/access';
 import { ClusterWatch } from '@ringwatch/alerting';
+import { SilenceIndex } from '@ringwatch/alerting/internal';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test, vi } from 'vitest';
 import { Parameters } from '../prometheus/parameters.ts';
@@ -17,7 +18,11 @@ function setUp() {
     warnings: [],
   }));
   const options = { probe: async () => 'ok' as const, notify: () => undefined, gateway: 'gw', intervalMs: 1 };
-  const api = new RulesApi({ getRules }, new ClusterWatch({ ...options, clock: new FakeClock() }));
+  const api = new RulesApi(
+    { getRules },
+    new ClusterWatch({ ...options, clock: new FakeClock() }),
+    new SilenceIndex(() => [], new FakeClock()),
+  );
   const get = (listing: 'rules' | 'alerts', query = '', scope = HostScope.ALL) =>
     api.respond(listing, {
       parameters: new Parameters(`?${query}`),
@@ -49,5 +54,9 @@ test('/alerts lists the alerts of all rules, and /rules can omit them', async ()
 test("a restricted token's patterns go to the broker, and it sees no rule of the gateway", async () => {
   const { get, getRules } = setUp();
   expect((await get('rules', '', new HostScope(['web-*']))).data).toEqual({ groups });
-  expect(getRules.mock.calls[0]![0]).toEqual({ onlyHosts: { patterns: ['web-*'] } });
+  expect(getRules.mock.calls[0]![0]).toEqual({
+    onlyHosts: { patterns: ['web-*'] },
+    omitsAlerts: false,
+    acceptsGzip: true,
+  });
 });

@@ -1,8 +1,13 @@
 /** Prometheus' `/rules` and `/alerts`: the brokers' rules, and the gateway's own. */
+import { promisify } from 'node:util';
+import { gunzip } from 'node:zlib';
 import type { HostScope } from '@ringwatch/access';
 import { encodeRules, type ClusterWatch } from '@ringwatch/alerting';
+import { LISTING_BYTES_MAX, type SilenceIndex } from '@ringwatch/alerting/internal';
 import type { BrokerQueries } from '@ringwatch/broker-client';
+import type { GetRulesRequest } from '@ringwatch/contracts';
 import { toFault } from '@ringwatch/kernel';
+import { systemClock } from '@ringwatch/kernel/system';
 import { brokerFault } from '../broker-fault.ts';
 import { invalidParameter, type Parameters } from '../prometheus/parameters.ts';
 
@@ -18,22 +23,34 @@ interface Rule {
   readonly alerts?: readonly object[];
 }
 
-export interface RulesRequest {
-  readonly parameters: Parameters;
+interface Listing {
+  readonly groups: Group[];
+  readonly warnings: readonly string[];
+}
+
+export interface Caller {
   readonly scope: HostScope;
   readonly signal: AbortSignal;
 }
+
+export interface RulesRequest extends Caller {
+  readonly parameters: Parameters;
+}
+
+const DEADLINE_MS = 8_000;
 
 export class RulesApi {
   constructor(
     private readonly brokers: Pick<BrokerQueries, 'getRules'>,
     private readonly watch: Pick<ClusterWatch, 'statuses'>,
+    private readonly silences: Pick<SilenceIndex, 'findSilenced'>,
   ) {}
 
   /** Without brokers the response has a warning and the gateway's alerts, which explain the failure. */
   async respond(listing: 'rules' | 'alerts', request: RulesRequest): Promise<object> {
     const narrow = listing === 'rules' ? filterOf(request.parameters) : undefined;
-    const { groups: all, warnings } = await this.#read(request);
+    const omitsAlerts = listing === 'rules' && request.parameters.flag('exclude_alerts');
+    const { groups: all, warnings } = await this.#read(request, { omitsAlerts });
     const data =
       narrow === undefined
         ? { alerts: all.flatMap(({ rules }) => rules.flatMap(({ alerts = [] }) => alerts)) }
@@ -41,14 +58,35 @@ export class RulesApi {
     return { status: 'success', data, ...(warnings.length > 0 && { warnings }) };
   }
 
-  async #read({ scope, signal }: RulesRequest): Promise<{ groups: Group[]; warnings: readonly string[] }> {
+  /** The rules with alerts or errors, including silenced and recently resolved alerts. */
+  overview(caller: Caller): Promise<Listing> {
+    return this.#read(caller, { isOverview: true });
+  }
+
+  async #read(
+    { scope, signal }: Caller,
+    form: Pick<GetRulesRequest, 'isOverview' | 'omitsAlerts'>,
+  ): Promise<Listing> {
     // The gateway's alerts concern no host, and name the gateway's machine.
     const statuses = scope.isAll ? this.watch.statuses : [];
-    const own = groupsIn(encodeRules(statuses, { mayRead: undefined, bytesMax: Infinity }).data);
+    const overview = form.isOverview ? this.silences : undefined;
+    const encoded = await encodeRules(statuses, {
+      mayRead: undefined,
+      bytesMax: Infinity,
+      clock: systemClock,
+      overview,
+    });
+    const own = groupsIn(encoded.data);
     try {
       const onlyHosts = scope.isAll ? undefined : { patterns: scope.patterns };
-      const { data, warnings } = await this.brokers.getRules({ onlyHosts }, { signal });
-      return { groups: [...groupsIn(data), ...own], warnings };
+      const request = { onlyHosts, ...form, acceptsGzip: true };
+      const { data, gzipData, warnings } = await this.brokers.getRules(request, {
+        signal,
+        deadlineMs: DEADLINE_MS,
+      });
+      const inflated =
+        gzipData && (await promisify(gunzip)(gzipData, { maxOutputLength: LISTING_BYTES_MAX }));
+      return { groups: [...groupsIn(inflated?.toString() ?? data), ...own], warnings };
     } catch (error) {
       const fault = toFault(error);
       const why = fault.code === 'unimplemented' ? 'upgrade the brokers' : brokerFault(fault).detail;

@@ -1,30 +1,58 @@
 /** Wires the gateway's own alerts to the brokers and the receivers. */
 import { hostname } from 'node:os';
 import { ClusterWatch, Notifier, type ClusterHealth } from '@ringwatch/alerting';
+import { SilenceIndex } from '@ringwatch/alerting/internal';
 import type { BrokerQueries } from '@ringwatch/broker-client';
+import { AlertClient } from '@ringwatch/broker-client/internal';
 import { systemClock as clock, systemRandom as random } from '@ringwatch/kernel/system';
+import { openReceivers, postJson } from '@ringwatch/receivers';
 import type { ServiceProcess } from '@ringwatch/service';
-import { externalOf, postJson, publishNotifier, receiversOf } from '@ringwatch/service/internal';
+import { externalOf, publishNotifier } from '@ringwatch/service/internal';
+import { connectNest } from '../nest-connection.ts';
 import type { AlertsConfig } from './alerts-config.ts';
 import { RulesApi } from './rules-api.ts';
+import { SilencesApi } from './silences-api.ts';
 
-export function startAlerts(service: ServiceProcess<AlertsConfig>, brokers: BrokerQueries): RulesApi {
+export interface AlertParts {
+  readonly rules: RulesApi;
+  readonly silences: SilencesApi;
+}
+
+export async function startAlerts(
+  service: ServiceProcess<AlertsConfig>,
+  brokers: BrokerQueries,
+  link: Pick<ConstructorParameters<typeof AlertClient>[0], 'brokers' | 'credentials'>,
+): Promise<AlertParts> {
   const { config, logger, lifecycle } = service;
-  const receivers = receiversOf(config);
-  const notifier = new Notifier({ receivers, ...externalOf(config), post: postJson, clock, random, logger });
+  const receivers = await openReceivers(config);
+  const external = externalOf(config);
+  const client = new AlertClient({ ...link, connect: connectNest, clock, random });
+  lifecycle.on('close', 'silences', () => client.close());
+  const silences = new SilencesApi(client, clock);
+  const index = new SilenceIndex(() => silences.known, clock, external.externalLabels);
+  const notifier = new Notifier({
+    receivers,
+    ...external,
+    silences: index,
+    post: postJson,
+    clock,
+    random,
+    logger,
+  });
   publishNotifier(service, receivers, notifier);
-  if (!config.evaluateRules) return new RulesApi(brokers, { statuses: [] });
+  if (!config.evaluateRules) return { rules: new RulesApi(brokers, { statuses: [] }, index), silences };
   const watch = new ClusterWatch({
-    probe: (signal) =>
-      brokers.getCluster({ signal }).then<ClusterHealth, ClusterHealth>(
-        ({ leader }) => (leader === undefined ? 'leaderless' : 'ok'),
-        () => 'unreachable',
-      ),
+    probe: async (signal): Promise<ClusterHealth> => {
+      const cluster = await brokers.getCluster({ signal }).catch(() => undefined);
+      if (cluster === undefined) return 'unreachable';
+      void silences.refresh(signal);
+      return cluster.leader === undefined ? 'leaderless' : 'ok';
+    },
     notify: (alerts) => notifier.send(alerts),
     gateway: hostname(),
     intervalMs: config.ruleIntervalMs,
     clock,
   });
   void watch.run(lifecycle.signal);
-  return new RulesApi(brokers, watch);
+  return { rules: new RulesApi(brokers, watch, index), silences };
 }

@@ -26,7 +26,8 @@ export class AlertSender {
     const { keys } = this.store;
     for (const key of this.#sent.keys()) if (!keys.has(key)) this.#sent.delete(key);
     return [...keys].flatMap((key) => {
-      const [record, due] = [this.store.read(key), this.#dueOf(key, monotonicMs)];
+      const record = this.store.read(key);
+      const due = this.#dueOf(key, monotonicMs);
       if (record === undefined) return [];
       const { resendAtMs = monotonicMs } = this.#sent.get(key) ?? {};
       const nextMs = resendAtMs <= monotonicMs ? monotonicMs + RESEND_MS : resendAtMs;
@@ -36,13 +37,15 @@ export class AlertSender {
   }
 
   #dueOf(key: string, monotonicMs: number): Alert[] {
-    const [alerts, sent] = [this.store.read(key)?.alerts, this.#sent.get(key)];
+    const alerts = this.store.read(key)?.alerts;
+    const sent = this.#sent.get(key);
     const previous = sent !== undefined && monotonicMs < sent.resendAtMs ? sent.alerts : undefined;
     if (alerts === undefined || alerts === previous) return [];
     const due: Alert[] = [];
     for (const [id, current] of alerts) {
       const last = previous?.get(id);
-      const [alert, known] = [notifiedStateOf(current), last && notifiedStateOf(last)];
+      const alert = notifiedStateOf(current);
+      const known = last && notifiedStateOf(last);
       const isSent = alert.firedAtMs === known?.firedAtMs && alert.resolvedAtMs === known?.resolvedAtMs;
       if (stateOf(alert) !== 'pending' && !isSent) due.push(alert);
     }
@@ -58,7 +61,9 @@ function notifiedStateOf(alert: Alert): Alert {
 }
 
 function noticeOf(alert: Alert, expression: string, nowMs: number): AlertNotice {
-  const { labels, annotations, firedAtMs: startsAtMs = nowMs, resolvedAtMs } = alert;
+  const { labels, annotations, firedAtMs: startsAtMs = nowMs, resolvedAtMs, isReported, queried } = alert;
   const endsAtMs = resolvedAtMs ?? Math.max(nowMs, startsAtMs) + VALIDITY_MS;
-  return { labels, annotations, isResolved: resolvedAtMs !== undefined, startsAtMs, endsAtMs, expression };
+  const isResolved = resolvedAtMs !== undefined;
+  const times = { startsAtMs, endsAtMs, firstFiredAtMs: alert.firstFiredAtMs };
+  return { labels, annotations, isResolved, ...times, expression, isReported, queried };
 }

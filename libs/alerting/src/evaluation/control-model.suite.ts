@@ -2,8 +2,14 @@
  * A control group for tests: the production `ControlState` on every replica, over a model of Raft. Replicas
  * apply late, a deposed leader keeps its belief, and a commit may time out and still take effect.
  */
-import { ALERTING_VERSION, ControlState, encodeControl, type ControlSnapshot } from '@ringwatch/cluster';
-import type { AlertsChange, RuleAlerts } from '@ringwatch/cluster/internal';
+import {
+  CLUSTER_VERSION,
+  type ControlEntry,
+  ControlState,
+  encodeControl,
+  type ControlSnapshot,
+} from '@ringwatch/cluster';
+import type { AlertsChange, RuleAlerts, Silence } from '@ringwatch/cluster/internal';
 import { Fault, sleep, type Clock } from '@ringwatch/kernel';
 import type { AlertLog } from './ports.ts';
 
@@ -14,7 +20,7 @@ const TIMEOUT_MS = 2_000;
 
 function initialState(): ControlState {
   const addresses = { cluster: '', raft: '', grpc: '', http: '' };
-  const members = [{ id: 'a', addresses, zone: '', weight: 1, version: ALERTING_VERSION }];
+  const members = [{ id: 'a', addresses, zone: '', weight: 1, version: CLUSTER_VERSION }];
   return ControlState.founded({ clusterId: 'test', partitions: 1, members, replicas: [['a']] });
 }
 
@@ -33,6 +39,12 @@ export class ControlModel {
   elect(replica: ControlReplica | undefined): void {
     this.term++;
     if (replica !== undefined) replica.leaderTerm = this.term;
+  }
+
+  async proposeHere(change: ControlEntry): Promise<void> {
+    const entry = encodeControl(change, this.clock.nowMs());
+    const refusal = this.state.apply(this.entries.push(entry), entry);
+    if (refusal !== undefined) throw refusal;
   }
 
   append(change: AlertsChange): Fault | undefined {
@@ -56,6 +68,10 @@ export class ControlReplica implements AlertLog {
 
   get committed(): ReadonlyMap<string, RuleAlerts> {
     return this.#state.alerts;
+  }
+
+  get silences(): readonly Silence[] {
+    return this.#state.silences;
   }
 
   async catchUp(): Promise<void> {

@@ -1,6 +1,7 @@
 /** Evaluates the rules and sends their alerts while this broker leads the control group in one Raft term. */
 import { Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import type { Notifier } from '../notifier.ts';
+import type { Notifier } from '../delivery/notifier.ts';
+import { HEARTBEAT, isHeartbeat } from '../heartbeat.ts';
 import type { Rule } from '../rule.ts';
 import { AlertSender } from './alert-sender.ts';
 import { ALERT_LIMITS, AlertStore, type AlertLimits } from './alert-store.ts';
@@ -21,6 +22,7 @@ import { stagesOf } from './stages.ts';
 
 /** How often the alerts and series of removed rules are checked. */
 const RETIRE_EVERY_MS = 1_000;
+const HEARTBEAT_DELAY_MS_MAX = 60_000;
 
 export interface EvaluatorOptions {
   readonly log: AlertLog;
@@ -223,13 +225,22 @@ export class LeaderTerm {
 
   #record(rule: string, evaluation: LastEvaluation): void {
     if (this.isOver) return;
-    const [{ fault }, previous] = [evaluation, this.evaluations.get(rule)?.fault];
+    const { fault } = evaluation;
+    const previous = this.evaluations.get(rule)?.fault;
     this.evaluations.set(rule, evaluation);
     this.counts.evaluated++;
     if (fault === undefined) return;
     this.counts.failed++;
     if (previous === undefined || previous.reason !== fault.reason)
       this.options.logger.warn({ rule, fault: fault.detail }, 'rule evaluation failed');
+  }
+
+  /** Unlike other alerts, the heartbeat is not repeated while its rule fails or is not evaluated. */
+  #hasHeartbeat(): boolean {
+    const last = this.evaluations.get(HEARTBEAT);
+    const rule = this.#schedule.ruleOf(HEARTBEAT);
+    if (last === undefined || rule === undefined || last.fault !== undefined) return false;
+    return this.options.clock.nowMs() - last.timeMs < rule.intervalMs + HEARTBEAT_DELAY_MS_MAX;
   }
 
   /** Never rejects. A quorum confirms the leader first, so a deposed leader sends nothing. */
@@ -239,7 +250,9 @@ export class LeaderTerm {
     this.#isSending = true;
     try {
       await log.catchUp();
-      if (!this.isOver) notifier.send(this.#sender.take(clock.monotonicMs(), clock.nowMs()));
+      if (this.isOver) return;
+      const notices = this.#sender.take(clock.monotonicMs(), clock.nowMs());
+      notifier.send(notices.filter((notice) => !isHeartbeat(notice) || this.#hasHeartbeat()));
     } catch (error) {
       logger.debug({ fault: toFault(error).detail }, 'cannot confirm leadership; alerts are sent later');
     } finally {

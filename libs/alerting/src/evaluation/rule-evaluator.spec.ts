@@ -1,5 +1,6 @@
 import { sleep } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
+import { heartbeatRule } from '../heartbeat.ts';
 import { Bench } from './bench.suite.ts';
 import { TAKEOVER_HOLD_MS } from './rule-runner.ts';
 import { encodeRules } from './rules-json.ts';
@@ -134,14 +135,21 @@ test("a restricted caller sees only its hosts' alerts and no error text", async 
   [bench.hosts, bench.gaps] = [['web', 'secret'], ['a report of secret is unreadable']];
   await bench.after();
   const { statuses } = bench.evaluator;
-  const { data } = encodeRules(statuses, { mayRead: (host) => host === 'web', bytesMax: 10_000 });
+  const { data } = await encodeRules(statuses, {
+    clock: bench.clock,
+    mayRead: (host) => host === 'web',
+    bytesMax: 10_000,
+  });
   const alerts = [{ labels: { instance: 'web' }, state: 'firing', value: '7' }];
   expect(JSON.parse(data)).toMatchObject({
     groups: [{ rules: [{ state: 'firing', health: 'err', alerts }] }],
   });
   expect(data).not.toContain('secret');
-  const whole = encodeRules(statuses, { mayRead: undefined, bytesMax: 10_000 });
-  expect(encodeRules(statuses, { mayRead: undefined, bytesMax: whole.data.length - 1 }).omitted).toBe(1);
+  const whole = await encodeRules(statuses, { clock: bench.clock, mayRead: undefined, bytesMax: 10_000 });
+  expect(
+    (await encodeRules(statuses, { clock: bench.clock, mayRead: undefined, bytesMax: whole.data.length - 1 }))
+      .omitted,
+  ).toBe(1);
 });
 
 test("a restricted caller sees no result of a template's query, even after a rule change", async () => {
@@ -157,7 +165,8 @@ test("a restricted caller sees no result of a template's query, even after a rul
   );
   bench.evaluator.stop();
   bench.rules = [testRule('Hot')];
-  const { data } = encodeRules(bench.evaluator.statuses, {
+  const { data } = await encodeRules(bench.evaluator.statuses, {
+    clock: bench.clock,
     mayRead: (host) => host === 'web',
     bytesMax: 9_999,
   });
@@ -200,7 +209,8 @@ test('a listing that is too large omits inactive rules first', async () => {
   const bench = new Bench([...quiet, testRule('Hot')]);
   bench.samplesOf = ({ expression }) => (expression === 'hot' ? [{ labels: {}, value: 1 }] : []);
   await bench.after();
-  const { data, omitted, omittedRules } = encodeRules(bench.evaluator.statuses, {
+  const { data, omitted, omittedRules } = await encodeRules(bench.evaluator.statuses, {
+    clock: bench.clock,
     mayRead: undefined,
     bytesMax: 2_000,
   });
@@ -231,4 +241,16 @@ test('only the rules outside ordered groups share a read barrier', async () => {
   await bench.after();
   const shares = Object.fromEntries(bench.queries.map((query) => [query.expression, query.sharesBarrier]));
   expect(shares).toEqual({ first: false, recorded: false, hot: true });
+});
+
+test('the heartbeat stops while its evaluation hangs, but other alerts are still repeated', async () => {
+  const bench = new Bench([heartbeatRule(15_000), testRule('Hot')]);
+  const namesAfter = async (ms: number) => {
+    await bench.after(ms);
+    return [...new Set(bench.sent.splice(0).map(({ labels }) => labels['alertname'] ?? ''))].sort();
+  };
+  expect(await namesAfter(20_000)).toEqual(['Hot', 'RingwatchHeartbeat']);
+  bench.durationMsOf = () => 3_600_000;
+  await namesAfter(90_000);
+  expect(await namesAfter(120_000)).toEqual(['Hot']);
 });

@@ -154,7 +154,11 @@ test.each([never, unavailable])(
 test('the listing has recording rules in order, in the shape of Prometheus', async () => {
   const bench = new Bench([testRule('Hot', { order: 1 }), recording('r', { labels: { team: 'web' } })]);
   await bench.after();
-  const { data } = encodeRules(bench.evaluator.statuses, { mayRead: undefined, bytesMax: Infinity });
+  const { data } = await encodeRules(bench.evaluator.statuses, {
+    clock: bench.clock,
+    mayRead: undefined,
+    bytesMax: Infinity,
+  });
   const times = { evaluationTime: expect.any(Number), lastEvaluation: expect.any(String) };
   expect((JSON.parse(data) as { groups: { rules: object[] }[] }).groups[0]?.rules).toEqual([
     { name: 'r', query: 'hot', labels: { team: 'web' }, health: 'ok', type: 'recording', ...times },
@@ -177,6 +181,10 @@ test.each<[Record<string, string>, boolean]>([
   bench.samplesOf = () => [{ labels, value: 1 }];
   await bench.after();
   const mayRead = (hostId: string): boolean => ['web', 'job:batch'].includes(hostId);
-  const { data } = encodeRules(bench.evaluator.statuses, { mayRead, bytesMax: Infinity });
+  const { data } = await encodeRules(bench.evaluator.statuses, {
+    clock: bench.clock,
+    mayRead,
+    bytesMax: Infinity,
+  });
   expect(data.includes('firing')).toBe(isSeen);
 });

@@ -1,7 +1,9 @@
 import { ControlState } from '@ringwatch/cluster';
 import { afterEach, expect, test, vi } from 'vitest';
 import { seedList } from '../../../../tools/services/seeds.mjs';
+import { AlertGroup } from '../delivery/alert-group.ts';
 import type { AlertNotice } from '../rule.ts';
+import { SilenceIndex } from '../silences/silence-index.ts';
 import { ControlReplica } from './control-model.suite.ts';
 import type { EvaluatorOptions } from './leader-term.ts';
 import { AlertSimulation } from './simulation.suite.ts';
@@ -36,6 +38,27 @@ const BUGS: Record<string, (options: EvaluatorOptions) => Partial<EvaluatorOptio
     vi.spyOn(ControlState.prototype, 'snapshot').mockImplementation(function (this: ControlState) {
       const { clusterId, clusterVersion, appliedIndex, nextNodeId, map, placements: places } = this;
       return { version: 1, clusterId, clusterVersion, appliedIndex, nextNodeId, members: [], map, places };
+    });
+    return {};
+  },
+  'silences are ignored': () => {
+    vi.spyOn(ControlReplica.prototype, 'silences', 'get').mockReturnValue([]);
+    return {};
+  },
+  'a silence withholds every resolution': () => {
+    vi.spyOn(SilenceIndex.prototype, 'findWithheld').mockImplementation(function (
+      this: SilenceIndex,
+      notices,
+    ) {
+      return this.findSilenced(notices);
+    });
+    return {};
+  },
+  'a message counts as sent before it is accepted': () => {
+    const { record } = AlertGroup.prototype as { record: (alert: AlertNotice, nowMs: number) => void };
+    vi.spyOn(AlertGroup.prototype, 'record').mockImplementation(function (this: AlertGroup, alert, nowMs) {
+      this.markAnnounced(this.unannounced);
+      record.call(this, alert, nowMs);
     });
     return {};
   },

@@ -1,25 +1,29 @@
 /**
  * Three production evaluators with their notifiers, under elections, restarts, unread configuration,
- * uncertain commits, partial and failed queries, and failing receivers. A calm period follows. The simulation
- * checks:
+ * uncertain commits, partial and failed queries, downtime, silences, and receivers that fail or reject one
+ * group. A calm period follows. The simulation checks:
  *
  * 1. No false resolution: an alert ends, or restarts its `for`, only if its condition was false.
- * 2. No early alert, and no notification from a deposed leader.
- * 3. No lost alert: a long condition fires, each firing reaches the webhook (or a later firing of the same
- *    labels does), and in the end both receivers agree with the conditions.
+ * 2. No early, false or silenced alert, and no notification from a deposed leader.
+ * 3. No lost alert: a long condition fires, each firing that is not wholly silenced reaches the webhook and
+ *    the mailbox (or a later one of its labels does), and in the end all receivers match the conditions.
  */
 import type { RuleAlerts } from '@ringwatch/cluster/internal';
 import { Fault, randomBelow, silentLogger, sleep } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
-import { Notifier } from '../notifier.ts';
+import type { GroupMessage } from '../delivery/group-message.ts';
+import { Notifier } from '../delivery/notifier.ts';
 import { stateOf, type Alert } from '../rule-state.ts';
 import type { AlertLabels } from '../rule.ts';
+import { SilenceIndex } from '../silences/silence-index.ts';
 import { compileTemplate } from '../template/template.ts';
 import { ControlModel, ControlReplica } from './control-model.suite.ts';
 import { expandTemplates } from './expansion.ts';
 import type { EvaluatorOptions } from './leader-term.ts';
 import type { RuleQuery, RuleQueryResult } from './ports.ts';
 import { RuleEvaluator } from './rule-evaluator.ts';
+import { TAKEOVER_HOLD_MS } from './rule-runner.ts';
+import { MAIL, SilenceModel } from './silence-model.suite.ts';
 import { testRule } from './test-rule.suite.ts';
 
 const HOSTS = ['a', 'b', 'c', 'd'];
@@ -57,22 +61,32 @@ export class AlertSimulation {
   readonly #clock = new FakeClock();
   readonly #random: SeededRandom;
   readonly #group = new ControlModel(this.#clock);
+  readonly #silences = new SilenceModel(this.#group);
+  /** The periods without a leader. */
+  readonly #downtimes: (readonly [fromMs: number, toMs: number])[] = [];
+  /** The receivers reject this alert name until the second half of the calm period. */
+  #rejected: string | undefined;
   readonly #brokers: Broker[] = [];
   /** The periods in which each host's condition is true. */
   readonly #conditions = new Map<string, (readonly [fromMs: number, toMs: number])[]>();
   /** The latest committed version of each alert that fired, by series and time. */
-  readonly #firings = new Map<string, { series: string; firedAtMs: number; resolvedAtMs: number }>();
+  readonly #firings = new Map<
+    string,
+    { series: string; labels: AlertLabels; firedAtMs: number; resolvedAtMs: number }
+  >();
   /** The latest alert of each series, by receiver. */
   readonly #received = {
+    mail: new Map<string, PostedAlert>(),
     webhook: new Map<string, PostedAlert>(),
     alertmanager: new Map<string, PostedAlert>(),
   };
-  readonly #untilMs = { partial: 0, failing: 0, empty: 0, webhook: 0, alertmanager: 0 };
+  readonly #untilMs = { partial: 0, failing: 0, empty: 0, webhook: 0, mail: 0, outdated: 0, alertmanager: 0 };
   readonly #violations: string[] = [];
   #isCalm = false;
 
   constructor(seed: number) {
     this.#random = new SeededRandom(seed);
+    this.#rejected = seed % 2 === 0 ? 'Sticky' : undefined;
     const endMs = this.#clock.nowMs() + FAULTS_MS;
     for (const host of HOSTS) {
       const periods: [number, number][] = [];
@@ -93,9 +107,13 @@ export class AlertSimulation {
     this.#elect(0);
     while (this.#clock.monotonicMs() < FAULTS_MS) {
       await this.#clock.advance(this.#below(30_000));
-      this.#injectFault();
+      await this.#injectFault();
     }
     this.#isCalm = true;
+    this.#silences.expireAll();
+    await this.#clock.advance(CALM_MS);
+    this.#checkOutcome();
+    this.#rejected = undefined;
     await this.#clock.advance(CALM_MS);
     this.#checkOutcome();
     for (const { evaluator } of this.#brokers) evaluator.stop();
@@ -106,12 +124,26 @@ export class AlertSimulation {
     return randomBelow(this.#random, bound);
   }
 
-  #injectFault(): void {
-    const [nowMs, index] = [this.#clock.nowMs(), this.#below(3)];
-    const kinds = ['partial', 'failing', 'webhook', 'alertmanager', 'election', 'restart'] as const;
+  async #injectFault(): Promise<void> {
+    const nowMs = this.#clock.nowMs();
+    const index = this.#below(3);
+    const kinds = [
+      'partial',
+      'failing',
+      'webhook',
+      'mail',
+      'alertmanager',
+      'election',
+      'restart',
+      'silence',
+      'downtime',
+    ] as const;
     const kind = kinds[this.#below(kinds.length)] as (typeof kinds)[number];
     if (kind === 'partial' || kind === 'failing') this.#untilMs[kind] = nowMs + this.#below(25_000);
-    else if (kind === 'webhook' || kind === 'alertmanager') this.#untilMs[kind] = nowMs + this.#below(90_000);
+    else if (kind === 'downtime') await this.#stopAllBrokers();
+    else if (kind === 'silence') this.#addSilence();
+    else if (kind === 'webhook' || kind === 'mail' || kind === 'alertmanager')
+      this.#untilMs[kind] = nowMs + this.#below(90_000);
     else {
       const { evaluator, replica } = this.#brokers[index] as Broker;
       if (kind === 'restart') {
@@ -122,6 +154,33 @@ export class AlertSimulation {
       // Agents have not delivered their reports yet, so results are complete and empty.
       this.#untilMs.empty = nowMs + this.#below(2) * 10_000;
     }
+  }
+
+  #addSilence(): void {
+    const durationMs = 1 + this.#below(300_000);
+    if (this.#below(3) === 0) this.#silences.add('alertname', 'Now', durationMs);
+    else this.#silences.add('instance', HOSTS[this.#below(HOSTS.length)] as string, durationMs);
+    // The leader applies its own proposal at once.
+    for (const { replica } of this.#brokers) replica.catchUp().catch(() => undefined);
+  }
+
+  async #stopAllBrokers(): Promise<void> {
+    const fromMs = this.#clock.nowMs();
+    for (const { evaluator } of this.#brokers) evaluator.stop();
+    this.#group.elect(undefined);
+    await this.#clock.advance(this.#below(90_000));
+    this.#downtimes.push([fromMs, this.#clock.nowMs()]);
+    for (const [i, { replica }] of this.#brokers.entries())
+      this.#brokers[i] = this.#start(replica.restarted(), 0);
+    this.#elect(0);
+    this.#untilMs.outdated = this.#clock.nowMs() + this.#below(20_000);
+  }
+
+  /** Until the senders have delivered their backlog, the last samples before a downtime look current. */
+  #isOutdated(host: string, key: string): boolean {
+    if (this.#clock.nowMs() >= this.#untilMs.outdated) return false;
+    const alerts = [...(this.#group.state.alerts.get(key)?.alerts.values() ?? [])];
+    return alerts.some((alert) => alert.labels['instance'] === host && stateOf(alert) !== 'resolved');
   }
 
   #elect(index: number): void {
@@ -143,7 +202,15 @@ export class AlertSimulation {
         return isCurrent() ? RULES : NO_RULES;
       },
     };
-    const real = new Notifier({ receivers: RECEIVERS, post: this.#post, clock, random, logger });
+    const silences = new SilenceIndex(() => replica.silences, clock);
+    const real = new Notifier({
+      receivers: [...RECEIVERS, { ...MAIL, send: this.#mail }],
+      silences,
+      post: this.#post,
+      clock,
+      random,
+      logger,
+    });
     const notifier: EvaluatorOptions['notifier'] = {
       clear: () => real.clear(),
       send: (alerts) => {
@@ -165,7 +232,11 @@ export class AlertSimulation {
     const nowMs = this.#clock.nowMs();
     if (nowMs < this.#untilMs.failing) throw new Fault('unavailable', 'the query failed');
     const isPartial = nowMs < this.#untilMs.partial;
-    const hosts = HOSTS.filter((host) => this.#isTrue(host, timeMs) && !(isPartial && this.#below(2) === 0));
+    const hosts = HOSTS.filter(
+      (host) =>
+        (this.#isTrue(host, timeMs) || templates.every(({ key }) => this.#isOutdated(host, key))) &&
+        !(isPartial && this.#below(2) === 0),
+    );
     const present = nowMs < this.#untilMs.empty ? [] : hosts;
     const samples = present.map((instance) => ({ labels: { instance }, value: 1 }));
     const context = { compile: compileTemplate, checkpoint: () => undefined };
@@ -181,17 +252,40 @@ export class AlertSimulation {
       return 503;
     }
     const payload = JSON.parse(body) as PostedAlert[] | { readonly alerts: PostedAlert[] };
-    for (const alert of Array.isArray(payload) ? payload : payload.alerts) {
-      const series = seriesOf(alert.labels);
-      // A deposed leader may still retry what it queued earlier, so receivers order by the start time.
-      const known = this.#received[kind].get(series);
-      const isOutdated = known?.startsAt === alert.startsAt && known.status === 'resolved';
-      if (alert.startsAt >= (known?.startsAt ?? '') && !isOutdated) this.#received[kind].set(series, alert);
-      const isTrue = this.#isTrue(alert.labels['instance'], Date.parse(alert.endsAt));
-      this.#check(alert.status !== 'resolved' || !isTrue, `the webhook saw ${series} falsely resolved`);
-    }
+    const alerts = Array.isArray(payload) ? payload : payload.alerts;
+    if (alerts.some(({ labels }) => labels['alertname'] === this.#rejected)) return 500;
+    for (const alert of alerts) this.#receive(kind, alert);
     return 200;
   };
+
+  readonly #mail = async ({ name, firing, resolved }: GroupMessage): Promise<undefined> => {
+    if (this.#clock.nowMs() < this.#untilMs.mail || name === this.#rejected) throw new Error('status 554');
+    for (const { labels, isResolved, startsAtMs, endsAtMs } of [...firing, ...resolved])
+      this.#receive('mail', {
+        labels,
+        status: isResolved ? 'resolved' : 'firing',
+        startsAt: new Date(startsAtMs).toISOString(),
+        endsAt: new Date(endsAtMs).toISOString(),
+      });
+    await sleep(this.#clock, this.#below(3_000));
+  };
+
+  #receive(kind: 'webhook' | 'mail' | 'alertmanager', alert: PostedAlert): void {
+    const { labels, status, startsAt } = alert;
+    const series = seriesOf(labels);
+    // A deposed leader may still retry what it queued earlier, so receivers order by the start time.
+    const known = this.#received[kind].get(series);
+    const isOutdated = known?.startsAt === startsAt && known.status === 'resolved';
+    if (startsAt >= (known?.startsAt ?? '') && !isOutdated) this.#received[kind].set(series, alert);
+    const isTrue = this.#isTrue(labels['instance'], Date.parse(alert.endsAt));
+    this.#check(status !== 'resolved' || !isTrue, `the ${kind} saw ${series} falsely resolved`);
+    const firing = this.#firings.get(`${series} ${Date.parse(startsAt)}`);
+    this.#check(firing !== undefined, `the ${kind} got ${series}, which never fired`);
+    const isForbidden =
+      status === 'firing' &&
+      this.#silences.forbids(labels, Date.parse(startsAt), firing?.resolvedAtMs === Infinity);
+    this.#check(!isForbidden, `the ${kind} got ${series} despite a silence`);
+  }
 
   /** Whether a host's condition is true throughout a period. */
   #isTrue(host: string | undefined, fromMs: number, toMs = fromMs): boolean {
@@ -210,7 +304,7 @@ export class AlertSimulation {
     for (const { labels, activeAtMs, firedAtMs, resolvedAtMs = Infinity } of after?.alerts.values() ?? []) {
       if (firedAtMs === undefined) continue;
       const series = seriesOf(labels);
-      this.#firings.set(`${series} ${firedAtMs}`, { series, firedAtMs, resolvedAtMs });
+      this.#firings.set(`${series} ${firedAtMs}`, { series, labels, firedAtMs, resolvedAtMs });
       if (resolvedAtMs !== Infinity) continue;
       const { forMs = 0 } = RULES.find(({ name }) => name === labels['alertname']) ?? {};
       const isJustified = firedAtMs - activeAtMs >= forMs && this.#isTrue(labels['instance'], firedAtMs);
@@ -220,25 +314,44 @@ export class AlertSimulation {
 
   #checkOutcome(): void {
     const nowMs = this.#clock.nowMs();
-    const { webhook, alertmanager } = this.#received;
-    for (const { series, firedAtMs } of this.#firings.values())
-      this.#check(
-        Date.parse(webhook.get(series)?.startsAt ?? '') >= firedAtMs,
-        `${series} was not delivered`,
-      );
+    const { alertmanager, ...direct } = this.#received;
+    for (const { series, labels, firedAtMs, resolvedAtMs } of this.#firings.values()) {
+      if (labels['alertname'] === this.#rejected || this.#silences.covers(labels, firedAtMs, resolvedAtMs))
+        continue;
+      for (const [kind, received] of Object.entries(direct))
+        this.#check(
+          Date.parse(received.get(series)?.startsAt ?? '') >= firedAtMs,
+          `${series} was not delivered to the ${kind}`,
+        );
+    }
     for (const [instance, periods] of this.#conditions) {
       for (const { name: alertname } of RULES) {
-        const [series, isTrue] = [seriesOf({ alertname, instance }), this.#isTrue(instance, nowMs)];
-        this.#check((webhook.get(series)?.status === 'firing') === isTrue, `the webhook has ${series} wrong`);
+        if (alertname === this.#rejected) continue;
+        const series = seriesOf({ alertname, instance });
+        const isTrue = this.#isTrue(instance, nowMs);
+        for (const [kind, received] of Object.entries(direct))
+          this.#check(
+            (received.get(series)?.status === 'firing') === isTrue,
+            `the ${kind} has ${series} wrong`,
+          );
         const isFiring = Date.parse(alertmanager.get(series)?.endsAt ?? '') > nowMs;
         this.#check(isFiring === isTrue, `Alertmanager has ${series} wrong`);
         const firings = [...this.#firings.values()].filter((firing) => firing.series === series);
-        for (const [fromMs, toMs] of periods.filter(([from, to]) => to - from > LONG_CONDITION_MS)) {
+        for (const [fromMs, toMs] of periods.filter(
+          ([from, to]) => this.#uptimeMs(from, to) > LONG_CONDITION_MS,
+        )) {
           const hasFired = firings.some((firing) => firing.firedAtMs < toMs && firing.resolvedAtMs > fromMs);
           this.#check(hasFired, `${series} never fired`);
         }
       }
     }
+  }
+
+  #uptimeMs(fromMs: number, toMs: number): number {
+    const overlaps = this.#downtimes.map(([start, end]) =>
+      Math.max(0, Math.min(end + TAKEOVER_HOLD_MS, toMs) - Math.max(start, fromMs)),
+    );
+    return overlaps.reduce((left, ms) => left - ms, toMs - fromMs);
   }
 
   #check(holds: boolean, violation: string): void {

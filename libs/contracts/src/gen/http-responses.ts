@@ -1636,6 +1636,76 @@ export interface ConfigSyncResponses {
 
 /** JSON responses by route id. */
 export interface GatewayResponses {
+  readonly getAlertOverview: {
+    /** As in Prometheus' /api/v1/rules */
+    readonly groups: ReadonlyArray<{
+      readonly name: string;
+      readonly rules: ReadonlyArray<{
+        readonly name: string;
+        readonly query: string;
+        readonly alerts?: ReadonlyArray<{
+          readonly labels: {
+            readonly [key: string]: string;
+          };
+          readonly annotations: {
+            readonly [key: string]: string;
+          };
+          readonly state: "pending" | "firing" | "resolved";
+          readonly activeAt: string;
+          readonly resolvedAt?: string;
+          readonly isSilenced?: boolean;
+          readonly [key: string]: unknown;
+        }>;
+        readonly [key: string]: unknown;
+      }>;
+      readonly [key: string]: unknown;
+    }>;
+    readonly warnings: ReadonlyArray<string>;
+  };
+  readonly listSilences: {
+    readonly silences: ReadonlyArray<{
+      readonly id: string;
+      readonly state: "scheduled" | "active" | "expired";
+      readonly matchers: string;
+      /** The hosts that its author could read */
+      readonly hosts: ReadonlyArray<string>;
+      readonly start: number;
+      readonly end: number;
+      readonly author: string;
+      readonly comment: string;
+    }>;
+    /** Whether the caller has the right configure:silences */
+    readonly mayChange: boolean;
+    readonly warnings: ReadonlyArray<string>;
+  };
+  readonly createSilence: {
+    readonly id: string;
+    readonly state: "scheduled" | "active" | "expired";
+    readonly matchers: string;
+    /** The hosts that its author could read */
+    readonly hosts: ReadonlyArray<string>;
+    readonly start: number;
+    readonly end: number;
+    readonly author: string;
+    readonly comment: string;
+  };
+  readonly expireSilence: {
+    readonly id: string;
+    readonly state: "scheduled" | "active" | "expired";
+    readonly matchers: string;
+    /** The hosts that its author could read */
+    readonly hosts: ReadonlyArray<string>;
+    readonly start: number;
+    readonly end: number;
+    readonly author: string;
+    readonly comment: string;
+  };
+  readonly testReceivers: {
+    readonly results: ReadonlyArray<{
+      readonly name: string;
+      readonly problem?: string;
+    }>;
+  };
   readonly batchQuery: {
     readonly results: ReadonlyArray<{
       /** Any text, which the result repeats */

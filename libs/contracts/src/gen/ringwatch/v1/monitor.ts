@@ -64,6 +64,13 @@ export interface GetRulesRequest {
     | undefined;
   /** Returns the responding broker's own view. Brokers set it when they forward the request. */
   readonly isLocal: boolean;
+  /** Lists only the rules with alerts or errors, and adds resolved alerts and the field `isSilenced`. */
+  readonly isOverview?: boolean | undefined;
+  readonly omitsAlerts?:
+    | boolean
+    | undefined;
+  /** Allows `gzip_data` in the response, and with it a larger listing. */
+  readonly acceptsGzip?: boolean | undefined;
 }
 
 export interface GetRulesReply {
@@ -71,6 +78,60 @@ export interface GetRulesReply {
   readonly data: string;
   /** Why the response may be stale or the alerts are not durable. */
   readonly warnings: readonly string[];
+  /** If present, it replaces `data`. */
+  readonly gzipData?: Buffer | undefined;
+}
+
+export interface Silence {
+  readonly id: string;
+  /** Such as `alertname="HostOffline", instance=~"web-.*"`. */
+  readonly matchers: string;
+  /** The silence covers only alerts of hosts that match these globs. `*` covers all alerts. */
+  readonly hosts: readonly string[];
+  readonly startsAtMs: number;
+  readonly endsAtMs: number;
+  readonly author: string;
+  readonly comment: string;
+}
+
+export interface ListSilencesRequest {
+  /** The client's host patterns. */
+  readonly hosts: readonly string[];
+  /** As in GetRulesRequest. */
+  readonly isLocal?: boolean | undefined;
+}
+
+export interface ChangeSilenceRequest {
+  readonly hosts: readonly string[];
+  readonly isLocal?:
+    | boolean
+    | undefined;
+  /** The client's name, for the audit trail. */
+  readonly by?: string | undefined;
+  readonly change: { readonly $case: "create"; readonly value: Silence } | //
+  /** The id of a silence. */
+  { readonly $case: "expire"; readonly value: string } | undefined;
+}
+
+export interface SilencesReply {
+  readonly silences: readonly Silence[];
+  readonly warnings: readonly string[];
+}
+
+export interface TestReceiversRequest {
+  /** The name of a receiver. If empty, all receivers get the test message. */
+  readonly name: string;
+  readonly isLocal?: boolean | undefined;
+}
+
+export interface TestReceiversReply {
+  readonly results: readonly ReceiverResult[];
+}
+
+export interface ReceiverResult {
+  readonly name: string;
+  /** Absent if the receiver accepted the message. */
+  readonly problem?: string | undefined;
 }
 
 /** The fields mean the same as the parameters of the Prometheus HTTP API. */
@@ -866,7 +927,13 @@ export interface Forgotten {
 }
 
 function createBaseGetRulesRequest(): GetRulesRequest {
-  return { onlyHosts: undefined, isLocal: false };
+  return {
+    onlyHosts: undefined,
+    isLocal: false,
+    isOverview: undefined,
+    omitsAlerts: undefined,
+    acceptsGzip: undefined,
+  };
 }
 
 export const GetRulesRequest: MessageFns<GetRulesRequest> = {
@@ -876,6 +943,15 @@ export const GetRulesRequest: MessageFns<GetRulesRequest> = {
     }
     if (message.isLocal !== false) {
       writer.uint32(16).bool(message.isLocal);
+    }
+    if (message.isOverview !== undefined) {
+      writer.uint32(24).bool(message.isOverview);
+    }
+    if (message.omitsAlerts !== undefined) {
+      writer.uint32(32).bool(message.omitsAlerts);
+    }
+    if (message.acceptsGzip !== undefined) {
+      writer.uint32(40).bool(message.acceptsGzip);
     }
     return writer;
   },
@@ -909,6 +985,30 @@ export const GetRulesRequest: MessageFns<GetRulesRequest> = {
             message.isLocal = reader.bool();
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.isOverview = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.omitsAlerts = reader.bool();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.acceptsGzip = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -923,7 +1023,7 @@ export const GetRulesRequest: MessageFns<GetRulesRequest> = {
 };
 
 function createBaseGetRulesReply(): GetRulesReply {
-  return { data: "", warnings: [] };
+  return { data: "", warnings: [], gzipData: undefined };
 }
 
 export const GetRulesReply: MessageFns<GetRulesReply> = {
@@ -933,6 +1033,9 @@ export const GetRulesReply: MessageFns<GetRulesReply> = {
     }
     for (const v of message.warnings) {
       writer.uint32(18).string(v!);
+    }
+    if (message.gzipData !== undefined) {
+      writer.uint32(26).bytes(message.gzipData);
     }
     return writer;
   },
@@ -964,6 +1067,492 @@ export const GetRulesReply: MessageFns<GetRulesReply> = {
             }
 
             message.warnings.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.gzipData = Buffer.from(reader.bytes());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSilence(): Silence {
+  return { id: "", matchers: "", hosts: [], startsAtMs: 0, endsAtMs: 0, author: "", comment: "" };
+}
+
+export const Silence: MessageFns<Silence> = {
+  encode(message: Silence, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== "") {
+      writer.uint32(10).string(message.id);
+    }
+    if (message.matchers !== "") {
+      writer.uint32(18).string(message.matchers);
+    }
+    for (const v of message.hosts) {
+      writer.uint32(26).string(v!);
+    }
+    if (message.startsAtMs !== 0) {
+      writer.uint32(32).int64(message.startsAtMs);
+    }
+    if (message.endsAtMs !== 0) {
+      writer.uint32(40).int64(message.endsAtMs);
+    }
+    if (message.author !== "") {
+      writer.uint32(50).string(message.author);
+    }
+    if (message.comment !== "") {
+      writer.uint32(58).string(message.comment);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Silence {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSilence() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.matchers = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.hosts.push(reader.string());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.startsAtMs = longToNumber(reader.int64());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.endsAtMs = longToNumber(reader.int64());
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.author = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.comment = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseListSilencesRequest(): ListSilencesRequest {
+  return { hosts: [], isLocal: undefined };
+}
+
+export const ListSilencesRequest: MessageFns<ListSilencesRequest> = {
+  encode(message: ListSilencesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.hosts) {
+      writer.uint32(10).string(v!);
+    }
+    if (message.isLocal !== undefined) {
+      writer.uint32(16).bool(message.isLocal);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListSilencesRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListSilencesRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hosts.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.isLocal = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseChangeSilenceRequest(): ChangeSilenceRequest {
+  return { hosts: [], isLocal: undefined, by: undefined, change: undefined };
+}
+
+export const ChangeSilenceRequest: MessageFns<ChangeSilenceRequest> = {
+  encode(message: ChangeSilenceRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.hosts) {
+      writer.uint32(10).string(v!);
+    }
+    if (message.isLocal !== undefined) {
+      writer.uint32(16).bool(message.isLocal);
+    }
+    if (message.by !== undefined) {
+      writer.uint32(26).string(message.by);
+    }
+    switch (message.change?.$case) {
+      case "create":
+        Silence.encode(message.change.value, writer.uint32(34).fork()).join();
+        break;
+      case "expire":
+        writer.uint32(42).string(message.change.value);
+        break;
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ChangeSilenceRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseChangeSilenceRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hosts.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.isLocal = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.by = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.change = { $case: "create", value: Silence.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.change = { $case: "expire", value: reader.string() };
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSilencesReply(): SilencesReply {
+  return { silences: [], warnings: [] };
+}
+
+export const SilencesReply: MessageFns<SilencesReply> = {
+  encode(message: SilencesReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.silences) {
+      Silence.encode(v!, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.warnings) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SilencesReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSilencesReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.silences.push(Silence.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.warnings.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseTestReceiversRequest(): TestReceiversRequest {
+  return { name: "", isLocal: undefined };
+}
+
+export const TestReceiversRequest: MessageFns<TestReceiversRequest> = {
+  encode(message: TestReceiversRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.isLocal !== undefined) {
+      writer.uint32(16).bool(message.isLocal);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TestReceiversRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTestReceiversRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.isLocal = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseTestReceiversReply(): TestReceiversReply {
+  return { results: [] };
+}
+
+export const TestReceiversReply: MessageFns<TestReceiversReply> = {
+  encode(message: TestReceiversReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.results) {
+      ReceiverResult.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TestReceiversReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTestReceiversReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.results.push(ReceiverResult.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseReceiverResult(): ReceiverResult {
+  return { name: "", problem: undefined };
+}
+
+export const ReceiverResult: MessageFns<ReceiverResult> = {
+  encode(message: ReceiverResult, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.problem !== undefined) {
+      writer.uint32(18).string(message.problem);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReceiverResult {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReceiverResult() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.problem = reader.string();
             continue;
           }
         }
@@ -6291,6 +6880,35 @@ export const MonitorServiceService = {
     responseSerialize: (value: GetRulesReply): Buffer => Buffer.from(GetRulesReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): GetRulesReply => GetRulesReply.decode(value),
   },
+  /** The remaining methods are for gateways, which authorize their clients. The evaluating broker serves them. */
+  listSilences: {
+    path: "/ringwatch.v1.MonitorService/ListSilences" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ListSilencesRequest): Buffer => Buffer.from(ListSilencesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ListSilencesRequest => ListSilencesRequest.decode(value),
+    responseSerialize: (value: SilencesReply): Buffer => Buffer.from(SilencesReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SilencesReply => SilencesReply.decode(value),
+  },
+  /** Idempotent. The response has the changed silence. */
+  changeSilence: {
+    path: "/ringwatch.v1.MonitorService/ChangeSilence" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ChangeSilenceRequest): Buffer => Buffer.from(ChangeSilenceRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ChangeSilenceRequest => ChangeSilenceRequest.decode(value),
+    responseSerialize: (value: SilencesReply): Buffer => Buffer.from(SilencesReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SilencesReply => SilencesReply.decode(value),
+  },
+  testReceivers: {
+    path: "/ringwatch.v1.MonitorService/TestReceivers" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: TestReceiversRequest): Buffer => Buffer.from(TestReceiversRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): TestReceiversRequest => TestReceiversRequest.decode(value),
+    responseSerialize: (value: TestReceiversReply): Buffer => Buffer.from(TestReceiversReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): TestReceiversReply => TestReceiversReply.decode(value),
+  },
 } as const;
 
 export interface MonitorServiceServer extends UntypedServiceImplementation {
@@ -6330,6 +6948,11 @@ export interface MonitorServiceServer extends UntypedServiceImplementation {
    * request to the broker that evaluates rules; if that fails, it returns the committed alerts and a warning.
    */
   getRules: handleUnaryCall<GetRulesRequest, GetRulesReply>;
+  /** The remaining methods are for gateways, which authorize their clients. The evaluating broker serves them. */
+  listSilences: handleUnaryCall<ListSilencesRequest, SilencesReply>;
+  /** Idempotent. The response has the changed silence. */
+  changeSilence: handleUnaryCall<ChangeSilenceRequest, SilencesReply>;
+  testReceivers: handleUnaryCall<TestReceiversRequest, TestReceiversReply>;
 }
 
 export interface MonitorServiceClient extends Client {
@@ -6524,6 +7147,53 @@ export interface MonitorServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: GetRulesReply) => void,
+  ): ClientUnaryCall;
+  /** The remaining methods are for gateways, which authorize their clients. The evaluating broker serves them. */
+  listSilences(
+    request: ListSilencesRequest,
+    callback: (error: ServiceError | null, response: SilencesReply) => void,
+  ): ClientUnaryCall;
+  listSilences(
+    request: ListSilencesRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: SilencesReply) => void,
+  ): ClientUnaryCall;
+  listSilences(
+    request: ListSilencesRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: SilencesReply) => void,
+  ): ClientUnaryCall;
+  /** Idempotent. The response has the changed silence. */
+  changeSilence(
+    request: ChangeSilenceRequest,
+    callback: (error: ServiceError | null, response: SilencesReply) => void,
+  ): ClientUnaryCall;
+  changeSilence(
+    request: ChangeSilenceRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: SilencesReply) => void,
+  ): ClientUnaryCall;
+  changeSilence(
+    request: ChangeSilenceRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: SilencesReply) => void,
+  ): ClientUnaryCall;
+  testReceivers(
+    request: TestReceiversRequest,
+    callback: (error: ServiceError | null, response: TestReceiversReply) => void,
+  ): ClientUnaryCall;
+  testReceivers(
+    request: TestReceiversRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: TestReceiversReply) => void,
+  ): ClientUnaryCall;
+  testReceivers(
+    request: TestReceiversRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: TestReceiversReply) => void,
   ): ClientUnaryCall;
 }
 

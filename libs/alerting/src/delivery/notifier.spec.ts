@@ -2,7 +2,7 @@ import { silentLogger, sleep } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
 import { Notifier } from './notifier.ts';
-import type { AlertNotice } from './rule.ts';
+import type { AlertNotice } from '../rule.ts';
 
 const MINUTE = 60_000;
 

@@ -82,6 +82,13 @@ export class YamlTree {
     return '';
   }
 
+  /** Reads a list of texts, or a single text. */
+  texts(entry: Entry | undefined, name: string): string[] {
+    if (entry?.node === undefined) return [];
+    const items = isSeq(entry.node) ? this.list(entry, name) : [entry];
+    return items.map((item) => this.text(item, name));
+  }
+
   /** The line in the file of a line of a scalar's text. Only literal blocks keep their lines. */
   lineWithin({ line, node }: Entry, textLine: number): number {
     return isScalar(node) && node.type === 'BLOCK_LITERAL' ? this.#lineOf(node) + textLine : line;

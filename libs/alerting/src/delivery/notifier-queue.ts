@@ -5,36 +5,21 @@
  * 2. Alerts are grouped by name. Groups that have failed share one backoff, which delays no other group.
  * 3. A group's batch halves and rotates with each failure, which isolates an alert that causes the failure.
  */
-import { backoffMs, sleep, type Clock, type Logger, type Random } from '@ringwatch/kernel';
+import { alertIdOf } from '@ringwatch/cluster/internal';
+import { backoffMs, sleep } from '@ringwatch/kernel';
 import { FiringAlerts } from './firing-alerts.ts';
-import { payloadOf, sortedPairs, type Receiver } from './notifier-payloads.ts';
-import type { AlertNotice } from './rule.ts';
+import { payloadOf } from './notifier-payloads.ts';
+import type { AlertNotice } from '../rule.ts';
+import {
+  attempt,
+  QUEUED_MAX,
+  RESOLUTION_AGE_MS_MAX,
+  type ApiReceiver,
+  type DeliveryOptions,
+  type DeliveryStats,
+  type ReceiverQueue,
+} from './receiver.ts';
 
-export interface DeliveryOptions {
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-  /** Posts JSON, and resolves with the HTTP status. It must reject when the signal aborts. */
-  readonly post: (url: string, body: string, signal: AbortSignal) => Promise<number>;
-  /** The dashboard's URL, for the links in notifications. */
-  readonly externalUrl?: string | undefined;
-  /** Default: {@link QUEUED_MAX}. */
-  readonly queuedMax?: number;
-}
-
-export interface DeliveryStats {
-  /** Alerts that the receiver accepted. */
-  readonly sent: number;
-  /** Failed requests. */
-  readonly errors: number;
-  /** Alerts that overflowed the queue, expired in it or were rejected. A later repetition replaces them. */
-  readonly dropped: number;
-  readonly queued: number;
-  /** Why the last request failed; undefined after a success. */
-  readonly problem: string | undefined;
-}
-
-const QUEUED_MAX = 50_000;
 const BATCH_MAX = 64;
 /** The group with the fewest failures is retried first. Groups with this many take turns. */
 const RANKED_FAILURES_MAX = 8;
@@ -42,8 +27,8 @@ const TIMEOUT_MS = 10_000;
 const BACKOFF = { baseMs: 500, maxMs: 30_000 };
 /** A webhook is reminded of a firing alert at Alertmanager's default `repeat_interval`. */
 const REMINDER_MS = 4 * 3_600_000;
-/** A resolution that could not be delivered for this long is dropped. */
-const RESOLUTION_AGE_MS_MAX = 4 * 3_600_000;
+/** The last failure is reported for this long after the queue has emptied. */
+const PROBLEM_MS = 300_000;
 
 interface Entry {
   readonly key: string;
@@ -63,27 +48,33 @@ interface Group {
   batchMax: number;
 }
 
-export class NotifierQueue {
+export class NotifierQueue implements ReceiverQueue {
   /** Oldest first. A repetition replaces its entry and keeps the position. */
   readonly #entries = new Map<string, Entry>();
   /** The groups that have entries, least recently attempted first. */
   readonly #groups = new Map<string, Group>();
   /** For a webhook: the monotonic time of each delivery in the last {@link REMINDER_MS}, oldest first. */
   readonly #delivered = new Map<string, number>();
+  /** For a webhook: the label sets whose last delivery since {@link clear} was a resolution. */
+  readonly #ended = new Set<string>();
+  readonly #hasEnded = ({ labels }: AlertNotice): boolean => this.#ended.has(alertIdOf(labels));
   readonly #firing = new FiringAlerts();
   readonly #counts = { sent: 0, errors: 0, dropped: 0 };
   #problem: string | undefined;
+  #failedAtMs = 0;
   #running: AbortController | undefined;
   /** Interrupts the wait for a retry. */
   #waiting: AbortController | undefined;
 
   constructor(
-    private readonly receiver: Receiver,
+    private readonly receiver: ApiReceiver,
     private readonly options: DeliveryOptions,
   ) {}
 
   get stats(): DeliveryStats {
-    return { ...this.#counts, queued: this.#entries.size, problem: this.#problem };
+    const queued = this.#entries.size;
+    const isCurrent = queued > 0 || this.options.clock.monotonicMs() - this.#failedAtMs < PROBLEM_MS;
+    return { ...this.#counts, queued, problem: isCurrent ? this.#problem : undefined };
   }
 
   add(alerts: readonly AlertNotice[]): void {
@@ -93,7 +84,7 @@ export class NotifierQueue {
       this.#delivered.delete(key);
     }
     for (const alert of alerts) {
-      const series = JSON.stringify(sortedPairs(alert.labels));
+      const series = alertIdOf(alert.labels);
       const key = keyOf(series, alert.startsAtMs, alert.isResolved);
       if (this.receiver.kind === 'webhook') this.#firing.record(series, alert);
       if (!this.#delivered.has(key)) this.#enqueue(key, series, alert);
@@ -115,7 +106,12 @@ export class NotifierQueue {
     this.#problem = undefined;
     this.#groups.clear();
     this.#firing.clear();
+    this.#ended.clear();
     this.#entries.clear();
+  }
+
+  async test(alert: AlertNotice, signal: AbortSignal): Promise<string | undefined> {
+    return problemOf(await this.#post([alert], signal));
   }
 
   #enqueue(key: string, series: string, alert: AlertNotice): void {
@@ -146,15 +142,19 @@ export class NotifierQueue {
         if (signal.aborted) return;
         continue;
       }
-      const batch = this.#takeBatch(groups);
+      const batch = await this.#removeSilenced(this.#takeBatch(groups));
+      if (signal.aborted) return;
       if (batch.length === 0) continue;
-      const outcome = await this.#post(batch, signal);
+      const outcome = await this.#post(
+        batch.map(({ alert }) => alert),
+        signal,
+      );
       if (signal.aborted) return;
       for (const { group, series } of batch) {
         moveToEnd(this.#groups, group.name);
         moveToEnd(group.keysBySeries, series);
       }
-      if (typeof outcome === 'number' && outcome >= 200 && outcome < 300) {
+      if (problemOf(outcome) === undefined) {
         this.#noteSuccess(batch);
         if (isRetry) failures = 0;
         continue;
@@ -198,33 +198,58 @@ export class NotifierQueue {
     return nowMs - resolution.alert.endsAtMs > RESOLUTION_AGE_MS_MAX;
   }
 
-  /** @returns the HTTP status, or why there is none. */
-  async #post(batch: readonly Entry[], signal: AbortSignal): Promise<number | string> {
-    const { clock, post, externalUrl = '' } = this.options;
-    const timeout = new AbortController();
-    const cancel = clock.after(TIMEOUT_MS, () => timeout.abort());
-    try {
-      const alerts = batch.map(({ alert }) => alert);
-      const isFiring = this.#firing.has((batch[0] as Entry).group.name, clock.nowMs());
-      const payload = payloadOf(this.receiver.kind, alerts, externalUrl.replace(/\/+$/, ''), isFiring);
-      return await post(
-        this.receiver.url,
-        JSON.stringify(payload),
-        AbortSignal.any([signal, timeout.signal]),
-      );
-    } catch (error) {
-      return timeout.signal.aborted ? `no response within ${TIMEOUT_MS} ms` : (error as Error).message;
-    } finally {
-      cancel();
+  /** A firing alert returns with its next repetition. If it has ended, it shares its resolution's verdict. */
+  async #removeSilenced(batch: readonly Entry[]): Promise<readonly Entry[]> {
+    const { silences, clock } = this.options;
+    if (silences === undefined || this.receiver.kind !== 'webhook') return batch;
+    const latest = batch.map(
+      ({ series, alert }) => this.#entries.get(keyOf(series, alert.startsAtMs, true))?.alert ?? alert,
+    );
+    const withheld = await silences.findWithheld(latest, this.#hasEnded);
+    // A gateway may learn of a silence only after it has delivered the alert.
+    const isOpen = ({ series, alert }: Entry): boolean =>
+      alert.isResolved && this.#delivered.has(keyOf(series, alert.startsAtMs, false));
+    const kept = batch.filter((entry, i) => isOpen(entry) || !withheld.has(latest[i] as AlertNotice));
+    for (const entry of batch) {
+      if (kept.includes(entry)) continue;
+      if (entry.alert.isResolved) this.#delivered.set(entry.key, clock.monotonicMs());
+      this.#remove(entry.key);
     }
+    // A long run of silenced batches must not hold the event loop.
+    if (kept.length === 0) await sleep(clock, 0);
+    return kept;
+  }
+
+  /** @returns the HTTP status, or why there is none. */
+  #post(alerts: readonly AlertNotice[], signal: AbortSignal): Promise<number | Error> {
+    const { clock, post, externalUrl = '' } = this.options;
+    const { kind, url } = this.receiver;
+    const request = async (end: AbortSignal): Promise<number> => {
+      const isFiring =
+        alerts.some(({ isResolved }) => !isResolved) ||
+        (await this.#isFiring(alerts[0]?.labels['alertname'] ?? ''));
+      const body = JSON.stringify(payloadOf(kind, alerts, externalUrl, isFiring));
+      return post(typeof url === 'string' ? url : await url(), body, end);
+    };
+    return attempt(request, { clock, timeoutMs: TIMEOUT_MS, signal });
+  }
+
+  /** An alert keeps its group firing only if the receiver will also get its resolution. */
+  async #isFiring(name: string): Promise<boolean> {
+    const nowMs = this.options.clock.nowMs();
+    const ends = this.#firing
+      .list(name, nowMs)
+      .map((alert) => ({ ...alert, isResolved: true, endsAtMs: nowMs }));
+    const withheld = await this.options.silences?.findWithheld(ends, this.#hasEnded);
+    return ends.length > (withheld?.size ?? 0);
   }
 
   #noteSuccess(batch: readonly Entry[]): void {
-    const { clock, logger } = this.options;
+    const { logger } = this.options;
     const { kind, name } = this.receiver;
     this.#counts.sent += batch.length;
     for (const entry of batch) {
-      if (kind === 'webhook') this.#delivered.set(entry.key, clock.monotonicMs());
+      if (kind === 'webhook') this.#recordDelivery(entry);
       // Alertmanager also needs a repetition that arrived meanwhile, because it has a later end.
       if (kind === 'webhook' || this.#entries.get(entry.key) === entry) this.#remove(entry.key);
       entry.group.failures = 0;
@@ -236,8 +261,16 @@ export class NotifierQueue {
     this.#problem = undefined;
   }
 
-  #noteFailure(batch: readonly Entry[], outcome: number | string): void {
-    const problem = typeof outcome === 'number' ? `HTTP status ${outcome}` : outcome;
+  #recordDelivery({ key, series, alert }: Entry): void {
+    this.#delivered.set(key, this.options.clock.monotonicMs());
+    if (this.#ended.size >= QUEUED_MAX) this.#ended.clear();
+    if (alert.isResolved) this.#ended.add(series);
+    else this.#ended.delete(series);
+  }
+
+  #noteFailure(batch: readonly Entry[], outcome: number | Error): void {
+    const problem = problemOf(outcome);
+    this.#failedAtMs = this.options.clock.monotonicMs();
     if (problem !== this.#problem)
       this.options.logger.warn({ receiver: this.receiver.name, problem }, 'cannot deliver alerts; retrying');
     this.#problem = problem;
@@ -266,8 +299,13 @@ export class NotifierQueue {
   }
 }
 
+function problemOf(outcome: number | Error): string | undefined {
+  if (outcome instanceof Error) return outcome.message;
+  return outcome >= 200 && outcome < 300 ? undefined : `HTTP status ${outcome}`;
+}
+
 /** Whether a retry of the same request would get the same response. */
-function isRejection(outcome: number | string): boolean {
+function isRejection(outcome: number | Error): boolean {
   return typeof outcome === 'number' && outcome >= 400 && outcome < 500 && outcome !== 408 && outcome !== 429;
 }
 

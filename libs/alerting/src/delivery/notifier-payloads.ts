@@ -1,13 +1,7 @@
 /** The request bodies of Alertmanager's v2 API and of its webhook, version 4. */
-import type { AlertLabels, AlertNotice } from './rule.ts';
-
-export interface Receiver {
-  readonly kind: 'alertmanager' | 'webhook';
-  /** The URL that is posted to. It may contain secrets. */
-  readonly url: string;
-  /** Names the receiver in logs and metrics. */
-  readonly name: string;
-}
+import type { AlertLabels, AlertNotice } from '../rule.ts';
+import { chartUrlOf } from './group-message.ts';
+import type { ApiReceiver } from './receiver.ts';
 
 /** Go's zero time: Alertmanager's webhook states no end for a firing alert. */
 const NO_END = '0001-01-01T00:00:00Z';
@@ -18,7 +12,7 @@ const NO_END = '0001-01-01T00:00:00Z';
  * @param isGroupFiring whether any alert of that name fires, even if it is not among `alerts`.
  */
 export function payloadOf(
-  kind: Receiver['kind'],
+  kind: ApiReceiver['kind'],
   alerts: readonly AlertNotice[],
   externalUrl: string,
   isGroupFiring = false,
@@ -28,8 +22,7 @@ export function payloadOf(
     annotations,
     startsAt: new Date(startsAtMs).toISOString(),
     endsAt: new Date(endsAtMs).toISOString(),
-    generatorURL:
-      externalUrl && `${externalUrl}/explore?${new URLSearchParams({ query: expression }).toString()}`,
+    generatorURL: chartUrlOf(externalUrl, expression),
   });
   if (kind === 'alertmanager') return alerts.map(postable);
   const alertname = alerts[0]?.labels['alertname'] ?? '';
@@ -52,7 +45,7 @@ export function payloadOf(
   };
 }
 
-export function sortedPairs(labels: AlertLabels): [string, string][] {
+function sortedPairs(labels: AlertLabels): [string, string][] {
   return Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1));
 }
 

@@ -1,0 +1,75 @@
+import type { Metadata, ServerUnaryCall } from '@grpc/grpc-js';
+import { Controller, Inject, UseGuards } from '@nestjs/common';
+import { GrpcMethod } from '@nestjs/microservices';
+import { HostScope } from '@ringwatch/access';
+import { Notifier } from '@ringwatch/alerting';
+import { SilenceAdmin } from '@ringwatch/alerting/internal';
+import type {
+  ChangeSilenceRequest,
+  ListSilencesRequest,
+  SilencesReply,
+  TestReceiversReply,
+  TestReceiversRequest,
+} from '@ringwatch/contracts';
+import { Fault } from '@ringwatch/kernel';
+import { MemberGuard } from '../cluster/member-guard.ts';
+import { cancellationOf } from '../query/server-stream.ts';
+import { LeaderClient } from './leader-client.ts';
+
+type Call = ServerUnaryCall<unknown, unknown>;
+
+const TIMEOUTS_MS = { list: 1_000, change: 5_000, test: 25_000 };
+const OUTDATED = 'the broker that evaluates rules is unreachable; the latest silences may be missing';
+
+/** Serves silences and the test of receivers. */
+@Controller()
+@UseGuards(MemberGuard)
+export class NotificationsController {
+  constructor(
+    @Inject(LeaderClient) private readonly leader: LeaderClient,
+    @Inject(SilenceAdmin) private readonly silences: SilenceAdmin,
+    @Inject(Notifier) private readonly notifier: Notifier,
+  ) {}
+
+  @GrpcMethod('MonitorService', 'ListSilences')
+  async listSilences(request: ListSilencesRequest, _metadata: Metadata, call: Call): Promise<SilencesReply> {
+    const limits = { timeoutMs: TIMEOUTS_MS.list, signal: cancellationOf(call) };
+    const listLocally = (warnings: string[]): SilencesReply => ({
+      silences: this.silences.list(new HostScope(request.hosts)),
+      warnings,
+    });
+    const forwarded = await this.leader
+      .forward<SilencesReply>('listSilences', request, limits)
+      .catch(() => listLocally([OUTDATED]));
+    return forwarded ?? listLocally([]);
+  }
+
+  @GrpcMethod('MonitorService', 'ChangeSilence')
+  async changeSilence(
+    request: ChangeSilenceRequest,
+    _metadata: Metadata,
+    call: Call,
+  ): Promise<SilencesReply> {
+    const { change, hosts, by } = request;
+    if (change === undefined) throw new Fault('invalid_argument', 'the request has no change');
+    const limits = { timeoutMs: TIMEOUTS_MS.change, signal: cancellationOf(call) };
+    const forwarded = await this.leader.forward<SilencesReply>('changeSilence', request, limits);
+    if (forwarded !== undefined) return forwarded;
+    const silence =
+      change.$case === 'create'
+        ? await this.silences.create(change.value, by)
+        : await this.silences.expire(change.value, new HostScope(hosts), by);
+    return { silences: [silence], warnings: [] };
+  }
+
+  @GrpcMethod('MonitorService', 'TestReceivers')
+  async testReceivers(
+    request: TestReceiversRequest,
+    _metadata: Metadata,
+    call: Call,
+  ): Promise<TestReceiversReply> {
+    const limits = { timeoutMs: TIMEOUTS_MS.test, signal: cancellationOf(call) };
+    const forwarded = await this.leader.forward<TestReceiversReply>('testReceivers', request, limits);
+    return forwarded ?? { results: await this.notifier.test(request.name, limits.signal) };
+  }
+}

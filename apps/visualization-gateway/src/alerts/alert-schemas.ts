@@ -1,0 +1,64 @@
+import { z } from 'zod';
+
+/** The start of the year 10000. */
+const SECONDS_MAX = 253_402_300_800;
+const TIME = 'Unix seconds, ISO 8601, or a relative time such as now+2h';
+
+const time = z
+  .number({ error: `expected ${TIME}` })
+  .min(0)
+  .max(SECONDS_MAX);
+const texts = z.record(z.string(), z.string());
+const warnings = z.array(z.string());
+
+export const silenceBody = z.strictObject({
+  matchers: z.string().meta({ description: 'Such as alertname="HostOffline", instance=~"web-.*"' }),
+  start: time.optional().meta({ description: `${TIME}. Default: now` }),
+  end: time.meta({ description: TIME }),
+  author: z.string().optional().meta({ description: 'Required if authentication is off' }),
+  comment: z.string(),
+});
+export type SilenceBody = z.output<typeof silenceBody>;
+
+export const silenceResponse = z.object({
+  id: z.string(),
+  state: z.enum(['scheduled', 'active', 'expired']),
+  matchers: z.string(),
+  hosts: z.array(z.string()).meta({ description: 'The hosts that its author could read' }),
+  start: z.number(),
+  end: z.number(),
+  author: z.string(),
+  comment: z.string(),
+});
+export type SilenceResponse = z.output<typeof silenceResponse>;
+
+export const silencesResponse = z.object({
+  silences: z.array(silenceResponse),
+  mayChange: z.boolean().meta({ description: 'Whether the caller has the right configure:silences' }),
+  warnings,
+});
+
+const alert = z.looseObject({
+  labels: texts,
+  annotations: texts,
+  state: z.enum(['pending', 'firing', 'resolved']),
+  activeAt: z.string(),
+  resolvedAt: z.string().optional(),
+  isSilenced: z.boolean().optional(),
+});
+const rule = z.looseObject({ name: z.string(), query: z.string(), alerts: z.array(alert).optional() });
+
+export const overviewResponse = z.object({
+  groups: z
+    .array(z.looseObject({ name: z.string(), rules: z.array(rule) }))
+    .meta({ description: "As in Prometheus' /api/v1/rules" }),
+  warnings,
+});
+
+export const testBody = z.strictObject({
+  name: z.string().max(256).default('').meta({ description: 'Default: all receivers' }),
+});
+
+export const testResponse = z.object({
+  results: z.array(z.object({ name: z.string(), problem: z.string().optional() })),
+});

@@ -1,0 +1,104 @@
+import { Body, Controller, Param, Res } from '@nestjs/common';
+import { HostScope } from '@ringwatch/access';
+import { Clients } from '@ringwatch/service';
+import type { FastifyReply } from 'fastify';
+import type { z } from 'zod';
+import { disconnectSignal } from '../client-signal.ts';
+import { Route } from '../route.ts';
+import {
+  overviewResponse,
+  silenceBody,
+  silenceResponse,
+  silencesResponse,
+  testBody,
+  testResponse,
+  type SilenceBody,
+  type SilenceResponse,
+} from './alert-schemas.ts';
+import { RulesApi } from './rules-api.ts';
+import { SilencesApi, type NamedCaller } from './silences-api.ts';
+
+/** Alerts, silences and the test of receivers. */
+@Controller('api/v1')
+export class AlertsController {
+  constructor(
+    private readonly rules: RulesApi,
+    private readonly silences: SilencesApi,
+    private readonly clients: Clients,
+  ) {}
+
+  @Route({
+    get: 'alerts',
+    right: 'read',
+    id: 'getAlertOverview',
+    summary: 'Returns the rules that fail or have pending, firing or recently resolved alerts',
+    response: overviewResponse,
+  })
+  overview(@Res({ passthrough: true }) reply: FastifyReply): Promise<object> {
+    return this.rules.overview(this.#callerOf(reply));
+  }
+
+  @Route({
+    get: 'silences',
+    right: 'read',
+    id: 'listSilences',
+    summary: 'Returns the current and the recently expired silences',
+    response: silencesResponse,
+  })
+  async list(@Res({ passthrough: true }) reply: FastifyReply): Promise<object> {
+    const mayChange = this.clients.mayConfigure(reply.request.headers, 'silences');
+    return { ...(await this.silences.list(this.#callerOf(reply))), mayChange };
+  }
+
+  @Route({
+    post: 'silences',
+    right: 'configure:silences',
+    id: 'createSilence',
+    summary: 'Silences the matching alerts among those that the caller may read',
+    body: silenceBody,
+    response: silenceResponse,
+    status: 201,
+  })
+  create(
+    @Body() body: SilenceBody,
+    @Res({ passthrough: true }) reply: FastifyReply,
+  ): Promise<SilenceResponse> {
+    this.clients.check(reply.request.headers, 'read');
+    return this.silences.create(body, this.#callerOf(reply));
+  }
+
+  @Route({
+    delete: 'silences/:id',
+    right: 'configure:silences',
+    id: 'expireSilence',
+    summary: 'Ends a silence',
+    response: silenceResponse,
+  })
+  expire(@Param('id') id: string, @Res({ passthrough: true }) reply: FastifyReply): Promise<SilenceResponse> {
+    return this.silences.expire(id, this.#callerOf(reply));
+  }
+
+  @Route({
+    post: 'receivers/test',
+    right: 'operate',
+    id: 'testReceivers',
+    summary: 'Sends a test message from the broker that evaluates rules',
+    body: testBody,
+    response: testResponse,
+  })
+  test(
+    @Body() { name }: z.output<typeof testBody>,
+    @Res({ passthrough: true }) reply: FastifyReply,
+  ): Promise<object> {
+    return this.silences.testReceivers(name, disconnectSignal(reply.raw));
+  }
+
+  #callerOf(reply: FastifyReply): NamedCaller {
+    const identity = this.clients.identify(reply.request.headers);
+    return {
+      name: identity?.name,
+      scope: identity?.reads ?? HostScope.ALL,
+      signal: disconnectSignal(reply.raw),
+    };
+  }
+}

@@ -1,0 +1,103 @@
+/** Passes requests about silences and receivers to the brokers. */
+import { randomBytes } from 'node:crypto';
+import { HostScope } from '@ringwatch/access';
+import type { AlertClient } from '@ringwatch/broker-client/internal';
+import type { ChangeSilenceRequest, SilencesReply, TestReceiversReply } from '@ringwatch/contracts';
+import { Fault, toFault, type Clock } from '@ringwatch/kernel';
+import { brokerFault } from '../broker-fault.ts';
+import type { SilenceBody, SilenceResponse } from './alert-schemas.ts';
+import type { Caller } from './rules-api.ts';
+
+export interface NamedCaller extends Caller {
+  /** Undefined if authentication is off. */
+  readonly name: string | undefined;
+}
+
+type Silence = SilencesReply['silences'][number];
+
+const ID_BYTES = 6;
+
+export class SilencesApi {
+  #known: readonly Silence[] = [];
+
+  constructor(
+    private readonly brokers: AlertClient,
+    private readonly clock: Clock,
+  ) {}
+
+  /** The silences as last read. The gateway's own alerts need them when no broker responds. */
+  get known(): readonly Silence[] {
+    return this.#known;
+  }
+
+  /** Updates {@link known}. Never rejects. */
+  async refresh(signal: AbortSignal): Promise<void> {
+    await this.list({ scope: HostScope.ALL, signal }).catch(() => undefined);
+  }
+
+  async list({
+    scope,
+    signal,
+  }: Caller): Promise<{ silences: SilenceResponse[]; warnings: readonly string[] }> {
+    const { silences, warnings } = await this.brokers
+      .listSilences(scope.patterns, signal)
+      .catch(throwForClient);
+    if (scope.isAll) this.#known = silences;
+    return { silences: silences.map((silence) => this.#toResponse(silence)), warnings };
+  }
+
+  create(
+    { matchers, start = 0, end, author = '', comment }: SilenceBody,
+    caller: NamedCaller,
+  ): Promise<SilenceResponse> {
+    const value = {
+      id: randomBytes(ID_BYTES).toString('hex'),
+      matchers: matchers.trim(),
+      hosts: caller.scope.patterns,
+      startsAtMs: Math.round(start * 1_000),
+      endsAtMs: Math.round(end * 1_000),
+      author: authorOf(author.trim(), caller.name),
+      comment,
+    };
+    return this.#change({ $case: 'create', value }, caller);
+  }
+
+  expire(id: string, caller: NamedCaller): Promise<SilenceResponse> {
+    return this.#change({ $case: 'expire', value: id }, caller);
+  }
+
+  testReceivers(name: string, signal: AbortSignal): Promise<TestReceiversReply> {
+    return this.brokers.testReceivers(name, signal).catch(throwForClient);
+  }
+
+  async #change(
+    change: ChangeSilenceRequest['change'],
+    { scope, name, signal }: NamedCaller,
+  ): Promise<SilenceResponse> {
+    const request = { change, hosts: scope.patterns, by: name };
+    const { silences } = await this.brokers.changeSilence(request, signal).catch(throwForClient);
+    const silence = silences[0] as Silence;
+    this.#known = [...this.#known.filter(({ id }) => id !== silence.id), silence];
+    return this.#toResponse(silence);
+  }
+
+  #toResponse({ startsAtMs, endsAtMs, hosts, ...texts }: Silence): SilenceResponse {
+    const nowMs = this.clock.nowMs();
+    const current = startsAtMs > nowMs ? 'scheduled' : 'active';
+    const state = endsAtMs <= nowMs ? 'expired' : current;
+    return { ...texts, state, hosts: [...hosts], start: startsAtMs / 1_000, end: endsAtMs / 1_000 };
+  }
+}
+
+/** The name of an authenticated client always comes first, so that it cannot pose as another. */
+function authorOf(given: string, client: string | undefined): string {
+  if (client === undefined) return given;
+  return given === '' || given === client ? client : `${client} (${given})`;
+}
+
+function throwForClient(error: unknown): never {
+  const fault = toFault(error);
+  if (fault.code !== 'unimplemented') throw brokerFault(fault);
+  const detail = 'the brokers support neither silences nor test messages; upgrade all brokers';
+  throw new Fault('failed_precondition', detail, { reason: 'old_release' });
+}

@@ -1,0 +1,89 @@
+/** Validates, creates, expires and lists silences for a caller with a scope of hosts. */
+import type { HostScope } from '@ringwatch/access';
+import type { ControlEntry } from '@ringwatch/cluster';
+import type { Silence } from '@ringwatch/cluster/internal';
+import { Fault, type Clock } from '@ringwatch/kernel';
+import { LabelFilter } from './label-filter.ts';
+
+/** The leader's replica of the control group. */
+export interface SilenceLog {
+  readonly state: { readonly silences: readonly Silence[] };
+  proposeHere(entry: ControlEntry): Promise<void>;
+}
+
+const DAY_MS = 86_400_000;
+const DAYS_MAX = 366;
+const LENGTHS_MAX = [
+  ['id', 64],
+  ['author', 256],
+  ['comment', 1_024],
+] as const;
+/** With 1,000 silences that have not ended, a listing fits in one gRPC message. */
+const BYTES_MAX = 3_584;
+/** The ended silences in a listing, if they ended within a day. */
+const LISTED_ENDED_MAX = 100;
+
+export class SilenceAdmin {
+  constructor(
+    private readonly log: SilenceLog,
+    private readonly clock: Clock,
+  ) {}
+
+  /** Returns the current silences by their end, and then the recently ended ones, latest first. */
+  list(scope: HostScope): Silence[] {
+    const nowMs = this.clock.nowMs();
+    const own = this.#within(scope).toSorted((a, b) => a.endsAtMs - b.endsAtMs);
+    const ended = own.filter(({ endsAtMs }) => endsAtMs <= nowMs && endsAtMs > nowMs - DAY_MS);
+    return [...own.filter(({ endsAtMs }) => endsAtMs > nowMs), ...ended.slice(-LISTED_ENDED_MAX).reverse()];
+  }
+
+  /** Idempotent by id. A start in the past means now. @param by the caller's name, for the audit trail. */
+  async create(wanted: Silence, by: string | undefined): Promise<Silence> {
+    const atMs = this.clock.nowMs();
+    const silence = { ...wanted, startsAtMs: Math.max(wanted.startsAtMs, atMs) };
+    checkSilence(silence, atMs);
+    await this.log.proposeHere({ kind: 'silence', silence, atMs, by });
+    return this.log.state.silences.find(({ id }) => id === silence.id) ?? silence;
+  }
+
+  /** Idempotent. @throws {Fault} `not_found`, also for a silence beyond the scope. */
+  async expire(id: string, scope: HostScope, by: string | undefined): Promise<Silence> {
+    this.#find(id, scope);
+    await this.log.proposeHere({ kind: 'unsilence', id, atMs: this.clock.nowMs(), by });
+    return this.#find(id, scope);
+  }
+
+  #find(id: string, scope: HostScope): Silence {
+    const silence = this.#within(scope).find((known) => known.id === id);
+    if (silence !== undefined) return silence;
+    const detail = `cannot expire the silence ${JSON.stringify(id)}: the id is unknown; list the silences`;
+    throw new Fault('not_found', detail, { reason: 'silence_unknown' });
+  }
+
+  #within({ isAll, patterns }: HostScope): Silence[] {
+    return this.log.state.silences.filter(
+      ({ hosts }) => isAll || hosts.every((pattern) => patterns.includes(pattern)),
+    );
+  }
+}
+
+function checkSilence(silence: Silence, nowMs: number): void {
+  const { startsAtMs, endsAtMs } = silence;
+  for (const [field, max] of LENGTHS_MAX) {
+    const text = silence[field];
+    if (text.trim() === '') throw invalid(`its ${field} is empty`);
+    if (text.length > max)
+      throw invalid(`its ${field} has ${text.length} characters, and the limit is ${max}`);
+  }
+  const bytes = Buffer.byteLength(JSON.stringify(silence));
+  if (bytes > BYTES_MAX) throw invalid(`it has ${bytes} bytes (limit ${BYTES_MAX}); split it`);
+  if (!(endsAtMs > startsAtMs)) throw invalid('its end must be in the future, and after its start');
+  if (endsAtMs > nowMs + DAYS_MAX * DAY_MS)
+    throw invalid(`it must end within ${DAYS_MAX} days; disable the rule instead`);
+  if (new LabelFilter(silence.matchers).matches({}))
+    throw invalid('one matcher must require a label; to silence all alerts, use alertname=~".+"');
+}
+
+function invalid(problem: string): Fault {
+  return new Fault('invalid_argument', `cannot add the silence: ${problem}`, { reason: 'silence_invalid' });
+}

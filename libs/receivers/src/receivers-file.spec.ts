@@ -1,0 +1,121 @@
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { MessageReceiver } from '@ringwatch/alerting/internal';
+import { SMTPServer, type SMTPServerOptions } from 'smtp-server';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { readReceiversFile } from './receivers-file.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'ringwatch-receivers-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function save(name: string, text: string | Buffer): string {
+  writeFileSync(join(folder, name), text);
+  return join(folder, name);
+}
+
+const read = (...receivers: object[]) =>
+  readReceiversFile(save('r.yml', JSON.stringify({ receivers }, undefined, 1)));
+const SLACK = { name: 'chat', type: 'slack', url_file: 'url' };
+const MAIL = {
+  name: 'mail',
+  type: 'email',
+  server: '127.0.0.1:25',
+  from: 'ringwatch <rw@example.com>',
+  to: 'ops@example.com',
+};
+save('url', Buffer.from('\uFEFFhttps://example.com/SECRET\r\n', 'utf16le'));
+save('quoted', '"https://example.com/SECRET"');
+
+test("the defaults are Alertmanager's, and paths are relative to the file", async () => {
+  const [slack] = await read({ ...SLACK, matchers: ['severity=critical', 'team=~"a|b"'] });
+  expect(slack).toMatchObject({
+    groupWaitMs: 30_000,
+    groupIntervalMs: 300_000,
+    repeatIntervalMs: 14_400_000,
+  });
+  expect(['a', 'c'].map((team) => slack?.filter?.matches({ severity: 'critical', team }))).toEqual([
+    true,
+    false,
+  ]);
+});
+
+test.each([
+  [{ ...SLACK, url: 'https://example.com/SECRET' }, 'r.yml:7: unknown field "url"; put the secret in a file'],
+  [{ ...SLACK, url_file: 'https://example.com/SECRET' }, 'must be the path of a file'],
+  [{ ...SLACK, url_file: 'quoted' }, 'without quotes'],
+  [{ ...SLACK, type: 'teams' }, 'one of slack, email'],
+  [{ ...SLACK, matchers: null }, 'matchers needs a value'],
+  [{ ...SLACK, group_wait: 30 }, 'such as 30s'],
+  [
+    { ...MAIL, username: 'rw', password_file: 'SECRET' },
+    'cannot read password_file: the file does not exist',
+  ],
+  [{ ...MAIL, server: 'smtp://rw:SECRET@example.com' }, 'HOST:PORT'],
+  [{ ...MAIL, to: 'a@example.com\nBcc: b@example.com' }, 'to must be'],
+])('an error names its cause and no secret (%#)', async (receiver, cause) => {
+  const message = await read(receiver).catch(String);
+  expect(message).toContain(cause);
+  expect(message).not.toContain('SECRET');
+});
+
+async function mailTo(options: SMTPServerOptions, fields: object) {
+  const server = new SMTPServer({
+    disableReverseLookup: true,
+    authOptional: true,
+    allowInsecureAuth: true,
+    ...options,
+  });
+  server.on('error', () => undefined);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => server.close());
+  const [receiver] = await read({
+    ...MAIL,
+    server: `127.0.0.1:${(server.server.address() as AddressInfo).port}`,
+    ...fields,
+  });
+  const firing = [
+    { labels: {}, annotations: {}, isResolved: false, startsAtMs: 0, endsAtMs: 0, expression: 'up' },
+  ];
+  return (signal = new AbortController().signal) =>
+    (receiver as MessageReceiver).send({ name: 'Down', firing, resolved: [], externalUrl: '' }, signal);
+}
+
+test('a refused login is reported without the password, and a new password needs no restart', async () => {
+  const send = await mailTo(
+    {
+      onAuth: ({ password }, _, done) =>
+        password === 'new' ? done(null, { user: 'rw' }) : done(new Error(String(password))),
+    },
+    { tls: 'none', username: 'rw', password_file: save('password', 'SECRET\n') },
+  );
+  await expect(send()).rejects.toThrow(
+    /^the mail server refused AUTH PLAIN with status 535; check username and password_file$/,
+  );
+  save('password', 'new\n');
+  expect(await send()).toBeUndefined();
+});
+
+test.each([
+  [{ disabledCommands: ['STARTTLS'] }, {}, 'refused STARTTLS'],
+  [{}, {}, 'certificate'],
+  [{}, { tls: 'implicit' }, 'does not start with TLS'],
+])('no mail is sent without verified TLS (%#)', async (options, fields, cause) => {
+  await expect((await mailTo(options, fields))()).rejects.toThrow(cause);
+});
+
+test('a refused recipient is reported, and the others get the message', async () => {
+  const send = await mailTo(
+    { onRcptTo: ({ address }, _, done) => done(address.startsWith('old') ? new Error('unknown') : null) },
+    { tls: 'none', to: ['old@example.com', 'ops@example.com'] },
+  );
+  expect(await send()).toContain('refused 1 of the recipients');
+});
+
+test('the signal ends a request to a silent server', async () => {
+  const end = new AbortController();
+  const send = await mailTo({ onMailFrom: () => end.abort() }, { tls: 'none' });
+  await expect(send(end.signal)).rejects.toThrow(/abort/i);
+});

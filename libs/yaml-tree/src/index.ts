@@ -1,0 +1,1 @@
+export { YamlTree, type Entry, type Fields, type LineError } from './yaml-tree.ts';
