@@ -3,7 +3,7 @@ import { namesMachine, ownerOfSeries } from '@ringwatch/samples/internal';
 import type { Labels } from '../chart/prometheus-api.ts';
 import type { Alert, AlertRule, RuleGroup } from './rules-api.ts';
 
-/** The colour of an alert. Any severity other than `critical` and `info` is shown as a warning. */
+/** The colour of an alert. Any severity other than `critical`, `info` and `none` is shown as a warning. */
 export type AlertLevel = (typeof LEVELS)[number];
 
 export interface ActiveAlert extends Alert {
@@ -30,7 +30,8 @@ export function activeAlerts(groups: readonly RuleGroup[]): ActiveAlert[] {
 
 function activeAlertOf(alert: Alert, rule: AlertRule): ActiveAlert {
   const { severity } = alert.labels;
-  const level = LEVELS.find((each) => each === severity?.toLowerCase()) ?? 'warning';
+  const name = severity?.toLowerCase();
+  const level = LEVELS.find((each) => each === name) ?? (name === 'none' ? 'info' : 'warning');
   return { ...alert, rule, level, activeAtMs: Date.parse(alert.activeAt), hostId: hostOf(alert.labels) };
 }
 
@@ -40,11 +41,16 @@ function hostOf(labels: Labels): string | undefined {
   return namesMachine(label) ? ownerOfSeries(label) : undefined;
 }
 
-/** Groups the firing alerts by host, in their given order. */
+/** Heartbeats have the severity `none`. */
+export function needsAttention({ state, isSilenced, labels }: Alert): boolean {
+  return state === 'firing' && isSilenced !== true && labels['severity'] !== 'none';
+}
+
+/** Groups the alerts that need attention by host, in their given order. */
 export function firingByHost(alerts: readonly ActiveAlert[]): ReadonlyMap<string, readonly ActiveAlert[]> {
   const byHost = new Map<string, ActiveAlert[]>();
   for (const alert of alerts) {
-    if (alert.state !== 'firing' || alert.hostId === undefined) continue;
+    if (!needsAttention(alert) || alert.hostId === undefined) continue;
     const known = byHost.get(alert.hostId);
     if (known === undefined) byHost.set(alert.hostId, [alert]);
     else known.push(alert);
@@ -65,5 +71,5 @@ export function hasWords(find: string, texts: readonly string[]): boolean {
 }
 
 export function alertMatches({ state, labels, annotations }: Alert, find: string): boolean {
-  return hasWords(find, [state, ...labelPairs(labels), ...Object.values(annotations)]);
+  return find === '' || hasWords(find, [state, ...labelPairs(labels), ...Object.values(annotations)]);
 }

@@ -9,6 +9,7 @@ import { SYSTEM_JOB } from '../system/system-job.ts';
 import { labelPairs, type ActiveAlert } from './active-alerts.ts';
 import { AlertSince } from './alert-marks.tsx';
 import { alertQueries } from './alert-queries.ts';
+import { SilenceButton } from './silence-dialog.tsx';
 
 export interface AlertCardProps {
   readonly alert: ActiveAlert;
@@ -25,15 +26,15 @@ const THRESHOLD_COLOUR = 9;
 export function AlertCard({ alert, route, hasChart }: AlertCardProps): JSX.Element {
   const [isRequested, setRequested] = useState(false);
   const { rule, state, level, hostId } = alert;
+  const showsChart = hasChart || isRequested;
   const firesAt = alert.activeAtMs / 1_000 + rule.duration;
-  const { alertname: _name, severity, ...labels } = alert.labels;
+  const { alertname: _name, ...labels } = alert.labels;
   const { summary, description, ...others } = alert.annotations;
   return (
-    <li class={`card alert-card alert-edge ${state} level-${level}`}>
+    <li class={`alert-card ${state} level-${level}`}>
       <div class="alert-text">
         <div class="alert-title">
-          <h3>{shownName(rule.name)}</h3>
-          {severity && <span class="badge alert-badge">{shownName(severity)}</span>}
+          {summary && <p class="annotation summary">{summary}</p>}
           {hostId !== undefined && labels['job'] !== SYSTEM_JOB && (
             <HostLink hostId={hostId} frozen={route.frozen} range={route.range} />
           )}
@@ -44,7 +45,6 @@ export function AlertCard({ alert, route, hasChart }: AlertCardProps): JSX.Eleme
             <span class="muted">, fires at {formatTimeAmong(firesAt, firesAt, Date.now() / 1_000)}</span>
           )}
         </p>
-        {summary && <p class="annotation summary">{summary}</p>}
         {description && <p class="annotation muted">{description}</p>}
         {Object.entries(others).map(([name, text]) => (
           <p key={name} class="annotation">
@@ -56,15 +56,18 @@ export function AlertCard({ alert, route, hasChart }: AlertCardProps): JSX.Eleme
             <li key={pair}>{shownName(pair)}</li>
           ))}
         </ul>
+        <div class="alert-actions">
+          {!showsChart && rule.query !== '' && (
+            <button type="button" class="button" onClick={() => setRequested(true)}>
+              Show chart
+            </button>
+          )}
+          {state !== 'resolved' && alert.isSilenced !== true && (
+            <SilenceButton labels={alert.labels} text="Silence" />
+          )}
+        </div>
       </div>
-      {rule.query !== '' &&
-        (hasChart || isRequested ? (
-          <AlertChart alert={alert} route={route} />
-        ) : (
-          <button type="button" class="button" onClick={() => setRequested(true)}>
-            Show chart
-          </button>
-        ))}
+      {showsChart && rule.query !== '' && <AlertChart alert={alert} route={route} />}
     </li>
   );
 }

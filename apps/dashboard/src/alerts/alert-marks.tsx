@@ -6,7 +6,7 @@ import { nowMs } from '../live/live-state.ts';
 import { ALERTS, formatRoute, navigate } from '../route.ts';
 import { followLink } from '../shell/host-link.tsx';
 import { shownName } from '../shell/shown-name.ts';
-import type { ActiveAlert } from './active-alerts.ts';
+import { needsAttention, type ActiveAlert } from './active-alerts.ts';
 import { alerts, hostAlerts, isIncomplete, polledRules, useRulePolling } from './alert-state.ts';
 
 const COUNT_MAX = 999;
@@ -18,7 +18,7 @@ const NAMES_MAX = 3;
 /** The number of firing alerts, for the header. It is `?` while the alerts cannot be loaded. */
 export function AlertCount(): JSX.Element | null {
   useRulePolling();
-  const firing = alerts.value.filter(({ state }) => state === 'firing');
+  const firing = alerts.value.filter(needsAttention);
   if (polledRules.value.problem !== undefined || (isIncomplete.value && firing.length === 0)) {
     return (
       <span class="alert-count level-info" title="The alerts cannot be loaded">
@@ -54,12 +54,16 @@ export function AlertBadge({ hostId }: { readonly hostId: string }): JSX.Element
 }
 
 /** An alert's state, and when its condition became true. */
-export function AlertSince({ alert: { state, activeAtMs } }: { readonly alert: ActiveAlert }): JSX.Element {
-  const [seconds, now] = [activeAtMs / 1_000, nowMs.value];
+export function AlertSince({ alert }: { readonly alert: ActiveAlert }): JSX.Element {
+  const { state, activeAtMs, resolvedAt, isSilenced } = alert;
+  const now = nowMs.value;
+  const timeOf = (ms: number): string => formatTimeAmong(ms / 1_000, ms / 1_000, now / 1_000);
+  if (resolvedAt !== undefined)
+    return <span class="muted">Resolved at {timeOf(Date.parse(resolvedAt))}</span>;
   return (
     <span class="muted">
-      {state === 'firing' ? 'Firing, active' : 'Pending'} since{' '}
-      {formatTimeAmong(seconds, seconds, now / 1_000)} ({formatAge(now - activeAtMs)})
+      {state === 'firing' ? 'Firing, active' : 'Pending'} since {timeOf(activeAtMs)} (
+      {formatAge(now - activeAtMs)}){isSilenced === true && ', silenced'}
     </span>
   );
 }

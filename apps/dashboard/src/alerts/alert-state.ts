@@ -5,7 +5,7 @@ import { isPartial } from '../chart/prometheus-api.ts';
 import { usePolled, type Polled } from '../chart/use-polled.ts';
 import { viewer } from '../live/viewer.ts';
 import { activeAlerts, firingByHost } from './active-alerts.ts';
-import { getRules, type RuleListing } from './rules-api.ts';
+import { getOverview, type RuleListing } from './rules-api.ts';
 
 const REFRESH_MS = 5_000;
 /** The response grows with the alerts, so a long list is refreshed less often. */
@@ -26,8 +26,14 @@ export const isIncomplete = computed(
   () => polledRules.value.problem !== undefined || (listing.value?.warnings.some(isPartial) ?? false),
 );
 
-/** All firing and pending alerts, the most urgent first. */
-export const alerts = computed(() => activeAlerts(listing.value?.groups ?? []));
+/** The alerts in all states, the most urgent first. */
+export const allAlerts = computed(() => activeAlerts(listing.value?.groups ?? []));
+
+/** The firing and pending alerts. */
+export const alerts = computed(() => allAlerts.value.filter(({ state }) => state !== 'resolved'));
+
+/** Counts the changes of silences on this page. Each change reloads the alerts and the silences. */
+export const silenceChanges = signal(0);
 
 /** The firing alerts of each host, the most severe first. */
 export const hostAlerts = computed(() => firingByHost(alerts.value));
@@ -36,9 +42,9 @@ export const hostAlerts = computed(() => firingByHost(alerts.value));
 export function useRulePolling(): void {
   const mayRead = viewer.value.rights.some((right) => right.startsWith('read'));
   const polled = usePolled(
-    String(mayRead),
-    async (abort) => (mayRead ? getRules(abort) : undefined),
-    alerts.value.length > MANY_ALERTS ? MANY_ALERTS_REFRESH_MS : REFRESH_MS,
+    `${mayRead} ${silenceChanges.value}`,
+    async (abort) => (mayRead ? getOverview(abort) : undefined),
+    allAlerts.value.length > MANY_ALERTS ? MANY_ALERTS_REFRESH_MS : REFRESH_MS,
   );
   useLayoutEffect(() => void (polledRules.value = polled), [polled.value, polled.problem, polled.loading]);
 }

@@ -1,64 +1,78 @@
-/** The page of the firing and pending alerts, and of the rules. */
+/** The page of the alerts, silences and rules. */
 import type { JSX } from 'preact';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import { QueryNotes } from '../chart/query-notes.tsx';
 import { lastSeconds } from '../chart/query-steps.ts';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
+import { usePolled } from '../chart/use-polled.ts';
 import { formatTime } from '../format/units.ts';
 import { navigate, RANGES, type AlertsRoute } from '../route.ts';
 import { FindField } from '../shell/find-field.tsx';
 import { shownName } from '../shell/shown-name.ts';
 import { alertMatches, type ActiveAlert } from './active-alerts.ts';
-import { AlertCard } from './alert-card.tsx';
-import { alerts, isIncomplete, polledRules } from './alert-state.ts';
+import { AlertSection } from './alert-section.tsx';
+import { alerts, allAlerts, isIncomplete, polledRules, silenceChanges } from './alert-state.ts';
 import './alerts.css';
 import type { RuleGroup } from './rules-api.ts';
 import { RulesTable } from './rules-table.tsx';
+import { MaySilence, SilenceButton, SilenceDialog } from './silence-dialog.tsx';
+import { SilenceList } from './silence-list.tsx';
+import { getSilences } from './silences-api.ts';
 
-const ALERTS_MAX = 100;
-/** Each chart polls two queries, so further charts load only on request. */
-const CHARTS_MAX = 6;
 const ERRORS_MAX = 5;
-const STATES = [
-  ['firing', 'Firing'],
-  ['pending', 'Pending'],
-] as const;
+const SILENCES_REFRESH_MS = 15_000;
 
 export function AlertsView({ route }: { readonly route: AlertsRoute }): JSX.Element {
   const { value: polled } = polledRules;
   const { value: listing, problem, atMs } = polled;
   const { find, host } = route;
-  const matching = alerts.value.filter(
+  const silences = usePolled(String(silenceChanges.value), getSilences, SILENCES_REFRESH_MS);
+  const matching = allAlerts.value.filter(
     (alert) => (host === undefined || alert.hostId === host) && alertMatches(alert, find),
   );
+  const alertsIn = (section: ReturnType<typeof sectionOf>): ActiveAlert[] =>
+    matching.filter((alert) => sectionOf(alert) === section);
   return (
-    <main class="page" aria-busy={listing === undefined && problem === undefined}>
-      <div class="page-head range-head">
-        <div class="host-title">
-          <h1>Alerts</h1>
-          {listing && <span class="muted">updated {formatTime(atMs / 1_000)}</span>}
+    <MaySilence.Provider value={silences.value?.mayChange === true}>
+      <main class="page" aria-busy={listing === undefined && problem === undefined}>
+        <div class="page-head range-head">
+          <div class="host-title">
+            <h1>Alerts</h1>
+            {listing && <span class="muted">updated {formatTime(atMs / 1_000)}</span>}
+          </div>
+          <RangeControls route={route} span={() => route.frozen ?? lastSeconds(RANGES[route.range])} />
         </div>
-        <RangeControls route={route} span={() => route.frozen ?? lastSeconds(RANGES[route.range])} />
-      </div>
-      <RefusedTime />
-      <Filter route={route} />
-      <QueryNotes polled={polled} warnings={listing?.warnings ?? []} />
-      {listing === undefined && problem === undefined && <p class="muted">Loading the alerts …</p>}
-      {listing && (
-        <>
-          <RuleErrors groups={listing.groups} />
-          {matching.length === 0 && !isIncomplete.value && (
-            <p class="card no-alerts" role="status">
-              {alerts.value.length === 0 ? 'No alert is firing or pending.' : 'No alert matches the filter.'}
-            </p>
-          )}
-          <AlertLists matching={matching} route={route} />
-          <RulesTable groups={listing.groups} find={find} />
-        </>
-      )}
-      <PausedBar counts={false} />
-    </main>
+        <RefusedTime />
+        <Filter route={route} />
+        <QueryNotes polled={polled} warnings={listing?.warnings ?? []} />
+        {listing === undefined && problem === undefined && <p class="muted">Loading the alerts …</p>}
+        {listing && (
+          <>
+            <RuleErrors groups={listing.groups} />
+            {matching.every(({ state }) => state === 'resolved') && !isIncomplete.value && (
+              <p class="card no-alerts" role="status">
+                {alerts.value.length === 0
+                  ? 'No alert is firing or pending.'
+                  : 'No current alert matches the filter.'}
+              </p>
+            )}
+            <AlertSection title="Firing" alerts={alertsIn('firing')} route={route} />
+            <AlertSection title="Pending" alerts={alertsIn('pending')} route={route} />
+            <AlertSection title="Silenced" alerts={alertsIn('silenced')} route={route} />
+            <SilenceList polled={silences} />
+            <AlertSection
+              title="Recently resolved"
+              alerts={alertsIn('resolved').sort(byLatestEnd)}
+              route={route}
+            />
+            <RulesTable overview={listing} find={find} />
+          </>
+        )}
+        <PausedBar counts={false} />
+        <SilenceDialog />
+      </main>
+    </MaySilence.Provider>
   );
 }
 
@@ -71,6 +85,7 @@ function Filter({ route }: { readonly route: AlertsRoute }): JSX.Element {
           Show all hosts, not only <bdi>{shownName(route.host)}</bdi>
         </button>
       )}
+      <SilenceButton labels={{}} text="New silence" />
     </div>
   );
 }
@@ -95,43 +110,10 @@ function RuleErrors({ groups }: { readonly groups: readonly RuleGroup[] }): JSX.
   );
 }
 
-interface AlertListsProps {
-  readonly matching: readonly ActiveAlert[];
-  readonly route: AlertsRoute;
+function sectionOf({ state, isSilenced }: ActiveAlert): ActiveAlert['state'] | 'silenced' {
+  return isSilenced === true && state !== 'resolved' ? 'silenced' : state;
 }
 
-function AlertLists({ matching, route }: AlertListsProps): JSX.Element {
-  const shown = matching.slice(0, ALERTS_MAX);
-  const charted = shown.slice(0, CHARTS_MAX);
-  return (
-    <>
-      {matching.length > ALERTS_MAX && (
-        <p class="note note-info">
-          Only the first {ALERTS_MAX} of {matching.length} alerts are shown. Use Find to narrow the list.
-        </p>
-      )}
-      {STATES.map(([state, title]) => {
-        const count = matching.filter((alert) => alert.state === state).length;
-        const cards = shown
-          .filter((alert) => alert.state === state)
-          .map((alert) => (
-            <AlertCard
-              key={JSON.stringify([alert.rule.query, alert.labels])}
-              {...{ alert, route }}
-              hasChart={charted.includes(alert)}
-            />
-          ));
-        return (
-          count > 0 && (
-            <section key={state} class="alert-list" aria-label={title}>
-              <h2>
-                {title} <span class="muted">{count}</span>
-              </h2>
-              <ul>{cards}</ul>
-            </section>
-          )
-        );
-      })}
-    </>
-  );
+function byLatestEnd(a: ActiveAlert, b: ActiveAlert): number {
+  return Date.parse(b.resolvedAt ?? '') - Date.parse(a.resolvedAt ?? '');
 }

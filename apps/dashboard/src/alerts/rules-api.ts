@@ -1,11 +1,13 @@
-/** The client for Prometheus' rules endpoint, whose response also contains the active alerts. */
+/** The client for rules and their alerts. */
 import { PROMETHEUS_API, type Labels } from '../chart/prometheus-api.ts';
 import { getJson } from '../live/rest.ts';
 
 export interface Alert {
   readonly labels: Labels;
   readonly annotations: Labels;
-  readonly state: 'pending' | 'firing';
+  readonly state: 'pending' | 'firing' | 'resolved';
+  readonly isSilenced?: boolean;
+  readonly resolvedAt?: string;
   /** When the expression first returned the series, in RFC 3339. The rule's `for` starts then. */
   readonly activeAt: string;
 }
@@ -22,13 +24,21 @@ export interface AlertRule {
   readonly alerts?: readonly Alert[];
   readonly health: 'ok' | 'err' | 'unknown';
   readonly lastError?: string;
+  /** The duration of the last evaluation, in seconds. */
+  readonly evaluationTime?: number;
 }
 
-export interface RecordingRule extends Pick<AlertRule, 'name' | 'query' | 'labels' | 'health' | 'lastError'> {
+export interface RecordingRule extends Pick<
+  AlertRule,
+  'name' | 'query' | 'labels' | 'health' | 'lastError' | 'evaluationTime'
+> {
   readonly type: 'recording';
 }
 
 export interface RuleGroup {
+  readonly file?: string;
+  /** In seconds. */
+  readonly interval?: number;
   readonly name: string;
   readonly rules: readonly (AlertRule | RecordingRule)[];
 }
@@ -43,8 +53,16 @@ interface RulesResponse {
   readonly warnings?: readonly string[];
 }
 
-/** Returns all rules, with the alerts that the viewer may read. @throws {Problem} */
+/** Returns the rules that fail or have alerts that the viewer may read. @throws {Problem} */
+export function getOverview(signal: AbortSignal): Promise<RuleListing> {
+  return getJson('/api/v1/alerts', signal);
+}
+
+/** Returns all rules, without their alerts. @throws {Problem} */
 export async function getRules(signal: AbortSignal): Promise<RuleListing> {
-  const { data, warnings = [] } = await getJson<RulesResponse>(`${PROMETHEUS_API}/rules`, signal);
+  const { data, warnings = [] } = await getJson<RulesResponse>(
+    `${PROMETHEUS_API}/rules?exclude_alerts=true`,
+    signal,
+  );
   return { groups: data.groups, warnings };
 }

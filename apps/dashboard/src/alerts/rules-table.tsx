@@ -1,19 +1,31 @@
 import type { JSX } from 'preact';
-import { formatAge } from '../format/units.ts';
+import { useEffect, useMemo, useState } from 'preact/hooks';
+import { QueryNotes } from '../chart/query-notes.tsx';
+import { usePolled } from '../chart/use-polled.ts';
+import { formatAge, formatValue } from '../format/units.ts';
 import { EXPLORE, formatRoute, navigate } from '../route.ts';
 import { followLink } from '../shell/host-link.tsx';
 import { shownName } from '../shell/shown-name.ts';
 import { alertMatches, hasWords, labelPairs } from './active-alerts.ts';
-import type { Alert, RuleGroup } from './rules-api.ts';
+import { getRules, type Alert, type RuleGroup, type RuleListing } from './rules-api.ts';
+import { usePages } from './use-pages.tsx';
 
 export interface RulesTableProps {
-  readonly groups: readonly RuleGroup[];
+  /** The rules with alerts or errors. It is refreshed more often than the list of all rules. */
+  readonly overview: RuleListing;
   readonly find: string;
 }
 
 type Rule = RuleGroup['rules'][number];
 
-const RULES_MAX = 500;
+interface Row {
+  readonly group: RuleGroup;
+  readonly rule: Rule;
+}
+
+const FIRST_RULES = 50;
+const REFRESH_MS = 15_000;
+const MANY_RULES = { count: 500, refreshMs: 60_000 };
 const HEALTH = {
   ok: ['ok', 'status-online'],
   err: ['error', 'status-offline'],
@@ -21,29 +33,31 @@ const HEALTH = {
 } as const;
 
 /** The rules that match the filter or have a matching alert. Rules with an error come first. */
-export function RulesTable({ groups, find }: RulesTableProps): JSX.Element {
-  const rows = groups
-    .flatMap(({ name: group, rules }) => rules.map((rule) => ({ group, rule })))
-    .filter(
-      ({ group, rule }) =>
-        hasWords(find, [
-          group,
-          rule.type === 'recording' ? `record=${rule.name}` : `alertname=${rule.name}`,
-          rule.query,
-          ...labelPairs(rule.labels),
-        ]) || alertsOf(rule).some((alert) => alertMatches(alert, find)),
-    )
-    .sort((a, b) => Number(b.rule.health === 'err') - Number(a.rule.health === 'err'));
+export function RulesTable({ overview, find }: RulesTableProps): JSX.Element {
+  const [isByCost, setByCost] = useState(false);
+  const [refreshMs, setRefreshMs] = useState(REFRESH_MS);
+  const polled = usePolled('rules', getRules, refreshMs);
+  const all = useMemo(() => mergeRows(polled.value, overview), [polled.value, overview]);
+  const hasMany = all.length > MANY_RULES.count;
+  useEffect(() => setRefreshMs(hasMany ? MANY_RULES.refreshMs : REFRESH_MS), [hasMany]);
+  const rank = ({ rule }: Row): number =>
+    isByCost ? (rule.evaluationTime ?? 0) : Number(rule.health === 'err');
+  const rows = all.filter((row) => find === '' || rowMatches(row, find)).sort((a, b) => rank(b) - rank(a));
+  const { shown, more } = usePages(rows, FIRST_RULES, 'rules');
   return (
     <>
-      <h2>
-        Rules <span class="muted">{rows.length}</span>
-      </h2>
-      {rows.length > RULES_MAX && (
-        <p class="note note-info">
-          Only the first {RULES_MAX} of {rows.length} rules are shown. Use Find to narrow the list.
-        </p>
-      )}
+      <div class="rules-head">
+        <h2>
+          Rules <span class="muted">{rows.length}</span>
+        </h2>
+        <button type="button" class="button" aria-pressed={isByCost} onClick={() => setByCost(!isByCost)}>
+          Slowest first
+        </button>
+      </div>
+      <QueryNotes
+        polled={polled}
+        warnings={polled.value?.warnings.filter((text) => !overview.warnings.includes(text)) ?? []}
+      />
       {rows.length > 0 && (
         <div class="card table-card">
           <table class="rules-table">
@@ -53,20 +67,40 @@ export function RulesTable({ groups, find }: RulesTableProps): JSX.Element {
                 <th scope="col">Rule</th>
                 <th scope="col">Health</th>
                 <th scope="col">Alerts</th>
+                <th scope="col">Cost</th>
                 <th scope="col">For</th>
                 <th scope="col">Group</th>
                 <th scope="col">Expression</th>
               </tr>
             </thead>
             <tbody>
-              {rows.slice(0, RULES_MAX).map((row, i) => (
+              {shown.map((row, i) => (
                 <RuleRow key={i} {...row} />
               ))}
             </tbody>
           </table>
         </div>
       )}
+      {more}
     </>
+  );
+}
+
+function mergeRows(listing: RuleListing | undefined, overview: RuleListing): Row[] {
+  const rowsOf = (groups: readonly RuleGroup[]): Row[] =>
+    groups.flatMap((group) => group.rules.map((rule) => ({ group, rule })));
+  const keyOf = ({ group, rule }: Row): string =>
+    JSON.stringify([group.file, group.name, rule.name, rule.query, rule.labels]);
+  const active = rowsOf(overview.groups);
+  const keys = new Set(active.map(keyOf));
+  return [...active, ...rowsOf(listing?.groups ?? []).filter((row) => !keys.has(keyOf(row)))];
+}
+
+function rowMatches({ group, rule }: Row, find: string): boolean {
+  const name = `${rule.type === 'recording' ? 'record' : 'alertname'}=${rule.name}`;
+  return (
+    hasWords(find, [group.name, group.file ?? '', name, rule.query, ...labelPairs(rule.labels)]) ||
+    alertsOf(rule).some((alert) => alertMatches(alert, find))
   );
 }
 
@@ -74,7 +108,7 @@ function alertsOf(rule: Rule): readonly Alert[] {
   return rule.type === 'recording' ? [] : (rule.alerts ?? []);
 }
 
-function RuleRow({ group, rule }: { readonly group: string; readonly rule: Rule }): JSX.Element {
+function RuleRow({ group, rule }: Row): JSX.Element {
   const [health, colour] = HEALTH[rule.health];
   const counts = (['firing', 'pending'] as const).flatMap((state) => {
     const count = alertsOf(rule).filter((alert) => alert.state === state).length;
@@ -90,8 +124,15 @@ function RuleRow({ group, rule }: { readonly group: string; readonly rule: Rule 
       </th>
       <td class={`status-text ${colour}`}>{health}</td>
       <td class="active">{counts.join(', ')}</td>
+      <td class="muted cost">
+        {rule.evaluationTime
+          ? `${formatValue(rule.evaluationTime, 'seconds')} every ${formatAge((group.interval ?? 0) * 1_000)}`
+          : ''}
+      </td>
       <td class="muted detail">{forSeconds > 0 && formatAge(forSeconds * 1_000)}</td>
-      <td class="muted detail">{shownName(group)}</td>
+      <td class="muted detail" title={group.file}>
+        {shownName(group.name)}
+      </td>
       <td class="expression">
         {rule.query.trim() !== '' && (
           <a href={formatRoute(to)} onClick={(event) => followLink(event, () => navigate(to))}>

@@ -24,7 +24,7 @@ const WAIT = { timeout: 45_000, interval: 250 };
 const FIRING = { timeout: 180_000, interval: 250 };
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const SCREENSHOTS = process.env['RINGWATCH_SCREENSHOTS'];
-const RULES = /\/prometheus\/api\/v1\/rules/;
+const RULES = /\/api\/v1\/alerts/;
 /** The step of a chart with the default range. */
 const STEP_SECONDS = 5;
 /** The colour of a critical alert's dot on the map. */
@@ -75,7 +75,7 @@ async function isUpAtLastStep(): Promise<boolean> {
 /** Compares in one step, because other built-in rules may fire on this machine at any time. */
 function headerCountsFiringCards(): Promise<boolean> {
   return page.evaluate(() => {
-    const { length } = document.querySelectorAll('.alert-card.firing');
+    const length = Number(document.querySelector('[aria-label="Firing"] h2 span')?.textContent ?? 0);
     const count = document.querySelector('.alert-count')?.textContent;
     return count === (length === 0 ? undefined : `${length} firing`);
   });
@@ -181,10 +181,29 @@ test('a stopped agent fires an alert on the page and at the webhook until it sta
 
   await open('alerts');
   await offline().waitFor();
+  await offline().getByRole('button', { name: 'Silence' }).click();
+  const matchers = await page.getByLabel('Matchers').inputValue();
+  await page.getByLabel('Author').pressSequentially('fleet team');
+  await page.getByLabel('Comment').fill('<i>disk swap</i>');
+  await page.getByLabel('Matchers').fill('instance');
+  await page.getByRole('button', { name: 'Add silence' }).click();
+  await expect.poll(textOf('dialog [role="alert"]'), WAIT).toContain('expected NAME="VALUE"');
+  await page.getByLabel('Matchers').fill(matchers);
+  await inspect('silence-form');
+  await page.getByRole('button', { name: 'Add silence' }).click();
+  await expect.poll(textOf('[aria-label="Silenced"]'), WAIT).toContain(`Host ${HOST} is offline`);
+  await expect.poll(textOf('.silence-card'), WAIT).toMatch(/instance="db-1".*<i>disk swap<\/i>.*fleet team/s);
+  expect(await headerCountsFiringCards()).toBe(true);
+  await inspect('silenced');
+  await page.getByRole('button', { name: 'Expire' }).click();
+  await offline().waitFor();
+
   await startAgent();
   await expect.poll(() => offline().count(), WAIT).toBe(0);
   expect(await headerCountsFiringCards()).toBe(true);
   await expect.poll(() => statuses.at(-1), WAIT).toBe('resolved');
+  expect(await textOf('[aria-label="Recently resolved"]')()).toContain(HOST);
+  expect(await textOf('.rules-table .cost')()).toMatch(/s every 15/);
 }, 360_000);
 
 test('the System view charts the metrics that the processes report', async () => {
@@ -209,7 +228,7 @@ test('the System view explains why it has no charts', async () => {
 
 test('the Alerts view shows markup as text, errors and warnings, and limits a long list', async () => {
   const markup = '<img src=x onerror="throw 1">';
-  const alerts = Array.from({ length: 1_200 }, (_, i) => ({
+  const alerts = Array.from({ length: 5_000 }, (_, i) => ({
     labels: { alertname: 'HighLoad', severity: 'warning', instance: `web-${i}`, note: markup },
     annotations: { summary: markup },
     state: i % 100 === 7 ? 'pending' : 'firing',
@@ -220,18 +239,22 @@ test('the Alerts view shows markup as text, errors and warnings, and limits a lo
     { ...rule, name: 'HighLoad', health: 'ok', alerts },
     { ...rule, name: 'Broken', query: 'load1 >', health: 'err', lastError: '1:8: parse error', alerts: [] },
   ];
-  const body = { data: { groups: [{ name: 'custom', rules }] }, warnings: ['rule health is unknown'] };
+  const body = { groups: [{ name: 'custom', rules }], warnings: ['rule health is unknown'] };
   await page.route(RULES, (route) => route.fulfill({ json: body }));
   await open('alerts');
-  await expect.poll(() => firing().count(), WAIT).toBe(100);
-  expect(await page.locator('.chart').count()).toBe(6);
+  await expect.poll(textOf('.alert-group h3'), WAIT).toBe('HighLoad 4950\nHighLoad 50');
+  await inspect('alerts-grouped');
+  await page.getByRole('button', { name: 'HighLoad 4950' }).click();
+  await page.getByRole('button', { name: 'Show more alerts (4940 hidden)' }).click();
+  await expect.poll(() => firing().count(), WAIT).toBe(20);
+  expect(await page.locator('.chart').count()).toBe(2);
   expect(await textOf('.alert-count')()).toBe('999+ firing');
-  expect(await textOf('main > .note')()).toMatch(/health is unknown.*Broken: 1:8.*first 100 of 1200/s);
+  expect(await textOf('main > .note')()).toMatch(/health is unknown.*Broken: 1:8/s);
 
   await page.getByLabel('Find').fill('instance=web-110 ');
   await expect.poll(() => page.locator('.alert-card').count(), WAIT).toBe(11);
   await page.getByRole('button', { name: 'Show chart' }).last().click();
-  await expect.poll(() => page.locator('.alert-card.pending .chart').count(), WAIT).toBe(1);
+  await expect.poll(() => page.locator('.alert-card.firing .chart').count(), WAIT).toBe(3);
   expect(await page.locator('.summary').first().textContent()).toBe(markup);
   expect(await page.locator('main img').count()).toBe(0);
   await inspect('alerts-long');

@@ -1,0 +1,112 @@
+/** The alerts of one state, grouped by the name of their rule. */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Labels } from '../chart/prometheus-api.ts';
+import type { AlertsRoute } from '../route.ts';
+import { shownName } from '../shell/shown-name.ts';
+import { needsAttention, type ActiveAlert } from './active-alerts.ts';
+import { AlertCard } from './alert-card.tsx';
+import { SilenceButton } from './silence-dialog.tsx';
+import { usePages } from './use-pages.tsx';
+
+interface SectionProps {
+  readonly title: string;
+  readonly alerts: readonly ActiveAlert[];
+  readonly route: AlertsRoute;
+}
+
+interface GroupProps extends Omit<SectionProps, 'title'> {
+  readonly startsOpen: boolean;
+}
+
+const FIRST_GROUPS = 25;
+const FIRST_ALERTS = 10;
+/** The first groups start open if they have few alerts. */
+const OPEN = { groups: 3, alerts: 3 };
+/** Each chart polls two queries, so further charts of a group load only on request. */
+const CHARTS_MAX = 2;
+const NAMED_HOSTS_MAX = 4;
+
+export function AlertSection({ title, alerts, route }: SectionProps): JSX.Element | null {
+  const groups = groupByRule(alerts);
+  const { shown, more } = usePages([...groups], FIRST_GROUPS, 'rules');
+  if (groups.size === 0) return null;
+  const isSearched = groups.size === 1 && (route.find !== '' || route.host !== undefined);
+  const startsOpen = (members: readonly ActiveAlert[], position: number): boolean =>
+    isSearched || (position < OPEN.groups && members.length <= OPEN.alerts && members.some(needsAttention));
+  return (
+    <section class="alert-list" aria-label={title}>
+      <h2>
+        {title} <span class="muted">{alerts.length}</span>
+      </h2>
+      <ul>
+        {shown.map(([name, members], i) => (
+          <AlertGroup key={name} alerts={members} route={route} startsOpen={startsOpen(members, i)} />
+        ))}
+      </ul>
+      {more}
+    </section>
+  );
+}
+
+function AlertGroup({ alerts, route, startsOpen }: GroupProps): JSX.Element {
+  const [chosen, setChosen] = useState<boolean>();
+  const { shown, more } = usePages(alerts, FIRST_ALERTS, 'alerts');
+  const isOpen = chosen ?? startsOpen;
+  const { rule, state, level, labels, isSilenced } = alerts[0] as ActiveAlert;
+  const isQuiet = state === 'resolved' || isSilenced === true;
+  return (
+    <li class={`card alert-group alert-edge ${state} level-${isQuiet ? 'info' : level}`}>
+      <div class="alert-group-head">
+        <h3>
+          <button type="button" aria-expanded={isOpen} onClick={() => setChosen(!isOpen)}>
+            {shownName(rule.name)} <span class="muted">{alerts.length}</span>
+          </button>
+        </h3>
+        {labels['severity'] && <span class="badge alert-badge">{shownName(labels['severity'])}</span>}
+        <bdi class="muted alert-preview">{!isOpen && previewOf(alerts)}</bdi>
+        {!isQuiet && (alerts.length > 1 || !isOpen) && (
+          <SilenceButton labels={sharedLabels(alerts)} text={alerts.length > 1 ? 'Silence all' : 'Silence'} />
+        )}
+      </div>
+      {isOpen && (
+        <ul>
+          {shown.map((alert, i) => (
+            <AlertCard
+              key={JSON.stringify([alert.rule.query, alert.labels])}
+              {...{ alert, route }}
+              hasChart={i < CHARTS_MAX}
+            />
+          ))}
+        </ul>
+      )}
+      {isOpen && more}
+    </li>
+  );
+}
+
+function groupByRule(alerts: readonly ActiveAlert[]): Map<string, ActiveAlert[]> {
+  const groups = new Map<string, ActiveAlert[]>();
+  for (const alert of alerts) {
+    const members = groups.get(alert.rule.name) ?? [];
+    members.push(alert);
+    groups.set(alert.rule.name, members);
+  }
+  return groups;
+}
+
+function previewOf(alerts: readonly ActiveAlert[]): string {
+  const hosts = [...new Set(alerts.flatMap(({ hostId }) => hostId ?? []))];
+  const summary = alerts[0]?.annotations['summary'];
+  if (hosts.length < 2 && summary) return summary;
+  const others = hosts.length - NAMED_HOSTS_MAX;
+  const names = hosts.slice(0, NAMED_HOSTS_MAX).map((host) => shownName(host));
+  return names.join(', ') + (others > 0 ? ` and ${others} more` : '');
+}
+
+function sharedLabels(alerts: readonly ActiveAlert[]): Labels {
+  const pairs = Object.entries(alerts[0]?.labels ?? {});
+  return Object.fromEntries(
+    pairs.filter(([name, value]) => alerts.every(({ labels }) => labels[name] === value)),
+  );
+}

@@ -1,0 +1,127 @@
+/** The form for a new silence, and the buttons that open it. */
+import { signal } from '@preact/signals';
+import { createContext, type JSX } from 'preact';
+import { useContext, useEffect, useRef, useState } from 'preact/hooks';
+import type { Labels } from '../chart/prometheus-api.ts';
+import { promqlName } from '../chart/promql-text.ts';
+import { Problem } from '../live/rest.ts';
+import { viewer } from '../live/viewer.ts';
+import { createSilence } from './silences-api.ts';
+
+/** Whether the viewer may add and expire silences. */
+export const MaySilence = createContext(false);
+
+const DURATION = String.raw`(?=\d)(\d+w)?(\d+d)?(\d+h)?(\d+m)?(\d+s)?`;
+/** The initial matchers of the open form. */
+const draft = signal<string | undefined>(undefined);
+let lastAuthor = '';
+
+export function SilenceButton({
+  labels,
+  text,
+}: {
+  readonly labels: Labels;
+  readonly text: string;
+}): JSX.Element | null {
+  if (!useContext(MaySilence)) return null;
+  const open = (): void => {
+    const matchers = Object.entries(labels).map(
+      ([name, value]) => `${promqlName(name)}=${JSON.stringify(value)}`,
+    );
+    draft.value = matchers.sort().join(',\n');
+  };
+  return (
+    <button type="button" class="button" aria-haspopup="dialog" onClick={open}>
+      {text}
+    </button>
+  );
+}
+
+export function SilenceDialog(): JSX.Element | null {
+  return draft.value === undefined ? null : <SilenceForm matchers={draft.value} />;
+}
+
+function discardDraft(): void {
+  draft.value = undefined;
+}
+
+function SilenceForm({ matchers }: { readonly matchers: string }): JSX.Element {
+  const dialog = useRef<HTMLDialogElement>(null);
+  const [isSaving, setSaving] = useState(false);
+  const [problem, setProblem] = useState<string>();
+  useEffect(() => {
+    dialog.current?.showModal();
+    return discardDraft;
+  }, []);
+  const save = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    const { duration, ...fields } = Object.fromEntries(
+      new FormData(event.currentTarget as HTMLFormElement),
+    ) as Labels;
+    lastAuthor = fields['author'] ?? '';
+    setSaving(true);
+    try {
+      await createSilence({ ...fields, end: `now+${duration}` });
+      dialog.current?.close();
+    } catch (error) {
+      setProblem(error instanceof Problem ? error.detail : String(error));
+      setSaving(false);
+    }
+  };
+  return (
+    <dialog
+      ref={dialog}
+      class="card silence-dialog"
+      aria-labelledby="silence-title"
+      onClose={discardDraft}
+      onKeyDown={(event) => event.stopPropagation()}
+    >
+      <h2 id="silence-title">New silence</h2>
+      <p class="dialog-text muted">
+        Slack, e-mail and webhooks get no alert that matches all matchers. Alertmanager has its own silences.
+      </p>
+      <form onSubmit={(event) => void save(event)}>
+        <div class="dialog-fields">
+          <label class="field">
+            <span>Matchers</span>
+            <textarea
+              name="matchers"
+              rows={4}
+              required
+              spellcheck={false}
+              defaultValue={matchers}
+              placeholder='alertname="HostOffline", instance=~"web-.*"'
+            />
+          </label>
+          <label class="field">
+            <span>Duration, such as 30m, 2h or 7d</span>
+            <input name="duration" required pattern={DURATION} defaultValue="2h" />
+          </label>
+          {!viewer.value.client && (
+            <label class="field">
+              <span>Author</span>
+              <input name="author" required autocomplete="name" defaultValue={lastAuthor} />
+            </label>
+          )}
+          <label class="field">
+            <span>Comment</span>
+            <input name="comment" required />
+          </label>
+          {problem !== undefined && (
+            <p class="note note-error query-note" role="alert">
+              {problem}
+            </p>
+          )}
+        </div>
+        <div class="dialog-buttons">
+          <button type="button" class="button" onClick={() => dialog.current?.close()}>
+            Cancel
+          </button>
+          <button type="submit" class="button primary" disabled={isSaving}>
+            Add silence
+          </button>
+        </div>
+      </form>
+    </dialog>
+  );
+}
