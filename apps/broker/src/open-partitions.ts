@@ -23,8 +23,10 @@ import { migrationGap, migrationSettings, type LegacyFolder, type Migration } fr
 import type { PartitionSettings } from '@ringwatch/partition';
 import type { RaftThread } from '@ringwatch/raft-node';
 import type { Missing } from '@ringwatch/replica';
+import { processNameOf } from '@ringwatch/service/internal';
 import type { Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
+import { withPeerNames } from './cluster/peer-logger.ts';
 import { hasOthers } from './config.ts';
 import { openStores, type OpenStoresOptions } from './open-stores.ts';
 import type { SettingsHolder } from './settings.ts';
@@ -67,8 +69,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
   const addressOf = (node: number): string | undefined => others.addressOf(node, 'grpc');
   const [peers, channels] = [new Peers({ clock, addressOf, credentials }), new PeerChannels(credentials)];
   try {
-    const raft = await openLog(options);
-    const control = await openControl(raft, options);
+    const { raft, control } = await openControlLog(options);
     const clusterGap = (): Missing | undefined => migrationGap(control.state.members.values());
     const peering = { state: () => control.state, channels, credentials };
     const { history, ...copying } = openHistory({ store, membership, ...peering, clock, logger });
@@ -124,6 +125,17 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
   }
 }
 
+/** Opens the log and the control group, which supplies the names of peers for Raft's log lines. */
+async function openControlLog(
+  options: OpenPartitionsOptions,
+): Promise<Pick<OpenedPartitions, 'raft' | 'control'>> {
+  let control: ControlGroup | undefined = undefined;
+  const logger = withPeerNames(options.logger, () => control?.state);
+  const raft = await openLog({ ...options, logger });
+  control = await openControl(raft, options);
+  return { raft, control };
+}
+
 async function openLog(options: OpenPartitionsOptions): Promise<RaftThread> {
   const { config, membership, logger, onBroken } = options;
   const { founding, nodeId, others } = membership;
@@ -173,11 +185,12 @@ function reconcile(
     history,
     migration,
   }: Pick<OpenedPartitions, 'control' | 'partitions' | 'history' | 'migration'>,
-  { config, membership, clock, logger }: OpenPartitionsOptions,
+  { config, certificates, membership, clock, logger }: OpenPartitionsOptions,
 ): Reconciliation {
+  const name = processNameOf(config, certificates?.current.member.name);
   return startReconciliation({
     member: () => {
-      const { member } = membership;
+      const member = { ...membership.member, name };
       return migration?.isFinished === true ? { ...member, isMigrating: undefined } : member;
     },
     control,

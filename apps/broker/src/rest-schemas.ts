@@ -221,6 +221,9 @@ export const clusterAnswer = z
     members: z.array(
       z.object({
         id: memberId,
+        name: z.string().optional().meta({
+          description: 'Process name, with a suffix if several members share it; from cluster version 8',
+        }),
         state: z.string().meta({ description: 'active, leaving or down' }),
         sinceMs: milliseconds.meta({ description: 'Time of the last state change, Unix milliseconds' }),
         silentMs: milliseconds.meta({

@@ -45,7 +45,23 @@ describe('a broker argument', () => {
     expect((await run('leave', 'bb')).error?.message).toContain('bb matches 2 brokers');
   });
 
-  test('that names a stopped broker is an error that lists the address to use', async () => {
+  test('names a stopped broker if the cluster has names, which tables and problems show', async () => {
+    const stopped = await serve(() => ({}));
+    await stopped.close();
+    const { address } = await serve((_url, { headers }) => {
+      const cluster = clusterAt([headers.host ?? '', stopped.address]);
+      const members = cluster.members.map((one, i) => ({ ...one, name: `node-${i}`, silentMs: i * 9_000 }));
+      return { ...cluster, members };
+    });
+    const run = async (...words: string[]) => (await ringwatch('-b', address, ...words)).stdout;
+    for (const given of ['node-1', 'bbbbbbbb', 'bb'])
+      expect(JSON.parse(await run('weight', given, '2', '--json'))).toMatchObject({ id: 'bbbbbbbb-1' });
+    expect(await run('members')).toMatch(/^node-1 /m);
+    expect(await run('partitions')).toMatch(/^0 +node-0 +node-0 node-1$/m);
+    expect(await run('health')).toContain(`node-1 (${stopped.address}) has been silent for 9 s`);
+  });
+
+  test('that names a stopped broker of an older cluster is an error that lists the address to use', async () => {
     const { servers, addresses, run } = await startBrokers('broker', 'broker-2');
     await servers[1]?.close();
     const { error } = await run('leave', 'broker-2');

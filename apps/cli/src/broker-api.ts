@@ -152,6 +152,12 @@ export class BrokerApi {
     return (await this.#request('GET', withLoad ? 'cluster?load=true' : 'cluster')) as Cluster;
   }
 
+  /** The members, for their names. Empty on a failure: a token that may operate need not be able to read. */
+  async membersIfReadable(): Promise<Cluster['members']> {
+    const cluster = await this.cluster().catch(() => undefined);
+    return cluster?.members ?? [];
+  }
+
   /** Returns the gRPC addresses of the active brokers, and credentials for them. */
   async link(): Promise<Link> {
     if (this.#addresses.current.startsWith('https:') && this.#credentials.certificates === undefined)

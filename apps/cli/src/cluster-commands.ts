@@ -115,8 +115,10 @@ function addLifecycleCommands(program: Command, { api, print }: CommandContext):
       const { unsafe = false, restartEmpty } = options;
       if (restartEmpty !== undefined && !(unsafe && /^\d+(,\d+)*$/.test(restartEmpty)))
         throw new Failure('usage: "recover --unsafe --restart-empty 3,7"', EXIT.usage);
+      // A recovery removes the lost brokers, and their names with them.
+      const members = await api().membersIfReadable();
       const recovery = unsafe ? await api().recover(restartEmpty) : await api().planRecovery();
-      print(recovery, recoveryText(recovery, unsafe));
+      print(recovery, recoveryText(recovery, members, unsafe));
     });
 
   program

@@ -100,13 +100,13 @@ test('a broker may stop if the others form a quorum', () => {
   expect(listProblems(whole, [])).toEqual([]);
   expect(listProblems(whole, [member('aaaa')])).toEqual([]);
   const one = clusterOf(member('aaaa'), member('aabb', 'down'), member('cccc'));
-  expect(listProblems(one, [])).toEqual(['aabb:7101 (aabb) has been silent for 0 s']);
+  expect(listProblems(one, [])).toEqual(['aabb (aabb:7101) has been silent for 0 s']);
   expect(listProblems(one, [member('cccc')])).toContain('each of these partitions would have no quorum: 0');
 });
 
 test('a broker that is still copying history is reported', () => {
   const copying = clusterOf(member('aaaa'), { ...member('aabb'), lacksUntil: 1_700_000_000 });
-  expect(listProblems(copying, [])).toEqual(['aabb:7101 (aabb) is still copying history']);
+  expect(listProblems(copying, [])).toEqual(['aabb (aabb:7101) is still copying history']);
 });
 
 test('a replaced broker without a vote is not a problem, and its address names its successor', () => {
@@ -117,6 +117,6 @@ test('a replaced broker without a vote is not a problem, and its address names i
   expect(memberOf(replaced, 'zz').id).toBe('zzzz');
   expect(listProblems({ ...replaced, voters: [...replaced.voters, 'zzzz'] }, [])).toHaveLength(1);
   const elsewhere = clusterOf(member('zzzz', 'down'), ...whole.members);
-  expect(listProblems(elsewhere, [])).toEqual(['zzzz:7101 (zzzz) has been silent for 0 s']);
+  expect(listProblems(elsewhere, [])).toEqual(['zzzz (zzzz:7101) has been silent for 0 s']);
   expect(listProblems(elsewhere, [member('aaaa')])).toEqual([]);
 });

@@ -5,6 +5,8 @@ import type { Build } from '@ringwatch/service/internal';
 import { Failure, type Recovery } from './broker-api.ts';
 import { tableCell } from './terminal.ts';
 
+type Members = readonly ClusterMember[];
+
 const SHORT_CHARS = 8;
 /** Brokers exchange heartbeats every second. */
 const SILENT_MS = 3_000;
@@ -12,6 +14,11 @@ const SILENT_MS = 3_000;
 /** Returns a prefix of an id that is long enough to distinguish brokers. Commands accept it as an id. */
 export function shortId(id: string | undefined): string {
   return id === undefined ? '-' : id.slice(0, SHORT_CHARS);
+}
+
+/** Returns a broker's name, or its {@link shortId} if the cluster has no name for it. */
+export function nameOf(members: Members, id: string | undefined): string {
+  return tableCell(members.find((member) => member.id === id)?.name ?? shortId(id));
 }
 
 /** Finds the member whose id starts with `given`, or whose HTTP address is `given`. */
@@ -43,7 +50,7 @@ export function memberRows(
   builds?: ReadonlyMap<string, Build | undefined>,
 ): readonly string[][] {
   const rows = members.map(({ id, state, sinceMs, zone, weight, inMaintenance, addresses, problem }) => [
-    shortId(id),
+    nameOf(members, id),
     addresses['http'] ?? '-',
     state,
     sinceMs === 0 ? 'bootstrap' : ago(nowMs - sinceMs),
@@ -61,12 +68,20 @@ export function memberRows(
   return [[...head, ''], ...rows];
 }
 
-export function partitionRows({ partitions }: Cluster): readonly string[][] {
+export function partitionRows({ members, partitions }: Cluster): readonly string[][] {
   const rows = partitions.map(({ leader, replicas, wanted }, partition) => {
     const coming = wanted.filter((id) => !replicas.includes(id));
     const going = replicas.filter((id) => !wanted.includes(id));
-    const moves = [...coming.map((id) => `+${shortId(id)}`), ...going.map((id) => `-${shortId(id)}`)];
-    return [String(partition), shortId(leader), replicas.map(shortId).join(' '), moves.join(' ')];
+    const moves = [
+      ...coming.map((id) => `+${nameOf(members, id)}`),
+      ...going.map((id) => `-${nameOf(members, id)}`),
+    ];
+    return [
+      String(partition),
+      nameOf(members, leader),
+      replicas.map((id) => nameOf(members, id)).join(' '),
+      moves.join(' '),
+    ];
   });
   return [['partition', 'leader', 'voters', 'moves'], ...rows];
 }
@@ -84,11 +99,13 @@ export interface Plan extends ClusterPlan {
   readonly unmeasured?: readonly number[];
 }
 
-export function planText({ changes, limits, bytes, unmeasured = [] }: Plan): string {
+export function planText({ changes, limits, bytes, unmeasured = [] }: Plan, members: Members = []): string {
   const rows = changes.map(({ partition, add, remove, lead, bytes: size = 0 }) => [
     String(partition),
-    [...add.map((id) => `+${shortId(id)}`), ...remove.map((id) => `-${shortId(id)}`)].join(' '),
-    lead === undefined ? '' : shortId(lead),
+    [...add.map((id) => `+${nameOf(members, id)}`), ...remove.map((id) => `-${nameOf(members, id)}`)].join(
+      ' ',
+    ),
+    lead === undefined ? '' : nameOf(members, lead),
     size === 0 ? '' : formatBytes(size),
   ]);
   const head = [['partition', 'moves', 'leader', ...(bytes === undefined ? [] : ['size'])]];
@@ -107,12 +124,12 @@ export function planText({ changes, limits, bytes, unmeasured = [] }: Plan): str
 }
 
 /** Lists the moves with their progress, after an empty line. Returns '' if there are none. */
-export function movesText({ load }: Cluster): string {
+export function movesText({ members, load }: Cluster): string {
   const rows = (load?.moves ?? []).map(
     ({ partition, source, target, phase, bytesDone, bytesTotal, problem }) => [
       String(partition),
-      shortId(source),
-      shortId(target),
+      nameOf(members, source),
+      nameOf(members, target),
       phase,
       bytesTotal === 0 ? '-' : `${formatBytes(bytesDone)} of ${formatBytes(bytesTotal)}`,
       tableCell(problem ?? ''),
@@ -137,20 +154,22 @@ function loadCells({ brokers }: ClusterLoad, id: string): readonly string[] {
 }
 
 /** Describes the data that a recovery from quorum loss discards, or would discard. */
-export function recoveryText(recovery: Recovery, isDone = false): string {
+export function recoveryText(recovery: Recovery, members: Members, isDone = false): string {
   const { gone, isOpen, isClusterStuck, partitions, withoutReplica = [], unreachable = [] } = recovery;
   if (!isClusterStuck && partitions.length === 0 && withoutReplica.length === 0) {
     const silent =
-      unreachable.length === 0 ? '' : `no response from ${unreachable.map(shortId).join(', ')}\n`;
+      unreachable.length === 0
+        ? ''
+        : `no response from ${unreachable.map((id) => nameOf(members, id)).join(', ')}\n`;
     return isOpen
       ? `too early to tell which brokers are lost; retry shortly\n${silent}`
       : 'every group has a quorum: nothing to recover\n';
   }
   const rows = partitions.map(({ partition, term, lastIndex, lastMs, broker }) => {
-    const where = broker === undefined ? 'this broker' : shortId(broker);
+    const where = broker === undefined ? 'this broker' : nameOf(members, broker);
     return [String(partition), String(lastIndex), String(term), new Date(lastMs).toISOString(), where];
   });
-  const lines = [`lost brokers: ${gone.map(shortId).join(', ')}\n`];
+  const lines = [`lost brokers: ${gone.map((id) => nameOf(members, id)).join(', ')}\n`];
   if (isClusterStuck) lines.push(`the control group ${isDone ? 'was recovered' : 'has lost its quorum'}\n`);
   if (rows.length > 0)
     lines.push(
@@ -193,7 +212,7 @@ export function listProblems(
     ...missed.map(({ addresses, id, silentMs, problem }) => {
       const cause = problem === undefined ? '' : `: ${problem}`;
       const seconds = Math.round(silentMs / 1_000);
-      return `${addresses['http']} (${shortId(id)}) has been silent for ${seconds} s${cause}`;
+      return `${nameOf(members, id)} (${addresses['http']}) has been silent for ${seconds} s${cause}`;
     }),
     ...(leaderless === '' ? [] : [`partitions without a leader: ${leaderless}`]),
     ...(lacksQuorum(voters) ? [`the control group ${verdict}`] : []),
@@ -202,10 +221,10 @@ export function listProblems(
       ? ['restart the silent brokers; if they are permanently lost, run ringwatch recover']
       : []),
     ...copying.map(({ addresses, id }) => {
-      return `${addresses['http']} (${shortId(id)}) is still copying history`;
+      return `${nameOf(members, id)} (${addresses['http']}) is still copying history`;
     }),
     ...(load?.moves ?? []).flatMap(({ partition, target, problem }) => {
-      const move = `the move of partition ${partition} to ${shortId(target)}`;
+      const move = `the move of partition ${partition} to ${nameOf(members, target)}`;
       return problem === undefined ? [] : [`${move} has stopped: ${tableCell(problem)}`];
     }),
     ...(movesPaused ? ['partition moves are paused: run ringwatch moves resume'] : []),

@@ -9,11 +9,13 @@ export async function findMember(api: BrokerApi, cluster: Cluster, given: string
   const isPrinted = ({ id, addresses }: ClusterMember): boolean =>
     [id, shortId(id), addresses['http']].includes(given);
   if (cluster.members.some(isPrinted)) return memberOf(cluster, given);
-  // The cluster state has no process names, so each broker is asked for its own.
+  const named = cluster.members.find(({ name }) => name === given);
+  if (named !== undefined) return named;
   const members = await Promise.all(
     cluster.members.map(async (member) => {
-      if (isReplaced(member, cluster.members)) return { member, name: undefined, addresses: [] };
-      const { name } = await api.member(member).identity();
+      if (isReplaced(member, cluster.members)) return { member, name: member.name, addresses: [] };
+      // Below cluster version 8, only the broker itself knows its name.
+      const { name } = member.name === undefined ? await api.member(member).identity() : member;
       return { member, name, addresses: Object.values(member.addresses) };
     }),
   );

@@ -26,7 +26,7 @@ export function addPlanCommand(program: Command, { api, print }: CommandContext)
         const isChange = change === (weight === undefined ? 'leave' : 'weight');
         if (!isJoin && (!isChange || Object.keys(flags).length > 0)) throw new Failure(USAGE, EXIT.usage);
         const plan = await (isJoin ? planJoin(api(), flags) : planChange(api(), given, weight));
-        print(plan, planText(plan));
+        print(plan, planText(plan, await api().membersIfReadable()));
       },
     );
 }

@@ -2,7 +2,8 @@ import { FakeClock } from '@ringwatch/kernel/fake';
 import { confStateOf } from '@ringwatch/raft';
 import { expect, test } from 'vitest';
 import { ClusterReconciler } from './cluster-reconciler.ts';
-import type { ControlEntry } from './control-entry.ts';
+import { encodeControl, type ControlEntry } from './control-entry.ts';
+import { ControlState } from './control-state.ts';
 import { foundedState, profileOf } from './fake.ts';
 
 const OFFLINE_MS = 8_000;
@@ -43,4 +44,34 @@ test('a member that returns while another is being declared down stays active', 
   await clock.advance(OFFLINE_MS);
   await work.turn();
   expect(proposed).toEqual([{ kind: 'state', id: 'b4', state: 'down' }]);
+});
+
+test.each([
+  [7, undefined, 0],
+  [8, 'broker-2', 1],
+])('at cluster version %i, a member announces the name %s', async (clusterVersion, name, entries) => {
+  const state = new ControlState({ ...foundedState(['b1', 'b2'], 1).snapshot(), clusterVersion });
+  const group = {
+    isLeader: false,
+    lead: 1,
+    term: 1,
+    members: confStateOf([1, 2]),
+    status: () => Promise.reject(new Error('nothing moves')),
+    changeMembers: () => Promise.resolve(),
+    transferLeadership: () => Promise.resolve(),
+  };
+  const propose = async (entry: ControlEntry): Promise<void> => {
+    state.apply(state.appliedIndex + 1, encodeControl(entry, 0));
+  };
+  const reconciler = new ClusterReconciler({
+    member: { ...profileOf('b2'), name: 'broker-2' },
+    control: { state, group, timeMs: () => 0, propose },
+    partitions: [],
+    sights: () => new Map(),
+    clock: new FakeClock(),
+  });
+  await reconciler.turn();
+  await reconciler.turn();
+  expect(state.appliedIndex).toBe(entries);
+  expect(new ControlState(state.snapshot()).members.get('b2')?.name).toBe(name);
 });

@@ -16,7 +16,7 @@
  */
 import type { Clock } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
-import { versionFor, type ControlEntry, type MemberProfile } from './control-entry.ts';
+import { MEMBER_NAMES_VERSION, versionFor, type ControlEntry, type MemberProfile } from './control-entry.ts';
 import type { ControlState } from './control-state.ts';
 import { controlVotersOf, dutiesOf, HOLD_DOWN_MS, type DutyOptions } from './duties.ts';
 import { FailureDetector, type DetectorOptions, type LivenessReport } from './failure-detector.ts';
@@ -69,11 +69,14 @@ export class ClusterReconciler {
 
   /** Proposes a `join` entry if this member is marked down or its profile has changed. */
   async #announceProfile(): Promise<void> {
-    const { member, control } = this.options;
+    const { control } = this.options;
+    const hasNames = control.state.clusterVersion >= MEMBER_NAMES_VERSION;
+    const member = hasNames ? this.options.member : { ...this.options.member, name: undefined };
     const known = control.state.members.get(member.id);
     if (known === undefined || control.group.lead === 0) return;
     const isSame = JSON.stringify(known.addresses) === JSON.stringify(member.addresses);
-    const isKnown = known.zone === member.zone && known.version === member.version;
+    const isKnown =
+      known.zone === member.zone && known.version === member.version && known.name === member.name;
     const isMigrationKnown = (known.isMigrating ?? false) === (member.isMigrating ?? false);
     if (known.state !== 'down' && isSame && isKnown && isMigrationKnown) return;
     await control.propose({ kind: 'join', member });

@@ -20,6 +20,8 @@ export interface MemberAddresses {
 export interface MemberProfile {
   /** The id of its data folder. A broker whose disk was wiped is a new member. */
   readonly id: string;
+  /** The process name. A member announces it after joining, from {@link MEMBER_NAMES_VERSION}. */
+  readonly name?: string | undefined;
   readonly addresses: MemberAddresses;
   readonly zone: string;
   readonly weight: number;
@@ -128,6 +130,8 @@ export const PARTIAL_PLACEMENT_VERSION = 7;
 export const SAMPLES_VERSION = 7;
 /** The first version in which rules belong to files, and their templates may run queries. */
 export const RULE_FILES_VERSION = 8;
+/** The first version in which the control log has the process names of members. */
+export const MEMBER_NAMES_VERSION = 8;
 
 /** The first version with silences. */
 const SILENCES_VERSION = 8;
@@ -158,6 +162,7 @@ const KINDS: Readonly<Record<ControlEntry['kind'], number>> = {
 export function versionFor(entry: ControlEntry): number {
   if (entry.kind === 'alerts' && entry.set.some(({ queried }) => queried !== undefined))
     return RULE_FILES_VERSION;
+  if (entry.kind === 'join' && entry.member.name !== undefined) return MEMBER_NAMES_VERSION;
   if (entry.kind === 'moved' && entry.learners !== undefined) return PARTIAL_PLACEMENT_VERSION;
   if (entry.kind === 'moved' && entry.rising !== undefined) return 2;
   return Object.hasOwn(KINDS, entry.kind) ? KINDS[entry.kind] : Infinity;

@@ -14,6 +14,7 @@ import type { PartitionMap, RingMember } from '@ringwatch/hash-ring';
 import { Fault } from '@ringwatch/kernel';
 import { encodeControl, type ControlEntry } from './control-entry.ts';
 import { ControlState, type ClusterMember } from './control-state.ts';
+import { memberNameOf } from './member-names.ts';
 import { lastCopyRefusal } from './member-refusals.ts';
 
 export interface DutyOptions {
@@ -100,13 +101,14 @@ export function withPreferredLeader(
   options: DutyOptions = {},
 ): ControlEntry {
   const { epoch, replicas } = state.map;
+  const name = memberNameOf(state.members, id) ?? id;
   const [before] = replicas[partition] ?? [];
   if (before === undefined || replicas[partition]?.includes(id) !== true) {
-    const detail = `${id} is not a voter of partition ${partition}`;
+    const detail = `${name} is not a voter of partition ${partition}`;
     throw new Fault('failed_precondition', detail, { reason: 'no_replica' });
   }
   if (state.members.get(id)?.inMaintenance === true)
-    throw new Fault('failed_precondition', `${id} is in maintenance`, { reason: 'in_maintenance' });
+    throw new Fault('failed_precondition', `${name} is in maintenance`, { reason: 'in_maintenance' });
   const first = (ids: readonly string[], lead: string): readonly string[] => [
     lead,
     ...ids.filter((other) => other !== lead),
@@ -121,7 +123,7 @@ export function withPreferredLeader(
     const entry: ControlEntry = { kind: 'map', epoch: epoch + 1, replicas: next };
     if (planOf(state, entry, options).changes.length === 0) return entry;
   }
-  const detail = `${id} would lead more than its share`;
+  const detail = `${name} would lead more than its share`;
   throw new Fault('failed_precondition', detail, { reason: 'uneven' });
 }
 

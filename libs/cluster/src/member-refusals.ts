@@ -5,6 +5,7 @@ import type { Fault } from '@ringwatch/kernel';
 import type { ControlEntry, MemberProfile } from './control-entry.ts';
 import type { ClusterMember, ControlState } from './control-state.ts';
 import { refusal } from './copy-table.ts';
+import { memberNameOf } from './member-names.ts';
 
 /** The maximum number of members, from cluster version 7. */
 export const BROKERS_MAX = 50;
@@ -35,8 +36,9 @@ export function leaveRefusal(state: ControlState, id: string, isForced: boolean)
 export function lastCopyRefusal({ copies, members }: ControlState, id: string): Fault | undefined {
   const last = members.get(id)?.isForcedOut === true ? [] : (copies?.lastCopiesOn(id) ?? []);
   if (last.length === 0) return undefined;
+  const name = memberNameOf(members, id) ?? id;
   const detail =
-    `cannot remove ${id}: it holds the last complete copy of partitions ${last.join(', ')}; ` +
+    `cannot remove ${name}: it holds the last complete copy of partitions ${last.join(', ')}; ` +
     'keep it running until another broker has copied them, or use force to give up that history';
   return refusal('last_complete_copy', detail);
 }

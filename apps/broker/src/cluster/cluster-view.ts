@@ -5,6 +5,7 @@ import {
   type Membership,
   type OtherBrokers,
 } from '@ringwatch/cluster-node';
+import { memberNameOf } from '@ringwatch/cluster/internal';
 import type { Cluster, ClusterMember } from '@ringwatch/contracts';
 import type { DeletedHost } from '@ringwatch/partition';
 import { checkReachable, readPartitionStatus } from '@ringwatch/query';
@@ -71,6 +72,7 @@ export class ClusterView {
       voters: (this.control.group.members?.voters ?? []).flatMap((node) => idOf(node) ?? []),
       members: Array.from(members.values(), (member) => ({
         ...memberOf(member, silentMs[member.id]),
+        name: memberNameOf(members, member.id),
         // The control log records this broker's ephemeral ports only some time after they are bound.
         ...(member.id === this.self && { addresses: { ...this.others.asker.member.addresses } }),
         lacksUntil: lacksUntil[member.id],

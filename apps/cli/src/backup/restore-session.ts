@@ -41,7 +41,8 @@ export class RestoreSession {
     for (const member of isShared ? [] : members) {
       if (member.state !== 'down' || isReplaced(member, members)) continue;
       const remedy = 'restore again when it is back, or remove it with ringwatch leave';
-      session.gaps.add(`broker ${shortId(member.id)} is down and gets no hourly rollups; ${remedy}`);
+      const name = member.name ?? shortId(member.id);
+      session.gaps.add(`broker ${name} is down and gets no hourly rollups; ${remedy}`);
     }
     return session;
   }

@@ -15,7 +15,7 @@ export type Duty = (typeof DUTIES)[number] | 'none';
 
 export interface BrokerRow {
   readonly id: string;
-  /** The id prefix that the `ringwatch` command prints and accepts. */
+  /** The name that the `ringwatch` command prints and accepts. */
   readonly name: string;
   readonly address: string;
   readonly state: BrokerState;
@@ -52,7 +52,7 @@ export function brokerRows(cluster: Cluster): readonly BrokerRow[] {
       version < PARTIAL_PLACEMENT_VERSION || open.has(partition);
     return {
       id,
-      name: brokerName(id),
+      name: brokerName(cluster, id),
       address: addresses['http'] ?? '',
       state: stateOf(member),
       silentMs,
@@ -67,8 +67,9 @@ export function brokerRows(cluster: Cluster): readonly BrokerRow[] {
   return rows.toSorted((a, b) => naturalOrder(a.address, b.address));
 }
 
-export function brokerName(id: string): string {
-  return id.slice(0, NAME_CHARS);
+/** Falls back to a prefix of the id, because a cluster below version 8 has no names. */
+export function brokerName({ members }: Cluster, id: string): string {
+  return members.find((member) => member.id === id)?.name ?? id.slice(0, NAME_CHARS);
 }
 
 /** Returns the numbers of the partitions for which a broker has one of `duties`. */

@@ -44,7 +44,7 @@ export function ClusterView(): JSX.Element {
       <Leaderless cluster={cluster} />
       {isAlone && <SingleBrokerNote />}
       <div class="cluster-cards">
-        {moves.length > 0 && <MovesTable moves={moves} arePaused={cluster.movesPaused} />}
+        {moves.length > 0 && <MovesTable moves={moves} cluster={cluster} />}
         <div class="cluster-overview">
           <PartitionRing cluster={cluster} rows={rows} selected={selected} onSelect={select} />
           <BrokersTable rows={rows} selected={selected} onSelect={select} />

@@ -1,4 +1,4 @@
-import type { PartitionMove } from '@ringwatch/contracts';
+import type { Cluster, PartitionMove } from '@ringwatch/contracts';
 import type { JSX } from 'preact';
 import { formatValue } from '../format/units.ts';
 import { brokerName } from './broker-rows.ts';
@@ -16,16 +16,16 @@ const PHASES: Readonly<Record<string, string>> = {
 interface MovesTableProps {
   /** Stopped moves first. */
   readonly moves: readonly PartitionMove[];
-  readonly arePaused: boolean;
+  readonly cluster: Cluster;
 }
 
 /** The replicas that are being copied, with their progress. */
-export function MovesTable({ moves, arePaused }: MovesTableProps): JSX.Element {
+export function MovesTable({ moves, cluster }: MovesTableProps): JSX.Element {
   const stopped = moves.filter(({ phase }) => phase === 'stopped').length;
   const summary = [
     `${moves.length} ${moves.length === 1 ? 'replica' : 'replicas'}`,
     ...(stopped > 0 ? [`${stopped} stopped`] : []),
-    ...(arePaused ? ['paused by "ringwatch moves pause"'] : []),
+    ...(cluster.movesPaused ? ['paused by "ringwatch moves pause"'] : []),
   ];
   return (
     <section class="card moves-card">
@@ -44,7 +44,7 @@ export function MovesTable({ moves, arePaused }: MovesTableProps): JSX.Element {
           </thead>
           <tbody>
             {moves.map((move) => (
-              <Row key={`${move.partition} ${move.target}`} move={move} />
+              <Row key={`${move.partition} ${move.target}`} move={move} cluster={cluster} />
             ))}
           </tbody>
         </table>
@@ -53,7 +53,7 @@ export function MovesTable({ moves, arePaused }: MovesTableProps): JSX.Element {
   );
 }
 
-function Row({ move }: { readonly move: PartitionMove }): JSX.Element {
+function Row({ move, cluster }: { readonly move: PartitionMove; readonly cluster: Cluster }): JSX.Element {
   const { partition, target, source, phase, bytesDone, bytesTotal, problem } = move;
   // The total is an estimate, which a copy can exceed.
   const percent = Math.min(100, Math.floor((100 * bytesDone) / bytesTotal));
@@ -61,8 +61,8 @@ function Row({ move }: { readonly move: PartitionMove }): JSX.Element {
     <tr>
       <th scope="row">{partition}</th>
       <td>
-        <span class="broker-name">{brokerName(target)}</span>
-        {source !== undefined && <small>replaces {brokerName(source)}</small>}
+        <span class="broker-name">{brokerName(cluster, target)}</span>
+        {source !== undefined && <small>replaces {brokerName(cluster, source)}</small>}
       </td>
       <td class="move-progress">
         <span class={phase === 'stopped' ? 'move-stopped' : undefined}>{PHASES[phase] ?? phase}</span>

@@ -138,7 +138,7 @@ describe('a sequence of operator actions on one cluster', { tags: ['full'] }, ()
     expect(await ringwatch(broker(0), 'recover')).toMatch('nothing to recover');
     await Promise.all([broker(1).kill(), broker(2).kill()]);
     while (!/\n3 /.test(await ringwatch(broker(0), 'recover'))) await delay(500);
-    const gone = /^lost brokers: \S{8}, \S{8}\n/;
+    const gone = /^lost brokers: \S+-\d+, \S+-\d+\n/;
     expect(await ringwatch(broker(0), 'recover', '--unsafe')).toMatch(gone);
     await settled(broker(0), 1);
     expect(await history.check(broker(0).grpc)).toMatchObject({ missing: 0 });

@@ -44,6 +44,7 @@ test("the view shows every broker's load, the ring, and the reason for a stopped
   await page.goto(`${system.url}cluster`);
   await expect.poll(() => page.locator('.brokers .load-bar').count(), WAIT).toBe(3);
   await expect.poll(() => page.locator('.ring-broker').count(), WAIT).toBe(3);
+  await expect.poll(() => page.locator('button.broker-name').allTextContents(), WAIT).toContain('broker-2');
   await page.locator('button.broker-name').first().click();
   await expect.poll(() => page.locator('.ring-broker').count(), WAIT).toBe(1);
   // Three brokers never move a replica, so the response gets a move.

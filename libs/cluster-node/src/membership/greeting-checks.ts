@@ -18,6 +18,7 @@ const address = z
   .refine((text) => Number(text.slice(text.lastIndexOf(':') + 1)) <= PORT_MAX);
 const member = z.looseObject({
   id,
+  name: z.string().min(1).max(300).optional(),
   addresses: z.looseObject({ cluster: address, raft: address, grpc: address, http: address }),
   zone: z.string().max(64),
   weight: z.number(),

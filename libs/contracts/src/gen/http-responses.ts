@@ -81,6 +81,8 @@ export interface BrokerResponses {
     readonly members: ReadonlyArray<{
       /** Broker id, stored in its data directory */
       readonly id: string;
+      /** Process name, with a suffix if several members share it; from cluster version 8 */
+      readonly name?: string;
       /** active, leaving or down */
       readonly state: string;
       /** Time of the last state change, Unix milliseconds */

@@ -715,7 +715,11 @@ export interface ClusterMember {
     | number
     | undefined;
   /** Why the broker cannot take part in the cluster, and the remedy. Absent if no problem is known. */
-  readonly problem?: string | undefined;
+  readonly problem?:
+    | string
+    | undefined;
+  /** The broker's process name, with a suffix if several members share it. Absent below cluster version 8. */
+  readonly name?: string | undefined;
 }
 
 export interface ClusterMember_AddressesEntry {
@@ -5073,6 +5077,7 @@ function createBaseClusterMember(): ClusterMember {
     inMaintenance: false,
     lacksUntil: undefined,
     problem: undefined,
+    name: undefined,
   };
 }
 
@@ -5110,6 +5115,9 @@ export const ClusterMember: MessageFns<ClusterMember> = {
     }
     if (message.problem !== undefined) {
       writer.uint32(90).string(message.problem);
+    }
+    if (message.name !== undefined) {
+      writer.uint32(98).string(message.name);
     }
     return writer;
   },
@@ -5216,6 +5224,14 @@ export const ClusterMember: MessageFns<ClusterMember> = {
             }
 
             message.problem = reader.string();
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.name = reader.string();
             continue;
           }
         }
