@@ -15,6 +15,7 @@ import {
   configSyncFields,
   hostPortField,
   selfReportFields,
+  staleAccessFields,
 } from '@ringwatch/service/internal';
 import { z } from 'zod';
 import { evaluationConfig } from './alerting/evaluation-config.ts';
@@ -145,6 +146,7 @@ export const brokerConfig = z.object({
     .describe('Size of the in-memory cache of log entries, in bytes'),
   ...queryConfig.shape,
   ...selfReportFields(),
+  ...staleAccessFields(),
   ...evaluationConfig.shape,
   drainMs: durationMsField(5_000, 'How long a broker keeps flushing to the store during shutdown'),
 });

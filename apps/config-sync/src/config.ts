@@ -1,7 +1,12 @@
 import { parseBkmonitorRoot } from '@ringwatch/config-store/internal';
 import { parsePrimaryUrl } from '@ringwatch/redis-client';
 import { commonFields, consulTokenFields, parsedField, portField, urlsField } from '@ringwatch/service';
-import { configFileFields, hostPortField, selfReportFields } from '@ringwatch/service/internal';
+import {
+  configFileFields,
+  hostPortField,
+  selfReportFields,
+  staleAccessFields,
+} from '@ringwatch/service/internal';
 import { z } from 'zod';
 
 /** The configuration of config-sync itself. */
@@ -44,6 +49,7 @@ export const configSyncConfig = z.object({
     .default(false)
     .describe("Write the storages' user names and passwords to bk-monitor's Consul paths, in clear text"),
   ...selfReportFields(),
+  ...staleAccessFields(),
   brokers: z.array(hostPortField()).min(1).max(64).optional().meta({
     description: 'gRPC addresses of the brokers, for self-reports and the cluster version, host:port',
     defaultText: 'the brokers in Consul, if --consul-url is set',

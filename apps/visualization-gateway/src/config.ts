@@ -1,6 +1,11 @@
 import { parsePrimaryUrl } from '@ringwatch/redis-client';
 import { commonFields, consulTokenFields, parsedField, urlsField } from '@ringwatch/service';
-import { configFileFields, hostPortField, selfReportFields } from '@ringwatch/service/internal';
+import {
+  configFileFields,
+  hostPortField,
+  selfReportFields,
+  staleAccessFields,
+} from '@ringwatch/service/internal';
 import { REPLAY_BYTES_MAX } from '@ringwatch/live/internal';
 import { z } from 'zod';
 import { alertsConfig } from './alerts/alerts-config.ts';
@@ -77,6 +82,7 @@ export const gatewayConfig = z.object({
   ...consulTokenFields(),
   ...configurationConfig.shape,
   ...selfReportFields(),
+  ...staleAccessFields(),
   configRedisUrl: parsedField(parsePrimaryUrl, 'URL of the Redis copy of the configuration').meta({
     secret: true,
   }),

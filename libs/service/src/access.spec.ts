@@ -227,3 +227,52 @@ test('a malformed revocation still revokes, and prevents startup', async () => {
   expect(() => new Access(path, parts)).toThrow('.revoked must be an ISO 8601 date');
   close();
 });
+
+function following(staleMaxMs: number) {
+  const { id = '', secret = '' } = parseToken(token) ?? {};
+  const rule = { name: 'a', role: 'r', hash: hashSecret(secret).toString('hex') };
+  const document = { version: 1, roles: { r: ['read'] }, tokens: { [id]: rule } };
+  const clock = new FakeClock();
+  const metrics = new Metrics('test');
+  const parts = { clock, metrics, logger: new MemoryLogger(), readiness: new Readiness(), staleMaxMs };
+  const access = new Access(IN_CONFIGURATION, { ...parts, lifecycle: { on: () => undefined } });
+  const startMs = clock.nowMs();
+  let state = 'readable';
+  let notify = (): void => undefined;
+  access.follow(
+    () => (state === 'deleted' ? undefined : document),
+    (listener) => (notify = listener),
+    () => (state === 'unreachable' ? clock.nowMs() - startMs : 0),
+  );
+  const setState = (next: string): void => {
+    state = next;
+    notify();
+  };
+  return { access, clock, metrics, setState };
+}
+
+test.each(['unreachable', 'deleted'])('rules that are %s stay in force up to the limit', async (state) => {
+  const { access, clock, setState } = following(30_000);
+  const lost: string[] = [];
+  access.watch(headers, 'read', ({ reason }) => lost.push(reason));
+  setState(state);
+  await clock.advance(30_000);
+  expect(access.refusal(headers, 'read')).toBeUndefined();
+  await clock.advance(2_000);
+  expect(access.refusal(headers, 'read')).toMatchObject({
+    code: 'unavailable',
+    reason: 'access_rules_stale',
+  });
+  expect(lost).toEqual(['access_rules_stale']);
+  setState('readable');
+  await clock.advance(2_000);
+  expect(access.refusal(headers, 'read')).toBeUndefined();
+});
+
+test('without a limit, stale rules stay in force and their age grows', async () => {
+  const { access, clock, metrics, setState } = following(0);
+  setState('deleted');
+  await clock.advance(600_000);
+  expect(access.refusal(headers, 'read')).toBeUndefined();
+  expect(await metrics.text()).toContain('access_rules_age_seconds{app="test"} 600');
+});

@@ -4,7 +4,7 @@
  * cookie.
  *
  * 1. An invalid rule allows nothing. If the whole document is invalid, the previous rules stay in force.
- *    `/readyz` reports both cases.
+ *    `/readyz` reports both cases. Rules that are older than `staleMaxMs` allow nothing.
  * 2. Long-lived streams are authorized again periodically and whenever the rules change.
  * 3. Refusals are counted. Refusals and sign-ins are logged as aggregates, so a client cannot flood the log.
  * 4. Each change is logged with its requester and outcome.
@@ -32,6 +32,7 @@ import { ConfiguredRules, type RulesSource } from './configured-rules.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import type { Metrics } from './metrics.ts';
 import type { Readiness } from './readiness.ts';
+import { RulesAge } from './rules-age.ts';
 import type { Sessions } from './sessions.ts';
 import { SignedTokens } from './signed-tokens.ts';
 
@@ -41,6 +42,8 @@ export interface AccessOptions {
   readonly metrics: Metrics;
   readonly readiness: Readiness;
   readonly lifecycle: Pick<Lifecycle, 'on'>;
+  /** How long the rules stay in force while they cannot be read. Default: 0, which is no limit. */
+  readonly staleMaxMs?: number | undefined;
 }
 
 /** A stream or socket that stays open only while its client is authorized. */
@@ -72,6 +75,7 @@ const ACCOUNT_ID_CHARS = 22;
 
 export class Access {
   readonly #rules: RulesSource;
+  readonly #age: RulesAge;
   readonly #options: AccessOptions;
   readonly #watched = new Set<WatchedStream>();
   readonly #signed: SignedTokens;
@@ -105,12 +109,16 @@ export class Access {
       const { detail, reason } = toFault(error);
       throw new Fault('failed_precondition', `${path}: ${detail}`, { reason });
     }
+    this.#age = new RulesAge(this.#rules, clock, options.staleMaxMs ?? 0);
+    const help = 'Seconds since the source of truth last confirmed the access rules';
+    metrics.gauge('access_rules_age_seconds', help, [], () => this.#readAgeMs() / 1_000);
     const logWarnings = (): void => {
       for (const warning of this.#rules.current.warnings) logger.warn({ path }, `access rules: ${warning}`);
     };
     logWarnings();
     this.#rules.onChanged(() => {
       logWarnings();
+      this.#age.update();
       this.#signed.forget();
       void this.#recheckStreams();
     });
@@ -120,6 +128,8 @@ export class Access {
       'reason',
     ]);
     readiness.watch('access', () => {
+      const { fault } = this.#age;
+      if (fault !== undefined) return { state: 'degraded', detail: fault.detail };
       const { problem, current } = this.#rules;
       if (problem !== undefined)
         return { state: 'degraded', detail: `the updated rules were refused: ${problem}` };
@@ -150,8 +160,7 @@ export class Access {
     if (!(rules instanceof ConfiguredRules)) return;
     rules.take(read());
     onChange(() => rules.take(read()));
-    const help = 'Seconds since the source of truth last confirmed the access rules';
-    this.#options.metrics.gauge('access_rules_age_seconds', help, [], () => ageMs() / 1_000);
+    this.#age.follow(ageMs);
   }
 
   /** Enables authentication by session cookie. */
@@ -167,7 +176,8 @@ export class Access {
   }
 
   /**
-   * Returns `unauthenticated` or `permission_denied` if the request is refused, otherwise undefined.
+   * Returns `unauthenticated` or `permission_denied` if the request is refused, `unavailable` if the rules
+   * are too stale, and otherwise undefined.
    * @param address the client's address, for the log.
    */
   refusal(headers: IncomingHttpHeaders, need: Need, address?: string): Fault | undefined {
@@ -183,7 +193,7 @@ export class Access {
 
   /** Returns the identity of an accepted request. @throws {Fault} if its token has since been revoked. */
   identify(headers: IncomingHttpHeaders): Identity {
-    const rules = this.#rules.current;
+    const rules = this.#rulesInForce();
     const nowMs = this.#options.clock.nowMs();
     const token = requestToken(headers);
     const session = token === undefined ? this.#sessions?.in(headers.cookie) : undefined;
@@ -197,7 +207,7 @@ export class Access {
    */
   signIn(token: string, address?: string): string {
     assert(this.#sessions !== undefined, 'sessions are enabled');
-    const rules = this.#rules.current;
+    const rules = this.#rulesInForce();
     let identity: Identity | undefined;
     try {
       identity = rules.identify(token, this.#options.clock.nowMs());
@@ -226,7 +236,7 @@ export class Access {
     );
     let identity: Identity | undefined;
     try {
-      identity = this.#rules.current.identifyAccount(account);
+      identity = this.#rulesInForce().identifyAccount(account);
       checkRight(identity, 'read');
     } catch (error) {
       throw this.#refuse(error, { identity, token: undefined, address });
@@ -265,6 +275,18 @@ export class Access {
     const watched = { headers, need, identity: this.identify(headers), onLost };
     this.#watched.add(watched);
     return () => void this.#watched.delete(watched);
+  }
+
+  #readAgeMs(): number {
+    this.#age.update();
+    return this.#age.ms;
+  }
+
+  /** @throws {Fault} `unavailable` if the rules are too stale. */
+  #rulesInForce(): AccessRules {
+    const { fault } = this.#age;
+    if (fault !== undefined) throw fault;
+    return this.#rules.current;
   }
 
   #verifyJwt(headers: IncomingHttpHeaders): Promise<void> | undefined {
@@ -316,6 +338,7 @@ export class Access {
 
   #scheduleRecheck(): void {
     this.#cancel = this.#options.clock.after(RECHECK_INTERVAL_MS, () => {
+      this.#age.update();
       void this.#recheckStreams();
       this.#scheduleRecheck();
     });

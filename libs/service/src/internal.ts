@@ -6,6 +6,7 @@ export { publishCacheUsage } from './cache-metrics.ts';
 export { externalOf, notificationConfig, publishNotifier, type NotificationConfig } from './notifications.ts';
 export { hostPortField } from './config/common-fields.ts';
 export { selfReportFields } from './self-reports/self-report-fields.ts';
+export { staleAccessFields } from './config/stale-access-fields.ts';
 export { configSyncFields } from './config/config-sync-fields.ts';
 export { processNameOf, startSelfReports } from './self-reports/self-reporter.ts';
 export { observeConsul, publishConfigCopy, publishConnection } from './connection-metrics.ts';

@@ -50,7 +50,7 @@ export function startProcess<S extends ConfigSchema>(
   if (LIMITS_ABORT_LISTENERS) setMaxListeners(LISTENERS_MAX);
   const config = loadConfig(options);
   const network = config as NetworkConfig;
-  const { logLevel, access: rules } = network;
+  const { logLevel, access: rules, accessStaleMaxMs: staleMaxMs } = network;
   const logger = createLogger(logLevel === undefined ? { name } : { name, level: logLevel });
   logger.info({ build: BUILD, config: redactConfig(schema, config) }, 'configuration');
   const variables = describeConfig(schema).map(({ env }) => env);
@@ -73,7 +73,9 @@ export function startProcess<S extends ConfigSchema>(
   publishReadiness(metrics, readiness);
   const parts = { logger, metrics, readiness, lifecycle };
   const access =
-    rules === undefined ? undefined : openAccess(rules, { ...parts, clock: clock ?? systemClock });
+    rules === undefined
+      ? undefined
+      : openAccess(rules, { ...parts, staleMaxMs, clock: clock ?? systemClock });
   return { name, config, ...parts, access };
 }
 
@@ -81,6 +83,7 @@ interface NetworkConfig {
   readonly logLevel?: string;
   readonly listen?: string;
   readonly access?: string;
+  readonly accessStaleMaxMs?: number;
   readonly certificates?: string;
   readonly https?: boolean;
   readonly insecure?: boolean;
