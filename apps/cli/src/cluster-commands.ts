@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster, ClusterPartition } from '@ringwatch/contracts';
 import type { Command } from 'commander';
 import { Failure, type BrokerApi } from './broker-api.ts';
-import { recoveryText } from './cluster-view.ts';
+import { nameOf, recoveryText } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
 import { findMember } from './find-member.ts';
@@ -90,7 +90,10 @@ function addLifecycleCommands(program: Command, { api, print }: CommandContext):
         const isThere = members.some((member) => member.id === id);
         return isThere ? partitions.filter(({ replicas }) => replicas.includes(id)) : undefined;
       });
-      print({ id, addresses }, `${addresses['http']} has left and can be stopped\n`);
+      print(
+        { id, addresses },
+        `${nameOf(cluster.members, id)} (${addresses['http']}) has left and can be stopped\n`,
+      );
     });
 
   program

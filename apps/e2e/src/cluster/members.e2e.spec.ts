@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process';
 import { cpSync, rmSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { execPath } from 'node:process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -46,7 +47,7 @@ test('a broker joins under load, another leaves, and the remaining ones have all
   const leaving = members.find(({ addresses }) => first.http.endsWith(addresses['http'] as string));
   const address = leaving?.addresses['http'] as string;
   await mayStop(joined, address);
-  expect(await ringwatch(first, 'leave', address)).toBe(`${address} has left and can be stopped\n`);
+  expect(await ringwatch(first, 'leave', address)).toBe(leftMessage(address));
   const after = await settled(joined, 3);
   expect(after.members.map(known)).toEqual(members.filter((member) => member !== leaving).map(known));
   // The broker knows that it has left, and sends its clients to the others.
@@ -149,9 +150,14 @@ describe('a sequence of operator actions on one cluster', { tags: ['full'] }, ()
 
   test('a broker that has left reports it and exits', async () => {
     const address = memberAt(await clusterAt(broker(0)), broker(2)).addresses['http'] as string;
-    expect(await ringwatch(broker(0), 'leave', address)).toBe(`${address} has left and can be stopped\n`);
+    expect(await ringwatch(broker(0), 'leave', address)).toBe(leftMessage(address));
     const readiness = async (): Promise<string> => (await fetch(`${broker(2).http}/readyz`)).text();
     await expect.poll(readiness, { timeout: 60_000 }).toContain('this broker has left the cluster');
     expect(await broker(2).stop()).toBe(0);
   });
 });
+
+/** A broker's default name is the machine's name and the HTTP port. */
+function leftMessage(address: string): string {
+  return `${hostname()}-${address.split(':')[1]} (${address}) has left and can be stopped\n`;
+}
