@@ -1,7 +1,7 @@
 /**
  * Defines which series of `/metrics` a self-report contains. Every new set of series is a new schema in the
  * store, so a process fixes its set at the first report. Label values that may first occur later must
- * therefore be listed in {@link LABEL_VALUES}.
+ * therefore be listed in {@link LABEL_VALUES}, unless their metric is one of {@link SUBJECT_METRICS}.
  */
 import { FAULT_CODES } from '@ringwatch/kernel';
 
@@ -24,12 +24,32 @@ export const LABEL_VALUES: Readonly<Record<string, LabelValues>> = {
   ringwatch_reports_total: { outcome: ['accepted', 'duplicate', 'late', 'refused'] },
 };
 
+/**
+ * The metrics whose labels name the subject of an alert. They keep all labels, and may add series later.
+ * Their owners bound the number of series.
+ */
+const SUBJECT_METRICS: ReadonlySet<string> = new Set([
+  'ringwatch_broker_down',
+  'ringwatch_broker_missing_votes',
+  'ringwatch_notification_receiver_failing',
+  'ringwatch_partition_leaderless',
+  'ringwatch_rule_failing',
+  'ringwatch_samples_refused_total',
+  'ringwatch_storage_cluster_eviction_enabled',
+  'ringwatch_storage_cluster_memory_used_ratio',
+  'ringwatch_storage_cluster_up',
+]);
+
+export function namesSubjects(metric: string): boolean {
+  return SUBJECT_METRICS.has(metric);
+}
+
 export function isReported(metric: string): boolean {
   return !OMITTED.test(metric);
 }
 
-export function isAggregated(label: string): boolean {
-  return AGGREGATED_LABELS.has(label);
+export function isAggregated(metric: string, label: string): boolean {
+  return AGGREGATED_LABELS.has(label) && !namesSubjects(metric);
 }
 
 /** Maps an HTTP status to its class, such as `5xx`. Other values are unchanged. */

@@ -15,8 +15,8 @@ function emptyMetrics(): Metrics {
 }
 
 describe('the sampler', () => {
-  const read = async (sampler: RegistrySampler) => {
-    const sample = await sampler.sample();
+  const read = async (sampler: RegistrySampler, nowMs = 0) => {
+    const sample = await sampler.sample(nowMs);
     const report = { hostId: 'h', timestamp: 0, intervalMs: 0, labels: undefined, late: false, ...sample };
     return { hash: sample.schema.hash, metrics: toPlain(report).metrics };
   };
@@ -48,6 +48,23 @@ describe('the sampler', () => {
       latency_seconds_sum: 2.5,
       latency_seconds_count: 2,
     });
+  });
+
+  test('adds the series of new subjects at most once a minute, and then drops the ended ones', async () => {
+    const metrics = emptyMetrics();
+    let rules: string[] = [];
+    metrics.counter('ringwatch_samples_refused_total', 'help', ['reason']).inc({ reason: 'other' });
+    metrics.gauges('ringwatch_rule_failing', 'help', ['rule'], () => rules.map((rule) => [{ rule }, 1]));
+    const sampler = new RegistrySampler(metrics.registry);
+    const refused = { 'ringwatch_samples_refused_total{reason="other"}': 1 };
+    expect((await read(sampler)).metrics).toEqual(refused);
+    rules = ['a'];
+    const first = await read(sampler, 1_000);
+    expect(first.metrics).toEqual({ ...refused, 'ringwatch_rule_failing{rule="a"}': 1 });
+    rules = ['b'];
+    expect(await read(sampler, 60_999)).toEqual({ hash: first.hash, metrics: refused });
+    const { schema } = await sampler.sample(61_000);
+    expect(schema.keys).toEqual(['ringwatch_rule_failing{rule="b"}', ...Object.keys(refused)]);
   });
 
   test('reports the maximum of a gauge, and omits infinite values and failing collectors', async () => {

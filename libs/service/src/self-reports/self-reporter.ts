@@ -87,7 +87,7 @@ class SelfReporter {
     const fixed = { hostId: this.#hostId, intervalMs, labels: { app }, late: false };
     while (!lifecycle.signal.aborted) {
       const timestamp = Math.round(clock.nowMs()) / 1_000;
-      this.#buffer.push({ ...fixed, timestamp, ...(await this.#sampler.sample()) });
+      this.#buffer.push({ ...fixed, timestamp, ...(await this.#sampler.sample(clock.monotonicMs())) });
       this.#dropped += this.#buffer.splice(0, this.#buffer.length - BUFFERED_REPORTS_MAX).length;
       if (!this.#isSending && !lifecycle.signal.aborted) void this.#sendBuffer();
       await sleep(clock, intervalMs, lifecycle.signal);
