@@ -5,7 +5,7 @@ groups:
     limit: 10000
     rules:
       - alert: HostOffline
-        expr: up{job="ringwatch"} == 0
+        expr: up{job="ringwatch", synthetic!="true"} == 0
         for: 30s
         labels:
           severity: critical
@@ -13,6 +13,16 @@ groups:
           summary: Host {{ $labels.instance }} is offline
           description: The host has stopped reporting. Check the machine, its agent and its network. If the host is
             retired, delete it.
+      - alert: RingwatchTargetDown
+        expr: up{job!="ringwatch", job!="ringwatch-system"} == 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Target {{ $labels.instance }} of job {{ $labels.job }} is down
+          description: Scrapes of the target fail, so rules about its metrics cannot fire. The agent or Prometheus that
+            scrapes it has the cause. Restart the exporter, or remove the target from the scrape
+            configuration.
   - name: ringwatch-host-resources
     interval: 1m
     limit: 10000
@@ -50,30 +60,40 @@ groups:
     limit: 1000
     rules:
       - alert: RingwatchRedisUnreachable
-        expr: count by (job, target) (last_over_time(ringwatch_connection_up{target=~"redis|redis_config"}[1m]) == 0)
+        expr: label_replace(count by (job, storage_cluster) (last_over_time(ringwatch_storage_cluster_up[1m]) == 0),
+          "target", "redis", "", "") or (count by (job, target)
+          (last_over_time(ringwatch_connection_up{target="redis_config"}[1m]) == 0) unless on (job)
+          min_over_time(ringwatch_storage_cluster_up[1m]) == 0)
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: Redis is unreachable from {{ $value }} process(es) (target {{ $labels.target }})
+          summary: Redis of {{ if $labels.storage_cluster }}storage cluster {{ $labels.storage_cluster }}{{ else }}the
+            configuration{{ end }} is unreachable from {{ $value }} process(es)
           description: Brokers keep reports in their log until it is full, and queries of older data are partial. Check
             Redis and its credentials. The /readyz of each process names the cause.
       - alert: RingwatchConsulUnreachable
-        expr: count by (job, target) (last_over_time(ringwatch_connection_up{target="consul"}[1m]) == 0)
+        expr: (last_over_time(ringwatch_connection_up{target="consul"}[1m]) == 0 and on (job)
+          last_over_time(ringwatch_connection_up{target="consul"}[1m]) == 1) or on (job) count by (job,
+          target) (last_over_time(ringwatch_connection_up{target="consul"}[1m]) == 0)
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: Consul is unreachable from {{ $value }} process(es)
+          summary: Consul is unreachable from {{ if $labels.instance }}{{ $labels.instance | reReplaceAll
+            "^ringwatch-system/" "" }}{{ else }}every process that connects{{ end }}
           description: Processes keep their last configuration and broker addresses, and the configuration cannot be
             changed. Check Consul and its leader, or config-sync if it embeds the store.
       - alert: RingwatchBrokersUnreachable
-        expr: count by (job, target) (last_over_time(ringwatch_connection_up{target="broker"}[1m]) == 0)
+        expr: (last_over_time(ringwatch_connection_up{target="broker"}[1m]) == 0 and on (job)
+          last_over_time(ringwatch_connection_up{target="broker"}[1m]) == 1) or on (job) count by (job,
+          target) (last_over_time(ringwatch_connection_up{target="broker"}[1m]) == 0)
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: No broker is reachable from {{ $value }} gateway(s) or agent(s)
+          summary: No broker is reachable from {{ if $labels.instance }}{{ $labels.instance | reReplaceAll
+            "^ringwatch-system/" "" }}{{ else }}every process that connects{{ end }}
           description: A disconnected gateway cannot run queries, and an agent buffers its reports on disk. Check the
             brokers' gRPC addresses, the network and the certificates.
   - name: ringwatch-performance
@@ -87,7 +107,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Broker {{ $labels.instance }} has a p99 acknowledgement latency of {{ $value | humanizeDuration }}
+          summary: Broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} has a p99 acknowledgement
+            latency of {{ $value | humanizeDuration }}
           description: Senders may time out and retry. Check ringwatch_fsync_duration_seconds for a slow disk,
             ringwatch_log_unflushed_bytes for backpressure, and the broker's CPU.
       - alert: RingwatchQueriesSlow
@@ -97,7 +118,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Broker {{ $labels.instance }} has a p99 query latency of {{ $value | humanizeDuration }}
+          summary: Broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} has a p99 query latency
+            of {{ $value | humanizeDuration }}
           description: Queries and rules may time out. Narrow the most expensive queries, enlarge the query caches, or
             add brokers.
       - alert: RingwatchReportsRejected
@@ -110,6 +132,14 @@ groups:
           summary: Brokers reject {{ $value | humanizePercentage }} of all reports
           description: Measurements may be lost. The label reason of ringwatch_reports_refused_total on a broker's
             /metrics names the cause. Correct the sender or raise the limit.
+      - alert: RingwatchSamplesRefused
+        expr: sum by (job, reason) (increase(ringwatch_samples_refused_total[5m])) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Brokers refused about {{ printf "%.0f" $value }} sample(s) in 5 minutes: {{ $labels.reason }}'
+          description: The samples are lost. The sender's log names the series. Correct the sender or raise the limit.
       - alert: RingwatchReportRateHalved
         expr: sum by (job) (rate(ringwatch_reports_total{outcome="accepted"}[2m])) / (sum by (job)
           (rate(ringwatch_reports_total{outcome="accepted"}[2m] offset 8m)) >= 5) <= 0.5 and count by (job)
@@ -137,30 +167,31 @@ groups:
     limit: 1000
     rules:
       - alert: RingwatchBrokerDown
-        expr: max by (job) (last_over_time(ringwatch_brokers_down[1m])) > 0
+        expr: max by (job, broker) (last_over_time(ringwatch_broker_down[1m])) > 0
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: '{{ $value }} broker(s) are down'
-          description: Another failure may cost the quorum. `ringwatch health` names the brokers. Restart them, or
-            remove them from the cluster if they are lost.
+          summary: Broker {{ $labels.broker }} is down
+          description: Another failure may cost the quorum. Restart the broker, or remove it from the cluster if it is
+            lost.
       - alert: RingwatchNoLeader
-        expr: max by (job) (last_over_time(ringwatch_partitions_leaderless[1m])) > 0
+        expr: max by (job, partition) (last_over_time(ringwatch_partition_leaderless[1m])) > 0
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: '{{ $value }} partition(s) have no leader'
-          description: These partitions accept no reports. Restore a majority of their voters, and check the brokers'
-            Raft ports.
+          summary: Partition {{ $labels.partition }} has no leader
+          description: The partition accepts no data. A remote_write sender retries in order, so its queue stops for all
+            hosts. Restart a majority of the partition's voters and check their Raft ports, or run `ringwatch
+            recover` if they are lost.
       - alert: RingwatchUnderReplicated
-        expr: max by (job) (last_over_time(ringwatch_partitions_under_replicated[1m])) > 0
+        expr: max by (job, broker) (last_over_time(ringwatch_broker_missing_votes[1m])) > 0
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: '{{ $value }} partition(s) have a voter that is down'
+          summary: '{{ $value }} partition(s) lack their voter {{ $labels.broker }}'
           description: These partitions tolerate fewer failures. Restart the broker, or add a broker that can replace it.
       - alert: RingwatchRepeatedElections
         expr: sum by (job) (increase(ringwatch_elections_total[10m])) > 5 * (max by (job)
@@ -177,22 +208,22 @@ groups:
     limit: 1000
     rules:
       - alert: RingwatchRedisMemoryHigh
-        expr: max by (job) (last_over_time(ringwatch_redis_memory_used_bytes[1m]) /
-          (last_over_time(ringwatch_redis_memory_limit_bytes[1m]) > 0)) > 0.9
+        expr: max by (job, storage_cluster) (last_over_time(ringwatch_storage_cluster_memory_used_ratio[1m])) > 0.9
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: Redis uses {{ $value | humanizePercentage }} of its maxmemory
+          summary: Redis of storage cluster {{ $labels.storage_cluster }} uses {{ $value | humanizePercentage }} of its
+            maxmemory
           description: Redis rejects writes when it is full. Raise maxmemory, shorten the retention, or add a storage
             cluster.
       - alert: RingwatchRedisEvictionEnabled
-        expr: max by (job) (last_over_time(ringwatch_redis_eviction_enabled[1m])) > 0
+        expr: max by (job, storage_cluster) (last_over_time(ringwatch_storage_cluster_eviction_enabled[1m])) > 0
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: Redis has an eviction policy
+          summary: Redis of storage cluster {{ $labels.storage_cluster }} has an eviction policy
           description: Redis may silently drop reports. Set maxmemory-policy to noeviction on every server.
       - alert: RingwatchDiskNearlyFull
         expr: last_over_time(ringwatch_disk_available_bytes[1m]) / last_over_time(ringwatch_disk_size_bytes[1m]) < 0.1
@@ -200,8 +231,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The data disk of broker {{ $labels.instance }} has {{ $value | humanizePercentage }} of its space
-            available
+          summary: The data disk of broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} has {{
+            $value | humanizePercentage }} of its space available
           description: A broker with a full disk cannot append reports. Enlarge the disk, or lower --store-bytes-max or
             --log-bytes-max.
       - alert: RingwatchLogUnflushed
@@ -210,7 +241,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Unflushed reports fill {{ $value | humanizePercentage }} of the log of broker {{ $labels.instance }}
+          summary: Unflushed reports fill {{ $value | humanizePercentage }} of the log of broker {{ $labels.instance |
+            reReplaceAll "^ringwatch-system/broker/" "" }}
           description: The store is slow or unreachable. Brokers delay acknowledgements at 25% and reject reports at
             40%. Restore the store, or raise --log-bytes-max.
   - name: ringwatch-configuration
@@ -224,7 +256,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}
+          summary: The certificate of {{ $labels.instance | reReplaceAll "^ringwatch-system/" "" }} expires in {{ $value
+            | humanizeDuration }}
           description: Peers reject an expired certificate. Renew it; the process reloads it without a restart.
       - alert: RingwatchConfigurationDrift
         expr: sum by (job) (increase(ringwatch_config_drift_total[10m])) > 0
@@ -245,3 +278,81 @@ groups:
           summary: The configuration has unreadable, held or orphaned documents
           description: Processes may use outdated settings. config-sync's /api/v1/status names the documents. Rewrite or
             delete them, or release the hold.
+      - alert: RingwatchAccessRulesStale
+        expr: last_over_time(access_rules_age_seconds[1m]) > 60
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: The access rules of {{ $labels.instance | reReplaceAll "^ringwatch-system/" "" }} were last confirmed
+            {{ $value | humanizeDuration }} ago
+          description: Revoked tokens keep working at this process, until --access-stale-max-ms refuses all tokens. Its
+            /readyz names the cause. Correct the rules, or restore its access to Consul.
+  - name: ringwatch-processes
+    interval: 15s
+    limit: 1000
+    rules:
+      - alert: RingwatchProcessDown
+        expr: (up{job="ringwatch-system", app!="broker"} == 0 and
+          last_over_time(process_start_time_seconds{job="ringwatch-system", app!="broker"}[13m]) unless
+          (max_over_time(timestamp(process_start_time_seconds{job="ringwatch-system", app!="broker"})[9m:1m])
+          - 60 < on (app) group_left () max by (app) (process_start_time_seconds{job="ringwatch-system",
+          app!="broker"} and up{job="ringwatch-system", app!="broker"} == 1) and
+          last_over_time(process_start_time_seconds{job="ringwatch-system", app!="broker"}[14m]) + 10 < on
+          (app) group_left () max by (app) (process_start_time_seconds{job="ringwatch-system", app!="broker"}
+          and up{job="ringwatch-system", app!="broker"} == 1))) or on (app) (up{job="ringwatch-system",
+          app!="broker"} == 0 unless on (app) up{job="ringwatch-system", app!="broker"} == 1)
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Process {{ $labels.instance | reReplaceAll "^ringwatch-system/" "" }} has stopped reporting
+          description: Queries need a gateway, and configuration changes need config-sync. Restart the process, or pass
+            its instance to `ringwatch forget-host` if it is retired. While another process of its role runs,
+            the alert ends after 13 minutes.
+  - name: ringwatch-alerting
+    interval: 15s
+    limit: 1000
+    rules:
+      - alert: RingwatchRuleFailing
+        expr: max by (job, rule) (last_over_time(ringwatch_rule_failing{cause="error"}[1m])) or (max by (job, rule)
+          (last_over_time(ringwatch_rule_failing{cause="unavailable"}[1m])) unless on (job)
+          (min_over_time(ringwatch_connection_up{target=~"redis|consul"}[1m]) == 0 or
+          max_over_time(ringwatch_partitions_leaderless[1m]) > 0))
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: Evaluations of {{ if eq $labels.rule "(others)" }}{{ $value }} more rule(s){{ else }}rule {{
+            $labels.rule }}{{ end }} fail
+          description: A failing rule resolves no alerts, and may not raise alerts or record series. `ringwatch alerts`
+            prints the error. Correct the rule or disable it.
+      - alert: RingwatchRuleTruncated
+        expr: max by (job, rule) (last_over_time(ringwatch_rule_failing{cause="truncated"}[1m]))
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: The alerts of {{ if eq $labels.rule "(others)" }}{{ $value }} more rule(s){{ else }}rule {{
+            $labels.rule }}{{ end }} exceed the limit
+          description: Alerts past the limit are not raised, and the others cannot resolve. Aggregate the expression, or
+            raise --rule-alerts-max.
+      - alert: RingwatchRuleEvaluationsMissed
+        expr: increase(ringwatch_rule_evaluations_missed_total[2m]) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: Broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} missed about {{ printf
+            "%.0f" $value }} rule evaluation(s) in 2 minutes
+          description: Alerts are late, and recorded series have gaps. Narrow the most expensive rules, lengthen their
+            interval, or give the broker more CPU.
+      - alert: RingwatchNotificationsFailing
+        expr: max by (job, receiver) (last_over_time(ringwatch_notification_receiver_failing[1m])) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Notifications to {{ $labels.receiver }} are not delivered
+          description: The receiver is unreachable or rejects notifications. The log of the sending process names the
+            cause. Check the receiver's address and credentials.

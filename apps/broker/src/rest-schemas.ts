@@ -151,6 +151,9 @@ export const statusAnswer = z
     build: z
       .object({ version: z.string(), commit: z.string() })
       .meta({ description: 'Version of the broker, and the commit that it was built from' }),
+    problems: z.array(z.string()).optional().meta({
+      description: 'The firing built-in alerts that `ringwatch health` prints',
+    }),
     storeState: z.enum(['ok', 'failing']),
     hosts: count,
     log: z.object({

@@ -4,6 +4,7 @@
  */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { listSystemProblems } from '@ringwatch/alerting/internal';
 import {
   Recovery,
   recoverLocalPartitions,
@@ -173,12 +174,14 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
 
 function publishStatus(
   { config, metrics, readiness }: ServiceProcess<BrokerConfig>,
-  { partitions, store }: OpenedPartitions,
+  { partitions, store, control }: OpenedPartitions,
   settings: OpenPartitionsOptions['settings'],
   certificates: Certificates | undefined,
 ): BrokerStatus {
   const name = processNameOf(config, certificates?.current.member.name);
-  const status = new BrokerStatus(name, partitions, store, settings);
+  // Without evaluation, the committed alerts never resolve.
+  const listProblems = (): string[] => (config.evaluateRules ? listSystemProblems(control.state.alerts) : []);
+  const status = new BrokerStatus(name, partitions, store, settings, listProblems);
   status.publish(metrics, readiness);
   return status;
 }

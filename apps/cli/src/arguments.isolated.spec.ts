@@ -61,7 +61,7 @@ describe('a broker argument', () => {
     expect(await run('health')).toContain(`node-1 (${stopped.address}) has been silent for 9 s`);
   });
 
-  test('that names a stopped broker of an older cluster is an error that lists the address to use', async () => {
+  test('that names a stopped broker of an older cluster is an error that lists its address', async () => {
     const { servers, addresses, run } = await startBrokers('broker', 'broker-2');
     await servers[1]?.close();
     const { error } = await run('leave', 'broker-2');

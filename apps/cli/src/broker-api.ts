@@ -192,6 +192,12 @@ export class BrokerApi {
     return ((await this.#request('GET', 'status')) as Status).settings;
   }
 
+  /** The firing built-in alerts about ringwatch. A broker of an older release reports none. */
+  async alertedProblems(): Promise<readonly string[]> {
+    const { problems = [] } = (await this.#request('GET', 'status')) as Status;
+    return problems;
+  }
+
   /** The broker's process name and build; undefined if it is unreachable or too old to report them. */
   async identity(): Promise<{ name: string | undefined; build: Build | undefined }> {
     const status = await this.#request('GET', 'status', PROBE_MS).catch(() => undefined);

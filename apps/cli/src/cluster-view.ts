@@ -1,5 +1,6 @@
 /** Formats the state of a cluster as text. The functions are pure. */
 import type { ClusterPlan } from '@ringwatch/cluster';
+import { ID_PREFIX_CHARS, isReplaced } from '@ringwatch/cluster/internal';
 import type { Cluster, ClusterLoad, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
 import type { Build } from '@ringwatch/service/internal';
 import { Failure, type Recovery } from './broker-api.ts';
@@ -7,13 +8,12 @@ import { tableCell } from './terminal.ts';
 
 type Members = readonly ClusterMember[];
 
-const SHORT_CHARS = 8;
 /** Brokers exchange heartbeats every second. */
 const SILENT_MS = 3_000;
 
 /** Returns a prefix of an id that is long enough to distinguish brokers. Commands accept it as an id. */
 export function shortId(id: string | undefined): string {
-  return id === undefined ? '-' : id.slice(0, SHORT_CHARS);
+  return id === undefined ? '-' : id.slice(0, ID_PREFIX_CHARS);
 }
 
 /** Returns a broker's name, or its {@link shortId} if the cluster has no name for it. */
@@ -33,14 +33,6 @@ export function memberOf({ members }: Cluster, given: string): ClusterMember {
   if (matches.length > 1)
     throw new Failure(`${given} matches ${matches.length} broker ids; use a longer prefix`);
   return member;
-}
-
-/** True for a member that is down and whose address belongs to a member that joined later. */
-export function isReplaced(member: ClusterMember, members: readonly ClusterMember[]): boolean {
-  const later = members.slice(members.indexOf(member) + 1);
-  return (
-    member.state === 'down' && later.some(({ addresses }) => addresses['http'] === member.addresses['http'])
-  );
 }
 
 /** @param builds by member id; adds the columns `version` and `commit`. */

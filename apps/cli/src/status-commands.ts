@@ -3,10 +3,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster } from '@ringwatch/contracts';
 import type { Command } from 'commander';
 import type { BrokerApi } from './broker-api.ts';
-import { memberRows, movesText, partitionRows, table, listProblems } from './cluster-view.ts';
+import { memberRows, movesText, nameOf, partitionRows, table, listProblems } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
 import { findZoneOrMember } from './find-member.ts';
+import { tableCell } from './terminal.ts';
 
 const WATCH_EVERY_MS = 1_000;
 /** Moves a terminal's cursor home and clears the screen. */
@@ -25,9 +26,7 @@ function addListingCommands(program: Command, { api, print }: CommandContext): v
     .action(async ({ watch = false }: { readonly watch?: boolean }) => {
       for (;;) {
         const cluster = await api().cluster(true);
-        const wrong = [...listProblems(cluster, []), ...(await failedChecks(api(), cluster))].map(
-          (line) => `${line}\n`,
-        );
+        const wrong = (await allProblems(api(), cluster)).map((line) => `${line}\n`);
         const listing = table(memberRows(cluster, Date.now())) + movesText(cluster);
         const text = `${listing}\n${wrong.join('') || 'all is well\n'}`;
         if (watch && program.opts()['json'] !== true) process.stdout.write(CLEAR);
@@ -64,14 +63,14 @@ function addListingCommands(program: Command, { api, print }: CommandContext): v
 function addDiagnosticCommands(program: Command, { api, print }: CommandContext): void {
   program
     .command('health')
-    .description(`list problems, and exit with ${EXIT.failed} if there are any`)
+    .description(`list problems, including built-in alerts, and exit with ${EXIT.failed} if there are any`)
     .option('--without <broker|zone>', 'check whether this broker or zone can be stopped safely')
     .action(async ({ without }: { readonly without?: string }) => {
       const cluster = await api().cluster(true);
       const stopped = without === undefined ? [] : await findZoneOrMember(api(), cluster, without);
-      const found = [...listProblems(cluster, stopped)];
-      // Readiness checks do not affect whether a broker can be stopped.
-      if (without === undefined) found.push(...(await failedChecks(api(), cluster)));
+      // Readiness checks and alerts do not affect whether a broker can be stopped.
+      const found =
+        without === undefined ? await allProblems(api(), cluster) : listProblems(cluster, stopped);
       const healthy = found.length === 0;
       print({ healthy, problems: found }, healthy ? 'all is well\n' : `${found.join('\n')}\n`);
       if (!healthy) process.exitCode = EXIT.failed;
@@ -90,14 +89,19 @@ function addDiagnosticCommands(program: Command, { api, print }: CommandContext)
     });
 }
 
+async function allProblems(api: BrokerApi, cluster: Cluster): Promise<readonly string[]> {
+  const [checks, alerts] = await Promise.all([failedChecks(api, cluster), api.alertedProblems()]);
+  return [...listProblems(cluster, []), ...checks, ...alerts.map((alert) => tableCell(alert))];
+}
+
 /** The failed readiness checks of each broker. An unreachable broker is reported by `listProblems`. */
 async function failedChecks(api: BrokerApi, { members }: Cluster): Promise<readonly string[]> {
-  const checks = members.map(async ({ addresses }) => {
+  const checks = members.map(async ({ id, addresses }) => {
     const details = await api
       .at(addresses['http'])
       .failedChecks()
       .catch(() => []);
-    return details.map((detail) => `${addresses['http']}: ${detail}`);
+    return details.map((detail) => `${nameOf(members, id)} (${addresses['http']}): ${detail}`);
   });
   return (await Promise.all(checks)).flat();
 }

@@ -44,8 +44,36 @@ const REFUSED = 'ringwatch_reports_total{outcome="refused"}';
 const ACKNOWLEDGEMENTS = 'ringwatch_acknowledgement_duration_seconds';
 const QUERIES = 'ringwatch_query_duration_seconds';
 const connection = (target: string): string => `ringwatch_connection_up{target="${target}"}`;
+const storage = (gauge: string): string => `ringwatch_storage_cluster_${gauge}{storage_cluster="main"}`;
+const BROKER_DOWN = 'ringwatch_broker_down{broker="broker-3"}';
+const MISSING_VOTES = 'ringwatch_broker_missing_votes{broker="broker-3"}';
+const LEADERLESS = 'ringwatch_partition_leaderless{partition="7"}';
+const TARGET = 'up{job="node",instance="legacy-7"}';
+const REFUSED_SAMPLES = 'ringwatch_samples_refused_total{reason="series_limit"}';
+const RECEIVER = 'ringwatch_notification_receiver_failing{receiver="webhook"}';
+
+const failingRule = (cause: string, length = END): Scenario => ({
+  [`ringwatch_rule_failing{rule="PodDown",cause="${cause}"}`]: (t) =>
+    t >= FAULT && t < FAULT + length ? 1 : undefined,
+});
+
+/** A process that reports from `start` to `stop`. Its `up` falls three intervals after its last report. */
+function running(name: string, start: number, stop = END, app = 'visualization-gateway'): Scenario {
+  const labels = `{app="${app}",instance="${name}"}`;
+  return {
+    [`process_start_time_seconds${labels}`]: (t) => (t >= start && t <= stop ? start : undefined),
+    [`up${labels}`]: (t) => (t < start ? undefined : Number(t < stop + 3 * SAMPLE_EVERY)),
+  };
+}
 
 const HEALTHY: Scenario = {
+  ...running('gateway', 0),
+  ...running('config-sync', 0, END, 'config-sync'),
+  [TARGET]: flat(1),
+  [REFUSED_SAMPLES]: flat(0),
+  [RECEIVER]: flat(0),
+  access_rules_age_seconds: flat(10),
+  ringwatch_rule_evaluations_missed_total: flat(0),
   [UP]: flat(1),
   [`filesystem_size_bytes${HOST}`]: flat(100 * GIB),
   [DISK]: flat(50 * GIB),
@@ -56,14 +84,14 @@ const HEALTHY: Scenario = {
   ...latency(QUERIES, 10, 0),
   [ACCEPTED]: counter(100),
   [REFUSED]: counter(0),
-  ringwatch_brokers_down: flat(0),
+  [BROKER_DOWN]: flat(0),
   ringwatch_partitions: flat(16),
-  ringwatch_partitions_leaderless: flat(0),
-  ringwatch_partitions_under_replicated: flat(0),
+  [LEADERLESS]: flat(0),
+  [MISSING_VOTES]: flat(0),
   ringwatch_elections_total: flat(17),
-  ringwatch_redis_memory_used_bytes: flat(GIB),
-  ringwatch_redis_memory_limit_bytes: flat(2 * GIB),
-  ringwatch_redis_eviction_enabled: flat(0),
+  [storage('up')]: flat(1),
+  [storage('memory_used_ratio')]: flat(0.5),
+  [storage('eviction_enabled')]: flat(0),
   ringwatch_disk_size_bytes: flat(100 * GIB),
   ringwatch_disk_available_bytes: flat(50 * GIB),
   ringwatch_log_limit_bytes: flat(GIB),
@@ -82,25 +110,27 @@ const shortCertificate = (dueSeconds: number): Scenario => ({
 
 const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['HostOffline', { [UP]: step(1, 0) }],
+  ['RingwatchTargetDown', { [TARGET]: step(1, 0) }],
   ['HostDiskNearlyFull', { [DISK]: step(11 * GIB, 9 * GIB) }],
   ['HostDiskFullWithinADay', { [DISK]: (t) => 50 * GIB - counter(0, GIB / 1_200)(t) }],
   ['HostMemoryLow', { [`memory_available_bytes${HOST}`]: step(2 * GIB, GIB / 2) }],
-  ['RingwatchRedisUnreachable', { [connection('redis')]: step(1, 0) }],
+  ['RingwatchRedisUnreachable', { [storage('up')]: step(1, 0) }],
   ['RingwatchRedisUnreachable', { [connection('redis_config')]: step(1, 0) }],
   ['RingwatchConsulUnreachable', { [connection('consul')]: step(1, 0) }],
   ['RingwatchBrokersUnreachable', { [connection('broker')]: step(1, 0) }],
   ['RingwatchAcknowledgementsSlow', latency(ACKNOWLEDGEMENTS, 1, 0.5)],
   ['RingwatchQueriesSlow', latency(QUERIES, 10, 0.5)],
   ['RingwatchReportsRejected', { [REFUSED]: counter(0, 10) }],
+  ['RingwatchSamplesRefused', { [REFUSED_SAMPLES]: step(0, 100) }],
   ['RingwatchReportRateHalved', { [ACCEPTED]: counter(100, 49) }],
   ['RingwatchReportRateHalved', { [ACCEPTED]: counter(100, 0) }],
   ['RingwatchReportRateDoubled', { [ACCEPTED]: counter(100, 201) }],
-  ['RingwatchBrokerDown', { ringwatch_brokers_down: step(0, 1) }],
-  ['RingwatchNoLeader', { ringwatch_partitions_leaderless: step(0, 1) }],
-  ['RingwatchUnderReplicated', { ringwatch_partitions_under_replicated: step(0, 16) }],
+  ['RingwatchBrokerDown', { [BROKER_DOWN]: step(0, 1) }],
+  ['RingwatchNoLeader', { [LEADERLESS]: step(0, 1) }],
+  ['RingwatchUnderReplicated', { [MISSING_VOTES]: step(0, 16) }],
   ['RingwatchRepeatedElections', { ringwatch_elections_total: counter(0, 0.3) }],
-  ['RingwatchRedisMemoryHigh', { ringwatch_redis_memory_used_bytes: step(GIB, 1.9 * GIB) }],
-  ['RingwatchRedisEvictionEnabled', { ringwatch_redis_eviction_enabled: step(0, 1) }],
+  ['RingwatchRedisMemoryHigh', { [storage('memory_used_ratio')]: step(0.5, 0.95) }],
+  ['RingwatchRedisEvictionEnabled', { [storage('eviction_enabled')]: step(0, 1) }],
   ['RingwatchDiskNearlyFull', { ringwatch_disk_available_bytes: step(50 * GIB, 9 * GIB) }],
   ['RingwatchLogUnflushed', { ringwatch_log_unflushed_bytes: step(0, GIB / 4) }],
   ['RingwatchCertificateExpiring', { certificate_expiry_timestamp_seconds: flat(14 * 86_400 + FAULT) }],
@@ -109,6 +139,15 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['RingwatchConfigurationInconsistent', { ringwatch_config_unreadable: step(0, 1) }],
   ['RingwatchConfigurationInconsistent', { ringwatch_config_held: step(0, 1) }],
   ['RingwatchConfigurationInconsistent', { ringwatch_config_orphans: step(0, 1) }],
+  ['RingwatchAccessRulesStale', { access_rules_age_seconds: counter(0, 1) }],
+  ['RingwatchProcessDown', running('gateway', 0, FAULT)],
+  ['RingwatchProcessDown', running('second', 0, FAULT)],
+  ['RingwatchProcessDown', running('config-sync', 0, FAULT, 'config-sync')],
+  ['RingwatchRuleFailing', failingRule('error')],
+  ['RingwatchRuleFailing', failingRule('unavailable')],
+  ['RingwatchRuleTruncated', failingRule('truncated')],
+  ['RingwatchRuleEvaluationsMissed', { ringwatch_rule_evaluations_missed_total: counter(0, 1) }],
+  ['RingwatchNotificationsFailing', { [RECEIVER]: step(0, 1) }],
 ];
 
 const idle = (histogram: string, bound: number): Scenario =>
@@ -123,20 +162,25 @@ const NORMAL: readonly (readonly [event: string, change: Scenario])[] = [
   ['a second host in a tiny fleet', { [ACCEPTED]: counter(1, 2.5) }],
   ['a failover that rejects reports once', { [REFUSED]: step(0, 5_000) }],
   ['a restart of an agent', { [UP]: pulse(1, 0, 20) }],
-  ['a restart of Redis', { [connection('redis')]: pulse(1, 0, 45) }],
-  ['Redis without maxmemory', { ringwatch_redis_memory_limit_bytes: flat(0) }],
+  ['a restart of Redis', { [storage('up')]: pulse(1, 0, 45) }],
+  ['Redis without maxmemory', { [storage('memory_used_ratio')]: flat(0) }],
   ['a log that fills until its regular flush', { ringwatch_log_unflushed_bytes: flat((GIB * 3) / 16) }],
   ['one large file', { [DISK]: step(50 * GIB, 20 * GIB) }],
   ['a disk that lasts a week', { [DISK]: (t) => 50 * GIB * (1 - t / (7 * 86_400)) }],
-  ['a process that stops for good', { 'up{instance="old"}': step(1, 0) }],
+  ['a broker that was removed', running('old', 0, FAULT, 'broker')],
+  ['a restart of a gateway', { 'up{app="visualization-gateway",instance="gateway"}': pulse(1, 0, 45) }],
+  ['a gateway that is replaced', { ...running('gateway', 0, FAULT), ...running('new', FAULT + 75) }],
+  ['a rolling update', { ...running('gateway', 0, FAULT), ...running('new', FAULT - 45) }],
+  ['the end of a demo', { 'up{job="ringwatch",instance="demo-1",synthetic="true"}': step(1, 0) }],
+  ['a restart of an exporter', { [TARGET]: pulse(1, 0, 45) }],
+  ['one failed evaluation', failingRule('error', MINUTE)],
+  ['one stall of the evaluator', { ringwatch_rule_evaluations_missed_total: step(0, 30) }],
+  ['a notification that is retried', { [RECEIVER]: pulse(0, 1, 30) }],
   [
     'a broker whose last report has no leader',
-    { 'ringwatch_partitions_leaderless{instance="old"}': (t) => (t <= FAULT ? step(0, 16)(t) : undefined) },
+    { 'ringwatch_partition_leaderless{instance="old"}': (t) => (t <= FAULT ? step(0, 1)(t) : undefined) },
   ],
-  [
-    'a rolling restart',
-    { ringwatch_elections_total: step(17, 17 + 3 * 17), ringwatch_brokers_down: pulse(0, 1, 45) },
-  ],
+  ['a rolling restart', { ringwatch_elections_total: step(17, 17 + 3 * 17), [BROKER_DOWN]: pulse(0, 1, 45) }],
 ];
 
 function sourceOf(scenario: Scenario): MemorySource {
@@ -173,7 +217,55 @@ async function firing(change: Scenario): Promise<Record<string, number>> {
   return Object.fromEntries(times.filter(([, seconds]) => seconds < Infinity));
 }
 
+/** The name and the labels of each series in the rules' results at a time. */
+async function activeAt(seconds: number, change: Scenario): Promise<object[]> {
+  const source = sourceOf({ ...HEALTHY, ...change });
+  const time = { startMs: seconds * 1_000, endMs: seconds * 1_000, stepMs: 1_000 };
+  const active: object[] = [];
+  for (const { name, expression } of BUILT_IN_RULES) {
+    const { value } = await evaluate(parse(expression), { source, time });
+    for (const { labels } of 'series' in value ? value.series : []) active.push({ name, ...labels });
+  }
+  return active;
+}
+
+describe('the subject of an alert', () => {
+  const LATER = FAULT + 3 * MINUTE;
+
+  test.each<readonly [object, Scenario]>([
+    [{ broker: 'broker-3' }, { [BROKER_DOWN]: step(0, 1) }],
+    [{ broker: 'broker-3' }, { [MISSING_VOTES]: step(0, 16) }],
+    [{ partition: '7' }, { [LEADERLESS]: step(0, 1) }],
+    [{ storage_cluster: 'main' }, { [storage('memory_used_ratio')]: step(0, 1) }],
+    [{ reason: 'series_limit' }, { [REFUSED_SAMPLES]: counter(0, 1) }],
+    [{ receiver: 'webhook' }, { [RECEIVER]: step(0, 1) }],
+    [{ rule: 'PodDown' }, failingRule('error')],
+    [{ instance: 'cut-off' }, { 'ringwatch_connection_up{target="consul",instance="cut-off"}': step(1, 0) }],
+    [{ instance: 'gateway' }, { ...running('gateway', 0, FAULT), ...running('retired', 0, MINUTE) }],
+  ])('is %o', async (labels, change) => {
+    expect(await activeAt(LATER, change)).toMatchObject([labels]);
+  });
+
+  test('is one storage cluster in a Redis outage', async () => {
+    const down = [storage('up'), connection('redis'), connection('redis_config')];
+    const outage = Object.fromEntries(down.map((selector) => [selector, step(1, 0)]));
+    expect(await activeAt(LATER, { ...outage, ...failingRule('unavailable') })).toMatchObject([
+      { name: 'RingwatchRedisUnreachable', storage_cluster: 'main', target: 'redis' },
+    ]);
+  });
+
+  test('stays a stopped process only if no other process has its role', async () => {
+    expect(await activeAt(END, running('gateway', 0, FAULT))).toMatchObject([{ instance: 'gateway' }]);
+    expect(await activeAt(FAULT + 13 * MINUTE, running('second', 0, FAULT))).toEqual([]);
+  });
+});
+
 describe('the built-in rules', () => {
+  test('only the rules about hosts have names that a published rule could have', () => {
+    const names = BUILT_IN_RULES.map(({ name }) => name).filter((name) => !name.startsWith('Ringwatch'));
+    expect(names).toEqual(['HostOffline', 'HostDiskNearlyFull', 'HostDiskFullWithinADay', 'HostMemoryLow']);
+  });
+
   test.each(FAULTS)('%s alone fires on its fault (%#)', async (name, change) => {
     const fired = await firing(change);
     expect(Object.keys(fired)).toEqual([name]);

@@ -1,4 +1,6 @@
 export { builtInRule } from './built-in-rules.ts';
+export { listSystemProblems } from './built-in/system-problems.ts';
+export { countFailingRules } from './evaluation/failing-rules.ts';
 export { expandTemplates } from './evaluation/expansion.ts';
 export type { RuleQuery, RuleQueryResult } from './evaluation/ports.ts';
 export { planImport, type ImportPlan, type PlannedRule } from './import/import-plan.ts';

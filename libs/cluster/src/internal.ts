@@ -20,4 +20,4 @@ export { FULL_COPY_MEMBERS_MAX, type CopyTable } from './copy-table.ts';
 export { BROKERS_MAX } from './member-refusals.ts';
 export { RULE_FILES_VERSION } from './control-entry.ts';
 export type { Silence } from './silence-table.ts';
-export { memberNameOf } from './member-names.ts';
+export { ID_PREFIX_CHARS, isReplaced, memberNameOf } from './member-names.ts';

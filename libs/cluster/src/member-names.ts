@@ -3,7 +3,13 @@ import type { ClusterMember } from './control-state.ts';
 
 type Members = ReadonlyMap<string, Pick<ClusterMember, 'id' | 'name' | 'nodeId' | 'state'>>;
 
-const ID_PREFIX_CHARS = 8;
+interface ListedMember {
+  readonly state: string;
+  readonly addresses: Readonly<Record<string, string>>;
+}
+
+/** A member without a name is shown by this many characters of its id. */
+export const ID_PREFIX_CHARS = 8;
 
 /**
  * Returns a member's unique name, or undefined if it has announced none. Members with the same process name
@@ -17,4 +23,12 @@ export function memberNameOf(members: Members, id: string): string | undefined {
   if (namesakes.every((other) => other.state !== 'active' && other.nodeId < nodeId)) return name;
   // The id of a broker with a certificate already has this form.
   return id.startsWith(`${name}.`) ? id : `${name}.${id.slice(0, ID_PREFIX_CHARS)}`;
+}
+
+/** True for a member that is down and whose address belongs to a member that joined later. */
+export function isReplaced(member: ListedMember, members: readonly ListedMember[]): boolean {
+  const later = members.slice(members.indexOf(member) + 1);
+  return (
+    member.state === 'down' && later.some(({ addresses }) => addresses['http'] === member.addresses['http'])
+  );
 }

@@ -1,4 +1,5 @@
 import type { RuleEvaluator } from '@ringwatch/alerting';
+import { countFailingRules } from '@ringwatch/alerting/internal';
 import type { ServiceProcess } from '@ringwatch/service';
 
 export function publishEvaluation({ metrics }: ServiceProcess, evaluator: RuleEvaluator): void {
@@ -17,6 +18,9 @@ export function publishEvaluation({ metrics }: ServiceProcess, evaluator: RuleEv
     ],
   ] as const;
   for (const [name, help, count] of counters) metrics.counter(name, help, [], () => evaluator.counts[count]);
+  metrics.gauges('ringwatch_rule_failing', 'Rules whose last evaluation failed', ['rule', 'cause'], () =>
+    evaluator.isEvaluating ? countFailingRules(evaluator.statuses) : [],
+  );
   metrics.gauges('ringwatch_alerts', 'Alerts by state; 0 unless this broker evaluates', ['state'], () =>
     (['pending', 'firing'] as const).map((state) => [{ state }, evaluator.countAlerts(state)]),
   );

@@ -1,5 +1,6 @@
 import type { ControlGroup, OtherBrokers, Peers } from '@ringwatch/cluster-node';
-import type { Cluster } from '@ringwatch/contracts';
+import { isReplaced } from '@ringwatch/cluster/internal';
+import type { Cluster, ClusterMember } from '@ringwatch/contracts';
 import type { Check, Metrics, Readiness } from '@ringwatch/service';
 import { publishConnection } from '@ringwatch/service/internal';
 import type { ClusterView } from './cluster-view.ts';
@@ -46,12 +47,53 @@ export function publishCluster(
     [],
     () => others.clockOffsetMs / 1_000,
   );
+  publishSubjects(metrics, view, downOf);
   publishConnection(metrics, 'peer', () => ({
     isUp: Object.values(others.silentMs).every((silentMs) => silentMs < offlineMs),
     errors: peers.endedStreams,
   }));
   readiness.watch('cluster', () => control.check());
   readiness.watch('clock', () => clockCheck(others.clockOffsetMs));
+}
+
+/** Publishes the gauges whose labels name a broker or a partition. */
+function publishSubjects(
+  metrics: Metrics,
+  view: ClusterView,
+  downOf: (cluster: Cluster) => readonly string[],
+): void {
+  const publishByBroker = (
+    name: string,
+    help: string,
+    readDown: (member: ClusterMember, cluster: Cluster) => number,
+  ): void =>
+    metrics.gauges(name, help, ['broker'], () => {
+      const cluster = view.read();
+      const down = downOf(cluster);
+      return cluster.members.map((member) => [
+        { broker: member.name ?? member.id },
+        down.includes(member.id) ? readDown(member, cluster) : 0,
+      ]);
+    });
+  publishByBroker(
+    'ringwatch_broker_down',
+    'Whether the broker is down and not replaced',
+    (member, { members }) => Number(!isReplaced(member, members)),
+  );
+  publishByBroker(
+    'ringwatch_broker_missing_votes',
+    'Partitions of which the broker is a voter, while it is down',
+    ({ id }, { partitions }) => partitions.filter(({ replicas }) => replicas.includes(id)).length,
+  );
+  metrics.gauges(
+    'ringwatch_partition_leaderless',
+    'Whether the partition has no leader',
+    ['partition'],
+    () => {
+      const { partitions } = view.read();
+      return partitions.map(({ leader }, i) => [{ partition: String(i) }, Number(leader === undefined)]);
+    },
+  );
 }
 
 function clockCheck(offsetMs: number): Check {

@@ -3,6 +3,25 @@ import type { SampleRequest } from '@ringwatch/samples';
 import type { Metrics } from '@ringwatch/service';
 
 const UNSUPPORTED_KINDS = ['native_histogram', 'exemplar', 'delta'] as const;
+/** The values of the label `reason`. They are listed so that each series starts at 0. */
+const REFUSAL_REASONS: ReadonlySet<string> = new Set([
+  'host_id_invalid',
+  'host_not_permitted',
+  'host_reserved',
+  'malformed_protobuf',
+  'new_hosts_quota',
+  'otlp_point_invalid',
+  'samples_need_packed',
+  'series_key_duplicate_label',
+  'series_key_malformed',
+  'series_key_reserved',
+  'series_key_too_long',
+  'series_limit',
+  'timestamp_in_future',
+  'timestamp_invalid',
+  'timestamp_too_old',
+  'other',
+]);
 
 /** Registers the counters of imported samples. @returns a function that counts one completed request. */
 export function sampleCounter(metrics: Metrics): (result: SampleResult, request: SampleRequest) => void {
@@ -10,6 +29,11 @@ export function sampleCounter(metrics: Metrics): (result: SampleResult, request:
   const refusals = metrics.counter(
     'ringwatch_sample_requests_refused_total',
     'Requests with refused samples, by the reason of the first',
+    ['reason'],
+  );
+  const refusedSamples = metrics.counter(
+    'ringwatch_samples_refused_total',
+    'Refused samples, by the reason of the first refusal in their request',
     ['reason'],
   );
   const unsupported = metrics.counter(
@@ -20,10 +44,15 @@ export function sampleCounter(metrics: Metrics): (result: SampleResult, request:
   // `rate` misses the first increase of a series that did not start at 0.
   for (const outcome of ['accepted', 'refused']) samples.inc({ outcome }, 0);
   for (const kind of UNSUPPORTED_KINDS) unsupported.inc({ kind }, 0);
+  for (const reason of REFUSAL_REASONS) refusedSamples.inc({ reason }, 0);
   return ({ written, refused, firstFault }, request) => {
     samples.inc({ outcome: 'accepted' }, written);
     if (refused > 0) samples.inc({ outcome: 'refused' }, refused);
-    if (firstFault !== undefined) refusals.inc({ reason: firstFault.reason });
+    if (firstFault !== undefined) {
+      const { reason } = firstFault;
+      refusals.inc({ reason });
+      refusedSamples.inc({ reason: REFUSAL_REASONS.has(reason) ? reason : 'other' }, refused);
+    }
     for (const [kind, count] of Object.entries(request.unsupported)) unsupported.inc({ kind }, count);
   };
 }

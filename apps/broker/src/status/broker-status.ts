@@ -17,6 +17,7 @@ export class BrokerStatus {
     private readonly partitions: Partitions,
     private readonly store: MetricsStore,
     private readonly settings: SettingsHolder,
+    private readonly listProblems: () => string[],
   ) {}
 
   read(): StatusAnswer {
@@ -41,6 +42,7 @@ export class BrokerStatus {
     return {
       name: this.name,
       build: BUILD,
+      problems: this.listProblems(),
       store: this.store.kind,
       storeState: this.#failing.size === 0 ? 'ok' : 'failing',
       hosts: this.#sum(({ hostRetention }) => hostRetention.listedCount),

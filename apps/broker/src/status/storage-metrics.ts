@@ -8,6 +8,8 @@ import { durationHistogram, publishConnection } from '@ringwatch/service/interna
 import type { BrokerConfig } from '../config.ts';
 import { samplePeriodically, type SamplingContext } from './sample-periodically.ts';
 
+type ProbeResults = Awaited<ReturnType<StorageClusters['readServers']>>;
+
 /** Exports the latency and errors of store writes, and the use of the store, Redis and the disk. */
 export class StorageMetrics {
   readonly #recordWrite: (ms: number) => void;
@@ -68,27 +70,54 @@ export class StorageMetrics {
       'ringwatch_redis_eviction_enabled',
       'Whether a Redis primary may evict keys',
     );
-    let [isUp, probeErrors] = [false, 0];
+    let isUp = false;
+    let probeErrors = 0;
+    let results: ProbeResults = [];
+    publishStorageClusters(this.metrics, () => results);
     publishConnection(this.metrics, 'redis', () => ({ isUp, errors: probeErrors + this.#writeErrors }));
     void samplePeriodically(this.context, async () => {
-      const results = await clusters.readServers();
-      const failures = results.filter(({ status }) => status === 'rejected').length;
+      results = await clusters.readServers();
+      const failures = results.filter((result) => result.servers === undefined).length;
       isUp = failures === 0;
       probeErrors += failures;
-      const servers = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+      const servers = results.flatMap((result) => result.servers ?? []);
       const [fullest] = servers.toSorted(byFullness);
       if (fullest === undefined) return;
       used.set(fullest.usedBytes ?? 0);
       limit.set(fullest.limitBytes ?? 0);
-      eviction.set(
-        Number(servers.some(({ evictionPolicy = 'noeviction' }) => evictionPolicy !== 'noeviction')),
-      );
+      eviction.set(Number(servers.some(mayEvict)));
     });
   }
 
   #gauge(name: string, help: string): { set(value: number): void } {
     return this.metrics.gauge(name, help);
   }
+}
+
+function publishStorageClusters(metrics: Metrics, results: () => ProbeResults): void {
+  const labelNames = ['storage_cluster'] as const;
+  metrics.gauges('ringwatch_storage_cluster_up', 'Whether every Redis primary responds', labelNames, () =>
+    results().map(({ cluster, servers }) => [{ storage_cluster: cluster }, Number(servers !== undefined)]),
+  );
+  const publishMaximum = (name: string, help: string, read: (server: ServerInfo) => number): void =>
+    metrics.gauges(name, help, labelNames, function* () {
+      for (const { cluster, servers } of results())
+        if (servers !== undefined) yield [{ storage_cluster: cluster }, Math.max(0, ...servers.map(read))];
+    });
+  publishMaximum(
+    'ringwatch_storage_cluster_memory_used_ratio',
+    'Used fraction of maxmemory on the fullest Redis primary',
+    ({ fullness }) => fullness ?? 0,
+  );
+  publishMaximum(
+    'ringwatch_storage_cluster_eviction_enabled',
+    'Whether a Redis primary may evict keys',
+    (server) => Number(mayEvict(server)),
+  );
+}
+
+function mayEvict({ evictionPolicy = 'noeviction' }: ServerInfo): boolean {
+  return evictionPolicy !== 'noeviction';
 }
 
 /** Sorts the fullest server first, and servers without a limit by their size. */

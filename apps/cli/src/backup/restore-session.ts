@@ -1,7 +1,8 @@
 /** Keeps all active brokers in restore mode, and sends rollups to each store. */
+import { isReplaced } from '@ringwatch/cluster/internal';
 import { setTimeout as delay } from 'node:timers/promises';
 import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
-import { isReplaced, shortId } from '../cluster-view.ts';
+import { shortId } from '../cluster-view.ts';
 import { BackupRoutes, type HostRollups, type Retention, type SystemDescription } from './backup-routes.ts';
 
 /** A broker's lease lasts 60 s; a restarted broker is back in the mode after this time. */

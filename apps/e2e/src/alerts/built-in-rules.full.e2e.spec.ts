@@ -4,8 +4,8 @@
 // @module-tag prometheus
 // @module-tag victoria-metrics
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { METRIC_NAME, parse, reachOf } from '@ringwatch/promql';
 import { ChildApp, stopAll } from '@ringwatch/testing';
@@ -153,19 +153,25 @@ describe('a healthy system', () => {
   });
 
   test('PromQL has every metric that a rule or the dashboard uses', async () => {
+    const rules = join(newFolder(), 'access.json');
+    writeFileSync(rules, JSON.stringify({ version: 1, roles: {}, tokens: {} }));
     const { brokers } = await BrokerCluster.start(1, newFolder(), ['--partitions', '1']);
     const embedded = brokers[0] as ChildApp;
     const gateway = await startApp('visualization-gateway', '--brokers', embedded.grpc);
+    const flags = ['--access', rules, '--webhook-url', embedded.http, '--process-name', 'guarded'];
+    const guarded = await startApp('visualization-gateway', '--brokers', embedded.grpc, ...flags);
     expect(promtool(['check', 'metrics'], await scrape(embedded))).toEqual({ status: 0, output: '' });
     const used = [RULE_FILE, DASHBOARD].flatMap(metricsUsedBy);
     expect(used).toEqual(expect.arrayContaining(['ringwatch_brokers_down', 'ringwatch_store_bytes']));
+    // This metric has series only during a failure, which silent-failures.full.e2e.spec.ts causes.
+    const permanent = used.filter((name) => name !== 'ringwatch_rule_failing');
     const missing = async (): Promise<readonly string[]> => {
       const apis = [apiOf(cluster), apiOf(single), `${gateway.http}/prometheus`];
       const names = await Promise.all(apis.map((api) => get<string[]>(api, 'label/__name__/values')));
-      return used.filter((name) => !names.flat().includes(name));
+      return permanent.filter((name) => !names.flat().includes(name));
     };
     await expect.poll(missing, { ...WAIT, timeout: 60_000 }).toEqual([]);
-    await Promise.all([gateway.kill(), embedded.kill()]);
+    await Promise.all([gateway.kill(), guarded.kill(), embedded.kill()]);
   });
 
   test('the histograms and request counters count', async () => {
@@ -212,15 +218,50 @@ describe('real faults', () => {
 
   test.each([
     ['hosts', 'an agent is killed', 'HostOffline', /^Host \S+ is offline$/],
-    ['connection', 'Redis is killed', 'RingwatchRedisUnreachable', /^Redis is unreachable from 1 /],
-    ['connection', 'Consul is killed', 'RingwatchConsulUnreachable', /^Consul is unreachable from 1 /],
+    [
+      'connection',
+      'Redis is killed',
+      'RingwatchRedisUnreachable',
+      /^Redis of storage cluster main is unreachable from 1 /,
+    ],
+    ['connection', 'Consul is killed', 'RingwatchConsulUnreachable', /^Consul is unreachable from every /],
     ['performance', 'reports are too old', 'RingwatchReportsRejected', /^Brokers reject [\d.]+% of/],
-    ['cluster', 'a broker is killed', 'RingwatchBrokerDown', /^1 broker/],
-    ['storage', 'Redis is nearly full', 'RingwatchRedisMemoryHigh', /^Redis uses 9[\d.]+% of/],
-    ['storage', 'Redis may evict keys', 'RingwatchRedisEvictionEnabled', /eviction policy/],
+    ['cluster', 'a broker is killed', 'RingwatchBrokerDown', /^Broker \S+-\d+ is down$/],
+    [
+      'storage',
+      'Redis is nearly full',
+      'RingwatchRedisMemoryHigh',
+      /^Redis of storage cluster main uses 9[\d.]+% of/,
+    ],
+    [
+      'storage',
+      'Redis may evict keys',
+      'RingwatchRedisEvictionEnabled',
+      /cluster main has an eviction policy/,
+    ],
   ])('%s: when %s, %s fires', async (group, _fault, name, summary) => {
     for (const api of [apiOf(group === 'connection' ? single : cluster), prometheus.url])
       await expect.poll(() => firingAt(api), WAIT).toMatchObject({ [name]: expect.stringMatching(summary) });
+  });
+
+  test('a Redis outage has one alert', async () => {
+    for (const api of [apiOf(single), prometheus.url]) {
+      const firing = (await alertsAt(api)).filter(({ state }) => state === 'firing');
+      const names = firing.map(({ labels }) => labels.alertname ?? '');
+      expect(names.filter((name) => /RedisUnreachable|Rule/.test(name))).toEqual([
+        'RingwatchRedisUnreachable',
+      ]);
+    }
+  });
+
+  test('alerts and logs have the name of a killed broker', async () => {
+    const name = `${hostname()}-${new URL(cluster.brokers[2]?.http ?? '').port}`;
+    const named = (await alertsAt(apiOf(cluster))).filter(({ labels }) => labels.broker === name);
+    expect(named.map(({ labels }) => labels.alertname)).toEqual([
+      'RingwatchBrokerDown',
+      'RingwatchUnderReplicated',
+    ]);
+    expect(cluster.brokers[0]?.lines.join('\n')).toContain(`"peerName":"${name}"`);
   });
 
   test('a killed broker is not an offline host, and failed connections are counted', async () => {

@@ -389,6 +389,8 @@ export interface BrokerResponses {
       readonly version: string;
       readonly commit: string;
     };
+    /** The firing built-in alerts that `ringwatch health` prints */
+    readonly problems?: ReadonlyArray<string>;
     readonly storeState: "ok" | "failing";
     readonly hosts: number;
     readonly log: {

@@ -12,6 +12,12 @@ export interface OpenTier<Store extends MetricsStore = MetricsStore> {
   readonly slots: Semaphore;
 }
 
+export interface ClusterServers {
+  readonly cluster: string;
+  /** Undefined if a primary did not respond. */
+  readonly servers: readonly ServerInfo[] | undefined;
+}
+
 export class StorageClusters {
   readonly #open = new Map<string, OpenTier<ConfiguredStore>>();
 
@@ -39,12 +45,16 @@ export class StorageClusters {
   }
 
   /** Reads INFO from the primaries of each open cluster. A cluster that was deconfigured is skipped. */
-  readServers(): Promise<readonly PromiseSettledResult<readonly ServerInfo[]>[]> {
+  readServers(): Promise<readonly ClusterServers[]> {
     const { settings } = this.options;
     const configured = [...this.#open].filter(
       ([tier]) => tier === MAIN_CLUSTER || settings.storageCluster(tier) !== undefined,
     );
-    return Promise.allSettled(configured.map(([, { store }]) => store.readServers()));
+    const reads = configured.map(async ([cluster, { store }]) => {
+      const servers = await store.readServers().catch(() => undefined);
+      return { cluster, servers };
+    });
+    return Promise.all(reads);
   }
 
   async close(): Promise<void> {

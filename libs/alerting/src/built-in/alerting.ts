@@ -1,0 +1,55 @@
+import { BROKER, MINUTE, wasDown, worstOf, type Definition } from './definition.ts';
+
+const failing = (cause: string): string => worstOf(`ringwatch_rule_failing{cause="${cause}"}`, 'rule');
+
+/** These outages have their own alerts, and make data or configuration unavailable to many rules. */
+const OUTAGE =
+  `${wasDown('ringwatch_connection_up{target=~"redis|consul"}')} ` +
+  'or max_over_time(ringwatch_partitions_leaderless[1m]) > 0';
+
+const RULE =
+  '{{ if eq $labels.rule "(others)" }}{{ $value }} more rule(s){{ else }}rule {{ $labels.rule }}{{ end }}';
+
+export const ALERTING: readonly Definition[] = [
+  {
+    // The series ends with the failure, and is read for one more minute.
+    name: 'RingwatchRuleFailing',
+    expression: `${failing('error')} or (${failing('unavailable')} unless on (job) (${OUTAGE}))`,
+    forMs: 2 * MINUTE,
+    severity: 'critical',
+    summary: `Evaluations of ${RULE} fail`,
+    description:
+      'A failing rule resolves no alerts, and may not raise alerts or record series. `ringwatch alerts` ' +
+      'prints the error. Correct the rule or disable it.',
+  },
+  {
+    name: 'RingwatchRuleTruncated',
+    expression: failing('truncated'),
+    forMs: MINUTE,
+    severity: 'warning',
+    summary: `The alerts of ${RULE} exceed the limit`,
+    description:
+      'Alerts past the limit are not raised, and the others cannot resolve. Aggregate the expression, or ' +
+      'raise --rule-alerts-max.',
+  },
+  {
+    name: 'RingwatchRuleEvaluationsMissed',
+    expression: 'increase(ringwatch_rule_evaluations_missed_total[2m]) > 0',
+    forMs: 2 * MINUTE,
+    severity: 'warning',
+    summary: `Broker ${BROKER} missed about {{ printf "%.0f" $value }} rule evaluation(s) in 2 minutes`,
+    description:
+      'Alerts are late, and recorded series have gaps. Narrow the most expensive rules, lengthen their ' +
+      'interval, or give the broker more CPU.',
+  },
+  {
+    name: 'RingwatchNotificationsFailing',
+    expression: `${worstOf('ringwatch_notification_receiver_failing', 'receiver')} > 0`,
+    forMs: MINUTE,
+    severity: 'critical',
+    summary: 'Notifications to {{ $labels.receiver }} are not delivered',
+    description:
+      'The receiver is unreachable or rejects notifications. The log of the sending process names the ' +
+      "cause. Check the receiver's address and credentials.",
+  },
+];

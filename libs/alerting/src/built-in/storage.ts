@@ -1,0 +1,42 @@
+import { BROKER, latest, MINUTE, PERCENT, STORAGE_CLUSTER, worstOf, type Definition } from './definition.ts';
+
+export const STORAGE: readonly Definition[] = [
+  {
+    name: 'RingwatchRedisMemoryHigh',
+    expression: `${worstOf('ringwatch_storage_cluster_memory_used_ratio', 'storage_cluster')} > 0.9`,
+    forMs: MINUTE,
+    severity: 'critical',
+    summary: `Redis of ${STORAGE_CLUSTER} uses ${PERCENT} of its maxmemory`,
+    description:
+      'Redis rejects writes when it is full. Raise maxmemory, shorten the retention, or add a storage ' +
+      'cluster.',
+  },
+  {
+    name: 'RingwatchRedisEvictionEnabled',
+    expression: `${worstOf('ringwatch_storage_cluster_eviction_enabled', 'storage_cluster')} > 0`,
+    forMs: MINUTE,
+    severity: 'warning',
+    summary: `Redis of ${STORAGE_CLUSTER} has an eviction policy`,
+    description: 'Redis may silently drop reports. Set maxmemory-policy to noeviction on every server.',
+  },
+  {
+    name: 'RingwatchDiskNearlyFull',
+    expression: `${latest('ringwatch_disk_available_bytes')} / ${latest('ringwatch_disk_size_bytes')} < 0.1`,
+    forMs: MINUTE,
+    severity: 'critical',
+    summary: `The data disk of broker ${BROKER} has ${PERCENT} of its space available`,
+    description:
+      'A broker with a full disk cannot append reports. Enlarge the disk, or lower --store-bytes-max or ' +
+      '--log-bytes-max.',
+  },
+  {
+    name: 'RingwatchLogUnflushed',
+    expression: `${latest('ringwatch_log_unflushed_bytes')} / ${latest('ringwatch_log_limit_bytes')} > 0.24`,
+    forMs: MINUTE,
+    severity: 'critical',
+    summary: `Unflushed reports fill ${PERCENT} of the log of broker ${BROKER}`,
+    description:
+      'The store is slow or unreachable. Brokers delay acknowledgements at 25% and reject reports at 40%. ' +
+      'Restore the store, or raise --log-bytes-max.',
+  },
+];

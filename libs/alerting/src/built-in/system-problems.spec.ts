@@ -1,0 +1,34 @@
+import type { StoredAlert } from '@ringwatch/cluster/internal';
+import { expect, test } from 'vitest';
+import { listSystemProblems } from './system-problems.ts';
+
+const FIRING = { firedAtMs: 1 };
+
+function problemsOf(key: string, states: readonly Partial<StoredAlert>[]): string[] {
+  const alerts = new Map<string, StoredAlert>();
+  for (const [i, state] of states.entries())
+    alerts.set(`${i}`, {
+      labels: {},
+      annotations: { summary: `s${i}` },
+      value: '1',
+      activeAtMs: 0,
+      ...state,
+    });
+  return listSystemProblems(new Map([[key, { alerts }]]));
+}
+
+test('only firing alerts are problems', () => {
+  const states = [{}, FIRING, { ...FIRING, resolvedAtMs: 2 }];
+  expect(problemsOf('RingwatchRuleFailing', states)).toEqual(['RingwatchRuleFailing: s1']);
+});
+
+test.each(['HostOffline', 'RingwatchBrokerDown', 'RingwatchOwnRule'])('%s is not listed', (key) => {
+  expect(problemsOf(key, [FIRING])).toEqual([]);
+});
+
+test('the alerts of a rule past the tenth are counted', () => {
+  const states = Array.from({ length: 500 }, () => FIRING);
+  expect(problemsOf('RingwatchTargetDown', states).slice(10)).toEqual([
+    'RingwatchTargetDown: 490 more; see ringwatch alerts',
+  ]);
+});
