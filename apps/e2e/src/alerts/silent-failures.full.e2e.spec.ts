@@ -53,14 +53,16 @@ async function configure(path: string, document: object): Promise<void> {
   if (!response.ok) throw new Error(`cannot write ${path}: ${await response.text()}`);
 }
 
-function health(...flags: readonly string[]): Promise<{ isHealthy: boolean; stdout: string }> {
+function health(...flags: readonly string[]): Promise<{ isHealthy: boolean; output: string }> {
   const args = [appMain('cli'), '--broker', broker.http, 'health', ...flags];
   return new Promise((resolve) => {
-    execFile(process.execPath, args, (error, stdout) => resolve({ isHealthy: error === null, stdout }));
+    execFile(process.execPath, args, (error, stdout, stderr) =>
+      resolve({ isHealthy: error === null, output: stdout + stderr }),
+    );
   });
 }
 
-const problems = async (): Promise<string> => (await health()).stdout;
+const problems = async (): Promise<string> => (await health()).output;
 
 async function instancesOf(query: string): Promise<(string | undefined)[]> {
   const response = await send(`${gateway.http}/prometheus`, { path: 'query', params: { query } });
@@ -111,7 +113,7 @@ afterAll(async () => {
 test('a system without faults is healthy', async () => {
   // Five processes, two machines, two synthetic hosts and a target.
   await expect.poll(() => instancesOf('up == 1'), { ...WAIT, timeout: 60_000 }).toHaveLength(10);
-  expect(await health()).toEqual({ isHealthy: true, stdout: 'all is well\n' });
+  expect(await health()).toEqual({ isHealthy: true, output: 'all is well\n' });
   expect(await statusWithToken()).toBe(200);
 });
 
@@ -147,13 +149,13 @@ describe('real faults', () => {
     ['a webhook fails', /RingwatchNotificationsFailing: Notifications to webhook 1 /],
     ['access rules are unreadable', /RingwatchAccessRulesStale: The access rules of gateway\/guarded /],
   ] as const)('health has an alert when %s', TEST, async ([, line]) => {
-    await expect.poll(health, WAIT).toEqual({ isHealthy: false, stdout: expect.stringMatching(line) });
+    await expect.poll(health, WAIT).toEqual({ isHealthy: false, output: expect.stringMatching(line) });
   });
 
   test('health --without ignores alerts', async () => {
-    const { stdout } = await health('--without', 'only');
-    expect(stdout).toContain('the control group would have no quorum');
-    expect(stdout).not.toContain('Ringwatch');
+    const { output } = await health('--without', 'only');
+    expect(output).toContain('the control group would have no quorum');
+    expect(output).not.toContain('Ringwatch');
   });
 
   test('synthetic hosts that are offline have no alert', async () => {
