@@ -149,7 +149,9 @@ describe('real faults', () => {
     ['a webhook fails', /RingwatchNotificationsFailing: Notifications to webhook 1 /],
     ['access rules are unreadable', /RingwatchAccessRulesStale: The access rules of gateway\/guarded /],
   ] as const)('health has an alert when %s', TEST, async ([, line]) => {
-    await expect.poll(health, WAIT).toEqual({ isHealthy: false, output: expect.stringMatching(line) });
+    await expect
+      .poll(() => health(), WAIT)
+      .toEqual({ isHealthy: false, output: expect.stringMatching(line) });
   });
 
   test('health --without ignores alerts', async () => {
