@@ -31,6 +31,7 @@ const AFTER_ELECTION = new Set([
   'RingwatchBrokersUnreachable',
   'RingwatchAcknowledgementsSlow',
   'RingwatchReportsRejected',
+  'RingwatchRuleFailing',
 ]);
 /** The metrics of the first elections reach these rules within this time. */
 const START_MS = 60_000;
