@@ -151,9 +151,9 @@ test('a broken rule is listed, and survives backup and restore', async () => {
   expect(await cli('rules', 'list')).toMatchObject({ rules: expect.arrayContaining([broken]) });
 });
 
-test('600 rules of 1 KB are imported once, and not at all if one is invalid', async () => {
-  const rules = Array.from({ length: 600 }, (_, index) => ({
-    alert: `Many${index % 200}`,
+test('10,000 rules of 1 KB are imported once, and not at all if one is invalid', async () => {
+  const rules = Array.from({ length: 10_000 }, (_, index) => ({
+    alert: `Many${index % 4_000}`,
     expr: `load1 > ${1_000 + (index % 3)}`,
     annotations: { description: 'The load of {{ $labels.instance }} is {{ $value }}. '.repeat(20) },
   }));
@@ -167,5 +167,5 @@ test('600 rules of 1 KB are imported once, and not at all if one is invalid', as
       rules: rules.map(() => ({ action })),
     });
   const count = async () => (await evaluated()).filter(({ name }) => name.startsWith('Many')).length;
-  await expect.poll(count, WAIT).toBe(600);
-});
+  await expect.poll(count, WAIT).toBe(10_000);
+}, 300_000);

@@ -16,6 +16,7 @@ import type { AlertRuleChecks } from '../write/write-checks.ts';
 import { Draft, plannedVersion, type PlanError } from './draft.ts';
 
 const RACES_MAX = 5;
+const CONCURRENT_BATCHES_MAX = 32;
 const LISTED_ERRORS_MAX = 100;
 
 export interface ApplyRequest {
@@ -61,15 +62,38 @@ export async function apply(context: ApplyContext, request: ApplyRequest): Promi
   if (draft.errors.length > 0) throw afterWriting(invalid(draft.errors), 0);
   const applied: ApplyResult['applied'][number][] = [];
   let history: string | undefined;
-  for (const batch of batchesOf(draft.changes, stamp)) {
-    const commit = await commitBatch(authority, batch, stamp).catch((error: unknown) => {
-      throw afterWriting(toFault(error), applied.length);
-    });
-    applied.push(...commit.documents.map(({ family, key, version }) => ({ family, key, version })));
-    history ??= commit.history;
-    await onCommit(commit.documents);
+  for (const wave of wavesOf(batchesOf(draft.changes, stamp))) {
+    const outcomes = await Promise.all(
+      wave.map((batch) => commitBatch(authority, batch, stamp).catch(toFault)),
+    );
+    for (const commit of outcomes) {
+      if (commit instanceof Fault) continue;
+      applied.push(...commit.documents.map(({ family, key, version }) => ({ family, key, version })));
+      history ??= commit.history;
+      await onCommit(commit.documents);
+    }
+    const fault = outcomes.find((outcome) => outcome instanceof Fault);
+    if (fault !== undefined) throw afterWriting(fault, applied.length);
   }
   return { applied, ...(history !== undefined && { history }) };
+}
+
+/**
+ * Groups the batches that may be committed concurrently: writes of rules, or deletions of rules, which have
+ * no references. They then share the store's sync and the listing of each watcher.
+ */
+function wavesOf(batches: Iterable<readonly Change[]>): (readonly Change[])[][] {
+  const waves: (readonly Change[])[][] = [];
+  for (const batch of batches) {
+    const wave = waves.at(-1) ?? [];
+    const isDeletion = batch[0]?.text === undefined;
+    const isAlike = ({ family, text }: Change): boolean =>
+      family === 'alert-rules' && (text === undefined) === isDeletion;
+    if (wave.length < CONCURRENT_BATCHES_MAX && wave[0]?.every(isAlike) && batch.every(isAlike))
+      wave.push(batch);
+    else waves.push([batch]);
+  }
+  return waves;
 }
 
 async function commitBatch(

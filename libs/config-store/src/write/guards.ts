@@ -8,7 +8,7 @@
  * Tested by query-writes.suite.ts.
  */
 import type { KvOperation, KvStore } from '@ringwatch/consul-client';
-import { Fault } from '@ringwatch/kernel';
+import { Fault, SingleFlight } from '@ringwatch/kernel';
 import { DOCUMENTS_MAX, QUERY_DOCUMENTS_MAX, RULE_DOCUMENTS_MAX, type Family } from '../families.ts';
 import {
   advanceHead,
@@ -115,6 +115,11 @@ export function createdBy(changes: readonly Change[]): number {
   return changes.filter(({ read }) => read.cas === 0).length;
 }
 
-async function countKeys(kv: KvStore, family: Family): Promise<number> {
-  return (await kv.list(kvKeyOf(family, ''))).entries.length;
+/** Concurrent transactions share a listing. */
+const keyCounts = new WeakMap<KvStore, SingleFlight<number>>();
+
+function countKeys(kv: KvStore, family: Family): Promise<number> {
+  const counts = keyCounts.get(kv) ?? new SingleFlight<number>();
+  keyCounts.set(kv, counts);
+  return counts.run(family, async () => (await kv.list(kvKeyOf(family, ''))).entries.length);
 }

@@ -20,7 +20,7 @@ test('a full embedded Consul drops old history, and then writes without history'
   const kv = await open();
   const { writer } = observedWriter(kv);
   const rule = (at: number) => ({ expression: `${at}`.padEnd(4_000), severity: 'info' }) as const;
-  for (let at = 0; at < 15; at++) await kv.put(`other/${at}`, Buffer.alloc(512 * 1024));
+  for (let at = 0; at < 63; at++) await kv.put(`other/${at}`, Buffer.alloc(512 * 1024 - 8));
   await kv.put('other/last', Buffer.alloc(480 * 1024));
   for (let at = 0; at < 20; at++)
     expect(await writer.put('alert-rules', 'a', rule(at))).not.toHaveProperty('history');

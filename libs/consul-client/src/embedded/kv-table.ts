@@ -17,9 +17,9 @@ import { SessionTable, type Session } from './session-table.ts';
 import { VALUE_BYTES_MAX, type KvEntry, type KvListing, type KvRefusal } from '../kv/kv-store.ts';
 
 /** Maximum number of entries. */
-export const ENTRIES_MAX = 10_000;
+export const ENTRIES_MAX = 50_000;
 /** Maximum total size of all keys and values. */
-export const TOTAL_BYTES_MAX = 8 * 1024 * 1024;
+export const TOTAL_BYTES_MAX = 32 * 1024 * 1024;
 /** Maximum size of one key in UTF-8. */
 export const KEY_BYTES_MAX = 1_024;
 const TOMBSTONES_MAX = 4_096;
@@ -108,8 +108,11 @@ export class KvTable {
   }
 
   list(prefix: string): KvListing {
-    const entries = [...this.#entries.values()].filter(({ key }) => key.startsWith(prefix));
-    entries.sort((a, b) => Buffer.compare(Buffer.from(a.key), Buffer.from(b.key)));
+    const entries = [...this.#entries.values()]
+      .filter(({ key }) => key.startsWith(prefix))
+      .map((entry) => ({ entry, bytes: byteTextOf(entry.key) }))
+      .sort((a, b) => (a.bytes < b.bytes ? -1 : 1))
+      .map(({ entry }) => entry);
     let index = entries.reduce((max, entry) => Math.max(max, entry.modifyIndex), 0);
     for (const [key, at] of this.#tombstones) if (at > index && key.startsWith(prefix)) index = at;
     return { entries, index: prefix === '' || index === 0 ? this.#index : index };
@@ -304,6 +307,11 @@ export class KvTable {
     const entry = this.#entries.get(key);
     return entry === undefined ? 0 : Buffer.byteLength(key) + entry.value.length;
   }
+}
+
+/** A text that sorts like the UTF-8 bytes of the key. */
+function byteTextOf(key: string): string {
+  return Buffer.byteLength(key) === key.length ? key : Buffer.from(key).toString('latin1');
 }
 
 function isCondition(step: KvStep): step is KvCondition {
