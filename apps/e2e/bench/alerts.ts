@@ -11,7 +11,8 @@
  *
  * usage: npm run bench -- alerts [hosts, default 1000] [rules, 200] [measured intervals, 4] [flags]
  *        npm run bench -- alerts published [targets, default 30] [measured intervals, 3] [flags]
- *        flags: --redis or --both-stores, --brokers N (1), --warm-up SECONDS (30), --cold
+ *        flags: --redis or --both-stores, --brokers N (1), --warm-up SECONDS (30), --cold,
+ *        --rules N (repeats the published rules)
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -34,12 +35,13 @@ const { values: flags, positionals } = parseArgs({
   options: {
     ...STORE_OPTIONS,
     'warm-up': { type: 'string', default: '30' },
+    rules: { type: 'string' },
     cold: { type: 'boolean', default: false },
   },
 });
 const isPublished = positionals[0] === 'published';
 const hosts = Number(isPublished ? (positionals[1] ?? 30) : (positionals[0] ?? 1_000));
-const ruleCount = isPublished ? 1 : Number(positionals[1] ?? 200);
+const ruleCount = isPublished ? Number(flags.rules ?? 1) : Number(positionals[1] ?? 200);
 const intervals = Number(positionals[2] ?? (isPublished ? 3 : 4));
 const brokers = Number(flags.brokers);
 const warmUpSeconds = Number(flags['warm-up']);
@@ -51,7 +53,7 @@ if (
   throw new Error('usage: npm run bench -- alerts [HOSTS RULES | published TARGETS] [INTERVALS] [FLAGS]');
 const aheadSeconds = SETUP_SECONDS + warmUpSeconds + intervals * SCRAPE_SECONDS;
 const workload = isPublished
-  ? await publishedWorkload(hosts)
+  ? await publishedWorkload(hosts, flags.rules === undefined ? undefined : ruleCount)
   : reportWorkload(hosts, ruleCount, aheadSeconds);
 
 interface Pair {

@@ -65,22 +65,45 @@ export function reportWorkload(hosts: number, ruleCount: number, aheadSeconds: n
 }
 
 /** The published host and kube-prometheus rules, without their annotations, over node exporter targets. */
-export async function publishedWorkload(targets: number): Promise<RuleWorkload> {
+export async function publishedWorkload(targets: number, ruleCount?: number): Promise<RuleWorkload> {
   if (corpusFolder === undefined) throw new Error('cannot load the published rules: set ECOSYSTEM_DIR');
   const manifests = join(corpusFolder, KUBERNETES_RULES);
   const files = [
     join(corpusFolder, HOST_RULES),
     ...readdirSync(manifests).map((name) => join(manifests, name)),
   ];
+  const groups = files.flatMap(readGroups);
   const fleet = await ExporterFleet.of(targets, 'node-exporter');
   return {
     intervalSeconds: 30,
-    groups: files.flatMap(readGroups),
+    groups: ruleCount === undefined ? groups : repeatGroups(groups, ruleCount),
     async send(servers, from, to) {
       for (const body of fleet.writeRequests(from, to))
         await Promise.all(servers.map(({ url }) => remoteWrite(url, body)));
     },
   };
+}
+
+/** Each copy has its own names and parentheses, so that no two copies share a query or a series. */
+function repeatGroups(groups: readonly RuleGroup[], ruleCount: number): RuleGroup[] {
+  const repeated: RuleGroup[] = [];
+  for (let left = ruleCount; left > 0;) {
+    const copy = Math.floor(repeated.length / groups.length);
+    const group = groups[repeated.length % groups.length] as RuleGroup;
+    const rename = (name: string | undefined): string | undefined =>
+      name && (copy === 0 ? name : `${name}_${copy}`);
+    const rules = (group.rules as Record<string, string>[])
+      .slice(0, left)
+      .map(({ alert, record, expr, ...rest }) => ({
+        ...rest,
+        alert: rename(alert),
+        record: rename(record),
+        expr: `${'('.repeat(copy)}${expr}\n${')'.repeat(copy)}`,
+      }));
+    repeated.push({ ...group, name: `${group.name} ${copy}`, rules });
+    left -= rules.length;
+  }
+  return repeated;
 }
 
 function readGroups(path: string): RuleGroup[] {
