@@ -61,6 +61,13 @@ test.each([
   expect(message).not.toContain('SECRET');
 });
 
+test.each([
+  ['```yaml\nreceivers: []\n```', ':1: invalid YAML: remove the Markdown fence'],
+  ['receivers:\n- name:\u00A0a\n  type: slack', ':2: invalid YAML: use an ordinary space'],
+])('a pasted file is refused with its cause (%#)', async (text, cause) => {
+  await expect(readReceiversFile(save('pasted.yml', text))).rejects.toThrow(cause);
+});
+
 async function mailTo(options: SMTPServerOptions, fields: object) {
   const server = new SMTPServer({
     disableReverseLookup: true,

@@ -31,6 +31,12 @@ const ENTRIES_MAX = 250_000;
 /** The library recurses, and would otherwise overflow the stack. */
 const DEPTH_MAX = 100;
 const MERGE_DEPTH_MAX = 16;
+/** Common causes of syntax errors that the library's message does not name. */
+const CAUSES = [
+  [/^<{7} /m, 'resolve the merge conflict'],
+  [/^```/m, 'remove the Markdown fence'],
+  [/^[ -]*(?:\w+:)?\u00A0/m, 'use an ordinary space'],
+] as const;
 
 /** Each accessor records a value of the wrong type in `errors`, and returns an empty value for it. */
 export class YamlTree {
@@ -51,9 +57,13 @@ export class YamlTree {
     // The library's check for duplicate keys takes quadratic time.
     const options = { lineCounter: this.#lines, prettyErrors: false, uniqueKeys: false };
     const documents = parseAllDocuments(source, options);
-    for (const { pos, message } of documents.flatMap(({ errors }) => errors))
+    const errors = documents.flatMap((document) => document.errors);
+    const cause = errors.length === 0 ? undefined : CAUSES.find(([pattern]) => pattern.test(source));
+    if (cause !== undefined)
+      this.fail(this.#lines.linePos(source.search(cause[0])).line, `invalid YAML: ${cause[1]}`);
+    for (const { pos, message } of errors)
       this.fail(this.#lines.linePos(pos[0]).line, `invalid YAML: ${message}`);
-    if (this.errors.length > 0) return;
+    if (errors.length > 0) return;
     for (const document of documents) this.#addDocument(document);
   }
 
