@@ -68,6 +68,11 @@ export class QueryContext {
     return this.#gaps.all;
   }
 
+  /** The samples read so far. */
+  get samplesRead(): number {
+    return this.#samples;
+  }
+
   addGaps(gaps: readonly Missing[]): void {
     this.#gaps.add(gaps);
   }

@@ -18,7 +18,7 @@ import type { LeaderClient } from './leader-client.ts';
  */
 const FORWARD_TIMEOUT_MS = 700;
 /** A client that accepts a large listing has a longer deadline. */
-const LARGE_FORWARD_TIMEOUT_MS = 2_500;
+const LARGE_FORWARD_TIMEOUT_MS = 6_000;
 const GZIP_LENGTH_MIN = 256 * 1024;
 /** Leaves capacity in the message for the warnings. */
 const DATA_BYTES_MAX = MESSAGE_BYTES_MAX - 4_096;

@@ -26,11 +26,13 @@ export interface AlertRule {
   readonly lastError?: string;
   /** The duration of the last evaluation, in seconds. */
   readonly evaluationTime?: number;
+  /** Absent for a viewer that is limited to some hosts. */
+  readonly samplesRead?: number;
 }
 
 export interface RecordingRule extends Pick<
   AlertRule,
-  'name' | 'query' | 'labels' | 'health' | 'lastError' | 'evaluationTime'
+  'name' | 'query' | 'labels' | 'health' | 'lastError' | 'evaluationTime' | 'samplesRead'
 > {
   readonly type: 'recording';
 }

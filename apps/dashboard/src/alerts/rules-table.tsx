@@ -41,7 +41,7 @@ export function RulesTable({ overview, find }: RulesTableProps): JSX.Element {
   const hasMany = all.length > MANY_RULES.count;
   useEffect(() => setRefreshMs(hasMany ? MANY_RULES.refreshMs : REFRESH_MS), [hasMany]);
   const rank = ({ rule }: Row): number =>
-    isByCost ? (rule.evaluationTime ?? 0) : Number(rule.health === 'err');
+    isByCost ? (rule.samplesRead ?? rule.evaluationTime ?? 0) : Number(rule.health === 'err');
   const rows = all.filter((row) => find === '' || rowMatches(row, find)).sort((a, b) => rank(b) - rank(a));
   const { shown, more } = usePages(rows, FIRST_RULES, 'rules');
   return (
@@ -51,7 +51,7 @@ export function RulesTable({ overview, find }: RulesTableProps): JSX.Element {
           Rules <span class="muted">{rows.length}</span>
         </h2>
         <button type="button" class="button" aria-pressed={isByCost} onClick={() => setByCost(!isByCost)}>
-          Slowest first
+          Costliest first
         </button>
       </div>
       <QueryNotes
@@ -69,7 +69,7 @@ export function RulesTable({ overview, find }: RulesTableProps): JSX.Element {
                 <th scope="col">Alerts</th>
                 <th scope="col">Cost</th>
                 <th scope="col">For</th>
-                <th scope="col">Group</th>
+
                 <th scope="col">Expression</th>
               </tr>
             </thead>
@@ -114,6 +114,7 @@ function RuleRow({ group, rule }: Row): JSX.Element {
     const count = alertsOf(rule).filter((alert) => alert.state === state).length;
     return count === 0 ? [] : [`${count} ${state}`];
   });
+  const { evaluationTime = 0 } = rule;
   const forSeconds = rule.type === 'recording' ? 0 : rule.duration;
   const to = { ...EXPLORE, queries: [rule.query] };
   return (
@@ -121,18 +122,22 @@ function RuleRow({ group, rule }: Row): JSX.Element {
       <th scope="row">
         {shownName(rule.name)}
         {rule.type === 'recording' && <span class="badge">recording</span>}
+        <small class="muted detail" title={group.file}>
+          {shownName(group.name)}
+        </small>
       </th>
       <td class={`status-text ${colour}`}>{health}</td>
       <td class="active">{counts.join(', ')}</td>
-      <td class="muted cost">
-        {rule.evaluationTime
-          ? `${formatValue(rule.evaluationTime, 'seconds')} every ${formatAge((group.interval ?? 0) * 1_000)}`
-          : ''}
+      <td class="cost">
+        {rule.samplesRead !== undefined && `${formatValue(rule.samplesRead, 'number')} samples`}
+        {evaluationTime > 0 && (
+          <small class="muted">
+            {formatValue(evaluationTime, 'seconds')} every {formatAge((group.interval ?? 0) * 1_000)}
+          </small>
+        )}
       </td>
       <td class="muted detail">{forSeconds > 0 && formatAge(forSeconds * 1_000)}</td>
-      <td class="muted detail" title={group.file}>
-        {shownName(group.name)}
-      </td>
+
       <td class="expression">
         {rule.query.trim() !== '' && (
           <a href={formatRoute(to)} onClick={(event) => followLink(event, () => navigate(to))}>

@@ -86,7 +86,7 @@ function SilenceForm({ matchers }: { readonly matchers: string }): JSX.Element {
             <span>Matchers</span>
             <textarea
               name="matchers"
-              rows={4}
+              rows={6}
               required
               spellcheck={false}
               defaultValue={matchers}

@@ -150,7 +150,7 @@ test('a stopped agent fires an alert on the page and at the webhook until it sta
   await page.locator('.fleet-map canvas[width]').waitFor();
   expect(await mapHasDot()).toBe(false);
   await page.getByRole('link', { name: 'Alerts' }).click();
-  await expect.poll(textOf('.rules-table tbody tr'), WAIT).toMatch(/HostOfflineok/);
+  await expect.poll(textOf('.rules-table tbody tr'), WAIT).toMatch(/HostOffline\S*ok/);
   expect(await offline().count()).toBe(0);
   await expect.poll(isUpAtLastStep, WAIT).toBe(true);
 
@@ -203,7 +203,7 @@ test('a stopped agent fires an alert on the page and at the webhook until it sta
   expect(await headerCountsFiringCards()).toBe(true);
   await expect.poll(() => statuses.at(-1), WAIT).toBe('resolved');
   expect(await textOf('[aria-label="Recently resolved"]')()).toContain(HOST);
-  expect(await textOf('.rules-table .cost')()).toMatch(/s every 15/);
+  expect(await textOf('.rules-table .cost')()).toMatch(/\d samples.*s every 15/);
 }, 360_000);
 
 test('the System view charts the metrics that the processes report', async () => {

@@ -37,7 +37,7 @@ export interface RulesRequest extends Caller {
   readonly parameters: Parameters;
 }
 
-const DEADLINE_MS = 8_000;
+const DEADLINE_MS = 15_000;
 
 export class RulesApi {
   constructor(

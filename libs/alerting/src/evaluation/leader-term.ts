@@ -52,6 +52,7 @@ export interface LastEvaluation {
   readonly expression: string;
   readonly timeMs: number;
   readonly durationMs: number;
+  readonly samplesRead?: number | undefined;
   readonly fault: Fault | undefined;
 }
 
@@ -193,7 +194,14 @@ export class LeaderTerm {
       if (!acceptsResultOf(rule, queried)) continue;
       const fault =
         result instanceof Error ? result : await this.#apply(rule, timeMs, result, unrecorded).catch(toFault);
-      this.#record(key, { expression, timeMs, durationMs: clock.monotonicMs() - startMs, fault });
+      const samplesRead = result instanceof Error ? undefined : result.samplesRead;
+      this.#record(key, {
+        expression,
+        timeMs,
+        samplesRead,
+        durationMs: clock.monotonicMs() - startMs,
+        fault,
+      });
       if (rule.isRecording && fault !== undefined) unrecorded.add(rule.name);
       if (rule.isRecording || this.isOver) continue;
       const published = this.#series.publishAlerts(key, timeMs - (rule.queryOffsetMs ?? 0));

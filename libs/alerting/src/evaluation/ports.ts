@@ -46,6 +46,8 @@ export interface RuleQuery {
 
 export interface RuleQueryResult {
   readonly samples: readonly RuleSample[];
+  /** The cost of the query. Unlike its duration, it does not depend on other queries. */
+  readonly samplesRead?: number;
   /** The reason for each gap of a partial result. */
   readonly gaps: readonly string[];
   /** By rule key. */

@@ -162,6 +162,7 @@ function ruleJson({ rule, last }: RuleStatus, alerts: readonly Alert[], hidesErr
     health: lastError === undefined ? health : 'err',
     ...(lastError !== undefined && { lastError }),
     evaluationTime: (last?.durationMs ?? 0) / 1_000,
+    samplesRead: hidesErrors ? undefined : last?.samplesRead,
     lastEvaluation: last === undefined ? NEVER : timeText(last.timeMs),
   };
   if (rule.isRecording) return { ...common, type: 'recording' };
