@@ -46,7 +46,6 @@ import {
 import { bootstrap, tokenInterceptor, type RunningApp } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates, ROLES, type Certificates, type Role } from '@ringwatch/tls';
 import { channelCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
-import { ALERTING_RIGHTS } from './alerting/alerting.module.ts';
 import { prepareEvaluation } from './alerting/start-evaluation.ts';
 import { BrokerModule, ROUTE_RIGHTS } from './broker.module.ts';
 import { BrokerStatus } from './status/broker-status.ts';
@@ -70,7 +69,7 @@ import { openBackup } from './backup/open-backup.ts';
 /** Returns the certificate roles that may call a gRPC method. */
 function rolesOf(path: string): readonly Role[] {
   if (path.startsWith(`/${PACKAGE}.PeerService/`)) return ['broker'];
-  if (`CALL ${path}` in ALERTING_RIGHTS) return ['broker', 'gateway'];
+  if (path.startsWith(`/${PACKAGE}.AlertService/`)) return ['broker', 'gateway'];
   if (path.startsWith(`/${PACKAGE}.SignOutService/`)) return ['broker', 'gateway'];
   if (path.startsWith(`/${PACKAGE}.SelfReportService/`)) return ['gateway', 'config-sync'];
   return /\/(DeleteHost|GetClientUses)$/.test(path) ? ['gateway', 'operator'] : ROLES;

@@ -9,9 +9,18 @@ const SERVICE = 'MonitorService';
 
 type Method = (request: object, metadata: Metadata, options: CallOptions) => Observable<unknown>;
 
-export const connectNest: Connect = (address, credentials) => {
-  const client = clientGrpc(address, credentials);
-  const service = client.getService<Record<MonitorMethod, Method>>(SERVICE);
+export const connectNest: Connect = (address, credentials) =>
+  connectServices(clientGrpc(address, credentials), [SERVICE]);
+
+/** The pool of an `AlertClient` probes its brokers through `MonitorService`. */
+export const connectAlerts: Connect = (address, credentials) =>
+  connectServices(clientGrpc(address, credentials), [SERVICE, 'AlertService']);
+
+function connectServices(client: ClientGrpcProxy, names: readonly string[]): ReturnType<Connect> {
+  const service = Object.assign({}, ...names.map((name) => client.getService(name))) as Record<
+    MonitorMethod,
+    Method
+  >;
   return {
     call: (method, request, options, observer) => {
       const subscription = service[method](request, new Metadata(), options).subscribe(observer);
@@ -19,7 +28,7 @@ export const connectNest: Connect = (address, credentials) => {
     },
     close: () => client.close(),
   };
-};
+}
 
 /** A subscription reads the client's stream directly, because an observable has no backpressure. */
 export function createSubscriptionClient(

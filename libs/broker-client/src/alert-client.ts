@@ -1,7 +1,8 @@
 /** A gateway's client for silences and receivers, with the failover of queries. */
 import type { ChangeSilenceRequest, SilencesReply, TestReceiversReply } from '@ringwatch/contracts';
-import { unary } from './broker-link.ts';
+import { unary, type Rpc } from './broker-link.ts';
 import { BrokerPool, type BrokerPoolOptions } from './broker-pool.ts';
+import type { MonitorMethod } from './monitor-connection.ts';
 
 const DEADLINE_MS = 10_000;
 /** Longer than the timeout of any receiver. */
@@ -10,23 +11,28 @@ const TEST_DEADLINE_MS = 30_000;
 export class AlertClient {
   readonly #pool: BrokerPool;
 
+  /** @param options its connections must also serve the methods of `AlertService`. */
   constructor(options: BrokerPoolOptions) {
     this.#pool = new BrokerPool(options);
   }
 
   listSilences(hosts: readonly string[], signal: AbortSignal): Promise<SilencesReply> {
-    return this.#pool.callAny(unary('listSilences', { hosts }), { deadlineMs: DEADLINE_MS, signal });
+    return this.#pool.callAny(alertRpc('listSilences', { hosts }), { deadlineMs: DEADLINE_MS, signal });
   }
 
   changeSilence(request: ChangeSilenceRequest, signal: AbortSignal): Promise<SilencesReply> {
-    return this.#pool.callAny(unary('changeSilence', request), { deadlineMs: DEADLINE_MS, signal });
+    return this.#pool.callAny(alertRpc('changeSilence', request), { deadlineMs: DEADLINE_MS, signal });
   }
 
   testReceivers(name: string, signal: AbortSignal): Promise<TestReceiversReply> {
-    return this.#pool.callAny(unary('testReceivers', { name }), { deadlineMs: TEST_DEADLINE_MS, signal });
+    return this.#pool.callAny(alertRpc('testReceivers', { name }), { deadlineMs: TEST_DEADLINE_MS, signal });
   }
 
   close(): void {
     this.#pool.close();
   }
+}
+
+function alertRpc<R>(method: 'listSilences' | 'changeSilence' | 'testReceivers', request: object): Rpc<R> {
+  return unary(method as MonitorMethod, request);
 }

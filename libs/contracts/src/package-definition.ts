@@ -5,7 +5,7 @@ import {
   RoutingServiceService,
   SelfReportServiceService,
 } from './gen/ringwatch/v1/ingest.ts';
-import { MonitorServiceService, protobufPackage } from './gen/ringwatch/v1/monitor.ts';
+import { AlertServiceService, MonitorServiceService, protobufPackage } from './gen/ringwatch/v1/monitor.ts';
 import { PeerServiceService } from './gen/ringwatch/v1/peer.ts';
 import { SignOutServiceService } from './gen/ringwatch/v1/sign_out.ts';
 
@@ -23,6 +23,7 @@ export const packageDefinition: Record<string, Record<string, AnyMethod>> = {
   [`${PACKAGE}.RoutingService`]: definitionOf(RoutingServiceService),
   [`${PACKAGE}.SelfReportService`]: definitionOf(SelfReportServiceService),
   [`${PACKAGE}.MonitorService`]: definitionOf(MonitorServiceService),
+  [`${PACKAGE}.AlertService`]: definitionOf(AlertServiceService),
   [`${PACKAGE}.ConfigService`]: definitionOf(ConfigServiceService),
   [`${PACKAGE}.ConsumerService`]: definitionOf(ConsumerServiceService),
   [`${PACKAGE}.PeerService`]: definitionOf(PeerServiceService),

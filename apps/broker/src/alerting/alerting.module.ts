@@ -8,11 +8,7 @@ import { RuleListing } from './rule-listing.ts';
 import { RulesController } from './rules.controller.ts';
 
 /** Only gateways and brokers may call these methods, because the requests name a client and its scope. */
-export const ALERTING_RIGHTS: RouteRights = {
-  'CALL /ringwatch.v1.MonitorService/ListSilences': 'member',
-  'CALL /ringwatch.v1.MonitorService/ChangeSilence': 'member',
-  'CALL /ringwatch.v1.MonitorService/TestReceivers': 'member',
-};
+export const ALERTING_RIGHTS: RouteRights = { 'CALL /ringwatch.v1.AlertService/*': 'member' };
 
 export interface AlertingParts {
   readonly ruleListing: RuleListing;

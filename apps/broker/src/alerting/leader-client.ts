@@ -1,11 +1,16 @@
 /** Forwards requests to the broker that evaluates rules. A request is forwarded at most once. */
-import type { ChannelCredentials } from '@grpc/grpc-js';
-import { faultOfGrpc, type MonitorConnection, type MonitorMethod } from '@ringwatch/broker-client';
-import { connectGrpc } from '@ringwatch/broker-client/internal';
+import { Client, type ChannelCredentials, type MethodDefinition } from '@grpc/grpc-js';
+import { CHANNEL_OPTIONS, faultOfGrpc } from '@ringwatch/broker-client';
 import type { ControlGroup } from '@ringwatch/cluster-node';
+import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
+
+const METHODS = {
+  ...packageDefinition[`${PACKAGE}.MonitorService`],
+  ...packageDefinition[`${PACKAGE}.AlertService`],
+};
 
 export class LeaderClient {
-  #leader: { readonly address: string; readonly connection: MonitorConnection } | undefined;
+  #leader: { readonly address: string; readonly connection: Client } | undefined;
 
   constructor(
     private readonly control: ControlGroup,
@@ -14,7 +19,7 @@ export class LeaderClient {
 
   /** Resolves with undefined if this broker must serve the request itself. @throws {Fault} */
   async forward<Reply>(
-    method: MonitorMethod,
+    method: 'GetRules' | 'ListSilences' | 'ChangeSilence' | 'TestReceivers',
     request: { readonly isLocal?: boolean | undefined },
     { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal },
   ): Promise<Reply | undefined> {
@@ -22,17 +27,24 @@ export class LeaderClient {
     if (address === undefined || request.isLocal === true) return undefined;
     if (this.#leader?.address !== address) {
       this.close();
-      this.#leader = { address, connection: connectGrpc(address, this.credentials) };
+      this.#leader = { address, connection: new Client(address, this.credentials, CHANNEL_OPTIONS) };
     }
     const { connection } = this.#leader;
     const options = { deadline: Date.now() + timeoutMs };
+    const { path, requestSerialize, responseDeserialize } = METHODS[method] as MethodDefinition<
+      unknown,
+      unknown
+    >;
     return new Promise((resolve, reject) => {
-      const cancel = connection.call(method, { ...request, isLocal: true }, options, {
-        next: (reply) => resolve(reply as Reply),
-        error: (error) => reject(faultOfGrpc(error, address)),
-        complete: () => undefined,
-      });
-      signal.addEventListener('abort', cancel, { once: true });
+      const call = connection.makeUnaryRequest(
+        path,
+        requestSerialize,
+        responseDeserialize,
+        { ...request, isLocal: true },
+        options,
+        (error, reply) => (error === null ? resolve(reply as Reply) : reject(faultOfGrpc(error, address))),
+      );
+      signal.addEventListener('abort', () => call.cancel(), { once: true });
     });
   }
 

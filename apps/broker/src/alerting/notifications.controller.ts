@@ -31,7 +31,7 @@ export class NotificationsController {
     @Inject(Notifier) private readonly notifier: Notifier,
   ) {}
 
-  @GrpcMethod('MonitorService', 'ListSilences')
+  @GrpcMethod('AlertService', 'ListSilences')
   async listSilences(request: ListSilencesRequest, _metadata: Metadata, call: Call): Promise<SilencesReply> {
     const limits = { timeoutMs: TIMEOUTS_MS.list, signal: cancellationOf(call) };
     const listLocally = (warnings: string[]): SilencesReply => ({
@@ -39,12 +39,12 @@ export class NotificationsController {
       warnings,
     });
     const forwarded = await this.leader
-      .forward<SilencesReply>('listSilences', request, limits)
+      .forward<SilencesReply>('ListSilences', request, limits)
       .catch(() => listLocally([OUTDATED]));
     return forwarded ?? listLocally([]);
   }
 
-  @GrpcMethod('MonitorService', 'ChangeSilence')
+  @GrpcMethod('AlertService', 'ChangeSilence')
   async changeSilence(
     request: ChangeSilenceRequest,
     _metadata: Metadata,
@@ -53,7 +53,7 @@ export class NotificationsController {
     const { change, hosts, by } = request;
     if (change === undefined) throw new Fault('invalid_argument', 'the request has no change');
     const limits = { timeoutMs: TIMEOUTS_MS.change, signal: cancellationOf(call) };
-    const forwarded = await this.leader.forward<SilencesReply>('changeSilence', request, limits);
+    const forwarded = await this.leader.forward<SilencesReply>('ChangeSilence', request, limits);
     if (forwarded !== undefined) return forwarded;
     const silence =
       change.$case === 'create'
@@ -62,14 +62,14 @@ export class NotificationsController {
     return { silences: [silence], warnings: [] };
   }
 
-  @GrpcMethod('MonitorService', 'TestReceivers')
+  @GrpcMethod('AlertService', 'TestReceivers')
   async testReceivers(
     request: TestReceiversRequest,
     _metadata: Metadata,
     call: Call,
   ): Promise<TestReceiversReply> {
     const limits = { timeoutMs: TIMEOUTS_MS.test, signal: cancellationOf(call) };
-    const forwarded = await this.leader.forward<TestReceiversReply>('testReceivers', request, limits);
+    const forwarded = await this.leader.forward<TestReceiversReply>('TestReceivers', request, limits);
     return forwarded ?? { results: await this.notifier.test(request.name, limits.signal) };
   }
 }

@@ -48,7 +48,7 @@ export class RuleListing {
 
     const timeoutMs = request.acceptsGzip === true ? LARGE_FORWARD_TIMEOUT_MS : FORWARD_TIMEOUT_MS;
     const forwarded = await this.parts.leader
-      .forward<GetRulesReply>('getRules', request, { timeoutMs, signal })
+      .forward<GetRulesReply>('GetRules', request, { timeoutMs, signal })
       .catch(() => undefined);
     if (forwarded !== undefined) return forwarded;
     const scope = new HostScope(patterns);

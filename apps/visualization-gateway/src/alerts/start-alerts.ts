@@ -8,7 +8,7 @@ import { systemClock as clock, systemRandom as random } from '@ringwatch/kernel/
 import { openReceivers, postJson } from '@ringwatch/receivers';
 import type { ServiceProcess } from '@ringwatch/service';
 import { externalOf, publishNotifier } from '@ringwatch/service/internal';
-import { connectNest } from '../nest-connection.ts';
+import { connectAlerts } from '../nest-connection.ts';
 import type { AlertsConfig } from './alerts-config.ts';
 import { RulesApi } from './rules-api.ts';
 import { SilencesApi } from './silences-api.ts';
@@ -26,7 +26,7 @@ export async function startAlerts(
   const { config, logger, lifecycle } = service;
   const receivers = await openReceivers(config);
   const external = externalOf(config);
-  const client = new AlertClient({ ...link, connect: connectNest, clock, random });
+  const client = new AlertClient({ ...link, connect: connectAlerts, clock, random });
   lifecycle.on('close', 'silences', () => client.close());
   const silences = new SilencesApi(client, clock);
   const index = new SilenceIndex(() => silences.known, clock, external.externalLabels);

@@ -6896,35 +6896,6 @@ export const MonitorServiceService = {
     responseSerialize: (value: GetRulesReply): Buffer => Buffer.from(GetRulesReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): GetRulesReply => GetRulesReply.decode(value),
   },
-  /** The remaining methods are for gateways, which authorize their clients. The evaluating broker serves them. */
-  listSilences: {
-    path: "/ringwatch.v1.MonitorService/ListSilences" as const,
-    requestStream: false as const,
-    responseStream: false as const,
-    requestSerialize: (value: ListSilencesRequest): Buffer => Buffer.from(ListSilencesRequest.encode(value).finish()),
-    requestDeserialize: (value: Buffer): ListSilencesRequest => ListSilencesRequest.decode(value),
-    responseSerialize: (value: SilencesReply): Buffer => Buffer.from(SilencesReply.encode(value).finish()),
-    responseDeserialize: (value: Buffer): SilencesReply => SilencesReply.decode(value),
-  },
-  /** Idempotent. The response has the changed silence. */
-  changeSilence: {
-    path: "/ringwatch.v1.MonitorService/ChangeSilence" as const,
-    requestStream: false as const,
-    responseStream: false as const,
-    requestSerialize: (value: ChangeSilenceRequest): Buffer => Buffer.from(ChangeSilenceRequest.encode(value).finish()),
-    requestDeserialize: (value: Buffer): ChangeSilenceRequest => ChangeSilenceRequest.decode(value),
-    responseSerialize: (value: SilencesReply): Buffer => Buffer.from(SilencesReply.encode(value).finish()),
-    responseDeserialize: (value: Buffer): SilencesReply => SilencesReply.decode(value),
-  },
-  testReceivers: {
-    path: "/ringwatch.v1.MonitorService/TestReceivers" as const,
-    requestStream: false as const,
-    responseStream: false as const,
-    requestSerialize: (value: TestReceiversRequest): Buffer => Buffer.from(TestReceiversRequest.encode(value).finish()),
-    requestDeserialize: (value: Buffer): TestReceiversRequest => TestReceiversRequest.decode(value),
-    responseSerialize: (value: TestReceiversReply): Buffer => Buffer.from(TestReceiversReply.encode(value).finish()),
-    responseDeserialize: (value: Buffer): TestReceiversReply => TestReceiversReply.decode(value),
-  },
 } as const;
 
 export interface MonitorServiceServer extends UntypedServiceImplementation {
@@ -6964,11 +6935,6 @@ export interface MonitorServiceServer extends UntypedServiceImplementation {
    * request to the broker that evaluates rules; if that fails, it returns the committed alerts and a warning.
    */
   getRules: handleUnaryCall<GetRulesRequest, GetRulesReply>;
-  /** The remaining methods are for gateways, which authorize their clients. The evaluating broker serves them. */
-  listSilences: handleUnaryCall<ListSilencesRequest, SilencesReply>;
-  /** Idempotent. The response has the changed silence. */
-  changeSilence: handleUnaryCall<ChangeSilenceRequest, SilencesReply>;
-  testReceivers: handleUnaryCall<TestReceiversRequest, TestReceiversReply>;
 }
 
 export interface MonitorServiceClient extends Client {
@@ -7164,7 +7130,58 @@ export interface MonitorServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: GetRulesReply) => void,
   ): ClientUnaryCall;
-  /** The remaining methods are for gateways, which authorize their clients. The evaluating broker serves them. */
+}
+
+export const MonitorServiceClient = makeGenericClientConstructor(
+  MonitorServiceService,
+  "ringwatch.v1.MonitorService",
+) as unknown as {
+  new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): MonitorServiceClient;
+  service: typeof MonitorServiceService;
+  serviceName: string;
+};
+
+/** For gateways, which authorize their clients. The broker that evaluates rules serves each request. */
+export type AlertServiceService = typeof AlertServiceService;
+export const AlertServiceService = {
+  listSilences: {
+    path: "/ringwatch.v1.AlertService/ListSilences" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ListSilencesRequest): Buffer => Buffer.from(ListSilencesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ListSilencesRequest => ListSilencesRequest.decode(value),
+    responseSerialize: (value: SilencesReply): Buffer => Buffer.from(SilencesReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SilencesReply => SilencesReply.decode(value),
+  },
+  /** Idempotent. The response has the changed silence. */
+  changeSilence: {
+    path: "/ringwatch.v1.AlertService/ChangeSilence" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ChangeSilenceRequest): Buffer => Buffer.from(ChangeSilenceRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ChangeSilenceRequest => ChangeSilenceRequest.decode(value),
+    responseSerialize: (value: SilencesReply): Buffer => Buffer.from(SilencesReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SilencesReply => SilencesReply.decode(value),
+  },
+  testReceivers: {
+    path: "/ringwatch.v1.AlertService/TestReceivers" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: TestReceiversRequest): Buffer => Buffer.from(TestReceiversRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): TestReceiversRequest => TestReceiversRequest.decode(value),
+    responseSerialize: (value: TestReceiversReply): Buffer => Buffer.from(TestReceiversReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): TestReceiversReply => TestReceiversReply.decode(value),
+  },
+} as const;
+
+export interface AlertServiceServer extends UntypedServiceImplementation {
+  listSilences: handleUnaryCall<ListSilencesRequest, SilencesReply>;
+  /** Idempotent. The response has the changed silence. */
+  changeSilence: handleUnaryCall<ChangeSilenceRequest, SilencesReply>;
+  testReceivers: handleUnaryCall<TestReceiversRequest, TestReceiversReply>;
+}
+
+export interface AlertServiceClient extends Client {
   listSilences(
     request: ListSilencesRequest,
     callback: (error: ServiceError | null, response: SilencesReply) => void,
@@ -7213,12 +7230,12 @@ export interface MonitorServiceClient extends Client {
   ): ClientUnaryCall;
 }
 
-export const MonitorServiceClient = makeGenericClientConstructor(
-  MonitorServiceService,
-  "ringwatch.v1.MonitorService",
+export const AlertServiceClient = makeGenericClientConstructor(
+  AlertServiceService,
+  "ringwatch.v1.AlertService",
 ) as unknown as {
-  new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): MonitorServiceClient;
-  service: typeof MonitorServiceService;
+  new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): AlertServiceClient;
+  service: typeof AlertServiceService;
   serviceName: string;
 };
 
