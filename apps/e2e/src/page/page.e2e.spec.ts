@@ -196,7 +196,8 @@ test('a day fills its range; a zoom has finer points, and its URL reproduces it'
 test('a small fleet shows its charts at once, a line for each host', async () => {
   await open('?find=web', 'section.chart');
   await expect.poll(() => page.locator('section.chart h3').allTextContents(), WAIT).toContain('Memory used');
-  expect(await page.locator('section.chart').first().locator('.legend li').count()).toBeGreaterThan(3);
+  const lines = page.locator('section.chart').first().locator('.legend li');
+  await expect.poll(() => lines.count(), WAIT).toBeGreaterThan(3);
 });
 
 test('every metric is offered, and only the hosts with it are shown', async () => {
