@@ -8,6 +8,7 @@ const START_USAGE = new URL('../apps/cli/src/launcher/start-usage.txt', import.m
 /** The part of a commander `Command` that the page needs. */
 interface Command {
   readonly commands: readonly Command[];
+  readonly options: readonly unknown[];
   name(): string;
   configureHelp(options: { readonly helpWidth: number }): Command;
   helpInformation(): string;
@@ -36,8 +37,9 @@ export async function cliPage(): Promise<string> {
 
 function sectionsOf(command: Command, parents: readonly string[]): string[] {
   const words = [...parents, command.name()];
-  if (command.commands.length === 0) return [section(words, helpOf(command))];
-  return command.commands.flatMap((child) => sectionsOf(child, words));
+  const children = command.commands.flatMap((child) => sectionsOf(child, words));
+  const isOnlyGroup = children.length > 0 && command.options.length === 0;
+  return isOnlyGroup ? children : [section(words, helpOf(command)), ...children];
 }
 
 /** Omits `--help`, which every command has. */

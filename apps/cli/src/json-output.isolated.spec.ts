@@ -34,6 +34,10 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'hosts list': '',
   'hosts delete': 'web-1',
   alerts: '',
+  'alerts test': '',
+  'silence add': 'a=b --comment repair',
+  'silence list': '',
+  'silence expire': 's1',
   'rules check': '@/rules.yaml',
   'rules import': '@/rules.yaml',
   'rules preview': '--expr up --start now-1m',
@@ -112,6 +116,11 @@ function anyResponse({ pathname }: URL, address: string): object {
     ...RULE,
     documents: pathname.endsWith('alert-rules') ? [RULE] : [],
     versions: [RULE],
+    results: [],
+    silences: [],
+    groups: [],
+    start: 0,
+    end: 0,
     status: 'success',
     data,
     hostId: 'web-1',
@@ -129,7 +138,10 @@ function leavesOf(command: Command): string[] {
 }
 
 test('every command of the tree has a case here', () => {
-  expect([...Object.keys(ARGUMENTS), ...STREAMING].sort()).toEqual(leavesOf(createProgram()).sort());
+  // `alerts` is both a command and a group.
+  expect([...Object.keys(ARGUMENTS), ...STREAMING].sort()).toEqual(
+    ['alerts', ...leavesOf(createProgram())].sort(),
+  );
 });
 
 test.each(Object.entries(ARGUMENTS))(

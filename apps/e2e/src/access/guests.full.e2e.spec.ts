@@ -28,6 +28,9 @@ const ALL: readonly Role[] = ['broker', 'gateway', 'config-sync', 'agent', 'oper
 const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, readonly Role[]>>>> = {
   broker: {
     '/opentelemetry.proto.collector.metrics.v1.MetricsService/Export': ALL,
+    'AlertService/ChangeSilence': ['broker', 'gateway'],
+    'AlertService/ListSilences': ['broker', 'gateway'],
+    'AlertService/TestReceivers': ['broker', 'gateway'],
     'IngestService/Push': ALL,
     'IngestService/PushSamples': ALL,
     'IngestService/Upload': ALL,
