@@ -4,6 +4,7 @@
  */
 import { chunkSchemaHash } from '@ringwatch/metrics';
 import { declaredRows, haveSameSchema } from '@ringwatch/metrics/internal';
+import type { Labels } from '@ringwatch/promql';
 import { ChunkTable, type ChunkRun, type RowRun } from '@ringwatch/top-k/internal';
 import { sizeOfPart } from '../imported/imported-part.ts';
 import type { ScanBatch, ScannedHost, ScannedSchema } from '../port/scan-batch.ts';
@@ -36,6 +37,8 @@ export interface HostSeries {
   readonly host: Pick<ScannedHost, 'hostId' | 'skipsReports'>;
   readonly isImported: boolean;
   readonly series: readonly KeyedSeries[];
+  /** A label set for each run of series with equal `HOST_LABELS`. Undefined if the runs are unknown. */
+  readonly targets?: readonly Labels[];
 }
 
 export type Decoded<T> = DecodedTable<T> | HostColumns<T> | HostSeries;

@@ -1,9 +1,11 @@
 /** Reads the samples of a plan's matches from the head, host after host. */
+import type { Labels } from '@ringwatch/promql';
 import { SampleBuffer, type Samples } from '@ringwatch/series-index';
 import type { KeyedSeries } from '../columns/page-decoder.ts';
 import type { HostSeries } from '../columns/scan-tables.ts';
 import type { QueryContext } from '../query-context.ts';
 import { HeadEvicted } from './head-session.ts';
+import type { HostOrigin } from './host-origin.ts';
 import type { PlannedMatches, ReadPlan } from './read-plan.ts';
 import type { Match, Selection } from './selections.ts';
 
@@ -14,6 +16,7 @@ const BATCH_WORK = 20_000;
 
 interface HeadSeries extends HostSeries {
   readonly series: KeyedSeries[];
+  readonly targets: Labels[];
 }
 
 export class HeadCursor {
@@ -62,14 +65,14 @@ export class HeadCursor {
       if (match.labelled.length < ids.length && !this.#mayHaveSamples(match)) continue;
       if (match.labelled.length < ids.length)
         await context.run((this.plan.selection as Selection).label(match));
-      for (const { id, key, labels } of match.labelled) {
+      for (const { id, key, labels, target } of match.labelled) {
         const samples = this.read(id);
         work += SERIES_WORK;
         if (samples !== undefined) {
           const { timestamps, values, stale } = samples;
-          if (batch.at(-1)?.host !== origin)
-            batch.push({ host: origin, isImported: origin.target === undefined, series: [] });
-          batch.at(-1)?.series.push({ key, labels, timestamps, values, stale });
+          const { series, targets } = entryOf(batch, origin);
+          series.push({ key, labels, timestamps, values, stale });
+          if (targets.at(-1) !== target) targets.push(target);
           if (this.plan.request.countsSeries !== false) context.countSeries(1);
           context.countHeadSamples(values.length);
           work += values.length;
@@ -89,4 +92,13 @@ export class HeadCursor {
     const { startMs, endMs } = this.plan.request;
     return ids.some((id) => origin.head.mayHaveSamples(id, startMs, endMs));
   }
+}
+
+/** Returns the batch's last entry, after adding one if that belongs to another origin. */
+function entryOf(batch: HeadSeries[], origin: HostOrigin): HeadSeries {
+  const last = batch.at(-1);
+  if (last?.host === origin) return last;
+  const entry = { host: origin, isImported: origin.target === undefined, series: [], targets: [] };
+  batch.push(entry);
+  return entry;
 }

@@ -8,7 +8,7 @@ import { markReused } from '@ringwatch/promql/internal';
 import { Selector, type Steps } from '@ringwatch/series-index';
 import { LRUCache } from 'lru-cache';
 import { compareCodeUnits } from '../port/scan-order.ts';
-import { hostsOfSelector, reportHostsOf, type HostIds } from '../port/selector-hosts.ts';
+import { hasSameTarget, hostsOfSelector, reportHostsOf, type HostIds } from '../port/selector-hosts.ts';
 import { SeriesFilter } from '../port/series-filter.ts';
 import { UP } from '../promql/up-series.ts';
 import type { HostedHead, HostOrigin } from './host-origin.ts';
@@ -29,6 +29,8 @@ export interface LabelledSeries {
   readonly id: number;
   readonly labels: Labels;
   readonly key: string;
+  /** A label set with the same `HOST_LABELS`. The series of one target usually share it. */
+  readonly target: Labels;
 }
 
 /** The matching series of one origin. */
@@ -93,7 +95,7 @@ export class Selection {
     const labelled = [...match.labelled];
     let bytes = 0;
     for (const id of match.ids.slice(labelled.length)) {
-      const series = labelledSeries(match.origin, id);
+      const series = labelledSeries(match.origin, id, labelled.at(-1)?.target);
       labelled.push(series);
       bytes += BYTES.labels + series.key.length * BYTES.perKeyCharacter;
       if (labelled.length % LABELS_PER_STEP === 0) yield LABELS_PER_STEP * LABELS_WORK;
@@ -155,10 +157,11 @@ function compareMatches({ origin: a }: Match, { origin: b }: Match): number {
 }
 
 /** The key is the stored key, which lacks the host's labels in a report. */
-function labelledSeries({ head, target }: HostOrigin, id: number): LabelledSeries {
+function labelledSeries({ head, target }: HostOrigin, id: number, previous?: Labels): LabelledSeries {
   const labels = markReused(head.index.labelsOf(id));
   const own: Record<string, string> = Object.create(null);
   for (const name in labels)
     if (name !== METRIC_NAME && target?.[name] === undefined) own[name] = labels[name] as string;
-  return { id, labels, key: formatSeriesKey(labels[METRIC_NAME] ?? '', own) };
+  const key = formatSeriesKey(labels[METRIC_NAME] ?? '', own);
+  return { id, labels, key, target: previous && hasSameTarget(previous, labels) ? previous : labels };
 }

@@ -1,5 +1,5 @@
 /** The hosts that can have a series of a selector. Each function returns undefined for "any host". */
-import { compileMatcher, type Matcher } from '@ringwatch/promql';
+import { compileMatcher, type Labels, type Matcher } from '@ringwatch/promql';
 import { hostOfSeries } from '@ringwatch/samples';
 import { REPORT_JOBS } from '@ringwatch/samples/internal';
 import { INSTANCE } from './host-labels.ts';
@@ -10,6 +10,10 @@ export type HostIds = readonly string[] | undefined;
 /** The labels that `hostOfSeries` reads, in its order of precedence. */
 export const HOST_LABELS = ['host_name', INSTANCE, 'host', 'job'];
 const HOST_WITHOUT_LABELS = hostOfSeries(() => undefined);
+
+export function hasSameTarget(a: Labels, b: Labels): boolean {
+  return HOST_LABELS.every((name) => a[name] === b[name]);
+}
 
 export function reportHostsOf(matchers: readonly Matcher[]): HostIds {
   return acceptsAny(matchers, 'job', REPORT_JOBS) ? listedValues(matchers, INSTANCE) : [];

@@ -93,10 +93,10 @@ export class StoredSeries implements SeriesSource {
 
   #joinSeries(batch: readonly HostSeries[], joiner: SeriesJoiner): Series[] {
     const all: Series[] = [];
-    for (const { host, isImported, series } of batch) {
+    for (const { host, isImported, series, targets = series.map(({ labels }) => labels) } of batch) {
       for (const released of joiner.enter(host.hostId)) all.push(released);
-      this.#reportSelected(host.hostId, isImported ? series : undefined);
-      const complete = isImported ? joiner.addImported(host, series) : joiner.addReported(series);
+      this.#reportSelected(host.hostId, isImported ? targets : undefined);
+      const complete = isImported ? joiner.addImported(host, series, targets) : joiner.addReported(series);
       for (const one of complete) all.push(one);
     }
     return all;
@@ -113,11 +113,11 @@ export class StoredSeries implements SeriesSource {
     else yield mayJoin(decoded, joiner) ? joiner.addReported(copiedSeries(decoded)) : decoded;
   }
 
-  #reportSelected(hostId: string, imported: readonly Series[] | undefined): void {
+  #reportSelected(hostId: string, imported: readonly Labels[] | undefined): void {
     const { onSelected } = this.options;
     if (onSelected === undefined) return;
     if (imported === undefined) onSelected(hostId);
-    else for (const { labels } of imported) onSelected(hostId, labels);
+    else for (const labels of imported) onSelected(hostId, labels);
   }
 }
 

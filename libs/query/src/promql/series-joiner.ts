@@ -1,5 +1,6 @@
 /** Makes the label sets of one selector distinct, by merging the series that are stored more than once. */
 import type { Labels, Series } from '@ringwatch/promql';
+import { mayBeReportJob } from '@ringwatch/samples/internal';
 import { mayBeSplit, SplitSeries } from '../imported/split-series.ts';
 import { TwinSeries } from '../imported/twin-series.ts';
 import type { ScannedHost } from '../port/scan-batch.ts';
@@ -18,10 +19,13 @@ export class SeriesJoiner {
     return this.#splits.hold(this.#twins.enter(hostId));
   }
 
+  /** @param targets the label sets of `series`, or one for each of their targets. */
   addImported(
     host: Pick<ScannedHost, 'hostId' | 'skipsReports'>,
     series: readonly Series[],
+    targets: readonly Labels[],
   ): readonly Series[] {
+    if (!targets.some(({ job }) => mayBeReportJob(job))) return series;
     return this.#splits.hold(this.#twins.hold(host, series));
   }
 

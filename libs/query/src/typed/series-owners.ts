@@ -2,7 +2,14 @@
 import type { Labels } from '@ringwatch/promql';
 import { mayBeReportJob, ownerOfSeries } from '@ringwatch/samples/internal';
 import { INSTANCE } from '../port/host-labels.ts';
-import { HOST_LABELS } from '../port/selector-hosts.ts';
+
+/** Bounds the label sets that wait to be indexed. */
+const PENDING_MAX = 4_096;
+
+interface Selected {
+  readonly hostId: string;
+  readonly imported: Labels | undefined;
+}
 
 export class SeriesOwners {
   readonly #hosts = new Set<string>();
@@ -11,26 +18,28 @@ export class SeriesOwners {
   /** For imported series. An aggregation may keep `instance` and drop `host_name`, which named the host. */
   readonly #hostsByInstance = new Map<string, string>();
 
-  #previous: { readonly hostId: string; readonly labels: Labels } | undefined;
+  /** Most alerting rules have an empty result, and never need the index. */
+  #pending: Selected[] = [];
 
   readonly record = (hostId: string, imported?: Labels): void => {
-    if (imported !== undefined && this.#repeats(hostId, imported)) return;
-    this.#previous = imported && { hostId, labels: imported };
-    this.#hosts.add(hostId);
-    const instance = imported?.[INSTANCE];
-    if (imported === undefined || ownerOfSeries((name) => imported[name], false) !== hostId)
-      this.#reportHosts.add(hostId);
-    else if (instance !== undefined) this.#hostsByInstance.set(instance, hostId);
+    this.#pending.push({ hostId, imported });
+    if (this.#pending.length === PENDING_MAX) this.#indexPending();
   };
 
-  /** The series of one target are consecutive, and have the same owner. */
-  #repeats(hostId: string, labels: Labels): boolean {
-    const previous = this.#previous;
-    return previous?.hostId === hostId && HOST_LABELS.every((name) => previous.labels[name] === labels[name]);
+  #indexPending(): void {
+    for (const { hostId, imported } of this.#pending) {
+      this.#hosts.add(hostId);
+      const instance = imported?.[INSTANCE];
+      if (imported === undefined || ownerOfSeries((name) => imported[name], false) !== hostId)
+        this.#reportHosts.add(hostId);
+      else if (instance !== undefined) this.#hostsByInstance.set(instance, hostId);
+    }
+    this.#pending = [];
   }
 
   /** The second argument of `ownerOfSeries`. Undefined if the query selected nothing with this `instance`. */
   isReported({ [INSTANCE]: instance = '', job }: Labels): boolean | undefined {
+    if (this.#pending.length > 0) this.#indexPending();
     const isImported = this.#hostsByInstance.has(instance);
     if (this.#reportHosts.has(instance)) return !isImported || mayBeReportJob(job);
     return isImported ? false : undefined;
