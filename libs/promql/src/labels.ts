@@ -1,6 +1,6 @@
 /** Operations on label sets. A label set is never modified after it is made. */
 import { METRIC_NAME } from './matcher.ts';
-import { derivedOf, markReused } from './reused-labels.ts';
+import { derivedOf, groupedOf, intern, markReused } from './reused-labels.ts';
 import type { Labels, SeriesTable } from './series-source.ts';
 import type { Grouping } from './syntax/ast.ts';
 import { compareText, quote, quoteName } from './text.ts';
@@ -22,8 +22,9 @@ export function withoutName(labels: Labels): Labels {
   if (derived?.nameless !== undefined) return derived.nameless;
   if (!(METRIC_NAME in labels)) return labels;
   const nameless = filterLabels(labels, (name) => name !== METRIC_NAME);
-  if (derived !== undefined) derived.nameless = markReused(nameless);
-  return nameless;
+  if (derived === undefined) return nameless;
+  derived.nameless = markReused(nameless);
+  return derived.nameless;
 }
 
 export function filterLabels(labels: Labels, keeps: (name: string) => boolean): Labels {
@@ -35,8 +36,9 @@ export function filterLabels(labels: Labels, keeps: (name: string) => boolean): 
 /** Equal label sets, and only they, have equal keys. */
 export function keyOf(labels: Labels): string {
   const derived = derivedOf(labels);
-  const key = derived?.key ?? keyOfNames(labels, Object.keys(labels).sort());
-  if (derived !== undefined) derived.key = key;
+  if (derived?.key !== undefined) return derived.key;
+  const key = keyOfNames(labels, Object.keys(labels).sort());
+  if (derived !== undefined) derived.key = intern(key);
   return key;
 }
 
@@ -58,22 +60,22 @@ export class Grouper {
   readonly #clause: string;
 
   constructor({ keeps, labels }: Grouping) {
-    this.#clause = JSON.stringify([keeps, labels]);
+    this.#clause = intern(JSON.stringify([keeps, labels]));
     this.#names = new Set(keeps ? labels : [...labels, METRIC_NAME]);
     this.#sortedKept = keeps ? [...this.#names].sort() : undefined;
   }
 
   keyOf(labels: Labels): string {
     if (this.#sortedKept?.length === 0) return '';
-    const derived = this.#derivedOf(labels);
-    if (derived?.groupKey !== undefined) return derived.groupKey;
+    const grouped = groupedOf(labels, this.#clause);
+    if (grouped?.key !== undefined) return grouped.key;
     const names =
       this.#sortedKept ??
       Object.keys(labels)
         .filter((name) => !this.#names.has(name))
         .sort();
     const key = keyOfNames(labels, names);
-    if (derived !== undefined) derived.groupKey = key;
+    if (grouped !== undefined) grouped.key = intern(key);
     return key;
   }
 
@@ -87,20 +89,12 @@ export class Grouper {
   }
 
   labelsOf(labels: Labels): Labels {
-    const derived = this.#derivedOf(labels);
-    if (derived?.groupLabels !== undefined) return derived.groupLabels;
+    const grouped = groupedOf(labels, this.#clause);
+    if (grouped?.labels !== undefined) return grouped.labels;
     const kept = filterLabels(labels, (name) => this.#names.has(name) === (this.#sortedKept !== undefined));
-    if (derived !== undefined) derived.groupLabels = markReused(kept);
-    return kept;
-  }
-
-  #derivedOf(labels: Labels): ReturnType<typeof derivedOf> {
-    const derived = derivedOf(labels);
-    if (derived === undefined || derived.grouping === this.#clause) return derived;
-    derived.grouping = this.#clause;
-    derived.groupKey = undefined;
-    derived.groupLabels = undefined;
-    return derived;
+    if (grouped === undefined) return kept;
+    grouped.labels = markReused(kept);
+    return grouped.labels;
   }
 }
 

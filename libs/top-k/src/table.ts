@@ -17,6 +17,8 @@ import type { Totals } from './totals.ts';
 
 /** One call visits about this many samples, plus four times the table's rows. */
 const WORK_PER_CALL = 100_000;
+/** A loop copies this many cells faster than a view is created. */
+const LOOP_CELLS_MAX = 32;
 
 /** Where a loaded table is. Its timestamps start at `kernel.heap`, and each column is `stride` cells long. */
 export interface Layout {
@@ -71,7 +73,8 @@ export abstract class Table {
     const at = call.totalsAddress() / 8;
     doubles.set(cells, at);
     this.#evaluate(column, spec, GROUP_FUNCTIONS.indexOf(reduction), progress);
-    cells.set(doubles.subarray(at, at + cells.length));
+    if (cells.length > LOOP_CELLS_MAX) cells.set(doubles.subarray(at, at + cells.length));
+    else for (let i = 0; i < cells.length; i++) cells[i] = doubles[at + i] as number;
   }
 
   /** A copy of the timestamps. */

@@ -1,3 +1,8 @@
+/** Small totals share a slab, because each `ArrayBuffer` costs an allocation outside the heap. */
+const SLAB_BYTES = 8_192;
+let slab = new ArrayBuffer(0);
+let usedBytes = 0;
+
 /** The running aggregate of a group at every step. Its columns share one buffer, which is copied at once. */
 export class Totals {
   static readonly BYTES_PER_STEP = 25;
@@ -13,10 +18,22 @@ export class Totals {
   readonly isScaled: Uint8Array;
 
   constructor(steps: number) {
-    this.cells = new Float64Array(3 * steps + Math.ceil(steps / 8));
-    this.counts = this.cells.subarray(0, steps);
-    this.values = this.cells.subarray(steps, 2 * steps);
-    this.errors = this.cells.subarray(2 * steps, 3 * steps);
-    this.isScaled = new Uint8Array(this.cells.buffer, 24 * steps, steps);
+    this.cells = allocate(3 * steps + Math.ceil(steps / 8));
+    const { buffer, byteOffset } = this.cells;
+    this.counts = new Float64Array(buffer, byteOffset, steps);
+    this.values = new Float64Array(buffer, byteOffset + 8 * steps, steps);
+    this.errors = new Float64Array(buffer, byteOffset + 16 * steps, steps);
+    this.isScaled = new Uint8Array(buffer, byteOffset + 24 * steps, steps);
   }
+}
+
+function allocate(cells: number): Float64Array {
+  const bytes = 8 * cells;
+  if (bytes > SLAB_BYTES / 8) return new Float64Array(cells);
+  if (usedBytes + bytes > slab.byteLength) {
+    slab = new ArrayBuffer(SLAB_BYTES);
+    usedBytes = 0;
+  }
+  usedBytes += bytes;
+  return new Float64Array(slab, usedBytes - bytes, cells);
 }

@@ -4,7 +4,6 @@ import { filterLabels, formatLabels, Grouper, sortByLabels, withLabels, withoutN
 import type { Labels } from '../series-source.ts';
 import { isComparison, isSetOperator, typeOf, type Binary, type Grouping } from '../syntax/ast.ts';
 import {
-  emptySeries,
   isFull,
   SAME_LABELS,
   SERIES_BYTES,
@@ -18,6 +17,8 @@ import { OPERATIONS, type FloatOperator } from './operators.ts';
 import { withoutNames } from './select.ts';
 
 const ALL_LABELS: Grouping = { keeps: false, labels: [] };
+/** In `present` of the "one" side of a join: the step has a value, and a series has matched it. */
+const MATCHED = 2;
 
 export function binary(evaluation: Evaluation, node: Binary, grid: Grid): VectorStream {
   if (node.operator === 'or') return evaluation.merged(union(evaluation, node, grid));
@@ -65,21 +66,15 @@ class Presence {
     this.#grouper = new Grouper(matching);
   }
 
-  /** @returns true if the series' group already had a value at one of its steps. */
-  add({ labels, present }: Pick<StepSeries, 'labels' | 'present'>): boolean {
+  add({ labels, present }: StepSeries): void {
     const key = this.#grouper.keyOf(labels);
     const known = this.#byGroup.get(key);
     if (known === undefined) {
       this.evaluation.hold(SERIES_BYTES + this.grid.count);
       this.#byGroup.set(key, new Uint8Array(present));
-      return false;
+      return;
     }
-    let overlap = 0;
-    for (let step = 0; step < known.length; step++) {
-      overlap |= (known[step] as number) & (present[step] as number);
-      (known[step] as number) |= present[step] as number;
-    }
-    return overlap === 1;
+    for (let step = 0; step < known.length; step++) (known[step] as number) |= present[step] as number;
   }
 
   /** Keeps the steps of a series at which its group is present (`wanted` = 1) or absent (0). */
@@ -119,11 +114,13 @@ async function* join(evaluation: Evaluation, node: Binary, grid: Grid): VectorSt
   const groups = new Map<string, StepSeries[]>();
   for (const series of ones) {
     const key = grouper.keyOf(series.labels);
-    if (groups.get(key)?.push(series) === undefined) groups.set(key, [series]);
+    const members = groups.get(key);
+    if (members === undefined) groups.set(key, [series]);
+    else members.push(series);
     const pause = evaluation.work(SERIES_WORK);
     if (pause !== undefined) await pause;
   }
-  const matched = new Presence(evaluation, node, grid);
+
   const hasMany = new Uint8Array(grid.count);
   const checkedGroups = new Set<readonly StepSeries[]>();
   for await (const batch of evaluation.vector(isManyRight ? node.right : node.left, grid)) {
@@ -135,13 +132,11 @@ async function* join(evaluation: Evaluation, node: Binary, grid: Grid): VectorSt
       if (group.length > 1 && !checkedGroups.has(group)) checkUnique(node, grouper, group, many.present);
       if (group.length > 1) checkedGroups.add(group);
       for (const one of group) {
-        const result = combine(evaluation, node, many, one);
-        // A pair counts as a match even if a comparison removes it.
-        const isRepeated = node.group === undefined && matched.add(pairOf(many, one));
-        if (isRepeated)
-          throw new EvaluationError(
-            'multiple matches for labels: many-to-one matching must be explicit (group_left/group_right)',
-          );
+        if (node.group === undefined) markMatches(many, one);
+        const result =
+          group.length === 1 ? many : { ...many, values: many.values.slice(), present: many.present.slice() };
+        result.labels = resultLabels(node, grouper, many.labels, one.labels);
+        combine(evaluation, node, result, one);
         if (result.present.includes(1)) results.push(result);
         if (isFull(results)) {
           yield results;
@@ -154,22 +149,26 @@ async function* join(evaluation: Evaluation, node: Binary, grid: Grid): VectorSt
     if (results.length > 0) yield results;
   }
   for (const group of groups.values()) checkUnique(node, grouper, group, hasMany);
-  matched.release();
+
   evaluation.release(ones);
 }
 
-/** The labels of the "many" side, and the steps at which both sides have a value. */
-function pairOf(many: StepSeries, one: StepSeries): Pick<StepSeries, 'labels' | 'present'> {
-  const present = new Uint8Array(many.present.length);
-  for (let step = 0; step < present.length; step++)
-    present[step] = (many.present[step] as number) & (one.present[step] as number);
-  return { labels: many.labels, present };
+/** Checks a one-to-one match. A pair counts as a match even if a comparison removes it. */
+function markMatches(many: StepSeries, { present }: StepSeries): void {
+  for (let step = 0; step < present.length; step++) {
+    if (many.present[step] === 0 || present[step] === 0) continue;
+    if (present[step] === MATCHED)
+      throw new EvaluationError(
+        'multiple matches for labels: many-to-one matching must be explicit (group_left/group_right)',
+      );
+    present[step] = MATCHED;
+  }
 }
 
 /** The "one" side may have only one series per group, at the steps at which the "many" side is not empty. */
 function checkUnique(node: Binary, grouper: Grouper, group: readonly StepSeries[], steps: Uint8Array): void {
   for (let step = 0; group.length > 1 && step < steps.length; step++) {
-    const present = steps[step] === 1 ? group.filter((series) => series.present[step] === 1) : [];
+    const present = steps[step] === 1 ? group.filter((series) => series.present[step] !== 0) : [];
     if (present.length < 2) continue;
     const [first, second] = sortByLabels(
       present.map(({ labels }) => labels),
@@ -184,34 +183,40 @@ function checkUnique(node: Binary, grouper: Grouper, group: readonly StepSeries[
   }
 }
 
-function combine(evaluation: Evaluation, node: Binary, many: StepSeries, one: StepSeries): StepSeries {
-  const [apply, filters] = [OPERATIONS[node.operator as FloatOperator], isFilter(node)];
-  const [lefts, rights] =
-    node.group?.side === 'right' ? [one.values, many.values] : [many.values, one.values];
-  const result = emptySeries(
-    resultLabels(node, many.labels, one.labels),
-    lefts.length,
-    filters && many.dropsName,
-  );
-  if (node.returnsBool) evaluation.dropName(result);
-  const { values, present } = result;
+/** Replaces the values of `many` with the results. */
+function combine(evaluation: Evaluation, node: Binary, many: StepSeries, one: StepSeries): void {
+  const apply = OPERATIONS[node.operator as FloatOperator];
+  const filters = isFilter(node);
+  const { values, present } = many;
+  const lefts = node.group?.side === 'right' ? one.values : values;
+  const rights = node.group?.side === 'right' ? values : one.values;
+  many.dropsName &&= filters;
+  if (node.returnsBool) evaluation.dropName(many);
   for (let step = 0; step < values.length; step++) {
-    if (many.present[step] === 0 || one.present[step] === 0) continue;
+    if (one.present[step] === 0) present[step] = 0;
+    if (present[step] === 0) continue;
     const value = apply(lefts[step] as number, rights[step] as number);
     values[step] = filters ? (lefts[step] as number) : value;
     present[step] = filters ? value : 1;
   }
-  return result;
 }
 
-function resultLabels({ operator, matching, group }: Binary, many: Labels, one: Labels): Labels {
+function resultLabels(
+  { operator, matching, group }: Binary,
+  grouper: Grouper,
+  many: Labels,
+  one: Labels,
+): Labels {
   const labels = isComparison(operator) ? many : withoutName(many);
   if (group !== undefined)
-    return withLabels(
-      labels,
-      group.labels.map((name) => [name, one[name]]),
-    );
-  return matching === undefined
-    ? labels
-    : filterLabels(labels, (name) => matching.labels.includes(name) === matching.keeps);
+    return group.labels.length === 0
+      ? labels
+      : withLabels(
+          labels,
+          group.labels.map((name) => [name, one[name]]),
+        );
+  if (matching === undefined) return labels;
+  // Unlike a grouper, `ignoring` keeps the metric name of a comparison.
+  if (matching.keeps || !isComparison(operator)) return grouper.labelsOf(labels);
+  return filterLabels(labels, (name) => !matching.labels.includes(name));
 }

@@ -13,6 +13,8 @@ export class Evaluator extends Evaluation {
   vector(node: Expression, grid: Grid): VectorStream {
     switch (node.kind) {
       case 'selector':
+        // One step costs less than the call of a kernel.
+        if (grid.count === 1) return selectInstant(this, node, grid);
         return KernelPlan.of(this, node, grid)?.series() ?? selectInstant(this, node, grid);
       case 'call':
         return callFunction(this, node, grid);

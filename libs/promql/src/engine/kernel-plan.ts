@@ -11,7 +11,7 @@ import {
 import { CounterNameCheck } from '../functions/counter-names.ts';
 import { WINDOW_FUNCTIONS } from '../functions/window-functions.ts';
 import { METRIC_NAME } from '../matcher.ts';
-import type { SelectRequest, Series, SeriesTable } from '../series-source.ts';
+import type { Labels, SelectRequest, Series, SeriesTable } from '../series-source.ts';
 import { unwrap, type Expression, type RangeSelector, type Selector } from '../syntax/ast.ts';
 import {
   emptySeries,
@@ -126,14 +126,27 @@ export class KernelPlan {
   #prepare(input: SeriesTable | Series): readonly [SeriesTable, RangeSpec] {
     const { spec, instants } = this;
     if ('samples' in input) return [input, spec];
-    if (input.stale?.includes(1) !== true) return [tableOf(input), spec];
-    if (instants === undefined) return [tableOf(withoutMarkers(input)), spec];
+    if (input.stale?.includes(1) !== true) return [new SingleSeries(input), spec];
+    if (instants === undefined) return [new SingleSeries(withoutMarkers(input)), spec];
     const stepped = latestAtSteps(input, instants, spec.rangeMs, 'values') ?? emptySeries(input.labels, 0);
-    return [tableOf(toSamples(stepped, instants)), { ...spec, rangeMs: 1 }];
+    return [new SingleSeries(toSamples(stepped, instants)), { ...spec, rangeMs: 1 }];
   }
 }
 
-function tableOf({ labels, timestamps, values }: Series): SeriesTable {
-  const samples = new SampleTable(timestamps, values);
-  return { samples, size: 1, hasLabelSets: true, labels: () => labels, label: (_, name) => labels[name] };
+class SingleSeries implements SeriesTable {
+  readonly samples: SampleTable;
+  readonly size = 1;
+  readonly hasLabelSets = true;
+
+  constructor(private readonly series: Series) {
+    this.samples = new SampleTable(series.timestamps, series.values);
+  }
+
+  labels(): Labels {
+    return this.series.labels;
+  }
+
+  label(_column: number, name: string): string | undefined {
+    return this.series.labels[name];
+  }
 }
