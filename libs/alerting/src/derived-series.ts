@@ -24,8 +24,9 @@ export function recordedSeries(rule: Rule, samples: readonly RuleSample[]): Deri
     throw new Fault('out_of_range', detail, { reason: 'series_limit' });
   }
   const series = new Map<string, { hostId: string; value: number }>();
+  const hasLabels = Object.keys(rule.labels).length > 0;
   for (const sample of samples) {
-    const labels = { ...sample.labels, ...rule.labels };
+    const labels = hasLabels ? { ...sample.labels, ...rule.labels } : sample.labels;
     const { key, hostId } = identify(rule.name, labels, isReportedAs(labels, sample));
     if (series.has(key)) {
       const detail = `the rule yields the series ${key} more than once; keep a label that distinguishes them`;
@@ -53,6 +54,6 @@ function identify(
   all: AlertLabels,
   isReported: boolean | undefined,
 ): { readonly key: string; readonly hostId: string } {
-  const { [METRIC_NAME]: _, ...labels } = all;
+  const labels: AlertLabels = METRIC_NAME in all ? { ...all, [METRIC_NAME]: '' } : all;
   return { key: formatSeriesKey(name, labels), hostId: ownerOfSeries((label) => labels[label], isReported) };
 }

@@ -94,8 +94,19 @@ export function stepRule(rule: Rule, before: Alerts, evaluation: RuleEvaluation)
     const value = formatSampleValue(sample.value);
     const isReported = isReportedAs(labels, sample);
     const firstFiredAtMs = known?.firstFiredAtMs ?? resolutionOf(known, timeMs)?.firedAtMs;
-    const times = { activeAtMs, firedAtMs, firstFiredAtMs, previous };
-    after.set(id, { labels, annotations, value, ...times, isReported, queried });
+
+    // The known object keeps the values that are cached for it.
+    after.set(id, {
+      labels: known?.labels ?? labels,
+      annotations,
+      value,
+      activeAtMs,
+      firedAtMs,
+      firstFiredAtMs,
+      previous,
+      isReported,
+      queried,
+    });
   }
   for (const [id, alert] of before) {
     if (after.has(id)) continue;

@@ -21,6 +21,7 @@ export interface SeriesKey {
 
 /** The label in which Prometheus stores the metric name. */
 const NAME_LABEL = '__name__';
+const NEEDS_ESCAPE = /["\\\n]/;
 const NAME_RULE = 'a name in braces must match [a-zA-Z_][a-zA-Z0-9_]* or be in double quotes';
 
 /** Counters end in `_total`; everything else is a gauge. */
@@ -45,13 +46,21 @@ export function bareSeriesKey(key: string): string {
 
 /** Formats a metric name and labels as a canonical key. The names must be valid. */
 export function formatSeriesKey(name: string, labels: Labels = {}): string {
-  const names = Object.keys(labels).filter((label) => labels[label] !== '');
-  const items = names
-    .sort()
-    .map((label) => `${isLabelName(label) ? label : quote(label)}=${quote(labels[label] as string)}`);
-  const bare = isMetricName(name);
-  if (!bare) items.unshift(quote(name));
-  return `${bare ? name : ''}${items.length === 0 ? '' : `{${items.join(',')}}`}`;
+  const isBare = isMetricName(name);
+  const parts = isBare ? [name] : ['{', quote(name)];
+  for (const label of Object.keys(labels).sort()) {
+    const value = labels[label] as string;
+    if (value === '') continue;
+    parts.push(
+      parts.length === 1 ? '{' : ',',
+      isLabelName(label) ? label : quote(label),
+      '="',
+      escape(value),
+      '"',
+    );
+  }
+  if (parts.length > 1) parts.push('}');
+  return parts.join('');
 }
 
 /** The canonical form of `text`. @throws {Fault} `invalid_argument` as {@link parseSeriesKey}. */
@@ -202,7 +211,12 @@ function isDigit(c: number): boolean {
 }
 
 function quote(value: string): string {
-  return `"${value.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n')}"`;
+  return `"${escape(value)}"`;
+}
+
+function escape(value: string): string {
+  if (!NEEDS_ESCAPE.test(value)) return value;
+  return value.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n');
 }
 
 function checkName(text: string, kind: 'metric' | 'label', name: string): void {

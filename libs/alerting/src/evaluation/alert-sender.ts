@@ -17,8 +17,9 @@ export class AlertSender {
 
   constructor(private readonly store: AlertStore) {}
 
-  hasDue(monotonicMs: number): boolean {
-    return [...this.store.keys].some((key) => this.#dueOf(key, monotonicMs).length > 0);
+  /** @param keys the rules to check. */
+  hasDue(monotonicMs: number, keys: Iterable<string> = this.store.keys): boolean {
+    return [...keys].some((key) => this.#dueOf(key, monotonicMs).length > 0);
   }
 
   /** Returns the notices that are due, and records them as sent. */

@@ -40,6 +40,7 @@ interface Usage {
 
 const NO_ALERTS: Alerts = new Map();
 const NO_USAGE: Usage = { alerts: 0, bytes: 0 };
+const bytesByTexts = new WeakMap<Alert['labels'], number>();
 
 export class AlertStore {
   readonly #latest = new Map<string, RuleRecord>();
@@ -150,9 +151,11 @@ export class AlertStore {
     };
     for (const [id, { labels }] of committed?.alerts ?? NO_ALERTS)
       if (!alerts.has(id)) changeWithCapacity(jsonBytesOf(labels)).remove.push(labels);
-    for (const [id, { isReported: _, ...alert }] of alerts)
-      if (!hasSameTimes(alert, committed?.alerts.get(id)))
-        changeWithCapacity(jsonBytesOf(alert)).set.push(alert);
+    for (const [id, alert] of alerts) {
+      if (hasSameTimes(alert, committed?.alerts.get(id))) continue;
+      const { isReported: _, ...stored } = alert;
+      changeWithCapacity(jsonBytesOf(stored)).set.push(stored);
+    }
     if (committed !== undefined && committed.definition !== origin.definition) changeWithCapacity(0);
     return changes;
   }
@@ -169,9 +172,15 @@ function hasSameTimes(alert: Alert, other: Alert | undefined): boolean {
 }
 
 function bytesOf({ labels, annotations }: Alert): number {
+  return bytesOfTexts(labels) + bytesOfTexts(annotations);
+}
+
+function bytesOfTexts(texts: Alert['labels']): number {
+  const known = bytesByTexts.get(texts);
+  if (known !== undefined) return known;
   let bytes = 0;
-  for (const texts of [labels, annotations])
-    for (const [name, text] of Object.entries(texts)) bytes += name.length + Buffer.byteLength(text);
+  for (const [name, text] of Object.entries(texts)) bytes += name.length + Buffer.byteLength(text);
+  bytesByTexts.set(texts, bytes);
   return bytes;
 }
 

@@ -227,7 +227,7 @@ export class LeaderTerm {
       return undefined;
     } finally {
       this.#writing.delete(key);
-      void this.#send();
+      void this.#send([key]);
     }
   }
 
@@ -252,9 +252,9 @@ export class LeaderTerm {
   }
 
   /** Never rejects. A quorum confirms the leader first, so a deposed leader sends nothing. */
-  async #send(): Promise<void> {
+  async #send(changedKeys?: readonly string[]): Promise<void> {
     const { log, clock, logger, notifier } = this.options;
-    if (this.#isSending || this.isOver || !this.#sender.hasDue(clock.monotonicMs())) return;
+    if (this.#isSending || this.isOver || !this.#sender.hasDue(clock.monotonicMs(), changedKeys)) return;
     this.#isSending = true;
     try {
       await log.catchUp();

@@ -20,7 +20,7 @@ const LOOKBACK_MS = 5 * 60_000;
 interface OpenSeries {
   readonly hostId: string;
   /** The time of the series' latest sample, in Unix milliseconds. */
-  readonly lastMs: number;
+  lastMs: number;
 }
 
 export class SeriesWriter {
@@ -46,6 +46,11 @@ export class SeriesWriter {
     const open = this.#open.get(rule) ?? new Map<string, OpenSeries>();
     this.#open.set(rule, open);
     for (const [key, { hostId }] of series) {
+      const known = open.get(key);
+      if (known?.hostId === hostId) {
+        known.lastMs = lastMs;
+        continue;
+      }
       const owner = this.#owners.get(key);
       if (owner !== undefined && owner !== rule) this.#close(owner, key);
       this.#owners.set(key, rule);
@@ -70,8 +75,9 @@ export class SeriesWriter {
   }
 
   async #write(rule: string, timeMs: number, series: DerivedSeries): Promise<Fault | undefined> {
-    const ended = [...(this.#open.get(rule) ?? [])].filter(([key]) => !series.has(key));
     this.adopt(rule, series, timeMs);
+    const open = this.#open.get(rule);
+    const ended = open?.size === series.size ? [] : [...(open ?? [])].filter(([key]) => !series.has(key));
     let [refusal, failure] = [] as (Fault | undefined)[];
     for (const batch of batchesOf(series, ended, timeMs)) {
       try {
