@@ -117,7 +117,7 @@ export const brokerConfig = z.object({
   ),
   hostRetentionMs: z.number().int().min(60_000).max(HOST_RETENTION_MS_MAX).optional().meta({
     description: 'Delete a host and all its data after this much silence, in milliseconds',
-    defaultText: 'unlisted after 15 days, deleted when its rollups have expired',
+    defaultText: 'unlisted after 15 days, deleted when its data has expired',
   }),
   historyWindowSeconds: z
     .number()

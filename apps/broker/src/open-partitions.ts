@@ -16,11 +16,14 @@ import {
   withRestartGap,
   type Reconciliation,
 } from '@ringwatch/cluster-node';
+import { HOST_KINDS_VERSION } from '@ringwatch/cluster/internal';
 import { toFault, type Clock } from '@ringwatch/kernel';
 import type { MetricsStore } from '@ringwatch/metrics-store';
 import type { StorageClusters } from '@ringwatch/metrics-store/internal';
 import { migrationGap, migrationSettings, type LegacyFolder, type Migration } from '@ringwatch/migration';
 import type { PartitionSettings } from '@ringwatch/partition';
+import { OTHER_HOSTS_FACTOR } from '@ringwatch/partition/internal';
+import type { RetentionHistory } from '@ringwatch/query';
 import type { RaftThread } from '@ringwatch/raft-node';
 import type { Missing } from '@ringwatch/replica';
 import { processNameOf } from '@ringwatch/service/internal';
@@ -29,6 +32,7 @@ import { channelCredentials } from '@ringwatch/tls/grpc';
 import { withPeerNames } from './cluster/peer-logger.ts';
 import { hasOthers } from './config.ts';
 import { openStores, type OpenStoresOptions } from './open-stores.ts';
+import { openRetentionHistory } from './query/retention-file.ts';
 import type { SettingsHolder } from './settings.ts';
 import { startMigration } from './start-migration.ts';
 
@@ -41,6 +45,7 @@ export interface OpenedPartitions {
   readonly reconciliation: Reconciliation;
   readonly store: MetricsStore;
   readonly history: HistoryMover;
+  readonly retention: RetentionHistory;
   /** Undefined if the broker uses the embedded store. */
   readonly clusters: StorageClusters | undefined;
   readonly raft: RaftThread;
@@ -73,6 +78,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     const clusterGap = (): Missing | undefined => migrationGap(control.state.members.values());
     const peering = { state: () => control.state, channels, credentials };
     const { history, ...copying } = openHistory({ store, membership, ...peering, clock, logger });
+    const retention = await openRetentionHistory({ dataDir: config.dataDir, settings, clock, logger });
     const partitions = await Partitions.open({
       raft,
       logBytesMax,
@@ -88,6 +94,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       target: (partition) =>
         withRestartGap(targetAt(partition), () => control.state.copies?.restartedAtMs(partition)),
       otherTarget: targetAt,
+      pastRetentionsOf: (hostId) => retention.pastOf(hostId),
       seriesLimits: () => settings.current.limits,
       settings: () =>
         migrationSettings(
@@ -118,7 +125,19 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       await partitions.close(config.drainMs);
       await closeStores();
     };
-    return { partitions, control, reconciliation, store, history, clusters, raft, peers, migration, close };
+    return {
+      partitions,
+      control,
+      reconciliation,
+      store,
+      history,
+      retention,
+      clusters,
+      raft,
+      peers,
+      migration,
+      close,
+    };
   } catch (error) {
     await closeStores();
     throw error;
@@ -219,5 +238,6 @@ function partitionSettings(settings: SettingsHolder, isShared: boolean, version:
   const routing = isShared
     ? version >= STORAGE_ROUTES_VERSION && settings.routing({ isPacked, isRounding })
     : isRounding && settings.rounding;
-  return { newHostsPerHourMax, newSchemasPerHostHourMax, ...(routing && { storage: routing }) };
+  const others = version >= HOST_KINDS_VERSION && { otherHostsFactor: OTHER_HOSTS_FACTOR };
+  return { newHostsPerHourMax, newSchemasPerHostHourMax, ...others, ...(routing && { storage: routing }) };
 }

@@ -60,7 +60,6 @@ import { joinCluster } from './cluster/join-cluster.ts';
 import { openPartitions, type OpenedPartitions, type OpenPartitionsOptions } from './open-partitions.ts';
 import { withProgress } from './progress-log.ts';
 import { ReadPath } from './query/read-path.ts';
-import { openRetentionHistory } from './query/retention-file.ts';
 import { Reporters } from './ingest/reporters.ts';
 import { startVersionReports } from './report-versions.ts';
 import { commitSettings, SettingsHolder } from './settings.ts';
@@ -121,9 +120,8 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   commitSettings(service, settings, control, consul);
   const status = publishStatus(service, opened, settings, certificates);
   const { member, others, foundBy, nodeId, before, clearFormerCluster } = membership;
-  const retention = await openRetentionHistory({ dataDir, settings, clock, logger });
   const identity = { self: member.id, credentials: channelCredentials(certificates) };
-  const readPath = new ReadPath({ process: service, ...opened, ...identity, retention, clock });
+  const readPath = new ReadPath({ process: service, ...opened, ...identity, clock });
   const view = new ClusterView(member.id, control, readPath, others, foundBy);
   publishCluster({ view, control, others, peers, offlineMs }, metrics, readiness);
   let port = 0;

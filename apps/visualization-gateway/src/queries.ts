@@ -7,6 +7,7 @@
 import type { HostScope } from '@ringwatch/access';
 import { type BrokerQueries, type ClientUses } from '@ringwatch/broker-client';
 import {
+  HostKind,
   HostSource,
   HostStatus,
   type AggregateHostsReply,
@@ -57,6 +58,7 @@ const WIRE_STATUS = {
   offline: HostStatus.OFFLINE,
 } as const;
 
+const WIRE_KIND = { machine: HostKind.MACHINE, other: HostKind.OTHER } as const;
 const WIRE_SOURCE = { samples: HostSource.SAMPLES, both: HostSource.BOTH } as const;
 
 export type QueryBrokers = Pick<
@@ -102,7 +104,8 @@ export class Queries {
     const labels = Object.fromEntries(query.label.map(splitLabel));
     const wanted = status === undefined ? HostStatus.UNSPECIFIED : WIRE_STATUS[status];
     const source = query.source && { source: WIRE_SOURCE[query.source] };
-    const request = { after, limit, labels, status: wanted, ...source, ...this.#narrowing };
+    const kind = query.kind && { kind: WIRE_KIND[query.kind] };
+    const request = { after, limit, labels, status: wanted, ...source, ...kind, ...this.#narrowing };
     const reply = this.#checkNarrowed(await withPublicFault(this.#brokers.listHosts(request, { signal })));
     // An older broker ignores the filter, and has no samples.
     const isIgnored = source !== undefined && reply.hosts.some((one) => one.source === undefined);
@@ -303,6 +306,8 @@ function toHostResponse(wire: Host, clocks: Clocks): HostResponse {
     ...clockOf(hostId, clocks, wire.clockWentBackFrom),
     ...(wire.source === HostSource.SAMPLES && { source: 'samples' }),
     ...(wire.source === HostSource.BOTH && { source: 'both' }),
+    ...(wire.kind === HostKind.MACHINE && { kind: 'machine' }),
+    ...(wire.kind === HostKind.OTHER && { kind: 'other' }),
   };
 }
 

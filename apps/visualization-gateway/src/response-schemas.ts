@@ -4,7 +4,7 @@ import { FAULT_CODES } from '@ringwatch/kernel';
 import { GAP_CAUSES } from '@ringwatch/metrics/internal';
 import { z } from 'zod';
 import { explain } from './cache/cache-parameters.ts';
-import { hostId, hostSource, status } from './rest-schemas.ts';
+import { hostId, hostKind, hostSource, status } from './rest-schemas.ts';
 
 const gap = z.object({
   cause: z
@@ -49,6 +49,7 @@ export const host = z
       .meta({ description: 'The timestamp of its latest report, or else sample, in Unix seconds' }),
     clockWentBackFrom,
     source: hostSource.optional(),
+    kind: hostKind.optional(),
   })
   .meta({ id: 'Host' });
 

@@ -107,6 +107,10 @@ export const hostSource = z
   .enum(['samples', 'both'])
   .meta({ description: 'The host has sent only samples, or both reports and samples' });
 
+export const hostKind = z
+  .enum(['machine', 'other'])
+  .meta({ description: 'A machine has reports or series of node exporter. Pods and probes are other hosts' });
+
 export const hostsQuery = z.strictObject({
   after: z
     .string()
@@ -116,6 +120,7 @@ export const hostsQuery = z.strictObject({
   limit: limitOf(HOSTS_LIMIT_DEFAULT, HOSTS_LIMIT_MAX),
   status: status.optional(),
   source: hostSource.optional(),
+  kind: hostKind.optional(),
   label: labelFilter,
 });
 

@@ -133,6 +133,8 @@ export const RULE_FILES_VERSION = 8;
 /** The first version in which the control log has the process names of members. */
 export const MEMBER_NAMES_VERSION = 8;
 
+/** The first version with a separate quota for hosts that are not machines. */
+export const HOST_KINDS_VERSION = 8;
 /** The first version with silences. */
 const SILENCES_VERSION = 8;
 

@@ -53,6 +53,7 @@ export {
   type TestReceiversRequest,
   Host,
   HostPatterns,
+  HostKind,
   HostSource,
   HostStatus,
   Idle,

@@ -25,7 +25,7 @@ export interface Limits {
   readonly pastMaxMs: number;
   /** How far a report's timestamp may be ahead of the broker's clock, in milliseconds. */
   readonly futureMaxMs: number;
-  /** New hosts per hour. */
+  /** New machines per hour. Other hosts have ten times this quota. */
   readonly newHostsPerHourMax: number;
   /** New schemas per host and hour. */
   readonly newSchemasPerHostHourMax: number;

@@ -38,9 +38,14 @@ export interface StorageRouting {
 export interface PartitionSettings {
   readonly newHostsPerHourMax: number;
   readonly newSchemasPerHostHourMax: number;
+  /** If set, hosts that are not machines have a separate quota: this multiple of `newHostsPerHourMax`. */
+  readonly otherHostsFactor?: number;
   /** If unset, there is a single storage cluster. */
   readonly storage?: StorageRouting;
 }
+
+/** The `otherHostsFactor` that brokers set. */
+export const OTHER_HOSTS_FACTOR = 10;
 
 /** Hosts to delete. With `silentBeforeMs` (Unix ms), only hosts last seen before that time are deleted. */
 export interface DeleteHosts {

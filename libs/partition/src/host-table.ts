@@ -1,10 +1,16 @@
 /** A partition's hosts, with lookup by id and iteration in the byte order of the ids. */
-import type { HostRecord } from './host.ts';
+import { hasReports, type HostRecord } from './host.ts';
 
 const BEYOND_ASCII = /\P{ASCII}/u;
 
+/** The width of a period in the index of hosts by their newest sample. */
+const PERIOD_MS = 3_600_000;
+
 export class HostTable {
   readonly #hosts = new Map<string, HostRecord>();
+  /** The hosts by the period of their newest sample. Hosts with reports are in the period Infinity. */
+  readonly #byPeriod = new Map<number, Set<HostRecord>>();
+  readonly #periods = new Map<HostRecord, number>();
   #sorted: readonly string[] | undefined;
 
   get size(): number {
@@ -18,12 +24,51 @@ export class HostTable {
   /** Adds a host that is not in the table. */
   add(host: HostRecord): HostRecord {
     this.#hosts.set(host.hostId, host);
+    this.reindex(host);
     this.#sorted = undefined;
     return host;
   }
 
   remove(hostId: string): void {
-    if (this.#hosts.delete(hostId)) this.#sorted = undefined;
+    const host = this.#hosts.get(hostId);
+    if (host === undefined) return;
+    this.#unindex(host);
+    this.#hosts.delete(hostId);
+    this.#sorted = undefined;
+  }
+
+  /** Call it after a host with samples has received data. It carries no compatibility promise. */
+  reindex(host: HostRecord): void {
+    const period = hasReports(host) ? Infinity : Math.floor((host.samples?.lastMs ?? 0) / PERIOD_MS);
+    if (this.#periods.get(host) === period) return;
+    this.#unindex(host);
+    const members = this.#byPeriod.get(period) ?? new Set();
+    members.add(host);
+    this.#byPeriod.set(period, members);
+    this.#periods.set(host, period);
+  }
+
+  /**
+   * Returns the hosts that have reports, or a sample at or after `startMs`. Older hosts add no cost. It
+   * carries no compatibility promise.
+   */
+  activeSince(startMs: number): HostRecord[] {
+    const hosts: HostRecord[] = [];
+    for (const [period, members] of this.#byPeriod) {
+      if ((period + 1) * PERIOD_MS < startMs) continue;
+      for (const host of members)
+        if (period === Infinity || (host.samples?.lastMs ?? 0) >= startMs) hosts.push(host);
+    }
+    return hosts;
+  }
+
+  #unindex(host: HostRecord): void {
+    const period = this.#periods.get(host);
+    if (period === undefined) return;
+    const members = this.#byPeriod.get(period) as Set<HostRecord>;
+    members.delete(host);
+    if (members.size === 0) this.#byPeriod.delete(period);
+    this.#periods.delete(host);
   }
 
   /** Yields the hosts whose ids sort after `after` in byte order, or all hosts if `after` is empty. */

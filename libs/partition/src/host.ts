@@ -13,6 +13,8 @@ import type { KnownSchema } from './schema-table.ts';
 import { Timeline } from './timeline.ts';
 
 export type HostStatus = 'online' | 'late' | 'offline';
+/** `other` is any source of series that is not a machine, such as a pod, a probe or a job. */
+export type HostKind = 'machine' | 'other';
 
 const LATE_AFTER_INTERVALS = 1.5;
 const OFFLINE_AFTER_INTERVALS = 3;
@@ -20,6 +22,8 @@ const OFFLINE_AFTER_INTERVALS = 3;
 const UNSTATED_INTERVAL_MS = 60_000;
 /** Tolerated clock skew. Within it, an out-of-order report counts as an older report, not a clock jump. */
 const CLOCK_SLACK_MS = 1_000;
+/** The `up` of an agent ends after this much silence, and so does the alert `HostOffline`. */
+const AGENT_RETIRED_MS = 86_400_000;
 
 /** The times of a host's imported samples, in Unix milliseconds. */
 export interface HostSampleTimes {
@@ -36,6 +40,8 @@ export interface HostSampleTimes {
    * Set once a series of the host may have had the label `host_name`, so `instance` does not prove the host.
    */
   hasHostName?: true;
+  /** Set once the host has had a series that identifies a machine. */
+  isMachine?: true;
 }
 
 export interface HostRecord {
@@ -166,13 +172,21 @@ export function latestOf(host: HostRecord): Report | undefined {
 /**
  * A host is online up to 1.5 intervals after its last report, then late, and offline from 3 intervals on.
  * `unstatedMs` is the interval of a host that does not state one, and of samples. A host with
- * both reports and samples has the better of their statuses.
+ * both reports and samples has the status of its reports, until they have been silent for a day.
  */
 export function statusOf(host: HostRecord, nowMs: number, unstatedMs = UNSTATED_INTERVAL_MS): HostStatus {
-  const intervals = Math.min(
-    (nowMs - runningAtMs(host)) / (host.intervalMs || unstatedMs),
-    (nowMs - (host.samples?.aliveMs ?? Number.NEGATIVE_INFINITY)) / unstatedMs,
-  );
+  const silentMs = nowMs - runningAtMs(host);
+  const ofReports = silentMs / (host.intervalMs || unstatedMs);
+  const ofSamples = (nowMs - (host.samples?.aliveMs ?? Number.NEGATIVE_INFINITY)) / unstatedMs;
+  const intervals = silentMs < AGENT_RETIRED_MS ? ofReports : Math.min(ofReports, ofSamples);
   if (intervals >= OFFLINE_AFTER_INTERVALS) return 'offline';
   return intervals > LATE_AFTER_INTERVALS ? 'late' : 'online';
+}
+
+export function hasReports({ samples, latestSchema }: HostRecord): boolean {
+  return samples === undefined || latestSchema !== undefined;
+}
+
+export function kindOf(host: HostRecord): HostKind {
+  return hasReports(host) || host.samples?.isMachine === true ? 'machine' : 'other';
 }

@@ -1,5 +1,7 @@
 /** For ringwatch's own packages. This entry point carries no compatibility promise. */
+export { OTHER_HOSTS_FACTOR } from './entry.ts';
 export { fingerprintOf } from './fingerprint.ts';
+export { hasReports, kindOf } from './host.ts';
 export { gatherSeries } from './samples/gather-series.ts';
 export { KEY_BYTES_MAX } from './samples/key-list.ts';
 export type { SampleBlock, SampleGroup } from './samples/sample-block.ts';

@@ -29,7 +29,7 @@ import {
   type Watermark,
 } from './entry.ts';
 import { recordFingerprint, seedOf } from './fingerprint.ts';
-import { clampTimes, newHost, observe, setLatestSchema, type HostRecord } from './host.ts';
+import { clampTimes, newHost, observe, setLatestSchema, type HostKind, type HostRecord } from './host.ts';
 import { HostTable } from './host-table.ts';
 import { ReportStatus } from './report-status.ts';
 import { ActiveSeries } from './samples/active-series.ts';
@@ -97,8 +97,8 @@ export class PartitionState {
   /** Time of the newest entry, in Unix milliseconds. */
   timeMs = 0;
   conflicts = 0;
-  /** The number of new hosts in the current hour (since the epoch), for the quota. */
-  newHosts = { hour: 0, count: 0 };
+  /** The number of new hosts in the current hour (since the epoch), for each quota. */
+  newHosts: { hour: number; count: number; others?: number } = { hour: 0, count: 0 };
   /**
    * Copy-on-write hook. While a snapshot is being written, it is called before a host changes or is deleted.
    */
@@ -286,8 +286,8 @@ export class PartitionState {
   #applySamples(index: number, block: SampleBlock): Uint8Array {
     const hour = Math.floor(this.timeMs / HOUR_MS);
     this.metadata.apply(block.metadata());
-    return this.series.apply(index, block, (hostId) =>
-      this.#admitsHost(hour) ? this.#addHost(hostId, index) : undefined,
+    return this.series.apply(index, block, (hostId, kind) =>
+      this.#chargeQuota(hour, kind) ? this.#addHost(hostId, index) : undefined,
     );
   }
 
@@ -337,11 +337,12 @@ export class PartitionState {
       }
     }
     const hour = Math.floor(this.timeMs / HOUR_MS);
-    if (known === undefined && !this.#admitsHost(hour)) return ReportStatus.hostQuota;
+    if (known === undefined && !this.#chargeQuota(hour, 'machine')) return ReportStatus.hostQuota;
     const host = known ?? this.#addHost(hostId, index);
     if (!this.#admitsSchema(host, schema, hour)) return ReportStatus.schemaQuota;
     const isLate = timestamp <= host.timeline.forgotten;
     if (observe(host, { block, at, schema }, this.timeMs, isLate)) this.#relabelled.set(host, index);
+    if (host.samples !== undefined) this.hosts.reindex(host);
     this.lastReporters.push(host);
     if (isLate) return ReportStatus.late;
     host.timeline.insert(timestamp, index, at, fingerprint);
@@ -355,13 +356,19 @@ export class PartitionState {
   }
 
   #addHost(hostId: string, index: number): HostRecord {
-    this.newHosts.count++;
     return this.hosts.add(newHost(hostId, this.timeMs, index));
   }
 
-  #admitsHost(hour: number): boolean {
+  /** Counts a new host. @returns false if its quota is used up. */
+  #chargeQuota(hour: number, kind: HostKind): boolean {
     if (hour !== this.newHosts.hour) this.newHosts = { hour, count: 0 };
-    return this.newHosts.count < this.settings.newHostsPerHourMax;
+    const { newHostsPerHourMax, otherHostsFactor } = this.settings;
+    const isSeparate = kind === 'other' && otherHostsFactor !== undefined;
+    const counter = isSeparate ? 'others' : 'count';
+    const used = this.newHosts[counter] ?? 0;
+    if (used >= newHostsPerHourMax * (isSeparate ? otherHostsFactor : 1)) return false;
+    this.newHosts[counter] = used + 1;
+    return true;
   }
 
   /** Enforces the schema quota. A schema is new unless the host used it in this hour or last before it. */

@@ -17,10 +17,14 @@ export function statusFault(status: number): Fault | undefined {
         reason: 'conflict',
       });
     case ReportStatus.hostQuota:
-      return new Fault('resource_exhausted', 'too many new hosts this hour', {
-        reason: 'new_hosts_quota',
-        retryAfterMs: QUOTA_RETRY_MS,
-      });
+      return new Fault(
+        'resource_exhausted',
+        'too many new hosts this hour; raise limits.newHostsPerHourMax',
+        {
+          reason: 'new_hosts_quota',
+          retryAfterMs: QUOTA_RETRY_MS,
+        },
+      );
     case ReportStatus.schemaQuota:
       return new Fault('resource_exhausted', 'too many new schemas of this host this hour', {
         reason: 'new_schemas_quota',

@@ -1,4 +1,5 @@
 import type { HostRecord } from '@ringwatch/partition';
+import { kindOf } from '@ringwatch/partition/internal';
 import { HostSamples, MemoryPages } from '@ringwatch/samples';
 import { afterEach, expect, test } from 'vitest';
 import { loadReport, MemoryTarget, ReplicaBench } from './fake.ts';
@@ -103,4 +104,66 @@ test('results of recording rules postpone the deletion of their host, and alerts
   await pass(0);
   expect(hostIds()).not.toContain('job:restored');
   expect(hostIds()).not.toContain('silent');
+});
+
+async function startImporting(options?: Partial<ReplicaOptions>): Promise<void> {
+  const pages = new MemoryPages({ nowMs: () => bench.clock.nowMs() });
+  const methods = { writeSamples: pages.writeSamples.bind(pages), retentionMs: () => 3 * DAY_MS };
+  await start({ target: Object.assign(new MemoryTarget(), methods), ...options });
+}
+
+async function importSample(hostId: string, name: string) {
+  const samples = new HostSamples(hostId);
+  samples.add(`${name}{instance="${hostId}"}`, bench.clock.nowMs(), 1);
+  const written = bench.replica.submitSamples({ hosts: [samples], metadata: [] });
+  await bench.clock.advance(10);
+  return written;
+}
+
+test('a pod is deleted when its samples expire, and a scraped machine when it is unlisted', async () => {
+  await startImporting();
+  await importSample('pod', 'requests_total');
+  await importSample('scraped', 'node_load1');
+  await importSample('silent', 'requests_total');
+  await pass(2.9);
+  expect(hostIds()).toEqual(['silent', 'loud', 'pod', 'scraped']);
+  const active = bench.replica.state.hosts.activeSince(bench.clock.nowMs() - DAY_MS);
+  expect(active.map(({ hostId }) => hostId)).toEqual(['silent', 'loud']);
+  await pass(0.2);
+  expect(hostIds()).toEqual(['silent', 'loud', 'scraped']);
+  await pass(12);
+  expect(hostIds()).toEqual(['silent', 'loud']);
+});
+
+test('a pod stays while an earlier, longer retention keeps its samples', async () => {
+  await startImporting({
+    pastRetentionsOf: () => [{ untilMs: bench.clock.nowMs(), retentionMs: 9 * DAY_MS }],
+  });
+  await importSample('pod', 'requests_total');
+  await pass(8);
+  expect(hostIds()).toContain('pod');
+  await pass(2);
+  expect(hostIds()).not.toContain('pod');
+});
+
+test("a jump of the broker's clock alone deletes no pod", async () => {
+  await startImporting();
+  await importSample('pod', 'requests_total');
+  bench.clock.jumpWall(30 * DAY_MS);
+  await bench.clock.advance(180_000);
+  expect(hostIds()).toContain('pod');
+});
+
+test('pods have their own quota, whose refusal names the series and the setting', async () => {
+  await startImporting({
+    settings: () => ({ newHostsPerHourMax: 4, newSchemasPerHostHourMax: 9, otherHostsFactor: 2 }),
+  });
+  for (let pod = 0; pod < 8; pod++)
+    expect(await importSample(`pod-${pod}`, 'up')).toMatchObject({ accepted: 1 });
+  const { refusals } = await importSample('pod-8', 'up');
+  expect(refusals[0]?.fault.detail).toMatch(/up\{instance="pod-8"\}.*limits\.newHostsPerHourMax/);
+
+  await importSample('scraped', 'node_load1');
+  await bench.submit(loadReport('reporting', bench.now), loadReport('fifth', bench.now));
+  expect(hostIds((host) => kindOf(host) === 'machine')).toEqual(['silent', 'loud', 'scraped', 'reporting']);
 });

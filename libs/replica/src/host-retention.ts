@@ -1,19 +1,24 @@
 /**
  * The lifetime of a silent host. By default it leaves the listings after 15 days, and is deleted when its
- * last hourly rollup has expired. With an explicit retention it stays listed until it is deleted.
+ * last hourly rollup has expired. A host without reports has no rollups, and is deleted when its samples
+ * have expired. With an explicit retention, a host stays listed until it is deleted.
  *
  * Listing is computed at read time and is not part of the replicated state. Only deletions are logged. System
  * hosts, pseudo-hosts such as `job:batch`, and hosts that have only results of rules are never listed.
  */
 import { isSystemHost } from '@ringwatch/kernel';
 import type { HostRecord, PartitionState } from '@ringwatch/partition';
+import { hasReports, kindOf } from '@ringwatch/partition/internal';
 import { isPseudoHost } from '@ringwatch/samples';
+import type { ReplicaOptions } from './replica-options.ts';
 
 const DAY_MS = 86_400_000;
 const LISTED_MS = 15 * DAY_MS;
 const ROLLUPS_MS = 400 * DAY_MS;
 /** Covers reports that are dated ahead, and rollups that expire by the day. */
 const MARGIN_MS = 2 * DAY_MS;
+/** A shorter silence may be the time between two scrapes. */
+const SILENT_MS_MIN = 60_000;
 /** The start of the key of an alert's series. */
 const ALERTS_PREFIX = 'ALERTS{';
 
@@ -23,6 +28,7 @@ export interface HostRetentionOptions {
   readonly explicitMs: number | undefined;
   /** Returns the retention of a host's reports, in milliseconds. */
   readonly historyMsOf: (hostId: string) => number;
+  readonly pastRetentionsOf?: ReplicaOptions['pastRetentionsOf'];
   readonly nowMs: () => number;
 }
 
@@ -34,7 +40,7 @@ export class HostRetention {
     return this.options.explicitMs === undefined ? LISTED_MS : Infinity;
   }
 
-  /** No host is deleted after a shorter silence than this. */
+  /** No host with data is deleted after a shorter silence than this. */
   get keptMs(): number {
     return this.options.explicitMs ?? ROLLUPS_MS + MARGIN_MS;
   }
@@ -60,6 +66,19 @@ export class HostRetention {
     return (
       silentMs > this.keptMs && (explicitMs !== undefined || silentMs > historyMsOf(host.hostId) + MARGIN_MS)
     );
+  }
+
+  /** Returns true if a host without reports has no data left at `nowMs`, and is due for deletion. */
+  isEmpty(host: HostRecord, nowMs: number): boolean {
+    const { explicitMs, historyMsOf, pastRetentionsOf } = this.options;
+    if (explicitMs !== undefined || hasReports(host)) return false;
+    const { hostId, firstSeenMs, lastSeenMs, samples } = host;
+    const silentMs = nowMs - Math.max(lastSeenMs, samples?.lastMs ?? 0);
+    const silentMsMin = kindOf(host) === 'machine' ? LISTED_MS : SILENT_MS_MIN;
+    if (silentMs <= silentMsMin || silentMs <= historyMsOf(hostId)) return false;
+    // A sample keeps the retention with which it was written.
+    const past = pastRetentionsOf?.(hostId) ?? [];
+    return past.every(({ untilMs, retentionMs }) => untilMs <= firstSeenMs || silentMs > retentionMs);
   }
 
   /**

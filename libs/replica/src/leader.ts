@@ -52,7 +52,7 @@ export interface LeaderOptions {
   readonly seriesLimits: () => SeriesLimits;
   /** The retention of the log, in milliseconds. */
   readonly retainedMs: number;
-  readonly hostRetention: Pick<HostRetention, 'keptMs' | 'isExpired'>;
+  readonly hostRetention: Pick<HostRetention, 'keptMs' | 'isExpired' | 'isEmpty'>;
 }
 
 /** The minimum intervals between watermark entries, and between scans for silent hosts. */
@@ -241,12 +241,16 @@ export class Leader {
   /** Proposes the deletion of a batch of hosts that have been silent for too long. */
   async #forgetSilentHosts(nowMs: number): Promise<void> {
     const { state, clock, hostRetention } = this.#options;
-    if (nowMs - this.#hostsAtMs < FORGET_EVERY_MS || !clock.isOlder(hostRetention.keptMs)) return;
+    if (nowMs - this.#hostsAtMs < FORGET_EVERY_MS) return;
     this.#hostsAtMs = nowMs;
-    const silentBeforeMs = nowMs - hostRetention.keptMs;
+    const isAgeCertain = clock.isOlder(hostRetention.keptMs);
+    const certainMs = clock.certainMs();
     const hostIds: string[] = [];
+    let silentBeforeMs = nowMs - hostRetention.keptMs;
     for (const host of state.hosts.values()) {
-      if (hostRetention.isExpired(host, nowMs)) hostIds.push(host.hostId);
+      const isEmpty = hostRetention.isEmpty(host, certainMs);
+      if (isEmpty) silentBeforeMs = Math.max(silentBeforeMs, host.lastSeenMs + 1);
+      if (isEmpty || (isAgeCertain && hostRetention.isExpired(host, nowMs))) hostIds.push(host.hostId);
       if (hostIds.length === FORGET_HOSTS_MAX) break;
     }
     if (hostIds.length > 0) await this.propose('forget', { hostIds, silentBeforeMs });

@@ -27,7 +27,11 @@ export interface ReplicaOptions {
   readonly retainedMs?: number;
   /**
    * Milliseconds of silence after which a host is deleted. By default, a host leaves the listings after 15
-   * days and is deleted when its hourly rollups have expired.
+   * days and is deleted when all its data has expired.
    */
   readonly hostRetentionMs?: number | undefined;
+  /** The earlier retentions of a host, and the times at which they ended. All are milliseconds. */
+  readonly pastRetentionsOf?:
+    | ((hostId: string) => readonly { untilMs: number; retentionMs: number }[])
+    | undefined;
 }

@@ -76,6 +76,7 @@ export class Replica {
     this.hostRetention = new HostRetention({
       state,
       explicitMs: options.hostRetentionMs,
+      pastRetentionsOf: options.pastRetentionsOf,
       historyMsOf,
       nowMs,
     });

@@ -43,6 +43,7 @@ export interface PartitionsOptions {
   readonly cacheBytesMax: number;
   readonly retainedMs: number;
   readonly hostRetentionMs: number | undefined;
+  readonly pastRetentionsOf?: ReplicaOptions['pastRetentionsOf'];
   readonly target: (partition: number) => StorageTarget;
   /** Returns the target for any tier except the main one. Absent if there are no other tiers. */
   readonly otherTarget?: (partition: number, cluster: string) => StorageTarget;
@@ -332,6 +333,7 @@ export class Partitions implements ReplicaHost {
           seriesLimits: this.#options.seriesLimits,
           retainedMs,
           hostRetentionMs,
+          pastRetentionsOf: this.#options.pastRetentionsOf,
         }),
     });
     this.#setLocal([...this.#local, [partition, hosted]]);

@@ -71,6 +71,8 @@ interface Written {
 const noop = (): void => undefined;
 const MAINTAIN_EVERY_MS = 1_000;
 const SAVE_EVERY_MS = 10_000;
+/** The hosts whose records one transaction deletes. */
+const HOSTS_PER_DELETION = 32;
 
 export class EmbeddedStore implements MetricsStore {
   readonly kind = 'embedded';
@@ -167,17 +169,27 @@ export class EmbeddedStore implements MetricsStore {
   }
 
   async #forget(hostIds: readonly string[]): Promise<void> {
-    for (const hostId of hostIds) {
+    const { hosts, summaries, inMemory, samples } = this.#tables;
+    for (let first = 0; first < hostIds.length; first += HOSTS_PER_DELETION) {
+      const some = hostIds.slice(first, first + HOSTS_PER_DELETION);
+      // The search visits every window, which a batch of expired hosts without reports cannot afford.
+      for (const hostId of some)
+        if (hostIds.length === 1 || hosts.doesExist(hostId)) await this.#forgetChunks(hostId);
       await this.#transactions.run(() => {
-        this.#tables.hosts.removeSync(hostId);
-        this.#tables.summaries.forget(hostId);
+        for (const hostId of some) {
+          hosts.removeSync(hostId);
+          summaries.forget(hostId);
+        }
       });
-      for (let from: number | undefined = 0; from !== undefined;) {
-        const at: number = from;
-        from = await this.#transactions.run((isOver) => this.#chunks.forget(hostId, at, isOver));
-      }
-      this.#tables.inMemory.forget(hostId);
-      await this.#tables.samples.forget(hostId);
+      for (const hostId of some) inMemory.forget(hostId);
+      await Promise.all(some.map((hostId) => samples.forget(hostId)));
+    }
+  }
+
+  async #forgetChunks(hostId: string): Promise<void> {
+    for (let from: number | undefined = 0; from !== undefined;) {
+      const at: number = from;
+      from = await this.#transactions.run((isOver) => this.#chunks.forget(hostId, at, isOver));
     }
   }
 

@@ -6,10 +6,12 @@
  * 2. A copied group is accepted only while its original is retained, which keeps its numbers valid.
  * 3. No state is kept per sample: readers and stores drop repeats.
  */
-import type { HostRecord } from '../host.ts';
+import type { HostKind, HostRecord } from '../host.ts';
 import { sampleAliveAtMs } from '../liveness.ts';
 import type { PartitionState } from '../partition-state.ts';
 import { ReportStatus } from '../report-status.ts';
+import { readKeys } from './key-list.ts';
+import { isMachineKey } from './machine-metrics.ts';
 import { GroupFlag, type SampleBlock, type SampleGroup } from './sample-block.ts';
 import { SeriesTable } from './series-table.ts';
 
@@ -63,14 +65,18 @@ export class ActiveSeries {
    * Applies a block, and returns a `ReportStatus` per group.
    * @param addHost creates a host's record, or returns undefined if the quota of new hosts is used up.
    */
-  apply(index: number, block: SampleBlock, addHost: (hostId: string) => HostRecord | undefined): Uint8Array {
+  apply(
+    index: number,
+    block: SampleBlock,
+    addHost: (hostId: string, kind: HostKind) => HostRecord | undefined,
+  ): Uint8Array {
     const statuses = new Uint8Array(block.count);
     for (const [i, group] of block.groups().entries()) {
       const { hostId } = group;
       const known = this.state.hosts.get(hostId);
       statuses[i] = this.#statusOf(block, group, known);
       if (statuses[i] !== ReportStatus.accepted) continue;
-      const host = known ?? addHost(hostId);
+      const host = known ?? addHost(hostId, kindOfGroup(group));
       if (host === undefined) statuses[i] = ReportStatus.hostQuota;
       else this.#applyGroup(index, group, host, block.copiedFrom > 0);
     }
@@ -126,6 +132,8 @@ export class ActiveSeries {
     if (isCopy) return;
     observeSamples(host, group, this.state.timeMs);
     if (table.hasHostName && host.samples !== undefined) host.samples.hasHostName = true;
+    if (table.hasMachineKey && host.samples !== undefined) host.samples.isMachine = true;
+    this.state.hosts.reindex(host);
     const until = Math.ceil(group.lastMs / 1_000);
     const [lastIndex, lastUntil] = this.steps.at(-1) ?? [0, Number.NEGATIVE_INFINITY];
     if (until <= lastUntil) return;
@@ -159,4 +167,9 @@ function observeSamples(host: HostRecord, group: SampleGroup, seenMs: number): v
   if (!isDerived || samples.isDerived) host.lastSeenMs = Math.max(host.lastSeenMs, seenMs);
   if (!isDerived && !group.has(GroupFlag.down))
     samples.aliveMs = Math.max(samples.aliveMs, sampleAliveAtMs(lastMs, seenMs));
+}
+
+/** The group of a new host lists all its keys. */
+function kindOfGroup({ keyList }: SampleGroup): HostKind {
+  return keyList !== undefined && readKeys(keyList).some(isMachineKey) ? 'machine' : 'other';
 }

@@ -37,8 +37,11 @@ export function readSeries(state: PartitionState, body: Buffer): void {
   const { hostId, freedIndex, ...times } = JSON.parse(body.toString('utf8', 4, headEnd)) as SavedSeries;
   const host = state.hosts.get(hostId);
   if (host === undefined) throw new RangeError(`the series of ${hostId} precede their host`);
-  host.samples = times;
-  state.series.add(host, SeriesTable.restore(body.subarray(headEnd), state.appliedIndex, freedIndex));
+  const table = SeriesTable.restore(body.subarray(headEnd), state.appliedIndex, freedIndex);
+  // Snapshots of release 0eb16cb lack `isMachine`.
+  host.samples = table.hasMachineKey ? { ...times, isMachine: true } : times;
+  state.hosts.reindex(host);
+  state.series.add(host, table);
 }
 
 export function* metadataBodies(all: readonly MetricMetadata[]): Generator<Buffer, void, undefined> {

@@ -11,6 +11,7 @@
 import { ByteReader, ByteWriter } from '@ringwatch/metrics/internal';
 import { hasHostName } from '@ringwatch/samples';
 import { readKeys, writeKeys } from './key-list.ts';
+import { isMachineKey } from './machine-metrics.ts';
 import { viewOf, type SampleGroup } from './sample-block.ts';
 
 const GROWTH = 1.25;
@@ -25,6 +26,8 @@ export class SeriesTable {
   freedIndex = 0;
   /** Whether a key that this object has added may have the label `host_name`. */
   hasHostName = false;
+  /** Whether a key that this object has added identifies a machine. */
+  hasMachineKey = false;
   #keyLength = 0;
   /** By number. Undefined for a free number. */
   readonly #keys: (string | undefined)[] = [];
@@ -170,6 +173,7 @@ export class SeriesTable {
     this.#numbers.set(key, number);
     this.#keyLength += key.length;
     this.hasHostName ||= hasHostName(key);
+    this.hasMachineKey ||= isMachineKey(key);
     this.#savedKeys = undefined;
     return number;
   }

@@ -92,6 +92,7 @@ export class FeedReader {
   #remove(number: number): void {
     const origin = this.#originOf(number);
     origin.isRemoved = true;
+    origin.head.removedOrigins++;
     origin.ids = [];
     origin.rowIds = [];
     origin.schema = undefined;

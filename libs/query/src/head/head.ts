@@ -25,6 +25,8 @@ const MAINTAIN_EVERY_MS = 60_000;
 const RETRY_MS = 600_000;
 /** A head is rebuilt when more than half of its series are unused, and at least this many. */
 const UNUSED_SERIES_MIN = 256;
+/** One round of maintenance stops rebuilding heads once it has to load this many series again. */
+const REBUILT_SERIES = 10_000;
 
 export interface HeadUsage {
   readonly bytes: number;
@@ -147,19 +149,24 @@ export class Head {
     this.#evictedMs = this.#nowMs;
   }
 
-  /** Rebuilds at most one partition, so that few queries have to scan at any time. */
+  /** Rebuilds one partition, or several small ones, so that few queries have to scan at any time. */
   #maintain(): void {
     this.#maintainedMs = this.#nowMs;
     const hasSpareMemory = this.#hasSpareMemory;
     const isFull = this.#bytes > FULL_PART * this.#bytesMax;
     const usedSinceMs = ({ retention }: HostOrigin): number =>
       isFull ? this.#floorMs : this.#nowMs - retention.retentionMs;
-    const wasteful = this.#heads.find(
-      (head) => head.countUnused(usedSinceMs) > Math.max(UNUSED_SERIES_MIN, head.index.size / 2),
-    );
-    const [evicted] = hasSpareMemory && this.#nowMs - this.#evictedMs >= RETRY_MS ? this.#evicted : [];
-    const partition = wasteful?.partition ?? evicted;
-    if (partition !== undefined) this.#rebuild(partition);
+    let budget = REBUILT_SERIES;
+    for (const head of this.#heads) {
+      const unused = head.countUnused(usedSinceMs);
+      if (unused <= Math.max(UNUSED_SERIES_MIN, head.index.size / 2)) continue;
+      this.#rebuild(head.partition);
+      budget -= 1 + head.index.size - unused;
+      if (budget <= 0) return;
+    }
+    const mayRetry = budget === REBUILT_SERIES && hasSpareMemory && this.#nowMs - this.#evictedMs >= RETRY_MS;
+    const [evicted] = this.#evicted;
+    if (mayRetry && evicted !== undefined) this.#rebuild(evicted);
   }
 
   #pause(partition: number): void {

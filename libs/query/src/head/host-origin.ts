@@ -82,6 +82,7 @@ export class HostOrigin extends Origin {
 export class HostedHead extends PartitionHead<HostOrigin> {
   /** True while the head has all origins of the partition and receives its entries. */
   isReady = false;
+  removedOrigins = 0;
   #bounds: { readonly indexedFromMs: number; readonly retentionMs: number } | undefined;
 
   constructor(

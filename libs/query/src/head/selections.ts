@@ -47,6 +47,8 @@ export interface Match {
 interface PartitionMatches {
   /** The series below this id have been tested. */
   tested: number;
+  /** The head's `removedOrigins` when the matches last had no removed origin. */
+  removed: number;
   readonly byOrigin: Map<HostOrigin, Match>;
   /** In the order of a scan. It is replaced and never modified, because queries pause while they use it. */
   ordered: readonly Match[];
@@ -70,15 +72,23 @@ export class Selection {
     this.mayMatchUp = new SeriesFilter(matchers.filter(({ name }) => name === METRIC_NAME)).matchesName(UP);
   }
 
-  /** The matches, which include removed origins. Undefined if they need an {@link update}. */
+  /** The matches. Undefined if they need an {@link update}. */
   current(head: HostedHead): readonly Match[] | undefined {
     const known = this.#partitions.get(head);
-    return known?.tested === head.index.size ? known.ordered : undefined;
+    if (known?.tested !== head.index.size) return undefined;
+    if (known.removed !== head.removedOrigins) dropRemoved(known);
+    known.removed = head.removedOrigins;
+    return known.ordered;
   }
 
   /** Tests the series that the index has when it is called. */
   *update(head: HostedHead): Steps<void> {
-    const known = this.#partitions.get(head) ?? { tested: 0, byOrigin: new Map(), ordered: [] };
+    const known = this.#partitions.get(head) ?? {
+      tested: 0,
+      removed: head.removedOrigins,
+      byOrigin: new Map(),
+      ordered: [],
+    };
     this.#partitions.set(head, known);
     const { size } = head.index;
     const ids = yield* this.#selector.match(head.index, known.tested, size);
@@ -136,6 +146,11 @@ export class Selections {
     this.#cache.set(key, { selection, bytes: BYTES.selection + key.length * BYTES.perMatcherCharacter });
     return selection;
   }
+}
+
+function dropRemoved(known: PartitionMatches): void {
+  for (const { origin } of known.ordered) if (origin.isRemoved) known.byOrigin.delete(origin);
+  known.ordered = known.ordered.filter(({ origin }) => !origin.isRemoved);
 }
 
 function addMatch({ byOrigin }: PartitionMatches, origin: HostOrigin, id: number): void {

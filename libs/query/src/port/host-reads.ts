@@ -1,9 +1,10 @@
 /** The reads `hosts` and `cohorts`, which use the host tables only. They omit system hosts. */
 import { HostScope } from '@ringwatch/access';
-import { HostSource, HostStatus as WireStatus, type Host } from '@ringwatch/contracts';
+import { HostKind, HostSource, HostStatus as WireStatus, type Host } from '@ringwatch/contracts';
 import { isSystemHost } from '@ringwatch/kernel';
 import { MetricSelection, type Labels } from '@ringwatch/metrics';
 import { intervalOf, labelsOf, latestOf, statusOf, type HostRecord } from '@ringwatch/partition';
+import { kindOf } from '@ringwatch/partition/internal';
 import type { Replica } from '@ringwatch/replica';
 import { isPseudoHost } from '@ringwatch/samples';
 import type { Expiry } from '../retention/expiry.ts';
@@ -20,6 +21,7 @@ export interface HostFilter {
   readonly labels?: Labels | undefined;
   readonly status?: WireStatus | undefined;
   readonly source?: HostSource | undefined;
+  readonly kind?: HostKind | undefined;
   /** Omits the machines that have only results of rules, such as the `ALERTS` of a deleted host. */
   readonly omitsDerived?: boolean;
   /** Omits the hosts that have been silent for too long to be listed. */
@@ -85,6 +87,7 @@ const WIRE_STATUS = {
   late: WireStatus.LATE,
   offline: WireStatus.OFFLINE,
 } as const;
+const WIRE_KIND = { machine: HostKind.MACHINE, other: HostKind.OTHER } as const;
 const HOSTS_PER_STEP = 256;
 
 /** Orders host ids by their UTF-8 bytes, which is the order of their code points. */
@@ -200,8 +203,10 @@ async function matchingHosts(filter: HostFilter, replica: Replica, read: LocalRe
 function matcherOf(filter: HostFilter, { nowMs, hostRetention }: Replica): (host: HostRecord) => boolean {
   const scope = filter.scope === undefined ? HostScope.ALL : new HostScope(filter.scope);
   const { status = WireStatus.UNSPECIFIED, source = HostSource.UNSPECIFIED, omitsDerived } = filter;
+  const { kind = HostKind.UNSPECIFIED } = filter;
   const wanted = Object.entries(filter.labels ?? {});
   return (host) => {
+    if (kind !== HostKind.UNSPECIFIED && WIRE_KIND[kindOf(host)] !== kind) return false;
     if (isSystemHost(host.hostId) || !scope.has(host.hostId)) return false;
     if (filter.onlyListed === true && !hostRetention.isListed(host)) return false;
     if (status !== WireStatus.UNSPECIFIED && WIRE_STATUS[statusOf(host, nowMs)] !== status) return false;
@@ -232,6 +237,7 @@ function toWireHost(host: HostRecord, nowMs: number): Host {
     latestTimestamp:
       source === HostSource.SAMPLES ? (host.samples?.lastMs ?? 0) / 1_000 : host.latestTimestamp,
     ...(source !== undefined && { source }),
+    kind: WIRE_KIND[kindOf(host)],
     clockWentBackFrom: host.clockWentBackFrom,
   };
 }

@@ -2,6 +2,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { HostScope } from '@ringwatch/access';
 import { xxh32 } from '@ringwatch/hash-ring';
+import { hasReports } from '@ringwatch/partition/internal';
 import type { Missing, Replica } from '@ringwatch/replica';
 import { HistoryCheck, REVISION_SECONDS, type History } from '@ringwatch/replica/internal';
 import { expiredUntil, type TimeRange } from '../retention/expiry.ts';
@@ -80,13 +81,14 @@ async function describeHosts(
 ): Promise<{ base: unknown; expiredUntil: number; gaps: Missing[] }> {
   const { state, targets, refused, nowMs } = replica;
   const scope = patterns === undefined ? HostScope.ALL : new HostScope(patterns);
-  const hosts = hostIds?.flatMap((hostId) => state.hosts.get(hostId) ?? []) ?? [...state.hosts.values()];
+  const hosts = hostIds?.flatMap((hostId) => state.hosts.get(hostId) ?? []) ?? [];
+  const addsHosts = hostIds === undefined || addsSampleHosts === true;
   // An old host can join this set while a deletion keeps the set's size, so the base covers the ids.
   let addedIds = 0;
-  for (const host of hostIds !== undefined && addsSampleHosts === true ? state.hosts.values() : []) {
-    if (host.samples === undefined || !scope.has(host.hostId)) continue;
+  for (const host of addsHosts ? state.hosts.activeSince(firstWindow * REVISION_SECONDS * 1_000) : []) {
+    if ((hostIds !== undefined && host.samples === undefined) || !scope.has(host.hostId)) continue;
     hosts.push(host);
-    addedIds += xxh32(host.hostId);
+    if (hostIds !== undefined || !hasReports(host)) addedIds += xxh32(host.hostId);
   }
   const stores = new Map<History['target'], readonly [History, hostId: string]>();
   // A new host or a change of labels raises `lastChange`. Without those, a deletion lowers `count`.

@@ -1,6 +1,7 @@
 /** Chooses the hosts of a partition whose reports, and whose imported series, a scan must read. */
 import { HostScope } from '@ringwatch/access';
 import type { HostRecord } from '@ringwatch/partition';
+import { hasReports } from '@ringwatch/partition/internal';
 import { compileMatcher } from '@ringwatch/promql';
 import type { Replica } from '@ringwatch/replica';
 import type { Scan } from '@ringwatch/replica/internal';
@@ -13,6 +14,7 @@ import type { SeriesFilter } from './series-filter.ts';
 export const HOSTS_PER_STEP = 64;
 
 export class ScanHosts {
+  readonly #startMs: number;
   readonly #scope: HostScope;
   readonly #delivered: ReadonlySet<string>;
   readonly #reportHostIds: HostIds;
@@ -23,11 +25,12 @@ export class ScanHosts {
   readonly #unnamedHostIds: ReadonlySet<string> | undefined;
 
   constructor(
-    { scope, exceptHostIds, hostIds, matchers, sources }: ScanRequest,
+    { scope, exceptHostIds, hostIds, matchers, sources, start }: ScanRequest,
     private readonly filter: SeriesFilter,
     private readonly pause: Scan['pause'],
   ) {
     this.#scope = scope === undefined ? HostScope.ALL : new HostScope(scope);
+    this.#startMs = Math.floor(start * 1_000);
     this.#delivered = new Set(exceptHostIds);
     this.#reportHostIds = sources === 'samples' ? [] : (hostIds ?? reportHostsOf(matchers));
     this.#sampleHostIds = sources === undefined ? [] : (hostIds ?? sampleHostsOf(matchers));
@@ -46,7 +49,7 @@ export class ScanHosts {
     const { filter } = this;
     const hostIds = this.#reportHostIds;
     return this.#select(
-      hostIds === undefined ? [...replica.state.hosts.values()] : hostsOf(replica, hostIds),
+      hostIds === undefined ? replica.state.hosts.activeSince(Infinity) : hostsOf(replica, hostIds),
       (host) =>
         hasReports(host) &&
         (!filter.hasLabelMatchers || filter.mayMatchHost(targetLabels(host.hostId, cachedLabelsOf(host)))),
@@ -55,9 +58,10 @@ export class ScanHosts {
 
   withSamples(replica: Replica): Promise<HostRecord[]> {
     const hostIds = this.#sampleHostIds;
-    const all = hostIds === undefined ? [...replica.state.hosts.values()] : hostsOf(replica, hostIds);
+    const all =
+      hostIds === undefined ? replica.state.hosts.activeSince(this.#startMs) : hostsOf(replica, hostIds);
     return this.#select(
-      all.filter(({ samples }) => samples !== undefined),
+      all.filter(({ samples }) => samples !== undefined && samples.lastMs >= this.#startMs),
       (host) => this.#mayHaveSamples(host),
     );
   }
@@ -79,8 +83,4 @@ export class ScanHosts {
     }
     return hosts;
   }
-}
-
-function hasReports({ samples, latestSchema }: HostRecord): boolean {
-  return samples === undefined || latestSchema !== undefined;
 }

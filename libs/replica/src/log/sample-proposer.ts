@@ -7,13 +7,13 @@
  * 3. New series beyond a limit, and hosts without packed history, are refused. The other samples are stored.
  */
 import { Fault } from '@ringwatch/kernel';
-import { ReportStatus, statusFault, type PartitionState } from '@ringwatch/partition';
+import { QUOTA_RETRY_MS, ReportStatus, statusFault, type PartitionState } from '@ringwatch/partition';
 import { SampleEntryWriter, type SampleGroup } from '@ringwatch/partition/internal';
 import type { MetricMetadata } from '@ringwatch/samples';
 import type { ReplicaLog } from '../ports.ts';
 import type { RetainedLog } from './retained-log.ts';
 import type { TalliedSlice } from './sample-submissions.ts';
-import { SeriesQuota, type SeriesLimits } from './series-quota.ts';
+import { cannotAdd, SeriesQuota, type SeriesLimits } from './series-quota.ts';
 
 export interface SampleProposerOptions {
   readonly state: PartitionState;
@@ -126,6 +126,8 @@ export class SampleProposer {
       const { samples, from, to, tally } = slice;
       const status = (count > 0 ? statuses?.[group++] : undefined) ?? ReportStatus.accepted;
       if (status === ReportStatus.schemaLost) outdated.push(slice);
+      else if (status === ReportStatus.hostQuota)
+        tally.refuse(samples.hostId, to - from, hostQuotaFault(slice));
       else if (status !== ReportStatus.accepted)
         tally.refuse(samples.hostId, to - from, statusFault(status) as Fault);
       else {
@@ -162,6 +164,15 @@ function halve(...[slices, metadata]: Content): readonly [Content, Content] | fa
     [[{ ...only, to: middle }], []],
     [[{ ...only, from: middle }], []],
   ];
+}
+
+function hostQuotaFault({ samples, from }: TalliedSlice): Fault {
+  const { code, detail, reason } = statusFault(ReportStatus.hostQuota) as Fault;
+  const series = cannotAdd(samples.hostId, samples.keys[from] as string);
+  return new Fault(code, `${series}: ${detail}, or give the series a stable instance`, {
+    reason,
+    retryAfterMs: QUOTA_RETRY_MS,
+  });
 }
 
 function routesChanging(): Fault {

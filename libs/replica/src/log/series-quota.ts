@@ -51,7 +51,7 @@ export class SeriesQuota {
 
   /** Returns the fault for a series that {@link reserve} refused. */
   faultOf(excess: Excess, hostId: string, key: string): Fault {
-    const series = `cannot add series ${key.slice(0, QUOTED_LENGTH_MAX)} of host ${JSON.stringify(hostId)}`;
+    const series = cannotAdd(hostId, key);
     if (excess === 'key')
       return new Fault('invalid_argument', `${series}: its key exceeds ${KEY_BYTES_MAX} bytes; shorten it`);
     const owner = excess === 'seriesPerHostMax' ? 'the host' : 'its partition';
@@ -87,4 +87,9 @@ export class SeriesQuota {
       this.release(hostId, applied);
     }
   }
+}
+
+/** The start of the message about a refused series. */
+export function cannotAdd(hostId: string, key: string): string {
+  return `cannot add series ${key.slice(0, QUOTED_LENGTH_MAX)} of host ${JSON.stringify(hostId)}`;
 }
