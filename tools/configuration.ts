@@ -28,9 +28,9 @@ export interface Setting {
   /** Path in the document: `limits.pastMaxMs`. */
   readonly path: string;
   readonly description: string;
-  readonly default: number;
-  readonly min: number;
-  readonly max: number;
+  readonly default: number | string;
+  readonly min: number | undefined;
+  readonly max: number | undefined;
 }
 
 export interface Configuration {
@@ -55,7 +55,12 @@ interface NumbersSchema {
   readonly properties: Readonly<
     Record<
       string,
-      NumbersSchema & { readonly minimum: number; readonly maximum: number; readonly description?: string }
+      NumbersSchema & {
+        readonly minimum?: number;
+        readonly maximum?: number;
+        readonly defaultText?: string;
+        readonly description?: string;
+      }
     >
   >;
 }
@@ -86,7 +91,7 @@ function settingsOf(schema: NumbersSchema, defaults: Sources['defaults']): Setti
     prefix: string,
   ): void => {
     for (const [name, property] of Object.entries(properties)) {
-      const value = values[name];
+      const value = values[name] ?? property.defaultText;
       if (typeof value === 'object') add(property.properties, value, `${prefix}${name}.`);
       else if (value === undefined) throw new Error(`configuration: ${prefix}${name} has no default`);
       else {
@@ -165,7 +170,7 @@ export function configurationPage({ apps, settings }: Configuration): string {
     ...table(
       ['Field', 'Default', 'Minimum', 'Maximum', 'Meaning'],
       settings.map(({ path, ...row }) =>
-        [`\`${path}\``, row.default, row.min, row.max, row.description].map(String),
+        [`\`${path}\``, row.default, row.min ?? '', row.max ?? '', row.description].map(String),
       ),
     ),
   ].join('\n')}\n`;

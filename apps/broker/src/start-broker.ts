@@ -121,7 +121,8 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const status = publishStatus(service, opened, settings, certificates);
   const { member, others, foundBy, nodeId, before, clearFormerCluster } = membership;
   const identity = { self: member.id, credentials: channelCredentials(certificates) };
-  const readPath = new ReadPath({ process: service, ...opened, ...identity, clock });
+  const hasAliases = (): boolean => settings.hasAliases(membership.founding);
+  const readPath = new ReadPath({ process: service, ...opened, ...identity, hasAliases, clock });
   const view = new ClusterView(member.id, control, readPath, others, foundBy);
   publishCluster({ view, control, others, peers, offlineMs }, metrics, readiness);
   let port = 0;

@@ -135,6 +135,8 @@ export const MEMBER_NAMES_VERSION = 8;
 
 /** The first version with a separate quota for hosts that are not machines. */
 export const HOST_KINDS_VERSION = 8;
+/** The first version in which the agent's series can have node exporter's names. */
+export const ALIASES_VERSION = 8;
 /** The first version with silences. */
 const SILENCES_VERSION = 8;
 

@@ -23,6 +23,7 @@ export interface QueryContextOptions {
   readonly resultCache?: ResultCache | undefined;
   readonly profile?: QueryProfile | undefined;
   readonly head?: HeadSession | undefined;
+  readonly hasAliases?: boolean | undefined;
 }
 
 export class QueryContext {
@@ -35,6 +36,8 @@ export class QueryContext {
   readonly profile: QueryProfile | undefined;
   /** Undefined if the query must scan everything. */
   readonly head: HeadSession | undefined;
+  /** Whether the agent's series also have node exporter's names. */
+  readonly hasAliases: boolean;
   /** The highest staleness of any batch. */
   stalenessMs = 0;
   readonly #gaps = new MissingParts();
@@ -47,6 +50,7 @@ export class QueryContext {
     this.resultCache = options.resultCache;
     this.profile = options.profile;
     this.head = options.head;
+    this.hasAliases = options.hasAliases ?? false;
   }
 
   /** A context for a nested query, with its own limits and gaps. It also stops when `deadline` aborts. */

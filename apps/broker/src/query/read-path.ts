@@ -33,6 +33,7 @@ export interface ReadPathOptions {
   readonly partitions: Partitions;
   readonly control: ControlGroup;
   readonly retention: RetentionHistory;
+  readonly hasAliases: () => boolean;
   readonly history: Pick<HistoryMover, 'historyBytes'>;
   readonly credentials: ChannelCredentials;
   readonly clock: Clock;
@@ -51,7 +52,8 @@ export class ReadPath {
   readonly partitionCount: number;
   readonly clock: Clock;
 
-  constructor({ process, partitions, control, retention, history, credentials, clock }: ReadPathOptions) {
+  constructor(options: ReadPathOptions) {
+    const { process, partitions, control, retention, history, hasAliases, credentials, clock } = options;
     const { config, logger, lifecycle, metrics } = process;
     this.clock = clock;
     this.partitionCount = partitions.count;
@@ -103,7 +105,7 @@ export class ReadPath {
       headBytes: config.queryHeadBytes,
       headSources,
     };
-    this.thread = new QueryThread({ ...settings, reader, spawn, clock, logger, onFinished });
+    this.thread = new QueryThread({ ...settings, reader, spawn, clock, logger, onFinished, hasAliases });
     this.monitor = new Monitor({ reader, partitionCount, limits, thread: this.thread });
     metrics.gauge(
       'ringwatch_queries_active',

@@ -2,6 +2,8 @@
  * The run-time settings: the settings document in force, merged over the defaults. Callers read the
  * current value on each use, so a change applies from the next request.
  */
+import type { InitialCluster } from '@ringwatch/cluster';
+import { ALIASES_VERSION } from '@ringwatch/cluster/internal';
 import {
   compareVersions,
   formatVersion,
@@ -49,6 +51,7 @@ export class SettingsHolder {
   /** Sorted by priority. The first route that matches a host applies. */
   #routes: readonly (Route & { readonly matches: (hostId: string) => boolean })[] = [];
   #areLimitsLifted = false;
+  #hasAliases: boolean | undefined;
   readonly #listeners: (() => void)[] = [];
 
   /** @param isShared whether reports go to Redis. The embedded store has one retention for all hosts. */
@@ -63,6 +66,14 @@ export class SettingsHolder {
 
   get current(): Settings {
     return this.#current;
+  }
+
+  /** The setting `nodeExporterAliases`. It is off by default in an upgraded cluster, whose results must not change. */
+  hasAliases({ members }: Pick<InitialCluster, 'members'>): boolean {
+    return (
+      this.#hasAliases ??
+      members.every(({ version, isMigrating }) => version >= ALIASES_VERSION && isMigrating !== true)
+    );
   }
 
   /** Returns the document of a storage cluster, if there is one. */
@@ -187,7 +198,9 @@ export class SettingsHolder {
   }
 
   #read(): void {
-    const settings = withDefaults(this.inForce.get('brokers', SETTINGS_KEY) ?? {});
+    const document = this.inForce.get('brokers', SETTINGS_KEY) ?? {};
+    const settings = withDefaults(document);
+    this.#hasAliases = document.nodeExporterAliases;
     this.#routes = this.inForce
       .list('routes')
       .map(({ key, value }) => ({ key, ...value, matches: compileGlob(value.hosts) }))

@@ -43,15 +43,20 @@ export async function checkChange(
     const fields = extendedFieldsOf(rule);
     if (fields.length > 0) await requireFinalised(`a rule with ${fields.join(', ')}`, checks);
     const newest = version8FieldsOf(rule);
-    if (newest.length > 0 && (await checks?.hasRuleFiles?.()) !== true)
-      throw oldCluster(`a rule with this value of ${newest.join(', ')}`, 8);
+    if (newest.length > 0) await requireVersion8(`a rule with this value of ${newest.join(', ')}`, checks);
   }
+  if (family === 'brokers' && valueOf(family, text).nodeExporterAliases !== undefined)
+    await requireVersion8('the setting nodeExporterAliases', checks);
   if (family === 'storage-clusters' && valueOf(family, text).credentials !== undefined)
     await requireFinalised('a storage cluster with credentials', checks);
 }
 
 async function requireFinalised(subject: string, checks: AlertRuleChecks | undefined): Promise<void> {
   if ((await checks?.isFinalised()) !== true) throw oldCluster(subject, 7);
+}
+
+async function requireVersion8(subject: string, checks: AlertRuleChecks | undefined): Promise<void> {
+  if ((await checks?.hasRuleFiles?.()) !== true) throw oldCluster(subject, 8);
 }
 
 function oldCluster(subject: string, version: number): Fault {

@@ -2,6 +2,8 @@
 import { createHash } from 'node:crypto';
 import { reachOf, type Expression } from '@ringwatch/promql';
 import { REVISION_SECONDS } from '@ringwatch/replica/internal';
+import { aliasSelectorsOf } from '../aliases/alias-selector.ts';
+import { PRECEDENCE_MS } from '../aliases/select-aliases.ts';
 import { REVISION_WINDOWS_MAX, type RevisionsRequest } from '../port/revision-reads.ts';
 import { reportHostsOf, sampleHostsOf, unionOf } from '../port/selector-hosts.ts';
 import { SeriesFilter } from '../port/series-filter.ts';
@@ -17,6 +19,7 @@ export interface RangeQuery extends StepRange {
   readonly text: string;
   readonly expression: Expression;
   readonly lookbackMs: number;
+  readonly hasAliases?: boolean;
   /** The host id patterns that the caller may read; undefined for all hosts. */
   readonly scope: readonly string[] | undefined;
 }
@@ -68,9 +71,13 @@ export class RangePlan {
       return 'the expression selects the computed series up';
     const ofSamples = unionOf(reaches.map(({ matchers }) => sampleHostsOf(matchers)));
     const hostIds = unionOf([...reaches.map(({ matchers }) => reportHostsOf(matchers)), ofSamples ?? []]);
+    const isAliased =
+      query.hasAliases === true && reaches.some(({ matchers }) => aliasSelectorsOf(matchers).length > 0);
     const plan = new RangePlan(
       query,
-      reaches.reduce((least, { fromMs }) => Math.min(least, fromMs), Infinity) - MARGIN_MS,
+      reaches.reduce((least, { fromMs }) => Math.min(least, fromMs), Infinity) -
+        MARGIN_MS -
+        (isAliased ? PRECEDENCE_MS : 0),
       reaches.reduce((most, { toMs }) => Math.max(most, toMs), -Infinity) + MARGIN_MS,
       { hostIds, addsSampleHosts: ofSamples === undefined },
     );
@@ -102,9 +109,9 @@ export class RangePlan {
   }
 
   segments(): Segment[] {
-    const { text, stepMs, startMs, lookbackMs, scope } = this.query;
+    const { text, stepMs, startMs, lookbackMs, scope, hasAliases } = this.query;
     const phaseMs = ((startMs % stepMs) + stepMs) % stepMs;
-    const identity = JSON.stringify([text, stepMs, phaseMs, lookbackMs, scope ?? null]);
+    const identity = JSON.stringify([text, stepMs, phaseMs, lookbackMs, scope ?? null, hasAliases]);
     const digest = createHash('sha256').update(identity).digest('base64');
     const lengthMs = Math.ceil((SEGMENT_STEPS_MIN * stepMs) / HOUR_MS) * HOUR_MS;
     const segments: Segment[] = [];

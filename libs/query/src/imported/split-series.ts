@@ -16,13 +16,26 @@ export class SplitSeries {
   readonly #held = new Map<string, Series>();
   #bytes = 0;
 
+  constructor(private readonly mayContinue: (labels: Labels) => boolean) {}
+
   /** Holds the series that may continue under another host, and returns the others. Reports win ties. */
   hold(stored: readonly Series[], kind?: 'reported'): readonly Series[] {
-    if (!stored.some(({ labels }) => mayBeSplit(labels))) return stored;
+    if (!stored.some(({ labels }) => this.mayContinue(labels))) return stored;
     const others: Series[] = [];
     for (const series of stored) {
-      const isHeld = mayBeSplit(series.labels) && this.#add(series, kind === 'reported');
+      const isHeld = this.mayContinue(series.labels) && this.#add(series, kind === 'reported');
       if (!isHeld) others.push(series);
+    }
+    return others;
+  }
+
+  /** Joins the series that continue a held series, and returns the others. */
+  extend(all: readonly Series[]): readonly Series[] {
+    if (this.#held.size === 0) return all;
+    const others: Series[] = [];
+    for (const series of all) {
+      if (this.#held.has(formatLabels(series.labels))) this.#add(series, false);
+      else others.push(series);
     }
     return others;
   }

@@ -86,7 +86,7 @@ export function evaluateRequest(
   context: QueryContext,
   owners?: SeriesOwners,
 ): Promise<QueryResult> {
-  const { limits, signal, resultCache } = context;
+  const { limits, signal, resultCache, hasAliases } = context;
   const expression = parseCached(request.expression);
   const scope = request.onlyHosts?.patterns;
   const lookbackMs = request.lookbackMs > 0 ? Math.round(request.lookbackMs) : LOOKBACK_MS;
@@ -105,7 +105,7 @@ export function evaluateRequest(
   if (request.kind === 'query') return evaluateAt(endMs);
   const range = { startMs: Math.round(request.startMs ?? endMs), endMs, stepMs: Math.round(request.stepMs) };
   if (resultCache !== undefined && request.noCache !== true) {
-    const query = { ...range, text: request.expression, expression, lookbackMs, scope };
+    const query = { ...range, text: request.expression, expression, lookbackMs, scope, hasAliases };
     return resultCache.evaluate(query, context, evaluateAt);
   }
   context.profile?.bypassResultCache(resultCache ? 'the request disables caching' : 'the cache is off');

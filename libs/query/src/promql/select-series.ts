@@ -1,4 +1,4 @@
-/** The series source of PromQL: the stored series with distinct label sets, and the computed `up`. */
+/** The series source of PromQL: the stored series with distinct label sets, the computed `up`, and aliases. */
 import type { SeriesKey } from '@ringwatch/metrics';
 import {
   METRIC_NAME,
@@ -8,6 +8,8 @@ import {
   type SeriesSource,
   type SeriesTable,
 } from '@ringwatch/promql';
+import { aliasSelectorsOf } from '../aliases/alias-selector.ts';
+import { selectAliases } from '../aliases/select-aliases.ts';
 import type { HostColumns } from '../columns/host-decoder.ts';
 import type { DecodedTable, HostSeries } from '../columns/scan-tables.ts';
 import { INSTANCE, targetLabels } from '../port/host-labels.ts';
@@ -69,7 +71,8 @@ export class StoredSeries implements SeriesSource {
   async *#inputs(request: SelectRequest): AsyncGenerator<Input> {
     const { context, scope } = this;
     const { hostIds, sources = 'all', onSelected } = this.options;
-    const joiner = new SeriesJoiner((bytes) => context.checkMemory(bytes));
+    const aliases = context.hasAliases ? aliasSelectorsOf(request.matchers) : [];
+    const joiner = new SeriesJoiner((bytes) => context.checkMemory(bytes), aliases.length > 0);
     for await (const selected of select(context, {
       ...request,
       scope,
@@ -86,6 +89,11 @@ export class StoredSeries implements SeriesSource {
       for await (const batch of selectUp(context, { ...request, scope, hostIds })) {
         for (const { labels } of batch) onSelected?.(labels[INSTANCE] as string);
         yield joiner.addReported(batch);
+      }
+    for (const selector of aliases)
+      for await (const batch of selectAliases(context, selector, { ...request, scope, hostIds })) {
+        for (const { labels } of batch) onSelected?.(labels[INSTANCE] as string);
+        yield joiner.addAliases(batch);
       }
     const joined = joiner.finish();
     if (joined.length > 0) yield joined;

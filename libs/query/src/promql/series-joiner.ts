@@ -1,6 +1,7 @@
 /** Makes the label sets of one selector distinct, by merging the series that are stored more than once. */
 import type { Labels, Series } from '@ringwatch/promql';
 import { mayBeReportJob } from '@ringwatch/samples/internal';
+import { mayEqualAlias } from '../aliases/alias-selector.ts';
 import { mayBeSplit, SplitSeries } from '../imported/split-series.ts';
 import { TwinSeries } from '../imported/twin-series.ts';
 import type { ScannedHost } from '../port/scan-batch.ts';
@@ -8,9 +9,13 @@ import type { ScannedHost } from '../port/scan-batch.ts';
 /** Each method returns the series that are complete. A host's imported series must precede its reports. */
 export class SeriesJoiner {
   readonly #twins: TwinSeries;
-  readonly #splits = new SplitSeries();
+  readonly #splits: SplitSeries;
 
-  constructor(checkMemory: (bytes: number) => void) {
+  constructor(
+    checkMemory: (bytes: number) => void,
+    private readonly hasAliases = false,
+  ) {
+    this.#splits = new SplitSeries((labels) => mayBeSplit(labels) || (hasAliases && mayEqualAlias(labels)));
     this.#twins = new TwinSeries(checkMemory);
   }
 
@@ -31,11 +36,16 @@ export class SeriesJoiner {
 
   /** False if a reported series of the current host may bypass {@link addReported}. */
   mayJoin(labels: Labels): boolean {
-    return this.#twins.isHolding || mayBeSplit(labels);
+    return this.hasAliases || this.#twins.isHolding || mayBeSplit(labels);
   }
 
   addReported(series: readonly Series[]): readonly Series[] {
     return this.#splits.hold(this.#twins.merge(series), 'reported');
+  }
+
+  /** Call it after all stored series. */
+  addAliases(series: readonly Series[]): readonly Series[] {
+    return this.#splits.extend(series);
   }
 
   /** Call it after the computed `up`. */

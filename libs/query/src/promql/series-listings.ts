@@ -1,6 +1,14 @@
 /** The listings of the Prometheus API. They read the index, and scan the hosts that it does not cover. */
-import { compareText, formatLabels, sortByLabels, type Labels, type Matcher } from '@ringwatch/promql';
+import {
+  compareText,
+  formatLabels,
+  METRIC_NAME,
+  sortByLabels,
+  type Labels,
+  type Matcher,
+} from '@ringwatch/promql';
 import type { Steps } from '@ringwatch/series-index';
+import { aliasNamesOf, listAliases } from '../aliases/alias-listing.ts';
 import { IndexListing } from '../head/index-listing.ts';
 import { ReadPlan, type PlanRequest } from '../head/read-plan.ts';
 import { INSTANCE, seriesLabels } from '../port/host-labels.ts';
@@ -20,6 +28,16 @@ export async function listSeries(
   query: ListingQuery,
   limit: number,
 ): Promise<Labels[]> {
+  return listStored(context, query, limit, await aliasesOf(context, query));
+}
+
+/** @param others label sets to list besides the stored ones. */
+async function listStored(
+  context: QueryContext,
+  query: ListingQuery,
+  limit: number,
+  others: readonly Labels[] = [],
+): Promise<Labels[]> {
   const series = new Map<string, Labels>();
   const add = (labels: Labels): boolean => {
     if (series.size > limit) return false;
@@ -37,6 +55,7 @@ export async function listSeries(
       await context.checkpoint(all.length * LABELS_WORK);
     }
   }
+  for (const labels of others) add(labels);
   return sortByLabels([...series.values()], (labels) => labels);
 }
 
@@ -46,6 +65,7 @@ export async function listLabelNames(context: QueryContext, query: ListingQuery)
     await scan.forEachDistinct('schemas', (labels) => {
       for (const name in labels) names.add(name);
     });
+  for (const labels of await aliasesOf(context, query)) for (const name in labels) names.add(name);
   return [...names].sort(compareText);
 }
 
@@ -59,8 +79,21 @@ export async function listLabelValues(
     if (name === INSTANCE && query.sources === 'all') await scan.addInstances(values);
     else await scan.forEachDistinct('schemas', (labels) => values.add(labels[name] ?? ''));
   }
+  for (const labels of await aliasesOf(context, query)) values.add(labels[name] ?? '');
+  const listsAllNames = name === METRIC_NAME && query.selectors.some(({ length }) => length === 0);
+  if (listsAllNames && context.hasAliases && query.sources === 'all')
+    for (const alias of aliasNamesOf(values)) values.add(alias);
   values.delete('');
   return [...values].sort(compareText);
+}
+
+async function aliasesOf(context: QueryContext, query: ListingQuery): Promise<Labels[]> {
+  if (!context.hasAliases || query.sources !== 'all') return [];
+  const aliases = await listAliases(query, context.head?.nowMs || Date.now(), (stored) =>
+    listStored(context, stored, Infinity),
+  );
+  context.resetSeries();
+  return aliases;
 }
 
 /** Runs `list` on the index for each selector, and yields the scans that complete the listing. */

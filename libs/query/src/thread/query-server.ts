@@ -107,7 +107,13 @@ export class QueryServer {
     });
   }
 
-  async #run({ query, kind, request, barrier }: Extract<ToQueryThread, { type: 'run' }>): Promise<void> {
+  async #run({
+    query,
+    kind,
+    request,
+    barrier,
+    hasAliases,
+  }: Extract<ToQueryThread, { type: 'run' }>): Promise<void> {
     const controller = new AbortController();
     const { signal } = controller;
     const ticket = this.#scheduler.admit(signal);
@@ -129,6 +135,7 @@ export class QueryServer {
         resultCache,
         profile,
         head,
+        hasAliases,
       });
       const result = profile?.attachTo(plain) ?? plain;
       const usage = resultCache?.takeUsage();

@@ -48,6 +48,8 @@ export interface QueryThreadOptions extends ThreadSettings {
   readonly headSources?: HeadSources | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
+  /** Whether the agent's series also have node exporter's names. Default: false. */
+  readonly hasAliases?: () => boolean;
   /** Starts the thread; see {@link workerAt}. */
   readonly spawn: (settings: ThreadSettings) => QueryWorker;
   /** Called with the duration of each query that started, whatever its outcome. */
@@ -121,7 +123,8 @@ export class QueryThread {
       if (rule?.sharesBarrier === true) thread.reads.shareBarrier(query, rule.timeMs);
       const barrier = thread.feed?.immediateBarrier();
       thread.feed?.flush();
-      thread.worker.postMessage({ type: 'run', query, kind, request, barrier });
+      const hasAliases = this.options.hasAliases?.();
+      thread.worker.postMessage({ type: 'run', query, kind, request, barrier, hasAliases });
     });
     stopTimer();
     onFinished?.(clock.monotonicMs() - startMs);

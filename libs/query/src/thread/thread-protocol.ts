@@ -35,6 +35,7 @@ export type ToQueryThread =
       readonly kind: QueryKind;
       readonly request: unknown;
       readonly barrier?: Barrier | undefined;
+      readonly hasAliases?: boolean | undefined;
     }
   | { readonly type: 'feed'; readonly batch: FeedBatch }
   | { readonly type: 'cancel'; readonly query: number }

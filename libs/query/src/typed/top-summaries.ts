@@ -13,6 +13,7 @@
 import { formatSeriesKey, isCounter, summarisedAs } from '@ringwatch/metrics';
 import { METRIC_NAME } from '@ringwatch/promql';
 import { rank } from '@ringwatch/top-k';
+import { aliasSelectorsOf } from '../aliases/alias-selector.ts';
 import { INSTANCE } from '../port/host-labels.ts';
 import type { Cohort } from '../port/host-reads.ts';
 import { listedValues, SeriesFilter } from '../port/series-filter.ts';
@@ -63,6 +64,7 @@ export async function reduceSummaries(
   // PromQL computes `up` from the times of reports.
   if ('expression' in source || source.name === undefined || source.name === UP) return undefined;
   const { name, matchers } = source;
+  if (context.hasAliases && aliasSelectorsOf(matchers).length > 0) return undefined;
   const filter = new SeriesFilter(matchers);
   const isSummarised = summarisedAs(isCounter(name)).some((known) => known === query.function);
   if (!isSummarised || !filter.matchesName(name)) return undefined;

@@ -1,0 +1,57 @@
+/** The aliases in listings. A listing omits an alias if a stored series hides it at the end of the range. */
+import { EXPORTER_ALIASES } from '@ringwatch/metrics/internal';
+import type { Labels } from '@ringwatch/promql';
+import { withLabels } from '@ringwatch/promql/internal';
+import { ownerOfSeries } from '@ringwatch/samples/internal';
+import { INSTANCE } from '../port/host-labels.ts';
+import type { ListingQuery } from '../promql/series-listings.ts';
+import {
+  aliasSelectorsOf,
+  MOUNT_METRIC,
+  mountOf,
+  nameMatcher,
+  type AliasSelector,
+} from './alias-selector.ts';
+import { PRECEDENCE_MS } from './select-aliases.ts';
+
+type ListStored = (query: ListingQuery) => Promise<readonly Labels[]>;
+
+export async function listAliases(query: ListingQuery, nowMs: number, list: ListStored): Promise<Labels[]> {
+  const all: Labels[] = [];
+  for (const selector of query.selectors.flatMap(aliasSelectorsOf))
+    for (const labels of await listOne(selector, query, nowMs, list)) all.push(labels);
+  return all;
+}
+
+/** The aliases of the listed metrics. */
+export function aliasNamesOf(names: ReadonlySet<string>): string[] {
+  return EXPORTER_ALIASES.filter(({ source }) => names.has(source)).map(({ name }) => name);
+}
+
+async function listOne(
+  selector: AliasSelector,
+  query: ListingQuery,
+  nowMs: number,
+  list: ListStored,
+): Promise<Labels[]> {
+  const sources = await list({ ...query, selectors: [selector.sourceMatchers], sources: 'reports' });
+  if (sources.length === 0) return [];
+  const hostIds = [...new Set(sources.map((labels) => labels[INSTANCE] as string))];
+  const startMs = Math.min(query.endMs, nowMs) - PRECEDENCE_MS;
+  const stored = await list({ ...query, hostIds, startMs, selectors: [selector.storedMatchers] });
+  const hidden = new Set(stored.map((labels) => ownerOfSeries((name) => labels[name])));
+  const mounts = selector.needsDevice
+    ? await list({ ...query, hostIds, selectors: [[nameMatcher(MOUNT_METRIC)]], sources: 'reports' })
+    : [];
+  const devices = new Map<string, (string | undefined)[]>();
+  for (const labels of mounts)
+    devices.set(mountOf(labels), [...(devices.get(mountOf(labels)) ?? []), labels['device']]);
+  return sources
+    .filter((labels) => !hidden.has(labels[INSTANCE] as string))
+    .map((labels) => selector.labelsOf(labels))
+    .flatMap(
+      (labels) =>
+        devices.get(mountOf(labels))?.map((device) => withLabels(labels, [['device', device]])) ?? [labels],
+    )
+    .filter((labels) => selector.filter.matches(labels));
+}

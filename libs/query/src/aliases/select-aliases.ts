@@ -1,0 +1,126 @@
+/**
+ * Selects the agent's series under node exporter's names. While a host has a stored series of the same metric,
+ * its alias is absent. That is decided per sample, so a result does not depend on the range of its query.
+ */
+import type { SelectRequest, Series } from '@ringwatch/promql';
+import { copiedSeries, seriesOf } from '../promql/host-series.ts';
+import type { QueryContext } from '../query-context.ts';
+import { select, type SeriesRequest } from '../select/select.ts';
+import { MOUNT_METRIC, nameMatcher, type AliasSelector } from './alias-selector.ts';
+import { MountDevices } from './mount-devices.ts';
+import { presenceOf, unionOf, withoutSpans, type Span } from './time-spans.ts';
+
+/** A stored sample takes precedence for the default lookback. */
+export const PRECEDENCE_MS = 300_000;
+/** The series of about this many samples share their lookups. */
+const BATCH_SAMPLES = 1_000_000;
+/** A series counts as this many samples, besides its own. */
+const SERIES_WORK = 100;
+
+type AliasRequest = SelectRequest & Pick<SeriesRequest, 'scope' | 'hostIds'>;
+
+interface OwnedSeries {
+  readonly hostId: string;
+  readonly series: Series;
+}
+
+export async function* selectAliases(
+  context: QueryContext,
+  selector: AliasSelector,
+  request: AliasRequest,
+): AsyncGenerator<Series[]> {
+  let batch: OwnedSeries[] = [];
+  let work = 0;
+  for await (const part of read(context, {
+    ...request,
+    matchers: selector.sourceMatchers,
+    sources: 'reports',
+  })) {
+    for (const owned of part) {
+      batch.push(owned);
+      work += SERIES_WORK + owned.series.values.length;
+    }
+    if (work < BATCH_SAMPLES) continue;
+    yield await translate(context, selector, request, batch);
+    batch = [];
+    work = 0;
+  }
+  if (batch.length > 0) yield await translate(context, selector, request, batch);
+}
+
+async function translate(
+  context: QueryContext,
+  selector: AliasSelector,
+  request: AliasRequest,
+  batch: readonly OwnedSeries[],
+): Promise<Series[]> {
+  const hostIds = [...new Set(batch.map(({ hostId }) => hostId))];
+  // A lookup needs the samples before the newest too, because a report may have arrived since the batch was read.
+  const lookup = { ...request, hostIds, firstInstantMs: undefined, countsSeries: false };
+  const hidden = await readPresence(context, {
+    ...lookup,
+    matchers: selector.storedMatchers,
+    sources: 'all',
+  });
+  const devices = selector.needsDevice ? await readDevices(context, lookup, batch) : undefined;
+  const { convert } = selector.alias;
+  const aliases: Series[] = [];
+  for (const { hostId, series } of batch) {
+    const { timestamps } = series;
+    const values = convert
+      ? series.values.map((value, i) => convert(value, timestamps[i] as number))
+      : series.values;
+    const renamed = { labels: selector.labelsOf(series.labels), timestamps, values };
+    const spans = hidden.get(hostId) ?? [];
+    for (const alias of devices?.split(renamed, spans) ?? [withoutSpans(renamed, spans)])
+      if (alias.values.length > 0 && selector.filter.matches(alias.labels)) aliases.push(alias);
+    const pause = context.checkpoint(SERIES_WORK + values.length + spans.length);
+    if (pause !== undefined) await pause;
+  }
+  return aliases;
+}
+
+/** By host: the spans in which a selected series is present. */
+async function readPresence(context: QueryContext, request: SeriesRequest): Promise<Map<string, Span[]>> {
+  const startMs = request.startMs - PRECEDENCE_MS;
+  const steps = request.steps && { ...request.steps, widthMs: request.steps.widthMs + PRECEDENCE_MS };
+  const byHost = new Map<string, Span[]>();
+  for await (const part of read(context, { ...request, startMs, steps, ignoresExpiry: true }))
+    for (const { hostId, series } of part)
+      byHost.set(hostId, unionOf(byHost.get(hostId) ?? [], presenceOf(series, PRECEDENCE_MS)));
+  return byHost;
+}
+
+async function readDevices(
+  context: QueryContext,
+  request: AliasRequest,
+  batch: readonly OwnedSeries[],
+): Promise<MountDevices> {
+  const devices = new MountDevices(batch.map(({ series }) => series.labels));
+  const startMs = batch.reduce(
+    (least, { series }) => Math.min(least, series.timestamps[0] ?? least),
+    request.endMs,
+  );
+  for await (const part of read(context, {
+    ...request,
+    startMs,
+    matchers: [nameMatcher(MOUNT_METRIC)],
+    sources: 'reports',
+  }))
+    for (const { series } of part) devices.add(series);
+  return devices;
+}
+
+async function* read(context: QueryContext, request: SeriesRequest): AsyncGenerator<OwnedSeries[]> {
+  for await (const selected of select(context, request)) {
+    if (!('host' in selected)) {
+      yield selected.flatMap(({ host, series: all }) =>
+        all.map((series) => ({ hostId: host.hostId, series })),
+      );
+      continue;
+    }
+    const { hostId } = selected.host;
+    if ('table' in selected) yield copiedSeries(selected).map((series) => ({ hostId, series }));
+    else for (const series of seriesOf(selected)) yield [{ hostId, series }];
+  }
+}

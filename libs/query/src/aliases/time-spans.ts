@@ -1,0 +1,69 @@
+/** The times at which a series is present, and the removal of such times from another series. */
+import type { Series } from '@ringwatch/promql';
+
+/** Unix milliseconds: fromMs <= time < toMs. */
+export interface Span {
+  readonly fromMs: number;
+  toMs: number;
+}
+
+/** A sample is present for `lookbackMs`, or until a staleness marker. */
+export function presenceOf({ timestamps, stale }: Series, lookbackMs: number): Span[] {
+  const spans: Span[] = [];
+  for (let i = 0; i < timestamps.length; i++) {
+    const timeMs = timestamps[i] as number;
+    const last = spans.at(-1);
+    const isStale = stale?.[i] === 1;
+    if (last !== undefined && timeMs <= last.toMs) last.toMs = isStale ? timeMs : timeMs + lookbackMs;
+    else if (!isStale) spans.push({ fromMs: timeMs, toMs: timeMs + lookbackMs });
+  }
+  return spans;
+}
+
+/** Returns disjoint spans in time order. */
+export function unionOf(a: readonly Span[], b: readonly Span[]): Span[] {
+  const union: Span[] = [];
+  for (const { fromMs, toMs } of [...a, ...b].sort((x, y) => x.fromMs - y.fromMs)) {
+    const last = union.at(-1);
+    if (last !== undefined && fromMs <= last.toMs) last.toMs = Math.max(last.toMs, toMs);
+    else union.push({ fromMs, toMs });
+  }
+  return union;
+}
+
+/**
+ * Replaces the samples in each span with a staleness marker at its start.
+ * @param series has no markers.
+ * @param spans in time order.
+ */
+export function withoutSpans(series: Series, spans: readonly Span[]): Series {
+  if (spans.length === 0) return series;
+  const capacity = series.timestamps.length + spans.length;
+  const timestamps = new Float64Array(capacity);
+  const values = new Float64Array(capacity).fill(Number.NaN);
+  const stale = new Uint8Array(capacity);
+  let count = 0;
+  let next = 0;
+  const copyBefore = (endMs: number): void => {
+    for (; (series.timestamps[next] ?? Infinity) < endMs; next++) {
+      timestamps[count] = series.timestamps[next] as number;
+      values[count] = series.values[next] as number;
+      count++;
+    }
+  };
+  for (const { fromMs, toMs } of spans) {
+    copyBefore(fromMs);
+    while ((series.timestamps[next] ?? Infinity) < toMs) next++;
+    if (count === 0 || stale[count - 1] === 1) continue;
+    timestamps[count] = fromMs;
+    stale[count] = 1;
+    count++;
+  }
+  copyBefore(Infinity);
+  return {
+    labels: series.labels,
+    timestamps: timestamps.subarray(0, count),
+    values: values.subarray(0, count),
+    stale: stale.subarray(0, count),
+  };
+}
