@@ -69,6 +69,7 @@ export class Agent {
     });
     this.#collector = new HostCollector(logger, config.hostRoot, {
       clock,
+      hostId,
       interfaces: config.interface,
       networkFilesystems: config.networkFilesystems,
       disabledSources: config.disableSource,

@@ -13,21 +13,28 @@ import { type Clock, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { DEFAULT_LIMITS } from '@ringwatch/metrics';
 import type { Check } from '@ringwatch/service';
+import { isBaseSeries } from './extra/base-metrics.ts';
+import { cheapSources, type Source } from './extra/cheap-sources.ts';
 import { SeriesGate } from './extra/series-gate.ts';
 import { slowSources, type SlowSourceOptions } from './extra/slow-sources.ts';
 import { SourcePoller } from './extra/source-poller.ts';
 import { hostPaths, type HostPaths } from './host-paths.ts';
 import { addDiskstats } from './proc/diskstats.ts';
-import { addFileNr } from './proc/file-nr.ts';
 import { addLoadavg, addUptime } from './proc/loadavg.ts';
 import { addMeminfo } from './proc/meminfo.ts';
-import { addInodes, addSpace, parseMounts, type Mount, type Space } from './proc/mounts.ts';
+import {
+  addInodes,
+  addMount,
+  addSpace,
+  parseMounts,
+  withoutSandbox,
+  type Mount,
+  type Space,
+} from './proc/mounts.ts';
 import { addNetDev } from './proc/net-dev.ts';
-import { addPressure, PRESSURE_RESOURCES } from './proc/pressure.ts';
 import { Samples } from './proc/samples.ts';
 import { addStat } from './proc/stat.ts';
-import { addSnmp } from './proc/tcp.ts';
-import { ifPresent, readText } from './read-text.ts';
+import { readText } from './read-text.ts';
 import { queryInSubprocess, queryOnThread } from './space/query-space.ts';
 import { SpaceMeter, type SpaceMeterOptions } from './space/space-meter.ts';
 import { countedDevices } from './sys/block-devices.ts';
@@ -36,13 +43,10 @@ import { reportedInterfaces } from './sys/net-interfaces.ts';
 export interface HostCollectorOptions
   extends SlowSourceOptions, Partial<Pick<SpaceMeterOptions, 'onThread' | 'inSubprocess'>> {
   readonly clock?: Clock;
-  /** Additional interfaces to report, by name. `wg*` matches a prefix. */
-  readonly interfaces?: readonly string[];
+
   /** Whether to measure network and FUSE file systems too. */
   readonly networkFilesystems?: boolean;
 }
-
-type Source = (samples: Samples) => void;
 
 /** Maximum number of file systems measured. */
 const MOUNTS_MAX = 64;
@@ -90,7 +94,7 @@ export class HostCollector {
       ['network', file(`${paths.net}/dev`, (text, samples) => addNetDev(text, samples, reported))],
       ['stat', file(`${paths.proc}/stat`, addStat)],
     ]);
-    this.#extraSources = cheapExtraSources(paths);
+    this.#extraSources = cheapSources(paths, options);
     this.#poller = new SourcePoller(slowSources(paths, options, clock, logger), clock, logger);
   }
 
@@ -102,9 +106,12 @@ export class HostCollector {
     for (const [name, source] of this.#extraSources) this.#run(name, () => source(extra));
     const space = new Samples();
     for (const [mount, each] of await this.#measureMounts()) {
+      addMount(mount, this.#space.isFailing(this.#paths.prefix + mount.mountpoint), space);
+      if (each === undefined) continue;
       addSpace(mount, each, space);
       addInodes(mount, each, extra);
     }
+    moveExtraSeries(read, extra);
     const values = this.#withinLimits(space, read);
     const readings = this.#poller.poll(this.#space.busyThreads);
     if (readings !== undefined) this.#gate.addTo(values, [extra, ...readings], this.#clock.monotonicMs());
@@ -136,17 +143,16 @@ export class HostCollector {
   }
 
   /** Queries each mount below the host root, and returns it with the mount point that the machine uses. */
-  async #measureMounts(): Promise<readonly (readonly [Mount, Space])[]> {
-    const { prefix, mounts: path } = this.#paths;
-    const mounts = this.#run('filesystems', () => parseMounts(readText(path), this.#served)) ?? [];
+  async #measureMounts(): Promise<readonly (readonly [Mount, Space | undefined])[]> {
+    const { prefix, proc, mounts: path } = this.#paths;
+    const own = this.#run('filesystems', () => parseMounts(readText(path), this.#served)) ?? [];
+    const mounts = withoutSandbox(own, () => readText(`${proc}/1/mounts`));
     this.#beyond = Math.max(0, mounts.length - MOUNTS_MAX);
     const measured = await this.#space.measure(
       mounts.slice(0, MOUNTS_MAX).map((mount) => ({ ...mount, mountpoint: prefix + mount.mountpoint })),
     );
-    return measured.map(([mount, space]) => [
-      { ...mount, mountpoint: mount.mountpoint.slice(prefix.length) },
-      space,
-    ]);
+    const byPath = new Map(measured.map(([{ mountpoint }, space]) => [mountpoint, space]));
+    return mounts.slice(0, MOUNTS_MAX).map((mount) => [mount, byPath.get(prefix + mount.mountpoint)]);
   }
 
   #run<T>(name: string, read: () => T): T | undefined {
@@ -176,20 +182,13 @@ export class HostCollector {
   }
 }
 
-/** A kernel may lack any of these files, which is not a failure. */
-function cheapExtraSources({ proc, net }: HostPaths): ReadonlyMap<string, Source> {
-  const optional =
-    (path: string, add: (text: string, samples: Samples) => void): Source =>
-    (samples) =>
-      add(ifPresent(() => readText(path)) ?? '', samples);
-  return new Map([
-    ...PRESSURE_RESOURCES.map((resource): [string, Source] => [
-      `pressure/${resource}`,
-      optional(`${proc}/pressure/${resource}`, (text, samples) => addPressure(resource, text, samples)),
-    ]),
-    ['file-nr', optional(`${proc}/sys/fs/file-nr`, addFileNr)],
-    ['snmp', optional(`${net}/snmp`, addSnmp)],
-  ]);
+/** The files of the base metrics also yield extra series, which must not displace base metrics. */
+function moveExtraSeries(from: Samples, to: Samples): void {
+  for (const [key, value] of from.values) {
+    if (isBaseSeries(key)) continue;
+    from.values.delete(key);
+    to.values.set(key, value);
+  }
 }
 
 function addOwnProcess(samples: Samples): void {

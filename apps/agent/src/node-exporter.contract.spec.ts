@@ -5,6 +5,7 @@
  * load. A gauge can move both ways meanwhile, so it gets a tolerance and must agree in one of many rounds.
  */
 // @module-tag node-exporter
+import { EXPORTER_ALIASES } from '@ringwatch/metrics/internal';
 import { afterAll, expect, test, vi } from 'vitest';
 import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
 import { formatSeriesKey, isCounter, parseSeriesKey, type Labels } from '@ringwatch/metrics';
@@ -15,37 +16,10 @@ import { parseTextfile } from './textfile/parse-textfile.ts';
 
 type Values = ReadonlyMap<string, number>;
 
-/** Node exporter's names, without `node_`. Other metrics of the agent have the same name there. */
-const NAMES: Readonly<Record<string, string>> = {
-  disk_reads_total: 'disk_reads_completed_total',
-  disk_writes_total: 'disk_writes_completed_total',
-  disk_io_seconds_total: 'disk_io_time_seconds_total',
-  filesystem_available_bytes: 'filesystem_avail_bytes',
-  filesystem_inodes: 'filesystem_files',
-  filesystem_inodes_free: 'filesystem_files_free',
-  memory_total_bytes: 'memory_MemTotal_bytes',
-  memory_free_bytes: 'memory_MemFree_bytes',
-  memory_available_bytes: 'memory_MemAvailable_bytes',
-  memory_cached_bytes: 'memory_Cached_bytes',
-  memory_buffers_bytes: 'memory_Buffers_bytes',
-  swap_total_bytes: 'memory_SwapTotal_bytes',
-  swap_free_bytes: 'memory_SwapFree_bytes',
-  network_receive_errors_total: 'network_receive_errs_total',
-  network_transmit_errors_total: 'network_transmit_errs_total',
-  network_receive_drops_total: 'network_receive_drop_total',
-  network_transmit_drops_total: 'network_transmit_drop_total',
-  open_files: 'filefd_allocated',
-  open_files_limit: 'filefd_maximum',
-  processes_running: 'procs_running',
-  processes_blocked: 'procs_blocked',
-  tcp_sent_segments_total: 'netstat_Tcp_OutSegs',
-  tcp_retransmitted_segments_total: 'netstat_Tcp_RetransSegs',
-  tcp_sockets: 'tcp_connection_states',
-};
 const AGENT_ONLY = /^(agent_|cgroup_|process_group_|temperature_|uptime_|textfile_|memory_available_est)/;
 const TCPSTAT_SUCCESS = 'node_scrape_collector_success{collector="tcpstat"}';
 /** Gauges of a few units, which the two programs change by running. */
-const SMALL_COUNTS = /^(processes_|tcp_sockets)/;
+const SMALL_COUNTS = /^(processes_|tcp_sockets|tcp_connections|sockstat|disk_io_in_flight)/;
 
 const textfileDir = writeTree({ 'a.prom': '# TYPE node_jobs gauge\nnode_jobs{b="x\\"y",a="1"} 1.5e3\n' });
 const exporter = await startNodeExporter({
@@ -65,7 +39,9 @@ async function scrape(url: string): Promise<Values> {
   const values = new Map<string, number>();
   for (const [key, value] of parseTextfile(Buffer.from(`${lines.join('\n')}\n`), Infinity)) {
     const { name, labels } = parseSeriesKey(key);
-    const shared = labels.filter(([label]) => !name.startsWith('node_filesystem') || label !== 'device');
+    const shared = labels.filter(
+      ([label]) => !/^node_filesystem_(?!readonly)/.test(name) || label !== 'device',
+    );
     values.set(formatSeriesKey(name, Object.fromEntries(shared)), value);
   }
   return values;
@@ -75,9 +51,12 @@ function exporterKeyOf(key: string): string {
   const { name, labels: pairs } = parseSeriesKey(key);
   const labels: Labels = Object.fromEntries(pairs);
   if (name === 'node_jobs') return key;
-  if (name !== 'pressure_stall_seconds_total') return formatSeriesKey(`node_${NAMES[name] ?? name}`, labels);
-  const kind = labels['kind'] === 'some' ? 'waiting' : 'stalled';
-  return `node_pressure_${labels['resource']}_${kind}_seconds_total`;
+  const alias = EXPORTER_ALIASES.find(
+    ({ source, where = {} }) =>
+      source === name && Object.entries(where).every(([label, value]) => labels[label] === value),
+  );
+  const kept = pairs.filter(([label]) => alias?.where?.[label] === undefined);
+  return formatSeriesKey(alias?.name ?? name, Object.fromEntries(kept));
 }
 
 /** Uses a new collector, so that the slow sources are read now. Its stopped clock never times them out. */
@@ -126,6 +105,12 @@ test("every series that both programs have agrees with node exporter's value", a
     'cpu_seconds_total',
     'load1',
     'memory_total_bytes',
+    'uname_info',
+    'boot_time_seconds',
+    'meminfo_bytes',
+    'vmstat_total',
+    'netstat_total',
+    'sockstat',
     'open_files',
     'tcp_sent_segments_total',
     'node_jobs',

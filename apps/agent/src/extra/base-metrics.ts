@@ -3,7 +3,7 @@ const BASE_NAME = new RegExp(
     'agent_(cpu_seconds_total|resident_bytes|open_fds)',
     '(cpu_seconds|context_switches|forks)_total',
     'disk_(reads|writes|read_bytes|written_bytes|io_seconds)_total',
-    'filesystem_(size|free|available)_bytes',
+    'filesystem_((size|free|available)_bytes|readonly|device_error)',
     'load(1|5|15)',
     'memory_((total|available|free|buffers|cached)_bytes|available_estimated)',
     'network_(receive|transmit)_(bytes|packets|errors|drops)_total',

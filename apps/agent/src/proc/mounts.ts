@@ -36,6 +36,7 @@ export interface Mount {
   readonly device: string;
   readonly mountpoint: string;
   readonly fstype: string;
+  readonly isReadOnly?: boolean;
   /** True for a network or FUSE file system, or a mount below one. */
   readonly served: boolean;
 }
@@ -65,15 +66,32 @@ export function parseMounts(text: string, withServed = false): readonly Mount[] 
   return [...byDevice.values()];
 }
 
+/**
+ * A sandbox such as systemd's `ProtectSystem` makes the agent's own mounts read-only. A mount counts as
+ * read-only only if it is so for process 1 too.
+ */
+export function withoutSandbox(mounts: readonly Mount[], readInitMounts: () => string): readonly Mount[] {
+  if (!mounts.some(({ isReadOnly }) => isReadOnly)) return mounts;
+  let text = '';
+  try {
+    text = readInitMounts();
+  } catch {
+    // `hidepid` hides process 1. The mounts then count as writable, which suppresses no disk alert.
+  }
+  const ofInit = visibleMounts(text);
+  return mounts.map((mount) => ({ ...mount, isReadOnly: ofInit.get(mount.mountpoint)?.isReadOnly === true }));
+}
+
 function visibleMounts(text: string): ReadonlyMap<string, Omit<Mount, 'served'>> {
   const visible = new Map<string, Omit<Mount, 'served'>>();
-  for (const [device = '', path = '', fstype = ''] of fieldsOf(text)) {
+  for (const [device = '', path = '', fstype = '', options = ''] of fieldsOf(text)) {
     const mountpoint = unescapeOctal(path);
     // After a pivot_root the root appears late in the list, but hides nothing.
     if (mountpoint !== '/' && visible.size > 0)
       for (const other of visible.keys()) if (other.startsWith(`${mountpoint}/`)) visible.delete(other);
     visible.delete(mountpoint);
-    visible.set(mountpoint, { device, mountpoint, fstype });
+    const isReadOnly = options.split(',').includes('ro');
+    visible.set(mountpoint, { device, mountpoint, fstype, ...(isReadOnly && { isReadOnly }) });
   }
   return visible;
 }
@@ -83,6 +101,16 @@ function parentsOf(path: string): string[] {
   const parents: string[] = [];
   for (let at = path.indexOf('/', 1); at > 0; at = path.indexOf('/', at + 1)) parents.push(path.slice(0, at));
   return parents;
+}
+
+/** Queries take the `device` of all series of a file system from `filesystem_readonly`. */
+export function addMount(
+  { device, mountpoint, fstype, isReadOnly }: Mount,
+  isFailing: boolean,
+  samples: Samples,
+): void {
+  samples.add('filesystem_readonly', Number(isReadOnly === true), { device, mountpoint, fstype });
+  samples.add('filesystem_device_error', Number(isFailing), { mountpoint, fstype });
 }
 
 export function addSpace(

@@ -10,6 +10,8 @@ const MODES = ['user', 'nice', 'system', 'idle', 'iowait', 'irq', 'softirq', 'st
 export const TICKS_PER_SECOND = 100;
 
 const COUNTS: Readonly<Record<string, string>> = {
+  btime: 'boot_time_seconds',
+  intr: 'interrupts_total',
   ctxt: 'context_switches_total',
   processes: 'forks_total',
   procs_running: 'processes_running',

@@ -5,6 +5,7 @@ import { ifPresent, readChunk } from '../read-text.ts';
 import { Samples } from './samples.ts';
 
 const COUNTERS = [
+  ['CurrEstab', 'tcp_connections'],
   ['OutSegs', 'tcp_sent_segments_total'],
   ['RetransSegs', 'tcp_retransmitted_segments_total'],
 ] as const;

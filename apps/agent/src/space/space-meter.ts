@@ -103,6 +103,11 @@ export class SpaceMeter {
     return problems;
   }
 
+  /** Whether the last query of the path failed or hangs. */
+  isFailing(path: string): boolean {
+    return this.#failed.has(path) || this.#pending.get(path)?.isHangLogged === true;
+  }
+
   /** The number of pool threads that queries hold. */
   get busyThreads(): number {
     return this.#count((query) => query.onThread);
