@@ -46,7 +46,7 @@ export async function listMetadata(
   return [...described].sort(([a], [b]) => compareText(a, b));
 }
 
-async function readMetadata(context: QueryContext, name: string): Promise<Map<string, Description[]>> {
+export async function readMetadata(context: QueryContext, name: string): Promise<Map<string, Description[]>> {
   const all: MetricMetadata[] = [];
   for await (const { metadata = [] } of context.read('partitions', { metadataOf: name }))
     for (const one of metadata) all.push(one);

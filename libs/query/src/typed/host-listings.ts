@@ -13,6 +13,7 @@ import { compareHostIds, type HostsRequest } from '../port/host-reads.ts';
 import { unpackReports } from '../port/packed-reports.ts';
 import type { QueryContext } from '../query-context.ts';
 import { checkReachable } from '../routing/unreachable.ts';
+import { withImportWarning } from './import-warnings.ts';
 import {
   checkMetrics,
   checkQueriedHost,
@@ -74,7 +75,7 @@ export async function latestReports(
     onlyListed,
     latest: request.metrics,
   });
-  return latestReply(context, request, page.latest, page.nextAfter);
+  return withImportWarning(latestReply(context, request, page.latest, page.nextAfter), page.hosts);
 }
 
 export function hostsRequestOf({

@@ -12,7 +12,8 @@ import { QueryContext, type QueryContextOptions } from '../query-context.ts';
 import { runQuery } from '../query-kinds.ts';
 import { QueryProfile } from '../query-profile.ts';
 import type { QueryThread } from '../thread/query-thread.ts';
-import { getHost, latestReports, listHosts } from './host-listings.ts';
+import { getHost, latestReports, listHosts, readHostPage } from './host-listings.ts';
+import { withImportWarning } from './import-warnings.ts';
 import { rawReports } from './raw-reports.ts';
 
 export interface MonitorOptions extends Pick<QueryContextOptions, 'reader' | 'partitionCount' | 'limits'> {
@@ -31,6 +32,15 @@ export class Monitor {
   }
 
   async getMetrics(request: wire.GetMetricsRequest, signal?: AbortSignal): Promise<wire.GetMetricsReply> {
+    const reply = await this.#readMetrics(request, signal);
+    const isExplained = request.packed === true || reply.completeness?.partial === true;
+    if (isExplained || (reply.reports.length > 0 && reply.warnings === undefined)) return reply;
+    const read = { hostIds: [request.hostId], after: '', limit: 1 };
+    const { hosts } = await this.#runHere(signal, (context) => readHostPage(context, read));
+    return withImportWarning(reply, hosts);
+  }
+
+  async #readMetrics(request: wire.GetMetricsRequest, signal?: AbortSignal): Promise<wire.GetMetricsReply> {
     const { when, steps } = request;
     if (when?.$case !== 'range' || steps === undefined) {
       const profile = QueryProfile.of(request, systemClock);

@@ -32,9 +32,15 @@ export class SeriesOwners {
       const instance = imported?.[INSTANCE];
       if (imported === undefined || ownerOfSeries((name) => imported[name], false) !== hostId)
         this.#reportHosts.add(hostId);
-      else if (instance !== undefined) this.#hostsByInstance.set(instance, hostId);
+      else if (instance !== undefined) this.#addInstance(instance, hostId);
     }
     this.#pending = [];
+  }
+
+  /** An instance that several hosts share, such as `localhost:9100`, names none of them. */
+  #addInstance(instance: string, hostId: string): void {
+    const known = this.#hostsByInstance.get(instance) ?? hostId;
+    this.#hostsByInstance.set(instance, known === hostId ? hostId : instance);
   }
 
   /** The second argument of `ownerOfSeries`. Undefined if the query selected nothing with this `instance`. */

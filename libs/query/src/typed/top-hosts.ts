@@ -2,16 +2,17 @@
 import type { TopHostsReply, TopHostsRequest } from '@ringwatch/contracts';
 import { rank } from '@ringwatch/top-k';
 import { compareHostIds } from '../port/host-reads.ts';
+import { readMetadata } from '../promql/metadata-listing.ts';
 import type { QueryContext } from '../query-context.ts';
 import { completenessOf, noMatchWarning } from './replies.ts';
 import { reducePromql } from './top-promql.ts';
-import { topQueryOf } from './top-request.ts';
+import { topQueryOf, type TopQuery } from './top-request.ts';
 import { reduceSummaries } from './top-summaries.ts';
 import { ValueSet } from './value-set.ts';
 
 /** @throws {Fault} as the rpc `MonitorService.TopHosts` describes. */
 export async function topHosts(request: TopHostsRequest, context: QueryContext): Promise<TopHostsReply> {
-  const query = topQueryOf(request);
+  const query = await withDeclaredType(request, context);
   const byHost = new Map<string, ValueSet>();
   const add = (hostId: string, value: number): void => {
     if (Number.isNaN(value)) return;
@@ -43,4 +44,14 @@ export async function topHosts(request: TopHostsRequest, context: QueryContext):
     completeness: completenessOf(context),
     warnings: messages.length === 0 ? undefined : { messages },
   };
+}
+
+/** The type that a sender has declared for a metric decides its default function, whatever its name is. */
+async function withDeclaredType(request: TopHostsRequest, context: QueryContext): Promise<TopQuery> {
+  const query = topQueryOf(request);
+  const name = 'name' in query.source ? query.source.name : undefined;
+  if (request.function !== '' || name === undefined) return query;
+  const type = (await readMetadata(context, name)).get(name)?.[0]?.type;
+  if (type !== 'counter' && type !== 'gauge') return query;
+  return topQueryOf({ ...request, function: type === 'counter' ? 'rate' : 'avg' });
 }
