@@ -9,6 +9,6 @@ export { chartUrlOf, type GroupMessage } from './delivery/group-message.ts';
 export type { MessageReceiver } from './delivery/receiver.ts';
 export { heartbeatRule } from './heartbeat.ts';
 export { LabelFilter } from './silences/label-filter.ts';
-export { SilenceAdmin } from './silences/silence-admin.ts';
+export { authorOf, SilenceAdmin } from './silences/silence-admin.ts';
 export { SilenceIndex } from './silences/silence-index.ts';
 export { LISTING_BYTES_MAX } from './evaluation/rules-json.ts';

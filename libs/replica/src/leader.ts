@@ -58,6 +58,8 @@ export interface LeaderOptions {
 /** The minimum intervals between watermark entries, and between scans for silent hosts. */
 const WATERMARK_EVERY_MS = 5_000;
 const FORGET_EVERY_MS = 60_000;
+/** Replaces FORGET_EVERY_MS while more hosts are due than one entry deletes. */
+const FORGET_BACKLOG_EVERY_MS = 10_000;
 /** A trim must free at least 1/16 of the retained log, which keeps trim entries rare. */
 const TRIM_PART = 16;
 /** The reasons with which a change of the leader rejects a proposal. The next leader repeats the work. */
@@ -253,6 +255,7 @@ export class Leader {
       if (isEmpty || (isAgeCertain && hostRetention.isExpired(host, nowMs))) hostIds.push(host.hostId);
       if (hostIds.length === FORGET_HOSTS_MAX) break;
     }
+    if (hostIds.length === FORGET_HOSTS_MAX) this.#hostsAtMs -= FORGET_EVERY_MS - FORGET_BACKLOG_EVERY_MS;
     if (hostIds.length > 0) await this.propose('forget', { hostIds, silentBeforeMs });
   }
 }

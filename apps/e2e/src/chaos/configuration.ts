@@ -13,7 +13,11 @@ export async function startConfigSync({ folder }: Trial): Promise<ChildApp> {
 }
 
 /** Writes the document at `path` (family and key), or deletes it if `document` is undefined. */
-export async function configure({ http }: ChildApp, path: string, document?: object): Promise<void> {
+export async function configure(
+  { http }: Pick<ChildApp, 'http'>,
+  path: string,
+  document?: object,
+): Promise<void> {
   const answer = await fetch(`${http}/api/v1/config/${path}`, {
     method: document === undefined ? 'DELETE' : 'PUT',
     ...(document && { headers: { 'content-type': 'application/json' }, body: JSON.stringify(document) }),

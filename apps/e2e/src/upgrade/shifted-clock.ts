@@ -1,8 +1,19 @@
 /**
  * Preloaded into every process and thread that touches a fixture: shifts the wall clock by a fixed offset.
- * Timers and the monotonic clock are unchanged.
+ * Timers and the monotonic clock are unchanged. With FIXTURE_CLOCK_TRIGGER, the shift begins when that file exists.
  */
-const offsetMs = Number(process.env.FIXTURE_CLOCK_OFFSET_MS);
+import { existsSync } from 'node:fs';
+
+const TRIGGER_POLL_MS = 500;
+const { FIXTURE_CLOCK_OFFSET_MS: offset, FIXTURE_CLOCK_TRIGGER: trigger } = process.env;
+let offsetMs = 0;
+
+function shiftIfTriggered(): void {
+  if (trigger === undefined || existsSync(trigger)) offsetMs = Number(offset);
+  else setTimeout(shiftIfTriggered, TRIGGER_POLL_MS).unref();
+}
+
+shiftIfTriggered();
 const realNow = Date.now;
 const now = (): number => realNow() + offsetMs;
 

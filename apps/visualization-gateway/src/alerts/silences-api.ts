@@ -1,6 +1,7 @@
 /** Passes requests about silences and receivers to the brokers. */
 import { randomBytes } from 'node:crypto';
 import { HostScope } from '@ringwatch/access';
+import { authorOf } from '@ringwatch/alerting/internal';
 import type { AlertClient } from '@ringwatch/broker-client/internal';
 import type { ChangeSilenceRequest, SilencesReply, TestReceiversReply } from '@ringwatch/contracts';
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
@@ -87,12 +88,6 @@ export class SilencesApi {
     const state = endsAtMs <= nowMs ? 'expired' : current;
     return { ...texts, state, hosts: [...hosts], start: startsAtMs / 1_000, end: endsAtMs / 1_000 };
   }
-}
-
-/** The name of an authenticated client always comes first, so that it cannot pose as another. */
-function authorOf(given: string, client: string | undefined): string {
-  if (client === undefined) return given;
-  return given === '' || given === client ? client : `${client} (${given})`;
 }
 
 function throwForClient(error: unknown): never {

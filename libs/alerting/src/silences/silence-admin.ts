@@ -87,3 +87,9 @@ function checkSilence(silence: Silence, nowMs: number): void {
 function invalid(problem: string): Fault {
   return new Fault('invalid_argument', `cannot add the silence: ${problem}`, { reason: 'silence_invalid' });
 }
+
+/** The name of an authenticated client always comes first, so that it cannot pose as another. */
+export function authorOf(given: string, client: string | undefined): string {
+  if (client === undefined) return given;
+  return given === '' || given === client ? client : `${client} (${given})`;
+}

@@ -581,6 +581,8 @@ export interface ConfigSyncResponses {
         readonly historyRetentionMs?: number;
         /** Report interval announced to live clients, milliseconds; affects neither agents nor host status */
         readonly intervalMs?: number;
+        /** PromQL finds the agent's series under node exporter's names too */
+        readonly nodeExporterAliases?: boolean;
         /** Overrides of the default ingest limits */
         readonly limits?: {
           readonly hostIdBytesMax?: number;
@@ -1007,6 +1009,8 @@ export interface ConfigSyncResponses {
       readonly historyRetentionMs?: number;
       /** Report interval announced to live clients, milliseconds; affects neither agents nor host status */
       readonly intervalMs?: number;
+      /** PromQL finds the agent's series under node exporter's names too */
+      readonly nodeExporterAliases?: boolean;
       /** Overrides of the default ingest limits */
       readonly limits?: {
         readonly hostIdBytesMax?: number;
@@ -1058,6 +1062,8 @@ export interface ConfigSyncResponses {
       readonly historyRetentionMs?: number;
       /** Report interval announced to live clients, milliseconds; affects neither agents nor host status */
       readonly intervalMs?: number;
+      /** PromQL finds the agent's series under node exporter's names too */
+      readonly nodeExporterAliases?: boolean;
       /** Overrides of the default ingest limits */
       readonly limits?: {
         readonly hostIdBytesMax?: number;
@@ -1815,6 +1821,8 @@ export interface GatewayResponses {
       readonly clockWentBackFrom?: number;
       /** The host has sent only samples, or both reports and samples */
       readonly source?: "samples" | "both";
+      /** A machine has reports or series of node exporter. Pods and probes are other hosts */
+      readonly kind?: "machine" | "other";
     }>;
     readonly nextAfter?: string;
     readonly total: number;
@@ -1852,6 +1860,8 @@ export interface GatewayResponses {
     readonly clockWentBackFrom?: number;
     /** The host has sent only samples, or both reports and samples */
     readonly source?: "samples" | "both";
+    /** A machine has reports or series of node exporter. Pods and probes are other hosts */
+    readonly kind?: "machine" | "other";
   };
   readonly getHostByQuery: {
     /** Id of a host */
@@ -1871,6 +1881,8 @@ export interface GatewayResponses {
     readonly clockWentBackFrom?: number;
     /** The host has sent only samples, or both reports and samples */
     readonly source?: "samples" | "both";
+    /** A machine has reports or series of node exporter. Pods and probes are other hosts */
+    readonly kind?: "machine" | "other";
   };
   readonly getLimits: {
     /** Sorted by the used share of the limit, highest first */

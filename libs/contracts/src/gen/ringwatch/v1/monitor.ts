@@ -57,6 +57,22 @@ export namespace HostSource {
   export type BOTH = typeof HostSource.BOTH;
 }
 
+export const HostKind = {
+  UNSPECIFIED: 0,
+  /** MACHINE - The host has sent reports, or series of node exporter. */
+  MACHINE: 1,
+  /** OTHER - Any other source of series, such as a pod or a probe. */
+  OTHER: 2,
+} as const;
+
+export type HostKind = typeof HostKind[keyof typeof HostKind];
+
+export namespace HostKind {
+  export type UNSPECIFIED = typeof HostKind.UNSPECIFIED;
+  export type MACHINE = typeof HostKind.MACHINE;
+  export type OTHER = typeof HostKind.OTHER;
+}
+
 export interface GetRulesRequest {
   /** Restricts the alerts to those whose label `instance` matches one of these patterns. */
   readonly onlyHosts?:
@@ -491,7 +507,11 @@ export interface Host {
     | number
     | undefined;
   /** Absent if the host has sent no samples. With samples only, the times above are those of its samples. */
-  readonly source?: HostSource | undefined;
+  readonly source?:
+    | HostSource
+    | undefined;
+  /** Absent from older brokers. */
+  readonly kind?: HostKind | undefined;
 }
 
 export interface Host_LabelsEntry {
@@ -527,7 +547,11 @@ export interface ListHostsRequest {
     | boolean
     | undefined;
   /** Selects only hosts with this source. Older brokers ignore it. */
-  readonly source?: HostSource | undefined;
+  readonly source?:
+    | HostSource
+    | undefined;
+  /** Selects only hosts of this kind. Older brokers ignore it. */
+  readonly kind?: HostKind | undefined;
 }
 
 export interface ListHostsRequest_LabelsEntry {
@@ -3565,6 +3589,7 @@ function createBaseHost(): Host {
     latestTimestamp: 0,
     clockWentBackFrom: undefined,
     source: undefined,
+    kind: undefined,
   };
 }
 
@@ -3596,6 +3621,9 @@ export const Host: MessageFns<Host> = {
     }
     if (message.source !== undefined) {
       writer.uint32(72).int32(message.source);
+    }
+    if (message.kind !== undefined) {
+      writer.uint32(80).int32(message.kind);
     }
     return writer;
   },
@@ -3686,6 +3714,14 @@ export const Host: MessageFns<Host> = {
             }
 
             message.source = reader.int32() as any;
+            continue;
+          }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.kind = reader.int32() as any;
             continue;
           }
         }
@@ -3859,6 +3895,7 @@ function createBaseListHostsRequest(): ListHostsRequest {
     onlyHosts: undefined,
     includeUnlisted: undefined,
     source: undefined,
+    kind: undefined,
   };
 }
 
@@ -3884,6 +3921,9 @@ export const ListHostsRequest: MessageFns<ListHostsRequest> = {
     }
     if (message.source !== undefined) {
       writer.uint32(56).int32(message.source);
+    }
+    if (message.kind !== undefined) {
+      writer.uint32(64).int32(message.kind);
     }
     return writer;
   },
@@ -3958,6 +3998,14 @@ export const ListHostsRequest: MessageFns<ListHostsRequest> = {
             }
 
             message.source = reader.int32() as any;
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.kind = reader.int32() as any;
             continue;
           }
         }
