@@ -28,7 +28,7 @@ test('stat: CPU seconds per core and mode, guest time not twice, and the counts'
     processes_running: 2,
     processes_blocked: 1,
   });
-  expect(Object.keys(values)).toHaveLength(2 * 8 + 4);
+  expect(Object.keys(values)).toHaveLength(2 * 8 + 6);
 });
 
 test('meminfo: bytes, and only lines in kB', () => {
