@@ -52,6 +52,7 @@ import { useFormBodies } from './prometheus/form-bodies.ts';
 import { PrometheusApi } from './prometheus/prometheus-api.ts';
 import { QuicTransport } from './quic/quic-transport.ts';
 import { ROUTE_RIGHTS } from './route-rights.ts';
+import { openSampleSources } from './sample-sources.ts';
 import { allowedOriginsOf, BrowserSessions } from './sign-in/browser-sessions.ts';
 import { Streaming } from './stream/streaming.ts';
 import { VisualizationGatewayModule } from './visualization-gateway.module.ts';
@@ -74,10 +75,17 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
   const sessions = await BrowserSessions.open(service, link);
   const live = { clock, brokers, settings, backends, ...openReplay(config.replayBytes, metrics, clock) };
   const features = (): readonly LiveFeature[] => quic.features;
+  const samplesOf = openSampleSources(link, metrics);
   const views = new FleetViews({
     clock,
     access,
-    open: (scope, signal) => new FleetView(scope, { ...live, features, stream: { ...link, signal, logger } }),
+    open: (scope, signal) =>
+      new FleetView(scope, {
+        ...live,
+        features,
+        samples: samplesOf(scope),
+        stream: { ...link, signal, logger },
+      }),
   });
   broadcastIntervalChanges(settings, views);
   const status = new GatewayStatus({ views, brokers, settings, backends });

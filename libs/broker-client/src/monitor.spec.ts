@@ -12,10 +12,11 @@ import { afterEach, describe, expect, test } from 'vitest';
 import {
   HostStatus,
   MonitorServiceService,
+  SampleFilter,
+  type Cursor,
   type ListHostsReply,
   type ListHostsRequest,
   type SubscribeEvent,
-  type Cursor,
   type SubscribeRequest,
 } from '@ringwatch/contracts';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
@@ -240,6 +241,17 @@ async function collect(
 }
 
 describe('subscribe', () => {
+  test('refuses the reports of an older broker that ignores a filter of samples', async () => {
+    const { address } = await brokerThat({ subscribe: (call) => call.write(reset(1)) });
+    const samples = { ...SampleFilter.decode(new Uint8Array()), scope: ['*'] };
+    const events = subscribe({ brokers: [address], samples, signal: new AbortController().signal });
+    expect((await events.next()).value).toMatchObject({
+      kind: 'disconnected',
+      fault: { code: 'unimplemented' },
+    });
+    await events.return(undefined);
+  });
+
   test("reports the broker's HTTP address, if the broker sends one", async () => {
     const broker = await brokerThat({
       subscribe: (call) => {

@@ -10,7 +10,12 @@
  * 3. Nothing is read ahead of the consumer, so HTTP/2 backpressure slows the broker down.
  */
 import { ChannelCredentials, type ClientReadableStream } from '@grpc/grpc-js';
-import { MonitorServiceClient, type SubscribeEvent } from '@ringwatch/contracts';
+import {
+  MonitorServiceClient,
+  type AppliedSeries,
+  type SampleFilter,
+  type SubscribeEvent,
+} from '@ringwatch/contracts';
 import {
   checkIntegers,
   Fault,
@@ -61,6 +66,8 @@ export type SubscriptionEvent =
       readonly partition: number;
       readonly index: number;
       readonly reports: readonly Report[];
+      /** Replaces `reports` in a subscription with {@link SubscribeOptions.samples}. */
+      readonly series?: readonly AppliedSeries[];
       /** Set if more parts of this index follow. */
       readonly partial?: true;
     }
@@ -91,6 +98,11 @@ export interface SubscribeOptions {
   readonly signal: AbortSignal;
   /** The cursors of an earlier subscription. A partition without a cursor starts with a reset. */
   readonly cursors?: readonly Cursor[];
+  /**
+   * Requests the matching samples of imported series instead of reports. A broker that cannot stream them
+   * causes a `disconnected` event with the code `unimplemented`.
+   */
+  readonly samples?: SampleFilter;
   /** Default 5 s; brokers send at least an idle event each second. */
   readonly silenceMaxMs?: number;
   readonly clock?: Clock;
@@ -146,18 +158,21 @@ class Connection {
   readonly #stop: () => void;
   /** By partition; kept for the next connection. */
   readonly #cursors: Map<number, Cursor>;
+  /** True until the broker has confirmed a request for samples. */
+  #awaitsConfirmation: boolean;
 
   constructor(broker: string, cursors: Map<number, Cursor>, options: SubscribeOptions) {
-    const { silenceMaxMs = SILENCE_MAX_MS, clock = systemClock, signal } = options;
+    const { silenceMaxMs = SILENCE_MAX_MS, clock = systemClock, signal, samples } = options;
     const { credentials = ChannelCredentials.createInsecure() } = options;
     this.#broker = broker;
     this.#cursors = cursors;
     this.#silenceMaxMs = silenceMaxMs;
     this.#clock = clock;
+    this.#awaitsConfirmation = samples !== undefined;
     this.#client =
       options.createClient?.(broker, credentials) ??
       new MonitorServiceClient(broker, credentials, CHANNEL_OPTIONS);
-    this.#call = this.#client.subscribe({ cursors: [...cursors.values()], blocks: true });
+    this.#call = this.#client.subscribe({ cursors: [...cursors.values()], blocks: true, samples });
     const abort = (): void => this.#call.cancel();
     signal.addEventListener('abort', abort, { once: true });
     this.#stop = () => signal.removeEventListener('abort', abort);
@@ -168,6 +183,10 @@ class Connection {
     for (;;) {
       const next = await this.#withSilenceTimeout(messages.next());
       if (next.done === true) return;
+      if (this.#awaitsConfirmation) {
+        this.#confirmSamples(next.value);
+        continue;
+      }
       const event = this.#decode(next.value);
       if (event !== undefined) yield event;
     }
@@ -178,6 +197,14 @@ class Connection {
     this.#call.cancel();
     this.#call.on('error', () => undefined); // The cancellation itself comes back as an error.
     this.#client.close();
+  }
+
+  /** @throws {Fault} `unimplemented` for an older broker, which ignores the filter and sends reports. */
+  #confirmSamples({ event }: SubscribeEvent): void {
+    this.#awaitsConfirmation = false;
+    if (event?.$case === 'idle' && event.value.streamsSamples === true) return;
+    const detail = `cannot subscribe to samples: broker ${this.#broker} does not stream them; upgrade it`;
+    throw new Fault('unimplemented', detail, { reason: 'samples_unsupported' });
   }
 
   /** Times out only while waiting for the broker, so a slow consumer does not cause a timeout. */
@@ -206,10 +233,17 @@ class Connection {
         return { kind: 'reset', partition, partitions, logId, index, reports, complete, httpAddress };
       }
       case 'applied': {
-        const { partition, index, complete } = event.value;
+        const { partition, index, complete, samples } = event.value;
         const reports = this.#reportsOf(event.value);
         this.#advanceCursor(partition, complete ? index + 1 : index);
-        return { kind: 'applied', partition, index, reports, ...(!complete && { partial: true }) };
+        return {
+          kind: 'applied',
+          partition,
+          index,
+          reports,
+          ...samples,
+          ...(!complete && { partial: true }),
+        };
       }
       case 'idle': {
         const { unreachablePartition: unreachable } = event.value;

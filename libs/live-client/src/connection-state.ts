@@ -1,6 +1,6 @@
 /** The observable state of a client. `nextPhase` defines the transitions, and this file adds the timing. */
 import type { Clock, Fault } from '@ringwatch/kernel';
-import type { ConnectionEvent, Phase, ServerFrame, SourceStatus } from '@ringwatch/live';
+import type { ConnectionEvent, Phase, SamplesFrame, ServerFrame, SourceStatus } from '@ringwatch/live';
 import { nextPhase, STALE_AFTER_INTERVALS } from '@ringwatch/live/internal/client';
 import type { Subscription } from './subscription.ts';
 
@@ -107,6 +107,16 @@ export class StateTracker {
     const fresh = ageMs < this.#silenceMs();
     if (fresh) this.expectData();
     this.step(fresh ? 'data' : 'silence', { dataAtMs: nowMs - ageMs });
+  }
+
+  /** Updates the phase after a `samples` frame. In a client with reports, the reports determine the phase. */
+  noteSamples({ series }: SamplesFrame): void {
+    const decoders = this.subscriptions().map(({ decoder }) => decoder);
+    if (decoders.some(({ content }) => content === 'reports')) return;
+    if (series.length > 0) {
+      this.expectData();
+      this.step('data', { dataAtMs: this.clock.nowMs() });
+    } else if (decoders.every(({ empty }) => empty)) this.step('nothing');
   }
 
   /** Restarts the timer after which the data is stale. It runs only while connected. */

@@ -10,13 +10,27 @@ import { SchemaBook } from '@ringwatch/live/internal/client';
 import { DeliveredReports, REMEMBERED_REPORTS } from './delivered-reports.ts';
 import type { LiveEvent, ReceivedReport } from './live-event.ts';
 
-export type SubscriptionFrame = Extract<ServerFrame, { type: 'snapshot' | 'update' | 'resumed' | 'reset' }>;
+export type SubscriptionFrame = Extract<
+  ServerFrame,
+  { type: 'snapshot' | 'update' | 'resumed' | 'reset' | 'samples' }
+>;
 type Frame<Type> = Extract<ServerFrame, { type: Type }>;
 
 /** The time of a frame's arrival. */
 export interface Arrival {
   readonly wallMs: number;
   readonly monotonicMs: number;
+}
+
+/** The state of a subscription that depends on its content. */
+export interface Decoder<Event> {
+  readonly content: 'reports' | 'samples';
+  readonly position: Position | undefined;
+  readonly intervalMs: number;
+  readonly empty: boolean;
+  decode(frame: SubscriptionFrame, at: Arrival, isRateLimited: boolean): Event[];
+  /** Returns the events that report a temporary refusal of the subscription. */
+  noteDelay?(causes: readonly string[]): Event[];
 }
 
 interface KnownHost {
@@ -29,7 +43,8 @@ interface KnownHost {
 /** The assumed interval of a host that states none. */
 const UNSTATED_INTERVAL_MS = 60_000;
 
-export class EventDecoder {
+export class EventDecoder implements Decoder<LiveEvent> {
+  readonly content = 'reports';
   position: Position | undefined;
   /** The shortest reporting interval of the hosts, or 0 while it is unknown. */
   intervalMs = 0;
@@ -63,6 +78,8 @@ export class EventDecoder {
       case 'reset':
         // The position stays valid until the snapshot begins. Another gateway may be able to resume from it.
         this.#resetReason &&= frame.reason;
+        return [];
+      case 'samples':
         return [];
       case 'snapshot':
         return this.#decodeSnapshot(frame, at);

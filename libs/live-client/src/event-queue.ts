@@ -1,5 +1,5 @@
 import type { Fault } from '@ringwatch/kernel';
-import type { LiveEvent } from './live-event.ts';
+import type { LiveEvent, SampleEvent } from './live-event.ts';
 
 /** A report counts as one queue entry per this many values, so that wide reports are bounded too. */
 const VALUES_PER_ENTRY = 100;
@@ -8,8 +8,8 @@ const VALUES_PER_ENTRY = 100;
  * The queue between a connection and an async iterator. It never drops an event. It calls `setPaused(true)`
  * when it is full and `setPaused(false)` when it is half empty.
  */
-export class EventQueue {
-  readonly #events: LiveEvent[] = [];
+export class EventQueue<Event extends LiveEvent | SampleEvent> {
+  readonly #events: Event[] = [];
   readonly #waiting: (() => void)[] = [];
   #size = 0;
   #paused = false;
@@ -22,7 +22,7 @@ export class EventQueue {
     private readonly setPaused: (paused: boolean) => void,
   ) {}
 
-  push(event: LiveEvent): void {
+  push(event: Event): void {
     if (this.#ended) return;
     // The size before this event counts, so that one large frame does not pause a consumer that keeps up.
     const isFull = this.#size >= this.sizeMax;
@@ -42,7 +42,7 @@ export class EventQueue {
     this.#wake();
   }
 
-  async next(): Promise<IteratorResult<LiveEvent, undefined>> {
+  async next(): Promise<IteratorResult<Event, undefined>> {
     while (this.#events.length === 0 && !this.#ended)
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     const event = this.#events.shift();
@@ -68,7 +68,8 @@ export class EventQueue {
   }
 }
 
-function sizeOf(event: LiveEvent): number {
+function sizeOf(event: LiveEvent | SampleEvent): number {
+  if (event.type === 'samples') return event.samples.length;
   let size = 'hosts' in event ? event.hosts.length : 0;
   if ('reports' in event)
     for (const { values } of event.reports) size += Math.ceil(values.length / VALUES_PER_ENTRY);

@@ -1,7 +1,13 @@
-export { LiveClient, type LiveEvents, type SubscribeOptions } from './live-client.ts';
+export {
+  LiveClient,
+  type LiveEvents,
+  type SampleEvents,
+  type SampleOptions,
+  type SubscribeOptions,
+} from './live-client.ts';
 export type { LiveClientOptions, TransportChoice } from './options.ts';
 export { isCutOff, type ConnectionState, type Transport } from './connection-state.ts';
-export type { LiveEvent, ReceivedReport } from './live-event.ts';
+export type { LiveEvent, ReceivedReport, ReceivedSample, SampleEvent } from './live-event.ts';
 export type { Filters, Listener, SubscriptionHandle } from './subscription.ts';
 export type {
   Credentials,

@@ -2,10 +2,11 @@ import { checkInteger, Fault } from '@ringwatch/kernel';
 import type { ServerFrame } from '@ringwatch/live';
 import { StateTracker, type ConnectionState } from './connection-state.ts';
 import { Connector } from './connector.ts';
-import type { SubscriptionFrame } from './event-decoder.ts';
+import { EventDecoder, type Decoder, type SubscriptionFrame } from './event-decoder.ts';
 import { EventQueue } from './event-queue.ts';
-import type { LiveEvent } from './live-event.ts';
+import type { LiveEvent, SampleEvent } from './live-event.ts';
 import { resolveOptions, type LiveClientOptions, type Settings, type TransportChoice } from './options.ts';
+import { SampleDecoder } from './sample-decoder.ts';
 import { SubscriptionTable } from './subscription-table.ts';
 import {
   checkRequest,
@@ -16,6 +17,10 @@ import {
 } from './subscription.ts';
 
 const QUEUE_REPORTS_DEFAULT = 20_000;
+/** A subscription pauses while this many samples are queued. */
+const QUEUE_SAMPLES = 100_000;
+/** The default and minimum. It covers several interrupted log entries of 32,768 samples. */
+const REMEMBERED_SAMPLES = 200_000;
 
 export interface SubscribeOptions {
   /** Ends the subscription. The iterator then finishes without an error. */
@@ -29,6 +34,18 @@ export interface SubscribeOptions {
 /** The events of a subscription. Leaving a `for await` loop closes the subscription. */
 export interface LiveEvents extends AsyncIterableIterator<LiveEvent>, SubscriptionHandle {}
 
+export interface SampleOptions extends Pick<SubscribeOptions, 'signal'> {
+  /** A repeat is dropped if it follows within this many samples. Default and minimum: 200,000. */
+  readonly rememberedSamples?: number | undefined;
+}
+
+interface EventIterator<Event> extends AsyncIterableIterator<Event> {
+  close(): void;
+}
+
+/** The events of a subscription to samples. Leaving a `for await` loop closes the subscription. */
+export type SampleEvents = EventIterator<SampleEvent>;
+
 /** Receives live updates from one of several gateways. All subscriptions share one connection. */
 export class LiveClient {
   readonly #settings: Settings;
@@ -41,7 +58,7 @@ export class LiveClient {
   /** @throws {Fault} `invalid_argument` for an invalid address or token. */
   constructor(options: LiveClientOptions) {
     this.#settings = resolveOptions(options);
-    this.#table = new SubscriptionTable(this.#settings.clock);
+    this.#table = new SubscriptionTable(this.#settings.clock, (ended, fault) => this.#fail(ended, fault));
     this.#tracker = new StateTracker(this.#settings.clock, () => this.#table.all);
     this.#connector = new Connector(this.#settings, this.#table, this.#tracker, {
       frame: (frame) => this.#onFrame(frame),
@@ -99,7 +116,29 @@ export class LiveClient {
   subscribe(filters: Filters = {}, options: SubscribeOptions = {}): LiveEvents {
     const { signal, everyMs = 0, queueReportsMax = QUEUE_REPORTS_DEFAULT } = options;
     checkInteger('queueReportsMax', queueReportsMax, { min: 1 });
-    const queue = new EventQueue(queueReportsMax, (paused) => {
+    const decoder = new EventDecoder();
+    const { events, subscription } = this.#iterate(filters, decoder, queueReportsMax, { signal, everyMs });
+    return Object.assign(events, this.#settersOf(subscription, decoder));
+  }
+
+  /**
+   * Like {@link subscribe}, for the new samples of imported series. There is no snapshot. The iterator throws
+   * `unimplemented` if the gateway or its brokers are too old.
+   * @throws {Fault} `invalid_argument` for invalid filters or options.
+   */
+  subscribeSamples(filters: Filters = {}, options: SampleOptions = {}): SampleEvents {
+    const { signal, rememberedSamples = REMEMBERED_SAMPLES } = options;
+    checkInteger('rememberedSamples', rememberedSamples, { min: REMEMBERED_SAMPLES, max: 10_000_000 });
+    return this.#iterate(filters, new SampleDecoder(rememberedSamples), QUEUE_SAMPLES, { signal }).events;
+  }
+
+  #iterate<Event extends LiveEvent | SampleEvent>(
+    filters: Filters,
+    decoder: Decoder<Event>,
+    queueMax: number,
+    { signal, everyMs = 0 }: SubscribeOptions,
+  ): { events: EventIterator<Event>; subscription: Subscription } {
+    const queue = new EventQueue<Event>(queueMax, (paused) => {
       subscription.paused = paused;
       this.#table.renew(subscription);
     });
@@ -109,8 +148,8 @@ export class LiveClient {
       this.#remove(subscription);
     };
     const close = (): void => end();
-    const listener: Listener = { event: (event) => queue.push(event), error: end, end: close };
-    const subscription = new Subscription(filters, everyMs, listener);
+    const listener = { event: (event: Event): void => queue.push(event), error: end, end: close };
+    const subscription = new Subscription(filters, everyMs, listener, decoder);
     if (signal?.aborted === true) queue.end();
     else {
       this.#add(subscription);
@@ -118,8 +157,7 @@ export class LiveClient {
       if (!this.#connector.running) this.#connector.connect();
       signal?.addEventListener('abort', close);
     }
-    const events: LiveEvents = {
-      ...this.#handleOf(subscription),
+    const events: EventIterator<Event> = {
       close,
       next: () => queue.next(),
       return: () => {
@@ -128,7 +166,7 @@ export class LiveClient {
       },
       [Symbol.asyncIterator]: () => events,
     };
-    return events;
+    return { events, subscription };
   }
 
   /**
@@ -140,9 +178,10 @@ export class LiveClient {
     listener: Listener,
     options: Pick<SubscribeOptions, 'everyMs'> = {},
   ): SubscriptionHandle {
-    const subscription = new Subscription(filters, options.everyMs ?? 0, listener);
+    const decoder = new EventDecoder();
+    const subscription = new Subscription(filters, options.everyMs ?? 0, listener, decoder);
     this.#add(subscription);
-    return this.#handleOf(subscription);
+    return { ...this.#settersOf(subscription, decoder), close: () => this.#remove(subscription) };
   }
 
   #add(subscription: Subscription): void {
@@ -156,11 +195,11 @@ export class LiveClient {
     if (!this.#keepOpen && this.#connector.running && this.#table.all.length === 0) this.#connector.stop();
   }
 
-  #handleOf(subscription: Subscription): SubscriptionHandle {
+  #settersOf(subscription: Subscription, decoder: EventDecoder): Omit<SubscriptionHandle, 'close'> {
     return {
       setFilters: (filters) => {
         subscription.filters = checkRequest(filters, subscription.everyMs);
-        subscription.decoder.changeFilters();
+        decoder.changeFilters();
         this.#table.renew(subscription);
       },
       setEveryMs: (everyMs) => {
@@ -170,7 +209,6 @@ export class LiveClient {
         if (this.state.features.includes('everyMs')) this.#table.renew(subscription);
         this.#tracker.expectData();
       },
-      close: () => this.#remove(subscription),
     };
   }
 
@@ -183,6 +221,7 @@ export class LiveClient {
         return this.#tracker.step('silence', { source: frame.status });
       case 'snapshot':
       case 'update':
+      case 'samples':
       case 'resumed':
       case 'reset':
         return this.#onSubscriptionFrame(frame);
@@ -204,6 +243,7 @@ export class LiveClient {
     for (const event of events)
       if (this.#table.all.includes(subscription)) subscription.listener.event(event);
     if (frame.type === 'snapshot' || frame.type === 'update') this.#tracker.noteData(frame, subscription);
+    else if (frame.type === 'samples') this.#tracker.noteSamples(frame);
   }
 
   #onError({ id, code, reason, detail }: Extract<ServerFrame, { type: 'error' }>): void {
@@ -212,7 +252,12 @@ export class LiveClient {
     if (id === undefined) throw fault;
     const subscription = this.#table.find(id);
     if (subscription === undefined) return;
-    if (fault.retryable) return this.#table.postpone(subscription);
+    if (!fault.retryable) return this.#fail(subscription, fault);
+    this.#table.postpone(subscription);
+    for (const event of subscription.decoder.noteDelay?.([detail]) ?? []) subscription.listener.event(event);
+  }
+
+  #fail(subscription: Subscription, fault: Fault): void {
     this.#remove(subscription);
     this.#tracker.set({ fault });
     subscription.listener.error?.(fault);

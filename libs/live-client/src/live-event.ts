@@ -37,3 +37,28 @@ export type LiveEvent =
    * gateway, `no_position` if the subscription could not resume, or `filters_changed`.
    */
   | { readonly type: 'reset'; readonly reason: string };
+
+/** A sample of an imported series. */
+export interface ReceivedSample {
+  readonly host: string;
+  /** The series key, with all labels. */
+  readonly key: string;
+  readonly timestampMs: number;
+  /** NaN and the infinities are ordinary values. */
+  readonly value: number;
+  /** True for a staleness marker, which ends the series. Its value is NaN. */
+  readonly stale: boolean;
+}
+
+/** An event of a subscription to samples. */
+export type SampleEvent =
+  /** The subscription has its first position. Query the history now, if earlier samples are needed. */
+  | { readonly type: 'started' }
+  /** New samples. The samples of a series are in log order. */
+  | { readonly type: 'samples'; readonly samples: readonly ReceivedSample[] }
+  /** These hosts were deleted with all their samples. */
+  | { readonly type: 'deleted'; readonly hosts: readonly string[] }
+  /** The causes of delayed samples have changed. An empty list ends the delay. */
+  | { readonly type: 'status'; readonly missing: readonly string[] }
+  /** Earlier samples may be missing. `reason` is a `ResetReason` of the gateway. */
+  | { readonly type: 'reset'; readonly reason: string };

@@ -17,7 +17,11 @@ export class SubscriptionTable {
   #lastId = 0;
   #cancelTimer = (): void => undefined;
 
-  constructor(private readonly clock: Clock) {}
+  /** @param onUnsupported ends a subscription that the connected gateway cannot serve. */
+  constructor(
+    private readonly clock: Clock,
+    private readonly onUnsupported: (subscription: Subscription, fault: Fault) => void,
+  ) {}
 
   get all(): Subscription[] {
     return [...this.#subscriptions];
@@ -85,11 +89,26 @@ export class SubscriptionTable {
     const nowMs = this.clock.monotonicMs();
     for (const subscription of this.#subscriptions) {
       if (subscription.wireId !== undefined || subscription.paused) continue;
+      if (!isSupported(subscription, features)) continue;
       if (!bucket.tryTake(1, nowMs)) {
         this.#cancelTimer = this.clock.after(Math.ceil(bucket.waitMs(nowMs, 1)), () => this.#sendPending());
         return;
       }
       link.send(subscription.request(`s${++this.#lastId}`, features));
     }
+    // Ending a subscription may close the link, which the caller of this method still uses.
+    if (this.all.some((subscription) => !isSupported(subscription, features)))
+      this.#cancelTimer = this.clock.after(0, () => this.#endUnsupported(features));
   }
+
+  #endUnsupported(features: readonly string[]): void {
+    const detail = 'cannot subscribe to samples: the gateway does not stream them; upgrade it';
+    const fault = new Fault('unimplemented', detail, { reason: 'samples_unsupported' });
+    for (const subscription of this.all)
+      if (!isSupported(subscription, features)) this.onUnsupported(subscription, fault);
+  }
+}
+
+function isSupported({ decoder }: Subscription, features: readonly string[]): boolean {
+  return decoder.content === 'reports' || features.includes('samples');
 }

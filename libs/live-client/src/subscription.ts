@@ -1,7 +1,7 @@
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { HostFilter, MetricFilter, SubscribeFrame } from '@ringwatch/live';
 import { encodeFrame, parseClientFrame } from '@ringwatch/live/internal/client';
-import { EventDecoder } from './event-decoder.ts';
+import type { Decoder } from './event-decoder.ts';
 import type { LiveEvent } from './live-event.ts';
 
 /** Selects hosts and series. An absent filter selects all. */
@@ -30,9 +30,10 @@ export interface SubscriptionHandle {
   close(): void;
 }
 
+type EventListener<Event> = Omit<Listener, 'event'> & { event(event: Event): void };
+
 /** The client's record of one subscription. It outlives connections. */
-export class Subscription {
-  readonly decoder = new EventDecoder();
+export class Subscription<Event = unknown> {
   /** The id on the current connection. Each `subscribe` frame gets a new id, so stale frames are ignored. */
   wireId: string | undefined;
   /** True while the consumer's queue is full. */
@@ -45,7 +46,8 @@ export class Subscription {
   constructor(
     filters: Filters,
     public everyMs: number,
-    readonly listener: Listener,
+    readonly listener: EventListener<Event>,
+    readonly decoder: Decoder<Event>,
   ) {
     this.filters = checkRequest(filters, everyMs);
   }
@@ -59,6 +61,7 @@ export class Subscription {
       type: 'subscribe',
       id,
       ...this.filters,
+      ...(this.decoder.content === 'samples' && { samples: true }),
       ...(features.includes('resume') && (position === undefined ? { resumable: true } : { from: position })),
       ...(this.isRateLimited && { everyMs: this.everyMs }),
     };

@@ -43,7 +43,7 @@ export interface Position {
 }
 
 /** An optional part of the protocol. A client uses it only if `welcome` lists it. */
-export type LiveFeature = 'resume' | 'everyMs' | 'webtransport';
+export type LiveFeature = 'resume' | 'everyMs' | 'webtransport' | 'samples';
 
 /**
  * Why a subscription starts again from a snapshot. Clients must accept other reasons as well.
@@ -66,6 +66,8 @@ export interface SubscribeFrame {
   readonly from?: Position;
   /** At most one update per period, with the latest report of each host. Needs the feature `everyMs`. */
   readonly everyMs?: number;
+  /** Requests `samples` frames instead of reports, always with positions. Needs the feature `samples`. */
+  readonly samples?: true;
 }
 
 /** The frames that a client may send. */
@@ -100,6 +102,32 @@ export interface WireReport {
   readonly values: readonly (number | null)[];
   /** True if the report arrived out of order: the host already has a newer report. */
   readonly older?: true;
+}
+
+/** Samples of one imported series, in log order. */
+export interface WireSeries {
+  readonly host: string;
+  /** The series key, with all labels. */
+  readonly key: string;
+  /** Unix milliseconds, as the sender stated them. */
+  readonly timestampsMs: readonly number[];
+  /** Strings stand for staleness markers and for the numbers that JSON lacks. */
+  readonly values: readonly (number | 'NaN' | '+Inf' | '-Inf' | 'stale')[];
+}
+
+/** The only frame of a subscription to samples. Its fields apply in this order. */
+export interface SamplesFrame {
+  readonly type: 'samples';
+  readonly id: string;
+  readonly serverTimeMs: number;
+  /** Samples between the previous position and this frame's position may be missing. */
+  readonly reset?: ResetReason;
+  /** The current causes of delayed samples, such as an unreachable partition. */
+  readonly missing?: readonly string[];
+  readonly forgotten?: readonly string[];
+  readonly series: readonly WireSeries[];
+  /** Absent until a broker has responded. It is valid only for subscriptions to samples. */
+  readonly position?: Position;
 }
 
 /** The state of the gateway's connection to the brokers. */
@@ -166,6 +194,7 @@ export type ServerFrame =
       /** Every matching report up to this position was sent or counted in `skipped`. */
       readonly position?: Position;
     }
+  | SamplesFrame
   /** Accepts `from`. Schema ids restart, and the client keeps its hosts and reports. */
   | { readonly type: 'resumed'; readonly id: string }
   /** Announces a possible gap in a resumable subscription. A snapshot follows. */

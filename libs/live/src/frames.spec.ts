@@ -61,7 +61,9 @@ describe('client frames', () => {
 
   test('any text parses to a frame or throws a coded fault', () => {
     const filters = fc.jsonValue().map((hosts) => subscribe({ hosts }));
-    const texts = fc.oneof(fc.string(), fc.json(), filters);
+    const value = fc.oneof(fc.boolean(), fc.nat(), fc.jsonValue());
+    const options = fc.record({ samples: value, everyMs: value, from: value }, { requiredKeys: ['samples'] });
+    const texts = fc.oneof(fc.string(), fc.json(), filters, options.map(subscribe));
     fc.assert(
       fc.property(texts, (text) => {
         expect(reasonOf(() => parseClientFrame(text))).toMatch(/^(accepted|frame_|too_many|pattern_)/);
@@ -86,6 +88,7 @@ describe('server frames', () => {
     ['null', 'null', 'frame_malformed'],
     ['another version', '{"v":2,"type":"pong"}', 'frame_version'],
     ['a name of Object.prototype as its type', '{"v":1,"type":"toString"}', 'frame_unknown_type'],
+    ['samples without series', '{"v":1,"type":"samples","id":"s"}', 'frame_malformed'],
     ['an update without reports', '{"v":1,"type":"update","id":"s"}', 'frame_malformed'],
   ])('rejects %s', (_what, text, reason) => {
     expect(reasonOf(() => parseServerFrame(text))).toBe(reason);
@@ -153,6 +156,8 @@ test('a subscribe frame keeps its position and rate', () => {
 
 test.each([
   { resumable: 'yes' },
+  { samples: 'yes' },
+  { everyMs: 1, samples: true },
   { everyMs: -1 },
   { everyMs: 0.5 },
   { everyMs: 3_600_001 },

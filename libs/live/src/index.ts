@@ -8,6 +8,7 @@ export {
   type MetricFilter,
   type Position,
   type ResetReason,
+  type SamplesFrame,
   type ServerFrame,
   type SourceState,
   type SourceStatus,
@@ -15,6 +16,7 @@ export {
   type WireHost,
   type WireReport,
   type WireSchema,
+  type WireSeries,
 } from './frame.ts';
 export { jsonText } from './json-text.ts';
 export { CLIENT_FRAME_TYPES, parseClientFrame } from './parse-client-frame.ts';

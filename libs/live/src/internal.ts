@@ -7,3 +7,6 @@ export { HUB_FEATURES, LiveHub, TICK_MS, type LiveCounts, type Viewer } from './
 export { LiveView, type LiveViewOptions } from './hub/live-view.ts';
 export { REPLAY_BYTES_MAX, REPLAY_WINDOW_MS, ReplayBuffer } from './hub/replay-buffer.ts';
 export type { FeedEvent, ReportFeed } from './hub/report-feed.ts';
+export { SAMPLE_PAGE_CHARS } from './limits.ts';
+export { SampleSlots, type SampleRequest, type SampleSource } from './samples/viewer-samples.ts';
+export { seriesChars, type FeedSeries } from './samples/wire-series.ts';

@@ -45,6 +45,13 @@ export const VALUES_PER_FRAME_MAX = 8_192;
 /** Maximum reports, and maximum deleted hosts, in a per-viewer frame. */
 export const REPORTS_PER_FRAME_MAX = 1_000;
 
+/** Maximum subscriptions to samples per gateway. Each has its own stream from a broker. */
+export const SAMPLE_SUBSCRIPTIONS_MAX = 64;
+/** From this much unsent data on, samples wait. It is lower than the level that conflates reports. */
+export const SAMPLES_WAIT_FROM_BYTES = 128 * 1024;
+/** The estimated JSON size of a broker's message of samples. A frame has less than twice this size. */
+export const SAMPLE_PAGE_CHARS = 32 * 1024;
+
 /** Maximum schemas of a channel before it starts a new generation with a snapshot. */
 export const CHANNEL_SCHEMAS_MAX = 4_096;
 /** Maximum cached hosts of a channel before it starts a new generation. */

@@ -51,21 +51,36 @@ export function parseClientFrame(text: string): ClientFrame {
 }
 
 function subscribeOf(frame: Json): SubscribeFrame {
-  onlyFields(frame, 'frame', ['v', 'type', 'id', 'hosts', 'metrics', 'resumable', 'from', 'everyMs']);
+  onlyFields(frame, 'frame', [
+    'v',
+    'type',
+    'id',
+    'hosts',
+    'metrics',
+    'resumable',
+    'from',
+    'everyMs',
+    'samples',
+  ]);
+  const samples = flagOf(frame, 'samples');
+  if (samples && (frame['everyMs'] ?? 0) !== 0)
+    throw refuse('frame_malformed', 'everyMs does not apply to samples; omit it');
   return {
     type: 'subscribe',
     id: idOf(frame),
     ...(frame['hosts'] !== undefined && { hosts: hostsOf(objectOf(frame['hosts'], 'hosts')) }),
     ...(frame['metrics'] !== undefined && { metrics: metricsOf(objectOf(frame['metrics'], 'metrics')) }),
-    ...(isResumable(frame['resumable']) && { resumable: true }),
+    ...(samples && { samples }),
+    ...(flagOf(frame, 'resumable') && { resumable: true }),
     ...(frame['from'] !== undefined && { from: positionOf(objectOf(frame['from'], 'from')) }),
     ...(frame['everyMs'] !== undefined && { everyMs: everyMsOf(frame['everyMs']) }),
   };
 }
 
-function isResumable(value: unknown): boolean {
+function flagOf(frame: Json, field: string): boolean {
+  const value = frame[field];
   if (value === undefined || typeof value === 'boolean') return value === true;
-  throw refuse('frame_malformed', 'resumable must be true or false');
+  throw refuse('frame_malformed', `${field} must be true or false`);
 }
 
 function positionOf(position: Json): Position {

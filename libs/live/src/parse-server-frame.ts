@@ -13,6 +13,7 @@ const LISTS: Readonly<Record<Kind, readonly string[]>> = {
   welcome: [],
   snapshot: ['schemas', 'hosts', 'reports'],
   update: ['reports'],
+  samples: ['series'],
   resumed: [],
   reset: [],
   settings: [],

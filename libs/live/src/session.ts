@@ -50,6 +50,25 @@ export interface SessionMoment {
 /** Authorizes a frame type. Returns the fault if the viewer may not send it, and undefined otherwise. */
 export type FrameGuard = (type: ClientFrame['type']) => Fault | undefined;
 
+/** The subscriptions to samples of a session. They share its ids and limits, and send their own frames. */
+export interface SampleSubscriptions {
+  readonly size: number;
+  has(id: string): boolean;
+  /** Starts or replaces a subscription. If it returns a fault, nothing has changed. */
+  open(frame: SubscribeFrame): Fault | undefined;
+  close(id: string): void;
+}
+
+const NO_SAMPLES: SampleSubscriptions = {
+  size: 0,
+  has: () => false,
+  open: () =>
+    new Fault('unimplemented', 'cannot subscribe to samples: this server streams only reports', {
+      reason: 'samples_unsupported',
+    }),
+  close: () => undefined,
+};
+
 /** A viewer is closed after this many consecutive rate-limited frames. */
 const RATE_STRIKES_MAX = 100;
 
@@ -62,7 +81,10 @@ export class LiveSession {
   #strikes = 0;
 
   /** @param refusalOf authorizes frames. By default, the viewer may send any frame. */
-  constructor(private readonly refusalOf: FrameGuard = () => undefined) {}
+  constructor(
+    private readonly refusalOf: FrameGuard = () => undefined,
+    private readonly samples: SampleSubscriptions = NO_SAMPLES,
+  ) {}
 
   /** The channels that serve this session's subscriptions, by the subscription's id. */
   *channels(): Generator<[id: string, channel: LiveChannel]> {
@@ -92,6 +114,7 @@ export class LiveSession {
       case 'ping':
         return [{ kind: 'send', text: encodeFrame({ ...frame, type: 'pong', serverTimeMs: at.wallMs }) }];
       case 'unsubscribe':
+        this.samples.close(frame.id);
         return this.#drop(frame.id);
       case 'subscribe':
         return this.#subscribe(frame, at.monotonicMs);
@@ -99,11 +122,16 @@ export class LiveSession {
   }
 
   #subscribe(frame: SubscribeFrame, nowMs: number): readonly SessionEffect[] {
-    const known = this.#deliveries.has(frame.id);
-    if (!known && this.#deliveries.size >= SUBSCRIPTIONS_MAX)
+    const known = this.#deliveries.has(frame.id) || this.samples.has(frame.id);
+    if (!known && this.#deliveries.size + this.samples.size >= SUBSCRIPTIONS_MAX)
       return [errorEffect(subscriptionLimitFault(), frame.id)];
     if (!this.#subscribes.tryTake(1, nowMs))
       return [errorEffect(subscribeRateFault(Math.ceil(this.#subscribes.waitMs(nowMs, 1))), frame.id)];
+    if (frame.samples === true) {
+      const refusal = this.samples.open(frame);
+      return refusal === undefined ? this.#drop(frame.id) : [errorEffect(refusal, frame.id)];
+    }
+    this.samples.close(frame.id);
     return [...this.#drop(frame.id), { kind: 'open', frame }];
   }
 
@@ -221,7 +249,7 @@ function subscribeRateFault(retryAfterMs: number): Fault {
   return new Fault('resource_exhausted', detail, { reason: 'too_many_subscribes', retryAfterMs });
 }
 
-function errorEffect(fault: Fault, id?: string): SessionEffect {
+export function errorEffect(fault: Fault, id?: string): SessionEffect {
   const { code, reason, detail, retryAfterMs } = fault;
   const text = encodeFrame({
     type: 'error',

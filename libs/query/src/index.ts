@@ -11,7 +11,7 @@ export { checkReachable } from './routing/unreachable.ts';
 export { batchEvents } from './stream/batch-events.ts';
 export { withHeartbeats } from './stream/heartbeats.ts';
 export { metricsEvents } from './stream/metrics-events.ts';
-export { relayEvents } from './subscription/relay-events.ts';
+export { relayEvents, relaySamples } from './subscription/relay-events.ts';
 export {
   serveSubscription,
   SubscriptionLimit,

@@ -1,10 +1,12 @@
-import { Fault } from '@ringwatch/kernel';
+import { Fault, TokenBucket } from '@ringwatch/kernel';
+import { readEntry } from '@ringwatch/partition';
 import { HostSamples, type HostSeries, type SampleCounts, type StoredPages } from '@ringwatch/samples';
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import { loadReport, MemoryTarget, ReplicaBench } from './fake.ts';
 import { EntryCache } from './log/entry-cache.ts';
 import { ENTRY_SAMPLES, type SampleOutcome } from './log/sample-submissions.ts';
 import type { Missing } from './read/missing.ts';
+import type { SampleSelection } from './read/sample-reader.ts';
 import type { ReplicaOptions } from './replica-options.ts';
 
 class SampleTarget extends MemoryTarget {
@@ -200,4 +202,88 @@ test('a scan reads the stored history of a host that was restored from its oldes
   const pages = vi.spyOn(target, 'pages');
   await scan('a', nowMs / 1_000 - 300);
   expect(pages).toHaveBeenCalledOnce();
+});
+
+describe('a feed of samples', () => {
+  /** Follows the log from its start, and describes each event in one line. */
+  function follow(filter: Partial<SampleSelection> = {}): string[] {
+    const budget = new TokenBucket(250, bench.clock.monotonicMs());
+    const selection = { matchesHost: () => true, matchesSeries: () => true, budget, ...filter };
+    const events = bench.replica.feed.read(
+      { logId: 'memory', fromIndex: 1 },
+      new AbortController().signal,
+      selection,
+    );
+    const lines: string[] = [];
+    void (async () => {
+      for await (const event of events) {
+        if (event.kind === 'samples')
+          lines.push(event.series.map(({ hostId, key }) => `${hostId}:${key}`).join(' '));
+        else if (event.kind === 'forgotten') lines.push(`deleted ${event.hostIds.join()}`);
+        else if (event.kind !== 'idle') lines.push(event.kind);
+      }
+    })();
+    return lines;
+  }
+
+  test('has only the selected series and deletions, and tests each series once', async () => {
+    open();
+    const matchesSeries = vi.fn((key: string) => key !== 'm1');
+    const lines = follow({ matchesHost: (hostId) => hostId === 'a', matchesSeries });
+    await bench.submit(loadReport('a', bench.now));
+    for (const count of [2, 3]) await submit(samplesOf('a', keysOf(count)), samplesOf('b', keysOf(count)));
+    for (const hostId of ['a', 'b']) await bench.replica.deleteHost(hostId);
+    await bench.clock.advance(100);
+    expect(lines).toEqual(['a:m0', 'a:m0 a:m2', 'deleted a']);
+    expect(matchesSeries).toHaveBeenCalledTimes(3);
+  });
+
+  test('does not replay the samples of a deleted host under the keys of its successor', async () => {
+    open();
+    await submit(samplesOf('a', ['old']));
+    await submit(samplesOf('a', ['old']));
+    await bench.replica.deleteHost('a');
+    await submit(samplesOf('a', ['new']));
+    const lines = follow();
+    await bench.clock.advance(100);
+    expect(lines).toEqual(['deleted a', 'a:new']);
+  });
+
+  test('tests a series again when it reuses the number of a trimmed series', async () => {
+    open();
+    const lines = follow({ matchesSeries: (key) => key === 'new' });
+    await submit(samplesOf('a', ['old']));
+    await bench.clock.advance(300_000);
+    expect(bench.replica.state.series.size).toBe(0);
+    await submit(samplesOf('a', ['new']));
+    expect(lines).toEqual(['a:new']);
+  });
+
+  test('pauses for its budget, and resets if a trim overtakes it', async () => {
+    open();
+    await submit(samplesOf('a', ['first']));
+    await submit(samplesOf('a', ['second']));
+    const budget = new TokenBucket(1, bench.clock.monotonicMs());
+    budget.take(300, bench.clock.monotonicMs());
+    const lines = follow({ budget });
+    await bench.clock.advance(290_000);
+    expect(lines).toEqual([]);
+    await bench.clock.advance(20_000);
+    expect(lines).toEqual(['a:first', 'reset']);
+  });
+
+  test('omits copied entries', async () => {
+    open();
+    const lines = follow();
+    await submit(samplesOf('a', ['m']));
+    const original = bench.log.entries.find(({ data }) => readEntry(data).kind === 'samples');
+    const copy = Buffer.from(original?.data ?? []);
+    const entry = readEntry(copy);
+    // `asOf` and `copiedFrom` are the first two fields of the block.
+    if (entry.kind === 'samples')
+      for (const at of [0, 8]) entry.block.bytes.writeDoubleLE(original?.index ?? 0, at);
+    await bench.log.propose(copy);
+    await submit(samplesOf('a', ['later']));
+    expect(lines).toEqual(['a:m', 'a:later']);
+  });
 });

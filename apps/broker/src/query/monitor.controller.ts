@@ -23,6 +23,7 @@ export const SUBSCRIPTION_SOURCE = Symbol('SubscriptionSource');
 @UseGuards(MemberGuard)
 export class MonitorController {
   readonly #subscriptions = new SubscriptionLimit();
+  readonly #sampleSubscriptions = new SubscriptionLimit('samples');
 
   constructor(
     private readonly monitor: Monitor,
@@ -114,7 +115,8 @@ export class MonitorController {
     return new Observable((subscriber) => {
       const over = AbortSignal.any([this.lifecycle.signal, this.control.leaving]);
       const serve = (): Promise<void> => serveSubscription(request, call, this.source, over);
-      this.#subscriptions.hold(serve).then(
+      const limit = request.samples === undefined ? this.#subscriptions : this.#sampleSubscriptions;
+      limit.hold(serve).then(
         () => subscriber.complete(),
         (error: unknown) => subscriber.error(error),
       );

@@ -1,7 +1,6 @@
 /** Wires the broker's read path: the read port, the feeds of subscriptions and the query thread. */
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import {
-  PeerChannels,
   ServedPartitions,
   type ControlGroup,
   type HistoryMover,
@@ -22,6 +21,7 @@ import {
 } from '@ringwatch/query';
 import type { ServiceProcess } from '@ringwatch/service';
 import { durationHistogram, publishCacheUsage } from '@ringwatch/service/internal';
+import { openRelays } from './open-relays.ts';
 import { peerStream } from './peer-stream.ts';
 import { queryLimitsOf, type QueryConfig } from './query-config.ts';
 
@@ -77,17 +77,14 @@ export class ReadPath {
       clock,
     });
     const { reader, partitionCount, served } = this;
-    // Relays have connections of their own, so that they cannot use up the HTTP/2 streams of reads.
-    const relays = new PeerChannels(credentials, { 'grpc.use_local_subchannel_pool': 1 });
-    lifecycle.on('close', 'relays', () => relays.close());
+
     this.feeds = {
       partitionCount,
       feedOf: (partition) => served.feedOf(partition),
       isLeaderless: (partition) => served.tenureOf(partition)?.leader === 0,
       servesAll: () => served.servesAll,
       replicasOf: (partition) => partitions.directory.replicasOf(partition),
-      relay: (address, cursor, signal) =>
-        peerStream(address, () => relays.clientOf(address).relay({ cursor }), signal),
+      relay: openRelays(credentials, lifecycle),
       clock,
     };
     this.statuses = new StatusCache(reader, () => served.remote, clock);

@@ -4,7 +4,7 @@ import { GrpcMethod } from '@nestjs/microservices';
 import { ControlGroup } from '@ringwatch/cluster-node';
 import type * as wire from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
-import { batchEvents, metricsEvents, relayEvents, withHeartbeats } from '@ringwatch/query';
+import { batchEvents, metricsEvents, relayEvents, relaySamples, withHeartbeats } from '@ringwatch/query';
 import { faultToProblem, isInternal, Lifecycle } from '@ringwatch/service';
 import type { Observable } from 'rxjs';
 import { MemberGuard } from '../cluster/member-guard.ts';
@@ -26,6 +26,7 @@ export class StreamController {
   readonly #streams: BoundedStreams;
   readonly #batches: BoundedStreams;
   readonly #relays: BoundedStreams;
+  readonly #sampleRelays: BoundedStreams;
 
   constructor(
     @Inject(ReadPath) private readonly path: ReadPath,
@@ -37,6 +38,7 @@ export class StreamController {
     this.#streams = new BoundedStreams({ ...common, name: 'streams', streamsMax: STREAMS_MAX });
     this.#batches = new BoundedStreams({ ...common, name: 'batches', streamsMax: BATCHES_MAX });
     this.#relays = new BoundedStreams({ ...common, name: 'relays', streamsMax: RELAYS_MAX });
+    this.#sampleRelays = new BoundedStreams({ ...common, name: 'sample relays', streamsMax: RELAYS_MAX });
   }
 
   @GrpcMethod('MonitorService', 'StreamMetrics')
@@ -64,12 +66,14 @@ export class StreamController {
 
   @GrpcMethod('PeerService', 'Relay')
   relay(
-    { cursor }: wire.RelayRequest,
+    { cursor, samples }: wire.RelayRequest,
     _metadata: Metadata,
     call: ServerWritableStream<wire.RelayRequest, wire.SubscribeEvent>,
   ): Observable<never> {
-    return this.#relays.serve(call, (signal) => {
+    const relays = samples === undefined ? this.#relays : this.#sampleRelays;
+    return relays.serve(call, (signal) => {
       if (cursor === undefined) throw new Fault('invalid_argument', 'the relay has no cursor; set `cursor`');
+      if (samples !== undefined) return relaySamples(this.path.feeds, cursor, samples, signal);
       return relayEvents(this.path.feeds, cursor, signal);
     });
   }

@@ -1,7 +1,7 @@
-/** `ringwatch watch`: prints new reports from the live feed of a gateway, one JSON line each. */
+/** `ringwatch watch`: prints new reports or samples from the live feed of a gateway, one JSON line each. */
 import { once } from 'node:events';
 import { Fault } from '@ringwatch/kernel';
-import { LiveClient, type ConnectionState, type LiveEvent } from '@ringwatch/live-client';
+import { LiveClient, type ConnectionState } from '@ringwatch/live-client';
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { EXIT, Failure, type GlobalFlags } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
@@ -13,6 +13,7 @@ interface Flags extends GlobalFlags, FilterFlags {
   readonly gateway?: readonly string[];
   readonly everyMs?: number;
   readonly count?: number;
+  readonly samples?: boolean;
 }
 
 /** After a signal, a reader of standard output gets this long to consume the remaining lines. */
@@ -29,7 +30,12 @@ export function addWatchCommand(program: Command, { api }: CommandContext): void
     .option('--label <name=value>', 'only hosts with this label; repeatable', appendTo)
     .option('--metric <pattern>', 'only this metric or series key; * matches any text; repeatable', appendTo)
     .option('--every-ms <ms>', 'print only the latest report of each host per period', positiveInteger)
-    .option('--count <reports>', 'exit after this many reports', positiveInteger)
+    .addOption(
+      new Option('--samples', 'print the new samples of imported series instead of reports').conflicts(
+        'everyMs',
+      ),
+    )
+    .option('--count <reports>', 'exit after this many reports or samples', positiveInteger)
     .action(async (_flags: unknown, command: Command) => {
       const flags = command.optsWithGlobals<Flags>();
       const addresses = flags.gateway?.flatMap((list) => list.split(',')) ?? [undefined];
@@ -68,8 +74,7 @@ async function watch(client: LiveClient, gatewayCount: number, flags: Flags): Pr
   process.stderr.on('error', () => undefined); // Warnings have no other destination.
   client.onState(connectionReporter(gatewayCount, flags, (failure) => stop.abort(failure)));
   try {
-    const events = client.subscribe(filtersOf(flags), { signal, everyMs: flags.everyMs });
-    await print(events, flags, signal);
+    await print(readLines(client, flags, signal), flags, signal);
   } catch (error) {
     if (error instanceof Fault && error.code === 'unauthenticated') throw gatewayFailure(401, error.detail);
     if (!signal.aborted) throw error;
@@ -77,11 +82,24 @@ async function watch(client: LiveClient, gatewayCount: number, flags: Flags): Pr
   if (signal.reason instanceof Failure) throw signal.reason;
 }
 
-async function print(events: AsyncIterable<LiveEvent>, flags: Flags, signal: AbortSignal): Promise<void> {
+/** Subscribes, and yields the lines of each event. */
+async function* readLines(client: LiveClient, flags: Flags, signal: AbortSignal): AsyncGenerator<string[]> {
+  const filters = filtersOf(flags);
+  if (flags.samples === true) {
+    const { formatSampleEvent } = await import('./watch-samples.ts');
+    for await (const event of client.subscribeSamples(filters, { signal }))
+      yield formatSampleEvent(event, warn);
+    return;
+  }
   const format = new ReportLines(warn, flags.metric !== undefined);
+  for await (const event of client.subscribe(filters, { signal, everyMs: flags.everyMs }))
+    yield format.of(event);
+}
+
+async function print(pages: AsyncIterable<string[]>, flags: Flags, signal: AbortSignal): Promise<void> {
   let remaining = flags.count ?? Infinity;
-  for await (const event of events) {
-    const lines = format.of(event).slice(0, remaining);
+  for await (const page of pages) {
+    const lines = page.slice(0, remaining);
     if (lines.length === 0) continue;
     if (!process.stdout.write(lines.join(''))) await once(process.stdout, 'drain', { signal });
     remaining -= lines.length;
@@ -92,7 +110,7 @@ async function print(events: AsyncIterable<LiveEvent>, flags: Flags, signal: Abo
 /** Reports each outage once. Calls `fail` if no gateway can be reached at the start. */
 function connectionReporter(
   gatewayCount: number,
-  { everyMs }: Flags,
+  { everyMs, samples }: Flags,
   fail: (failure: Failure) => void,
 ): (state: ConnectionState) => void {
   let latest: ConnectionState | undefined;
@@ -113,7 +131,7 @@ function connectionReporter(
         warn(`gateway ${gateway} ignores --every-ms; upgrade it`);
     }
     const missing = source?.missing.join('; ') ?? '';
-    if (missing !== '' && missing !== previous?.source?.missing.join('; '))
+    if (samples !== true && missing !== '' && missing !== previous?.source?.missing.join('; '))
       warn(`reports are delayed: ${missing}`);
   };
 }

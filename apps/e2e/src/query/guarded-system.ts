@@ -1,4 +1,4 @@
-/** Three brokers and a gateway, with TLS and tokens. */
+/** Brokers and a gateway, with TLS and tokens. */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,7 +20,10 @@ export function ringwatch(...words: readonly string[]): Promise<{ stdout: string
   return promisify(execFile)(process.execPath, [appMain('cli'), ...words], { maxBuffer: 2 ** 26 });
 }
 
-export async function startGuardedSystem(): Promise<GuardedSystem> {
+export async function startGuardedSystem(
+  brokerCount = 3,
+  gatewayFlags: readonly string[] = [],
+): Promise<GuardedSystem> {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-query-'));
   const webTokenFile = join(folder, 'web-token');
   await guardAll();
@@ -32,9 +35,17 @@ export async function startGuardedSystem(): Promise<GuardedSystem> {
     webTokenFile,
     (await ringwatch('access', 'token', 'web', '--role', 'web', '--file', rules)).stdout,
   );
-  const { brokers } = await BrokerCluster.start(3, folder, ['--partitions', '4']);
+  const { brokers } = await BrokerCluster.start(brokerCount, folder, ['--partitions', '4']);
   const addresses = brokers.flatMap(({ grpc }) => ['--brokers', grpc]);
-  const args = ['--http-port', '0', '--data-dir', join(folder, 'gateway'), ...addresses, ...flags];
+  const args = [
+    '--http-port',
+    '0',
+    '--data-dir',
+    join(folder, 'gateway'),
+    ...addresses,
+    ...flags,
+    ...gatewayFlags,
+  ];
   const gateway = await ChildApp.start({ main: appMain('visualization-gateway'), args });
   return { brokers, gateway, webTokenFile };
 }

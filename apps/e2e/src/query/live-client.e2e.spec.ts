@@ -2,7 +2,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
-import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LiveClient, type LiveClientOptions } from '@ringwatch/live-client';
@@ -11,7 +10,9 @@ import { CERTIFICATE_FILES } from '@ringwatch/tls';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { freePort, runReadmeExamples } from '../../../../tools/services/index.mjs';
 import { certificateFlags, guardedFolder } from '../certified.ts';
+import { encodeWriteRequest, remoteWrite } from '../prometheus/remote-write.ts';
 import { appMain, ROOT } from '../system.ts';
+import { proxyTo } from './gateway-proxy.ts';
 import { startGuardedSystem } from './guarded-system.ts';
 
 const WAIT = { timeout: 60_000, interval: 25 };
@@ -38,29 +39,6 @@ async function post(reports: readonly object[]): Promise<void> {
     const { accepted, duplicates } = (await response.json()) as { accepted: number; duplicates: number };
     expect(accepted + duplicates).toBe(reports.length);
   }, WAIT);
-}
-
-/** A TCP proxy whose connections can be cut. */
-async function proxyTo(gateway: ChildApp): Promise<{ url: string; cut: () => void }> {
-  const sockets = new Set<Socket>();
-  const server = createServer((client) => {
-    const upstream = connect(Number(new URL(gateway.http).port), '127.0.0.1');
-    for (const [from, to] of [
-      [client, upstream],
-      [upstream, client],
-    ] as const) {
-      sockets.add(from);
-      from.on('error', () => undefined).on('close', () => to.destroy());
-      from.pipe(to);
-    }
-  });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const cut = (): void => sockets.forEach((socket) => socket.destroy());
-  onTestFinished(async () => {
-    cut();
-    await once(server.close(), 'close');
-  });
-  return { url: `https://127.0.0.1:${(server.address() as AddressInfo).port}`, cut };
 }
 
 function watch(tokenFile: string, ...flags: readonly string[]) {
@@ -131,6 +109,41 @@ test('ringwatch watch fails over, filters, and exits cleanly on SIGINT and on a 
   interrupted.child.kill('SIGINT');
   expect([await interrupted.exitCode, await piped.exitCode]).toEqual([0, 0]);
   expect(piped.output.stderr).toMatch(/^warning: cannot connect to gateway .*\nconnected to /);
+});
+
+test('ringwatch watch --samples prints the matching samples within the scope of its token', async () => {
+  const { output, exitCode } = watch(
+    webTokenFile,
+    '--gateway',
+    gateways[0].http,
+    '--samples',
+    '--label',
+    'job=node',
+    '--count',
+    '2',
+  );
+  const series = [
+    ['db-1', 'node'],
+    ['web-1', 'other'],
+    ['web-1', 'node'],
+  ] as const;
+  // The command prints no earlier samples, so they are sent until it has subscribed.
+  await vi.waitFor(async () => {
+    const samples = { timesMs: [START * 1_000, START * 1_000 + 1], values: [Number.NaN, -Infinity] };
+    const body = encodeWriteRequest(
+      series.map(([instance, job]) => ({ labels: { __name__: 'm', instance, job }, ...samples })),
+    );
+    await remoteWrite(brokers[0]?.http ?? '', body);
+    expect(output.stdout).not.toBe('');
+  }, WAIT);
+  expect(await exitCode).toBe(0);
+  const lines = ['NaN', '-Inf'].map((value, at) => ({
+    version: 1,
+    series: 'm{instance="web-1",job="node"}',
+    timestampsMs: [START * 1_000 + at],
+    values: [value],
+  }));
+  expect(output.stdout).toBe(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
 });
 
 test('ringwatch watch exits for a bad token, a bad filter and an unreachable gateway', async () => {

@@ -2,6 +2,7 @@
 import { Fault, sleep } from '@ringwatch/kernel';
 import type { FeedEvent } from '@ringwatch/live/internal';
 import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
+import { SampleLog } from './sample-log.suite.ts';
 import type { World } from './world.suite.ts';
 
 const PARTITIONS = [0, 1, 2];
@@ -33,9 +34,11 @@ export class Brokers {
   /** The reports of each host since its last deletion. */
   readonly hosts = new Map<string, LoggedReport[]>();
   readonly entries: Entry[][] = PARTITIONS.map(() => []);
+  readonly samples: SampleLog;
   readonly #deletionRate: number;
 
   constructor(private readonly world: World) {
+    this.samples = new SampleLog(world);
     this.#deletionRate = world.pick([0.01, 0.03, 0.15]);
   }
 

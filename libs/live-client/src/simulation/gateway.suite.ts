@@ -1,5 +1,5 @@
 /** One gateway process: the production views, feeds and replay buffer, without sockets. */
-import { HUB_FEATURES, LiveView, ReplayBuffer, type LiveHub } from '@ringwatch/live/internal';
+import { HUB_FEATURES, LiveView, ReplayBuffer, SampleSlots, type LiveHub } from '@ringwatch/live/internal';
 import { Feed, type Brokers } from './brokers.suite.ts';
 import type { World } from './world.suite.ts';
 
@@ -13,6 +13,7 @@ export class Gateway {
 
   constructor(world: World, brokers: Brokers, replayBytes?: number) {
     const replay = new ReplayBuffer(world, replayBytes);
+    const slots = new SampleSlots();
     const open = (inScope?: (hostId: string) => boolean): LiveHub => {
       const view = new LiveView({
         clock: world,
@@ -20,6 +21,11 @@ export class Gateway {
         inScope,
         intervalMs: () => 1_000,
         backends: {},
+        samples: {
+          slots,
+          subscribe: (request) => brokers.samples.subscribe(request, inScope),
+          describeFault: String,
+        },
         features: () => [...HUB_FEATURES, 'webtransport'],
         observer: { onResume: () => world.count('resume'), onReset: (reason) => world.count(reason) },
       });

@@ -9,6 +9,7 @@ import { Brokers } from './brokers.suite.ts';
 import { Consumer } from './consumer.suite.ts';
 import { Gateway, isWebHost } from './gateway.suite.ts';
 import { Network } from './network.suite.ts';
+import { SampleConsumer } from './sample-consumer.suite.ts';
 import { World } from './world.suite.ts';
 
 const ADDRESSES = ['gateway-a', 'gateway-b'];
@@ -24,6 +25,7 @@ interface Viewer {
   readonly client: LiveClient;
   readonly network: Network;
   readonly consumers: readonly Consumer[];
+  readonly samples: SampleConsumer;
 }
 
 class Simulation {
@@ -51,6 +53,7 @@ class Simulation {
       const enabled = faults.filter(() => world.chance(0.5));
       for (let write = 0; write < WRITES_PER_ROUND; write++) {
         this.#brokers.write();
+        this.#brokers.samples.write();
         if (enabled.length > 0 && world.chance(0.12)) world.pick(enabled)(world.pick(this.#viewers));
         await world.advance(WRITE_EVERY_MS);
       }
@@ -81,13 +84,15 @@ class Simulation {
       new Consumer(world, client.subscribe({}, { queueReportsMax: 40 }), inScope),
       new Consumer(world, client.subscribe(filters), (host) => inScope(host) && /-[12]$/.test(host)),
     ];
-    return { client, network, consumers };
+    const samples = new SampleConsumer(world, this.#brokers.samples, client.subscribeSamples(), inScope);
+    return { client, network, consumers, samples };
   }
 
   #networkFaults(): ((viewer: Viewer) => void)[] {
     const { world } = this;
     return [
       ({ network }) => network.cut(world.chance(0.2)),
+      () => this.#during((on) => (this.#brokers.samples.unreachable = on ? 0 : undefined)),
       ({ network }) => this.#during((on) => (network.udpBlocked = on)),
       ({ client }) => this.#during((on) => client.setTransport(on ? 'websocket' : 'auto')),
       ({ consumers: [consumer] }) => this.#during((on) => consumer && (consumer.stalled = on)),
@@ -102,6 +107,7 @@ class Simulation {
     const { world } = this;
     return [
       () => this.#restartGateway(world.pick(ADDRESSES)),
+      () => this.#brokers.samples.trim(),
       ({ network }) => {
         const bytes = world.chance(0.8) ? CONFLATE_FROM_BYTES : CLOSE_FROM_BYTES;
         this.#during((on) => (network.backlogBytes = on ? bytes : 0));
@@ -161,10 +167,11 @@ class Simulation {
 
   async #converge(): Promise<void> {
     const consumers = this.#viewers.flatMap((viewer) => viewer.consumers);
+    const checked = [...consumers, ...this.#viewers.map(({ samples }) => samples)];
     for (let waitedMs = 0; ; waitedMs += 500) {
       await this.world.advance(500);
       let isComplete = true;
-      for (const [index, consumer] of consumers.entries()) {
+      for (const [index, consumer] of checked.entries()) {
         const difference = consumer.difference(this.#brokers);
         const needless = this.profile === 'network' && consumer.announced !== undefined;
         const problem =

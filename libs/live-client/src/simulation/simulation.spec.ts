@@ -1,8 +1,11 @@
 /** `LIVE_SEEDS` sets the number of seeds, and `LIVE_SEED` the first one. */
+import { jsonText } from '@ringwatch/live';
 import { DatagramSender, ReplayBuffer } from '@ringwatch/live/internal';
 import { afterEach, expect, test, vi } from 'vitest';
 import { seedCount } from '../../../../tools/services/seeds.mjs';
 import { DeliveredReports } from '../delivered-reports.ts';
+import { DeliveredSamples } from '../delivered-samples.ts';
+import { SampleLog } from './sample-log.suite.ts';
 import { simulate, type Profile } from './simulate.suite.ts';
 
 const SEEDS = seedCount('LIVE_SEEDS', { quick: 6, full: 30 });
@@ -22,9 +25,10 @@ async function runSeeds(profile: Profile, first: number, count: number): Promise
 }
 
 test(
-  'through network faults, every report is delivered exactly once',
+  'through network faults, every report and sample is delivered exactly once',
   async () => {
     const expected = ['websocket', 'webtransport', 'lost datagram', 'older report', 'resume', 'deleted'];
+    expected.push('retried samples', 'samples: samples', 'samples: status');
     expect(await runSeeds('network', FIRST_SEED, SEEDS)).toEqual(expect.arrayContaining(expected));
   },
   TIMEOUT_MS,
@@ -33,7 +37,7 @@ test(
 test(
   'with restarts and slow readers too, there is no duplicate and no unannounced gap',
   async () => {
-    const expected = ['restart', 'gap', 'reset', 'position_expired', 'source_reset'];
+    const expected = ['restart', 'gap', 'reset', 'position_expired', 'source_reset', 'samples: reset'];
     expect(await runSeeds('all', FIRST_SEED, SEEDS)).toEqual(expect.arrayContaining(expected));
   },
   TIMEOUT_MS,
@@ -48,7 +52,17 @@ function omitField(field: string): void {
   // oxlint-disable-next-line typescript/unbound-method -- It is called with its receiver below.
   const { send } = DatagramSender.prototype;
   vi.spyOn(DatagramSender.prototype, 'send').mockImplementation(function (this: DatagramSender, data) {
-    send.call(this, JSON.stringify({ ...(JSON.parse(String(data)) as object), [field]: undefined }));
+    send.call(this, jsonText({ ...(JSON.parse(String(data)) as object), [field]: undefined }));
+  });
+}
+
+/** Makes the gateway treat every part of an entry of samples as the last part. */
+function ignorePartial(): void {
+  // oxlint-disable-next-line typescript/unbound-method -- It is called with its receiver below.
+  const { subscribe } = SampleLog.prototype;
+  vi.spyOn(SampleLog.prototype, 'subscribe').mockImplementation(async function* (this: SampleLog, ...args) {
+    for await (const event of subscribe.apply(this, args))
+      yield event.kind === 'applied' ? { ...event, partial: undefined } : event;
   });
 }
 
@@ -70,6 +84,13 @@ test.each<[string, () => unknown, RegExp]>([
   ],
   ['skipped reports are not counted over QUIC', () => omitField('skipped'), /unannounced gap/],
   ['deletions are not sent over QUIC', () => omitField('forgotten'), /deleted reports/],
+  [
+    'the client does not remember delivered samples',
+    () => vi.spyOn(DeliveredSamples.prototype, 'add').mockReturnValue(true),
+    /arrived twice/,
+  ],
+  ['a gap in samples is not announced over QUIC', () => omitField('reset'), /lost without a reset/],
+  ['the position passes an entry of samples with its first part', ignorePartial, /lost without a reset/],
 ])('the simulation finds a planted bug: %s', { tags: ['full'] }, async (_, plant, symptom) => {
   plant();
   await expect(runSeeds('all', 1, HUNT_SEEDS)).rejects.toThrow(symptom);

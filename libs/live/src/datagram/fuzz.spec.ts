@@ -18,7 +18,7 @@ type Corrupt = (bytes: Uint8Array) => Uint8Array;
 afterEach(() => void vi.restoreAllMocks());
 
 /** Timestamps count the reports from 1, and a position is the timestamp of the last report sent. */
-function runSession(random: Random, corrupt: Corrupt): { link: Link; sent: number } {
+function runSession(random: Random, corrupt: Corrupt): { link: Link; sent: number; samples: ServerFrame[] } {
   const below = (bound: number): number => randomBelow(random, bound);
   const link = new Link();
   let sent = 0;
@@ -36,6 +36,16 @@ function runSession(random: Random, corrupt: Corrupt): { link: Link; sent: numbe
     const extra = [{ forgotten: [String(before)] }, { schemas: [{ id: 0, keys: [] }] }][below(12)];
     link.send(update(reports, { ...extra, position: { logId: 'log', indexes: [sent] } }));
   };
+  const samples: ServerFrame[] = [];
+  const sendSamples = (): void => {
+    const series = [
+      { host: 'h0', key: 'm'.repeat(below(2_000)), timestampsMs: [1, 2], values: [-0, 'stale'] },
+    ] as const;
+    const position = { logId: 'log/samples', indexes: [samples.length] };
+    const frame = { type: 'samples', id: 't', serverTimeMs: 0, series, position } as const;
+    samples.push(frame);
+    link.send(frame);
+  };
   const deliver = (): void => {
     const [bytes] = link.datagrams.splice(below(link.datagrams.length), 1);
     if (bytes === undefined || below(5) === 0) return;
@@ -51,11 +61,12 @@ function runSession(random: Random, corrupt: Corrupt): { link: Link; sent: numbe
     () => link.sender.receive(take(link.upstream)),
     () => link.sender.tick((link.nowMs += below(300))),
     () => link.receiver.send({ type: 'ping', nonce: below(100) }),
+    sendSamples,
   ];
   for (let step = 0; step < STEPS; step++) actions[below(actions.length)]?.();
   for (let second = 0; second < 4; second++) link.advance(1_000);
   link.deliver();
-  return { link, sent };
+  return { link, sent, samples };
 }
 
 function checkFrames(frames: readonly ServerFrame[], sent: number): void {
@@ -92,13 +103,14 @@ function forEachSeed(check: (random: Random) => void): void {
 
 function fuzzIntact(): void {
   forEachSeed((random) => {
-    const { link, sent } = runSession(random, (bytes) => bytes);
+    const { link, sent, samples } = runSession(random, (bytes) => bytes);
     checkFrames(link.frames, sent);
-    expect([link.sender.closed, link.receiver.closed, link.sender.bufferedBytes]).toEqual([
-      undefined,
-      undefined,
-      0,
-    ]);
+    expect(
+      link.frames.filter(({ type }) => type === 'samples'),
+      'samples in order',
+    ).toMatchObject(samples);
+    expect([link.sender.closed, link.receiver.closed]).toEqual([undefined, undefined]);
+    expect(link.sender.bufferedBytes, 'unacknowledged bytes').toBe(0);
   });
 }
 
@@ -159,7 +171,7 @@ test.each<[string, () => unknown, () => unknown, RegExp]>([
     'tail losses are not repaired',
     () => vi.spyOn(DatagramSender.prototype, 'tick').mockReturnValue(),
     fuzzIntact,
-    /the last position/,
+    /the last position|unacknowledged bytes/,
   ],
   [
     'a deletion is no barrier',
@@ -169,6 +181,19 @@ test.each<[string, () => unknown, () => unknown, RegExp]>([
     },
     fuzzIntact,
     /a deletion overtook/,
+  ],
+  [
+    'samples travel as datagrams',
+    () => {
+      const { routeFrame } = routes;
+      vi.spyOn(routes, 'routeFrame').mockImplementation((data) =>
+        String(data).includes('"samples"')
+          ? { via: 'datagrams', parts: [wire.encodeText(String(data))] }
+          : routeFrame(data),
+      );
+    },
+    fuzzIntact,
+    /samples in order/,
   ],
   [
     'frames are passed on unchanged',

@@ -33,6 +33,8 @@ export function routeFrame(data: string | Uint8Array): Route {
 
 function route(text: string, bytes: Uint8Array): Route {
   const frame = JSON.parse(text) as ServerFrame;
+  // Samples keep their order on the stream, and are independent of all reports.
+  if (frame.type === 'samples') return { via: 'stream', bytes, barrier: false, awaited: false };
   if (frame.type !== 'update') {
     const barrier = 'id' in frame && frame.type !== 'error';
     return { via: 'stream', bytes, barrier, awaited: frame.type !== 'pong' };

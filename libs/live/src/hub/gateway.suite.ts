@@ -40,7 +40,9 @@ export class TestView extends LiveView {
   readonly #queue: FeedEvent[] = [];
   #wake = (): void => undefined;
 
-  constructor(options: Pick<LiveViewOptions, 'replay' | 'inScope' | 'observer'> & { clock: FakeClock }) {
+  constructor(
+    options: Pick<LiveViewOptions, 'replay' | 'inScope' | 'observer' | 'samples'> & { clock: FakeClock },
+  ) {
     super({ ...options, intervalMs: () => 1_000, backends: {} });
     void this.follow(this.#events());
   }

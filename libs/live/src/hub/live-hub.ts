@@ -23,6 +23,8 @@ import {
 } from '../frame.ts';
 import type { LatestTable, LiveReport } from '../latest-table.ts';
 import { CLOSE_GOING_AWAY, CONFLATE_FROM_BYTES } from '../limits.ts';
+import type { SampleLink } from '../samples/sample-stream.ts';
+import { ViewerSamples, type SampleSource } from '../samples/viewer-samples.ts';
 import { LiveSession, type FrameGuard, type SessionEffect } from '../session.ts';
 import {
   ChannelGroup,
@@ -53,6 +55,7 @@ export interface Viewer {
 
 interface ViewerState extends ViewerLink {
   readonly viewer: Viewer;
+  readonly samples: ViewerSamples | undefined;
   readonly subscriptions: Map<string, { readonly subscriber: Subscriber; readonly group: ChannelGroup }>;
 }
 
@@ -70,6 +73,8 @@ export interface LiveHubOptions {
   /** The features that `welcome` lists, read for every new viewer. Default: {@link HUB_FEATURES}. */
   readonly features?: (() => readonly LiveFeature[]) | undefined;
   readonly observer?: ResumeObserver | undefined;
+  /** Adds the feature `samples`. */
+  readonly samples?: SampleSource | undefined;
 }
 
 /** The hub's counts, for status and metrics. */
@@ -131,18 +136,16 @@ export class LiveHub {
     this.#cancelTick();
     this.#matching.stop();
     const farewell = encodeFrame({ type: 'closing', reason: 'the gateway is stopping', retryAfterMs: 500 });
-    for (const viewer of this.#viewers.keys()) {
+    for (const { viewer, samples } of this.#viewers.values()) {
+      samples?.closeAll();
       viewer.send(farewell);
       viewer.close(CLOSE_GOING_AWAY, 'the gateway is stopping');
     }
   }
 
   enter(viewer: Viewer, guard?: FrameGuard): void {
-    const { clock, intervalMs, backends, status, features } = this.#options;
-    const state: ViewerState = {
-      viewer,
-      session: new LiveSession(guard),
-      subscriptions: new Map(),
+    const { clock, intervalMs, backends, status, features, samples: source } = this.#options;
+    const link: SampleLink = {
       moment: () => ({
         bufferedBytes: viewer.bufferedBytes,
         monotonicMs: clock.monotonicMs(),
@@ -150,6 +153,9 @@ export class LiveHub {
       }),
       perform: (effects, shared) => this.#perform(state, effects, shared),
     };
+    const samples = source && new ViewerSamples(source, link, clock);
+    const session = new LiveSession(guard, samples);
+    const state: ViewerState = { ...link, viewer, samples, session, subscriptions: new Map() };
     this.#viewers.set(viewer, state);
     const text = encodeFrame({
       type: 'welcome',
@@ -157,7 +163,7 @@ export class LiveHub {
       intervalMs: intervalMs(),
       backends,
       status: status(),
-      features: features?.() ?? HUB_FEATURES,
+      features: [...(features?.() ?? HUB_FEATURES), ...(samples === undefined ? [] : ['samples'])],
     });
     state.perform([{ kind: 'send', text }]);
   }
@@ -171,6 +177,7 @@ export class LiveHub {
     const state = this.#viewers.get(viewer);
     if (state === undefined) return;
     for (const id of state.subscriptions.keys()) this.#unsubscribe(state, id);
+    state.samples?.closeAll();
     this.#viewers.delete(viewer);
     this.#busyViewers.delete(state);
   }

@@ -6,7 +6,7 @@ import { ReportFeed, type FeedEvent, type ReportFeedOptions } from './report-fee
 
 export interface LiveViewOptions
   extends
-    Pick<LiveHubOptions, 'clock' | 'intervalMs' | 'backends' | 'features' | 'observer'>,
+    Pick<LiveHubOptions, 'clock' | 'intervalMs' | 'backends' | 'features' | 'observer' | 'samples'>,
     Pick<ReportFeedOptions, 'inScope' | 'describeFault'> {
   /** The gateway's buffer. The one view without `inScope` writes it. */
   readonly replay: ReplayBuffer;

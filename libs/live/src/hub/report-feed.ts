@@ -16,6 +16,7 @@ import type { Clock, Fault } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import type { HostLimit, Position, SourceState, SourceStatus } from '../frame.ts';
 import type { LatestTable, LiveReport } from '../latest-table.ts';
+import type { FeedSeries } from '../samples/wire-series.ts';
 import { liveReport } from './live-report.ts';
 import type { LogEntry, ReplayBuffer } from './replay-buffer.ts';
 
@@ -34,7 +35,12 @@ export type FeedEvent =
       readonly complete: boolean;
       readonly httpAddress: string | undefined;
     })
-  | (LogEvent & { readonly kind: 'applied'; readonly reports: readonly Report[]; readonly partial?: true })
+  | (LogEvent & {
+      readonly kind: 'applied';
+      readonly reports: readonly Report[];
+      readonly series?: readonly FeedSeries[];
+      readonly partial?: true;
+    })
   | (LogEvent & { readonly kind: 'forgotten'; readonly hostIds: readonly string[] })
   | { readonly kind: 'idle'; readonly reached?: LogEvent; readonly unreachable?: number }
   | { readonly kind: 'disconnected'; readonly broker: string; readonly fault: Fault };
@@ -44,7 +50,7 @@ const IDLE_MS = 1_000;
 /** Brokers send an event every second. */
 const SILENT_MS = 3_000;
 /** Failover from a draining broker is faster than this, so viewers do not notice it. */
-const UNAVAILABLE_AFTER_MS = 1_000;
+export const UNAVAILABLE_AFTER_MS = 1_000;
 const CHECK_EVERY_MS = 500;
 
 export interface FeedListener {
@@ -311,7 +317,7 @@ function isEmpty(event: FeedEvent): boolean {
   return event.kind === 'applied' ? event.reports.length === 0 : event.kind === 'idle';
 }
 
-function unreachableTexts(partitions: ReadonlySet<number>): string[] {
+export function unreachableTexts(partitions: ReadonlySet<number>): string[] {
   if (partitions.size === 0) return [];
   const numbers = [...partitions].sort((a, b) => a - b).join(', ');
   const subject = partitions.size === 1 ? `partition ${numbers} has` : `partitions ${numbers} have`;

@@ -11,8 +11,10 @@ import {
 } from '@ringwatch/metrics';
 import { blockOf, reportsOf, type RetainedEntry } from '@ringwatch/replica';
 import type { PartitionEvent } from './partition-feed.ts';
+import { samplePages } from './sample-pages.ts';
 
 export const IDLE: SubscribeEvent = { event: { $case: 'idle', value: {} } };
+export const STREAMS_SAMPLES: SubscribeEvent = { event: { $case: 'idle', value: { streamsSamples: true } } };
 export const idleAt = (cursor: Cursor): SubscribeEvent => ({ event: { $case: 'idle', value: { cursor } } });
 export const unreachableAt = (unreachablePartition: number): SubscribeEvent => ({
   event: { $case: 'idle', value: { unreachablePartition } },
@@ -39,6 +41,15 @@ export function* messagesOf(
   const { partition } = resetFields;
   if (kind === 'forgotten') {
     yield { event: { $case: 'forgotten', value: { partition, index, hostIds: [...event.hostIds] } } };
+    return;
+  }
+  if (kind === 'samples') {
+    const pages = samplePages(event.series);
+    for (const series of pages) {
+      const complete = series === pages.at(-1);
+      const value = { partition, index, schemas: [], reports: [], samples: { series }, complete };
+      yield { event: { $case: 'applied', value } };
+    }
     return;
   }
   if (kind === 'applied' && blocks && fitsMessage(event.entry)) {

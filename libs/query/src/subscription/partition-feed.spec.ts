@@ -1,18 +1,26 @@
 /** Subscriptions under crashes, hangs and moves: every report arrives once and in order. */
 import { EventEmitter } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
-import type { Cursor, SubscribeEvent } from '@ringwatch/contracts';
+import { SampleFilter, type Cursor, type SubscribeEvent } from '@ringwatch/contracts';
 import { settle } from '@ringwatch/kernel/fake';
 import { decodeBlock, LIMITS_CEILING, SchemaTable } from '@ringwatch/metrics';
-import { loadReport, ReplicaBench } from '@ringwatch/replica/fake';
+import { loadReport, MemoryTarget, ReplicaBench } from '@ringwatch/replica/fake';
+import { HostSamples, type SampleCounts } from '@ringwatch/samples';
 import { expect, test } from 'vitest';
 import { BROKERS, FaultyCluster } from '../routing/faulty-cluster.suite.ts';
-import { relayEvents } from './relay-events.ts';
+import { relayEvents, relaySamples } from './relay-events.ts';
 import { serveSubscription, type SubscriptionSource } from './subscription-stream.ts';
 
 const PARTITIONS = 3;
 const SEEDS = 20;
 const TIMEOUT = { timeout: 120_000 };
+const SAMPLES = { ...SampleFilter.decode(new Uint8Array()), scope: ['*'], metricNames: ['wanted'] };
+
+class SampleTarget extends MemoryTarget {
+  async writeSamples(): Promise<SampleCounts> {
+    return { written: 0, duplicates: 0, conflicts: 0, expired: 0 };
+  }
+}
 
 class Subscriber extends EventEmitter {
   readonly hostIds = Array.from({ length: PARTITIONS }, (): string[] => []);
@@ -26,17 +34,29 @@ class Subscriber extends EventEmitter {
     if ((event?.$case === 'applied' || event?.$case === 'reset') && event.value.block !== undefined)
       for (const { hostId } of decodeBlock(event.value.block, this.#schemas, LIMITS_CEILING))
         this.hostIds[event.value.partition]?.push(hostId);
+    if (event?.$case === 'applied')
+      for (const { hostId } of event.value.samples?.series ?? [])
+        this.hostIds[event.value.partition]?.push(hostId);
     return !this.isSlow;
   }
 }
 
-function subscribeTo(cluster: FaultyCluster, tamper = (cursor: Cursor): Cursor => cursor, blocks = true) {
+interface Scenario {
+  readonly tamper?: (cursor: Cursor) => Cursor;
+  readonly blocks?: boolean;
+  readonly samples?: SampleFilter;
+  /** These brokers ignore a filter of samples. */
+  readonly older?: readonly string[];
+}
+
+function subscribeTo(cluster: FaultyCluster, scenario: Scenario = {}) {
+  const { tamper = (cursor) => cursor, blocks = true, samples, older = [] } = scenario;
   const { cutOff } = cluster;
   /** The replica of a broker that is cut off stays at the start of the log. */
   const stale = new ReplicaBench({ clock: cluster.clock, defer: queueMicrotask });
   const benches = Array.from(
     { length: PARTITIONS },
-    () => new ReplicaBench({ clock: cluster.clock, defer: queueMicrotask }),
+    () => new ReplicaBench({ clock: cluster.clock, defer: queueMicrotask, target: new SampleTarget() }),
   );
   const brokerOf = (id: string) => ({
     partitionCount: PARTITIONS,
@@ -51,17 +71,30 @@ function subscribeTo(cluster: FaultyCluster, tamper = (cursor: Cursor): Cursor =
     ...brokerOf('self'),
     servesAll: () => false,
     replicasOf: cluster.replicasOf,
-    relay: (id, cursor, signal) => cluster.transmit(id, relayEvents(brokerOf(id), tamper(cursor), signal)),
+    relay: (id, cursor, signal, filter) =>
+      cluster.transmit(
+        id,
+        filter === undefined || older.includes(id)
+          ? relayEvents(brokerOf(id), tamper(cursor), signal)
+          : relaySamples(brokerOf(id), tamper(cursor), filter, signal),
+      ),
     httpPort: () => 0,
   };
   const [subscriber, sent] = [new Subscriber(), benches.map((): string[] => [])];
-  const served = serveSubscription({ cursors: [], blocks }, subscriber, source, new AbortController().signal);
+  const served = serveSubscription(
+    { cursors: [], blocks, samples },
+    subscriber,
+    source,
+    new AbortController().signal,
+  );
   const send = async (partition: number): Promise<void> => {
     const hostId = `host-${partition}-${sent[partition]?.length}`;
     sent[partition]?.push(hostId);
-    await cluster.finish(
-      (benches[partition] as ReplicaBench).send(loadReport(hostId, cluster.clock.nowMs() / 1_000)),
-    );
+    const bench = benches[partition] as ReplicaBench;
+    await cluster.finish(bench.send(loadReport(hostId, bench.now)));
+    const host = new HostSamples(hostId);
+    for (const key of ['wanted', 'other']) host.add(key, cluster.clock.nowMs(), 1);
+    await cluster.finish(bench.replica.submitSamples({ hosts: [host], metadata: [] }));
   };
   const close = async (): Promise<void> => {
     subscriber.emit('cancelled');
@@ -71,10 +104,10 @@ function subscribeTo(cluster: FaultyCluster, tamper = (cursor: Cursor): Cursor =
 }
 
 /** @returns the first seed with a lost, repeated or reordered report. */
-async function simulate(tamper?: (cursor: Cursor) => Cursor): Promise<number | undefined> {
+async function simulate(scenario?: Scenario): Promise<number | undefined> {
   for (let seed = 0; seed < SEEDS; seed++) {
     const cluster = new FaultyCluster(seed, PARTITIONS);
-    const { subscriber, sent, send, close } = subscribeTo(cluster, tamper);
+    const { subscriber, sent, send, close } = subscribeTo(cluster, scenario);
     await settle();
     cluster.faultRate = 0.05;
     const steps: (() => unknown)[] = [
@@ -101,6 +134,23 @@ test('every report arrives once and in order', TIMEOUT, async () => {
   expect(await simulate()).toBeUndefined();
 });
 
+test('every selected sample arrives once and in order', TIMEOUT, async () => {
+  expect(await simulate({ samples: SAMPLES })).toBeUndefined();
+});
+
+test('a feed of samples skips older replicas, and names a partition that has no other', async () => {
+  const cluster = new FaultyCluster(1, PARTITIONS);
+  for (const [at, ids] of [['b'], ['b', 'c'], ['self']].entries())
+    cluster.tenures[at] = new Map(ids.map((id) => [id, {}]));
+  const { subscriber, send, close } = subscribeTo(cluster, { samples: SAMPLES, older: ['b'] });
+  await settle();
+  for (const partition of [0, 1, 2]) await send(partition);
+  await cluster.clock.advance(1_000);
+  await close();
+  expect([...subscriber.unreachable]).toEqual([0]);
+  expect(subscriber.hostIds).toEqual([[], ['host-1-0'], ['host-2-0']]);
+});
+
 test.for<[string, number]>([
   ['a relay resumes one entry late', 1],
   ['a relay resumes one entry early', -1],
@@ -109,7 +159,8 @@ test.for<[string, number]>([
     ...cursor,
     fromIndex: cursor.fromIndex && cursor.fromIndex + offset,
   });
-  expect(await simulate(tamper)).toBeDefined();
+  expect(await simulate({ tamper })).toBeDefined();
+  expect(await simulate({ tamper, samples: SAMPLES })).toBeDefined();
 });
 
 test('an unreachable partition is named, and the other partitions continue', async () => {
@@ -141,7 +192,7 @@ test.for([
 test('the merged stream names an unreachable partition', async () => {
   const cluster = new FaultyCluster(1, PARTITIONS);
   cluster.tenures[1]?.clear();
-  const { subscriber, close } = subscribeTo(cluster, undefined, false);
+  const { subscriber, close } = subscribeTo(cluster, { blocks: false });
   await settle();
   await cluster.clock.advance(3_000);
   await close();

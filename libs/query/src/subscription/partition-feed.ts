@@ -6,13 +6,16 @@
  * 2. A relay is one `PeerService.Relay` stream, which is read only at the subscriber's pace.
  * 3. While no replica is reachable, the feed yields heartbeats and retries every second.
  * 4. A replica that knows no leader receives no entries. It serves a reset, and then counts as unreachable.
+ * 5. Samples are selected by the broker that has the replica. A peer that cannot do so counts as unreachable.
  */
-import type { Cursor, SubscribeEvent } from '@ringwatch/contracts';
+import type { Applied, Cursor, SampleFilter, SubscribeEvent } from '@ringwatch/contracts';
 import { Fault, sleep, type Clock } from '@ringwatch/kernel';
 import { decodeBlock, LIMITS_CEILING, SchemaTable, type Report } from '@ringwatch/metrics';
 import type { FeedCursor, FeedEvent, Replica } from '@ringwatch/replica';
+import type { SampleSelection } from '@ringwatch/replica/internal';
 import type { ReplicaAddress } from '../routing/replica-choice.ts';
 import { untilSilent } from '../routing/silence.ts';
+import { compileSelection } from './sample-selection.ts';
 
 export const FROM_RESET: FeedCursor = { logId: '', fromIndex: 0 };
 const RETRY_MS = 1_000;
@@ -29,6 +32,8 @@ export interface LocalFeeds {
   readonly feedOf: (partition: number) => Replica['feed'] | undefined;
   /** Whether this broker's replica knows no leader. Default: false. */
   readonly isLeaderless?: (partition: number) => boolean;
+  /** Makes the feeds yield these samples instead of reports. */
+  readonly selection?: SampleSelection | undefined;
 }
 
 export interface FeedSource extends LocalFeeds {
@@ -38,8 +43,33 @@ export interface FeedSource extends LocalFeeds {
   /** Returns the replicas that are fit to serve, the preferred replica first. */
   readonly replicasOf: (partition: number) => readonly ReplicaAddress[];
   /** Calls `PeerService.Relay`. It throws a `Fault` if the call fails, and stops when the signal aborts. */
-  readonly relay: (address: string, cursor: Cursor, signal: AbortSignal) => AsyncIterable<SubscribeEvent>;
+  readonly relay: (
+    address: string,
+    cursor: Cursor,
+    signal: AbortSignal,
+    samples?: SampleFilter,
+  ) => AsyncIterable<SubscribeEvent>;
   readonly clock: Clock;
+}
+
+/** Returns a source whose feeds and relays yield samples. @throws {Fault} as {@link compileSelection}. */
+export function sampleSource(source: FeedSource, filter: SampleFilter): FeedSource {
+  return {
+    ...source,
+    selection: compileSelection(filter, source.clock),
+    relay: (address, cursor, signal) => confirmedSamples(source.relay(address, cursor, signal, filter)),
+  };
+}
+
+/** Ends the relay of an older broker, which ignores the filter and sends reports. */
+async function* confirmedSamples(messages: AsyncIterable<SubscribeEvent>): AsyncGenerator<SubscribeEvent> {
+  let isConfirmed = false;
+  for await (const message of messages) {
+    const { event } = message;
+    if (isConfirmed) yield message;
+    else if (event?.$case === 'idle' && event.value.streamsSamples === true) isConfirmed = true;
+    else return;
+  }
 }
 
 /** Returns the position after an event. */
@@ -50,7 +80,7 @@ export function cursorAfter({ logId }: FeedCursor, event: PartitionEvent): FeedC
 
 /** Yields this broker's own events, until its replica stops, loses its leader or no longer serves. */
 export async function* readLocalFeed(
-  { feedOf, isLeaderless = () => false }: LocalFeeds,
+  { feedOf, isLeaderless = () => false, selection }: LocalFeeds,
   partition: number,
   from: FeedCursor,
   signal: AbortSignal,
@@ -58,7 +88,7 @@ export async function* readLocalFeed(
   if (from.fromIndex > 0 && isLeaderless(partition)) return;
   let [cursor, feed] = [from, feedOf(partition)];
   while (feed !== undefined && !signal.aborted) {
-    for await (const event of feed.read(cursor, signal)) {
+    for await (const event of feed.read(cursor, signal, selection)) {
       // A replica that has left its group, or is cut off from it, only idles.
       if (event.kind === 'idle' && (feedOf(partition) === undefined || isLeaderless(partition))) return;
       cursor = cursorAfter(cursor, event);
@@ -84,6 +114,7 @@ export async function* readPartitionFeed(
   const failed = new Set<string>();
   const local: LocalFeeds = {
     feedOf: source.feedOf,
+    selection: source.selection,
     // A broker that uses no relay has no better source than its own replica.
     isLeaderless: (at) => source.isLeaderless?.(at) === true && !source.servesAll(),
   };
@@ -119,7 +150,7 @@ async function* readRelay(
   const schemas = new SchemaTable();
   const reportsIn = ({ block }: { readonly block?: Buffer | undefined }): readonly Report[] =>
     block === undefined ? [] : decodeBlock(block, schemas, LIMITS_CEILING);
-  const parts: (readonly Report[])[] = [];
+  const parts: Applied[] = [];
   let [index, isInReset] = [from.fromIndex - 1, false];
   try {
     for await (const { event } of untilSilent((until) => relay(address, from, until), clock, signal)) {
@@ -129,10 +160,13 @@ async function* readRelay(
         [index, isInReset] = [event.value.index, !complete];
         yield { kind: 'reset', logId, index, reports, complete };
       } else if (event?.$case === 'applied') {
-        parts.push(reportsIn(event.value));
+        parts.push(event.value);
         if (!event.value.complete) continue;
         ({ index } = event.value);
-        yield { kind: 'relayed', index, reports: parts.splice(0).flat() };
+        const entry = parts.splice(0);
+        yield event.value.samples === undefined
+          ? { kind: 'relayed', index, reports: entry.flatMap(reportsIn) }
+          : { kind: 'samples', index, series: entry.flatMap(({ samples }) => samples?.series ?? []) };
       } else if (event?.$case === 'forgotten') {
         ({ index } = event.value);
         yield { kind: 'forgotten', index, hostIds: event.value.hostIds };

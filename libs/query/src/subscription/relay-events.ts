@@ -1,8 +1,9 @@
 /** The server side of `PeerService.Relay`: one partition's events from this broker's replica. */
-import type { Cursor, SubscribeEvent } from '@ringwatch/contracts';
+import type { Cursor, SampleFilter, SubscribeEvent } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
-import { idleAt, messagesOf, SentSchemas } from './feed-messages.ts';
+import { idleAt, messagesOf, SentSchemas, STREAMS_SAMPLES } from './feed-messages.ts';
 import { cursorAfter, readLocalFeed, type FeedSource } from './partition-feed.ts';
+import { compileSelection } from './sample-selection.ts';
 
 /**
  * Yields messages until `signal` aborts.
@@ -10,7 +11,7 @@ import { cursorAfter, readLocalFeed, type FeedSource } from './partition-feed.ts
  * or its replica knows no leader.
  */
 export async function* relayEvents(
-  source: Pick<FeedSource, 'feedOf' | 'isLeaderless' | 'partitionCount'>,
+  source: Pick<FeedSource, 'feedOf' | 'isLeaderless' | 'partitionCount' | 'selection'>,
   from: Cursor,
   signal: AbortSignal,
 ): AsyncGenerator<SubscribeEvent> {
@@ -26,4 +27,16 @@ export async function* relayEvents(
   if (signal.aborted) return;
   const detail = `this broker has no current replica of partition ${partition}; use another replica`;
   throw new Fault('unavailable', detail, { reason: 'partition_not_hosted' });
+}
+
+/** As {@link relayEvents}, for the samples that match `filter`. */
+export async function* relaySamples(
+  source: Pick<FeedSource, 'feedOf' | 'isLeaderless' | 'partitionCount' | 'clock'>,
+  from: Cursor,
+  filter: SampleFilter,
+  signal: AbortSignal,
+): AsyncGenerator<SubscribeEvent> {
+  const selection = compileSelection(filter, source.clock);
+  yield STREAMS_SAMPLES;
+  yield* relayEvents({ ...source, selection }, from, signal);
 }

@@ -6,24 +6,33 @@ import { once, type EventEmitter } from 'node:events';
 import type { SubscribeEvent, SubscribeRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { IDLE_MS, type FeedCursor } from '@ringwatch/replica';
-import { IDLE, idleAt, messagesOf, SentSchemas, unreachableAt } from './feed-messages.ts';
+import { IDLE, idleAt, messagesOf, SentSchemas, STREAMS_SAMPLES, unreachableAt } from './feed-messages.ts';
 import { readMergedFeed } from './merged-feed.ts';
-import { cursorAfter, FROM_RESET, readPartitionFeed, type FeedSource } from './partition-feed.ts';
+import {
+  cursorAfter,
+  FROM_RESET,
+  readPartitionFeed,
+  sampleSource,
+  type FeedSource,
+} from './partition-feed.ts';
 
-/** Limit on concurrent subscriptions. Each may buffer one or two unread messages. */
-const SUBSCRIPTIONS_MAX = 64;
+/** Limits on concurrent subscriptions. Each may buffer one or two unread messages. */
+const SUBSCRIPTIONS_MAX = { reports: 64, samples: 128 };
 
 /** Counts the subscriptions of one broker. */
 export class SubscriptionLimit {
   #open = 0;
+
+  constructor(private readonly content: 'reports' | 'samples' = 'reports') {}
 
   /**
    * Runs `serve` in a subscription slot.
    * @throws {Fault} `resource_exhausted` / `too_many_subscriptions`.
    */
   async hold(serve: () => Promise<void>): Promise<void> {
-    if (this.#open >= SUBSCRIPTIONS_MAX) {
-      const detail = `this broker has reached its limit of ${SUBSCRIPTIONS_MAX} subscriptions`;
+    const limit = SUBSCRIPTIONS_MAX[this.content];
+    if (this.#open >= limit) {
+      const detail = `this broker has reached its limit of ${limit} subscriptions to ${this.content}`;
       throw new Fault('resource_exhausted', detail, {
         reason: 'too_many_subscriptions',
         retryAfterMs: 5_000,
@@ -55,7 +64,7 @@ export interface SubscriptionSource extends FeedSource {
  * @throws {Fault} `unavailable` / `draining` on shutdown, or as {@link readPartitionFeed}.
  */
 export async function serveSubscription(
-  { cursors, blocks }: SubscribeRequest,
+  request: SubscribeRequest,
   call: SubscriberCall,
   source: SubscriptionSource,
   draining: AbortSignal,
@@ -63,6 +72,9 @@ export async function serveSubscription(
   // A client that left before the handler ran has already caused its `cancelled` event.
   if (call.cancelled === true) return;
   const { partitionCount, httpPort, clock } = source;
+  const { cursors, samples } = request;
+  const blocks = request.blocks || samples !== undefined;
+  const feeds = samples === undefined ? source : sampleSource(source, samples);
   const gone = new AbortController();
   call.once('cancelled', () => gone.abort());
   const signal = AbortSignal.any([gone.signal, draining]);
@@ -90,7 +102,7 @@ export async function serveSubscription(
     const resetFields = { partition, partitions: partitionCount, httpPort: httpPort() };
     let wasUnreachable = false;
     // A stopped partition sends the events that it has, and the other partitions continue.
-    for await (const event of readPartitionFeed(source, partition, cursor, signal)) {
+    for await (const event of readPartitionFeed(feeds, partition, cursor, signal)) {
       const next = cursorAfter(cursor, event);
       const hasNews = next.fromIndex > cursor.fromIndex || (wasUnreachable && next.fromIndex > 0);
       if (event.kind === 'unreachable') await write([unreachableAt(partition)].values());
@@ -110,6 +122,7 @@ export async function serveSubscription(
       else if (gap !== false || isQuiet()) await write([{ event: idle }].values());
     }
   };
+  if (samples !== undefined) await write([STREAMS_SAMPLES].values());
   // Clients of release 529322a send this request, and expect every reset to cover all hosts.
   const served =
     cursors.length === 0 && !blocks

@@ -9,11 +9,13 @@
  * 5. A cursor that is ahead of the replica waits up to CATCH_UP_MS, and then gets a reset. After a failover,
  *    a follower learns of the last committed entries only from the next leader.
  * 6. A reader gets an event at least every IDLE_MS, however many entries without events are applied.
+ * 7. A reader with a selection gets imported samples instead of reports, and its resets have no reports.
  */
 import { Fault, isSystemHost, sleep, SYSTEM_HOST_PREFIX, type Clock } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import { latestOf, ReportStatus, type PartitionState } from '@ringwatch/partition';
 import { forgottenHosts, hasReports, type RetainedEntry, type RetainedLog } from '../log/retained-log.ts';
+import { SampleReader, type SampleSelection, type SelectedSeries } from './sample-reader.ts';
 
 export type FeedEvent =
   | {
@@ -26,6 +28,8 @@ export type FeedEvent =
   /** An entry with accepted or late reports. See {@link reportsOf} and {@link blockOf}. */
   | { readonly kind: 'applied'; readonly index: number; readonly entry: RetainedEntry }
   | { readonly kind: 'forgotten'; readonly index: number; readonly hostIds: readonly string[] }
+  /** Only for a reader with a selection. */
+  | { readonly kind: 'samples'; readonly index: number; readonly series: readonly SelectedSeries[] }
   | { readonly kind: 'idle'; readonly index: number };
 
 export interface FeedCursor {
@@ -45,6 +49,8 @@ export const CATCH_UP_MS = 10_000;
 const RETRY_MS = 1_000;
 /** Interval between checks for hosts that have left the listings. */
 const UNLIST_EVERY_MS = 60_000;
+/** A partition may have many readers of samples, so each reads new entries only this often. */
+const SAMPLE_BATCH_MS = 50;
 const SYSTEM_PREFIX_BYTES = Buffer.from(SYSTEM_HOST_PREFIX);
 
 export interface FeedOptions {
@@ -76,11 +82,19 @@ export class Feed {
   }
 
   /** Events from `cursor` on, until `signal` aborts or the replica stops. */
-  async *read(cursor: FeedCursor, signal: AbortSignal): AsyncGenerator<FeedEvent> {
+  async *read(
+    cursor: FeedCursor,
+    signal: AbortSignal,
+    selection?: SampleSelection,
+  ): AsyncGenerator<FeedEvent> {
     const { clock } = this.options;
     let heartbeatAtMs = clock.monotonicMs() + IDLE_MS;
-    const wait = (): Promise<void> => this.#awaitApplied(heartbeatAtMs - clock.monotonicMs(), signal);
-    for await (const event of this.#follow(cursor, wait, signal)) {
+    const wait = async (): Promise<void> => {
+      await this.#awaitApplied(heartbeatAtMs - clock.monotonicMs(), signal);
+      if (selection !== undefined) await sleep(clock, SAMPLE_BATCH_MS, signal);
+    };
+    for await (const followed of this.#follow(cursor, wait, signal, selection)) {
+      const event = selection === undefined ? followed : narrowDeletions(followed, selection);
       if (event.kind === 'idle' && clock.monotonicMs() < heartbeatAtMs) continue;
       yield event;
       heartbeatAtMs = clock.monotonicMs() + IDLE_MS;
@@ -92,18 +106,22 @@ export class Feed {
     cursor: FeedCursor,
     wait: () => Promise<void>,
     signal: AbortSignal,
+    selection: SampleSelection | undefined,
   ): AsyncGenerator<FeedEvent> {
     const { logId, state, clock, retained, nowMs = () => clock.nowMs() } = this.options;
+    const samples = selection && new SampleReader(selection, state, clock);
     if (cursor.logId === logId && cursor.fromIndex > state.appliedIndex + 1)
       yield* this.#catchUp(cursor.fromIndex - 1, wait, signal);
     // A resumed reader was last connected after the first retained entry was logged.
     let unlistedAtMs = retained.ledger.firstMs ?? nowMs();
     let next = cursor.logId === logId && cursor.fromIndex <= state.appliedIndex + 1 ? cursor.fromIndex : 0;
     while (!signal.aborted && !this.#isOver) {
-      if (next < state.firstIndex) {
+      // A replica does not know which groups of samples were accepted before its state was restored.
+      if (next < state.firstIndex || (samples !== undefined && next <= retained.samples.unseenIndex)) {
         const index = state.appliedIndex;
         unlistedAtMs = nowMs();
-        yield* this.#reset(index, unlistedAtMs);
+        if (samples === undefined) yield* this.#reset(index, unlistedAtMs);
+        else yield { kind: 'reset', logId, index, reports: [], complete: true };
         next = index + 1;
       } else if (next > state.appliedIndex && nowMs() - unlistedAtMs >= UNLIST_EVERY_MS) {
         const fromMs = unlistedAtMs;
@@ -113,13 +131,28 @@ export class Feed {
         await wait();
         yield { kind: 'idle', index: next - 1 };
       } else {
-        for (const entry of await this.#entries(next, signal)) {
-          yield* eventsOf(entry);
-          next = entry.index + 1;
-        }
+        next = yield* this.#readEntries(next, samples, signal);
         yield { kind: 'idle', index: next - 1 };
       }
     }
+  }
+
+  /** Yields the events of one read of the log, and returns the next index to read. */
+  async *#readEntries(
+    from: number,
+    samples: SampleReader | undefined,
+    signal: AbortSignal,
+  ): AsyncGenerator<FeedEvent, number> {
+    let next = from;
+    for (const entry of await this.#entries(from, signal)) {
+      if (samples === undefined || entry.entry.kind === 'forget') yield* eventsOf(entry);
+      else {
+        const isRead = yield* samples.read(entry, signal);
+        if (!isRead) break;
+      }
+      next = entry.index + 1;
+    }
+    return next;
   }
 
   /** Yields heartbeats until the replica has applied `index`, or for at most CATCH_UP_MS. */
@@ -195,6 +228,13 @@ function* eventsOf(entry: RetainedEntry): Generator<FeedEvent> {
   if (hasReports(visible)) yield { kind: 'applied', index: entry.index, entry: visible };
   const hostIds = forgottenHosts(entry).filter((hostId) => !isSystemHost(hostId));
   if (hostIds.length > 0) yield { kind: 'forgotten', index: entry.index, hostIds };
+}
+
+/** Removes the hosts outside the selection from a deletion. */
+function narrowDeletions(event: FeedEvent, { matchesHost }: SampleSelection): FeedEvent {
+  if (event.kind !== 'forgotten') return event;
+  const hostIds = event.hostIds.filter((hostId) => matchesHost(hostId));
+  return hostIds.length > 0 ? { ...event, hostIds } : { kind: 'idle', index: event.index };
 }
 
 /** Marks the reports of system hosts as duplicates, which readers of an entry skip. */

@@ -867,6 +867,42 @@ export interface SubscribeRequest {
   readonly cursors: readonly Cursor[];
   /** Requests reports as blocks (docs/internals/formats/block.md) instead of messages. This is faster. */
   readonly blocks: boolean;
+  /**
+   * Requests the matching samples of imported series instead of reports. The first event is then
+   * `Idle.streams_samples`; an older broker ignores this field. A reset has no contents.
+   */
+  readonly samples?: SampleFilter | undefined;
+}
+
+/** The filters of docs/reference/live-protocol.md, with the same meaning and limits. */
+export interface SampleFilter {
+  /** Required. Globs of the hosts that the subscriber may read; `*` for all. */
+  readonly scope: readonly string[];
+  readonly hostIds: readonly string[];
+  readonly hostGlobs: readonly string[];
+  readonly labels: { [key: string]: string };
+  readonly metricNames: readonly string[];
+  readonly metricGlobs: readonly string[];
+  readonly seriesKeys: readonly string[];
+}
+
+export interface SampleFilter_LabelsEntry {
+  readonly key: string;
+  readonly value: string;
+}
+
+export interface AppliedSamples {
+  readonly series: readonly AppliedSeries[];
+}
+
+/** Samples of one series, in log order. A sender's retry repeats its samples. */
+export interface AppliedSeries {
+  readonly hostId: string;
+  readonly key: string;
+  readonly timestampsMs: readonly number[];
+  readonly values: readonly number[];
+  /** The positions of the staleness markers in `values`. */
+  readonly stale: readonly number[];
 }
 
 export interface Cursor {
@@ -923,6 +959,8 @@ export interface Applied {
     | undefined;
   /** False while more parts of this index follow. Advance the cursor only after the last part. */
   readonly complete: boolean;
+  /** Replaces the reports if `samples` was requested. */
+  readonly samples?: AppliedSamples | undefined;
 }
 
 export interface Idle {
@@ -941,7 +979,11 @@ export interface Idle {
    * A partition that has no reachable replica, repeated about every second. It is reachable again from its next
    * event or cursor on. Never set in a merged stream.
    */
-  readonly unreachablePartition?: number | undefined;
+  readonly unreachablePartition?:
+    | number
+    | undefined;
+  /** Confirms a request for `samples`, as the first event. */
+  readonly streamsSamples?: boolean | undefined;
 }
 
 /**
@@ -6204,7 +6246,7 @@ export const StreamMetricsEvent: MessageFns<StreamMetricsEvent> = {
 };
 
 function createBaseSubscribeRequest(): SubscribeRequest {
-  return { cursors: [], blocks: false };
+  return { cursors: [], blocks: false, samples: undefined };
 }
 
 export const SubscribeRequest: MessageFns<SubscribeRequest> = {
@@ -6214,6 +6256,9 @@ export const SubscribeRequest: MessageFns<SubscribeRequest> = {
     }
     if (message.blocks !== false) {
       writer.uint32(32).bool(message.blocks);
+    }
+    if (message.samples !== undefined) {
+      SampleFilter.encode(message.samples, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -6246,6 +6291,364 @@ export const SubscribeRequest: MessageFns<SubscribeRequest> = {
 
             message.blocks = reader.bool();
             continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.samples = SampleFilter.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSampleFilter(): SampleFilter {
+  return { scope: [], hostIds: [], hostGlobs: [], labels: {}, metricNames: [], metricGlobs: [], seriesKeys: [] };
+}
+
+export const SampleFilter: MessageFns<SampleFilter> = {
+  encode(message: SampleFilter, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.scope) {
+      writer.uint32(10).string(v!);
+    }
+    for (const v of message.hostIds) {
+      writer.uint32(18).string(v!);
+    }
+    for (const v of message.hostGlobs) {
+      writer.uint32(26).string(v!);
+    }
+    globalThis.Object.entries(message.labels).forEach(([key, value]: [string, string]) => {
+      SampleFilter_LabelsEntry.encode({ key: key as any, value }, writer.uint32(34).fork()).join();
+    });
+    for (const v of message.metricNames) {
+      writer.uint32(42).string(v!);
+    }
+    for (const v of message.metricGlobs) {
+      writer.uint32(50).string(v!);
+    }
+    for (const v of message.seriesKeys) {
+      writer.uint32(58).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SampleFilter {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSampleFilter() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.scope.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.hostIds.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.hostGlobs.push(reader.string());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            const entry4 = SampleFilter_LabelsEntry.decode(reader, reader.uint32());
+            if (entry4.value !== undefined) {
+              message.labels[entry4.key] = entry4.value;
+            }
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.metricNames.push(reader.string());
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.metricGlobs.push(reader.string());
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.seriesKeys.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSampleFilter_LabelsEntry(): SampleFilter_LabelsEntry {
+  return { key: "", value: "" };
+}
+
+export const SampleFilter_LabelsEntry: MessageFns<SampleFilter_LabelsEntry> = {
+  encode(message: SampleFilter_LabelsEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== "") {
+      writer.uint32(18).string(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SampleFilter_LabelsEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSampleFilter_LabelsEntry() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.value = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseAppliedSamples(): AppliedSamples {
+  return { series: [] };
+}
+
+export const AppliedSamples: MessageFns<AppliedSamples> = {
+  encode(message: AppliedSamples, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.series) {
+      AppliedSeries.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AppliedSamples {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAppliedSamples() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.series.push(AppliedSeries.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseAppliedSeries(): AppliedSeries {
+  return { hostId: "", key: "", timestampsMs: [], values: [], stale: [] };
+}
+
+export const AppliedSeries: MessageFns<AppliedSeries> = {
+  encode(message: AppliedSeries, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.hostId !== "") {
+      writer.uint32(10).string(message.hostId);
+    }
+    if (message.key !== "") {
+      writer.uint32(18).string(message.key);
+    }
+    if (message.timestampsMs.length !== 0) {
+      writer.uint32(26).fork();
+      for (const v of message.timestampsMs) {
+        writer.double(v);
+      }
+      writer.join();
+    }
+    if (message.values.length !== 0) {
+      writer.uint32(34).fork();
+      for (const v of message.values) {
+        writer.double(v);
+      }
+      writer.join();
+    }
+    if (message.stale.length !== 0) {
+      writer.uint32(42).fork();
+      for (const v of message.stale) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AppliedSeries {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAppliedSeries() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hostId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag === 25) {
+              message.timestampsMs.push(reader.double());
+
+              continue;
+            }
+
+            if (tag === 26) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.timestampsMs.push(reader.double());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 4: {
+            if (tag === 33) {
+              message.values.push(reader.double());
+
+              continue;
+            }
+
+            if (tag === 34) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.values.push(reader.double());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 5: {
+            if (tag === 40) {
+              message.stale.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 42) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.stale.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
           }
         }
         if ((tag & 7) === 4 || tag === 0) {
@@ -6555,7 +6958,7 @@ export const Reset: MessageFns<Reset> = {
 };
 
 function createBaseApplied(): Applied {
-  return { partition: 0, index: 0, schemas: [], reports: [], block: undefined, complete: false };
+  return { partition: 0, index: 0, schemas: [], reports: [], block: undefined, complete: false, samples: undefined };
 }
 
 export const Applied: MessageFns<Applied> = {
@@ -6577,6 +6980,9 @@ export const Applied: MessageFns<Applied> = {
     }
     if (message.complete !== false) {
       writer.uint32(32).bool(message.complete);
+    }
+    if (message.samples !== undefined) {
+      AppliedSamples.encode(message.samples, writer.uint32(58).fork()).join();
     }
     return writer;
   },
@@ -6643,6 +7049,14 @@ export const Applied: MessageFns<Applied> = {
             message.complete = reader.bool();
             continue;
           }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.samples = AppliedSamples.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -6657,7 +7071,7 @@ export const Applied: MessageFns<Applied> = {
 };
 
 function createBaseIdle(): Idle {
-  return { index: undefined, cursor: undefined, unreachablePartition: undefined };
+  return { index: undefined, cursor: undefined, unreachablePartition: undefined, streamsSamples: undefined };
 }
 
 export const Idle: MessageFns<Idle> = {
@@ -6670,6 +7084,9 @@ export const Idle: MessageFns<Idle> = {
     }
     if (message.unreachablePartition !== undefined) {
       writer.uint32(24).uint32(message.unreachablePartition);
+    }
+    if (message.streamsSamples !== undefined) {
+      writer.uint32(32).bool(message.streamsSamples);
     }
     return writer;
   },
@@ -6709,6 +7126,14 @@ export const Idle: MessageFns<Idle> = {
             }
 
             message.unreachablePartition = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.streamsSamples = reader.bool();
             continue;
           }
         }

@@ -19,7 +19,7 @@ import {
   type ServiceError,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
-import { BrokerLoad, Cursor, DeleteHostReply, DeleteHostRequest, SubscribeEvent } from "./monitor.ts";
+import { BrokerLoad, Cursor, DeleteHostReply, DeleteHostRequest, SampleFilter, SubscribeEvent } from "./monitor.ts";
 import { ItemFault } from "./report.ts";
 
 export const protobufPackage = "ringwatch.v1";
@@ -52,7 +52,11 @@ export interface SampleRefusal {
 
 export interface RelayRequest {
   /** Required. An empty `log_id` requests a reset. */
-  readonly cursor: Cursor | undefined;
+  readonly cursor:
+    | Cursor
+    | undefined;
+  /** As `SubscribeRequest.samples`. */
+  readonly samples?: SampleFilter | undefined;
 }
 
 export interface ReadRequest {
@@ -513,13 +517,16 @@ export const SampleRefusal: MessageFns<SampleRefusal> = {
 };
 
 function createBaseRelayRequest(): RelayRequest {
-  return { cursor: undefined };
+  return { cursor: undefined, samples: undefined };
 }
 
 export const RelayRequest: MessageFns<RelayRequest> = {
   encode(message: RelayRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.cursor !== undefined) {
       Cursor.encode(message.cursor, writer.uint32(10).fork()).join();
+    }
+    if (message.samples !== undefined) {
+      SampleFilter.encode(message.samples, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -543,6 +550,14 @@ export const RelayRequest: MessageFns<RelayRequest> = {
             }
 
             message.cursor = Cursor.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.samples = SampleFilter.decode(reader, reader.uint32());
             continue;
           }
         }
