@@ -1,4 +1,4 @@
-/** Node exporter's names for the series of the agent. Queries apply them, and nothing is stored under them. */
+/** Node exporter's names for the agent's series. Queries apply them, and nothing is stored under them. */
 import type { Labels } from './labels.ts';
 
 export interface ExporterAlias {
@@ -67,8 +67,8 @@ export const KERNEL_FIELDS = {
   meminfo_huge_pages: words('Free Rsvd Surp Total'),
   vmstat_total: words('oom_kill pgfault pgmajfault pgpgin pgpgout pswpin pswpout'),
   netstat_total: words(`
-    Icmp_InErrors Icmp_InMsgs Icmp_OutMsgs IpExt_InOctets IpExt_OutOctets Tcp_ActiveOpens Tcp_InErrs Tcp_InSegs
-    Tcp_OutRsts Tcp_PassiveOpens TcpExt_ListenDrops TcpExt_ListenOverflows TcpExt_SyncookiesSent
+    Icmp_InErrors Icmp_InMsgs Icmp_OutMsgs IpExt_InOctets IpExt_OutOctets Tcp_ActiveOpens Tcp_InErrs
+    Tcp_InSegs Tcp_OutRsts Tcp_PassiveOpens TcpExt_ListenDrops TcpExt_ListenOverflows TcpExt_SyncookiesSent
     TcpExt_TCPSynRetrans TcpExt_TCPTimeouts Udp_InDatagrams Udp_InErrors Udp_NoPorts Udp_OutDatagrams
     Udp_RcvbufErrors Udp_SndbufErrors
   `),

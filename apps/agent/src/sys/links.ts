@@ -1,4 +1,4 @@
-/** The state of network links, from `/sys/class/net`. A driver may query its hardware, so reads use a thread. */
+/** Network links, from `/sys/class/net`. A driver may query its hardware, so reads use a thread. */
 import { readdirSync } from 'node:fs';
 import type { SlowSource } from '../extra/extra-source.ts';
 import { Samples } from '../proc/samples.ts';

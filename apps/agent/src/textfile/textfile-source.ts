@@ -11,7 +11,7 @@ import { open, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Fault, type Logger } from '@ringwatch/kernel';
 import { formatSeriesKey, metricName } from '@ringwatch/metrics';
-import { isBaseSeries } from '../extra/base-metrics.ts';
+import { isReservedSeries } from '../extra/base-metrics.ts';
 import type { Reading, SlowSource } from '../extra/extra-source.ts';
 import { parseTextfile } from './parse-textfile.ts';
 
@@ -106,7 +106,7 @@ function merge(file: ReadonlyMap<string, number>, values: Map<string, number>): 
   if (values.size + file.size > SERIES_MAX)
     return `its ${file.size} series exceed the limit of ${SERIES_MAX} for all files; write fewer series`;
   for (const key of file.keys()) {
-    if (isBaseSeries(key)) return `the agent itself reports ${metricName(key)}; rename the metric`;
+    if (isReservedSeries(key)) return `the agent itself reports ${metricName(key)}; rename the metric`;
     if (values.has(key)) return `an earlier file also has the series ${key}; add a distinguishing label`;
   }
   for (const [key, value] of file) values.set(key, value);

@@ -40,9 +40,8 @@ withCorpus(
     for (const { type, name, query } of dashboard.templating.list) {
       if (type !== 'query') continue;
       const [, selector = '', label] = /^label_values\((.*), (\w+)\)$/.exec(fill(query.query)) ?? [];
-      const response = await fetch(
-        `${system.url}prometheus/api/v1/label/${label}/values?${new URLSearchParams({ 'match[]': selector })}`,
-      );
+      const parameters = new URLSearchParams({ 'match[]': selector });
+      const response = await fetch(`${system.url}prometheus/api/v1/label/${label}/values?${parameters}`);
       const { data } = (await response.json()) as { data: [string] };
       expect(data).toHaveLength(1);
       variables.set(name, data[0]);

@@ -1,6 +1,6 @@
 /**
  * Preloaded into every process and thread that touches a fixture: shifts the wall clock by a fixed offset.
- * Timers and the monotonic clock are unchanged. With FIXTURE_CLOCK_TRIGGER, the shift begins when that file exists.
+ * Timers and the monotonic clock are unchanged. The shift waits for the file FIXTURE_CLOCK_TRIGGER, if set.
  */
 import { existsSync } from 'node:fs';
 

@@ -68,7 +68,7 @@ export class SettingsHolder {
     return this.#current;
   }
 
-  /** The setting `nodeExporterAliases`. It is off by default in an upgraded cluster, whose results must not change. */
+  /** The setting `nodeExporterAliases`. An upgrade must not change results, so it leaves it off. */
   hasAliases({ members }: Pick<InitialCluster, 'members'>): boolean {
     return (
       this.#hasAliases ??

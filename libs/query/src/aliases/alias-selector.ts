@@ -1,4 +1,4 @@
-/** Translates a selector of node exporter's names into selectors of the agent's series, and their labels back. */
+/** Translates a selector of node exporter's names into selectors of the agent's series. */
 import { EXPORTER_ALIASES, type ExporterAlias } from '@ringwatch/metrics/internal';
 import { METRIC_NAME, type Labels, type Matcher } from '@ringwatch/promql';
 import { derivedOf, markReused, withLabels } from '@ringwatch/promql/internal';

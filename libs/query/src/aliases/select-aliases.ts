@@ -1,5 +1,5 @@
 /**
- * Selects the agent's series under node exporter's names. While a host has a stored series of the same metric,
+ * Selects the agent's series under node exporter's names. While a host has a stored series of the metric,
  * its alias is absent. That is decided per sample, so a result does not depend on the range of its query.
  */
 import type { SelectRequest, Series } from '@ringwatch/promql';
@@ -55,7 +55,7 @@ async function translate(
   batch: readonly OwnedSeries[],
 ): Promise<Series[]> {
   const hostIds = [...new Set(batch.map(({ hostId }) => hostId))];
-  // A lookup needs the samples before the newest too, because a report may have arrived since the batch was read.
+  // A lookup needs more than the newest sample, because a report may have arrived since the batch was read.
   const lookup = { ...request, hostIds, firstInstantMs: undefined, countsSeries: false };
   const hidden = await readPresence(context, {
     ...lookup,

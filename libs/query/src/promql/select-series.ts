@@ -1,4 +1,4 @@
-/** The series source of PromQL: the stored series with distinct label sets, the computed `up`, and aliases. */
+/** The series source of PromQL: the distinct stored series, the computed `up`, and aliases. */
 import type { SeriesKey } from '@ringwatch/metrics';
 import {
   METRIC_NAME,

@@ -17,7 +17,7 @@ export function withImportWarning<T extends { readonly warnings?: Warnings | und
   if (first === undefined) return reply;
   const more = affected.length > 1 ? ` and ${affected.length - 1} more` : '';
   const warning =
-    `this query returns only reports, and omits the imported series of host ${JSON.stringify(first.hostId)}${more}; ` +
-    'query those with PromQL';
+    'this query returns only reports, and omits the imported series of host ' +
+    `${JSON.stringify(first.hostId)}${more}; query those with PromQL`;
   return { ...reply, warnings: { messages: [warning, ...messages] } };
 }
