@@ -15,13 +15,14 @@ import { cpuMsOf, untilIdle } from '../src/process-usage.ts';
 import { QuerySystem } from '../src/prometheus/query-system.ts';
 import { required } from '../src/prometheus/reference-programs.ts';
 import { encodeWriteRequest, remoteWrite } from '../src/prometheus/remote-write.ts';
-import { scrape } from '../src/scrape.ts';
 import { until } from '../src/until.ts';
 
 const SHIFT_MS = 20 * 86_400_000;
 const LIVE_HOSTS = 100;
 const SERIES_PER_REQUEST = 2_000;
 const REPEATS = 400;
+/** The index is maintained once a minute. */
+const SETTLE_SECONDS = 65;
 
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
@@ -93,13 +94,12 @@ async function measure(): Promise<Map<string, number>> {
   return figures.set('memory', Number(/RssAnon:\s+(\d+)/.exec(status)?.[1]) / 1_024);
 }
 
-/** Sends reports until a sample of the instances is deleted, and the index has dropped their series. */
+/** Sends reports until a sample of the instances is deleted, and the index has been maintained. */
 async function awaitDeletion(): Promise<void> {
   const api = await system.api();
   const isDeleted = async (): Promise<boolean> => {
     await sendReports();
-    const [series = 0] = await scrape(system.broker.http, 'ringwatch_query_head_series');
-    if (series > instances / 10) return false;
+
     for (let i = 1; i <= LIVE_HOSTS; i++) {
       const { status } = await fetch(new URL(`/api/v1/hosts/pod-${instances - i}`, api), { method: 'HEAD' });
       if (status !== 404) return false;
@@ -107,6 +107,10 @@ async function awaitDeletion(): Promise<void> {
     return true;
   };
   await until('the deletion of the instances', isDeleted, { timeoutMs: 600_000, intervalMs: 500 });
+  for (let second = 0; second < SETTLE_SECONDS; second++) {
+    await sendReports();
+    await delay(1_000);
+  }
 }
 
 try {

@@ -159,7 +159,8 @@ export class Head {
     let budget = REBUILT_SERIES;
     for (const head of this.#heads) {
       const unused = head.countUnused(usedSinceMs);
-      if (unused <= Math.max(UNUSED_SERIES_MIN, head.index.size / 2)) continue;
+      // An origin costs as much as a series, and may have none in the index.
+      if (Math.max(unused, head.removedOrigins) <= Math.max(UNUSED_SERIES_MIN, head.index.size / 2)) continue;
       this.#rebuild(head.partition);
       budget -= 1 + head.index.size - unused;
       if (budget <= 0) return;

@@ -34,6 +34,7 @@ export class SampleIndex {
   /** Indexes the entry that was just applied. */
   add(applied: AppliedEntry): void {
     const { entry, index } = applied;
+    if (entry.kind === 'forget') this.#dropDeletedHosts();
     if (entry.kind !== 'samples') return;
     this.#spans.set(index, [entry.block.firstMs, entry.block.lastMs]);
     if (entry.block.copiedFrom > 0) this.lastCopyIndex = index;
@@ -43,6 +44,11 @@ export class SampleIndex {
       if (pairs === undefined) this.#byHost.set(host, [index, at]);
       else pairs.push(index, at);
     }
+  }
+
+  #dropDeletedHosts(): void {
+    for (const host of this.#byHost.keys())
+      if (this.state.hosts.get(host.hostId) !== host) this.#byHost.delete(host);
   }
 
   /** Returns the groups of a host that may have samples with startMs <= timestamp < endMs, in log order. */
