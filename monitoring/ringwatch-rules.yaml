@@ -200,7 +200,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Brokers started {{ $value | humanize }} elections in 10 minutes
+          summary: Brokers started about {{ printf "%.0f" $value }} elections in 10 minutes
           description: Each election pauses a partition. Check for packet loss between the brokers, slow fsyncs, CPU
             starvation and brokers that keep restarting.
   - name: ringwatch-storage

@@ -103,8 +103,9 @@ function addLifecycleCommands(program: Command, { api, print }: CommandContext):
       const { version: before, members } = await api().cluster();
       const version = Math.min(...members.map((member) => member.version));
       const old = members.filter((member) => member.version === version);
+      const listed = old.map(({ addresses }) => addresses['http']).join(', ');
       if (version === before && old.length < members.length)
-        throw new Failure(`not upgraded: ${old.map(({ addresses }) => addresses['http']).join(', ')}`);
+        throw new Failure(`cannot finalise; not upgraded: ${listed}; upgrade these brokers first`);
       await api().raiseVersion(version);
       print({ version }, `the cluster has version ${version}\n`);
     });

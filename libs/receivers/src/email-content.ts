@@ -59,10 +59,17 @@ function detailsOf(alert: AlertNotice): string[] {
   return [
     ...others
       .slice(0, ANNOTATIONS_MAX)
-      .map(([name, text]) => (name === 'description' ? text : `${name}: ${text}`)),
+      .flatMap(([name, text]) => linesOf(name === 'description' ? text : `${name}: ${text}`)),
     labelPairsOf(alert).join(' '),
     isResolved ? `From ${timeText(startsAtMs)} to ${timeText(endsAtMs)}` : `Since ${timeText(startsAtMs)}`,
   ];
+}
+
+/** Further lines of an annotation have a prefix, so that a label value in it cannot pass for another field. */
+function linesOf(text: string): string[] {
+  const cut = text.length > LINE_LENGTH_MAX ? `${text.slice(0, LINE_LENGTH_MAX - 1).toWellFormed()}…` : text;
+  const lines = cut.split('\n').filter((line) => line.trim() !== '');
+  return lines.map((line, i) => (i === 0 ? line : `| ${line}`));
 }
 
 function timeText(timeMs: number): string {

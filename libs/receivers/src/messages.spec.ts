@@ -50,3 +50,15 @@ test.each(['Down', '&'.repeat(300), '&'.repeat(16_000)])(
     expect(emailContent(both).text).toContain('Resolved: 5000, of which 100 are listed');
   },
 );
+
+test('Slack shows a shared description and runbook, and e-mail keeps the lines of an annotation', () => {
+  const base = messageOf(2, 'Down');
+  const annotations = {
+    summary: 'Down',
+    description: 'Check:\n- disk',
+    runbook_url: 'https://example.com/down',
+  };
+  const message = { ...base, firing: base.firing.map((alert) => ({ ...alert, annotations })) };
+  expect(slackText(message)).toContain('`Check: - disk`\n`https://example.com/down`');
+  expect(emailContent(message).html).toContain('Check:<br>| - disk');
+});

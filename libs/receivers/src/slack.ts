@@ -19,6 +19,7 @@ import { postJson } from './post-json.ts';
 const TEXT_LENGTH_MAX = 3_800;
 const NAME_LENGTH_MAX = 128;
 const PART_LENGTH_MAX = 200;
+const GUIDANCE_LENGTH_MAX = 500;
 const LINES_MAX = 15;
 const FENCE = '```';
 
@@ -37,8 +38,26 @@ export function slackText(message: GroupMessage): string {
     .map(({ text, url }) => `<${escapeMarkup(url)}|${text}>`)
     .join(' · ');
   const sections = sectionsOf(message);
-  const lengthMax = (TEXT_LENGTH_MAX - title.length - links.length) / sections.length;
-  return [title, ...sections.map((section) => sectionText(section, lengthMax)), links].join('\n').trimEnd();
+  const guidance = guidanceOf(message);
+  const lengthMax =
+    (TEXT_LENGTH_MAX - title.length - links.length - guidance.join('').length) / sections.length;
+  return [title, ...sections.map((section) => sectionText(section, lengthMax)), ...guidance, links]
+    .join('\n')
+    .trimEnd();
+}
+
+/** The description and the runbook, if all firing alerts share them. */
+function guidanceOf({ firing }: GroupMessage): string[] {
+  const [first] = firing;
+  if (first === undefined) return [];
+  return ['description', 'runbook_url'].flatMap((name) => {
+    const text = first.annotations[name];
+    if (!text || text === summaryOf(first) || firing.some(({ annotations }) => annotations[name] !== text))
+      return [];
+    // Escapes lengthen the text, and the cut must not split one.
+    const code = asCode(text, GUIDANCE_LENGTH_MAX).slice(0, GUIDANCE_LENGTH_MAX);
+    return `\`${code.replace(/&\w*$|\p{Cs}$/u, '')}\``;
+  });
 }
 
 /** Labels that all listed alerts share appear once. */

@@ -19,7 +19,8 @@ import { LeaderClient } from './leader-client.ts';
 type Call = ServerUnaryCall<unknown, unknown>;
 
 const TIMEOUTS_MS = { list: 1_000, change: 5_000, test: 25_000 };
-const OUTDATED = 'the broker that evaluates rules is unreachable; the latest silences may be missing';
+const OUTDATED =
+  'the broker that evaluates rules is unreachable or not upgraded; the latest silences may be missing';
 
 /** Serves silences and the test of receivers. */
 @Controller()

@@ -115,7 +115,7 @@ function tableOf(alerts: readonly Alert[]): string {
       labels['alertname'],
       labels['instance'],
       since,
-      annotations['summary'],
+      annotations['summary'] || annotations['description'] || annotations['message'],
     ];
     return cells.map((cell) => tableCell(cell ?? '-'));
   });

@@ -20,7 +20,7 @@ interface ImportFlags extends ConfigSyncFlags {
 
 const NOT_FINALISED =
   'until "ringwatch finalise", rules belong to no file: a rule replaces its namesake in the same group, ' +
-  'and --prune deletes nothing';
+  '--prune deletes nothing, and the template function query fails';
 
 /** @throws {Failure} after printing every error of the files. */
 export async function readValidFiles(
@@ -74,7 +74,11 @@ async function planChecked(
   const vanished = await findVanished(others);
   let plan = planImport(owned, stored.documents, { isImported, isVanished: (file) => vanished.has(file) });
   let errors = await stored.validate(changesOf(plan));
-  const isOld = errors.some(({ reason }) => reason === 'old_cluster_version');
+  // config-sync of an earlier release does not know the field.
+  const isOld = errors.some(
+    ({ reason, field, detail }) =>
+      reason === 'old_cluster_version' || (field === 'file' && detail === 'unknown field'),
+  );
   if (isOld) {
     plan = planImport(rules, stored.documents);
     errors = await stored.validate(changesOf(plan));
@@ -137,9 +141,12 @@ export async function importRules(args: readonly string[], flags: ImportFlags, p
   );
   if (prune) counts.push(`${pruned.length} deleted`);
   const lines = [
-    ...rules.flatMap(({ key, action, replacesBuiltIn, disabled }) => {
+    ...rules.flatMap(({ key, file, action, replacesBuiltIn, disabled }) => {
+      const origin = result.files.length > 1 ? ` of ${file}` : '';
       const note = replacesBuiltIn ? ', which replaces the built-in rule' : '';
-      return action === 'unchanged' ? [] : [`${action} ${key}${note}${disabled ? ' (disabled)' : ''}`];
+      return action === 'unchanged'
+        ? []
+        : [`${action} ${key}${origin}${note}${disabled ? ' (disabled)' : ''}`];
     }),
     ...pruned.map((key) => `deleted ${key} of ${fileOf.get(key)}`),
     ...kept.map((key) => `kept ${key}, which ${fileOf.get(key)} no longer has; --prune deletes it`),

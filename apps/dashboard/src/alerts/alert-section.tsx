@@ -1,4 +1,4 @@
-/** The alerts of one state, grouped by the name of their rule. */
+/** The alerts of one state, grouped by the name and the labels of their rule. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Labels } from '../chart/prometheus-api.ts';
@@ -40,8 +40,8 @@ export function AlertSection({ title, alerts, route }: SectionProps): JSX.Elemen
         {title} <span class="muted">{alerts.length}</span>
       </h2>
       <ul>
-        {shown.map(([name, members], i) => (
-          <AlertGroup key={name} alerts={members} route={route} startsOpen={startsOpen(members, i)} />
+        {shown.map(([key, members], i) => (
+          <AlertGroup key={key} alerts={members} route={route} startsOpen={startsOpen(members, i)} />
         ))}
       </ul>
       {more}
@@ -64,7 +64,9 @@ function AlertGroup({ alerts, route, startsOpen }: GroupProps): JSX.Element {
           </button>
         </h3>
         {labels['severity'] && <span class="badge alert-badge">{shownName(labels['severity'])}</span>}
-        <bdi class="muted alert-preview">{!isOpen && previewOf(alerts)}</bdi>
+        <bdi class="muted alert-preview">
+          {!isOpen && [...fixedLabelsOf(alerts[0] as ActiveAlert), previewOf(alerts)].join(' · ')}
+        </bdi>
         {!isQuiet && (alerts.length > 1 || !isOpen) && (
           <SilenceButton labels={sharedLabels(alerts)} text={alerts.length > 1 ? 'Silence all' : 'Silence'} />
         )}
@@ -88,16 +90,26 @@ function AlertGroup({ alerts, route, startsOpen }: GroupProps): JSX.Element {
 function groupByRule(alerts: readonly ActiveAlert[]): Map<string, ActiveAlert[]> {
   const groups = new Map<string, ActiveAlert[]>();
   for (const alert of alerts) {
-    const members = groups.get(alert.rule.name) ?? [];
+    const key = JSON.stringify([alert.rule.name, alert.rule.labels]);
+    const members = groups.get(key) ?? [];
     members.push(alert);
-    groups.set(alert.rule.name, members);
+    groups.set(key, members);
   }
   return groups;
 }
 
+/** Labels such as `team` tell rules of one name apart. */
+function fixedLabelsOf({ rule, labels }: ActiveAlert): string[] {
+  const fixed = Object.entries(rule.labels).filter(
+    ([name, value]) => name !== 'severity' && labels[name] === value,
+  );
+  return fixed.map(([name, value]) => shownName(`${name}=${value}`));
+}
+
 function previewOf(alerts: readonly ActiveAlert[]): string {
   const hosts = [...new Set(alerts.flatMap(({ hostId }) => hostId ?? []))];
-  const summary = alerts[0]?.annotations['summary'];
+  const { annotations } = alerts[0] as ActiveAlert;
+  const summary = annotations['summary'] || annotations['description'] || annotations['message'];
   if (hosts.length < 2 && summary) return summary;
   const others = hosts.length - NAMED_HOSTS_MAX;
   const names = hosts.slice(0, NAMED_HOSTS_MAX).map((host) => shownName(host));

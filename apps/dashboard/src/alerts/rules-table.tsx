@@ -38,6 +38,7 @@ export function RulesTable({ overview, find }: RulesTableProps): JSX.Element {
   const [refreshMs, setRefreshMs] = useState(REFRESH_MS);
   const polled = usePolled('rules', getRules, refreshMs);
   const all = useMemo(() => mergeRows(polled.value, overview), [polled.value, overview]);
+  const sharedNames = useMemo(() => sharedNamesOf(all), [all]);
   const hasMany = all.length > MANY_RULES.count;
   useEffect(() => setRefreshMs(hasMany ? MANY_RULES.refreshMs : REFRESH_MS), [hasMany]);
   const rank = ({ rule }: Row): number =>
@@ -75,7 +76,7 @@ export function RulesTable({ overview, find }: RulesTableProps): JSX.Element {
             </thead>
             <tbody>
               {shown.map((row, i) => (
-                <RuleRow key={i} {...row} />
+                <RuleRow key={i} {...row} showsFile={sharedNames.has(row.group.name)} />
               ))}
             </tbody>
           </table>
@@ -108,7 +109,15 @@ function alertsOf(rule: Rule): readonly Alert[] {
   return rule.type === 'recording' ? [] : (rule.alerts ?? []);
 }
 
-function RuleRow({ group, rule }: Row): JSX.Element {
+/** The names of the groups that several files have. */
+function sharedNamesOf(rows: readonly Row[]): ReadonlySet<string> {
+  const files = new Map(rows.map(({ group }) => [group.name, group.file]));
+  return new Set(
+    rows.filter(({ group }) => files.get(group.name) !== group.file).map(({ group }) => group.name),
+  );
+}
+
+function RuleRow({ group, rule, showsFile }: Row & { readonly showsFile: boolean }): JSX.Element {
   const [health, colour] = HEALTH[rule.health];
   const counts = (['firing', 'pending'] as const).flatMap((state) => {
     const count = alertsOf(rule).filter((alert) => alert.state === state).length;
@@ -124,12 +133,14 @@ function RuleRow({ group, rule }: Row): JSX.Element {
         {rule.type === 'recording' && <span class="badge">recording</span>}
         <small class="muted detail" title={group.file}>
           {shownName(group.name)}
+          {group.file !== undefined && showsFile && ` in ${shownName(group.file)}`}
         </small>
       </th>
       <td class={`status-text ${colour}`}>{health}</td>
       <td class="active">{counts.join(', ')}</td>
       <td class="cost">
-        {rule.samplesRead !== undefined && `${formatValue(rule.samplesRead, 'number')} samples`}
+        {rule.samplesRead !== undefined &&
+          `${formatValue(rule.samplesRead, 'number')} sample${rule.samplesRead === 1 ? '' : 's'}`}
         {evaluationTime > 0 && (
           <small class="muted">
             {formatValue(evaluationTime, 'seconds')} every {formatAge((group.interval ?? 0) * 1_000)}

@@ -77,7 +77,7 @@ function Row({ rows, row, selected, onSelect, hasZones, bytesMax }: RowProps): J
           {name}
         </button>
         <small>{address}</small>
-        {isClusterLeader && <small>cluster leader</small>}
+        {isClusterLeader && <small>control leader</small>}
       </th>
       <td>
         <span class={`status-text status-${LOOKS[state]}`}>{state === 'silent' ? silence : state}</span>

@@ -38,7 +38,7 @@ export const CLUSTER: readonly Definition[] = [
       `5 * (${worstOf('ringwatch_partitions')} + 1)`,
     forMs: MINUTE,
     severity: 'warning',
-    summary: 'Brokers started {{ $value | humanize }} elections in 10 minutes',
+    summary: 'Brokers started about {{ printf "%.0f" $value }} elections in 10 minutes',
     description:
       'Each election pauses a partition. Check for packet loss between the brokers, slow fsyncs, CPU ' +
       'starvation and brokers that keep restarting.',

@@ -3,6 +3,7 @@
  * and resolved alerts again every minute. It reads the store and not the outcome of an evaluation, so it also
  * sends a transition whose commit timed out and succeeded later.
  */
+import { alertIdOf } from '@ringwatch/cluster/internal';
 import { stateOf, type Alert, type Alerts } from '../rule-state.ts';
 import type { AlertNotice } from '../rule.ts';
 import type { AlertStore } from './alert-store.ts';
@@ -26,7 +27,7 @@ export class AlertSender {
   take(monotonicMs: number, nowMs: number): AlertNotice[] {
     const { keys } = this.store;
     for (const key of this.#sent.keys()) if (!keys.has(key)) this.#sent.delete(key);
-    return [...keys].flatMap((key) => {
+    const notices = [...keys].flatMap((key) => {
       const record = this.store.read(key);
       const due = this.#dueOf(key, monotonicMs);
       if (record === undefined) return [];
@@ -35,6 +36,18 @@ export class AlertSender {
       this.#sent.set(key, { alerts: record.alerts, resendAtMs: nextMs });
       return due.map((alert) => noticeOf(alert, record.expression, nowMs));
     });
+    if (!notices.some(({ isResolved }) => isResolved)) return notices;
+    // Receivers identify an alert by its labels, so it fires while any rule with these labels does.
+    const firing = this.#firingIds();
+    return notices.filter(({ isResolved, labels }) => !isResolved || !firing.has(alertIdOf(labels)));
+  }
+
+  #firingIds(): ReadonlySet<string> {
+    const ids = new Set<string>();
+    for (const key of this.store.keys)
+      for (const [id, alert] of this.store.read(key)?.alerts ?? [])
+        if (stateOf(alert) === 'firing') ids.add(id);
+    return ids;
   }
 
   #dueOf(key: string, monotonicMs: number): Alert[] {

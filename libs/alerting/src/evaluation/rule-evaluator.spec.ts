@@ -254,3 +254,17 @@ test('the heartbeat stops while its evaluation hangs, but other alerts are still
   await namesAfter(90_000);
   expect(await namesAfter(120_000)).toEqual(['Hot']);
 });
+
+test('labels that two rules raise are resolved only when both rules have ended', async () => {
+  const bench = new Bench(['first', 'second'].map((key) => testRule(key, { name: 'Twin', expression: key })));
+  const raising = new Set(['first', 'second']);
+  bench.samplesOf = ({ expression }) =>
+    raising.has(expression) ? [{ labels: { instance: 'a' }, value: 1 }] : [];
+  await bench.after();
+  raising.delete('first');
+  expect((await bench.after(130_000)).sort()).toEqual(['a firing', 'a resolved']);
+  expect(bench.sent.filter(({ isResolved }) => isResolved)).toEqual([]);
+  raising.clear();
+  await bench.after();
+  expect(bench.sent.at(-1)).toMatchObject({ isResolved: true });
+});
