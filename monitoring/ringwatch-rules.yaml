@@ -5,16 +5,31 @@ groups:
     limit: 10000
     rules:
       - alert: HostOffline
-        expr: up{job="ringwatch", synthetic!="true"} == 0
+        expr: (up{job="ringwatch", synthetic!="true"} or on (instance) topk by (instance) (1, max without (__host__,
+          replica, __replica__, prometheus_replica) (label_replace(label_join((up{job!="ringwatch",
+          job!="ringwatch-system"} == 0 and on (job, host_name, instance, host)
+          last_over_time(node_load1{job!="ringwatch"}[10m]) or timestamp(node_load1{job!="ringwatch"})) > bool
+          time() - 180, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\n]+))(?::\\d{1,5})?\\n.*|\\n*([^\\n]*).*"))) or on (instance) (0 *
+          max without (alertname, alertstate, severity) (ALERTS{alertname="HostOffline", alertstate="firing",
+          job!="ringwatch"}) unless on (job, instance)
+          label_replace(label_join(last_over_time(up{job!="ringwatch", job!="ringwatch-system"}[4m]) unless
+          up{job!="ringwatch", job!="ringwatch-system"}, "__host__", "\n", "host_name", "instance", "host"),
+          "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\n]+))(?::\\d{1,5})?\\n.*|\\n*([^\\n]*).*"))) == 0
         for: 30s
         labels:
           severity: critical
         annotations:
           summary: Host {{ $labels.instance }} is offline
-          description: The host has stopped reporting. Check the machine, its agent and its network. If the host is
-            retired, delete it.
+          description: The host has stopped reporting. Check the machine, its network, and its agent or its node
+            exporter and scraper. If the host is retired, delete it.
       - alert: RingwatchTargetDown
-        expr: up{job!="ringwatch", job!="ringwatch-system"} == 0
+        expr: up{job!="ringwatch", job!="ringwatch-system"} == 0 unless ignoring (__host__)
+          (label_replace(label_join(up{job!="ringwatch", job!="ringwatch-system"} == 0, "__host__", "\n",
+          "host_name", "instance", "host"), "__host__", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\n]+))(?::\\d{1,5})?\\n.*|\\n*([^\\n]*).*") and on (__host__)
+          label_join(ALERTS{alertname="HostOffline"}, "__host__", "", "instance"))
         for: 1m
         labels:
           severity: warning
@@ -28,7 +43,21 @@ groups:
     limit: 10000
     rules:
       - alert: HostDiskNearlyFull
-        expr: filesystem_available_bytes / filesystem_size_bytes < 0.1
+        expr: (1 / (1 + ((filesystem_size_bytes > 0) - (filesystem_free_bytes or filesystem_available_bytes)) /
+          filesystem_available_bytes) or on (instance) min without (__host__, replica, __replica__,
+          prometheus_replica) (label_replace(label_join(1 / (1 +
+          ((node_filesystem_size_bytes{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
+          > 0) - (node_filesystem_free_bytes{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
+          or node_filesystem_avail_bytes{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}))
+          / node_filesystem_avail_bytes{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"})
+          unless node_filesystem_readonly{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
+          == 1, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\n]+))(?::\\d{1,5})?\\n.*|\\n*([^\\n]*).*"))) < 0.1
         for: 2m
         labels:
           severity: critical
@@ -37,8 +66,18 @@ groups:
             of its space available
           description: Writes fail when the file system is full. Delete files or enlarge it.
       - alert: HostDiskFullWithinADay
-        expr: filesystem_available_bytes / (-deriv(filesystem_available_bytes[10m]) > 0) < 86400 and
-          filesystem_available_bytes offset 9m
+        expr: (filesystem_available_bytes / clamp_min(0 - deriv(filesystem_available_bytes[10m]), 0) and
+          filesystem_available_bytes offset 9m or on (instance) min without (__host__, replica, __replica__,
+          prometheus_replica) (label_replace(label_join(node_filesystem_avail_bytes{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
+          / clamp_min(0 - deriv(node_filesystem_avail_bytes{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}[10m]),
+          0) and node_filesystem_avail_bytes{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
+          offset 9m unless node_filesystem_readonly{job!="ringwatch",
+          fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
+          == 1, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\n]+))(?::\\d{1,5})?\\n.*|\\n*([^\\n]*).*"))) < 86400
         for: 30m
         keep_firing_for: 10m
         labels:
@@ -48,7 +87,12 @@ groups:
             humanizeDuration }}
           description: The estimate extrapolates the last 10 minutes. Find the growing files, or enlarge the file system.
       - alert: HostMemoryLow
-        expr: memory_available_bytes / memory_total_bytes < 0.1
+        expr: (memory_available_bytes / (memory_total_bytes > 0) or on (instance) min without (__host__, replica,
+          __replica__, prometheus_replica)
+          (label_replace(label_join(node_memory_MemAvailable_bytes{job!="ringwatch"} /
+          (node_memory_MemTotal_bytes{job!="ringwatch"} > 0), "__host__", "\n", "host_name", "instance",
+          "host"), "instance", "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\n]+))(?::\\d{1,5})?\\n.*|\\n*([^\\n]*).*"))) < 0.1
         for: 5m
         labels:
           severity: warning
@@ -226,7 +270,10 @@ groups:
           summary: Redis of storage cluster {{ $labels.storage_cluster }} has an eviction policy
           description: Redis may silently drop reports. Set maxmemory-policy to noeviction on every server.
       - alert: RingwatchDiskNearlyFull
-        expr: last_over_time(ringwatch_disk_available_bytes[1m]) / last_over_time(ringwatch_disk_size_bytes[1m]) < 0.1
+        expr: 1 / (1 + ((last_over_time(ringwatch_disk_size_bytes[1m]) > 0) -
+          (last_over_time(ringwatch_disk_free_bytes[1m]) or
+          last_over_time(ringwatch_disk_available_bytes[1m]))) /
+          last_over_time(ringwatch_disk_available_bytes[1m])) < 0.1
         for: 1m
         labels:
           severity: critical

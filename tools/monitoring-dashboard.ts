@@ -5,6 +5,9 @@ type Panel = readonly [title: string, unit: string, queries: Readonly<Record<str
 
 const INSTANCE = '{{instance}}';
 const rate = (counter: string): string => `rate(${counter}{}[$__rate_interval])`;
+const disk = (part: string): string => `ringwatch_disk_${part}_bytes{}`;
+/** As in `df`, the reserve for root counts as neither used nor available. */
+const DISK_USED = `(${disk('size')} - ${disk('free')})`;
 const quantiles = (histogram: string): Panel[2] => {
   const buckets = `sum by (le) (${rate(`${histogram}_bucket`)})`;
   return { p50: `histogram_quantile(0.5, ${buckets})`, p99: `histogram_quantile(0.99, ${buckets})` };
@@ -64,11 +67,7 @@ const ROWS: Readonly<Record<string, readonly Panel[]>> = {
       'percentunit',
       { [INSTANCE]: 'ringwatch_log_unflushed_bytes{} / ringwatch_log_limit_bytes{}' },
     ],
-    [
-      'Disk use',
-      'percentunit',
-      { [INSTANCE]: '1 - ringwatch_disk_available_bytes{} / ringwatch_disk_size_bytes{}' },
-    ],
+    ['Disk use', 'percentunit', { [INSTANCE]: `${DISK_USED} / (${DISK_USED} + ${disk('available')})` }],
     [
       'Embedded store use',
       'percentunit',

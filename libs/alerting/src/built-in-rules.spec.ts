@@ -165,6 +165,10 @@ const NORMAL: readonly (readonly [event: string, change: Scenario])[] = [
   ['a restart of Redis', { [storage('up')]: pulse(1, 0, 45) }],
   ['Redis without maxmemory', { [storage('memory_used_ratio')]: flat(0) }],
   ['a log that fills until its regular flush', { ringwatch_log_unflushed_bytes: flat((GIB * 3) / 16) }],
+  [
+    'a large reserve on a data disk',
+    { ringwatch_disk_available_bytes: flat(9 * GIB), ringwatch_disk_free_bytes: flat(90 * GIB) },
+  ],
   ['one large file', { [DISK]: step(50 * GIB, 20 * GIB) }],
   ['a disk that lasts a week', { [DISK]: (t) => 50 * GIB * (1 - t / (7 * 86_400)) }],
   ['a broker that was removed', running('old', 0, FAULT, 'broker')],

@@ -51,9 +51,11 @@ export class StorageMetrics {
     this.#gauge('ringwatch_log_limit_bytes', 'Size limit of the log').set(logBytesMax);
     const size = this.#gauge('ringwatch_disk_size_bytes', 'Size of the file system of the data directory');
     const available = this.#gauge('ringwatch_disk_available_bytes', 'Available space for the data directory');
+    const free = this.#gauge('ringwatch_disk_free_bytes', 'Available space plus the reserve for root');
     void samplePeriodically(this.context, async () => {
-      const { bsize, blocks, bavail } = await statfs(dataDir);
+      const { bsize, blocks, bfree, bavail } = await statfs(dataDir);
       size.set(blocks * bsize);
+      free.set(bfree * bsize);
       available.set(bavail * bsize);
     });
     if (clusters !== undefined) this.#publishRedis(clusters);

@@ -1,20 +1,57 @@
+import {
+  alertExpr,
+  availableExpr,
+  HOST_KEY,
+  IMPORTED,
+  LAST_SCRAPE,
+  MEASURE_BY_ID,
+  mergedByHost,
+  SILENCE_MAX_SECONDS,
+  TARGET_UP,
+  withHostId,
+  type Select,
+  type SourceMetrics,
+} from '@ringwatch/host-measures';
 import { INSTANCE, MINUTE, PERCENT, SECOND, type Definition } from './definition.ts';
+
+/** Synthetic hosts stop reporting when a demo ends. */
+const AGENT_UP = 'up{job="ringwatch", synthetic!="true"}';
+const IS_SCRAPED = `(${LAST_SCRAPE}) > bool time() - ${SILENCE_MAX_SECONDS}`;
+/** A machine is up if any sender reaches it. Unlike `max`, `topk` keeps the labels of the target. */
+const EXPORTER_UP = `topk by (instance) (1, ${mergedByHost('max', IS_SCRAPED)})`;
+/** A range ignores staleness markers, and an instant selector does not. */
+const REMOVED_TARGETS = `last_over_time(${TARGET_UP}[4m]) unless ${TARGET_UP}`;
+/** The series of an offline machine leave the rule's ranges within minutes, so the alert sustains itself. */
+const STILL_OFFLINE =
+  '0 * max without (alertname, alertstate, severity) ' +
+  `(ALERTS{alertname="HostOffline", alertstate="firing", ${IMPORTED}}) ` +
+  `unless on (job, instance) ${withHostId(REMOVED_TARGETS)}`;
+
+const TARGET_DOWN = `${TARGET_UP} == 0`;
+const TARGETS_OF_OFFLINE_HOSTS =
+  `${withHostId(TARGET_DOWN, HOST_KEY)} and on (${HOST_KEY}) ` +
+  `label_join(ALERTS{alertname="HostOffline"}, "${HOST_KEY}", "", "instance")`;
+
+/** The second condition excludes new hosts, whose few samples extrapolate the writes of their startup. */
+function secondsUntilFull({ names: [, name = ''] }: SourceMetrics, select: Select): string {
+  const available = select(name);
+  return `${available} / clamp_min(0 - deriv(${available}[10m]), 0) and ${available} offset 9m`;
+}
 
 export const HOSTS: readonly Definition[] = [
   {
     name: 'HostOffline',
-    // Synthetic hosts stop reporting when a demo ends.
-    expression: 'up{job="ringwatch", synthetic!="true"} == 0',
+    expression: `(${AGENT_UP} or on (instance) ${EXPORTER_UP} or on (instance) (${STILL_OFFLINE})) == 0`,
     forMs: 30 * SECOND,
     severity: 'critical',
     summary: `Host ${INSTANCE} is offline`,
     description:
-      'The host has stopped reporting. Check the machine, its agent and its network. If the host is ' +
-      'retired, delete it.',
+      'The host has stopped reporting. Check the machine, its network, and its agent or its node ' +
+      'exporter and scraper. If the host is retired, delete it.',
   },
   {
     name: 'RingwatchTargetDown',
-    expression: 'up{job!="ringwatch", job!="ringwatch-system"} == 0',
+    expression: `${TARGET_DOWN} unless ignoring (${HOST_KEY}) (${TARGETS_OF_OFFLINE_HOSTS})`,
     forMs: MINUTE,
     severity: 'warning',
     summary: `Target ${INSTANCE} of job {{ $labels.job }} is down`,
@@ -27,18 +64,15 @@ export const HOSTS: readonly Definition[] = [
 export const HOST_RESOURCES: readonly Definition[] = [
   {
     name: 'HostDiskNearlyFull',
-    expression: 'filesystem_available_bytes / filesystem_size_bytes < 0.1',
+    expression: `${alertExpr(MEASURE_BY_ID.space, availableExpr)} < 0.1`,
     forMs: 2 * MINUTE,
     severity: 'critical',
     summary: `File system {{ $labels.mountpoint }} on ${INSTANCE} has ${PERCENT} of its space available`,
     description: 'Writes fail when the file system is full. Delete files or enlarge it.',
   },
   {
-    // The second condition excludes new hosts, whose few samples extrapolate the writes of their startup.
     name: 'HostDiskFullWithinADay',
-    expression:
-      'filesystem_available_bytes / (-deriv(filesystem_available_bytes[10m]) > 0) < 86400 ' +
-      'and filesystem_available_bytes offset 9m',
+    expression: `${alertExpr(MEASURE_BY_ID.space, secondsUntilFull)} < 86400`,
     forMs: 30 * MINUTE,
     keepFiringForMs: 10 * MINUTE,
     severity: 'warning',
@@ -50,7 +84,7 @@ export const HOST_RESOURCES: readonly Definition[] = [
   },
   {
     name: 'HostMemoryLow',
-    expression: 'memory_available_bytes / memory_total_bytes < 0.1',
+    expression: `${alertExpr(MEASURE_BY_ID.memory, availableExpr)} < 0.1`,
     forMs: 5 * MINUTE,
     severity: 'warning',
     summary: `Host ${INSTANCE} has ${PERCENT} of its memory available`,

@@ -1,4 +1,7 @@
+import { availableShareExpr } from '@ringwatch/host-measures';
 import { BROKER, latest, MINUTE, PERCENT, STORAGE_CLUSTER, worstOf, type Definition } from './definition.ts';
+
+const disk = (part: string): string => latest(`ringwatch_disk_${part}_bytes`);
 
 export const STORAGE: readonly Definition[] = [
   {
@@ -21,7 +24,7 @@ export const STORAGE: readonly Definition[] = [
   },
   {
     name: 'RingwatchDiskNearlyFull',
-    expression: `${latest('ringwatch_disk_available_bytes')} / ${latest('ringwatch_disk_size_bytes')} < 0.1`,
+    expression: `${availableShareExpr(disk('size'), disk('available'), disk('free'))} < 0.1`,
     forMs: MINUTE,
     severity: 'critical',
     summary: `The data disk of broker ${BROKER} has ${PERCENT} of its space available`,
