@@ -1,6 +1,7 @@
 /** `ringwatch top`: ranks hosts through a gateway's `/api/v1/top`, which also validates the flags. */
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
-import type { Command } from 'commander';
+import { findMeasure, measureExpr, MEASURES, type Measure } from '@ringwatch/host-measures';
+import { Option, type Command } from 'commander';
 import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
@@ -18,19 +19,32 @@ import {
 
 const PARAMETERS = ['expr', 'k', 'order', 'function', 'together', 'start', 'end'] as const;
 const SIGNIFICANT_DIGITS = 6;
+const MEASURE_IDS = MEASURES.map(({ id }) => id);
+/** The window holds two samples that are a minute apart. */
+const RATE_WINDOW = '120s';
+const OVER_LIMIT = 422;
 
 interface Flags extends GatewayFlags, Partial<Record<(typeof PARAMETERS)[number], string>> {
+  readonly measure?: string;
   readonly label?: readonly string[];
   readonly json?: boolean;
 }
 
 type TopResponse = GatewayResponses['topHosts'];
+type HttpResponse = Awaited<ReturnType<BrokerApi['get']>>;
 
 export function addTopCommand(program: Command, { api }: CommandContext): void {
   program
     .command('top [metric]')
-    .description('list the hosts with the highest or lowest values of a metric or a PromQL expression')
+    .description(
+      'list the hosts with the highest or lowest values of a metric, a measure such as cpu, or PromQL',
+    )
     .addOption(gatewayOption())
+    .addOption(
+      new Option('--measure <name>', 'rank by a measure, even if a metric has the same name').choices(
+        MEASURE_IDS,
+      ),
+    )
     .option('--expr <expression>', 'rank by a PromQL expression instead of a metric')
     .option('-k, --k <count>', 'the number of hosts, from 1 to 1000; default: 10')
     .option('--order <name>', 'top or bottom; default: top')
@@ -41,7 +55,7 @@ export function addTopCommand(program: Command, { api }: CommandContext): void {
     .option('--label <name=value>', 'only hosts with this label; repeatable', appendTo)
     .action(async (metric: string | undefined, _flags: unknown, command: Command) => {
       const flags = command.optsWithGlobals<Flags>();
-      const response = await send(await gatewayOf(flags, api), parametersOf(metric, flags));
+      const response = await rank(await gatewayOf(flags, api), metric, flags);
       for (const gap of response.missing)
         process.stderr.write(`warning: partial response: ${tableCell(gap)}\n`);
       for (const warning of response.warnings ?? []) process.stderr.write(`warning: ${tableCell(warning)}\n`);
@@ -50,18 +64,42 @@ export function addTopCommand(program: Command, { api }: CommandContext): void {
     });
 }
 
+/** The argument names a measure only if no host has a metric with that name. */
+async function rank(gateway: BrokerApi, metric: string | undefined, flags: Flags): Promise<TopResponse> {
+  if ([metric, flags.measure, flags.expr].filter((source) => source !== undefined).length !== 1)
+    throw new Failure(
+      'give either a metric, as in "ringwatch top load1", or --expr or --measure',
+      EXIT.usage,
+    );
+  const chosen = findMeasure(flags.measure);
+  if (chosen !== undefined) return rankByMeasure(gateway, chosen, flags);
+  const response = rankingOf(await send(gateway, parametersOf(metric, flags)));
+  const measure = findMeasure(metric);
+  return measure === undefined || response.total > 0 ? response : rankByMeasure(gateway, measure, flags);
+}
+
+/** A query that exceeds a limit of the brokers is repeated in the form that reads fewer series. */
+async function rankByMeasure(gateway: BrokerApi, measure: Measure, flags: Flags): Promise<TopResponse> {
+  const query = (isLarge: boolean): Promise<HttpResponse> => {
+    const expr = measureExpr(measure, { window: RATE_WINDOW, isLarge });
+    return send(gateway, parametersOf(undefined, { function: 'avg', ...flags, expr }));
+  };
+  const response = await query(false);
+  return rankingOf(response.status === OVER_LIMIT ? await query(true) : response);
+}
+
 function parametersOf(metric: string | undefined, flags: Flags): URLSearchParams {
-  if ((metric === undefined) === (flags.expr === undefined))
-    throw new Failure('give either a metric, as in "ringwatch top load1", or --expr', EXIT.usage);
   const parameters = new URLSearchParams(metric === undefined ? {} : { metric });
   for (const name of PARAMETERS) if (flags[name] !== undefined) parameters.set(name, flags[name]);
   for (const label of flags.label ?? []) parameters.append('label', label);
   return parameters;
 }
 
-async function send(gateway: BrokerApi, parameters: URLSearchParams): Promise<TopResponse> {
-  const path = `/api/v1/top?${parameters.toString()}`;
-  const { status, body } = await gateway.get(path, RESPONSE_MS_MAX).catch(throwUnreachable);
+function send(gateway: BrokerApi, parameters: URLSearchParams): Promise<HttpResponse> {
+  return gateway.get(`/api/v1/top?${parameters.toString()}`, RESPONSE_MS_MAX).catch(throwUnreachable);
+}
+
+function rankingOf({ status, body }: HttpResponse): TopResponse {
   const { hosts, detail } = (body ?? {}) as { readonly hosts?: unknown; readonly detail?: string };
   if (status === 200 && Array.isArray(hosts)) return body as TopResponse;
   if (status !== 404 && detail !== undefined) throw gatewayFailure(status, detail);
