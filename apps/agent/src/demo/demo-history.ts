@@ -4,7 +4,7 @@
  * 1. The newest reports are sent first, because most views show the last minutes.
  * 2. One batch is in flight, followed by a pause as long as its round trip, so live reports keep priority.
  * 3. A host that has a report in the range gets no history. Two runs would interleave their counters.
- * 4. Counters reset where the history ends and the live reports begin, as after a reboot.
+ * 4. Counters reset where the history ends and the live reports begin. Gauges continue.
  */
 import { sleep, type Clock } from '@ringwatch/kernel';
 import { isCounter, metricName, type Report } from '@ringwatch/metrics';
@@ -46,7 +46,7 @@ export async function sendDemoHistory(options: DemoHistoryOptions, signal: Abort
   const hosts: DemoHost[] = [];
   for (let done = 0; done < options.hosts && !signal.aborted; done += LOOKUPS_MAX) {
     const length = Math.min(LOOKUPS_MAX, options.hosts - done);
-    const some = Array.from({ length }, (_, i) => new DemoHost(done + i + 1));
+    const some = Array.from({ length }, (_, i) => new DemoHost(done + i + 1, 'backwards'));
     const known = await Promise.all(some.map(({ id }) => options.hasReports(id)));
     hosts.push(...some.filter((_, i) => !known[i]));
   }

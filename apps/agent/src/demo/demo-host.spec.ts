@@ -57,3 +57,29 @@ describe('a synthetic host', () => {
     }
   });
 });
+
+describe('the incidents of a demo', () => {
+  const DATA = 'bytes{fstype="ext4",mountpoint="/data"}';
+
+  test.each([
+    [6, 'cpu_seconds_total{cpu="0",mode="idle"}', 'cpu_seconds_total{cpu="0",mode="user"}'],
+    [7, `filesystem_available_${DATA}`, `filesystem_size_${DATA}`],
+    [8, 'memory_available_bytes', 'memory_total_bytes'],
+  ])('host %i lacks %s on both sides of the start, but not a day earlier', (number, part, whole) => {
+    const shareAfter = (host: DemoHost, seconds: number): number => {
+      const values = host.advance(seconds);
+      return Number(values.get(part)) / Number(values.get(whole));
+    };
+    expect(shareAfter(new DemoHost(number), 1)).toBeLessThan(0.1);
+    expect(shareAfter(new DemoHost(number, 'backwards'), 1)).toBeLessThan(0.1);
+    expect(shareAfter(new DemoHost(number, 'backwards'), 86_400)).toBeGreaterThan(0.2);
+  });
+
+  test('the traffic burst has ended before the start', () => {
+    const rateAt = (seconds: number): number =>
+      Number(
+        new DemoHost(9, 'backwards').advance(seconds).get('network_receive_bytes_total{device="eth0"}'),
+      ) / seconds;
+    expect([200, 165, 100].map((minutes) => rateAt(minutes * 60) > 1e8)).toEqual([false, true, false]);
+  });
+});
