@@ -13,8 +13,8 @@ import { lazyView } from './shell/lazy-view.tsx';
 import { SignIn } from './shell/sign-in.tsx';
 import { ShortcutsDialog } from './shell/shortcuts-dialog.tsx';
 import { shownName } from './shell/shown-name.ts';
-import { TopView } from './top/top-view.tsx';
 
+const TopView = lazyView('Top', async () => (await import('./top/top-view.tsx')).TopView);
 const AlertsView = lazyView('Alerts', async () => (await import('./alerts/alerts-view.tsx')).AlertsView);
 const ClusterView = lazyView('Brokers', async () => (await import('./cluster/cluster-view.tsx')).ClusterView);
 const SystemView = lazyView('System', async () => (await import('./system/system-view.tsx')).SystemView);

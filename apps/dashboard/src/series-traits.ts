@@ -2,6 +2,7 @@
  * Classifies series for fleet-wide sums. Results are cached by key, because they are needed for every series
  * of every host each second.
  */
+import { IDLE_MODES, LOOPBACK_DEVICES } from '@ringwatch/host-measures';
 import { parseSeriesKey } from '@ringwatch/metrics';
 
 export interface SeriesTraits {
@@ -11,14 +12,15 @@ export interface SeriesTraits {
   readonly loopback: boolean;
 }
 
-const IDLE_MODES: ReadonlySet<string | undefined> = new Set(['idle', 'iowait']);
-const LOOPBACK_DEVICES: ReadonlySet<string | undefined> = new Set(['lo', 'lo0']);
 const KEYS_MAX = 10_000;
 const known = new Map<string, SeriesTraits>();
 
 /** Returns the traits of a series from its parsed labels. */
 export function traitsOf(labels: Readonly<Record<string, string>>): SeriesTraits {
-  return { idle: IDLE_MODES.has(labels['mode']), loopback: LOOPBACK_DEVICES.has(labels['device']) };
+  return {
+    idle: IDLE_MODES.includes(labels['mode'] ?? ''),
+    loopback: LOOPBACK_DEVICES.includes(labels['device'] ?? ''),
+  };
 }
 
 /** The traits of a series by its key. */

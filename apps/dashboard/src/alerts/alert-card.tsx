@@ -11,6 +11,9 @@ import { AlertSince } from './alert-marks.tsx';
 import { alertQueries } from './alert-queries.ts';
 import { SilenceButton } from './silence-dialog.tsx';
 
+/** A chart of a longer expression has the name of the rule as its title. */
+const TITLE_LENGTH_MAX = 200;
+
 export interface AlertCardProps {
   readonly alert: ActiveAlert;
   readonly route: AlertsRoute;
@@ -80,7 +83,7 @@ function AlertChart({ alert: { rule, labels }, route }: Omit<AlertCardProps, 'ha
     <QueryChart
       id={id}
       label={`Chart of ${id}`}
-      title={title.replaceAll(/\s+/g, ' ')}
+      title={title.length > TITLE_LENGTH_MAX ? rule.name : title.replaceAll(/\s+/g, ' ')}
       unit={unit}
       height={CHART_HEIGHT}
       rangeSeconds={RANGES[route.range]}

@@ -4,8 +4,8 @@
  */
 import type { SyntaxNode } from '@lezer/common';
 import { parser } from '@prometheus-io/lezer-promql';
+import { promqlName, promqlString } from '@ringwatch/host-measures';
 import type { Labels } from '../chart/prometheus-api.ts';
-import { promqlName, promqlString } from '../chart/promql-text.ts';
 import { unitOf, type Unit } from '../format/units.ts';
 import type { AlertRule } from './rules-api.ts';
 

@@ -2,8 +2,8 @@
 import { signal } from '@preact/signals';
 import { createContext, type JSX } from 'preact';
 import { useContext, useEffect, useRef, useState } from 'preact/hooks';
+import { promqlName } from '@ringwatch/host-measures';
 import type { Labels } from '../chart/prometheus-api.ts';
-import { promqlName } from '../chart/promql-text.ts';
 import { Problem } from '../live/rest.ts';
 import { viewer } from '../live/viewer.ts';
 import { createSilence } from './silences-api.ts';

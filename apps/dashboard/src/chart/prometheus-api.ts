@@ -49,14 +49,18 @@ export function queryRange(
   return run('query_range', { query, start, end, step, limit }, signal);
 }
 
-/** Evaluates `query` at `time` (Unix seconds), and returns at most `limit` series. @throws {Problem} */
+/**
+ * Evaluates `query`, and returns at most `limit` series.
+ * @param time Unix seconds, or undefined for the present on the server's clock.
+ * @throws {Problem}
+ */
 export function queryInstant(
   query: string,
-  time: number,
+  time: number | undefined,
   limit: number,
   signal: AbortSignal,
 ): Promise<QueryResult> {
-  return run('query', { query, time, limit }, signal);
+  return run('query', { query, ...(time !== undefined && { time }), limit }, signal);
 }
 
 async function run(

@@ -1,40 +1,21 @@
-/** Writes names, labels and values as PromQL. */
+/** Writes host lists and rate windows as PromQL, and names the series of a result. */
+import { literalPattern, reportMatcher, type HostFilter } from '@ringwatch/host-measures';
 import { shownName } from '../shell/shown-name.ts';
 import type { Labels } from './prometheus-api.ts';
 
-const PLAIN_NAME = /^[a-zA-Z_]\w*$/;
-/** Words that the parser does not accept as a bare metric name, or reads as a number. */
-const RESERVED = /^(?:atan2|bool|group_left|group_right|ignoring|inf|nan|on)$/i;
 /** The labels that come first in the name of a series, without their own names. */
 const BARE_LABELS = ['__name__', 'instance'];
 /** The brokers' limit for a regular expression is 16,384 characters. */
 const PATTERN_CHARACTERS_MAX = 8_000;
 const RATE_WINDOW_MIN_SECONDS = 60;
 
-/** Writes a string literal. JSON's escapes are valid in PromQL. */
-export function promqlString(text: string): string {
-  return JSON.stringify(text);
-}
-
-/** Writes a label name, in quotes if it needs them. */
-export function promqlName(name: string): string {
-  return PLAIN_NAME.test(name) ? name : promqlString(name);
-}
-
-/** Writes a selector from a metric name and matchers such as `mode="idle"`. */
-export function selectorOf(name: string, ...matchers: readonly string[]): string {
-  if (!PLAIN_NAME.test(name) || RESERVED.test(name))
-    return `{${[promqlString(name), ...matchers].join(', ')}}`;
-  return matchers.length === 0 ? name : `${name}{${matchers.join(', ')}}`;
-}
-
-/** Escapes text for a regular expression. */
-export function literalPattern(text: string): string {
-  return text.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
-}
-
 /** Returns matchers that together select exactly these hosts. Long lists need several. */
 export function instanceMatchers(hostIds: readonly string[]): string[] {
+  return hostFilters(hostIds).map((filter) => reportMatcher(filter));
+}
+
+/** Like {@link instanceMatchers}, for a measure. */
+export function hostFilters(hostIds: readonly string[]): HostFilter[] {
   const patterns: string[] = [];
   for (const hostId of hostIds) {
     const escaped = literalPattern(hostId);
@@ -42,7 +23,7 @@ export function instanceMatchers(hostIds: readonly string[]): string[] {
     if (last === undefined || last.length + escaped.length >= PATTERN_CHARACTERS_MAX) patterns.push(escaped);
     else patterns[patterns.length - 1] = `${last}|${escaped}`;
   }
-  return patterns.map((pattern) => `instance=~${promqlString(pattern)}`);
+  return patterns.map((pattern) => ({ operator: '=~', pattern }));
 }
 
 /** Returns a window for `rate` that covers a step and four reporting intervals, such as `60s`. */

@@ -30,15 +30,17 @@ export interface QueryChartProps extends Pick<
   readonly height?: number;
   /** The refresh interval. The default is one step, between 5 s and 60 s. */
   readonly refreshMs?: number;
+  /** The shortest step in seconds, for series that have few samples. */
+  readonly stepMin?: number;
 }
 
 export function QueryChart(props: QueryChartProps): JSX.Element {
-  const { queries, rangeSeconds, refreshMs, height, kind = 'lines', ...shape } = props;
+  const { queries, rangeSeconds, refreshMs, stepMin = 0, height, kind = 'lines', ...shape } = props;
   const { value: fixed } = frozen;
-  const step = stepFor(fixed ? fixed.end - fixed.start : rangeSeconds);
+  const step = Math.max(stepMin, stepFor(fixed ? fixed.end - fixed.start : rangeSeconds));
   const expressions = queries.map(({ expr }) => expr);
   const polled = usePolled(
-    JSON.stringify([expressions, fixed ?? rangeSeconds]),
+    JSON.stringify([expressions, step, fixed ?? rangeSeconds]),
     async (signal) => {
       const span = fixed ?? lastSeconds(rangeSeconds);
       const steps = stepsWithin(span, step);

@@ -22,27 +22,30 @@ const NOTHING = { key: undefined, value: undefined, problem: undefined, atMs: 0 
 /**
  * Calls `load` whenever `key` changes, and cancels the previous call. With `refreshMs`, it repeats the call
  * that long after each response while the tab is visible. A transient error is retried, and an invalid
- * request is not.
+ * request is not. If `refreshMs` is a function of the response, it must keep its identity.
  */
 export function usePolled<T>(
   key: string,
   load: (signal: AbortSignal) => Promise<T>,
-  refreshMs: number | undefined,
+  refreshMs: number | ((value: T) => number) | undefined,
 ): Polled<T> {
   const [last, setLast] = useState<Omit<Polled<T>, 'loading'> & { key: string | undefined }>(NOTHING);
   useEffect(() => {
     const left = new AbortController();
     let timer: ReturnType<typeof setTimeout> | undefined;
+    let intervalMs = typeof refreshMs === 'function' ? RETRY_MS : refreshMs;
     const whenVisible = (): void => {
       if (!document.hidden) return void poll();
       document.addEventListener('visibilitychange', whenVisible, { once: true, signal: left.signal });
     };
     const poll = async (): Promise<void> => {
       const startedMs = performance.now();
-      let nextMs = refreshMs;
+      let nextMs = intervalMs;
       try {
         const value = await load(AbortSignal.any([left.signal, AbortSignal.timeout(TIMEOUT_MS)]));
         if (left.signal.aborted) return;
+        if (typeof refreshMs === 'function') intervalMs = refreshMs(value);
+        nextMs = intervalMs;
         setLast({ key, value, problem: undefined, atMs: Date.now() });
       } catch (error) {
         if (left.signal.aborted) return;

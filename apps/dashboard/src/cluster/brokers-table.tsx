@@ -25,7 +25,6 @@ export interface BrokerSelection {
 export function BrokersTable(props: BrokerSelection): JSX.Element {
   const { rows } = props;
   const hasZones = rows.some(({ zone }) => zone !== '');
-  const bytesMax = Math.max(1, ...rows.map((row) => diskBytesOf(row) ?? 0));
   return (
     <div class="card table-card" role="region" aria-label="Brokers" tabIndex={0}>
       <table class="brokers">
@@ -37,14 +36,14 @@ export function BrokersTable(props: BrokerSelection): JSX.Element {
             {hasZones && <th scope="col">Zone</th>}
             <th scope="col">Share of hosts</th>
             <th scope="col">CPU cores</th>
-            <th scope="col">Disk</th>
+            <th scope="col">Data size</th>
             <th scope="col">Leads</th>
             <th scope="col">Votes</th>
           </tr>
         </thead>
         <tbody>
           {rows.map((row) => (
-            <Row key={row.id} {...props} row={row} hasZones={hasZones} bytesMax={bytesMax} />
+            <Row key={row.id} {...props} row={row} hasZones={hasZones} />
           ))}
         </tbody>
       </table>
@@ -55,14 +54,13 @@ export function BrokersTable(props: BrokerSelection): JSX.Element {
 interface RowProps extends BrokerSelection {
   readonly row: BrokerRow;
   readonly hasZones: boolean;
-  /** The disk usage of the fullest broker. */
-  readonly bytesMax: number;
 }
 
-function Row({ rows, row, selected, onSelect, hasZones, bytesMax }: RowProps): JSX.Element {
+function Row({ rows, row, selected, onSelect, hasZones }: RowProps): JSX.Element {
   const { id, name, address, state, silentMs, zone, share, targetShare, isClusterLeader, load } = row;
   const silence = `silent for ${formatAge(silentMs)}`;
-  const [isSelected, colour, bytes] = [row === selected, colourOf(rows, id), diskBytesOf(row)];
+  const isSelected = row === selected;
+  const colour = colourOf(rows, id);
   return (
     <tr class={isSelected ? 'selected' : undefined}>
       <th scope="row">
@@ -89,14 +87,7 @@ function Row({ rows, row, selected, onSelect, hasZones, bytesMax }: RowProps): J
         <small>target {formatValue(targetShare, 'percent')}</small>
       </td>
       <td class="number">{load?.cpuCores.toFixed(2) ?? '–'}</td>
-      <td class="number">
-        {formatValue(bytes, 'bytes')}
-        {bytes !== undefined && (
-          <span class="load-bar">
-            <span style={{ width: `${(100 * bytes) / bytesMax}%` }} />
-          </span>
-        )}
-      </td>
+      <td class="number">{formatValue(diskBytesOf(row), 'bytes')}</td>
       <td class="number">{partitionsWith(row, 'leads').length}</td>
       <td class="number">{partitionsWith(row, 'leads', 'votes', 'leaves').length}</td>
     </tr>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { shortened } from './cell-text.ts';
+import { firstFitting, shortened } from './cell-text.ts';
 
 /** Every character is ten pixels wide. */
 const context = {
@@ -16,4 +16,9 @@ test('text that does not fit is shortened in the middle', () => {
 test('grapheme clusters are never split', () => {
   expect(shortened(context, '🇩🇪🇫🇷🇮🇹🇪🇸', 50)).toBe('🇩🇪…🇪🇸');
   expect(shortened(context, '😀😀😀😀😀😀', 50)).toBe('😀😀…😀😀');
+});
+
+test('a shorter form of a value is preferred to an ellipsis', () => {
+  const forms = ['100 % !!', '100%!!', '100%'];
+  expect([80, 70, 40, 30].map((width) => firstFitting(context, forms, width))).toEqual([...forms, '1…%']);
 });

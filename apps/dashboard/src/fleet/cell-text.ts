@@ -21,6 +21,13 @@ export function shortened(context: Measure, text: string, width: number): string
   return around(characters, Math.max(kept, 2));
 }
 
+/** Returns the first of `texts` that fits, or else the last one, shortened. */
+export function firstFitting(context: Measure, texts: readonly string[], width: number): string {
+  return (
+    texts.find((text) => widthOf(context, text) <= width) ?? shortened(context, texts.at(-1) ?? '', width)
+  );
+}
+
 function around(characters: readonly string[], kept: number): string {
   const ofEnd = Math.floor(kept / 2);
   const end = characters.slice(characters.length - ofEnd).join('');

@@ -63,6 +63,6 @@ test('a name with a colon is found by it', () => {
 });
 
 test('a search lists the metrics that its comparisons need', () => {
-  const { names } = compileFind('web cpu>1 -Jobs<2 cpu<9', fleetMetric('load'));
-  expect(names).toEqual(['cpu_seconds_total', 'Jobs']);
+  const { metrics } = compileFind('web cpu>1 -Jobs<2 cpu<9', fleetMetric('load'));
+  expect(metrics.flatMap(({ names }) => names)).toEqual(['cpu_seconds_total', 'Jobs']);
 });

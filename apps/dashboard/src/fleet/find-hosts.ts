@@ -9,17 +9,17 @@
 import { compileGlob } from '@ringwatch/kernel';
 import { parseValue } from '../format/parse-value.ts';
 import { FLEET_METRICS, fleetMetric, type FleetMetric } from './fleet-metrics.ts';
-import type { FleetHost } from './fleet-store.ts';
+import { valueOf, type FleetHost, type HostReadings } from './fleet-store.ts';
 
-type HostTest = (host: Pick<FleetHost, 'id' | 'labels' | 'now' | 'before'>) => boolean;
+type HostTest = (host: Pick<FleetHost, 'id' | 'labels'> & HostReadings) => boolean;
 
 export interface HostSearch {
   /** Tests the words about names and labels. The result changes only with a host's labels. */
   readonly matchesIdentity: HostTest;
   /** Tests the comparisons. The result may change with each report. */
   readonly matchesValues: HostTest;
-  /** The metric names that the comparisons read. */
-  readonly names: readonly string[];
+  /** The metrics that the comparisons read. */
+  readonly metrics: readonly FleetMetric[];
 }
 
 interface Word {
@@ -47,7 +47,7 @@ export function compileFind(find: string, shown: FleetMetric): HostSearch {
   return {
     matchesIdentity: allOf(words.filter(({ metric }) => metric === undefined)),
     matchesValues: allOf(words.filter(({ metric }) => metric !== undefined)),
-    names: [...new Set(words.flatMap(({ metric }) => metric?.names ?? []))],
+    metrics: [...new Set(words.flatMap(({ metric }) => metric ?? []))],
   };
 }
 
@@ -71,8 +71,8 @@ function compileComparison(
   const metric = name === 'value' ? shown : (builtIn ?? fleetMetric(name));
   const [limit, compare] = [parseValue(text, metric.unit), COMPARE[operator]];
   if (limit === undefined || compare === undefined) return undefined;
-  const test: HostTest = ({ now, before }) => {
-    const value = now && metric.measure(now, before);
+  const test: HostTest = (host) => {
+    const value = valueOf(host, metric);
     return value !== undefined && compare(value, limit);
   };
   return { test, metric };

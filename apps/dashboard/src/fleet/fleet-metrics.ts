@@ -1,18 +1,21 @@
-/**
- * The metrics that can colour the fleet: built-in measures that combine several series of a host, and any
- * reported metric by name.
- */
+/** Evaluates the host measures, and any metric by name, on the reports that the page receives. */
+import {
+  customMeasure,
+  MEASURE_BY_ID,
+  MEASURES,
+  usedShare,
+  type MeasureMetrics,
+} from '@ringwatch/host-measures';
 import { isCounter, metricName } from '@ringwatch/metrics';
 import type { DecodedReport } from '@ringwatch/live';
 import { rateBetween } from '../format/rate.ts';
 import { unitOf, type Unit } from '../format/units.ts';
-import { usedShare } from '../format/used-share.ts';
 import { traitsOfKey } from '../series-traits.ts';
 
 /** One host's readings at one instant. */
 export type Reading = Pick<DecodedReport, 'timestamp' | 'keys' | 'values'>;
 
-export interface FleetMetric {
+export interface FleetMetric extends MeasureMetrics {
   readonly id: string;
   readonly title: string;
   readonly unit: Unit;
@@ -24,30 +27,15 @@ export interface FleetMetric {
   measure(now: Reading, before: Reading | undefined): number | undefined;
 }
 
-const CPU = 'cpu_seconds_total';
+const [CPU] = MEASURE_BY_ID.cpu.agent.names;
 
 /** Measures that every fleet offers, the default first. */
-export const FLEET_METRICS: readonly FleetMetric[] = [
-  { id: 'cpu', title: 'CPU busy', unit: 'percent', names: [CPU], full: 1, measure: cpuBusy },
-  share('memory', 'Memory used', 'memory_total_bytes', 'memory_available_bytes'),
-  {
-    id: 'load',
-    title: 'Load (1 min)',
-    unit: 'number',
-    names: ['load1'],
-    full: undefined,
-    measure: maxOf('load1'),
-  },
-  traffic('network', 'Network', ['network_receive_bytes_total', 'network_transmit_bytes_total']),
-  share(
-    'space',
-    'Disk space used',
-    'filesystem_size_bytes',
-    'filesystem_available_bytes',
-    'filesystem_free_bytes',
-  ),
-  traffic('disk', 'Disk I/O', ['disk_read_bytes_total', 'disk_written_bytes_total']),
-];
+export const FLEET_METRICS: readonly FleetMetric[] = MEASURES.map((measure) => ({
+  ...measure,
+  names: measure.agent.names,
+  full: measure.unit === 'percent' ? 1 : undefined,
+  measure: reducerOf(measure.agent),
+}));
 
 /** Returns the built-in measure with this id, or the custom metric whose {@link idOfMetric} it is. */
 export function fleetMetric(id: string): FleetMetric {
@@ -67,22 +55,23 @@ export function offeredNames<T extends { readonly name: string }>(names: readonl
 
 /** A custom metric: the maximum over a gauge's series, or the sum of a counter's rates. */
 function customMetric(id: string, name: string): FleetMetric {
-  const measure = isCounter(name) ? sumOfRates([name]) : maxOf(name);
-  return { id, title: name, unit: unitOf(name), names: [name], full: undefined, measure };
+  const metrics = customMeasure(name, isCounter(name) ? 'rate' : 'gauge');
+  const measure = reducerOf(metrics.agent);
+  return { ...metrics, id, title: name, unit: unitOf(name), names: [name], full: undefined, measure };
 }
 
-function traffic(id: string, title: string, names: readonly string[]): FleetMetric {
-  return { id, title, unit: 'bytes-per-second', names, full: undefined, measure: sumOfRates(names) };
-}
-
-/** A utilization measure. With several series, such as file systems, it is the highest utilization. */
-function share(
-  id: string,
-  title: string,
-  ...names: [size: string, available: string, free?: string]
-): FleetMetric {
-  const measure = (now: Reading): number | undefined => fullestOf(now, ...names);
-  return { id, title, unit: 'percent', names: names.filter((name) => name !== undefined), full: 1, measure };
+function reducerOf({ formula, names }: MeasureMetrics['agent']): FleetMetric['measure'] {
+  const [first, second = '', third] = names;
+  switch (formula) {
+    case 'busy':
+      return cpuBusy;
+    case 'used':
+      return (now) => fullestOf(now, first, second, third);
+    case 'rate':
+      return sumOfRates(names);
+    case 'gauge':
+      return maxOf(first);
+  }
 }
 
 /**

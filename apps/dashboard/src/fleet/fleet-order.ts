@@ -1,6 +1,7 @@
 /** Sorts the hosts of the fleet. */
-import type { FleetOrder } from './fleet-orders.ts';
-import { byName, type FleetHost } from './fleet-store.ts';
+import { fleetMetric } from './fleet-metrics.ts';
+import { FLEET_ORDERS, type FleetOrder } from './fleet-orders.ts';
+import { byName, valueOf, type FleetHost } from './fleet-store.ts';
 import { HOST_STATUSES, type HostStatus } from './host-status.ts';
 
 type Compare = (a: FleetHost, b: FleetHost) => number;
@@ -11,28 +12,42 @@ export function orderHosts(
   order: FleetOrder,
   statusOf: (host: FleetHost) => HostStatus,
 ): readonly FleetHost[] {
-  const compare = comparing(order, statusOf);
+  const compare = comparing(hosts, order, statusOf);
   return [...hosts].sort((a, b) => compare(a, b) || byName(a, b));
 }
 
-function comparing(order: FleetOrder, statusOf: (host: FleetHost) => HostStatus): Compare {
+function comparing(
+  hosts: readonly FleetHost[],
+  order: FleetOrder,
+  statusOf: (host: FleetHost) => HostStatus,
+): Compare {
   switch (order) {
     case 'name':
       return byName;
     case 'value':
-      return byValue;
+      return (a, b) => byValue(a.value, b.value, 'descending');
     case 'status':
       return (a, b) => HOST_STATUSES.indexOf(statusOf(a)) - HOST_STATUSES.indexOf(statusOf(b));
     case 'age':
       return (a, b) => wholeSeconds(a) - wholeSeconds(b);
+    default: {
+      const metric = fleetMetric(order);
+      const values = new Map(hosts.map((host) => [host, valueOf(host, metric)]));
+      return (a, b) => byValue(values.get(a), values.get(b), FLEET_ORDERS[order]);
+    }
   }
 }
 
-/** The largest first, absent ones last. */
-function byValue({ value: a }: FleetHost, { value: b }: FleetHost): number {
+/** Absent values come last in both directions. */
+function byValue(
+  a: number | undefined,
+  b: number | undefined,
+  direction: 'ascending' | 'descending',
+): number {
   if (a === b) return 0;
   if (a === undefined) return 1;
-  return b === undefined || a > b ? -1 : 1;
+  if (b === undefined) return -1;
+  return direction === 'ascending' ? a - b : b - a;
 }
 
 /** Compares at the displayed precision of one second, so that rows do not keep swapping. */

@@ -6,10 +6,10 @@ import { rateWindow } from '../chart/promql-text.ts';
 import { QueryChart } from '../chart/query-chart.tsx';
 import { RANGES, type FleetRoute } from '../route.ts';
 import type { FleetMetric } from './fleet-metrics.ts';
-import type { FleetHost } from './fleet-store.ts';
+import { isImported, type FleetHost } from './fleet-store.ts';
 import { labelNames } from './group-hosts.ts';
 import { UNSTATED_INTERVAL_MS } from './host-status.ts';
-import { groupQuery, hostMatchers, spreadQueries } from './overview-queries.ts';
+import { groupQuery, hostFilter, spreadQueries } from './overview-queries.ts';
 import { isFalling, type Thresholds } from './thresholds.ts';
 
 export interface FleetOverviewProps {
@@ -24,23 +24,31 @@ export interface FleetOverviewProps {
 /** The cost of a query grows with the hosts, so a larger fleet gets a shorter range and fewer refreshes. */
 const LARGE_HOSTS = 300;
 const REFRESH_MS_PER_HOST = 30;
+const REFRESH_MS_PER_IMPORTED_HOST = 60;
+/** A usual scrape interval. Shorter steps would repeat values. */
+const IMPORTED_STEP_SECONDS = 15;
 const REFRESH_STEP_MS = 5_000;
 /** A host may have reported less often in the past. */
 const PAST_WINDOW_SECONDS = 300;
 
 export function FleetOverview({ route, metric, thresholds, hosts, all }: FleetOverviewProps): JSX.Element {
-  const matchers = useMemo(() => hostMatchers(idsOf(hosts), idsOf(all)), [hosts, all]);
-  const covered = matchers === undefined ? all : hosts;
+  const isAgentOnly = !all.some(isImported);
+  const filter = useMemo(() => hostFilter(idsOf(hosts), idsOf(all), isAgentOnly), [hosts, all, isAgentOnly]);
+  const covered = filter === undefined ? all : hosts;
   const { intervalSeconds, usualLabel } = useMemo(() => traitsOf(covered), [covered]);
   const isLarge = covered.length > LARGE_HOSTS;
   const window = rateWindow(route.frozen ? PAST_WINDOW_SECONDS : 0, intervalSeconds);
-  const scope = { metric, matchers: matchers ?? [], window, isLarge };
+  const scope = { metric, hosts: filter, window, isLarge, isAgentOnly, isInstant: true };
+  const importedCount = covered.filter(isImported).length;
+  const refreshMs =
+    (covered.length - importedCount) * REFRESH_MS_PER_HOST + importedCount * REFRESH_MS_PER_IMPORTED_HOST;
   const label = route.groups[0] ?? usualLabel;
   const shared = {
     unit: metric.unit,
     full: metric.full,
     rangeSeconds: isLarge ? RANGES['5m'] : RANGES['15m'],
-    refreshMs: Math.ceil((covered.length * REFRESH_MS_PER_HOST) / REFRESH_STEP_MS) * REFRESH_STEP_MS,
+    stepMin: importedCount * 2 > covered.length ? IMPORTED_STEP_SECONDS : 0,
+    refreshMs: Math.ceil(refreshMs / REFRESH_STEP_MS) * REFRESH_STEP_MS,
   };
   return (
     <section class="overview" aria-label="Overview">
@@ -49,7 +57,7 @@ export function FleetOverview({ route, metric, thresholds, hosts, all }: FleetOv
         key={`spread ${metric.id}`}
         {...shared}
         id="overview"
-        title={`${metric.title}, ${covered === all || matchers?.length === 0 ? 'all' : covered.length} hosts`}
+        title={`${metric.title}, ${covered === all ? 'all' : covered.length} hosts`}
         queries={spreadQueries(scope, thresholds && isFalling(thresholds) ? 'min' : 'max')}
       />
       {label !== undefined && (
@@ -71,7 +79,11 @@ function idsOf(hosts: readonly FleetHost[]): readonly string[] {
 
 /** Returns the longest reporting interval, and the first label that splits the hosts into a few groups. */
 function traitsOf(hosts: readonly FleetHost[]): { intervalSeconds: number; usualLabel: string | undefined } {
-  const longestMs = hosts.reduce((most, host) => Math.max(most, host.intervalMs || UNSTATED_INTERVAL_MS), 0);
+  const reporting = hosts.filter((host) => !isImported(host));
+  const longestMs = reporting.reduce(
+    (most, host) => Math.max(most, host.intervalMs || UNSTATED_INTERVAL_MS),
+    0,
+  );
   const usualLabel = labelNames(hosts).find((name) => {
     const values = hosts.flatMap(({ labels }) => (Object.hasOwn(labels, name) ? [labels[name]] : []));
     const { size } = new Set(values);

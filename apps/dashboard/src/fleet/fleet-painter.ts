@@ -4,7 +4,7 @@ import { shareOfScale, type Ends } from '../format/axis.ts';
 import { formatAge, formatValue } from '../format/units.ts';
 import { shownName } from '../shell/shown-name.ts';
 import type { Palette } from '../theme.ts';
-import { shortened } from './cell-text.ts';
+import { firstFitting, shortened } from './cell-text.ts';
 import { cellBox, type Box, type CellDetail } from './fleet-grid.ts';
 import type { FleetLayout } from './fleet-layout.ts';
 import type { FleetMetric } from './fleet-metrics.ts';
@@ -42,6 +42,9 @@ export interface CellLook {
 }
 
 const FONT = 'system-ui, sans-serif';
+/** A cell of this size has room for the host's name above its value. */
+const NAMED_CELL = { width: 54, height: 36 };
+const LINE_OFFSET = 10;
 const RADIUS_MAX = 8;
 const HATCH_STEP = 7;
 const FADED = 0.45;
@@ -107,14 +110,14 @@ function sameFrame(a: FleetPicture, b: FleetPicture): boolean {
 }
 
 function shownBy(
-  { value, now }: FleetHost,
+  { value, now, seenAtMs }: FleetHost,
   status: HostStatus,
   marked: boolean,
   detail: CellDetail,
   nowMs: number,
 ): string {
   const age = detail === 'card' && status === 'offline' ? Math.floor(nowMs / 1000) : '';
-  return `${value} ${status} ${marked} ${age} ${detail === 'card' ? now?.timestamp : ''}`;
+  return `${value} ${status} ${marked} ${age} ${detail === 'card' ? (now?.timestamp ?? seenAtMs) : ''}`;
 }
 
 interface Cell {
@@ -180,13 +183,13 @@ function paintAlert(context: CanvasRenderingContext2D, palette: Palette, level: 
   context.stroke();
 }
 
-function groundOf(palette: Palette, { status, ratio, severity }: CellLook): string {
+export function groundOf(palette: Palette, { status, ratio, severity }: CellLook): string {
   if (status === 'offline') return palette.badGround;
   if (severity !== undefined) return palette.severities[severity].ground;
   return ratio === undefined ? palette.noValue : heatColour(palette.theme, ratio);
 }
 
-function inkOn(palette: Palette, { status, ratio, severity }: CellLook): string {
+export function inkOn(palette: Palette, { status, ratio, severity }: CellLook): string {
   if (severity !== undefined && status !== 'unknown') return palette.severities[severity].ink;
   const plain = ratio === undefined || status === 'offline' || status === 'unknown';
   return plain ? palette.text : textOnHeat(palette.theme, ratio);
@@ -229,8 +232,8 @@ function writeCard(
   context.font = `600 ${Math.round(clamp(14, Math.min(height * 0.22, width * 0.2), 40))}px ${FONT}`;
   const { fillStyle: ink } = context;
   if (offline) context.fillStyle = palette.bad;
-  const text = offline ? 'offline' : valueText(picture, host);
-  context.fillText(shortened(context, text, inner), x + pad, y + height - pad);
+  const texts = offline ? ['offline'] : valueTexts(picture, host);
+  context.fillText(firstFitting(context, texts, inner), x + pad, y + height - pad);
   if (!large) return;
   context.fillStyle = ink;
   const note = offline ? ageText(host, nowMs) : status === 'online' ? '' : status;
@@ -239,9 +242,14 @@ function writeCard(
   context.fillText(note, x + width - pad, y + height - pad);
 }
 
-function valueText({ metric, thresholds }: FleetPicture, { value }: FleetHost): string {
-  const [text, severity] = [formatValue(value, metric.unit), severityOf(value, thresholds)];
-  return severity === undefined ? text : `${text} ${SEVERITY_SIGNS[severity]}`;
+/** Returns ever shorter forms of the value, because an ellipsis would hide its digits or its unit. */
+function valueTexts({ metric, thresholds }: FleetPicture, { value }: FleetHost): string[] {
+  const text = formatValue(value, metric.unit);
+  const tight = text.replaceAll(/\s/g, '');
+  const severity = severityOf(value, thresholds);
+  if (severity === undefined) return [text, tight];
+  const sign = SEVERITY_SIGNS[severity];
+  return [`${text} ${sign}`, `${tight}${sign}`, tight];
 }
 
 function ageText({ seenAtMs }: FleetHost, nowMs: number): string {
@@ -259,9 +267,17 @@ function writeValue(
   context.textBaseline = 'middle';
   context.font = `500 11px ${FONT}`;
   const offline = status === 'offline';
+  const hasName = height >= NAMED_CELL.height && width >= NAMED_CELL.width;
+  const middle = y + height / 2 + 0.5;
+  if (hasName)
+    context.fillText(
+      shortened(context, shownName(host.id), width - 4),
+      x + width / 2,
+      middle - LINE_OFFSET / 2,
+    );
   if (offline) context.fillStyle = picture.palette.bad;
-  const text = offline ? 'off' : valueText(picture, host);
-  context.fillText(shortened(context, text, width - 4), x + width / 2, y + height / 2 + 0.5);
+  const text = firstFitting(context, offline ? ['off'] : valueTexts(picture, host), width - 4);
+  context.fillText(text, x + width / 2, hasName ? middle + LINE_OFFSET : middle);
 }
 
 /** Draws the host's recent values as a faint sparkline along the bottom of its card. */

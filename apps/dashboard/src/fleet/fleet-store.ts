@@ -10,7 +10,8 @@ import { naturalOrder } from '../format/natural-order.ts';
 import { formatAge } from '../format/units.ts';
 import type { SeenReport, SubscriptionSink } from '../live/subscription.ts';
 import type { FleetMetric, Reading } from './fleet-metrics.ts';
-import { UNSTATED_INTERVAL_MS, type HostStatus } from './host-status.ts';
+import { statusAfter, UNSTATED_INTERVAL_MS, type HostStatus } from './host-status.ts';
+import type { ImportedHosts, ImportedMachine } from './imported-hosts.ts';
 
 /** The state of the page's own connection, which host statuses depend on. */
 export interface FleetContext {
@@ -27,8 +28,6 @@ export interface FleetTime {
   readonly isPast: boolean;
 }
 
-const LATE_AFTER_INTERVALS = 1.5;
-const OFFLINE_AFTER_INTERVALS = 3;
 /** Allowance for delivery latency before a host counts as late. */
 const ARRIVAL_SLACK_MS = 250;
 /** A healthy connection delivers a frame at least this often. Longer silence is not blamed on hosts. */
@@ -43,6 +42,10 @@ export interface FleetHost {
   now: Reading | undefined;
   /** The reading before `now`, which rates need. */
   before?: Reading | undefined;
+  /** The values of its imported series, by metric id. */
+  imported?: ReadonlyMap<string, number> | undefined;
+  /** The status of a machine without reports. */
+  importedStatus?: HostStatus | undefined;
   value: number | undefined;
   /** Recent values for the sparkline, oldest first. */
   readonly trail: number[];
@@ -54,6 +57,10 @@ export const TRAIL_MAX = 60;
 export class FleetStore implements SubscriptionSink {
   readonly #hosts = new Map<string, FleetHost>();
   #sorted: FleetHost[] | undefined = [];
+  /** The ids of the hosts that have reports. */
+  readonly #reporting = new Set<string>();
+  #imported: ImportedHosts | undefined;
+  #isImportedOutdated = false;
   /** Bumped when anything changed. */
   readonly changed = signal(0);
 
@@ -63,30 +70,53 @@ export class FleetStore implements SubscriptionSink {
     readonly time: FleetTime,
   ) {}
 
+  get hasReports(): boolean {
+    return this.#reporting.size > 0;
+  }
+
   reset(): void {
-    this.#hosts.clear();
+    for (const hostId of this.#reporting) this.#hosts.delete(hostId);
+    this.#reporting.clear();
     this.#sorted = undefined;
   }
 
   receive(hosts: readonly WireHost[], reports: readonly SeenReport[]): void {
     if (hosts.length > 0) this.#sorted = undefined; // Labels affect the order too.
-    for (const { host, labels, intervalMs } of hosts) Object.assign(this.#host(host), { labels, intervalMs });
+    for (const { host, labels, intervalMs } of hosts)
+      Object.assign(this.#reportingHost(host), { labels, intervalMs });
     for (const report of reports) {
       if (report.older) continue; // Only the newest report is shown.
-      const host = this.#host(report.host);
+      const host = this.#reportingHost(report.host);
       host.before = host.now;
       host.now = report;
       host.seenAtMs = report.seenAtMs;
-      host.value = this.metric.measure(report, host.before);
-      if (host.value === undefined) continue;
-      host.trail.push(host.value);
-      if (host.trail.length > TRAIL_MAX) host.trail.shift();
+      this.#updateValue(host);
+    }
+    this.changed.value++;
+  }
+
+  /**
+   * Replaces the machines without reports, and the imported values of all hosts.
+   * @param isOutdated true if the last refresh failed.
+   */
+  setImported(imported: ImportedHosts, isOutdated = false): void {
+    this.#isImportedOutdated = isOutdated;
+    if (imported === this.#imported) return;
+    this.#imported = imported;
+    for (const hostId of imported.machines.keys()) this.#host(hostId);
+    for (const host of this.#hosts.values()) {
+      host.imported = imported.values.get(host.id);
+      if (this.#reporting.has(host.id)) host.value = valueOf(host, this.metric);
+      else this.#updateMachine(host, imported.machines.get(host.id));
     }
     this.changed.value++;
   }
 
   forget(hostIds: readonly string[]): void {
-    for (const hostId of hostIds) this.#hosts.delete(hostId);
+    for (const hostId of hostIds) {
+      this.#hosts.delete(hostId);
+      this.#reporting.delete(hostId);
+    }
     this.#sorted = undefined;
     this.changed.value++;
   }
@@ -102,9 +132,9 @@ export class FleetStore implements SubscriptionSink {
     const intervalMs = host.intervalMs || UNSTATED_INTERVAL_MS;
     const heardUntilMs = cutOffSinceMs ?? Math.min(nowMs, heardAtMs + HEARING_SLACK_MS);
     const missed = (heardUntilMs - host.seenAtMs - ARRIVAL_SLACK_MS) / intervalMs;
-    if (missed >= OFFLINE_AFTER_INTERVALS) return 'offline';
-    if (cutOffSinceMs !== undefined) return 'unknown';
-    return missed > LATE_AFTER_INTERVALS ? 'late' : 'online';
+    const status = host.importedStatus ?? statusAfter(missed);
+    const isOutdated = host.importedStatus !== undefined && this.#isImportedOutdated;
+    return status !== 'offline' && (isOutdated || cutOffSinceMs !== undefined) ? 'unknown' : status;
   }
 
   /** Formats the age of the newest report: `3 s ago`, or `3 s before` when viewing the past. */
@@ -112,6 +142,33 @@ export class FleetStore implements SubscriptionSink {
     const { nowMs, isPast } = this.time;
     if (seenAtMs === 0) return '–';
     return `${formatAge(nowMs.value - seenAtMs)} ${isPast ? 'before' : 'ago'}`;
+  }
+
+  #updateMachine(host: FleetHost, machine: ImportedMachine | undefined): void {
+    if (machine === undefined) return this.forget([host.id]);
+    const { status, seenAtMs, labels = host.labels } = machine;
+    if (JSON.stringify(labels) !== JSON.stringify(host.labels)) this.#sorted = undefined;
+    host.labels = labels;
+    host.importedStatus = status;
+    host.seenAtMs = seenAtMs || host.seenAtMs;
+    this.#updateValue(host);
+  }
+
+  #updateValue(host: FleetHost): void {
+    host.value = valueOf(host, this.metric);
+    if (host.value === undefined) return;
+    host.trail.push(host.value);
+    if (host.trail.length > TRAIL_MAX) host.trail.shift();
+  }
+
+  #reportingHost(id: string): FleetHost {
+    const host = this.#host(id);
+    if (this.#reporting.has(id)) return host;
+    this.#reporting.add(id);
+    host.imported = this.#imported?.values.get(id);
+    host.importedStatus = undefined;
+    host.value = valueOf(host, this.metric);
+    return host;
   }
 
   #host(id: string): FleetHost {
@@ -123,6 +180,18 @@ export class FleetStore implements SubscriptionSink {
     this.#sorted = undefined;
     return host;
   }
+}
+
+export type HostReadings = Pick<FleetHost, 'now' | 'before' | 'imported'>;
+
+/** Returns a host's value from its reports, or else from its imported series. */
+export function valueOf({ now, before, imported }: HostReadings, metric: FleetMetric): number | undefined {
+  return (now && metric.measure(now, before)) ?? imported?.get(metric.id);
+}
+
+/** Returns true if the page shows imported series for the host, because it has no such reports. */
+export function isImported({ importedStatus, imported, now }: FleetHost): boolean {
+  return importedStatus !== undefined || (imported !== undefined && !now?.keys.length);
 }
 
 function byDemoThenName(a: FleetHost, b: FleetHost): number {

@@ -1,26 +1,46 @@
 /** The fleet as a table, for screen readers, sorting and copying. */
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
+import { findMeasure } from '@ringwatch/host-measures';
 import { AlertBadge } from '../alerts/alert-marks.tsx';
+import { shareOfScale, type Ends } from '../format/axis.ts';
 import { formatValue } from '../format/units.ts';
 import { takeLeftHost, type FleetRoute } from '../route.ts';
 import { HostLink } from '../shell/host-link.tsx';
 import { shownName } from '../shell/shown-name.ts';
-import { isDemo, type FleetHost, type FleetStore } from './fleet-store.ts';
+import { palette } from '../theme.ts';
+import { FLEET_METRICS, type FleetMetric } from './fleet-metrics.ts';
+import { groundOf, inkOn } from './fleet-painter.ts';
+import { isDemo, valueOf, type FleetHost, type FleetStore } from './fleet-store.ts';
 import { orderHosts } from './fleet-order.ts';
 import { FLEET_ORDERS, type FleetOrder } from './fleet-orders.ts';
+import type { HostStatus } from './host-status.ts';
+import { parseThresholds, SEVERITY_SIGNS, severityOf, type Thresholds } from './thresholds.ts';
 
 const PAGE_ROWS = 100;
 
-export interface FleetTableProps {
+/** The colours of the store's metric, as on the map. */
+interface Colouring {
   readonly store: FleetStore;
+  readonly scale: Ends;
+  readonly thresholds: Thresholds | undefined;
+}
+
+export interface FleetTableProps extends Colouring {
   readonly hosts: readonly FleetHost[];
   readonly route: FleetRoute;
   change(change: Partial<FleetRoute>, how?: 'replace'): void;
 }
 
-export function FleetTable({ store, hosts, route, change }: FleetTableProps): JSX.Element {
+export function FleetTable({ hosts, route, change, ...colouring }: FleetTableProps): JSX.Element {
+  const { store } = colouring;
   const { sort: order } = route;
+  // The selected metric comes first, so that a narrow screen shows it without scrolling.
+  const columns = [store.metric, ...FLEET_METRICS.filter((metric) => metric !== store.metric)];
+  const orderOf = (metric: FleetMetric): FleetOrder => {
+    const isSortedByValue = metric === store.metric && order === 'value';
+    return isSortedByValue ? 'value' : (findMeasure(metric.id)?.id ?? 'value');
+  };
   const body = useRef<HTMLTableSectionElement>(null);
   const sorted = orderHosts(hosts, order, (host) => store.statusOf(host, store.time.nowMs.value));
   const pages = Math.max(1, Math.ceil(sorted.length / PAGE_ROWS));
@@ -34,7 +54,7 @@ export function FleetTable({ store, hosts, route, change }: FleetTableProps): JS
     requestAnimationFrame(() => body.current?.rows[index % PAGE_ROWS]?.querySelector('a')?.focus());
   }, []);
   const header = (of: FleetOrder, title: string): JSX.Element => (
-    <th scope="col" aria-sort={order === of ? FLEET_ORDERS[of] : 'none'}>
+    <th key={title} scope="col" aria-sort={order === of ? FLEET_ORDERS[of] : 'none'}>
       <button type="button" class="sort" onClick={() => change({ sort: of })}>
         {title}
         <span aria-hidden="true">{order === of && (FLEET_ORDERS[of] === 'ascending' ? ' ▲' : ' ▼')}</span>
@@ -42,14 +62,14 @@ export function FleetTable({ store, hosts, route, change }: FleetTableProps): JS
     </th>
   );
   return (
-    <div class="card table-card">
+    <div class="card table-card fleet-table">
       <table>
         <caption class="visually-hidden">Hosts with their newest values</caption>
         <thead>
           <tr>
             {header('name', 'Host')}
-            {header('value', store.metric.title)}
             {header('status', 'Status')}
+            {columns.map((metric) => header(orderOf(metric), metric.title))}
             {header('age', 'Last report')}
             <th scope="col" class="wide-only">
               Labels
@@ -58,7 +78,7 @@ export function FleetTable({ store, hosts, route, change }: FleetTableProps): JS
         </thead>
         <tbody ref={body}>
           {sorted.slice(shown * PAGE_ROWS, (shown + 1) * PAGE_ROWS).map((host) => (
-            <Row key={host.id} store={store} host={host} frozen={route.frozen} />
+            <Row key={host.id} {...colouring} columns={columns} host={host} frozen={route.frozen} />
           ))}
         </tbody>
       </table>
@@ -67,12 +87,13 @@ export function FleetTable({ store, hosts, route, change }: FleetTableProps): JS
   );
 }
 
-interface RowProps extends Pick<FleetRoute, 'frozen'> {
-  readonly store: FleetStore;
+interface RowProps extends Pick<FleetRoute, 'frozen'>, Colouring {
+  readonly columns: readonly FleetMetric[];
   readonly host: FleetHost;
 }
 
-function Row({ store, host, frozen }: RowProps): JSX.Element {
+function Row({ columns, host, frozen, ...colouring }: RowProps): JSX.Element {
+  const { store } = colouring;
   const status = store.statusOf(host, store.time.nowMs.value);
   const labels = Object.entries(host.labels).filter(([name]) => name !== 'synthetic');
   const text = labels.map(([name, value]) => `${shownName(name)}=${shownName(value)}`).join(' ');
@@ -85,13 +106,53 @@ function Row({ store, host, frozen }: RowProps): JSX.Element {
           {frozen === undefined && <AlertBadge hostId={host.id} />}
         </span>
       </th>
-      <td class="number">{formatValue(host.value, store.metric.unit)}</td>
       <td class={`status-text status-${status}`}>{status}</td>
+      {columns.map((metric) => (
+        <ValueCell
+          key={metric.id}
+          {...colouring}
+          metric={metric}
+          status={status}
+          value={valueOf(host, metric)}
+        />
+      ))}
       <td class="number">{store.ageOf(host)}</td>
       <td class="muted wide-only clipped" title={text}>
         {text}
       </td>
     </tr>
+  );
+}
+
+interface ValueCellProps extends Colouring {
+  readonly metric: FleetMetric;
+  readonly status: HostStatus;
+  readonly value: number | undefined;
+}
+
+/** The selected metric has the map's colours. Other measures are coloured beyond their default thresholds. */
+function ValueCell({ store, scale, thresholds, metric, status, value }: ValueCellProps): JSX.Element {
+  const text = formatValue(value, metric.unit);
+  if (value === undefined || status === 'offline' || status === 'unknown')
+    return (
+      <td class="number muted">
+        <span class="reading">{text}</span>
+      </td>
+    );
+  const isSelected = metric === store.metric;
+  const limits = isSelected ? thresholds : parseThresholds('', metric);
+  const severity = severityOf(value, typeof limits === 'string' ? undefined : limits);
+  const look = { status, severity, ratio: shareOfScale(value, scale), demo: false };
+  const style =
+    isSelected || severity
+      ? { background: groundOf(palette.value, look), color: inkOn(palette.value, look) }
+      : {};
+  return (
+    <td class="number">
+      <span class="reading" style={style} title={severity} data-sign={severity && SEVERITY_SIGNS[severity]}>
+        {text}
+      </span>
+    </td>
   );
 }
 

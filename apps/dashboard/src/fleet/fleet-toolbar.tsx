@@ -17,11 +17,12 @@ export interface FleetToolbarProps {
   change(change: Partial<Omit<FleetRoute, 'page'>>, how?: 'replace'): void;
 }
 
-const ORDERS: Readonly<Record<FleetOrder, string>> = {
+const ORDERS: Readonly<Record<string, string>> = {
   name: 'Name',
   value: 'Value',
   status: 'Status',
   age: 'Last report',
+  ...Object.fromEntries(FLEET_METRICS.map(({ id, title }) => [id, title])),
 };
 
 /**

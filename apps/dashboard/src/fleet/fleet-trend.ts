@@ -8,10 +8,13 @@ import type { Column } from '../chart/columns.ts';
 import { HostWindow } from '../host/host-window.ts';
 import type { Panel } from '../host/panel.ts';
 import { shownName } from '../shell/shown-name.ts';
-import { FLEET_METRICS, type Reading } from './fleet-metrics.ts';
+import { FLEET_METRICS, type FleetMetric, type Reading } from './fleet-metrics.ts';
+
+/** The charted measures. Uptime would be a flat line. */
+export const TREND_METRICS: readonly FleetMetric[] = FLEET_METRICS.filter(({ id }) => id !== 'uptime');
 
 /** Names of all metrics that the charts need. */
-export const TREND_NAMES: readonly string[] = FLEET_METRICS.flatMap(({ names }) => names);
+export const TREND_NAMES: readonly string[] = TREND_METRICS.flatMap(({ names }) => names);
 
 /** Readings kept per host, so that the rate of a late report can be computed from its predecessor. */
 const READINGS_KEPT = 16;
@@ -85,7 +88,7 @@ export class FleetTrend implements SubscriptionSink {
 
   /** Hosts report at different offsets within a second, so timestamps are truncated to the second. */
   #put(hostId: string, now: Reading, before: Reading | undefined): void {
-    for (const { id, measure } of FLEET_METRICS) {
+    for (const { id, measure } of TREND_METRICS) {
       const value = measure(now, before);
       if (value !== undefined) this.window.put(Math.floor(now.timestamp), keyOf(id, hostId), value);
     }
@@ -94,7 +97,7 @@ export class FleetTrend implements SubscriptionSink {
 
 /** Returns a chart for each measure that any of `hostIds` has, with one line per host. */
 export function trendPanels(hostIds: readonly string[], keys: ReadonlySet<string>): readonly Panel[] {
-  return FLEET_METRICS.flatMap(({ id, title, unit, full }): Panel[] => {
+  return TREND_METRICS.flatMap(({ id, title, unit, full }): Panel[] => {
     const series = hostIds.flatMap((hostId, colour) => {
       const key = keyOf(id, hostId);
       if (!keys.has(key)) return [];

@@ -1,21 +1,23 @@
 /** The fleet page: an overview of all hosts. */
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
+import { isCutOff } from '@ringwatch/live-client';
 import { scaleEnds, type Ends } from '../format/axis.ts';
 import { PastNote } from '../host/past-note.tsx';
+import { QueryNotes } from '../chart/query-notes.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
 import { live } from '../live/live-state.ts';
 import { navigate, type FleetRoute } from '../route.ts';
 import { lazyPart } from '../shell/lazy-view.tsx';
 import { shownName } from '../shell/shown-name.ts';
 import { Waiting } from '../shell/waiting.tsx';
+import { CriticalHosts } from './critical-hosts.tsx';
 import { compileFind } from './find-hosts.ts';
 import { FleetCounts } from './fleet-counts.tsx';
-import { fleetMetric, type FleetMetric } from './fleet-metrics.ts';
+import { FLEET_METRICS, fleetMetric, type FleetMetric } from './fleet-metrics.ts';
 import { FleetMap } from './fleet-map.tsx';
 import { FleetOverview } from './fleet-overview.tsx';
-import type { FleetHost } from './fleet-store.ts';
-import { FleetTable } from './fleet-table.tsx';
+import { isImported, type FleetHost } from './fleet-store.ts';
 import { FleetToolbar } from './fleet-toolbar.tsx';
 import { HeatLegend } from './heat-legend.tsx';
 import { NoHistory, PastBar } from './past-bar.tsx';
@@ -24,6 +26,8 @@ import { TrendCharts } from './trend-charts.tsx';
 import { useFleet } from './use-fleet.ts';
 import { onlyWithMetric, useShownHosts } from './use-shown-hosts.ts';
 
+const FleetTable = lazyPart(async () => (await import('./fleet-table.tsx')).FleetTable);
+const MeasureCharts = lazyPart(async () => (await import('./measure-charts.tsx')).MeasureCharts);
 const SampleFleet = lazyPart(async () => (await import('../samples/sample-hosts.tsx')).SampleFleet);
 const SampleHosts = lazyPart(async () => (await import('../samples/sample-hosts.tsx')).SampleHosts);
 
@@ -36,25 +40,32 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
   const metric = useMemo(() => fleetMetric(route.metric), [route.metric]);
   const { frozen } = route;
   const search = useMemo(() => compileFind(route.find, metric), [route.find, metric]);
-  const { store, version, past } = useFleet(metric, search.names, frozen?.end);
+  const columns = FLEET_METRICS.filter(({ id }) => route.view === 'table' || id === route.sort);
+  const { store, version, past, imported } = useFleet(metric, [...search.metrics, ...columns], frozen?.end);
   const { root, named, statuses, lacking } = useShownHosts(store, route, search);
   const given = useMemo(() => parseThresholds(route.thresholds, store.metric), [route.thresholds, store]);
   const thresholds = typeof given === 'string' ? undefined : given;
   const { hosts } = root;
   const all = store.hosts();
-  if (all.length === 0 && frozen === undefined) {
-    return live.state.value.phase === 'empty' ? <SampleFleet route={route} /> : <Waiting what="the fleet" />;
+  const hasNoReports = live.state.value.phase === 'empty';
+  if (all.length === 0 && frozen === undefined && !(hasNoReports && imported.problem)) {
+    return hasNoReports && imported.value?.machines.size === 0 ? (
+      <SampleFleet route={route} />
+    ) : (
+      <Waiting what="the fleet" />
+    );
   }
   const scale = scaleOf(store.metric, hosts);
   const change = (part: Partial<FleetRoute>, how?: 'replace'): void => {
     navigate({ ...route, tablePage: 1, ...part }, how);
   };
   const few = hosts.length <= FEW_HOSTS;
+  const HostCharts = few && hosts.some(isImported) ? MeasureCharts : TrendCharts;
   const isStrip = few && route.view === 'map' && hosts.length > 0;
   return (
     <main
       class={few || route.view === 'table' ? 'page' : 'page filling'}
-      aria-busy={past.state === 'loading'}
+      aria-busy={past.state === 'loading' || imported.loading}
     >
       <div class="page-head">
         <h1>Fleet</h1>
@@ -72,8 +83,14 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
       {given === 'invalid' && <InvalidThresholds />}
       {frozen && <PastBar frozen={frozen} />}
       <PastNote past={past} />
-      {all.length === 0 && <NoHistory past={past} />}
-      {all.length > 0 && hosts.length === 0 && <NoneFound route={route} metric={store.metric} />}
+      {!isCutOff(live.state.value) && (
+        <QueryNotes polled={imported} warnings={imported.value?.warnings ?? []} />
+      )}
+      {route.view === 'map' && !few && <CriticalHosts {...{ store, hosts, thresholds, frozen }} />}
+      {frozen && all.length === 0 && <NoHistory past={past} />}
+      {all.length > 0 && hosts.length === 0 && !imported.loading && (
+        <NoneFound route={route} metric={store.metric} />
+      )}
       {route.view === 'map' && hosts.length > 0 && (
         <div class={few || route.groups.length > 1 ? 'fleet-body' : 'fleet-body beside'}>
           <FleetMap
@@ -81,14 +98,14 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
             stripHeight={few ? stripHeight(hosts.length) : undefined}
           />
           {isStrip && <SampleHosts route={route} />}
-          {few && <TrendCharts hostIds={hosts.map(({ id }) => id).sort()} />}
+          {few && <HostCharts hostIds={hosts.map(({ id }) => id).sort()} />}
           {named.length > 1 && (
             <FleetOverview {...{ route, thresholds, all }} metric={store.metric} hosts={named} />
           )}
         </div>
       )}
       {route.view === 'table' && hosts.length > 0 && (
-        <FleetTable store={store} hosts={hosts} route={route} change={change} />
+        <FleetTable {...{ store, hosts, route, change, scale, thresholds }} />
       )}
       {!isStrip && <SampleHosts route={route} />}
     </main>
@@ -130,7 +147,7 @@ function NoneFound({ route, metric }: { route: FleetRoute; metric: FleetMetric }
     onlyWithMetric(route, metric) && `has ${metric.title}`,
   ].filter((part) => part !== false);
   return (
-    <p class="muted" role="status">
+    <p class="muted none-found" role="status">
       No host {conditions.join(' and ')}.
     </p>
   );

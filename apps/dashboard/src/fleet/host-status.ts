@@ -9,3 +9,12 @@ export type HostStatus = (typeof HOST_STATUSES)[number];
 
 /** The interval assumed for a host that does not state one, as in the brokers. */
 export const UNSTATED_INTERVAL_MS = 60_000;
+
+const LATE_AFTER_INTERVALS = 1.5;
+const OFFLINE_AFTER_INTERVALS = 3;
+
+/** Returns the status of a host that has been silent for this many intervals. */
+export function statusAfter(intervals: number): HostStatus {
+  if (intervals >= OFFLINE_AFTER_INTERVALS) return 'offline';
+  return intervals > LATE_AFTER_INTERVALS ? 'late' : 'online';
+}

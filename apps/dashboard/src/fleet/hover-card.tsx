@@ -40,10 +40,10 @@ export function HoverCard(props: HoverCardProps): JSX.Element {
             <dd>{alertNames(firing)}</dd>
           </>
         )}
-        <dt>Last report</dt>
+        <dt>{host.importedStatus === undefined ? 'Last report' : 'Last scrape'}</dt>
         <dd>
-          {host.now === undefined ? '–' : formatTime(host.now.timestamp)}
-          {status !== 'online' && host.now !== undefined && ` (${store.ageOf(host)})`}
+          {host.seenAtMs === 0 ? '–' : formatTime(host.now?.timestamp ?? host.seenAtMs / 1_000)}
+          {status !== 'online' && host.seenAtMs > 0 && ` (${store.ageOf(host)})`}
         </dd>
         {labels.map(([name, value]) => (
           <>

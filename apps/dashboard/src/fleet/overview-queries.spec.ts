@@ -1,25 +1,25 @@
 import { expect, test } from 'vitest';
 import { fleetMetric } from './fleet-metrics.ts';
-import { groupQuery, hostMatchers, spreadQueries } from './overview-queries.ts';
+import { groupQuery, hostFilter, spreadQueries } from './overview-queries.ts';
 
-const scope = { metric: fleetMetric('free.slots'), matchers: [], window: '60s', isLarge: false };
+const scope = { metric: fleetMetric('free.slots'), window: '60s', isAgentOnly: true };
 
 test('hosts are selected by the shorter of the two lists, with their ids escaped', () => {
   const all = ['a.b', 'c"|', 'd', 'e', 'f'];
-  expect(hostMatchers(all, all)).toEqual([]);
-  expect(hostMatchers(all.slice(0, 2), all)).toEqual([String.raw`instance=~"a\\.b|c\"\\|"`]);
-  expect(hostMatchers(all.slice(0, 4), all)).toEqual(['instance!~"f"']);
+  expect(hostFilter(all, all, true)).toBeUndefined();
+  expect(hostFilter(all.slice(0, 2), all, true)).toEqual({ operator: '=~', pattern: String.raw`a\.b|c"\|` });
+  expect(hostFilter(all.slice(0, 4), all, true)).toEqual({ operator: '!~', pattern: 'f' });
 });
 
 test('a selection that exceeds the limit of a regular expression has no matcher', () => {
   const all = Array.from({ length: 10_000 }, (_, i) => `host-${i}`);
-  expect(hostMatchers(all.slice(0, 5_000), all)).toBeUndefined();
+  expect(hostFilter(all.slice(0, 5_000), all, true)).toBeUndefined();
 });
 
 test('the worst value is the minimum if low values are bad', () => {
   expect(spreadQueries(scope, 'min').slice(1)).toMatchObject([
-    { expr: 'quantile(0.05, max by (instance) ({"free.slots"}))', legend: 'p5' },
-    { expr: 'min(max by (instance) ({"free.slots"}))', legend: 'worst' },
+    { expr: 'quantile(0.05, max by (instance) ({"free.slots", job="ringwatch"}))', legend: 'p5' },
+    { expr: 'min(max by (instance) ({"free.slots", job="ringwatch"}))', legend: 'worst' },
   ]);
 });
 
@@ -28,6 +28,6 @@ test.each([
   ['job', 'exported_job'],
 ])('the host label %s is %s in PromQL', (label, name) => {
   expect(groupQuery(scope, label).expr).toBe(
-    `avg by (${name}) (max by (instance, ${name}) ({"free.slots"}))`,
+    `avg by (${name}) (max by (instance, ${name}) ({"free.slots", job="ringwatch"}))`,
   );
 });

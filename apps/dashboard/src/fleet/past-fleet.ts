@@ -4,19 +4,22 @@
  * 1. Each host's last two reports are replayed in order, so that rates can be computed.
  * 2. A host without a report was offline if it had reported earlier and the response is complete. If the
  *    response is partial, its status is unknown, so it is omitted and counted.
- * 3. Hosts that have only samples are omitted, as in the live map.
+ * 3. Machines without reports come from instant queries at that time.
  */
 import { signal } from '@preact/signals';
+import { PARTIAL } from '../chart/prometheus-api.ts';
 import type { KnownHost, PastReport } from '../live/rest.ts';
 import type { SeenReport } from '../live/subscription.ts';
 import type { FleetMetric } from './fleet-metrics.ts';
 import { FleetStore } from './fleet-store.ts';
+import { NO_IMPORTED_HOSTS, type ImportedHosts } from './imported-hosts.ts';
 
 export interface PastResponses {
   /** Newest first within each host. */
   readonly reports: readonly PastReport[];
   readonly missing: readonly string[];
-  readonly known: readonly Omit<KnownHost, 'status' | 'lastSeen'>[];
+  readonly known: readonly Omit<KnownHost, 'status' | 'lastSeen' | 'kind'>[];
+  readonly imported?: ImportedHosts;
 }
 
 export interface PastFleet {
@@ -27,7 +30,7 @@ export interface PastFleet {
 
 /** @param at Unix seconds. */
 export function pastFleet(metric: FleetMetric, at: number, answers: PastResponses): PastFleet {
-  const { reports, missing, known } = answers;
+  const { reports, missing, known, imported = NO_IMPORTED_HOSTS } = answers;
   const time = { nowMs: signal(at * 1_000), isPast: true };
   const store = new FleetStore(metric, () => ({ cutOffSinceMs: undefined, heardAtMs: Infinity }), time);
   const reported = new Set(reports.map(({ hostId }) => hostId));
@@ -41,9 +44,11 @@ export function pastFleet(metric: FleetMetric, at: number, answers: PastResponse
     labels,
   }));
   store.receive(hosts.toReversed(), seen(reports).toReversed());
-  if (missing.length === 0 || silent.length === 0) return { store, missing };
+  store.setImported(imported);
+  const gaps = [...new Set([...missing, ...imported.warnings.map((text) => text.slice(PARTIAL.length))])];
+  if (missing.length === 0 || silent.length === 0) return { store, missing: gaps };
   const count = silent.length === 1 ? 'one host is' : `${silent.length} hosts are`;
-  return { store, missing: [...missing, `${count} not shown because data is missing`] };
+  return { store, missing: [...gaps, `${count} not shown because data is missing`] };
 }
 
 /** Converts the reports. Equal key lists share one array, as they do in a subscription. */

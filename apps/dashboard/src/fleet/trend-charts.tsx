@@ -2,11 +2,11 @@
 
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
+import { measureExpr, MEASURES } from '@ringwatch/host-measures';
 import { backfill, pagesUntil } from '../host/backfill.ts';
 import { Chart } from '../host/chart.tsx';
 import { frozen } from '../chart/chart-time.ts';
-import { measureExpr, MEASURES } from '../chart/measures.ts';
-import { instanceMatchers, rateWindow } from '../chart/promql-text.ts';
+import { hostFilters, rateWindow } from '../chart/promql-text.ts';
 import { ColumnReader } from '../host/column-reader.ts';
 import { live, view, viewing } from '../live/live-state.ts';
 import { RANGES, type TimeSpan } from '../route.ts';
@@ -46,7 +46,9 @@ export function TrendCharts({ hostIds }: { readonly hostIds: readonly string[] }
 function queriesOf(panelId: string, hostIds: readonly string[]): readonly string[] {
   const measure = MEASURES.find(({ id }) => panelId === `trend-${id}`);
   if (measure === undefined) return [];
-  return instanceMatchers(hostIds).map((hosts) => measureExpr(measure, rateWindow(0), [hosts]));
+  return hostFilters(hostIds).map((hosts) =>
+    measureExpr(measure, { window: rateWindow(0), hosts, isAgentOnly: true }),
+  );
 }
 
 function trendOf(hostIds: readonly string[]) {

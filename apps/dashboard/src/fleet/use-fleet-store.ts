@@ -1,8 +1,10 @@
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { isCutOff, type ConnectionState } from '@ringwatch/live-client';
+import type { Polled } from '../chart/use-polled.ts';
 import { live, nowMs } from '../live/live-state.ts';
 import type { FleetMetric } from './fleet-metrics.ts';
 import { FleetStore, type FleetContext } from './fleet-store.ts';
+import type { ImportedHosts } from './imported-hosts.ts';
 
 /** Reports arrive many times per second, so rendering is throttled to this interval. */
 const FOLLOW_EVERY_MS = 200;
@@ -17,6 +19,7 @@ const MANY_HOSTS = 200;
 export function useFleetStore(
   metric: FleetMetric,
   names: readonly string[],
+  imported: Polled<ImportedHosts>,
 ): { readonly store: FleetStore; readonly version: number } {
   const store = useMemo(() => {
     const context = (): FleetContext => contextOf(live.state.value, live.heardAtMs);
@@ -43,8 +46,14 @@ export function useFleetStore(
       clearTimeout(timer);
     };
   }, [store]);
+  const { value, problem } = imported;
+  useLayoutEffect(() => {
+    if (value === undefined) return;
+    store.setImported(value, problem !== undefined);
+    setVersion((before) => before + 1);
+  }, [store, value, problem]);
   const { phase } = live.state.value;
-  if (store.hosts().length > 0 || phase === 'empty') shown.current = store;
+  if (store.hasReports || phase === 'empty') shown.current = store;
   return { store: shown.current, version };
 }
 

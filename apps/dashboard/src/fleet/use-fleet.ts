@@ -1,11 +1,18 @@
 /** Provides the hosts of the fleet page, either live or as of a time in the past. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { isCutOff } from '@ringwatch/live-client';
+import { usePolled, type Polled } from '../chart/use-polled.ts';
 import { problemOf, type PastState } from '../host/chart-data.ts';
 import { live } from '../live/live-state.ts';
 import { knownHosts, latestAt } from '../live/rest.ts';
 import type { FleetMetric } from './fleet-metrics.ts';
 import type { FleetStore } from './fleet-store.ts';
+import {
+  loadImportedHosts,
+  NO_IMPORTED_HOSTS,
+  pollIntervalMs,
+  type ImportedHosts,
+} from './imported-hosts.ts';
 import { pastFleet } from './past-fleet.ts';
 import { useFleetStore } from './use-fleet-store.ts';
 
@@ -15,12 +22,14 @@ export interface ShownFleet {
   /** Increases whenever the data changes. */
   readonly version: number;
   readonly past: PastState;
+  /** The state of the queries for the machines that run node exporter. */
+  readonly imported: Polled<ImportedHosts>;
 }
 
 interface PastQuery {
   readonly metric: FleetMetric;
-  /** The metric names to load. */
-  readonly names: readonly string[];
+  /** All metrics to load. */
+  readonly metrics: readonly FleetMetric[];
   readonly at: number;
 }
 
@@ -32,34 +41,48 @@ interface PastResult extends PastQuery {
 const LOADING: PastState = { state: 'loading' };
 const NO_PAST: PastState = { state: 'ready', missing: [] };
 
+const refreshMs = ({ machines, values }: ImportedHosts): number =>
+  pollIntervalMs(Math.max(machines.size, values.size));
+
 /**
- * @param searched further metric names that the search needs.
+ * @param further the other metrics that the page needs.
  * @param at Unix seconds, or undefined for live data. While a historical query is in flight, the previous
  * view stays, unless no broker is reachable.
  */
 export function useFleet(
   metric: FleetMetric,
-  searched: readonly string[],
+  further: readonly FleetMetric[],
   at: number | undefined,
 ): ShownFleet {
-  const wanted = [...new Set([...metric.names, ...searched])];
-  const names = useMemo(() => wanted, [wanted.join('\n')]);
-  const now = useFleetStore(metric, names);
+  const byId = new Map([metric, ...further].map((each) => [each.id, each]));
+  const key = [...byId.keys()].sort().join('\n');
+  const metrics = useMemo(() => [...byId.values()], [key]);
+  const names = useMemo(() => namesOf(metrics), [metrics]);
+  const imported = usePolled(
+    key,
+    async (signal) => (at === undefined ? loadImportedHosts(metrics, undefined, signal) : NO_IMPORTED_HOSTS),
+    at === undefined ? refreshMs : undefined,
+  );
+  const now = useFleetStore(metric, names, imported);
   const isOffline = isCutOff(live.state.value);
-  const result = usePastResult(metric, names, at, isOffline);
+  const result = usePastResult(metric, metrics, at, isOffline);
   const nothing = useMemo(() => nothingAt(metric, at ?? 0), [metric, at]);
   const shown = useRef(nothing);
   if (at === undefined) shown.current = now.store;
   else if (result !== undefined) shown.current = result.store;
   else if (isOffline) shown.current = nothing;
   const past = at === undefined ? NO_PAST : (result?.past ?? LOADING);
-  return { store: shown.current, version: now.version, past };
+  return { store: shown.current, version: now.version, past, imported };
+}
+
+function namesOf(metrics: readonly FleetMetric[]): string[] {
+  return [...new Set(metrics.flatMap(({ names }) => names))];
 }
 
 /** Returns the query result for this metric and time, or undefined while it is pending. */
 function usePastResult(
   metric: FleetMetric,
-  names: readonly string[],
+  metrics: readonly FleetMetric[],
   at: number | undefined,
   isOffline: boolean,
 ): PastResult | undefined {
@@ -70,21 +93,25 @@ function usePastResult(
     const settle = (next: PastResult): void => {
       if (!abort.signal.aborted) setResult(next);
     };
-    queryPast({ metric, names, at }, abort.signal).then(settle, (error: unknown) => {
+    queryPast({ metric, metrics, at }, abort.signal).then(settle, (error: unknown) => {
       const past = { state: 'failed', problem: problemOf(error) } as const;
-      settle({ metric, names, at, store: nothingAt(metric, at), past });
+      settle({ metric, metrics, at, store: nothingAt(metric, at), past });
     });
     return () => abort.abort();
-  }, [metric, names, at, isOffline]);
-  return result?.metric === metric && result.names === names && result.at === at ? result : undefined;
+  }, [metric, metrics, at, isOffline]);
+  return result?.metric === metric && result.metrics === metrics && result.at === at ? result : undefined;
 }
 
-async function queryPast({ metric, names, at }: PastQuery, signal: AbortSignal): Promise<PastResult> {
+async function queryPast({ metric, metrics, at }: PastQuery, signal: AbortSignal): Promise<PastResult> {
   // Clamp a future time to the present, or every host would appear offline.
   const moment = Math.min(at, Date.now() / 1_000);
-  const [latest, known] = await Promise.all([latestAt(moment, names, signal), knownHosts(signal)]);
-  const { store, missing } = pastFleet(metric, moment, { ...latest, known });
-  return { metric, names, at, store, past: { state: 'ready', missing } };
+  const [latest, known, imported] = await Promise.all([
+    latestAt(moment, namesOf(metrics), signal),
+    knownHosts(signal, { kind: 'machine' }),
+    loadImportedHosts(metrics, moment, signal),
+  ]);
+  const { store, missing } = pastFleet(metric, moment, { ...latest, known, imported });
+  return { metric, metrics, at, store, past: { state: 'ready', missing } };
 }
 
 function nothingAt(metric: FleetMetric, at: number): FleetStore {

@@ -49,7 +49,8 @@ export function onlyWithMetric({ hosts }: FleetRoute, metric: FleetMetric): bool
   return hosts === undefined ? !FLEET_METRICS.includes(metric) : hosts === 'with';
 }
 
-function hasMetric({ now }: FleetHost, { names }: FleetMetric): boolean {
+function hasMetric({ now, imported }: FleetHost, { id, names }: FleetMetric): boolean {
+  if (imported?.has(id)) return true;
   return now?.keys.some((key, i) => now.values[i] !== null && names.includes(metricName(key))) ?? false;
 }
 

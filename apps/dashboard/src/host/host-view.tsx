@@ -75,7 +75,7 @@ export function HostView({ route }: { route: HostRoute }): JSX.Element {
         <HostSections keys={panels.sectionKeys} reader={reader} chart={chart} />
       )}
       {panels.details.length > 0 && <Details route={route} panels={panels.details} chart={chart} />}
-      {sampled && <SeriesCharts route={route} hasReports />}
+      {sampled && <SeriesCharts route={route} hasReports hasSystemCharts={panels.system.length > 0} />}
       <PausedBar />
     </main>
   );

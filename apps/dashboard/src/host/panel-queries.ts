@@ -1,26 +1,34 @@
 /** The PromQL equivalents of a host's charts, for "Open in Explore". */
-import { usedSpace, type Select } from '../chart/measures.ts';
-import { promqlString, selectorOf } from '../chart/promql-text.ts';
+import {
+  availableExpr,
+  IDLE_MODES,
+  MEASURE_BY_ID,
+  promqlString,
+  selectorOf,
+  type Measure,
+  type Select,
+} from '@ringwatch/host-measures';
 import type { Panel } from './panel.ts';
 
-const CPU = 'cpu_seconds_total';
-const NOT_LOOPBACK = 'device!~"lo|lo0"';
+const [CPU] = MEASURE_BY_ID.cpu.agent.names;
+const BUSY = `mode!~"${IDLE_MODES.join('|')}"`;
+
+function selectAll({ agent }: Measure, select: Select): string[] {
+  return agent.names.map((name) => select(name, ...(agent.matchers ?? [])));
+}
 
 /** The queries of the standard charts, by panel id. */
 const STANDARD: Readonly<Record<string, (value: Select, rate: Select) => readonly string[]>> = {
   cpu: (_value, rate) => [`sum by (mode) (${rate(CPU, 'mode!="idle"')}) / scalar(sum(${rate(CPU)}))`],
-  cores: (_value, rate) => [
-    `sum by (cpu) (${rate(CPU, 'mode!~"idle|iowait"')}) / sum by (cpu) (${rate(CPU)})`,
-  ],
+  cores: (_value, rate) => [`sum by (cpu) (${rate(CPU, BUSY)}) / sum by (cpu) (${rate(CPU)})`],
   memory: (value) => [
-    `${value('memory_total_bytes')} - ${value('memory_available_bytes')}`,
+    selectAll(MEASURE_BY_ID.memory, value).join(' - '),
     ...['cached', 'buffers', 'free', 'total'].map((part) => value(`memory_${part}_bytes`)),
   ],
   load: (value) => ['load1', 'load5', 'load15'].map((name) => value(name)),
-  network: (_value, rate) =>
-    ['receive', 'transmit'].map((way) => rate(`network_${way}_bytes_total`, NOT_LOOPBACK)),
-  disk: (_value, rate) => ['read', 'written'].map((way) => rate(`disk_${way}_bytes_total`)),
-  filesystems: (value) => [usedSpace(value)],
+  network: (_value, rate) => selectAll(MEASURE_BY_ID.network, rate),
+  disk: (_value, rate) => selectAll(MEASURE_BY_ID.disk, rate),
+  filesystems: (value) => [`1 - ${availableExpr(MEASURE_BY_ID.space.agent, value)}`],
   inodes: (value) => [`1 - ${value('filesystem_inodes_free')} / ${value('filesystem_inodes')}`],
 };
 

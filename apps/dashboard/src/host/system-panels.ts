@@ -2,9 +2,9 @@
  * The standard charts of a host. They find their metrics by name and draw related series together.
  * metric-panels.ts draws the remaining series.
  */
+import { MEASURE_BY_ID, usedShare, type Measure } from '@ringwatch/host-measures';
 import type { Column } from '../chart/columns.ts';
 import { naturalOrder } from '../format/natural-order.ts';
-import { usedShare } from '../format/used-share.ts';
 import { traitsOf } from '../series-traits.ts';
 import { sumOf, shareOf, type ColumnReader } from './column-reader.ts';
 import { readable, type Panel, type PanelSeries } from './panel.ts';
@@ -16,16 +16,13 @@ const CPU_MODES = ['user', 'system', 'nice', 'iowait', 'irq', 'softirq', 'steal'
 /** Returns the standard charts in page order, and removes their series from `index`. */
 export function systemPanels(index: SeriesIndex): Panel[] {
   // Without a mode label, this is another program's CPU time and cannot be shown as a fraction.
-  const cpu = index.take('cpu_seconds_total', ({ labels }) => labels['mode'] !== undefined);
+  const cpu = index.take(MEASURE_BY_ID.cpu.agent.names[0], ({ labels }) => labels['mode'] !== undefined);
   const panels = [
     cpuModes(cpu),
     memory(index),
     load(index),
-    traffic(index, 'network', 'Network', {
-      receive: 'network_receive_bytes_total',
-      transmit: 'network_transmit_bytes_total',
-    }),
-    traffic(index, 'disk', 'Disk I/O', { read: 'disk_read_bytes_total', write: 'disk_written_bytes_total' }),
+    traffic(index, MEASURE_BY_ID.network, ['receive', 'transmit']),
+    traffic(index, MEASURE_BY_ID.disk, ['read', 'write']),
     filesystems(index),
     cpuCores(cpu),
   ];
@@ -71,8 +68,7 @@ function busyShare(cpu: Labelled): (reader: ColumnReader) => Column {
 }
 
 function memory(index: SeriesIndex): Panel | undefined {
-  const [total] = index.take('memory_total_bytes');
-  const [available] = index.take('memory_available_bytes');
+  const [total, available] = MEASURE_BY_ID.memory.agent.names.map((name) => index.take(name)[0]);
   const guessed = index.take('memory_available_estimated').length > 0;
   if (total === undefined) return undefined;
   const parts = (['cached', 'buffers', 'free'] as const).flatMap((part, i) => {
@@ -117,14 +113,13 @@ function load(index: SeriesIndex): Panel | undefined {
 /** Bytes per second, one line for each direction of each device; loopback is left in the index. */
 function traffic(
   index: SeriesIndex,
-  id: string,
-  title: string,
-  directions: Readonly<Record<string, string>>,
+  { id, title, agent }: Measure,
+  directions: readonly string[],
 ): Panel | undefined {
-  const found = Object.entries(directions).flatMap(([direction, name]) =>
+  const found = agent.names.flatMap((name, i) =>
     index
       .take(name, ({ labels }) => !traitsOf(labels).loopback)
-      .map(({ key, labels }) => ({ key, label: `${named(labels, 'device')} ${direction}`.trim() })),
+      .map(({ key, labels }) => ({ key, label: `${named(labels, 'device')} ${directions[i]}`.trim() })),
   );
   if (found.length === 0) return undefined;
   found.sort((a, b) => naturalOrder(a.label, b.label)); // Keep each device's directions together.
@@ -136,13 +131,13 @@ function traffic(
 }
 
 function filesystems(index: SeriesIndex): Panel | undefined {
-  const sizes = index.take('filesystem_size_bytes');
-  const rests = index.take('filesystem_available_bytes');
-  const frees = index.take('filesystem_free_bytes');
+  const { names } = MEASURE_BY_ID.space.agent;
+  const [sizeName, availableName, freeName] = names;
+  const [sizes = [], rests = [], frees = []] = names.map((name) => index.take(name));
   const found = sizes.flatMap(({ key, labels }, colour): PanelSeries[] => {
-    const own = key.slice('filesystem_size_bytes'.length);
-    const rest = rests.find((other) => other.key === `filesystem_available_bytes${own}`);
-    const free = frees.find((other) => other.key === `filesystem_free_bytes${own}`) ?? rest;
+    const own = key.slice(sizeName.length);
+    const rest = rests.find((other) => other.key === `${availableName}${own}`);
+    const free = frees.find((other) => other.key === `${freeName}${own}`) ?? rest;
     if (rest === undefined || free === undefined) return [];
     const read = (reader: ColumnReader): Column => {
       const [available, unused] = [reader.read(rest.key), reader.read(free.key)];

@@ -117,12 +117,18 @@ export type KnownHost = Omit<GatewayResponses['getHost'], 'latestTimestamp'>;
 /** Returns all listed hosts, including those that have only samples. @throws {Problem} */
 export async function knownHosts(
   signal: AbortSignal,
-  filter: Pick<KnownHost, 'source'> = {},
+  filter: Partial<Pick<KnownHost, 'source' | 'kind'>> = {},
 ): Promise<readonly KnownHost[]> {
   const hosts: KnownHost[] = [];
   const pages = pagesOf<GatewayResponses['listHosts']>('/api/v1/hosts', new URLSearchParams(filter), signal);
   for await (const page of pages) hosts.push(...page.hosts);
   return hosts;
+}
+
+/** Returns true if any host has only imported series. @throws {Problem} */
+export async function hasSampleHosts(signal: AbortSignal): Promise<boolean> {
+  const page = await getJson<GatewayResponses['listHosts']>('/api/v1/hosts?source=samples&limit=1', signal);
+  return page.hosts.length > 0;
 }
 
 /** A broker's ingest addresses, each as `host:port`. */

@@ -1,7 +1,7 @@
 /** The page of the metrics, labels and hosts that have the most active series. */
 import type { JSX } from 'preact';
+import { promqlName, promqlString, selectorOf } from '@ringwatch/host-measures';
 import { PROMETHEUS_API } from '../chart/prometheus-api.ts';
-import { promqlName, promqlString, selectorOf } from '../chart/promql-text.ts';
 import { QueryNotes } from '../chart/query-notes.tsx';
 import { usePolled } from '../chart/use-polled.ts';
 import { getJson } from '../live/rest.ts';

@@ -1,6 +1,7 @@
 /** Finds the imported series of a host. */
+import { literalPattern, promqlString } from '@ringwatch/host-measures';
 import { PROMETHEUS_API } from '../chart/prometheus-api.ts';
-import { instanceMatchers, literalPattern, promqlString } from '../chart/promql-text.ts';
+import { instanceMatchers } from '../chart/promql-text.ts';
 import { getJson } from '../live/rest.ts';
 import type { TimeSpan } from '../route.ts';
 

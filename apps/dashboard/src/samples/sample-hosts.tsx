@@ -1,4 +1,4 @@
-/** The hosts that have samples and no reports. They have no live updates, so the map lacks them. */
+/** The sources that are not machines, such as pods, probes and jobs. The map omits them. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { AlertBadge } from '../alerts/alert-marks.tsx';
@@ -6,6 +6,7 @@ import { QueryNotes } from '../chart/query-notes.tsx';
 import { usePolled, type Polled } from '../chart/use-polled.ts';
 import { compileFind } from '../fleet/find-hosts.ts';
 import { fleetMetric } from '../fleet/fleet-metrics.ts';
+import { pollIntervalMs } from '../fleet/imported-hosts.ts';
 import { naturalOrder } from '../format/natural-order.ts';
 import { knownHosts, type KnownHost } from '../live/rest.ts';
 import type { FleetRoute } from '../route.ts';
@@ -19,16 +20,20 @@ interface Props {
   readonly route: FleetRoute;
 }
 
-const REFRESH_MS = 5_000;
 const ROWS_PER_PAGE = 100;
 
-function useSampleHosts(): Polled<readonly KnownHost[]> {
-  const load = async (signal: AbortSignal): Promise<KnownHost[]> =>
-    (await knownHosts(signal, { source: 'samples' })).toSorted((a, b) => naturalOrder(a.hostId, b.hostId));
-  return usePolled('', load, REFRESH_MS);
+async function loadOthers(signal: AbortSignal): Promise<readonly KnownHost[]> {
+  const hosts = await knownHosts(signal, { source: 'samples', kind: 'other' });
+  return hosts.filter(({ kind }) => kind !== 'machine').sort((a, b) => naturalOrder(a.hostId, b.hostId));
 }
 
-/** The fleet page while no host has reports. */
+const refreshMs = (hosts: readonly KnownHost[]): number => pollIntervalMs(hosts.length);
+
+function useSampleHosts(): Polled<readonly KnownHost[]> {
+  return usePolled('', loadOthers, refreshMs);
+}
+
+/** The fleet page while there is no machine. */
 export function SampleFleet({ route }: Props): JSX.Element {
   const polled = useSampleHosts();
   if (polled.loading) return <Waiting what="the fleet" />;
@@ -44,7 +49,7 @@ export function SampleFleet({ route }: Props): JSX.Element {
   );
 }
 
-/** The section below the hosts that have reports. It is empty without other hosts, and in the past. */
+/** The section below the machines. It is empty without other hosts, and in the past. */
 export function SampleHosts({ route }: Props): JSX.Element | null {
   const polled = useSampleHosts();
   return polled.value?.length && !route.frozen ? <HostTable route={route} polled={polled} /> : null;
@@ -63,13 +68,15 @@ function HostTable({
   return (
     <>
       <h2>
-        Hosts with imported series <span class="muted">{hosts.length}</span>
+        Other sources <span class="muted">{hosts.length}</span>
       </h2>
       <QueryNotes polled={polled} warnings={[]} />
       {hosts.length > 0 && (
         <div class="card table-card sample-hosts">
           <table>
-            <caption class="visually-hidden">Hosts that have samples and no reports</caption>
+            <caption class="visually-hidden">
+              Pods, probes, jobs and other sources that are not machines
+            </caption>
             <thead>
               <tr>
                 <th scope="col">Host</th>

@@ -6,16 +6,17 @@ import { QueryChart } from '../chart/query-chart.tsx';
 import { QueryNotes } from '../chart/query-notes.tsx';
 import { lastSeconds, refreshMsFor, stepFor } from '../chart/query-steps.ts';
 import { usePolled } from '../chart/use-polled.ts';
-import { naturalOrder } from '../format/natural-order.ts';
 import { RANGES, type HostRoute } from '../route.ts';
 import { FindField } from '../shell/find-field.tsx';
 import { loadHostMetrics } from './host-series.ts';
-import { SeriesQueries, type SeriesChart } from './series-queries.ts';
+import { byRelevance, SeriesQueries, type SeriesChart } from './series-queries.ts';
 
 export interface SeriesChartsProps {
   readonly route: HostRoute;
   /** If true, the page charts the host's reports already, so their series are left out. */
   readonly hasReports: boolean;
+  /** If true, the reports have system metrics, so the overview is left out. */
+  readonly hasSystemCharts?: boolean;
 }
 
 /** Each chart polls a query, so further charts load only on request. */
@@ -28,7 +29,7 @@ const SCRAPE_SECONDS = 30;
 const LOOKBACK_SECONDS = 300;
 
 /** One chart per imported metric of a host, after an overview if the host runs node exporter. */
-export function SeriesCharts({ route, hasReports }: SeriesChartsProps): JSX.Element {
+export function SeriesCharts({ route, hasReports, hasSystemCharts }: SeriesChartsProps): JSX.Element {
   const { hostId, frozen, range, find = '' } = route;
   const [count, setCount] = useState(CHARTS_PER_PAGE);
   const polled = usePolled(
@@ -43,8 +44,8 @@ export function SeriesCharts({ route, hasReports }: SeriesChartsProps): JSX.Elem
   const { byName = new Map<string, never>(), warnings = [] } = polled.value ?? {};
   const step = stepFor(frozen ? frozen.end - frozen.start : RANGES[range]);
   const queries = new SeriesQueries(byName, rateWindow(step, SCRAPE_SECONDS));
-  const overview = hasReports ? [] : queries.overview();
-  const names = [...byName.keys()].filter((name) => hasWords(find, [name])).sort(naturalOrder);
+  const overview = hasSystemCharts ? [] : queries.overview();
+  const names = [...byName.keys()].filter((name) => hasWords(find, [name])).sort(byRelevance);
   const chart = (shape: SeriesChart): JSX.Element => (
     <QueryChart
       key={shape.id}

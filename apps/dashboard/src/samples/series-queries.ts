@@ -1,15 +1,24 @@
 /** The charts of a host's imported series. Like Prometheus' conventions, they infer a type from the name. */
-import { usedSpace, type Select } from '../chart/measures.ts';
-import { selectorOf } from '../chart/promql-text.ts';
+import { MEASURES, selectorOf, sourceExpr, type Measure, type SourceMetrics } from '@ringwatch/host-measures';
 import type { QueryChartProps } from '../chart/query-chart.tsx';
+import type { ChartQuery } from '../chart/query-lines.ts';
+import { naturalOrder } from '../format/natural-order.ts';
 import { unitOf } from '../format/units.ts';
 import { shownName } from '../shell/shown-name.ts';
-import type { HostMetrics } from './host-series.ts';
+import type { HostMetrics, Matchers } from './host-series.ts';
 
 export type SeriesChart = Pick<QueryChartProps, 'id' | 'title' | 'note' | 'unit' | 'full' | 'queries'>;
 
 const QUANTILES = [0.5, 0.99];
+const DIRECTION = /([a-z]+)_bytes_total$/;
 const HISTOGRAM_PART = /_(?:bucket|count|sum)$/;
+/** The metrics that an exporter has about its own process, and a scraper about the scrape. */
+const RUNTIME_METRIC = /^(?:go|process|promhttp|scrape)_/;
+
+/** Sorts metric names, with those of the exporter's runtime last. */
+export function byRelevance(a: string, b: string): number {
+  return Number(RUNTIME_METRIC.test(a)) - Number(RUNTIME_METRIC.test(b)) || naturalOrder(a, b);
+}
 
 export class SeriesQueries {
   /** @param window the range of a rate, such as `120s`. */
@@ -41,57 +50,57 @@ export class SeriesQueries {
 
   /** The charts of a machine, for the metrics of node exporter that the host has. */
   overview(): SeriesChart[] {
-    const value: Select = (name, ...matchers) => this.#value(`node_${name}`, ...matchers);
-    // Several Prometheus servers may forward the same series, each with a label of its own.
-    const rate: Select = (name, ...matchers) =>
-      `sum(max by (cpu, mode, device) (${this.#rate(`node_${name}`, ...matchers)}))`;
-    const share = { unit: 'percent', full: 1 } as const;
-    const ways = (
-      prefix: string,
-      names: readonly string[],
-      ...matchers: string[]
-    ): Pick<SeriesChart, 'unit' | 'queries'> => ({
-      unit: 'bytes-per-second',
-      queries: names.map((legend) => ({
-        expr: rate(`${prefix}_${legend}_bytes_total`, ...matchers),
-        legend,
-      })),
-    });
-    const cpu = `1 - ${rate('cpu_seconds_total', 'mode=~"idle|iowait"')} / ${rate('cpu_seconds_total')}`;
-    const memory = `max(1 - ${value('memory_MemAvailable_bytes')} / ${value('memory_MemTotal_bytes')})`;
-    const loads = ['1', '5', '15'].map((minutes) => ({
-      expr: `max(${value(`load${minutes}`)})`,
-      legend: `${minutes} min`,
+    const present = MEASURES.filter(({ exporter }) => this.metrics.has(exporter.names[0]));
+    return present.map((measure) => ({
+      id: measure.exporter.names[0].replace('node_', 'node:'),
+      title: measure.id === 'load' ? 'Load' : measure.title,
+      unit: measure.unit,
+      ...(measure.unit === 'percent' && { full: 1 }),
+      queries: this.#linesOf(measure),
     }));
-    const space = {
-      expr: `max by (mountpoint) (${usedSpace((name) => value(name.replace('available', 'avail')))})`,
-    };
-    const byMetric: Record<string, Omit<SeriesChart, 'id'>> = {
-      cpu_seconds_total: { title: 'CPU busy', ...share, queries: [{ expr: cpu, legend: 'busy' }] },
-      memory_MemTotal_bytes: { title: 'Memory used', ...share, queries: [{ expr: memory, legend: 'used' }] },
-      load1: { title: 'Load', unit: 'number', queries: loads },
-      network_receive_bytes_total: {
-        title: 'Network',
-        ...ways('network', ['receive', 'transmit'], 'device!~"lo|lo0"'),
-      },
-      disk_read_bytes_total: { title: 'Disk I/O', ...ways('disk', ['read', 'written']) },
-      filesystem_size_bytes: { title: 'Disk space used', ...share, queries: [space] },
-    };
-    return Object.entries(byMetric).flatMap(([name, chart]) =>
-      this.metrics.has(`node_${name}`) ? [{ id: `node:${name}`, ...chart }] : [],
+  }
+
+  #linesOf(measure: Measure): ChartQuery[] {
+    const { names, formula } = measure.exporter;
+    const line = (legend: string, own: SourceMetrics['names']): ChartQuery => ({
+      legend,
+      expr: this.#measure(measure, own),
+    });
+    switch (measure.id) {
+      case 'cpu':
+      case 'memory':
+        return [line(formula, names)];
+      case 'uptime':
+        return [line('uptime', names)];
+      case 'load':
+        return ['1', '5', '15'].map((minutes) => line(`${minutes} min`, [names[0].replace(/1$/, minutes)]));
+      case 'network':
+      case 'disk':
+        return names.map((name) => line(DIRECTION.exec(name)?.[1] ?? name, [name]));
+      case 'space':
+        return [{ expr: this.#measure(measure, names, ['mountpoint']) }];
+    }
+  }
+
+  /** Applies the formula of a measure to `names`. */
+  #measure(measure: Measure, names: SourceMetrics['names'], by: readonly string[] = []): string {
+    const part = { ...measure, exporter: { ...measure.exporter, names } };
+    const targets = this.#union(names[0], (host) =>
+      sourceExpr(part, 'exporter', host, { window: this.window, by }),
     );
+    return `max by (${by.join(', ')}) (${targets})`;
   }
 
-  #value(name: string, ...matchers: string[]): string {
-    return this.#union(name, matchers, (selector) => selector);
+  #value(name: string): string {
+    return this.#union(name, (host) => selectorOf(name, ...host));
   }
 
-  #rate(name: string, ...matchers: string[]): string {
-    return this.#union(name, matchers, (selector) => `rate(${selector}[${this.window}])`);
+  #rate(name: string): string {
+    return this.#union(name, (host) => `rate(${selectorOf(name, ...host)}[${this.window}])`);
   }
 
-  #union(name: string, matchers: readonly string[], wrap: (selector: string) => string): string {
-    const parts = (this.metrics.get(name) ?? []).map((host) => wrap(selectorOf(name, ...matchers, ...host)));
+  #union(name: string, write: (host: Matchers) => string): string {
+    const parts = (this.metrics.get(name) ?? []).map((host) => write(host));
     if (parts.length === 0) return '(vector(0) > 0)'; // An empty vector.
     return parts.length === 1 ? (parts[0] as string) : `(${parts.join(' or ')})`;
   }

@@ -4,6 +4,7 @@ import { useDegradation } from '../cluster/use-degradation.ts';
 import { live, nowMs, viewing } from '../live/live-state.ts';
 import { CLUSTER, formatRoute, navigate } from '../route.ts';
 import { followLink } from './host-link.tsx';
+import { useIsPolling } from './use-is-polling.ts';
 
 const WORDS: Readonly<Record<Phase, string>> = {
   connecting: 'Connecting',
@@ -19,7 +20,10 @@ export function ConnectionPill(): JSX.Element {
   const { phase, retryAtMs, quietSinceMs } = live.state.value;
   const quiet = quietSinceMs !== undefined;
   const paused = viewing.value.mode === 'paused';
-  const shown = quiet ? 'reconnecting' : paused && phase === 'live' ? 'paused' : phase;
+  const isPolling = useIsPolling(phase === 'empty');
+  const current = isPolling ? 'live' : phase;
+  const word = isPolling ? 'Polling' : WORDS[phase];
+  const shown = quiet ? 'reconnecting' : paused && current === 'live' ? 'paused' : current;
   const waitSeconds = retryAtMs === undefined ? undefined : Math.ceil((retryAtMs - nowMs.value) / 1000);
   const degradation = useDegradation();
   if (degradation !== undefined && !quiet && (phase === 'live' || phase === 'empty')) {
@@ -36,7 +40,7 @@ export function ConnectionPill(): JSX.Element {
     <span class={`pill phase-${shown}`} role="status">
       <span class="dot" aria-hidden="true" />
       <span>
-        {quiet ? 'No answer' : shown === 'paused' ? 'Paused' : WORDS[phase]}
+        {quiet ? 'No answer' : shown === 'paused' ? 'Paused' : word}
         {shown === 'empty' && <span class="wide-only"> for reports</span>}
       </span>
       {waitSeconds !== undefined && waitSeconds > 0 && <span aria-hidden="true"> in {waitSeconds} s</span>}

@@ -1,6 +1,6 @@
 /** The charts of the System view. The metrics are described in docs/reference/metrics.md. */
+import { availableShareExpr, selectorOf } from '@ringwatch/host-measures';
 import type { Labels } from '../chart/prometheus-api.ts';
-import { selectorOf } from '../chart/promql-text.ts';
 import type { QueryChartProps } from '../chart/query-chart.tsx';
 import type { ChartQuery } from '../chart/query-lines.ts';
 import { SYSTEM_JOB } from './system-job.ts';
@@ -161,6 +161,7 @@ function connections({ last, over, rate }: Series): SystemChart[] {
 function storage({ last }: Series): SystemChart[] {
   const bytes = (name: string): string => last(`ringwatch_${name}_bytes`);
   const share = (used: string, limit: string): string => `${bytes(used)} / (${bytes(limit)} > 0)`;
+  const diskAvailable = availableShareExpr(bytes('disk_size'), bytes('disk_available'), bytes('disk_free'));
   return [
     { id: 'log', title: 'Log size', unit: 'bytes', queries: [perProcess(bytes('log'))] },
     {
@@ -178,7 +179,7 @@ function storage({ last }: Series): SystemChart[] {
       unit: 'percent',
       full: 1,
       queries: [
-        { expr: `max(1 - ${share('disk_available', 'disk_size')})`, legend: 'disk' },
+        { expr: `max(1 - ${diskAvailable})`, legend: 'disk' },
         { expr: `max(${share('log', 'log_limit')})`, legend: 'log' },
         { expr: `max(${share('store', 'store_limit')})`, legend: 'embedded store' },
         { expr: `max(${share('redis_memory_used', 'redis_memory_limit')})`, legend: 'Redis memory' },

@@ -1,7 +1,7 @@
 /** Loads the history of each ranked host with range queries. */
 import type { Column } from '../chart/columns.ts';
 import { queryRange } from '../chart/prometheus-api.ts';
-import { instanceMatchers } from '../chart/promql-text.ts';
+import { hostFilters } from '../chart/promql-text.ts';
 import { columnOf, stepFor, stepsWithin, timesOf } from '../chart/query-steps.ts';
 import { Problem } from '../live/rest.ts';
 import type { TimeSpan } from '../route.ts';
@@ -28,8 +28,8 @@ export async function loadHistories(
   const byHost = new Map<string, Column>();
   const warnings: string[] = [];
   try {
-    for (const matcher of instanceMatchers(hosts.map(({ hostId }) => hostId))) {
-      const result = await queryRange(query.history(matcher), steps, hosts.length, signal);
+    for (const filter of hostFilters(hosts.map(({ hostId }) => hostId))) {
+      const result = await queryRange(query.history(filter), steps, hosts.length, signal);
       for (const { metric, values } of result.series)
         byHost.set(metric['instance'] ?? '', columnOf(values, steps));
       warnings.push(...result.warnings);

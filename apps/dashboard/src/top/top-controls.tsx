@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { MEASURES } from '@ringwatch/host-measures';
 import { ChoiceField } from '../chart/choice-field.tsx';
-import { MEASURES } from '../chart/measures.ts';
 import { QueryField } from '../explore/query-field.tsx';
 import { useMetricNames } from '../fleet/use-metric-names.ts';
 import { navigate, type TopRoute } from '../route.ts';

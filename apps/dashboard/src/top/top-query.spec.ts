@@ -23,7 +23,9 @@ test.each([
   ['?metric=x&function=max', 'max by (instance) (max_over_time(x{H}[30s]) or x{H})'],
   ['?expr=x %23 comment', 'max by (instance) ((x # comment\n) and on (instance) up{H})'],
 ])('the history of %s is %j', (search, expr) => {
-  expect(queryOf(search)?.history('H')).toBe(expr);
+  expect(queryOf(search)?.history({ operator: '=~', pattern: 'a' })).toBe(
+    expr.replaceAll('H', 'instance=~"a"'),
+  );
 });
 
 test('the unit follows the metric and the function', () => {

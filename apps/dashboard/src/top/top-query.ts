@@ -1,7 +1,13 @@
 /** Translates the Top page's source into a request for the ranking, and into PromQL for the sparklines. */
 import { isCounter } from '@ringwatch/metrics';
-import { measureExpr, MEASURES } from '../chart/measures.ts';
-import { rateWindow, selectorOf } from '../chart/promql-text.ts';
+import {
+  findMeasure,
+  measureExpr,
+  reportMatcher,
+  selectorOf,
+  type HostFilter,
+} from '@ringwatch/host-measures';
+import { rateWindow } from '../chart/promql-text.ts';
 import { unitOf, type Unit } from '../format/units.ts';
 import type { TopFunction, TopParams } from './top-params.ts';
 
@@ -11,8 +17,8 @@ export interface TopQuery {
   readonly function: TopFunction;
   /** The parameters of `/api/v1/top`, without `k` and the range. */
   readonly parameters: readonly [name: string, value: string][];
-  /** Returns the expression with one series for each host that `hosts`, a matcher, selects. */
-  history(hosts: string): string;
+  /** Returns the expression with one series for each host that `hosts` selects. */
+  history(hosts: HostFilter): string;
 }
 
 /** Rates assume this reporting interval. Their window then also holds two reports that are a minute apart. */
@@ -26,19 +32,20 @@ const NAME = /^\s*(?:([^\s{]+)|\{\s*(?:__name__\s*=\s*)?"([^"\\]*)"\s*[,}])/;
  */
 export function topQueryOf(params: TopParams, step: number, isLarge = false): TopQuery | undefined {
   const { kind, text } = params.source;
-  const measure = kind === 'measure' ? MEASURES.find(({ id }) => id === text) : undefined;
+  const measure = kind === 'measure' ? findMeasure(text) : undefined;
   if (text.trim() === '' || (kind === 'measure' && measure === undefined)) return undefined;
   const [, bare, quoted] = kind === 'metric' ? (NAME.exec(text) ?? []) : [];
   const name = bare ?? quoted ?? '';
   const reducer = params.function ?? (isCounter(name) ? 'rate' : 'avg');
   const together = reducer === 'rate' ? 'sum' : params.order === 'top' ? 'max' : 'min';
   const window = rateWindow(step, INTERVAL_SECONDS);
-  const builtIn = (...hosts: string[]): string | undefined =>
-    measure && measureExpr(measure, window, hosts, isLarge);
-  const series = (hosts: string): string => {
-    if (kind === 'metric') return stepsOf(withMatcher(text, bare, hosts), reducer, step, window);
+  const builtIn = (hosts?: HostFilter): string | undefined =>
+    measure && measureExpr(measure, { window, hosts, isLarge });
+  const series = (hosts: HostFilter): string => {
+    const matcher = reportMatcher(hosts);
+    if (kind === 'metric') return stepsOf(withMatcher(text, bare, matcher), reducer, step, window);
     // An arbitrary expression cannot take a matcher. The line break ends a comment.
-    const own = builtIn(hosts) ?? `(${text}\n) and on (instance) up{${hosts}}`;
+    const own = builtIn(hosts) ?? `(${text}\n) and on (instance) up{${matcher}}`;
     return reducer === 'rate' ? `rate((${own})[${window}:${step}s])` : own;
   };
   return {

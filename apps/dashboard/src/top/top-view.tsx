@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import type { Labels } from '../chart/prometheus-api.ts';
-import { instanceMatchers } from '../chart/promql-text.ts';
+import { hostFilters } from '../chart/promql-text.ts';
 import { QueryChart } from '../chart/query-chart.tsx';
 import { QueryNotes } from '../chart/query-notes.tsx';
 import { lastSeconds, refreshMsFor, stepFor } from '../chart/query-steps.ts';
@@ -14,7 +14,6 @@ import { QueryError } from '../explore/query-error.tsx';
 import { formatTime } from '../format/units.ts';
 import { RANGES, type TimeSpan, type TopRoute } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
-import { useReports } from '../shell/use-reports.ts';
 import { historyStep, loadHistories } from './histories.ts';
 import { loadRanking, type Ranking } from './ranking.ts';
 import { TopControls } from './top-controls.tsx';
@@ -27,7 +26,6 @@ const CHART_HEIGHT = 240;
 const OVER_LIMIT = 422;
 
 export function TopView({ route }: { readonly route: TopRoute }): JSX.Element {
-  useReports();
   const [isLarge, setLarge] = useState(false);
   const { frozen, range, k, source } = route;
   const span = (): TimeSpan => frozen ?? lastSeconds(RANGES[range]);
@@ -98,7 +96,7 @@ function TopChart({ ranking: { query, hosts, span } }: { readonly ranking: Ranki
       unit={query.unit}
       height={CHART_HEIGHT}
       rangeSeconds={span.end - span.start}
-      queries={instanceMatchers(hostIds).map((matcher) => ({ expr: query.history(matcher), legend }))}
+      queries={hostFilters(hostIds).map((filter) => ({ expr: query.history(filter), legend }))}
     />
   );
 }

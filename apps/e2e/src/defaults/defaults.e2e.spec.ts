@@ -11,6 +11,7 @@ const SUITES = [
   { name: 'Top and Explore', tags: PAGE, load: () => import('./page-queries.suite.ts') },
   { name: 'the past', tags: PAGE, load: () => import('./page-past.suite.ts') },
   { name: 'the fleet overview', tags: PAGE, load: () => import('./page-overview.suite.ts') },
+  { name: 'a mixed fleet', tags: PAGE, load: () => import('./mixed-fleet.suite.ts') },
   { name: 'QUIC', tags: PAGE, load: () => import('./page-quic.suite.ts') },
   { name: 'the manual', tags: [], load: () => import('./manual.suite.ts') },
   { name: 'rules', tags: [], load: () => import('./rules.suite.ts') },

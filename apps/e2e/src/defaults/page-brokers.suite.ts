@@ -42,7 +42,7 @@ function violations(): Promise<unknown> {
 
 test("the view shows every broker's load, the ring, and the reason for a stopped move", async () => {
   await page.goto(`${system.url}cluster`);
-  await expect.poll(() => page.locator('.brokers .load-bar').count(), WAIT).toBe(3);
+  await expect.poll(() => page.locator('.brokers td', { hasText: /^[\d.]+ \w*B$/ }).count(), WAIT).toBe(3);
   await expect.poll(() => page.locator('.ring-broker').count(), WAIT).toBe(3);
   await expect.poll(() => page.locator('button.broker-name').allTextContents(), WAIT).toContain('broker-2');
   await page.locator('button.broker-name').first().click();

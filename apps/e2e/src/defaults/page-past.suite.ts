@@ -4,6 +4,7 @@ import { createRequire } from 'node:module';
 import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Launched } from '../launcher.ts';
+import { firstCellOf } from '../page/map-cell.ts';
 import { openContext, sharedSystem } from './default-system.ts';
 
 const WAIT = { timeout: 20_000 };
@@ -38,11 +39,7 @@ async function report(end: number, busy: number, count = 10): Promise<void> {
 }
 
 /** Returns the map's description of its first host. */
-async function firstCell(on = page): Promise<string> {
-  const map = on.locator('.fleet-map');
-  await map.press('Home');
-  return (await map.locator('[aria-live]').textContent()) ?? '';
-}
+const firstCell = (on = page): Promise<string> => firstCellOf(on);
 
 const search = (): string => new URL(page.url()).search;
 const pastBar = (on = page) => on.getByRole('region', { name: 'The past' });
@@ -101,7 +98,7 @@ test('the table and the search show the same moment, and a host’s page opens a
   const time = `from=${THEN - 300}&to=${THEN}`;
   await page.goto(`${system.url}?view=table&find=app-1*&${time}`);
   await page.waitForSelector('tbody tr', WAIT);
-  const cells = page.locator('tbody td.number');
+  const cells = page.locator('tbody td.number:is(:nth-child(3), :nth-last-child(2))');
   expect(new Set(await cells.allTextContents())).toEqual(new Set(['90 %', '0 s before']));
   expect(await page.locator('tbody tr').count()).toBe(10);
   await page.getByRole('link', { name: 'app-12' }).click();

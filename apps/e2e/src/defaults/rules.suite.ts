@@ -79,8 +79,8 @@ test(
     onTestFinished(() => browser.close());
     const page = await browser.newPage();
     page.setDefaultTimeout(WAIT.timeout);
-    await page.goto(system.url);
-    await page.locator('.sample-hosts').getByRole('link', { name: 'db-1' }).click();
+    await page.goto(`${system.url}?view=table`);
+    await page.locator('.fleet-table').getByRole('link', { name: 'db-1' }).click();
     for (const title of ['Load', 'node_load1', MARKUP])
       await page
         .locator('section.chart', { has: page.getByText(title, { exact: true }) })
