@@ -1,17 +1,13 @@
 /** Many targets with the same series, as remote_write requests. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { isCounter, parseSeriesKey, type Labels } from '@ringwatch/metrics';
+import { isCounter, parseSeriesKey } from '@ringwatch/metrics';
 import { startNodeExporter } from '../../../tools/services/index.mjs';
+import type { ExportedSeries } from '../src/prometheus/machine-series.ts';
 import { required } from '../src/prometheus/reference-programs.ts';
 import { encodeWriteRequest } from '../src/prometheus/remote-write.ts';
 
 export const SCRAPE_SECONDS = 15;
 const RATE_SECONDS = 2;
-
-export interface ExportedSeries {
-  readonly labels: Labels;
-  readonly valueAt: (timeMs: number, target: number) => number;
-}
 
 export class ExporterFleet {
   readonly #targets: number;

@@ -1,7 +1,7 @@
 /** The series and queries of the benchmark `query cpu`. The series are the same on every machine. */
 import type { Labels } from '@ringwatch/metrics';
 import type { ApiRequest } from '../src/prometheus/api-client.ts';
-import type { ExportedSeries } from './exporter-fleet.ts';
+import type { ExportedSeries } from '../src/prometheus/machine-series.ts';
 
 const SERIES_PER_TARGET = 500;
 const RANGE_SECONDS = 1_800;

@@ -13,6 +13,8 @@ export interface Plan {
   readonly stepMsMax: number;
   /** The built-in alerts that must fire after the kill before the trial ends. */
   readonly alertsAfterKill: readonly string[];
+  /** The alerts of the synthetic machines that must fire. Their other alerts may still be pending. */
+  readonly firingHostAlerts: readonly string[];
 }
 
 /** Every default: windows of 10 minutes and a retained log of 15 minutes. */
@@ -24,6 +26,7 @@ export const FULL: Plan = {
   queryPauseMs: 15_000,
   stepMsMax: 15 * 60_000,
   alertsAfterKill: ['RingwatchBrokerDown'],
+  firingHostAlerts: ['HostOffline', 'HostDiskNearlyFull', 'HostMemoryLow'],
 };
 
 /** The short form scrapes more often, so it uses fewer collectors to keep a similar rate of samples. */
@@ -42,4 +45,5 @@ export const SHORT: Plan = {
   queryPauseMs: 5_000,
   stepMsMax: 120_000,
   alertsAfterKill: [],
+  firingHostAlerts: ['HostOffline'],
 };

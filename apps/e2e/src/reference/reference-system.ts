@@ -8,6 +8,7 @@ import { openBrowser } from '../browser.ts';
 import { awaitQuic, readLatest, userEnvironment, UserFolder } from '../install/installed-package.ts';
 import type { RunningProcess, RunningSystem, SystemSummary } from '../install/installed-package.ts';
 import { ROOT } from '../system.ts';
+import { startFaultyExporters, type FaultyExporters } from './faulty-exporters.ts';
 import { forwardedUntilMs, prometheusConfiguration, TARGET_HOSTS } from './forwarding.ts';
 import { ruleFiles, rulesNote } from './host-rules.ts';
 import { controlLeaderOf, leadAllGroups } from './leaders.ts';
@@ -22,6 +23,7 @@ export interface ReferenceSystem extends SystemSummary {
   /** The base URL of ringwatch's Prometheus API. */
   readonly api: string;
   readonly prometheus: services.Server;
+  readonly faultyExporters: FaultyExporters;
   /** The dashboard's overview. */
   readonly page: Page;
 }
@@ -36,7 +38,14 @@ export async function startReferenceSystem(trial: Trial): Promise<ReferenceSyste
   const balancer = await openLoadBalancer();
   trial.onEnd(() => balancer.close());
   const exporter = keep(trial, await services.startNodeExporter({ args: trial.plan.exporterFlags }));
-  const configuration = prometheusConfiguration(trial.plan, exporter.port, balancer.url);
+  const faultyExporters = await startFaultyExporters();
+  trial.onEnd(() => faultyExporters.close());
+  const configuration = prometheusConfiguration(
+    trial.plan,
+    exporter.port,
+    faultyExporters.port,
+    balancer.url,
+  );
   const prometheus = keep(trial, await services.startPrometheus({ configuration }));
 
   const running = await user.start();
@@ -64,7 +73,7 @@ export async function startReferenceSystem(trial: Trial): Promise<ReferenceSyste
   const api = `${gateway.url}/prometheus`;
   await trial.until('every target', async () => (await forwardedUntilMs(api)) > 0, START_MS_MAX);
   trial.print(`the page is live, and Prometheus forwards ${TARGET_HOSTS.length} targets`);
-  return { ...running.summary, processes, api, prometheus, page };
+  return { ...running.summary, processes, api, prometheus, faultyExporters, page };
 }
 
 async function install(trial: Trial, nodePath: string): Promise<UserFolder> {

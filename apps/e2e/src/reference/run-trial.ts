@@ -1,6 +1,7 @@
 /** Runs the reference trial, which docs/internals/reference-trial.md describes. */
 import type { Check, StartCheck } from './check.ts';
 import { checkAlerts } from './checks/alerts.ts';
+import { checkExporterHosts } from './checks/exporter-hosts.ts';
 import { checkLiveFeed } from './checks/live-feed.ts';
 import { checkLogs } from './checks/logs.ts';
 import { checkPage } from './checks/page.ts';
@@ -18,6 +19,7 @@ const CHECKS: readonly StartCheck[] = [
   checkQueries,
   checkRules,
   checkAlerts,
+  checkExporterHosts,
   checkLogs,
   measureResources,
 ];

@@ -8,6 +8,7 @@ import type { Check } from '../check.ts';
 import { WATCHDOG_ALERT } from '../host-rules.ts';
 import type { ReferenceSystem } from '../reference-system.ts';
 import type { Trial } from '../trial.ts';
+import { PROVOKED_ALERTS } from './exporter-hosts.ts';
 import { pollRules } from './rules.ts';
 
 const CHECK = 'alerts';
@@ -15,14 +16,18 @@ const POLL_MS = 2_000;
 /** Prometheus must confirm a condition within this time of the alert's start, which allows for forwarding. */
 const CONFIRMATION_SECONDS = 60;
 
-const LOW_DISK = 'node_filesystem_avail_bytes / node_filesystem_size_bytes < 0.11';
+/** The targets that are this machine. */
+const REAL = '{instance=~"node-.*"}';
+const LOW_DISK = `node_filesystem_avail_bytes${REAL} / node_filesystem_size_bytes < 0.11`;
 /** The built-in rules about the machine in node exporter's metrics, with a margin for the other sampling. */
 const MACHINE_CONDITIONS: Readonly<Record<string, string>> = {
   HostDiskNearlyFull: LOW_DISK,
   RingwatchDiskNearlyFull: LOW_DISK,
-  HostDiskFullWithinADay: 'predict_linear(node_filesystem_avail_bytes[10m], 2 * 86400) < 0',
-  HostMemoryLow: 'node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes < 0.11',
+  HostDiskFullWithinADay: `predict_linear(node_filesystem_avail_bytes${REAL}[10m], 2 * 86400) < 0`,
+  HostMemoryLow: `node_memory_MemAvailable_bytes${REAL} / node_memory_MemTotal_bytes < 0.11`,
 };
+/** Prometheus would confirm these rules because of the failing target, whose only alert is provoked. */
+const NEVER = new Set(['HostOffline', 'RingwatchTargetDown']);
 /** The killed broker stays down. */
 const AFTER_KILL = new Set(['RingwatchBrokerDown', 'RingwatchUnderReplicated']);
 /** An election makes these conditions true for a moment. They may be pending afterwards, but never fire. */
@@ -54,7 +59,8 @@ export function checkAlerts(trial: Trial, system: ReferenceSystem): Check {
     for (const { name, query, alerts = [] } of await pollRules(trial, system)) {
       if (name === WATCHDOG_ALERT && alerts.length === 0 && firing(name).length > 0)
         trial.fail(CHECK, `${name} has stopped firing`);
-      for (const { state, activeAt } of alerts) {
+      for (const { state, activeAt, labels } of alerts) {
+        if (name in PROVOKED_ALERTS && labels['instance'] === PROVOKED_ALERTS[name]) continue;
         const key = [name, query, state, activeAt].join();
         const isAfterKill = Date.now() >= trial.killedAtMs;
         if (!sightings.has(key))
@@ -67,6 +73,7 @@ export function checkAlerts(trial: Trial, system: ReferenceSystem): Check {
   /** Returns the reason why an alert is expected, or undefined. */
   const explain = async (sighting: Sighting): Promise<string | undefined> => {
     const { name, state, activeAtMs, isAfterKill } = sighting;
+    if (NEVER.has(name)) return undefined;
     if (name === 'RingwatchQueriesSlow') return 'slow queries';
     if (AFTER_KILL.has(name) && isAfterKill) return 'the kill';
     const followsElection = isAfterKill || activeAtMs < startedAtMs + START_MS;

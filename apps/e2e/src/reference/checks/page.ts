@@ -24,8 +24,9 @@ export async function checkPage(trial: Trial, { page }: ReferenceSystem): Promis
   return {
     recover: () => live.waitFor(),
     async finish() {
+      await page.getByRole('button', { name: 'Table' }).click();
       for (const host of [hostname(), TARGET_HOSTS[0] as string])
-        await live.getByText(host, { exact: true }).first().waitFor();
+        await live.getByRole('link', { name: host, exact: true }).waitFor();
       const transport = await page.getByRole('button', { name: /^Transport/ }).getAttribute('aria-label');
       trial.print(`page: live at the end (${transport})`);
       await page.close();
