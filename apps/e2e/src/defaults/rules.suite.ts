@@ -13,7 +13,7 @@ import { openContext, sharedSystem } from './default-system.ts';
 const WAIT = { timeout: 60_000, interval: 250 };
 const MARKUP = '<b>queue</b>';
 const RULES = [
-  { record: 'job:load1:sum', expr: 'sum by (job) (node_load1)' },
+  { record: 'job:load1:sum', expr: 'sum by (job) (node_load1{job="node"})' },
   { record: 'job:load1:twice', expr: '2 * job:load1:sum', labels: { instance: 'no-machine' } },
   { alert: 'Busy', expr: 'job:load1:twice > 1' },
 ];
