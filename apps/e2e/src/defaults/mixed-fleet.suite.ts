@@ -119,9 +119,9 @@ test("a machine's page lists the exporter's own metrics last", async () => {
 test('a failing and a silent machine each have one alert', async () => {
   const alerts = async (): Promise<string[]> => {
     const rules = await listRules(`${system.url}prometheus`);
-    const all = rules.flatMap(({ name, alerts = [] }) =>
-      alerts.map(({ labels }) => `${name} ${labels['instance']}`),
-    );
+    const all = rules
+      .filter((rule) => 'alerts' in rule)
+      .flatMap(({ name, alerts }) => alerts.map(({ labels }) => `${name} ${labels['instance']}`));
     return all.filter((text) => /mix-(down|silent)/.test(text)).sort();
   };
   await expect.poll(alerts, WAIT).toEqual(['HostOffline mix-down', 'HostOffline mix-silent']);

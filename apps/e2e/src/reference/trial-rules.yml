@@ -3,7 +3,7 @@ groups:
     interval: 5s
     rules:
       - record: instance:trial_cpus:count
-        expr: count by (instance) (node_cpu_seconds_total{mode="idle"})
+        expr: count by (instance) (node_cpu_seconds_total{job="node",mode="idle"})
       # Fires throughout, so that a system that evaluates nothing fails the trial.
       - alert: TrialWatchdog
         expr: max_over_time(instance:trial_cpus:count{instance="node-1:9100"}[5m]) > 0

@@ -8,12 +8,13 @@ const SCRAPED = 'job="node",__name__!~"ALERTS.*|.+:.+"';
 const ALL_TIME = '[2h]';
 const STEP_SECONDS = 5;
 
+/** `job` leaves out the agent, whose series have node exporter's names only in ringwatch. */
 const PANELS = [
   'up{job="node"}',
-  'sum by (mode) (rate(node_cpu_seconds_total[1m]))',
-  '1 - node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes',
-  'node_load1 * on (instance) group_left (release) node_uname_info',
-  'sum by (instance) (increase(node_network_receive_bytes_total[5m]))',
+  'sum by (mode) (rate(node_cpu_seconds_total{job="node"}[1m]))',
+  '1 - node_memory_MemAvailable_bytes{job="node"} / node_memory_MemTotal_bytes',
+  'node_load1{job="node"} * on (instance) group_left (release) node_uname_info',
+  'sum by (instance) (increase(node_network_receive_bytes_total{job="node"}[5m]))',
   'quantile(0.9, max_over_time(scrape_duration_seconds[10m]))',
 ];
 
