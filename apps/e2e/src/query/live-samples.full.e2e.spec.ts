@@ -20,12 +20,12 @@ const START_MS = Date.now() - 60_000;
 afterAll(stopAll);
 
 /** Has one numbered sample per host, and as many outside the filter and outside the token's scope. */
-function encodeRequest(first: number): Buffer<ArrayBuffer> {
+function encodeRequest(first: number, name = 'numbered'): Buffer<ArrayBuffer> {
   const series = Array.from({ length: HOSTS }, (_, host) =>
     [
-      { __name__: 'numbered', instance: `web-${host}:9100` },
+      { __name__: name, instance: `web-${host}:9100` },
       { __name__: 'other', instance: `web-${host}:9100` },
-      { __name__: 'numbered', instance: `db-${host}:9100` },
+      { __name__: name, instance: `db-${host}:9100` },
     ].map((labels) => ({ labels, timesMs: [START_MS + first], values: [first + host] })),
   );
   return encodeWriteRequest(series.flat());
@@ -52,7 +52,7 @@ class Subscriber {
       if (event.type === 'samples') {
         this.numbers.push(...event.samples.map(({ value }) => value));
         if (this.client.state.transport === 'webtransport') this.overQuic += event.samples.length;
-      } else if (event.type !== 'status') this.others.push(event.type);
+      } else if (event.type !== 'status') this.others.push(Object.values(event).join(' '));
     }
   }
 }
@@ -84,10 +84,12 @@ test('10,000 samples arrive once each despite retries, disconnects and a killed 
   const credentials = { token: readFileSync(webTokenFile, 'utf8').trim(), ca };
   const proxy = await proxyTo(gateway);
   const { openSession, cut: cutQuic } = quicSessions();
+  const write = (first: number, name?: string): Promise<void> =>
+    vi.waitFor(() => remoteWrite(brokers.at(-1)?.http ?? '', encodeRequest(first, name)), WAIT);
+  // A partition that starts after the subscription causes a reset.
+  await write(0, 'early');
   const socket = new Subscriber({ gateways: [proxy.url], ...credentials });
   const quic = new Subscriber({ gateways: [gateway.http], openSession, ...credentials });
-  const write = (first: number): Promise<void> =>
-    vi.waitFor(() => remoteWrite(brokers.at(-1)?.http ?? '', encodeRequest(first)), WAIT);
   let sent = 0;
   const sendHalfRound = async (): Promise<void> => {
     for (const end = sent + SAMPLES / ROUNDS / 2; sent < end; sent += HOSTS) await write(sent);
