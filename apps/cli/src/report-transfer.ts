@@ -39,6 +39,8 @@ export interface Exported {
   /** Absent if the export has none. */
   readonly samples?: number;
   readonly gaps: number;
+  /** One sentence for each kind of selected data that the format cannot hold. Absent if there is none. */
+  readonly omitted?: readonly string[];
 }
 
 /** For a whole call; an attempt gets a third. A broker may take seconds to read a page of the history. */
@@ -61,10 +63,14 @@ export async function exportReports(
   const queries = new BrokerQueries({ ...(await broker.link()), deadlineMs: DEADLINE_MS });
   const stored = new StoredReports(queries, { hosts, from, to, metrics }, log);
   const series = new StoredSamples(queries, { hosts, from, to, metrics }, log);
+  const omitted: string[] = [];
   async function* parts(): AsyncGenerator<string | Uint8Array> {
     yield* format.encode(stored.pages());
     if (options.samples === false) return;
-    if (format !== ndjsonFormat) return noteOmitted(series);
+    if (format !== ndjsonFormat) {
+      omitted.push(...(await listOmitted(series)));
+      return;
+    }
     for await (const lines of series.lines()) yield `${lines.join('\n')}\n`;
   }
   try {
@@ -78,16 +84,23 @@ export async function exportReports(
   } finally {
     queries.close();
   }
+  for (const sentence of omitted) log(sentence);
   const { samples } = series;
   const gaps = stored.gaps.count + series.gaps.count;
-  return { hosts: stored.hosts, reports: stored.reports, ...(samples > 0 && { samples }), gaps };
+  return {
+    hosts: stored.hosts,
+    reports: stored.reports,
+    ...(samples > 0 && { samples }),
+    gaps,
+    ...(omitted.length > 0 && { omitted }),
+  };
 }
 
 /** A row of CSV or Parquet is imported as part of a report, so these formats cannot hold samples. */
-async function noteOmitted(series: StoredSamples): Promise<void> {
+async function listOmitted(series: StoredSamples): Promise<string[]> {
   const { length } = await series.hosts();
-  if (length > 0)
-    log(`the imported series of ${plural(length, 'host')} are not exported; use --format ndjson`);
+  if (length === 0) return [];
+  return [`the imported series of ${plural(length, 'host')} are not exported; use --format ndjson`];
 }
 
 export async function importFile(
@@ -133,7 +146,7 @@ export async function send(
 }
 
 /** Retries temporary failures indefinitely, as the stream of reports does. */
-async function pushSamples(client: SampleClient, batch: Buffer): Promise<PushedSamples> {
+export async function pushSamples(client: SampleClient, batch: Buffer): Promise<PushedSamples> {
   for (;;) {
     try {
       return await client.send(batch, new AbortController().signal);

@@ -28,6 +28,8 @@ const SLICE_SAMPLES = 500_000;
 
 export class StoredSamples {
   samples = 0;
+  /** The metric names of the series that were read. */
+  readonly names = new Set<string>();
   readonly gaps: GapList;
   readonly #progress: (line: () => string) => void;
   readonly #selectors: readonly SeriesSelector[];
@@ -71,6 +73,7 @@ export class StoredSamples {
       for await (const slice of this.#slicesOf(host)) {
         const lines = slice.filter(({ series }) => this.#isSelected(series));
         this.samples += countSamples(lines);
+        for (const { series } of lines) this.names.add(metricName(series));
         this.#progress(() => `${done} of ${plural(hosts.length, 'host')}, ${plural(this.samples, 'sample')}`);
         if (lines.length > 0) yield lines.map((line) => JSON.stringify(line));
       }

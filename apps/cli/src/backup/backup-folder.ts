@@ -32,6 +32,7 @@ export interface Backup {
   readonly retention?: Retention | undefined;
   readonly parts?: Readonly<Record<'hosts' | 'rollups' | 'configuration', readonly PartFile[]>> & {
     readonly samples?: readonly PartFile[];
+    readonly metadata?: readonly PartFile[];
   };
 }
 

@@ -1,6 +1,6 @@
 /**
  * `ringwatch store restore`. Configuration goes first, since it sets retention and routes; then rollups,
- * reports and samples. Every step is idempotent, so an interrupted restore can be repeated.
+ * reports, samples and metadata. Every step is idempotent, so an interrupted restore can be repeated.
  */
 import type { PlainReport } from '@ringwatch/metrics';
 import type { SampleLine } from '@ringwatch/samples';
@@ -14,6 +14,7 @@ import {
   type ConfigurationFlags,
   type RestoredConfiguration,
 } from './configuration-copy.ts';
+import { restoreMetadata } from './metadata-copy.ts';
 import { ReportReplay } from './report-replay.ts';
 import { SampleReplay } from './sample-replay.ts';
 import { RestoreSession } from './restore-session.ts';
@@ -80,6 +81,7 @@ export async function restoreBackup(
     const imported = await options.send(
       concat(replay.pages(readPart(folder, backup.files)), samples.pages(readPart(folder, sampleFiles))),
     );
+    await restoreMetadata(broker, await readAll(folder, backup.parts?.metadata));
     const { expired, cutShort } = replay;
     const note = retentionNote(cutShort, 'report');
     if (cutShort > 0 && backup.retention === undefined) options.log(note);

@@ -12,6 +12,7 @@ import { readConfiguration, type ConfigurationFlags } from './configuration-copy
 import { plural } from '../plural.ts';
 import { showProgress } from '../progress.ts';
 import { findConfigSync } from '../config/find-config-sync.ts';
+import { readMetadata } from './metadata-copy.ts';
 
 export interface BackupOptions extends ConfigurationFlags {
   /** Glob of host ids. */
@@ -45,6 +46,7 @@ export async function takeBackup(broker: BrokerApi, folder: string, options: Bac
     const reportFiles = await writePart(folder, 'reports', linesOf(stored.pages()));
     const series = new StoredSamples(queries, everything, log);
     const samples = await writePart(folder, 'samples', series.lines());
+    const metadata = await writePart(folder, 'metadata', readMetadata(queries, series));
     const hasSamples = samples.length > 0;
     // Rollups come last, so that they cover the reports that expired during the backup.
     const rollups = system === undefined ? [] : await writePart(folder, 'rollups', source.rollups(system));
@@ -57,7 +59,7 @@ export async function takeBackup(broker: BrokerApi, folder: string, options: Bac
       lacks: [...source.gaps, ...sentencesOf(stored.gaps, 'reports'), ...sentencesOf(series.gaps, 'samples')],
       files: reportFiles.map(({ lines, ...file }) => ({ ...file, reports: lines })),
       retention: system?.retention,
-      parts: { hosts: hostFiles, rollups, configuration, ...(hasSamples && { samples }) },
+      parts: { hosts: hostFiles, rollups, configuration, ...(hasSamples && { samples, metadata }) },
     };
     await writeIndex(folder, backup);
     return backup;

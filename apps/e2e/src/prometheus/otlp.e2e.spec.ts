@@ -129,3 +129,22 @@ test('import, backup, restore and export keep staleness markers, NaN and infinit
   expect(original).toContain(line);
   expect(restored).toBe(original);
 });
+
+test('a backup keeps the metadata of imported metrics', async () => {
+  const gauge = { dataPoints: [{ timeUnixNano: `${Date.now()}000000`, asDouble: 1 }] };
+  const metrics = [{ name: 'described', description: 'A help text', gauge }];
+  await postGzip(JSON.stringify({ resourceMetrics: [{ scopeMetrics: [{ metrics }] }] }));
+  const backup = join(folder, 'described');
+  await store(broker, 'backup', backup);
+  await store(other, 'restore', backup);
+  const queries = new BrokerQueries({ brokers: [other.grpc] });
+  const response = await queries
+    .query({ kind: 'metadata', name: 'described' })
+    .finally(() => queries.close());
+  expect(response.json()).toEqual({ described: [{ type: 'gauge', help: 'A help text', unit: '' }] });
+});
+
+test.for(['csv', 'parquet'])('the result of an export to %s names the omitted series', async (format) => {
+  const result = await store(broker, 'export', join(folder, `all.${format}`), '--json');
+  expect(JSON.parse(result)).toMatchObject({ omitted: [expect.stringContaining('the imported series of')] });
+});
