@@ -17,7 +17,7 @@ const GROUPS = 16;
 const STEP_MS = 10;
 
 /** Starts three nodes with the same groups and up to STEP_MS of latency. Time advances only in `pass`. */
-function cluster() {
+function cluster(members = confStateOf(IDS)) {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-lost-leader-'));
   const waiting: (() => void)[] = [];
   const later = (callback: () => void): void => void waiting.push(callback);
@@ -42,7 +42,7 @@ function cluster() {
     const raft = new MultiRaft({ ...shared, nodeId, wal, snapshots, transport, defer: later });
     handlers.set(nodeId, start.mock.calls[0]?.[0]);
     transport.setPeers(new Map(IDS.filter((id) => id !== nodeId).map((id) => [id, 'hub'])));
-    for (let id = 1; id <= GROUPS; id++) raft.open({ id, machine, members: confStateOf(IDS) });
+    for (let id = 1; id <= GROUPS; id++) raft.open({ id, machine, members });
     return raft;
   });
   const pass = async (ms: number): Promise<void> => {
@@ -103,4 +103,19 @@ test('newly connected nodes do not start an election while another election is i
   for (const { nodeId } of others) hub.cut(first.nodeId, nodeId);
   await pass(600);
   expect(new Set(voted.map(({ term }) => term))).toEqual(new Set([2]));
+});
+
+test('a learner that is cut off knows no leader until it hears from the leader again', async () => {
+  const { hub, nodes, pass } = cluster(confStateOf([1, 2], [3]));
+  const [first, , learner] = nodes as [MultiRaft, MultiRaft, MultiRaft];
+  const leaders = (): number[] => [...new Set(Array.from(learner.groups(), ({ lead }) => lead))];
+  for (const group of first.groups()) group.campaign();
+  await pass(3_000);
+  expect(leaders()).toEqual([1]);
+  hub.cut(1, 3);
+  await pass(2_500);
+  expect(leaders()).toEqual([0]);
+  hub.heal(1, 3);
+  await pass(500);
+  expect(leaders()).toEqual([1]);
 });

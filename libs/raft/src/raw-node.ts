@@ -110,6 +110,12 @@ export class RawNode {
     return this.#raft.isLeader();
   }
 
+  /** True if the known leader was silent for the longest election timeout. A voter campaigns before that. */
+  get isLeaderSilent(): boolean {
+    const { lead, electionElapsed, options } = this.#raft;
+    return lead !== NONE && electionElapsed >= 2 * options.electionTicks;
+  }
+
   get term(): number {
     return this.#raft.term;
   }

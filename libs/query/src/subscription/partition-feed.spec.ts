@@ -25,6 +25,7 @@ class SampleTarget extends MemoryTarget {
 class Subscriber extends EventEmitter {
   readonly hostIds = Array.from({ length: PARTITIONS }, (): string[] => []);
   readonly unreachable = new Set<number>();
+  readonly reached = new Set<number>();
   isSlow = false;
   readonly #schemas = new SchemaTable();
 
@@ -37,6 +38,8 @@ class Subscriber extends EventEmitter {
     if (event?.$case === 'applied')
       for (const { hostId } of event.value.samples?.series ?? [])
         this.hostIds[event.value.partition]?.push(hostId);
+    if (event?.$case === 'idle' && event.value.cursor !== undefined)
+      this.reached.add(event.value.cursor.partition);
     return !this.isSlow;
   }
 }
@@ -44,6 +47,7 @@ class Subscriber extends EventEmitter {
 interface Scenario {
   readonly tamper?: (cursor: Cursor) => Cursor;
   readonly blocks?: boolean;
+  readonly servesAll?: boolean;
   readonly samples?: SampleFilter;
   /** These brokers ignore a filter of samples. */
   readonly older?: readonly string[];
@@ -69,7 +73,7 @@ function subscribeTo(cluster: FaultyCluster, scenario: Scenario = {}) {
   });
   const source: SubscriptionSource = {
     ...brokerOf('self'),
-    servesAll: () => false,
+    servesAll: () => scenario.servesAll === true,
     replicasOf: cluster.replicasOf,
     relay: (id, cursor, signal, filter) =>
       cluster.transmit(
@@ -100,7 +104,7 @@ function subscribeTo(cluster: FaultyCluster, scenario: Scenario = {}) {
     subscriber.emit('cancelled');
     await cluster.finish(Promise.all([served, ...[stale, ...benches].map((bench) => bench.close())]));
   };
-  return { subscriber, sent, send, close };
+  return { benches, subscriber, sent, send, close };
 }
 
 /** @returns the first seed with a lost, repeated or reordered report. */
@@ -188,6 +192,28 @@ test.for([
   await close();
   expect({ hostIds: subscriber.hostIds[0], unreachable: [...subscriber.unreachable] }).toEqual(expected);
 });
+
+test.for([undefined, SAMPLES])(
+  'a broker that serves all partitions names them while they are cut off or stopped',
+  async (samples) => {
+    const cluster = new FaultyCluster(1, PARTITIONS);
+    for (const tenure of cluster.tenures) tenure.set('self', {});
+    const { benches, subscriber, close } = subscribeTo(cluster, { servesAll: true, samples });
+    await settle();
+    cluster.cutOff.add('self');
+    await cluster.clock.advance(2_500);
+    expect(subscriber.unreachable.size).toBe(0);
+    await cluster.clock.advance(3_000);
+    expect(subscriber.unreachable.size).toBe(PARTITIONS);
+    for (const set of [cluster.cutOff, subscriber.unreachable, subscriber.reached]) set.clear();
+    await cluster.clock.advance(2_000);
+    expect(subscriber.reached.size).toBe(PARTITIONS);
+    benches[1]?.replica.feed.end();
+    await cluster.clock.advance(1_000);
+    await close();
+    expect([...subscriber.unreachable]).toEqual([1]);
+  },
+);
 
 test('the merged stream names an unreachable partition', async () => {
   const cluster = new FaultyCluster(1, PARTITIONS);

@@ -6,6 +6,7 @@
  * 2. A relay is one `PeerService.Relay` stream, which is read only at the subscriber's pace.
  * 3. While no replica is reachable, the feed yields heartbeats and retries every second.
  * 4. A replica that knows no leader receives no entries. It serves a reset, and then counts as unreachable.
+ *    A broker that uses no relay keeps reading it, and reports it after LEADERLESS_GRACE_MS.
  * 5. Samples are selected by the broker that has the replica. A peer that cannot do so counts as unreachable.
  */
 import type { Applied, Cursor, SampleFilter, SubscribeEvent } from '@ringwatch/contracts';
@@ -19,6 +20,8 @@ import { compileSelection } from './sample-selection.ts';
 
 export const FROM_RESET: FeedCursor = { logId: '', fromIndex: 0 };
 const RETRY_MS = 1_000;
+/** An ordinary election is shorter, and is not reported. */
+const LEADERLESS_GRACE_MS = 3_000;
 
 export type PartitionEvent =
   | FeedEvent
@@ -119,7 +122,8 @@ export async function* readPartitionFeed(
     isLeaderless: (at) => source.isLeaderless?.(at) === true && !source.servesAll(),
   };
   while (!signal.aborted) {
-    for await (const event of readLocalFeed(local, partition, cursor, signal)) {
+    const events = readLocalFeed(local, partition, cursor, signal);
+    for await (const event of markLeaderless(events, source, partition)) {
       cursor = cursorAfter(cursor, event);
       yield event;
     }
@@ -137,6 +141,21 @@ export async function* readPartitionFeed(
       yield event;
     }
     failed.add(peer.id);
+  }
+}
+
+/** Turns the heartbeats of a replica that has long been without a leader into `unreachable` events. */
+async function* markLeaderless(
+  events: AsyncIterable<FeedEvent>,
+  { isLeaderless, clock }: FeedSource,
+  partition: number,
+): AsyncGenerator<PartitionEvent> {
+  let sinceMs = Infinity;
+  for await (const event of events) {
+    const nowMs = clock.monotonicMs();
+    const isStalled = event.kind === 'idle' && isLeaderless?.(partition) === true;
+    sinceMs = isStalled ? Math.min(sinceMs, nowMs) : Infinity;
+    yield nowMs - sinceMs >= LEADERLESS_GRACE_MS ? { kind: 'unreachable', index: event.index } : event;
   }
 }
 

@@ -101,7 +101,7 @@ export async function serveSubscription(
     let cursor: FeedCursor = cursors.find((one) => one.partition === partition) ?? FROM_RESET;
     const resetFields = { partition, partitions: partitionCount, httpPort: httpPort() };
     let wasUnreachable = false;
-    // A stopped partition sends the events that it has, and the other partitions continue.
+    // A stopped partition sends the events that it has and is then named. The other partitions continue.
     for await (const event of readPartitionFeed(feeds, partition, cursor, signal)) {
       const next = cursorAfter(cursor, event);
       const hasNews = next.fromIndex > cursor.fromIndex || (wasUnreachable && next.fromIndex > 0);
@@ -109,8 +109,10 @@ export async function serveSubscription(
       else if (event.kind !== 'idle') await write(messagesOf(event, sent, resetFields, blocks));
       else if (blocks && hasNews) await write([idleAt({ ...next, partition })].values());
       else if (isQuiet()) await write([IDLE].values());
-      [cursor, wasUnreachable] = [next, event.kind === 'unreachable'];
+      cursor = next;
+      wasUnreachable = event.kind === 'unreachable';
     }
+    await write([unreachableAt(partition)].values());
   };
   const serveMerged = async (): Promise<void> => {
     const resetFields = { partition: 0, partitions: 1, httpPort: httpPort() };

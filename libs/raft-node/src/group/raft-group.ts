@@ -247,6 +247,7 @@ export class RaftGroup implements TurnTaker {
   /** Called by MultiRaft on every clock tick. */
   tick(): void {
     this.#guarded(() => this.#node.tick());
+    if (this.#node.isLeaderSilent) this.#guarded(() => this.#node.forgetLeader());
     this.#intake.tick();
     if (this.isLogFull) this.#taker.relieve();
   }
