@@ -7,6 +7,7 @@
  */
 import type { BatchAck } from '@ringwatch/contracts';
 import { Fault, silentLogger, toFault } from '@ringwatch/kernel';
+import { LEADERLESS } from './ingest-batch.ts';
 import { PushLane, type LaneSettings } from './push-lane.ts';
 
 export interface DirectListener {
@@ -23,13 +24,6 @@ const SUSPENSION_MS = 2_000;
 const SUSPENSION_MAX_MS = 600_000;
 /** A broker that cannot reach a leader in this many attempts may be isolated from its cluster. */
 const LEADERLESS_ATTEMPTS_MAX = 5;
-const LEADERLESS = new Set([
-  'not_leader',
-  'no_leader',
-  'partition_unavailable',
-  'peer_silent',
-  'no_connection',
-]);
 
 export class DirectLanes {
   readonly #lanes = new Map<string, { readonly lane: PushLane; isVerified: boolean }>();

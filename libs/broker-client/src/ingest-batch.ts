@@ -25,6 +25,14 @@ const BROKER_FAILURES: ReadonlySet<FaultCode> = new Set([
   'cancelled',
 ]);
 
+/** The fault reasons for a partition whose leader a broker cannot reach. */
+export const LEADERLESS: ReadonlySet<string> = new Set([
+  'not_leader',
+  'no_leader',
+  'partition_unavailable',
+  'peer_silent',
+  'no_connection',
+]);
 /** The fault reasons for exceeding a quota on new series or new hosts. */
 export const NAME_QUOTAS: ReadonlySet<string> = new Set([
   'new_schemas_quota',

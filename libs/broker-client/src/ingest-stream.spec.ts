@@ -269,3 +269,32 @@ describe('lost', () => {
     await expect(stream.send([report('c')])).rejects.toMatchObject({ code: 'cancelled' });
   });
 });
+
+test('reports of a lost partition do not block other hosts, up to 1,024 waiting batches', async () => {
+  let isLost = true;
+  const fault = {
+    index: 0,
+    code: 'unavailable',
+    reason: 'partition_unavailable',
+    detail: '',
+    retryAfterMs: 100,
+  };
+  const broker = await brokerThat((batch, call) => {
+    const faults = isLost && batch.reports[0]?.hostId === 'lost' ? [fault] : [];
+    call.write({ ...ackOf(batch), accepted: batch.reports.length - faults.length, faults });
+  });
+  const stream = streamTo([broker]);
+  const sendBoth = () => stream.send([report('lost'), report('healthy')]);
+  const waiting = [];
+  while (waiting.length < 1_024) {
+    waiting.push(...Array.from({ length: 32 }, sendBoth));
+    expect((await stream.send([report('healthy')])).accepted).toBe(1);
+  }
+  waiting.push(sendBoth());
+  await stream.send([report('healthy')]);
+  expect(stream.inFlight).toBe(1);
+  isLost = false;
+  await clock.advance(1_000);
+  expect(new Set((await Promise.all(waiting)).map(({ accepted }) => accepted))).toEqual(new Set([2]));
+  expect(stream.inFlight).toBe(0);
+});

@@ -5,6 +5,8 @@
  *    {@link WAITING_MAX} callers may wait.
  * 2. A batch travels through the configured brokers (push-lane.ts), or in parts directly to the leaders of
  *    its partitions (lane-router.ts).
+ * 3. A batch that waits for the leader of a partition is parked: it is retried, but does not count as in
+ *    flight. The other partitions therefore continue until {@link PARKED_MAX} batches are parked.
  */
 import { ChannelCredentials } from '@grpc/grpc-js';
 import { checkIntegers, Fault, silentLogger, type Clock, type Logger, type Random } from '@ringwatch/kernel';
@@ -42,6 +44,7 @@ export interface IngestStreamOptions {
 export const WAITING_MAX = 64;
 
 const IN_FLIGHT_MAX = 8;
+const PARKED_MAX = 1_024;
 const ACK_TIMEOUT_MS = 10_000;
 
 export class IngestStream {
@@ -49,6 +52,7 @@ export class IngestStream {
   readonly #inFlightMax: number;
   readonly #waiting: (() => void)[] = [];
   #inFlight = 0;
+  #parked = 0;
   #isClosed = false;
 
   constructor(options: IngestStreamOptions) {
@@ -112,13 +116,25 @@ export class IngestStream {
   }
 
   async #enqueue(reports: readonly Report[]): Promise<BatchResult> {
+    let isParked = false;
+    const park = (): void => {
+      if (isParked || this.#parked >= PARKED_MAX) return;
+      isParked = true;
+      this.#parked++;
+      this.#releaseCapacity();
+    };
     this.#inFlight++;
     try {
-      return await this.#router.enqueue(reports);
+      return await this.#router.enqueue(reports, park);
     } finally {
-      this.#inFlight--;
-      this.#waiting.shift()?.();
+      if (isParked) this.#parked--;
+      else this.#releaseCapacity();
     }
+  }
+
+  #releaseCapacity(): void {
+    this.#inFlight--;
+    this.#waiting.shift()?.();
   }
 
   /**

@@ -75,14 +75,13 @@ export class LaneRouter {
   }
 
   /** Resolves when the outcome of every report is known. @throws {Fault} `cancelled` after {@link close}. */
-  enqueue(reports: readonly Report[]): Promise<BatchResult> {
+  enqueue(reports: readonly Report[], onLeaderless: () => void): Promise<BatchResult> {
     if (this.#isClosed) return Promise.reject(CLOSED);
     if (this.#isSwitching)
-      return new Promise((resolve) => this.#held.push(() => resolve(this.enqueue(reports))));
-    if (this.#routes.partitionCount === 0) return this.#fallback.enqueue(reports);
-    return Promise.all(Array.from(this.#split(reports), ([lane, part]) => lane.enqueue(part))).then(
-      joinResults,
-    );
+      return new Promise((resolve) => this.#held.push(() => resolve(this.enqueue(reports, onLeaderless))));
+    if (this.#routes.partitionCount === 0) return this.#fallback.enqueue(reports, onLeaderless);
+    const results = Array.from(this.#split(reports), ([lane, part]) => lane.enqueue(part, onLeaderless));
+    return Promise.all(results).then(joinResults);
   }
 
   close(): void {

@@ -13,7 +13,7 @@ import { assert, Fault, type Clock, type Logger, type Random } from '@ringwatch/
 import type { Report } from '@ringwatch/metrics';
 import { brokersIn, orderBrokers, retryDelayMs, type BrokerList } from './channel.ts';
 import { ConnectionLog } from './connection-log.ts';
-import { acknowledge, newBatch, type BatchResult, type BatchState } from './ingest-batch.ts';
+import { acknowledge, LEADERLESS, newBatch, type BatchResult, type BatchState } from './ingest-batch.ts';
 import { PushConnection } from './push-connection.ts';
 
 export interface LaneSettings {
@@ -52,6 +52,8 @@ interface Pending {
   endings: number;
   /** True while the batch waits for its retry delay. */
   held: boolean;
+  /** Called for each acknowledgement that reports a partition without a leader. */
+  readonly onLeaderless: () => void;
   readonly resolve: (result: BatchResult) => void;
   readonly reject: (fault: Fault) => void;
 }
@@ -104,9 +106,10 @@ export class PushLane {
   }
 
   /** Resolves when the outcome of every report is known. @throws {Fault} `cancelled` after {@link close}. */
-  enqueue(reports: readonly Report[]): Promise<BatchResult> {
+  enqueue(reports: readonly Report[], onLeaderless: () => void): Promise<BatchResult> {
     return new Promise((resolve, reject) => {
-      this.#add({ state: newBatch(reports), written: false, endings: 0, held: false, resolve, reject });
+      const state = newBatch(reports);
+      this.#add({ state, written: false, endings: 0, held: false, onLeaderless, resolve, reject });
     });
   }
 
@@ -209,6 +212,7 @@ export class PushLane {
     this.#armAckTimer();
     if (state.reports.length > 0) {
       this.#holdBack(pending, retryAfterMs);
+      if (ack.faults.some(({ reason }) => LEADERLESS.has(reason))) pending.onLeaderless();
     } else {
       this.#pending.delete(ack.sequence);
       const { accepted, late, duplicates, refusals } = state;
