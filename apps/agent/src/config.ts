@@ -26,7 +26,7 @@ export const agentConfig = z.object({
   directWrites: z
     .boolean()
     .default(true)
-    .describe("Send reports directly to their partition's leader, if its advertised address is reachable"),
+    .describe("Use the brokers' advertised addresses, if reachable, for failover and to reach leaders"),
   tokenFile: z
     .string()
     .min(1)

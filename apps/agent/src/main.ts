@@ -1,9 +1,10 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { BROKER_SERVICE, BROKERS_DEFAULT } from '@ringwatch/broker-client';
+import { KnownBrokers } from '@ringwatch/broker-client/internal';
 import { ServiceAddresses } from '@ringwatch/consul-client';
 import { Fault } from '@ringwatch/kernel';
-import { acquireFileLock, systemClock } from '@ringwatch/kernel/system';
+import { acquireFileLock, systemClock, systemRandom } from '@ringwatch/kernel/system';
 import {
   formatHostPort,
   consulLoginOf,
@@ -61,7 +62,15 @@ await runService(service, async () => {
     tokenFile === undefined
       ? channelCredentials(certificates)
       : tokenCredentials({ tokenFile, authority, clock: systemClock, logger });
-  const options = { config, brokers: addresses.list, credentials, clock: systemClock, logger };
+  const link = { credentials, clock: systemClock, logger };
+  const known = new KnownBrokers({
+    ...link,
+    brokers: addresses.list,
+    key: config.hostId,
+    random: systemRandom,
+  });
+  if (config.directWrites) void known.run(lifecycle.signal);
+  const options = { ...link, config, brokers: known.list };
   if (needsScraping(config)) {
     // Loaded on demand, so that an agent without targets does not pay for it in memory.
     const { Scraping } = await import('./scraping/scraping.ts');

@@ -3,3 +3,4 @@ export { BATCH_CONCURRENCY, BATCH_QUERIES_MAX, checkBatchSize, runBatch, type Si
 export { SelfReportClient } from './self-report-client.ts';
 export { SampleClient, type PushedSamples } from './sample-client.ts';
 export { AlertClient } from './alert-client.ts';
+export { KnownBrokers } from './known-brokers.ts';

@@ -1,5 +1,11 @@
 import { createServer, type AddressInfo } from 'node:net';
-import { Server, ServerCredentials, type sendUnaryData, type ServerDuplexStream } from '@grpc/grpc-js';
+import {
+  ChannelCredentials,
+  Server,
+  ServerCredentials,
+  type sendUnaryData,
+  type ServerDuplexStream,
+} from '@grpc/grpc-js';
 import {
   IngestServiceService,
   RoutingServiceService,
@@ -8,10 +14,12 @@ import {
   type GetLeadersReply,
 } from '@ringwatch/contracts';
 import { partitionOf } from '@ringwatch/hash-ring';
+import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { Block, packValues, schemaOf } from '@ringwatch/metrics';
 import { afterEach, expect, test } from 'vitest';
 import { IngestStream, type IngestStreamOptions } from './ingest-stream.ts';
+import { KnownBrokers } from './known-brokers.ts';
 import { leaderMapOf } from './leader-map.ts';
 
 const SOON = { timeout: 30_000 };
@@ -58,7 +66,8 @@ class Broker {
   readonly #getLeaders = (_: unknown, respond: sendUnaryData<GetLeadersReply>): void => {
     this.mapRequests++;
     const { clusterId, leaders } = this;
-    respond(null, { clusterId, addresses: [...leaders], leaders: leaders.map((__, i) => i + 1) });
+    const members = { addresses: [...leaders] };
+    respond(null, { clusterId, members, addresses: [...leaders], leaders: leaders.map((__, i) => i + 1) });
   };
 
   readonly #push = (call: ServerDuplexStream<Batch, BatchAck>): void => {
@@ -219,4 +228,30 @@ test('only a host and port is usable, and a loopback address only if a local bro
   expect(usable('lb:443')).toEqual(addresses.slice(0, 2));
   expect(usable('localhost:7102')).toEqual(addresses.slice(0, 3));
   expect(leaderMapOf({ ...reply, leaders: [] }, 'lb:443')).toBeUndefined();
+});
+
+test('a sender learns only the reachable members of its cluster, and keeps them in an outage', async () => {
+  const { seed, a, b, setLeaders, clock } = await start();
+  const stopped = await Broker.start();
+  stopped.server.forceShutdown();
+  b.clusterId = 'other';
+  setLeaders(...[seed, a, b, stopped].map(({ address }) => address));
+  const known = new KnownBrokers({
+    brokers: [seed.address],
+    credentials: ChannelCredentials.createInsecure(),
+    key: 'k',
+    clock,
+    random: new SeededRandom(1),
+    logger: silentLogger,
+  });
+  const { signal } = new AbortController();
+  await known.refresh(signal);
+  expect(known.list()).toEqual([seed.address, a.address]);
+  seed.server.forceShutdown();
+  b.clusterId = 'c';
+  await known.refresh(signal);
+  expect(known.list()).toContain(b.address);
+  for (const { server } of [a, b]) server.forceShutdown();
+  expect(await known.refresh(signal)).toBe(false);
+  expect(known.list()).toHaveLength(3);
 });

@@ -15,15 +15,17 @@ const OWN_MACHINE = /^(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1?\]):/i;
 
 /**
  * Returns undefined if the response has no leaders.
- * @param source the address of the broker that responded. A remote broker's loopback address is unusable.
+ * @param source the address of the broker that responded.
  */
 export function leaderMapOf(reply: GetLeadersReply, source: string): LeaderMap | undefined {
   const { clusterId, addresses, leaders } = reply;
   if (clusterId === '' || leaders.length === 0 || leaders.length > PARTITIONS_MAX) return undefined;
-  const isSourceLocal = OWN_MACHINE.test(source);
-  const usable = addresses.map((address) => {
-    const isValid = HOST_AND_PORT.test(address) && !SCHEME.test(address);
-    return isValid && (isSourceLocal || !OWN_MACHINE.test(address)) ? address : undefined;
-  });
+  const usable = addresses.map((address) => (isUsableAddress(address, source) ? address : undefined));
   return { clusterId, leaders: leaders.map((position) => usable[position - 1]) };
+}
+
+/** Checks an address that the broker at `source` advertises. A remote broker's loopback is unusable. */
+export function isUsableAddress(address: string, source: string): boolean {
+  const isValid = HOST_AND_PORT.test(address) && !SCHEME.test(address);
+  return isValid && (OWN_MACHINE.test(source) || !OWN_MACHINE.test(address));
 }

@@ -4,6 +4,7 @@ export {
   GetLeadersReply,
   GetLeadersRequest,
   LogPosition,
+  MemberAddresses,
   PushSamplesReply,
   PushSamplesRequest,
   UploadReply,

@@ -10,6 +10,7 @@ export class RoutingController {
 
   @GrpcMethod('RoutingService', 'GetLeaders')
   getLeaders(): GetLeadersReply {
-    return this.partitions.poller.leaders();
+    const { poller } = this.partitions;
+    return { ...poller.leaders(), members: poller.members() };
   }
 }

@@ -5,7 +5,7 @@
  */
 import { Metadata } from '@grpc/grpc-js';
 import { PARTIAL_PLACEMENT_VERSION } from '@ringwatch/cluster';
-import type { GetLeadersReply, GetLeadershipReply } from '@ringwatch/contracts';
+import type { GetLeadershipReply, GetLeadersReply, MemberAddresses } from '@ringwatch/contracts';
 import type { Clock } from '@ringwatch/kernel';
 import type { PartitionDirectory, PartitionDirectoryOptions } from './partition-directory.ts';
 import type { PeerChannels } from './peer-channels.ts';
@@ -47,6 +47,13 @@ export class LeaderPoller {
       return address === undefined ? 0 : addresses.indexOf(address) + 1 || addresses.push(address);
     });
     return { clusterId, addresses, leaders };
+  }
+
+  /** Returns the addresses to which clients can fail over. */
+  members(): MemberAddresses {
+    const { state, addressOf } = this.options;
+    const running = [...state().members.values()].filter((member) => member.state !== 'down');
+    return { addresses: running.map(({ nodeId, addresses }) => addressOf(nodeId) ?? addresses.grpc) };
   }
 
   get #isPartial(): boolean {

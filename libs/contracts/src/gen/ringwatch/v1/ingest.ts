@@ -42,6 +42,13 @@ export interface GetLeadersReply {
    * every partition.
    */
   readonly leaders: readonly number[];
+  /** The brokers to which a client can fail over. Older brokers omit it. */
+  readonly members?: MemberAddresses | undefined;
+}
+
+export interface MemberAddresses {
+  /** The advertised gRPC addresses of the members that are not down, as `host:port`. */
+  readonly addresses: readonly string[];
 }
 
 export interface Batch {
@@ -139,7 +146,7 @@ export const GetLeadersRequest: MessageFns<GetLeadersRequest> = {
 };
 
 function createBaseGetLeadersReply(): GetLeadersReply {
-  return { clusterId: "", addresses: [], leaders: [] };
+  return { clusterId: "", addresses: [], leaders: [], members: undefined };
 }
 
 export const GetLeadersReply: MessageFns<GetLeadersReply> = {
@@ -156,6 +163,9 @@ export const GetLeadersReply: MessageFns<GetLeadersReply> = {
         writer.uint32(v);
       }
       writer.join();
+    }
+    if (message.members !== undefined) {
+      MemberAddresses.encode(message.members, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -206,6 +216,60 @@ export const GetLeadersReply: MessageFns<GetLeadersReply> = {
             }
 
             break;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.members = MemberAddresses.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseMemberAddresses(): MemberAddresses {
+  return { addresses: [] };
+}
+
+export const MemberAddresses: MessageFns<MemberAddresses> = {
+  encode(message: MemberAddresses, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.addresses) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): MemberAddresses {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseMemberAddresses() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.addresses.push(reader.string());
+            continue;
           }
         }
         if ((tag & 7) === 4 || tag === 0) {
