@@ -65,7 +65,7 @@ function detailsOf(alert: AlertNotice): string[] {
   ];
 }
 
-/** Further lines of an annotation have a prefix, so that a label value in it cannot pass for another field. */
+/** Further lines of an annotation have a prefix, so that they cannot pass for other fields. */
 function linesOf(text: string): string[] {
   const cut = text.length > LINE_LENGTH_MAX ? `${text.slice(0, LINE_LENGTH_MAX - 1).toWellFormed()}…` : text;
   const lines = cut.split('\n').filter((line) => line.trim() !== '');

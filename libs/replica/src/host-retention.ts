@@ -73,9 +73,11 @@ export class HostRetention {
     const { explicitMs, historyMsOf, pastRetentionsOf } = this.options;
     if (explicitMs !== undefined || hasReports(host)) return false;
     const { hostId, firstSeenMs, lastSeenMs, samples } = host;
-    const silentMs = nowMs - Math.max(lastSeenMs, samples?.lastMs ?? 0);
-    const silentMsMin = kindOf(host) === 'machine' ? LISTED_MS : SILENT_MS_MIN;
-    if (silentMs <= silentMsMin || silentMs <= historyMsOf(hostId)) return false;
+    const isMachine = kindOf(host) === 'machine';
+    if (nowMs - lastSeenMs <= (isMachine ? LISTED_MS : SILENT_MS_MIN)) return false;
+    const silentMs =
+      nowMs - (isMachine ? this.#lastWrittenMs(host) : Math.max(lastSeenMs, samples?.lastMs ?? 0));
+    if (silentMs <= historyMsOf(hostId)) return false;
     // A sample keeps the retention with which it was written.
     const past = pastRetentionsOf?.(hostId) ?? [];
     return past.every(({ untilMs, retentionMs }) => untilMs <= firstSeenMs || silentMs > retentionMs);
