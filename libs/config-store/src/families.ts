@@ -72,13 +72,10 @@ export const brokerSettings = z
       .describe(
         'Report interval announced to live clients, milliseconds; affects neither agents nor host status',
       ),
-    nodeExporterAliases: z
-      .boolean()
-      .optional()
-      .meta({
-        description: "PromQL finds the agent's series under node exporter's names too",
-        defaultText: 'true in a new cluster, false in an upgraded one',
-      }),
+    nodeExporterAliases: z.boolean().optional().meta({
+      description: "PromQL finds the agent's series under node exporter's names too",
+      defaultText: 'true in a new cluster, false in an upgraded one',
+    }),
     limits: limits.partial().optional().describe('Overrides of the default ingest limits'),
   })
   .meta({ examples: [{ rawRetentionMs: 900_000, intervalMs: 1_000, limits: { metricsPerReportMax: 500 } }] });

@@ -9,7 +9,7 @@ const REFRESH_MS = 5_000;
 
 /**
  * Returns the brokers' record of a host, `missing` if they have none, or undefined while that is unknown. The
- * record of a host without live reports is polled, because samples have no live updates.
+ * record of a host without live reports is polled.
  */
 export function useKnownHost(hostId: string, hasReports: boolean): KnownHost | 'missing' | undefined {
   const isSilent = !hasReports && live.state.value.phase === 'empty';
