@@ -7,20 +7,29 @@ import type { IndexedSeries, SeriesIndex } from './series-index.ts';
 /** Name prefixes of the agent's system metrics. All other metrics are custom. */
 const SYSTEM_PREFIXES = [
   'agent_',
+  'boot_time_',
+  'conntrack_',
   'context_switches_',
   'cpu_',
   'disk_',
   'filesystem_',
   'forks_',
+  'interrupts_',
   'load',
+  'meminfo_',
   'memory_',
+  'netstat_',
   'network_',
   'open_files_limit',
   'processes_',
+  'sockstat',
   'swap_',
+  'tcp_connections',
   'tcp_sent_segments_',
   'textfile_',
+  'uname_',
   'uptime_',
+  'vmstat_',
 ];
 
 /** The metrics that section-panels.ts draws, each with a label that the agent's series have, if any. */

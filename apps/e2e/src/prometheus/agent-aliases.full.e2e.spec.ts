@@ -9,7 +9,6 @@ import { corpusFolder } from '../reference/host-rules.ts';
 
 const WAIT = { timeout: 90_000, interval: 500 };
 const FIRST_SCREEN_PANELS = 15;
-const withCorpus = test.skipIf(corpusFolder === undefined);
 
 interface Panel {
   type: string;
@@ -29,7 +28,7 @@ beforeAll(async () => {
 
 afterAll(stopLaunchers);
 
-withCorpus(
+test.skipIf(corpusFolder === undefined)(
   'the variables, the first screen and at least 70 panels of Node Exporter Full have data',
   async () => {
     const dashboard = JSON.parse(
@@ -64,19 +63,22 @@ withCorpus(
   },
 );
 
-withCorpus('at least 22 published host alerts have all their series', async () => {
-  const file = readCorpus(
-    'rules/samber+awesome-prometheus-alerts/dist/rules/host-and-hardware/node-exporter.yml',
-  );
-  const expressions = file.match(/expr: .*/g) ?? [];
-  let complete = 0;
-  for (const expression of expressions) {
-    const found = await Promise.all((expression.match(/node_\w+(?:\{[^}]*\})?/g) ?? []).map(hasData));
-    if (found.length > 0 && !found.includes(false)) complete++;
-  }
-  console.info(`${complete} of ${expressions.length} alerts have their series`);
-  expect(complete).toBeGreaterThanOrEqual(22);
-});
+test.skipIf(corpusFolder === undefined)(
+  'at least 22 published host alerts have all their series',
+  async () => {
+    const file = readCorpus(
+      'rules/samber+awesome-prometheus-alerts/dist/rules/host-and-hardware/node-exporter.yml',
+    );
+    const expressions = file.match(/expr: .*/g) ?? [];
+    let complete = 0;
+    for (const expression of expressions) {
+      const found = await Promise.all((expression.match(/node_\w+(?:\{[^}]*\})?/g) ?? []).map(hasData));
+      if (found.length > 0 && !found.includes(false)) complete++;
+    }
+    console.info(`${complete} of ${expressions.length} alerts have their series`);
+    expect(complete).toBeGreaterThanOrEqual(22);
+  },
+);
 
 test('the setting turns the aliases off', async () => {
   await configure({ http: system.configSync }, 'brokers/settings', { nodeExporterAliases: false });
