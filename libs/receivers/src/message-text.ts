@@ -12,7 +12,7 @@ export interface Link {
   readonly url: string;
 }
 
-/** A longer link is omitted. The Alerts view has the chart too. */
+/** A longer chart link shows the rule's `ALERTS` instead. Other long links are omitted. */
 const URL_LENGTH_MAX = 1_000;
 
 export function sectionsOf({ firing, resolved }: GroupMessage): Section[] {
@@ -33,8 +33,10 @@ export function linksOf({ name, firing, resolved, externalUrl }: GroupMessage): 
   if (externalUrl === '') return [];
   const { expression } = (firing[0] ?? resolved[0]) as AlertNotice;
   const find = new URLSearchParams({ find: `alertname=${name}` });
+  const ruleUrl = chartUrlOf(externalUrl, expression);
+  const alertsUrl = chartUrlOf(externalUrl, `ALERTS{alertname=${JSON.stringify(name)}}`);
   const links = [
-    { text: 'Chart', url: chartUrlOf(externalUrl, expression) },
+    { text: 'Chart', url: ruleUrl.length <= URL_LENGTH_MAX ? ruleUrl : alertsUrl },
     { text: 'Alerts and silences', url: `${externalUrl}/alerts?${find.toString()}` },
   ];
   return links.filter(({ url }) => url.length <= URL_LENGTH_MAX);
