@@ -35,8 +35,8 @@ export interface FleetTableProps extends Colouring {
 export function FleetTable({ hosts, route, change, ...colouring }: FleetTableProps): JSX.Element {
   const { store } = colouring;
   const { sort: order } = route;
-  // The selected metric comes first, so that a narrow screen shows it without scrolling.
-  const columns = [store.metric, ...FLEET_METRICS.filter((metric) => metric !== store.metric)];
+  // The other measures follow the status, so that a narrow screen shows the status without scrolling.
+  const columns = FLEET_METRICS.filter((metric) => metric !== store.metric);
   const orderOf = (metric: FleetMetric): FleetOrder => {
     const isSortedByValue = metric === store.metric && order === 'value';
     return isSortedByValue ? 'value' : (findMeasure(metric.id)?.id ?? 'value');
@@ -68,9 +68,10 @@ export function FleetTable({ hosts, route, change, ...colouring }: FleetTablePro
         <thead>
           <tr>
             {header('name', 'Host')}
+            {header(orderOf(store.metric), store.metric.title)}
             {header('status', 'Status')}
-            {columns.map((metric) => header(orderOf(metric), metric.title))}
             {header('age', 'Last report')}
+            {columns.map((metric) => header(orderOf(metric), metric.title))}
             <th scope="col" class="wide-only">
               Labels
             </th>
@@ -97,6 +98,9 @@ function Row({ columns, host, frozen, ...colouring }: RowProps): JSX.Element {
   const status = store.statusOf(host, store.time.nowMs.value);
   const labels = Object.entries(host.labels).filter(([name]) => name !== 'synthetic');
   const text = labels.map(([name, value]) => `${shownName(name)}=${shownName(value)}`).join(' ');
+  const cell = (metric: FleetMetric): JSX.Element => (
+    <ValueCell key={metric.id} {...colouring} metric={metric} status={status} value={valueOf(host, metric)} />
+  );
   return (
     <tr>
       <th scope="row">
@@ -106,17 +110,10 @@ function Row({ columns, host, frozen, ...colouring }: RowProps): JSX.Element {
           {frozen === undefined && <AlertBadge hostId={host.id} />}
         </span>
       </th>
+      {cell(store.metric)}
       <td class={`status-text status-${status}`}>{status}</td>
-      {columns.map((metric) => (
-        <ValueCell
-          key={metric.id}
-          {...colouring}
-          metric={metric}
-          status={status}
-          value={valueOf(host, metric)}
-        />
-      ))}
       <td class="number">{store.ageOf(host)}</td>
+      {columns.map(cell)}
       <td class="muted wide-only clipped" title={text}>
         {text}
       </td>

@@ -98,7 +98,7 @@ test('the table and the search show the same moment, and a host’s page opens a
   const time = `from=${THEN - 300}&to=${THEN}`;
   await page.goto(`${system.url}?view=table&find=app-1*&${time}`);
   await page.waitForSelector('tbody tr', WAIT);
-  const cells = page.locator('tbody td.number:is(:nth-child(3), :nth-last-child(2))');
+  const cells = page.locator('tbody td.number:nth-child(-n + 4)');
   expect(new Set(await cells.allTextContents())).toEqual(new Set(['90 %', '0 s before']));
   expect(await page.locator('tbody tr').count()).toBe(10);
   await page.getByRole('link', { name: 'app-12' }).click();

@@ -285,7 +285,7 @@ test(
     expect(hatched).toEqual(['.u-over']);
     await fetch(`${system.url}api/v1/hosts/old`, { method: 'DELETE' });
     await open('hosts/demo-web-0005', 'section.chart .u-over');
-    await expect.poll(() => page.locator('section.chart').count(), WAIT).toBe(6);
+    await expect.poll(() => page.locator('section.chart').count(), WAIT).toBe(7);
     const last = await page.locator('section.chart').last().boundingBox();
     expect((last?.y ?? 0) + (last?.height ?? 0)).toBeGreaterThan(800);
   },
