@@ -23,7 +23,8 @@ groups:
         annotations:
           summary: Host {{ $labels.instance }} is offline
           description: The host has stopped reporting. Check the machine, its network, and its agent or its node
-            exporter and scraper. If the host is retired, delete it.
+            exporter and scraper. If the host is retired, remove its scrape target, and then run `ringwatch
+            hosts delete`.
       - alert: RingwatchTargetDown
         expr: up{job!="ringwatch", job!="ringwatch-system"} == 0 unless ignoring (__host__)
           (label_replace(label_join(up{job!="ringwatch", job!="ringwatch-system"} == 0, "__host__", "\n",

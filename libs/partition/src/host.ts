@@ -180,7 +180,14 @@ export function statusOf(host: HostRecord, nowMs: number, unstatedMs = UNSTATED_
   const ofSamples = (nowMs - (host.samples?.aliveMs ?? Number.NEGATIVE_INFINITY)) / unstatedMs;
   const intervals = silentMs < AGENT_RETIRED_MS ? ofReports : Math.min(ofReports, ofSamples);
   if (intervals >= OFFLINE_AFTER_INTERVALS) return 'offline';
-  return intervals > LATE_AFTER_INTERVALS ? 'late' : 'online';
+  if (intervals <= LATE_AFTER_INTERVALS) return 'online';
+  return hasOnlyFailedScrapes(host) ? 'offline' : 'late';
+}
+
+/** Failed scrapes advance both the arrival and the newest timestamp, and not `aliveMs`. */
+function hasOnlyFailedScrapes({ latestSchema, lastSeenMs, samples }: HostRecord): boolean {
+  if (latestSchema !== undefined || samples === undefined) return false;
+  return Math.min(lastSeenMs, samples.lastMs) > samples.aliveMs;
 }
 
 export function hasReports({ samples, latestSchema }: HostRecord): boolean {

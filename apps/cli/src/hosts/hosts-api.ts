@@ -6,13 +6,14 @@ import { plural } from '../plural.ts';
 import { showProgress } from '../progress.ts';
 import { gatewayFailure, RESPONSE_MS_MAX, throwUnreachable, UPGRADE_REMEDY } from '../query/gateway-flag.ts';
 
-export type Host = Pick<GatewayResponses['getHost'], 'hostId' | 'status' | 'lastSeen' | 'labels'>;
+export type Host = Pick<GatewayResponses['getHost'], 'hostId' | 'status' | 'lastSeen' | 'labels' | 'kind'>;
 
 /** A host must match one of `patterns`, if there are any, and every other field. */
 export interface HostFilter {
   readonly patterns: readonly string[];
   readonly label?: readonly string[] | undefined;
   readonly status?: string | undefined;
+  readonly kind?: string | undefined;
   /** Milliseconds. */
   readonly silentFor?: number | undefined;
 }
@@ -29,11 +30,15 @@ const PAGE_HOSTS = 1_000;
 export async function listHosts(gateway: BrokerApi, filter: HostFilter): Promise<HostListing> {
   const parameters = new URLSearchParams({ limit: String(PAGE_HOSTS) });
   if (filter.status !== undefined) parameters.set('status', filter.status);
+  if (filter.kind !== undefined) parameters.set('kind', filter.kind);
   for (const label of filter.label ?? []) parameters.append('label', label);
   const globs = filter.patterns.map((pattern) => compileGlob(pattern));
   const seenBefore = filter.silentFor === undefined ? Infinity : (Date.now() - filter.silentFor) / 1_000;
-  const isWanted = ({ hostId, lastSeen }: Host): boolean =>
-    lastSeen <= seenBefore && (globs.length === 0 || globs.some((matches) => matches(hostId)));
+  // An older broker ignores `kind`.
+  const isWanted = ({ hostId, lastSeen, kind }: Host): boolean =>
+    (filter.kind ?? kind) === kind &&
+    lastSeen <= seenBefore &&
+    (globs.length === 0 || globs.some((matches) => matches(hostId)));
   const [hosts, missing] = [[] as Host[], new Set<string>()];
   for (let partial = false; ;) {
     const page = await get<GatewayResponses['listHosts']>(gateway, 'hosts', parameters, 'hosts');

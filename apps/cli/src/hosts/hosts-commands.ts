@@ -55,6 +55,7 @@ function withFilterOptions(command: Command): Command {
     .addOption(gatewayOption())
     .option('--label <name=value>', 'only hosts with this label; repeatable', appendTo)
     .option('--status <status>', 'only hosts that are online, late or offline')
+    .option('--kind <kind>', 'only hosts of the kind machine, or other, such as pods')
     .option('--silent-for <duration>', 'only hosts without a report for this time, such as 7d', durationMs);
 }
 
@@ -75,8 +76,11 @@ function tableOf(hosts: readonly Host[]): string {
 
 /** @returns the ids to delete. @throws {Failure} if the selection is incomplete or not confirmed. */
 async function selectForDeletion(gateway: BrokerApi, flags: Flags): Promise<readonly string[]> {
-  const { patterns, label, status, silentFor } = flags;
-  if ((label ?? status ?? silentFor) === undefined && !patterns.some((pattern) => pattern.includes('*'))) {
+  const { patterns, label, status, kind, silentFor } = flags;
+  if (
+    (label ?? status ?? kind ?? silentFor) === undefined &&
+    !patterns.some((pattern) => pattern.includes('*'))
+  ) {
     if (patterns.length === 0)
       throw new Failure("hosts delete needs host ids, a pattern such as 'web-*', or a filter", EXIT.usage);
     const ids = [...new Set(patterns)];

@@ -56,5 +56,7 @@ test.each([
     const reports = part.map((values) => ({ ...report, values }));
     lines.of({ type: 'snapshot', first, last, limited: undefined, hosts: [], reports });
   }
-  expect(warnings).toEqual(Array(count).fill('no report matches yet; waiting for new reports'));
+  expect(warnings).toEqual(
+    Array(count).fill('no report matches yet; waiting for new reports (imported series need --samples)'),
+  );
 });

@@ -102,7 +102,8 @@ export class ReportLines {
   #noteSnapshot({ first, last, limited, reports }: Extract<LiveEvent, { type: 'snapshot' }>): void {
     if (first) this.#labels.clear();
     this.#hasMatch = (!first && this.#hasMatch) || reports.some((report) => this.#matches(report));
-    if (last && !this.#hasMatch) this.warn('no report matches yet; waiting for new reports');
+    if (last && !this.#hasMatch)
+      this.warn('no report matches yet; waiting for new reports (imported series need --samples)');
     if (limited !== undefined)
       this.warn(`the gateway tracks only ${limited.hosts} of ${limited.total} hosts`);
   }

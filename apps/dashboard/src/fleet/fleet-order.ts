@@ -11,9 +11,13 @@ export function orderHosts(
   hosts: readonly FleetHost[],
   order: FleetOrder,
   statusOf: (host: FleetHost) => HostStatus,
+  isReversed = false,
 ): readonly FleetHost[] {
   const compare = comparing(hosts, order, statusOf);
-  return [...hosts].sort((a, b) => compare(a, b) || byName(a, b));
+  return [...hosts].sort((a, b) => {
+    const difference = compare(a, b);
+    return (isReversed && Number.isFinite(difference) ? -difference : difference) || byName(a, b);
+  });
 }
 
 function comparing(
@@ -38,15 +42,15 @@ function comparing(
   }
 }
 
-/** Absent values come last in both directions. */
+/** Absent values come last in both directions, because an infinite difference is never reversed. */
 function byValue(
   a: number | undefined,
   b: number | undefined,
   direction: 'ascending' | 'descending',
 ): number {
   if (a === b) return 0;
-  if (a === undefined) return 1;
-  if (b === undefined) return -1;
+  if (a === undefined) return Infinity;
+  if (b === undefined) return -Infinity;
   return direction === 'ascending' ? a - b : b - a;
 }
 

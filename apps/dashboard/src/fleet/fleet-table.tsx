@@ -1,6 +1,6 @@
 /** The fleet as a table, for screen readers, sorting and copying. */
 import type { JSX } from 'preact';
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { findMeasure } from '@ringwatch/host-measures';
 import { AlertBadge } from '../alerts/alert-marks.tsx';
 import { shareOfScale, type Ends } from '../format/axis.ts';
@@ -42,7 +42,14 @@ export function FleetTable({ hosts, route, change, ...colouring }: FleetTablePro
     return isSortedByValue ? 'value' : (findMeasure(metric.id)?.id ?? 'value');
   };
   const body = useRef<HTMLTableSectionElement>(null);
-  const sorted = orderHosts(hosts, order, (host) => store.statusOf(host, store.time.nowMs.value));
+  const [reversed, setReversed] = useState<FleetOrder>();
+  const isReversed = reversed === order;
+  const direction = (FLEET_ORDERS[order] === 'ascending') === isReversed ? 'descending' : 'ascending';
+  const sorted = orderHosts(hosts, order, (host) => store.statusOf(host, store.time.nowMs.value), isReversed);
+  const sortBy = (of: FleetOrder): void => {
+    setReversed(of === order && !isReversed ? of : undefined);
+    change({ sort: of });
+  };
   const pages = Math.max(1, Math.ceil(sorted.length / PAGE_ROWS));
   const shown = Math.min(route.tablePage, pages) - 1;
   useEffect(() => {
@@ -54,10 +61,10 @@ export function FleetTable({ hosts, route, change, ...colouring }: FleetTablePro
     requestAnimationFrame(() => body.current?.rows[index % PAGE_ROWS]?.querySelector('a')?.focus());
   }, []);
   const header = (of: FleetOrder, title: string): JSX.Element => (
-    <th key={title} scope="col" aria-sort={order === of ? FLEET_ORDERS[of] : 'none'}>
-      <button type="button" class="sort" onClick={() => change({ sort: of })}>
+    <th key={title} scope="col" aria-sort={order === of ? direction : 'none'}>
+      <button type="button" class="sort" onClick={() => sortBy(of)}>
         {title}
-        <span aria-hidden="true">{order === of && (FLEET_ORDERS[of] === 'ascending' ? ' ▲' : ' ▼')}</span>
+        <span aria-hidden="true">{order === of && (direction === 'ascending' ? ' ▲' : ' ▼')}</span>
       </button>
     </th>
   );

@@ -67,6 +67,8 @@ test('the table has each machine once, with all measures, and sorts by them', as
   await page.getByRole('button', { name: '2 offline' }).waitFor();
   await page.locator('thead').getByRole('button', { name: 'Memory used' }).click();
   await expect.poll(async () => (await rowNames()).slice(0, 2), WAIT).toEqual(['mix-hot', 'mix-both']);
+  await page.locator('thead').getByRole('button', { name: 'Memory used' }).click();
+  await expect.poll(async () => (await rowNames()).join(), WAIT).toMatch(/mix-calm.*mix-both,mix-hot/);
   await page.getByLabel('Find').fill('mix- space>90');
   await expect.poll(rowNames, WAIT).toEqual(['mix-hot']);
 });

@@ -47,7 +47,8 @@ export const HOSTS: readonly Definition[] = [
     summary: `Host ${INSTANCE} is offline`,
     description:
       'The host has stopped reporting. Check the machine, its network, and its agent or its node ' +
-      'exporter and scraper. If the host is retired, delete it.',
+      'exporter and scraper. If the host is retired, remove its scrape target, and then ' +
+      'run `ringwatch hosts delete`.',
   },
   {
     name: 'RingwatchTargetDown',

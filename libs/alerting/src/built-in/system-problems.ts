@@ -1,5 +1,6 @@
 /** Derives the problems that `ringwatch health` prints from the firing built-in alerts. */
 import type { RuleAlerts } from '@ringwatch/cluster/internal';
+import { mayBeReportJob } from '@ringwatch/samples/internal';
 import { BUILT_IN_RULES } from '../built-in-rules.ts';
 import { stateOf } from '../rule-state.ts';
 
@@ -12,13 +13,20 @@ const IN_CLUSTER_STATE = new Set(['RingwatchBrokerDown', 'RingwatchNoLeader', 'R
 export function listSystemProblems(committed: ReadonlyMap<string, Pick<RuleAlerts, 'alerts'>>): string[] {
   const problems: string[] = [];
   for (const { key } of BUILT_IN_RULES) {
-    if (!key.startsWith('Ringwatch') || IN_CLUSTER_STATE.has(key)) continue;
+    if (IN_CLUSTER_STATE.has(key)) continue;
     const alerts = [...(committed.get(key)?.alerts.values() ?? [])];
-    const firing = alerts.filter((alert) => stateOf(alert) === 'firing');
+    const firing = alerts.filter(
+      (alert) => stateOf(alert) === 'firing' && isSystemAlert(key, alert.labels['job']),
+    );
     for (const { annotations } of firing.slice(0, LINES_PER_RULE_MAX))
       problems.push(`${key}: ${annotations['summary'] ?? 'firing'}`);
     const omitted = firing.length - LINES_PER_RULE_MAX;
     if (omitted > 0) problems.push(`${key}: ${omitted} more; see ringwatch alerts`);
   }
   return problems;
+}
+
+/** For a scraped machine, `HostOffline` replaces `RingwatchTargetDown`. */
+function isSystemAlert(key: string, job: string | undefined): boolean {
+  return key.startsWith('Ringwatch') || (key === 'HostOffline' && !mayBeReportJob(job));
 }

@@ -78,15 +78,15 @@ describe.each(['head', 'scan', 'routed'])('through the %s', (path) => {
     expect(await instant('sum({__name__=~".*_bytes"})')).toEqual([[{}, 9]]);
   });
 
-  test('stored series take precedence until their marker, or for five minutes', async () => {
+  test('stored series take precedence for five minutes, even after a failed scrape', async () => {
     const { minute, history } = start();
     await minute({ load1: 1 });
     await minute({ load1: 1 }, [SCRAPED, 10]);
     await minute({ load1: 1 }, [SCRAPED, 'stale']);
     await minute({ load1: 1 }, [SCRAPED, 10]);
     for (let i = 0; i < 5; i++) await minute({ load1: 1 });
-    expect(await history('node_load1', 9)).toEqual([1, 10, 1, 10, 10, 10, 10, 10, 1]);
-    expect(await history('node_load1{job="ringwatch"}', 9)).toEqual([1, 0, 1, 0, 0, 0, 0, 0, 1]);
+    expect(await history('node_load1', 9)).toEqual([1, 10, 0, 10, 10, 10, 10, 10, 1]);
+    expect(await history('node_load1{job="ringwatch"}', 9)).toEqual([1, 0, 0, 0, 0, 0, 0, 0, 1]);
   });
 
   test('a stored series with the labels of an alias continues it', async () => {

@@ -7,15 +7,15 @@ export interface Span {
   toMs: number;
 }
 
-/** A sample is present for `lookbackMs`, or until a staleness marker. */
+/** A sample counts for `lookbackMs` despite a staleness marker, so that a failed scrape leaves no hole. */
 export function presenceOf({ timestamps, stale }: Series, lookbackMs: number): Span[] {
   const spans: Span[] = [];
   for (let i = 0; i < timestamps.length; i++) {
     const timeMs = timestamps[i] as number;
     const last = spans.at(-1);
-    const isStale = stale?.[i] === 1;
-    if (last !== undefined && timeMs <= last.toMs) last.toMs = isStale ? timeMs : timeMs + lookbackMs;
-    else if (!isStale) spans.push({ fromMs: timeMs, toMs: timeMs + lookbackMs });
+    if (stale?.[i] === 1) continue;
+    if (last !== undefined && timeMs <= last.toMs) last.toMs = timeMs + lookbackMs;
+    else spans.push({ fromMs: timeMs, toMs: timeMs + lookbackMs });
   }
   return spans;
 }

@@ -81,3 +81,30 @@ test.each([
   await stored;
   expect((await top({ metric: name })).function).toBe(expected);
 });
+
+test.each([60, 3_600])("Top-K over %d s filters scraped hosts by their target's labels", async (seconds) => {
+  const targets = [
+    { instance: 'a:9100', role: 'db' },
+    { instance: 'b:9100', role: 'web' },
+  ];
+  const { top, range } = await start(
+    ...targets.flatMap((target) => ['up', 'x'].map((name) => ({ __name__: name, ...target }))),
+  );
+  const { hosts } = await top({
+    metric: 'x',
+    labels: { role: 'db' },
+    range: { ...range, start: range.end - seconds },
+  });
+  expect(hosts).toEqual([{ hostId: 'a', value: 1 }]);
+});
+
+test('a host whose scrapes fail is offline instead of late', async () => {
+  const { bench, monitor } = await start(
+    { __name__: 'up', instance: 'failing' },
+    { __name__: 'up', instance: 'silent' },
+  );
+  await bench.advance(95);
+  await submitSamples(bench, [[{ __name__: 'up', instance: 'failing' }, Math.round(bench.now * 1_000), 0]]);
+  const { hosts } = await monitor.listHosts(ListHostsRequest.decode(EMPTY));
+  expect(hosts.map(({ status }) => status)).toEqual([HostStatus.OFFLINE, HostStatus.LATE]);
+});

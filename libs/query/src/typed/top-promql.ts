@@ -1,7 +1,10 @@
 /** Reduces the series of a Top-K query by evaluating it as PromQL. */
 import { isSystemHost } from '@ringwatch/kernel';
-import { evaluate, format, LimitError, parse } from '@ringwatch/promql';
+import { evaluate, format, LimitError, METRIC_NAME, parse, type Matcher } from '@ringwatch/promql';
+import { hostOfSeries } from '@ringwatch/samples';
 import { StoredSeries, type SourceOptions } from '../promql/select-series.ts';
+import { listSeries } from '../promql/series-listings.ts';
+import { UP } from '../promql/up-series.ts';
 import type { QueryContext } from '../query-context.ts';
 import { limitFault } from '../query-limits.ts';
 import { selectHosts } from './host-selection.ts';
@@ -48,14 +51,29 @@ export async function reducePromql(
   return [...warnings, ...infos];
 }
 
-/** The hosts that have the query's labels. A matcher is not enough: it also accepts a label of a series. */
+/**
+ * The hosts that have the query's labels, or a target with them. A matcher is not enough: it also accepts a
+ * label of a series.
+ */
 async function labelledHosts(
-  { labels, scope }: TopQuery,
+  { labels, scope, range }: TopQuery,
   context: QueryContext,
 ): Promise<ReadonlySet<string> | undefined> {
   if (Object.keys(labels).length === 0) return undefined;
   const { cohorts } = await selectHosts(context, { scope, labels, metrics: [] });
-  return new Set(cohorts.flatMap(({ hostIds }) => hostIds));
+  const matchers = Object.entries({ ...labels, [METRIC_NAME]: UP }).map(([name, value]): Matcher => ({
+    name,
+    type: '=',
+    value,
+  }));
+  const span = { startMs: Math.floor(range.start * 1_000), endMs: Math.ceil(range.end * 1_000) };
+  const targets = await listSeries(
+    context,
+    { ...span, selectors: [matchers], scope, sources: 'samples' },
+    Infinity,
+  );
+  const scraped = targets.map((target) => hostOfSeries((name) => target[name]));
+  return new Set([...cohorts.flatMap(({ hostIds }) => hostIds), ...scraped]);
 }
 
 function promqlOf({ source, range, function: name }: TopQuery): { text: string; timeMs: number } {

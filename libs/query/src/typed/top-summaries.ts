@@ -84,7 +84,10 @@ export async function reduceSummaries(
   const fleet = new FleetBounds(context, query, { metrics, inner, windowSeconds, selects });
   for (const cohort of hosts.cohorts) await fleet.readSummaries(cohort);
   // The host of an imported series need not be its `instance`.
-  const importing = hosts.hasSamples || hostIds !== undefined ? await addImported() : new Set<string>();
+  const importing =
+    hosts.hasSamples || Object.keys(labels).length > 0 || hostIds !== undefined
+      ? await addImported()
+      : new Set<string>();
   const candidates = await fleet.candidates(importing);
   for (const cohort of hosts.cohorts) await fleet.scanEdges(cohort, candidates);
   for (const { hostId, series } of candidates) for (const { value } of series) add(hostId, value);
