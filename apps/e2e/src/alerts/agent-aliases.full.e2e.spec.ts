@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { promql } from '../alerts/instant-query.ts';
+import { promql } from './instant-query.ts';
 import { configure } from '../chaos/configuration.ts';
 import { launch, stopLaunchers, type Launched } from '../launcher.ts';
 import { corpusFolder } from '../reference/host-rules.ts';
