@@ -14,6 +14,9 @@ import {
 } from './alias-selector.ts';
 import { PRECEDENCE_MS } from './select-aliases.ts';
 
+/** Every release of the agent reports it. */
+const AGENT_METRIC = 'agent_resident_bytes';
+
 type ListStored = (query: ListingQuery) => Promise<readonly Labels[]>;
 
 export async function listAliases(query: ListingQuery, nowMs: number, list: ListStored): Promise<Labels[]> {
@@ -23,8 +26,9 @@ export async function listAliases(query: ListingQuery, nowMs: number, list: List
   return all;
 }
 
-/** The aliases of the listed metrics. */
+/** The aliases of the listed metrics. Without an agent, a list has only the senders' own names. */
 export function aliasNamesOf(names: ReadonlySet<string>): string[] {
+  if (!names.has(AGENT_METRIC)) return [];
   return EXPORTER_ALIASES.filter(({ source }) => names.has(source)).map(({ name }) => name);
 }
 

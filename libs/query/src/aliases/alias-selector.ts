@@ -69,6 +69,7 @@ export function aliasSelectorsOf(matchers: readonly Matcher[]): readonly AliasSe
 }
 
 function translate(matchers: readonly Matcher[]): AliasSelector[] {
+  if (!matchers.some(asksForExporter)) return [];
   const candidates =
     listedValues(matchers, METRIC_NAME)?.flatMap((name) => BY_NAME.get(name) ?? []) ?? EXPORTER_ALIASES;
   if (candidates.length === 0) return [];
@@ -77,6 +78,11 @@ function translate(matchers: readonly Matcher[]): AliasSelector[] {
   return candidates
     .filter(({ name, source }) => filter.matchesName(name) && !filter.matchesName(source))
     .map((alias) => new AliasSelector(alias, matchers));
+}
+
+/** A general pattern or an exclusion selects stored series only. */
+function asksForExporter({ name, type, value }: Matcher): boolean {
+  return name === METRIC_NAME && (type === '=' || type === '=~') && value.includes('node');
 }
 
 /** Whether an alias may have exactly the labels of this stored series. */

@@ -75,7 +75,8 @@ describe.each(['head', 'scan', 'routed'])('through the %s', (path) => {
       await instant('node_memory_Dirty_bytes{job="node"} or node_memory_Dirty_bytes{field="Dirty"}'),
     ).toEqual([]);
     expect(await instant('sum({__name__=~"node_memory.*"})')).toEqual([[{}, 9]]);
-    expect(await instant('sum({__name__=~".*_bytes"})')).toEqual([[{}, 9]]);
+    expect(await instant('{__name__=~"[n-o].*"}')).toEqual([]);
+    expect(await instant('sum({__name__=~"(node|meminfo).*_bytes"})')).toEqual([[{}, 9]]);
   });
 
   test('stored series take precedence for five minutes, even after a failed scrape', async () => {
@@ -119,7 +120,9 @@ describe.each(['head', 'scan', 'routed'])('through the %s', (path) => {
     const listing = { kind: 'series', selectors: ['node_load1'] };
     expect(await history('node_load1', 2)).toEqual([0, 1]);
     expect(await run(listing)).toEqual([{ __name__: 'node_load1', instance: 'a', job: 'ringwatch' }]);
-    expect(await run({ kind: 'label_values', name: '__name__' })).toEqual(['load1', 'node_load1', 'up']);
+    expect(await run({ kind: 'label_values', name: '__name__' })).toEqual(['load1', 'up']);
+    await minute({ load1: 1, agent_resident_bytes: 1 });
+    expect(await run({ kind: 'label_values', name: '__name__' })).toContain('node_load1');
     const onlyHosts = { patterns: ['b'] };
     expect(await run({ ...listing, onlyHosts })).toEqual([]);
     expect(await run({ expression: 'node_load1', onlyHosts })).toMatchObject({ result: [] });
