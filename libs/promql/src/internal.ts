@@ -2,3 +2,11 @@
 export { derivedOf, markReused } from './reused-labels.ts';
 export { compileRegex, excludingMatcher, needsRegex } from './matcher.ts';
 export { withLabels } from './labels.ts';
+export {
+  evaluateDistributed,
+  OrderDependent,
+  type FragmentResults,
+  type RunFragment,
+} from './distributed/evaluate-distributed.ts';
+export { evaluateFragment, type Fragment, type FragmentSink } from './distributed/evaluate-fragment.ts';
+export type { FragmentRow } from './distributed/partial-groups.ts';

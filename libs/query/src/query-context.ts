@@ -1,5 +1,6 @@
 /** Everything that a running query uses: the read port, its limits, its gaps and its cancellation. */
 import { xxh32 } from '@ringwatch/hash-ring';
+import type { EvaluateOptions } from '@ringwatch/promql';
 import { MissingParts, type Missing } from '@ringwatch/replica';
 import type { Steps } from '@ringwatch/series-index';
 import type { ResultCache } from './cache/result-cache.ts';
@@ -7,7 +8,7 @@ import type { HeadSession } from './head/head-session.ts';
 import type { PartitionReader, ReadKind, Reads } from './port/partition-reader.ts';
 import { limitFault, type QueryLimits } from './query-limits.ts';
 import type { QueryProfile } from './query-profile.ts';
-import type { QueryTicket } from './query-scheduler.ts';
+import { SMALL_WORK_MAX, type QueryTicket } from './query-scheduler.ts';
 
 /** The work that one batch counts as, besides its content: two messages and a time slice. */
 const BATCH_WORK = 50_000;
@@ -24,6 +25,9 @@ export interface QueryContextOptions {
   readonly profile?: QueryProfile | undefined;
   readonly head?: HeadSession | undefined;
   readonly hasAliases?: boolean | undefined;
+  readonly remotePartitions?: readonly number[] | undefined;
+  /** Restricts all reads to these partitions. */
+  readonly partitions?: readonly number[] | undefined;
 }
 
 export class QueryContext {
@@ -38,6 +42,8 @@ export class QueryContext {
   readonly head: HeadSession | undefined;
   /** Whether the agent's series also have node exporter's names. */
   readonly hasAliases: boolean;
+  /** The partitions that other brokers evaluate. Empty if push-down is off. */
+  readonly remotePartitions: readonly number[];
   /** The highest staleness of any batch. */
   stalenessMs = 0;
   readonly #gaps = new MissingParts();
@@ -51,6 +57,12 @@ export class QueryContext {
     this.profile = options.profile;
     this.head = options.head;
     this.hasAliases = options.hasAliases ?? false;
+    this.remotePartitions = options.remotePartitions ?? [];
+  }
+
+  /** A context with other options, and with its own counts and gaps. */
+  with(changes: Partial<QueryContextOptions>): QueryContext {
+    return new QueryContext({ ...this.options, ...changes });
   }
 
   /** A context for a nested query, with its own limits and gaps. It also stops when `deadline` aborts. */
@@ -60,11 +72,7 @@ export class QueryContext {
       signal.throwIfAborted();
       return this.checkpoint(work);
     };
-    return new QueryContext({
-      ...this.options,
-      signal,
-      ticket: { work: this.options.ticket.work, checkpoint },
-    });
+    return this.with({ signal, ticket: { work: this.options.ticket.work, checkpoint } });
   }
 
   /** The gaps of all reads so far, merged by cause. */
@@ -77,6 +85,21 @@ export class QueryContext {
     return this.#samples;
   }
 
+  /** The series selected so far. */
+  get seriesRead(): number {
+    return this.#series;
+  }
+
+  /** Whether the query has the slot of a large query. */
+  get isLarge(): boolean {
+    return this.options.ticket.work > SMALL_WORK_MAX;
+  }
+
+  /** Subjects a PromQL evaluation to the query's limits, scheduling and cancellation. */
+  get evaluationOptions(): Pick<EvaluateOptions, 'limits' | 'signal' | 'checkpoint'> {
+    return { limits: this.limits, signal: this.signal, checkpoint: (work) => this.checkpoint(work) };
+  }
+
   addGaps(gaps: readonly Missing[]): void {
     this.#gaps.add(gaps);
   }
@@ -87,6 +110,12 @@ export class QueryContext {
 
   /** The partitions of `hostIds`, or all partitions, in ascending order. */
   partitionsOf(hostIds: readonly string[] | undefined): number[] {
+    const { partitions } = this.options;
+    const all = this.#allPartitionsOf(hostIds);
+    return partitions === undefined ? all : all.filter((partition) => partitions.includes(partition));
+  }
+
+  #allPartitionsOf(hostIds: readonly string[] | undefined): number[] {
     if (hostIds !== undefined)
       return [...new Set(hostIds.map((hostId) => this.partitionOf(hostId)))].sort((a, b) => a - b);
     const all: number[] = [];
@@ -165,13 +194,13 @@ export class QueryContext {
   }
 
   /** Call it before the same series are selected again for other steps. */
-  resetSeries(): void {
-    this.#series = 0;
+  resetSeries(count = 0): void {
+    this.#series = count;
   }
 
   /** Call it before the evaluation starts over. */
-  resetSamples(): void {
-    this.#samples = 0;
+  resetSamples(count = 0): void {
+    this.#samples = count;
   }
 
   /** @throws {Fault} when `bytes` is more than a query may hold. */

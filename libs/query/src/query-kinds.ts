@@ -11,6 +11,8 @@ import type {
 } from '@ringwatch/contracts';
 import { runPrometheusQuery, type PrometheusResult } from './promql/prometheus-query.ts';
 import { runRuleQuery } from './promql/rule-query.ts';
+import { runFragmentQuery } from './push-down/fragment-query.ts';
+import type { FragmentQuery, FragmentResult } from './push-down/fragment-reads.ts';
 import type { QueryContext } from './query-context.ts';
 import { aggregateHosts } from './typed/fleet-aggregates.ts';
 import { pastReports, type PastRequest } from './typed/past-reports.ts';
@@ -21,6 +23,7 @@ import { topHosts } from './typed/top-hosts.ts';
 export interface Queries {
   readonly prometheus: { readonly request: QueryRequest; readonly result: PrometheusResult };
   readonly rule: { readonly request: RuleQuery; readonly result: RuleQueryResult };
+  readonly fragment: { readonly request: FragmentQuery; readonly result: FragmentResult };
   readonly stepped: { readonly request: SteppedRequest; readonly result: GetMetricsReply };
   readonly aggregate: { readonly request: AggregateHostsRequest; readonly result: AggregateHostsReply };
   readonly top: { readonly request: TopHostsRequest; readonly result: TopHostsReply };
@@ -37,6 +40,7 @@ const RUNNERS: {
 } = {
   prometheus: runPrometheusQuery,
   rule: runRuleQuery,
+  fragment: runFragmentQuery,
   stepped: steppedReports,
   aggregate: aggregateHosts,
   top: topHosts,

@@ -5,6 +5,8 @@ import type { ReadKind, Reads } from './port/partition-reader.ts';
 import type { ScanBatch } from './port/scan-batch.ts';
 import type { SummaryBatch } from './port/summary-batch.ts';
 
+type Counts = Record<string, number>;
+
 export class QueryProfile {
   readonly #startedMs: number;
   readonly #reads: Partial<Record<ReadKind, { count: number; waitMs: number }>> = {};
@@ -21,6 +23,7 @@ export class QueryProfile {
   };
   readonly #chunkCache = { hits: 0, misses: 0 };
   #resultCache: object | undefined;
+  #pushDown: { results: number; declined: string[] } | undefined;
   #queuedMs = 0;
   #encodeMs = 0;
   /** Reads may overlap, so the query's waiting time counts from the first open wait to the last. */
@@ -85,6 +88,20 @@ export class QueryProfile {
     this.#tiers.headSamples += count;
   }
 
+  /** Adds the data that a broker read for a fragment of this query. */
+  addFragment(explanation: string): void {
+    const { tiers, chunkCache } = JSON.parse(explanation) as Record<'tiers' | 'chunkCache', Counts>;
+    addCounts(this.#tiers, tiers);
+    addCounts(this.#chunkCache, chunkCache);
+    this.#pushDown ??= { results: 0, declined: [] };
+    this.#pushDown.results++;
+  }
+
+  declinePushDown(reason: string): void {
+    this.#pushDown ??= { results: 0, declined: [] };
+    if (!this.#pushDown.declined.includes(reason)) this.#pushDown.declined.push(reason);
+  }
+
   bypassResultCache(reason: string): void {
     this.#resultCache = { outcome: 'bypass', reason };
   }
@@ -113,6 +130,7 @@ export class QueryProfile {
         tiers: this.#tiers,
         resultCache: this.#resultCache,
         chunkCache: this.#chunkCache,
+        pushDown: this.#pushDown,
       },
       (name, value: unknown) => (name.endsWith('Ms') ? Number((value as number).toFixed(2)) : value),
     );
@@ -141,4 +159,8 @@ export class QueryProfile {
       else if (piece.kind === 'hours') this.#tiers.rollupHours += piece.hours.length;
     }
   }
+}
+
+function addCounts(totals: Counts, added: Counts): void {
+  for (const [name, total] of Object.entries(totals)) totals[name] = total + (added[name] ?? 0);
 }

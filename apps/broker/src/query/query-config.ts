@@ -26,6 +26,12 @@ export const queryConfig = z.object({
   queryResultCacheBytes: cacheBytes(64 * MIB, 'PromQL range query results'),
   queryChunkCacheBytes: cacheBytes(128 * MIB, 'chunks that were read from Redis'),
   queryHeadBytes: cacheBytes(1024 * MIB, 'recent samples and of the series index'),
+  queryPushDown: z
+    .boolean()
+    .default(true)
+    .describe(
+      'Let other brokers evaluate parts of PromQL queries over the partitions that this broker lacks',
+    ),
   querySource: z
     .enum(['local', 'peer'])
     .default('local')

@@ -64,7 +64,9 @@ export class ReadPath {
       () => control.state,
       (partition) => history.historyBytes(partition),
     );
-    this.local = new LocalReader(this.served, clock, setImmediate, retention, chunkCache);
+    this.local = new LocalReader(this.served, clock, setImmediate, retention, chunkCache, (query, signal) =>
+      this.thread.run('fragment', query, signal),
+    );
     const usesLocal = config.querySource === 'local';
     this.reader = new RoutedReader({
       partitionCount: partitions.count,
@@ -101,6 +103,7 @@ export class ReadPath {
       resultCacheBytes,
       headBytes: config.queryHeadBytes,
       headSources,
+      remotePartitions: () => (usesLocal && config.queryPushDown ? served.remote : []),
     };
     this.thread = new QueryThread({ ...settings, reader, spawn, clock, logger, onFinished, hasAliases });
     this.monitor = new Monitor({ reader, partitionCount, limits, thread: this.thread });

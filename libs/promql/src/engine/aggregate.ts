@@ -34,12 +34,11 @@ export function aggregate(evaluation: Evaluation, node: Aggregation, grid: Grid)
 /** The held series of each group, in the order of their labels, so that ties do not depend on the source. */
 async function collectGroups(
   evaluation: Evaluation,
-  operand: Expression,
+  input: VectorStream,
   grouper: Grouper,
-  grid: Grid,
 ): Promise<StepSeries[][]> {
   const groups = new Map<string, StepSeries[]>();
-  const all = await evaluation.collect(evaluation.vector(operand, grid));
+  const all = await evaluation.collect(input);
   for (const series of sortByLabels(all, ({ labels }) => labels)) {
     const key = grouper.keyOf(series.labels);
     if (groups.get(key)?.push(series) === undefined) groups.set(key, [series]);
@@ -49,7 +48,13 @@ async function collectGroups(
   return [...groups.values()];
 }
 
-async function* selectExtremes(evaluation: Evaluation, node: Aggregation, grid: Grid): VectorStream {
+/** @param contenders replaces the operand, and must include all of its winners. */
+export async function* selectExtremes(
+  evaluation: Evaluation,
+  node: Aggregation,
+  grid: Grid,
+  contenders?: VectorStream,
+): VectorStream {
   const ks = await evaluation.scalar(node.parameter as Expression, grid);
   if (ks.some(Number.isNaN)) throw new EvaluationError('Parameter value is NaN');
   const huge = ks.find((k) => k >= 2 ** 63);
@@ -57,12 +62,8 @@ async function* selectExtremes(evaluation: Evaluation, node: Aggregation, grid: 
     throw new EvaluationError(`Scalar value ${formatSampleValue(huge)} overflows int64`);
   const order = node.operator === 'topk' ? 'top' : 'bottom';
   const results: StepSeries[] = [];
-  for (const group of await collectGroups(
-    evaluation,
-    node.operand,
-    new Grouper(node.grouping ?? ONE_GROUP),
-    grid,
-  )) {
+  const input = contenders ?? evaluation.vector(node.operand, grid);
+  for (const group of await collectGroups(evaluation, input, new Grouper(node.grouping ?? ONE_GROUP))) {
     // Winners come first, in the order of the first step at which they win.
     const ordered = new Set<StepSeries>();
     const values = new Float64Array(group.length);
@@ -90,7 +91,7 @@ async function* quantiles(evaluation: Evaluation, node: Aggregation, grid: Grid)
   checkQuantiles(evaluation, qs, node.parameter as Expression);
   const grouper = new Grouper(node.grouping ?? ONE_GROUP);
   const results: StepSeries[] = [];
-  for (const group of await collectGroups(evaluation, node.operand, grouper, grid)) {
+  for (const group of await collectGroups(evaluation, evaluation.vector(node.operand, grid), grouper)) {
     const labels = grouper.labelsOf((group[0] as StepSeries).labels);
     const result = evaluation.newSeries(
       labels,

@@ -55,16 +55,22 @@ const ORDERING = new Set(['sort', 'sort_desc', 'topk', 'bottomk']);
  *   whatever the source, the signal or the checkpoint throws.
  */
 export async function evaluate(expression: Expression, options: EvaluateOptions): Promise<QueryResult> {
-  const settings = settingsOf(options);
-  const evaluator = new Evaluator(settings);
+  return evaluateWith(new Evaluator(settingsOf(options)), expression, options.time);
+}
+
+export async function evaluateWith(
+  evaluator: Evaluator,
+  expression: Expression,
+  time: EvaluateOptions['time'],
+): Promise<QueryResult> {
   const value =
-    typeof options.time === 'number'
-      ? await evaluateInstant(evaluator, expression, options.time)
+    typeof time === 'number'
+      ? await evaluateInstant(evaluator, expression, time)
       : await evaluateRange(evaluator, expression);
   return { value, warnings: [...evaluator.warnings], infos: [...evaluator.infos] };
 }
 
-function settingsOf(options: EvaluateOptions): EvaluationSettings {
+export function settingsOf(options: EvaluateOptions): EvaluationSettings {
   const { source, time, lookbackMs = 300_000, subqueryStepMs = 60_000, delaysNameRemoval = false } = options;
   const { signal = new AbortController().signal, checkpoint = () => undefined, usesKernels = true } = options;
   const { stepsMax = 11_000, memoryBytesMax = 256 * 1024 * 1024 } = options.limits ?? {};
@@ -165,7 +171,7 @@ async function samplesIn(
   return byLabels([...all.values()]);
 }
 
-function ordersByValue(node: Expression): boolean {
+export function ordersByValue(node: Expression): boolean {
   const name = node.kind === 'call' ? node.name : node.kind === 'aggregation' ? node.operator : '';
   return ORDERING.has(name) || childrenOf(node).some(ordersByValue);
 }

@@ -86,9 +86,12 @@ export abstract class Evaluation {
   }
 
   annotate(level: 'warning' | 'info', message: string, { line, column }: Position): void {
+    this.addAnnotation(level, `PromQL ${level}: ${message} (${line}:${column})`);
+  }
+
+  addAnnotation(level: 'warning' | 'info', text: string): void {
     const annotations = level === 'warning' ? this.warnings : this.infos;
-    if (annotations.size < ANNOTATIONS_MAX)
-      annotations.add(`PromQL ${level}: ${message} (${line}:${column})`);
+    if (annotations.size < ANNOTATIONS_MAX) annotations.add(text);
   }
 
   durationMs(duration: Duration, mustBePositive = true): number {

@@ -4,6 +4,7 @@ import type { HostRecord } from '@ringwatch/partition';
 import type { Missing, Replica } from '@ringwatch/replica';
 import type { ChunkCache } from '../cache/chunk-cache.ts';
 import { Pacer } from '../pacer.ts';
+import { readFragment, type RunFragmentQuery } from '../push-down/fragment-reads.ts';
 import { expiryOf, type Expiry } from '../retention/expiry.ts';
 import { RetentionHistory } from '../retention/retention-history.ts';
 import type { Refusal, ReplicaSource, RoutedRead, SourceMessage } from '../routing/replica-source.ts';
@@ -52,13 +53,15 @@ export interface LocalRead {
   readonly gaps: readonly Missing[];
   /** Call between steps. It yields to the event loop when the time slice ends, and throws after an abort. */
   readonly pause: () => Promise<void> | undefined;
+  readonly signal: AbortSignal;
+  readonly runFragment: RunFragmentQuery | undefined;
   readonly clock: Clock;
   readonly chunkCache: ChunkCache | undefined;
   /** A routed scan ends a batch after each partition, so that the scans of several brokers can be merged. */
   readonly isRouted: boolean;
 }
 
-interface Session extends Pick<LocalRead, 'pause'> {
+interface Session extends Pick<LocalRead, 'pause' | 'signal'> {
   /** @throws {Fault} if this broker has not served all partitions ever since the read began. */
   readonly checkTenures: () => void;
   readonly close: () => void;
@@ -80,6 +83,7 @@ const READS: LocalReads = {
   summaries: readSummaries,
   rollups: readRollups,
   partitions: readStatuses,
+  fragment: readFragment,
 };
 
 const UNKNOWN_HOSTING: ReplicaHosting = { leader: 0, term: 0, historyBytes: 0 };
@@ -102,6 +106,7 @@ export class LocalReader implements PartitionReader, ReplicaSource {
     defer: (run: () => void) => void,
     private readonly retention = new RetentionHistory(),
     private readonly chunkCache?: ChunkCache,
+    private readonly runFragment?: RunFragmentQuery,
   ) {
     this.#pacer = new Pacer({ clock, defer, sliceMs: SLICE_MS, sliceMsMax: SLICE_MS_MAX });
   }
@@ -182,6 +187,7 @@ export class LocalReader implements PartitionReader, ReplicaSource {
       if (isClosed) throw new Error('the read is closed');
     };
     return {
+      signal,
       pause: () => {
         check();
         return this.#pacer.pause(work())?.then(check);
@@ -214,6 +220,7 @@ export class LocalReader implements PartitionReader, ReplicaSource {
       hostingOf: (partition) => this.partitions.hostingOf?.(partition) ?? UNKNOWN_HOSTING,
       clock: this.clock,
       chunkCache: this.chunkCache,
+      runFragment: this.runFragment,
       replicaAt: (partition) => this.partitions.replica(partition),
       expiryOf: (replica, { hostId, firstSeenMs }, nowMs) => {
         const [retentionMs, past] = [replica.retentionMsOf(hostId), this.retention.pastOf(hostId)];

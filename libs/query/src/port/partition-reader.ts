@@ -8,6 +8,7 @@
  * 4. Reads are pulled: a reader works only while its consumer waits, and stops when the signal aborts.
  */
 import type { Missing } from '@ringwatch/replica';
+import type { FragmentBatch, FragmentRequest } from '../push-down/fragment-reads.ts';
 import type { CohortsBatch, CohortsRequest, HostsBatch, HostsRequest } from './host-reads.ts';
 import type { ReadBarrier } from './read-barrier.ts';
 import type { ReportsBatch, ReportsRequest } from './report-reads.ts';
@@ -33,6 +34,7 @@ export interface Reads {
   readonly summaries: { readonly request: SummaryRequest; readonly batch: SummaryBatch };
   readonly rollups: { readonly request: SummaryRequest; readonly batch: SummaryBatch };
   readonly partitions: { readonly request: StatusRequest; readonly batch: StatusBatch };
+  readonly fragment: { readonly request: FragmentRequest; readonly batch: FragmentBatch };
 }
 
 export type ReadKind = keyof Reads;

@@ -2,26 +2,17 @@
 import { PATTERNS_MAX } from '@ringwatch/access';
 import type { QueryEnd, QueryRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
-import {
-  evaluate,
-  format,
-  LimitError,
-  parse,
-  parseSelector,
-  type Expression,
-  type QueryResult,
-} from '@ringwatch/promql';
+import { format, parse, parseSelector, type QueryResult } from '@ringwatch/promql';
 import type { Missing } from '@ringwatch/replica';
-import { LRUCache } from 'lru-cache';
 import type { StepRange } from '../cache/range-plan.ts';
 import { tsdbStatus } from '../imported/cardinality.ts';
 import { listSampleHosts, writeSamples } from '../imported/sample-export.ts';
 import type { QueryContext } from '../query-context.ts';
-import { limitFault } from '../query-limits.ts';
 import type { SeriesOwners } from '../typed/series-owners.ts';
+import { evaluateStored, LOOKBACK_MS } from './evaluate-stored.ts';
 import { listMetadata } from './metadata-listing.ts';
+import { parseCached } from './parse-cache.ts';
 import { JsonWriter } from './result-json.ts';
-import { StoredSeries } from './select-series.ts';
 import { listLabelNames, listLabelValues, listSeries } from './series-listings.ts';
 
 export interface PrometheusResult {
@@ -33,14 +24,7 @@ export interface PrometheusResult {
 export const SELECTORS_MAX = 100;
 /** The end of an unbounded range, in Unix seconds. */
 const END_OF_TIME = 2 ** 40;
-const LOOKBACK_MS = 300_000;
 const TRUNCATED = 'results truncated due to limit';
-
-/** Rules and dashboards repeat their expressions. The size counts characters. */
-const parsedExpressions = new LRUCache<string, Expression>({
-  maxSize: 1_000_000,
-  sizeCalculation: (_, text) => 100 + text.length,
-});
 
 interface Run {
   readonly request: QueryRequest;
@@ -86,36 +70,21 @@ export function evaluateRequest(
   context: QueryContext,
   owners?: SeriesOwners,
 ): Promise<QueryResult> {
-  const { limits, signal, resultCache, hasAliases } = context;
-  const expression = parseCached(request.expression);
+  const { resultCache, hasAliases } = context;
   const scope = request.onlyHosts?.patterns;
   const lookbackMs = request.lookbackMs > 0 ? Math.round(request.lookbackMs) : LOOKBACK_MS;
   const evaluateAt = (time: number | StepRange): Promise<QueryResult> =>
-    evaluate(expression, {
-      source: new StoredSeries(context, scope, owners && { onSelected: owners.record }),
-      time,
-      lookbackMs,
-      limits,
-      signal,
-      checkpoint: (work) => context.checkpoint(work),
-    }).catch((error: unknown) => {
-      throw error instanceof LimitError ? limitFault(limits, error.limit, error.needed, error.factor) : error;
-    });
+    evaluateStored({ text: request.expression, time, lookbackMs, scope }, context, owners);
   const endMs = Math.round(request.endMs ?? Date.now());
   if (request.kind === 'query') return evaluateAt(endMs);
   const range = { startMs: Math.round(request.startMs ?? endMs), endMs, stepMs: Math.round(request.stepMs) };
   if (resultCache !== undefined && request.noCache !== true) {
+    const expression = parseCached(request.expression);
     const query = { ...range, text: request.expression, expression, lookbackMs, scope, hasAliases };
     return resultCache.evaluate(query, context, evaluateAt);
   }
   context.profile?.bypassResultCache(resultCache ? 'the request disables caching' : 'the cache is off');
   return evaluateAt(range);
-}
-
-function parseCached(text: string): Expression {
-  const expression = parsedExpressions.get(text) ?? parse(text);
-  parsedExpressions.set(text, expression);
-  return expression;
 }
 
 async function runListing(run: Run): Promise<void> {

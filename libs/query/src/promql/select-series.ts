@@ -31,7 +31,9 @@ export interface SourceOptions {
   /** Default: `all`. */
   readonly sources?: 'all' | 'samples';
   /** Called with the host of each selected series or table, and with the labels of an imported series. */
-  readonly onSelected?: (hostId: string, imported?: Labels) => void;
+  readonly onSelected?: ((hostId: string, imported?: Labels) => void) | undefined;
+  /** Called with each selected series that may also be stored under another host. */
+  readonly onSplittable?: (labels: Labels) => void;
 }
 
 type Input = DecodedTable<SeriesKey> | readonly Series[];
@@ -70,9 +72,9 @@ export class StoredSeries implements SeriesSource {
 
   async *#inputs(request: SelectRequest): AsyncGenerator<Input> {
     const { context, scope } = this;
-    const { hostIds, sources = 'all', onSelected } = this.options;
+    const { hostIds, sources = 'all', onSelected, onSplittable } = this.options;
     const aliases = context.hasAliases ? aliasSelectorsOf(request.matchers) : [];
-    const joiner = new SeriesJoiner((bytes) => context.checkMemory(bytes), aliases.length > 0);
+    const joiner = new SeriesJoiner((bytes) => context.checkMemory(bytes), aliases.length > 0, onSplittable);
     for await (const selected of select(context, {
       ...request,
       scope,

@@ -14,6 +14,7 @@ export class SeriesJoiner {
   constructor(
     checkMemory: (bytes: number) => void,
     private readonly hasAliases = false,
+    private readonly onSplittable?: (labels: Labels) => void,
   ) {
     this.#splits = new SplitSeries((labels) => mayBeSplit(labels) || (hasAliases && mayEqualAlias(labels)));
     this.#twins = new TwinSeries(checkMemory);
@@ -31,6 +32,7 @@ export class SeriesJoiner {
     targets: readonly Labels[],
   ): readonly Series[] {
     if (!targets.some(({ job }) => mayBeReportJob(job))) return series;
+    this.#reportSplittable(series);
     return this.#splits.hold(this.#twins.hold(host, series));
   }
 
@@ -40,11 +42,13 @@ export class SeriesJoiner {
   }
 
   addReported(series: readonly Series[]): readonly Series[] {
+    this.#reportSplittable(series);
     return this.#splits.hold(this.#twins.merge(series), 'reported');
   }
 
   /** Call it after all stored series. */
   addAliases(series: readonly Series[]): readonly Series[] {
+    this.#reportSplittable(series);
     return this.#splits.extend(series);
   }
 
@@ -52,5 +56,10 @@ export class SeriesJoiner {
   finish(): readonly Series[] {
     const ups = this.#splits.hold(this.#twins.remainingUps());
     return [...ups, ...this.#splits.release()];
+  }
+
+  #reportSplittable(series: readonly Series[]): void {
+    if (this.onSplittable === undefined) return;
+    for (const { labels } of series) if (mayBeSplit(labels)) this.onSplittable(labels);
   }
 }

@@ -73,7 +73,7 @@ export class FanOut<K extends ReadKind> {
     private readonly options: FanOutOptions,
   ) {
     this.#kind = ROUTED_KINDS[read.kind];
-    this.#choice = new ReplicaChoice(options.replicasOf);
+    this.#choice = new ReplicaChoice(options.replicasOf, this.#kind.reusesBrokers);
     this.#splitter = new RequestSplitter(options.partitionOf);
     this.#order = new Set(read.kind === 'scan' ? read.partitions : []);
     this.#positions = new Map(read.partitions.map((partition, position) => [partition, position]));
@@ -197,6 +197,7 @@ export class FanOut<K extends ReadKind> {
 
   *#failOver(call: Call<K>, error: unknown): Generator<Reads[K]['batch']> {
     if (!(error instanceof Fault) || REQUEST_FAULTS.has(error.code)) throw error;
+    if (error.code === 'unimplemented' && this.#kind.isOptional === true) throw error;
     this.#calls.delete(call);
     const wasDelivering = this.#head !== undefined && call.partitions[0] === this.#head;
     // The broker still serves its other partitions, and will refuse the partition that it has dropped.
@@ -208,6 +209,6 @@ export class FanOut<K extends ReadKind> {
 
   #emptyBatch(): Reads[K]['batch'] {
     const content = this.#kind.empty(this.options.clock.nowMs());
-    return { ...content, gaps: [], stalenessMs: 0 } as unknown as Reads[K]['batch'];
+    return { ...content, gaps: [], stalenessMs: 0 };
   }
 }

@@ -21,15 +21,22 @@ export interface Choice {
 export class ReplicaChoice {
   /** By partition and member id. Undefined: the replica is of no use to this read. */
   readonly #tried = new Map<number, Map<string, Required<Choice> | undefined>>();
+  /** The members that are preferred because they serve another partition of this read. */
+  readonly #reused = new Set<string>();
 
   /** @param replicasOf is called for each choice, because a partition may move during a read. */
-  constructor(private readonly replicasOf: (partition: number) => readonly ReplicaAddress[]) {}
+  constructor(
+    private readonly replicasOf: (partition: number) => readonly ReplicaAddress[],
+    private readonly reusesBrokers = false,
+  ) {}
 
   /** Returns undefined if no replica is left. */
   choose(partition: number): Choice | undefined {
     const tried = this.#tried.get(partition);
     const untried = this.replicasOf(partition).filter(({ id }) => tried?.has(id) !== true);
-    const replica = untried.find(({ isLocal }) => isLocal) ?? untried[0];
+    const replica =
+      untried.find(({ isLocal }) => isLocal) ?? untried.find(({ id }) => this.#reused.has(id)) ?? untried[0];
+    if (replica !== undefined && this.reusesBrokers) this.#reused.add(replica.id);
     if (replica !== undefined) return { replica };
     const degraded = [...(tried?.values() ?? [])].filter((choice) => choice !== undefined);
     return degraded.sort((a, b) => compareDegradations(a.degraded, b.degraded))[0];

@@ -36,6 +36,8 @@ export class QueryServer {
   /** Undefined if the head is off. */
   readonly head: Head | undefined;
   readonly #scheduler: QueryScheduler;
+  /** A query keeps its slot while it waits for fragments, so sharing slots with them could deadlock. */
+  readonly #fragmentScheduler: QueryScheduler;
   readonly #running = new Map<number, AbortController>();
   /** By read. */
   readonly #pending = new Map<number, PendingBatch>();
@@ -54,6 +56,7 @@ export class QueryServer {
     this.#resultCache = resultCacheBytes > 0 ? new ResultCache(resultCacheBytes, clock) : undefined;
     const pacer = new Pacer({ clock, defer: setImmediate, sliceMs: SLICE_MS });
     this.#scheduler = new QueryScheduler(settings.limits.concurrencyMax, pacer);
+    this.#fragmentScheduler = new QueryScheduler(settings.limits.concurrencyMax, pacer);
     if (headBytes > 0)
       this.head = new Head({
         bytesMax: headBytes,
@@ -113,10 +116,12 @@ export class QueryServer {
     request,
     barrier,
     hasAliases,
+    remotePartitions,
   }: Extract<ToQueryThread, { type: 'run' }>): Promise<void> {
     const controller = new AbortController();
     const { signal } = controller;
-    const ticket = this.#scheduler.admit(signal);
+    const scheduler = kind === 'fragment' ? this.#fragmentScheduler : this.#scheduler;
+    const ticket = scheduler.admit(signal);
     const reader: PartitionReader = { read: (what, context) => this.#read(query, what, context) };
     this.#running.set(query, controller);
     try {
@@ -136,6 +141,7 @@ export class QueryServer {
         profile,
         head,
         hasAliases,
+        remotePartitions,
       });
       const result = profile?.attachTo(plain) ?? plain;
       const usage = resultCache?.takeUsage();

@@ -50,6 +50,8 @@ export interface QueryThreadOptions extends ThreadSettings {
   readonly logger: Logger;
   /** Whether the agent's series also have node exporter's names. Default: false. */
   readonly hasAliases?: () => boolean;
+  /** The partitions that other brokers evaluate. Default: none, which turns push-down off. */
+  readonly remotePartitions?: () => readonly number[];
   /** Starts the thread; see {@link workerAt}. */
   readonly spawn: (settings: ThreadSettings) => QueryWorker;
   /** Called with the duration of each query that started, whatever its outcome. */
@@ -124,10 +126,11 @@ export class QueryThread {
       const barrier = thread.feed?.immediateBarrier();
       thread.feed?.flush();
       const hasAliases = this.options.hasAliases?.();
-      thread.worker.postMessage({ type: 'run', query, kind, request, barrier, hasAliases });
+      const remotePartitions = this.options.remotePartitions?.();
+      thread.worker.postMessage({ type: 'run', query, kind, request, barrier, hasAliases, remotePartitions });
     });
     stopTimer();
-    onFinished?.(clock.monotonicMs() - startMs);
+    if (kind !== 'fragment') onFinished?.(clock.monotonicMs() - startMs);
     signal.removeEventListener('abort', onAbort);
     if (outcome instanceof Fault) throw outcome;
     return outcome.result as Queries[K]['result'];

@@ -36,6 +36,7 @@ export type ToQueryThread =
       readonly request: unknown;
       readonly barrier?: Barrier | undefined;
       readonly hasAliases?: boolean | undefined;
+      readonly remotePartitions?: readonly number[] | undefined;
     }
   | { readonly type: 'feed'; readonly batch: FeedBatch }
   | { readonly type: 'cancel'; readonly query: number }

@@ -1,12 +1,12 @@
 /** Reduces the series of a Top-K query by evaluating it as PromQL. */
 import { isSystemHost } from '@ringwatch/kernel';
-import { evaluate, format, LimitError, METRIC_NAME, parse, type Matcher } from '@ringwatch/promql';
+import { format, METRIC_NAME, type Matcher } from '@ringwatch/promql';
 import { hostOfSeries } from '@ringwatch/samples';
-import { StoredSeries, type SourceOptions } from '../promql/select-series.ts';
+import { evaluateStored, LOOKBACK_MS } from '../promql/evaluate-stored.ts';
+import type { SourceOptions } from '../promql/select-series.ts';
 import { listSeries } from '../promql/series-listings.ts';
 import { UP } from '../promql/up-series.ts';
 import type { QueryContext } from '../query-context.ts';
-import { limitFault } from '../query-limits.ts';
 import { selectHosts } from './host-selection.ts';
 import { invalid } from './query-checks.ts';
 import { SeriesOwners } from './series-owners.ts';
@@ -23,21 +23,13 @@ export async function reducePromql(
   add: (hostId: string, value: number) => void,
   sources: SourceOptions['sources'] = 'all',
 ): Promise<string[]> {
-  const { limits, signal } = context;
   const { text, timeMs } = promqlOf(query);
   const wanted = await labelledHosts(query, context);
   const owners = new SeriesOwners();
   // An expression may combine the wanted hosts with others, so only a selector is restricted to them.
   const hostIds = wanted && 'matchers' in query.source ? [...wanted] : undefined;
-  const { value, warnings, infos } = await evaluate(parse(text), {
-    source: new StoredSeries(context, query.scope, { hostIds, sources, onSelected: owners.record }),
-    time: timeMs,
-    limits,
-    signal,
-    checkpoint: (work) => context.checkpoint(work),
-  }).catch((error: unknown) => {
-    throw error instanceof LimitError ? limitFault(limits, error.limit, error.needed, error.factor) : error;
-  });
+  const stored = { text, time: timeMs, lookbackMs: LOOKBACK_MS, scope: query.scope, hostIds, sources };
+  const { value, warnings, infos } = await evaluateStored(stored, context, owners);
   for (const { labels, values } of 'series' in value ? value.series : []) {
     const hostId = owners.hostOf(labels);
     if (hostId === undefined) {
