@@ -3,6 +3,7 @@
  * registers its own shutdown hook.
  */
 import { mkdir } from 'node:fs/promises';
+import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { listSystemProblems } from '@ringwatch/alerting/internal';
 import {
@@ -46,6 +47,7 @@ import {
 import { bootstrap, tokenInterceptor, type RunningApp } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates, ROLES, type Certificates, type Role } from '@ringwatch/tls';
 import { channelCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
+import { authorizeMemberSocket } from '@ringwatch/tls/internal/calls';
 import { prepareEvaluation } from './alerting/start-evaluation.ts';
 import { BrokerModule, ROUTE_RIGHTS } from './broker.module.ts';
 import { BrokerStatus } from './status/broker-status.ts';
@@ -275,11 +277,12 @@ async function watchMigration(
 }
 
 function grpcOf({ access }: ServiceProcess, certificates: Certificates | undefined) {
-  const guests = tokenInterceptor(access, ROUTE_RIGHTS);
+  const callers = { rolesOf, enforcesHostLimit, guests: tokenInterceptor(access, ROUTE_RIGHTS) };
   return {
     package: PACKAGE,
     packageDefinition: { ...packageDefinition, ...otlpDefinition },
-    ...guardedGrpc(certificates, { rolesOf, enforcesHostLimit, guests }),
+    ...guardedGrpc(certificates, callers),
+    authorizeFramed: (socket: Socket) => authorizeMemberSocket(certificates, callers, socket),
   };
 }
 

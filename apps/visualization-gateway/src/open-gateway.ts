@@ -40,6 +40,7 @@ import { backendsOf, type GatewayConfig } from './config.ts';
 import { connectConfigSync } from './configuration/connect-config-sync.ts';
 import { FleetView } from './fleet-view.ts';
 import { FleetViews } from './fleet-views.ts';
+import { preferFramed } from './framed-connection.ts';
 import { GatewaySettings } from './gateway-settings.ts';
 import { GatewayStatus } from './gateway-status.ts';
 import { Admission, LiveAdapter } from './live-adapter.ts';
@@ -66,7 +67,8 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
   const { consul, addresses, link, connection, https, certificates } = await linksOf(service);
   const reader = await openConfigReader({ consul, redisUrl, folder, logger });
   followAccess(access, reader);
-  const brokers = new BrokerQueries({ ...link, connect: connection.observe(connectNest), queryDeadlineMs });
+  const connect = connection.observe(preferFramed(connectNest, certificates));
+  const brokers = new BrokerQueries({ ...link, connect, queryDeadlineMs });
   const alerts = await startAlerts(service, brokers, link);
   const backends = backendsOf(config);
   const settings = new GatewaySettings(reader, backends['config']);

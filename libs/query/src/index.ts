@@ -3,7 +3,7 @@ export { LocalReader, type HostedPartitions } from './port/local-reader.ts';
 export type { PartitionReader } from './port/partition-reader.ts';
 export { RemoteReader, serveRead, type ReadCall } from './port/remote-reader.ts';
 export { readPartitionStatus, type PartitionStatus, type PartitionStatuses } from './port/status-reads.ts';
-export { queryEvents } from './promql/query-events.ts';
+export { queryEvents, resultEvents } from './promql/query-events.ts';
 export { servePeerRead } from './routing/peer-source.ts';
 export { RoutedReader, type RoutedReaderOptions } from './routing/routed-reader.ts';
 export { StatusCache } from './routing/status-cache.ts';

@@ -12,27 +12,18 @@ import {
   Metadata,
   ServerCredentials,
   ServerInterceptingCall,
-  status,
   type ServerInterceptor,
 } from '@grpc/grpc-js';
 import { TIMER_MAX_MS, type Clock, type Logger } from '@ringwatch/kernel';
 import { FollowedFiles } from '@ringwatch/kernel/system';
 import type { Certificates } from './certificates.ts';
-import { hostLimitIn } from './host-limit.ts';
-import {
-  certifiedUntil,
-  clientOptions,
-  watchHandshakes,
-  serverOptions,
-  certificateRefusal,
-} from './mutual-tls.ts';
-import { memberIn, ROLES, type Role } from './tls-member.ts';
+import { authorizeMemberCall } from './member-calls.ts';
+import { certifiedUntil, clientOptions, serverOptions, watchHandshakes } from './mutual-tls.ts';
+import type { Role } from './tls-member.ts';
 import { PendingConnections } from './pending-connections.ts';
 
 /** Returns the roles that may call a method, such as `/ringwatch.v1.PeerService/Forward`. */
 export type RolesOf = (path: string) => readonly Role[];
-
-const LIMITED_REFUSAL = 'a certificate with a host limit may not call this method; use a token';
 
 type Connector = ReturnType<ChannelCredentials['_createSecureConnector']>;
 
@@ -215,28 +206,23 @@ class ReloadingChannelCredentials extends ChannelCredentials {
 }
 
 /** Rejects calls from unauthorized peers and from members with the wrong role, before reading a message. */
-function authorizeCalls(
-  certificates: Certificates,
-  { rolesOf = () => ROLES, enforcesHostLimit, guests, waiting, observer = observerOf(waiting) }: GrpcCallers,
-): ServerInterceptor {
-  const { member: own } = certificates.current;
+function authorizeCalls(certificates: Certificates, callers: GrpcCallers): ServerInterceptor {
+  const { guests, waiting, observer = observerOf(waiting) } = callers;
   return (method, call) => {
     const { path } = method;
     // Undefined unless TLS has verified the certificate against the CA.
     const peerCertificate = call.getAuthContext().sslPeerCertificate;
     if (peerCertificate === undefined && guests !== undefined)
       return authorizeTokenClient(method, call, guests, observer);
-    const caller = memberIn(peerCertificate?.subjectaltname);
-    const isLimited = hostLimitIn(peerCertificate?.subjectaltname) !== undefined;
-    const details =
-      certificateRefusal(peerCertificate ?? {}, certificates, { roles: rolesOf(path) }) ??
-      (isLimited && enforcesHostLimit?.(path) !== true ? LIMITED_REFUSAL : undefined);
-    if (details === undefined) return new ServerInterceptingCall(call);
-    certificates.refused(details, { path, address: call.getPeer() });
-    const code = caller?.cluster === own.cluster ? status.PERMISSION_DENIED : status.UNAUTHENTICATED;
+    const refusal = authorizeMemberCall(certificates, callers, {
+      path,
+      address: call.getPeer(),
+      peerCertificate,
+    });
+    if (refusal === undefined) return new ServerInterceptingCall(call);
     // The call is not forwarded, so no handler runs.
     return new ServerInterceptingCall(call, {
-      start: () => call.sendStatus({ code, details: `${path}: ${details}` }),
+      start: () => call.sendStatus(refusal),
     });
   };
 }

@@ -1,8 +1,15 @@
 import type { Metadata, ServerWritableStream } from '@grpc/grpc-js';
 import { Controller, Inject, UseGuards } from '@nestjs/common';
-import { GrpcMethod } from '@nestjs/microservices';
-import type { QueryEvent, QueryRequest, ReadFrame, ReadRequest } from '@ringwatch/contracts';
-import { queryEvents, servePeerRead } from '@ringwatch/query';
+import { Ctx, GrpcMethod, MessagePattern, Payload } from '@nestjs/microservices';
+import {
+  MonitorServiceService,
+  type QueryEvent,
+  type QueryRequest,
+  type ReadFrame,
+  type ReadRequest,
+} from '@ringwatch/contracts';
+import { queryEvents, resultEvents, servePeerRead } from '@ringwatch/query';
+import { FRAMED } from '@ringwatch/service/internal/nest';
 import type { Observable } from 'rxjs';
 import { MemberGuard } from '../cluster/member-guard.ts';
 import { ReadPath } from './read-path.ts';
@@ -21,6 +28,11 @@ export class QueryController {
     call: ServerWritableStream<QueryRequest, QueryEvent>,
   ): Observable<never> {
     return serverStream(call, (signal) => queryEvents(this.path.thread, request, this.path.clock, signal));
+  }
+
+  @MessagePattern(MonitorServiceService.query.path, FRAMED)
+  async framedQuery(@Payload() request: QueryRequest, @Ctx() signal: AbortSignal): Promise<QueryEvent[]> {
+    return resultEvents(await this.path.thread.run('prometheus', request, signal));
   }
 
   @GrpcMethod('PeerService', 'Read')

@@ -2,6 +2,7 @@
 import type { QueryEvent, QueryRequest } from '@ringwatch/contracts';
 import type { Clock } from '@ringwatch/kernel';
 import type { QueryThread } from '../thread/query-thread.ts';
+import type { PrometheusResult } from './prometheus-query.ts';
 
 const HEARTBEAT_MS = 1_000;
 const NO_DATA = Buffer.alloc(0);
@@ -14,13 +15,16 @@ export async function* queryEvents(
 ): AsyncGenerator<QueryEvent> {
   const running = thread.run('prometheus', request, signal);
   while (!(await settlesWithin(running, clock, HEARTBEAT_MS))) yield { data: NO_DATA };
-  const { data, end } = await running;
-  for (const [i, piece] of data.entries())
-    yield {
-      data: Buffer.from(piece.buffer, piece.byteOffset, piece.length),
-      ...(i === data.length - 1 && { end }),
-    };
-  if (data.length === 0) yield { data: NO_DATA, end };
+  yield* resultEvents(await running);
+}
+
+/** The messages that carry a result. The last has its `end`. */
+export function resultEvents({ data, end }: PrometheusResult): QueryEvent[] {
+  if (data.length === 0) return [{ data: NO_DATA, end }];
+  return data.map((piece, i) => ({
+    data: Buffer.from(piece.buffer, piece.byteOffset, piece.length),
+    end: i === data.length - 1 ? end : undefined,
+  }));
 }
 
 function settlesWithin(running: Promise<unknown>, clock: Clock, delayMs: number): Promise<boolean> {

@@ -14,6 +14,7 @@
  *    {@link HELLO_BYTES_MAX} before the handshake and {@link FRAME_BYTES_MAX} after it.
  */
 import { Fault } from '@ringwatch/kernel';
+import { FrameSplitter } from '@ringwatch/kernel/internal/frames';
 import type { NodeId } from '@ringwatch/raft';
 import { ByteReader, malformed } from '../byte-reader.ts';
 import type { ByteWriter } from '../byte-writer.ts';
@@ -131,15 +132,15 @@ export function readAnswer(body: Buffer): Answer {
 export class FrameReader {
   /** Maximum accepted body size. */
   bytesMax: number;
-  readonly #onFrame: FrameHandler;
-  /** Received chunks of an incomplete frame. */
-  #pieces: Buffer[] = [];
-  #pieceBytes = 0;
-  /** Bytes that must be buffered before parsing can continue. */
-  #wantedBytes = FRAME_HEADER_BYTES;
+  readonly #splitter: FrameSplitter;
 
   constructor(onFrame: FrameHandler, bytesMax: number) {
-    this.#onFrame = onFrame;
+    this.#splitter = new FrameSplitter({
+      headerBytes: FRAME_HEADER_BYTES,
+      bodyBytesAt: (bytes, at) => this.#bodyBytesAt(bytes, at),
+      onFrame: (bytes, at, end) =>
+        onFrame(kindOf(bytes[at + 5] as number), bytes.subarray(at + FRAME_HEADER_BYTES, end)),
+    });
     this.bytesMax = bytesMax;
   }
 
@@ -149,32 +150,10 @@ export class FrameReader {
    * reader must not be used afterwards.
    */
   push(received: Buffer): void {
-    let bytes = received;
-    if (this.#pieceBytes > 0) {
-      this.#pieces.push(received);
-      this.#pieceBytes += received.length;
-      if (this.#pieceBytes < this.#wantedBytes) return;
-      bytes = Buffer.concat(this.#pieces, this.#pieceBytes);
-      this.#pieces = [];
-      this.#pieceBytes = 0;
-    }
-    let at = 0;
-    for (;;) {
-      const sizeBytes = this.#frameBytesAt(bytes, at);
-      if (at + sizeBytes > bytes.length) {
-        this.#keep(bytes.subarray(at), sizeBytes);
-        return;
-      }
-      const kind = kindOf(bytes[at + 5] as number);
-      const bodyAt = at + FRAME_HEADER_BYTES;
-      at += sizeBytes;
-      this.#onFrame(kind, bytes.subarray(bodyAt, at));
-    }
+    this.#splitter.push(received);
   }
 
-  /** Returns the total size of the frame at `at`, or the header size if the header is incomplete. */
-  #frameBytesAt(bytes: Buffer, at: number): number {
-    if (bytes.length - at < FRAME_HEADER_BYTES) return FRAME_HEADER_BYTES;
+  #bodyBytesAt(bytes: Buffer, at: number): number {
     const version = bytes[at + 4] as number;
     if (version !== FRAME_VERSION) {
       const message = `a peer uses protocol version ${version}, but this node supports only ${FRAME_VERSION}`;
@@ -182,14 +161,7 @@ export class FrameReader {
     }
     const bodyBytes = bytes.readUInt32LE(at);
     if (bodyBytes > this.bytesMax) throw malformed(`body of ${bodyBytes} bytes (limit ${this.bytesMax})`);
-    return FRAME_HEADER_BYTES + bodyBytes;
-  }
-
-  #keep(rest: Buffer, wantedBytes: number): void {
-    this.#wantedBytes = wantedBytes;
-    if (rest.length === 0) return;
-    this.#pieces.push(rest);
-    this.#pieceBytes = rest.length;
+    return bodyBytes;
   }
 }
 

@@ -15,13 +15,15 @@ import type { FastifyInstance } from 'fastify';
 import type { Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { TrustedProxies } from '../client-address.ts';
+import { FramedServer, type FramedServerOptions } from '../framed/framed-server.ts';
 import type { Https } from '../https.ts';
 import { routesOfApp } from '../routes/declared-routes.ts';
 import { formatHostPort, logListening, type ServiceProcess } from '../start-process.ts';
 import { refuseForms, useJsonParser } from './body-parsers.ts';
+import { callCounter } from './count-calls.ts';
 import type { PackageDefinition } from './decode-strictly.ts';
 import { FaultFilter } from './fault-filter.ts';
-import { GrpcListener } from './grpc-listener.ts';
+import { DRAIN_GRACE_MS, GrpcListener } from './grpc-listener.ts';
 import { HttpListener } from './http-listener.ts';
 import { NestLogger } from './nest-logger.ts';
 import type { QueryParameters } from './query-parameters.ts';
@@ -68,6 +70,8 @@ export interface BootstrapOptions extends Pick<
     readonly credentials?: ServerCredentials | undefined;
     /** Called with each underlying TLS server. */
     readonly onSecureServer?: (server: TlsServer) => void;
+    /** Enables the framed transport, which is for ringwatch's own apps, and authorizes its connections. */
+    readonly authorizeFramed?: FramedServerOptions['authorizeSocket'];
     /** Maximum size of a sent or received message; default 4 MiB. */
     readonly messageBytesMax?: number;
     /** How long running calls may take to finish while draining; default 10 s. */
@@ -117,9 +121,13 @@ export async function bootstrap(options: BootstrapOptions): Promise<RunningApp> 
   await options.configure?.(app);
   useJsonParser(app);
   const grpc = connectGrpc(app, options);
+  const framed = grpc && connectFramed(app, grpc, options);
   await app.init();
-  lifecycle.on('drain', 'grpc', () => grpc?.drain());
-  await app.startAllMicroservices();
+  lifecycle.on('drain', 'grpc', async () => {
+    await Promise.all([framed?.close(), grpc?.drain()]);
+  });
+  // One after another, because the framed transport needs the bound gRPC listener.
+  for (const microservice of app.getMicroservices()) await microservice.listen();
   // For `localhost`, Fastify would open a second server on ::1 without our guards.
   await app.listen(config.httpPort, config.listen === 'localhost' ? '127.0.0.1' : config.listen);
   lifecycle.on('stop-accepting', 'http', () => http.stopListening());
@@ -141,10 +149,28 @@ function connectGrpc(app: NestFastifyApplication, options: BootstrapOptions): Gr
   const listener = new GrpcListener({
     ...grpc,
     rights,
-    metrics,
+    countCall: callCounter(metrics),
     host: config.listen,
     port: config.grpcPort ?? 0,
   });
   app.connectMicroservice({ strategy: listener }, { inheritAppConfig: true });
   return listener;
+}
+
+function connectFramed(
+  app: NestFastifyApplication,
+  listener: GrpcListener,
+  { grpc, metrics, clock = systemClock }: BootstrapOptions,
+): FramedServer | undefined {
+  if (grpc?.authorizeFramed === undefined) return undefined;
+  const server = new FramedServer({
+    packageDefinition: grpc.packageDefinition,
+    http2Servers: () => listener.http2Servers,
+    authorizeSocket: grpc.authorizeFramed,
+    onCallEnded: callCounter(metrics),
+    drainGraceMs: grpc.drainGraceMs ?? DRAIN_GRACE_MS,
+    clock,
+  });
+  app.connectMicroservice({ strategy: server }, { inheritAppConfig: true });
+  return server;
 }

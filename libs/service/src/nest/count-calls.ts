@@ -1,17 +1,29 @@
 import { ServerInterceptingCall, status, type ServerInterceptor } from '@grpc/grpc-js';
+import type { Counter } from 'prom-client';
 import type { Metrics } from '../metrics.ts';
+
+const NAME = 'ringwatch_grpc_requests_total';
+
+export type CountCall = (route: string, code: status) => void;
+
+/** All transports of a process share the counter. */
+export function callCounter(metrics: Metrics): CountCall {
+  const help = 'Finished gRPC calls by method and status';
+  const calls =
+    (metrics.registry.getSingleMetric(NAME) as Counter<'route' | 'code'> | undefined) ??
+    metrics.counter(NAME, help, ['route', 'code']);
+  return (route, code) => calls.inc({ route, code: status[code] });
+}
 
 /**
  * Returns an interceptor that counts gRPC calls by method and status when they end. A call that the
  * credentials' interceptors deny never reaches it, and is counted as a refusal instead.
  */
-export function countCalls(metrics: Metrics): ServerInterceptor {
-  const help = 'Finished gRPC calls by method and status';
-  const calls = metrics.counter('ringwatch_grpc_requests_total', help, ['route', 'code']);
+export function countCalls(countCall: CountCall): ServerInterceptor {
   return ({ path: route }, call) => {
     let isOpen = false;
     const count = (code: status): void => {
-      if (isOpen) calls.inc({ route, code: status[code] });
+      if (isOpen) countCall(route, code);
       isOpen = false;
     };
     return new ServerInterceptingCall(call, {

@@ -24,6 +24,13 @@ export class Undecodable {
   constructor(cause: unknown) {
     this.cause = cause;
   }
+
+  get fault(): Fault {
+    const { cause } = this;
+    if (cause instanceof Fault) return cause;
+    const detail = cause instanceof Error ? cause.message : 'not a message of this method';
+    return new Fault('invalid_argument', detail, { reason: 'undecodable_message' });
+  }
 }
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -62,12 +69,7 @@ export const refuseUndecodable: ServerInterceptor = (_method, call) =>
       next({
         onReceiveMessage: (message: unknown, forward) => {
           if (!(message instanceof Undecodable)) return forward(message);
-          if (message.cause instanceof Fault) return call.sendStatus(faultToGrpc(message.cause));
-          const detail =
-            message.cause instanceof Error ? message.cause.message : 'not a message of this method';
-          call.sendStatus(
-            faultToGrpc(new Fault('invalid_argument', detail, { reason: 'undecodable_message' })),
-          );
+          call.sendStatus(faultToGrpc(message.fault));
         },
       }),
   });

@@ -7,15 +7,15 @@
  *
  * Tested by bootstrap.spec.ts.
  */
+import type { Http2Server } from 'node:http2';
 import { Server as TlsServer } from 'node:tls';
 import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
 import { Logger } from '@nestjs/common';
 import { checkIntegers, TIMER_MAX_MS } from '@ringwatch/kernel';
 import { ServerGrpc } from '@nestjs/microservices';
-import type { Metrics } from '../metrics.ts';
 import { formatHostPort } from '../start-process.ts';
 import { http2ServersOf, widenWindows } from '../widen-windows.ts';
-import { countCalls } from './count-calls.ts';
+import { countCalls, type CountCall } from './count-calls.ts';
 import { logEncodingErrors } from './log-encoding-errors.ts';
 import { pipelineResponses } from './pipeline-responses.ts';
 import { CALL, GuardedRoutes, type GuardedRoute, type RouteRights } from './route-rights.ts';
@@ -38,12 +38,12 @@ export interface GrpcListenerOptions {
   readonly messageBytesMax?: number;
   /** How long running calls may take to finish when the server drains; default 10 s. */
   readonly drainGraceMs?: number;
-  /** Receives the counter of calls. Default: calls are not counted. */
-  readonly metrics?: Metrics;
+  /** Default: calls are not counted. */
+  readonly countCall?: CountCall;
 }
 
 const MESSAGE_BYTES_MAX = 4 * 1024 * 1024;
-const DRAIN_GRACE_MS = 10_000;
+export const DRAIN_GRACE_MS = 10_000;
 
 /** Keepalive detects a dead peer in 13 s. The maximum age makes long-lived clients resolve and rebalance. */
 const CHANNEL_OPTIONS: ServerOptions = {
@@ -93,6 +93,11 @@ export class GrpcListener extends ServerGrpc {
     return this.#port;
   }
 
+  /** The underlying servers, once listening. */
+  get http2Servers(): readonly Http2Server[] {
+    return this.#server === undefined ? [] : http2ServersOf(this.#server);
+  }
+
   /** Called by Nest when it starts to listen. @throws the bind's own error. */
   override async createClient(): Promise<Server> {
     for (const pattern of this.messageHandlers.keys()) {
@@ -104,7 +109,7 @@ export class GrpcListener extends ServerGrpc {
       messageBytesMax = MESSAGE_BYTES_MAX,
       host,
       port,
-      metrics,
+      countCall,
       credentials = ServerCredentials.createInsecure(),
     } = this.#options;
     const authority = formatHostPort(host, port);
@@ -112,7 +117,7 @@ export class GrpcListener extends ServerGrpc {
       ...CHANNEL_OPTIONS,
       'grpc.max_receive_message_length': messageBytesMax,
       'grpc.max_send_message_length': messageBytesMax,
-      interceptors: [pipelineResponses, ...(metrics ? [countCalls(metrics)] : []), refuseUndecodable],
+      interceptors: [pipelineResponses, ...(countCall ? [countCalls(countCall)] : []), refuseUndecodable],
     });
     this.#port = await new Promise<number>((resolve, reject) => {
       server.bindAsync(authority, credentials, (error, bound) => {

@@ -1,4 +1,6 @@
-/** Route declarations for ringwatch's own apps. This entry point carries no compatibility promise. */
+/** The Nest parts of ringwatch's own apps. This entry point carries no compatibility promise. */
+export { FramedClient } from '../framed/framed-client.ts';
+export { FRAMED } from '../framed/framed-server.ts';
 export { routesOfApp, routesOfControllers } from './declared-routes.ts';
 export { OPENAPI_ROUTE, openApiPaths } from './openapi-paths.ts';
 export type { DeclaredRoute, OperationVariant, RouteDeclaration } from './route-declaration.ts';

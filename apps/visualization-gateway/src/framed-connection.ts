@@ -1,0 +1,38 @@
+/** Sends the rpc `Query` over the framed transport where a broker serves it. Other calls use gRPC. */
+import { connect as connectTcp, type Socket } from 'node:net';
+import { connect as connectTls } from 'node:tls';
+import type { Connect } from '@ringwatch/broker-client';
+import { MonitorServiceService } from '@ringwatch/contracts';
+import { systemClock } from '@ringwatch/kernel/system';
+import { FramedClient } from '@ringwatch/service/internal/nest';
+import { clientOptions, type Certificates } from '@ringwatch/tls';
+
+const HOST_AND_PORT = /^\[?([^/\]]+)\]?:(\d+)$/;
+
+export function preferFramed(connectGrpc: Connect, certificates: Certificates | undefined): Connect {
+  return (address, credentials) => {
+    const grpc = connectGrpc(address, credentials);
+    const [, host, port] = HOST_AND_PORT.exec(address) ?? [];
+    if (host === undefined || Number(port) > 65_535) return grpc;
+    const framed = new FramedClient(() => dial(host, Number(port), certificates), systemClock);
+    return {
+      call: (method, request, options, observer) => {
+        if (method === 'query' && framed.isReady) {
+          const subscription = framed.send(MonitorServiceService.query, request, options).subscribe(observer);
+          return () => subscription.unsubscribe();
+        }
+        if (method === 'query') void framed.connect();
+        return grpc.call(method, request, options, observer);
+      },
+      close: () => {
+        framed.close();
+        grpc.close();
+      },
+    };
+  };
+}
+
+function dial(host: string, port: number, certificates: Certificates | undefined): Socket {
+  if (certificates === undefined) return connectTcp({ host, port });
+  return connectTls({ host, port, ...clientOptions(certificates, { roles: ['broker'] }) });
+}
