@@ -13,3 +13,4 @@ export { observeConsul, publishConfigCopy, publishConnection } from './connectio
 export { durationHistogram, publishDurations } from './duration-metrics.ts';
 export type { OidcGrant } from './account-sign-in.ts';
 export { respondToExchange, SignOutExchange, type SignOutMessage } from './sign-out-exchange.ts';
+export { governHeaps } from './heap-governor.ts';

@@ -17,7 +17,11 @@ export class EntryCache {
   /** The owner of each entry, oldest first. Evicted positions are compacted away periodically. */
   #order: Evictable[] = [];
   #next = 0;
+  /** The positions whose entries are no longer cached. */
+  #unused = 0;
   #bytes = 0;
+  /** By owner: its oldest positions in the order, whose entries it has dropped itself. */
+  readonly #dropped = new Map<Evictable, number>();
 
   constructor(readonly bytesMax = CACHE_BYTES_MAX) {}
 
@@ -39,10 +43,33 @@ export class EntryCache {
     this.#order.push(owner);
     this.#bytes += bytes;
     while (this.#bytes > this.bytesMax && this.#next < this.#order.length - 1) {
-      this.#bytes -= (this.#order[this.#next++] as Evictable).evict();
+      const oldest = this.#order[this.#next] as Evictable;
+      this.#next++;
+      const wasDropped = this.#takeDropped(oldest);
+      if (wasDropped) continue;
+      this.#bytes -= oldest.evict();
+      this.#unused++;
     }
-    if (this.#next < this.#order.length / 2) return;
-    this.#order = this.#order.slice(this.#next);
+    if (this.#unused >= this.#order.length / 2) this.#compact();
+  }
+
+  /** Evicts the oldest entry of `owner`, which must have one, ahead of its turn. */
+  drop(owner: Evictable): void {
+    this.#bytes -= owner.evict();
+    this.#dropped.set(owner, (this.#dropped.get(owner) ?? 0) + 1);
+    this.#unused++;
+  }
+
+  #takeDropped(owner: Evictable): boolean {
+    const count = this.#dropped.get(owner) ?? 0;
+    if (count > 0) this.#dropped.set(owner, count - 1);
+    return count > 0;
+  }
+
+  #compact(): void {
+    this.#order = this.#order.slice(this.#next).filter((owner) => !this.#takeDropped(owner));
+    this.#dropped.clear();
     this.#next = 0;
+    this.#unused = 0;
   }
 }

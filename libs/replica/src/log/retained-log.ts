@@ -91,12 +91,13 @@ export class RetainedLog {
 
   /** Evicts the oldest cached entry, for `EntryCache`. @returns its size in bytes, or 0 if there is none. */
   evict(): number {
-    for (const [index, { bytes }] of this.#cached) {
-      this.#cached.delete(index);
-      this.#cachedFrom = index + 1;
-      return bytes;
-    }
-    return 0;
+    if (this.#cached.size === 0) return 0;
+    // An iterator would skip all slots that earlier evictions have emptied. Raft's own entries leave gaps.
+    while (!this.#cached.has(this.#cachedFrom)) this.#cachedFrom++;
+    const bytes = this.#cached.get(this.#cachedFrom)?.bytes as number;
+    this.#cached.delete(this.#cachedFrom);
+    this.#cachedFrom++;
+    return bytes;
   }
 
   /**
@@ -143,6 +144,10 @@ export class RetainedLog {
   #dropTrimmed(): void {
     this.ledger.dropBefore(this.firstIndex);
     this.samples.trim(this.firstIndex);
+    for (const index of this.#cached.keys()) {
+      if (index >= this.firstIndex) break;
+      this.cache.drop(this);
+    }
     for (const index of this.#statuses.keys()) {
       if (index >= this.firstIndex) break;
       this.#statuses.delete(index);

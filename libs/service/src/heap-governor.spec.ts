@@ -1,0 +1,26 @@
+import { FakeClock } from '@ringwatch/kernel/fake';
+import { expect, test } from 'vitest';
+import { followLoad } from './heap-governor.ts';
+
+/** Each character is one second: `#` at a full core, and `.` idle. */
+async function changesUnder(loads: string) {
+  const clock = new FakeClock();
+  const changes: string[] = [];
+  let second = 0;
+  const stop = followLoad(
+    clock,
+    () => Number(loads[second - 1] === '#'),
+    (mode) => changes.push(`${second} ${mode}`),
+  );
+  for (second = 1; second <= loads.length; second++) await clock.advance(1_000);
+  stop();
+  return changes;
+}
+
+test('short bursts leave the heaps small', async () => {
+  expect(await changesUnder('#.#..#.#')).toEqual(['0 quiet']);
+});
+
+test('sustained load lets the heaps grow until the process has been quiet for ten seconds', async () => {
+  expect(await changesUnder('.##.........#..........')).toEqual(['0 quiet', '3 busy', '23 quiet']);
+});
