@@ -36,6 +36,7 @@ import { startAlerts } from './alerts/start-alerts.ts';
 import { useBatchBodies } from './batch/batch-schemas.ts';
 import { BrokerConnectionMetrics } from './broker-connection-metrics.ts';
 import { QueryCache } from './cache/query-cache.ts';
+import { compressResponses } from './compress-responses.ts';
 import { backendsOf, type GatewayConfig } from './config.ts';
 import { connectConfigSync } from './configuration/connect-config-sync.ts';
 import { FleetView } from './fleet-view.ts';
@@ -197,6 +198,7 @@ function httpOptions(
       useFormBodies(fastify);
       useBatchBodies(fastify);
       useErrorEnvelope(fastify);
+      compressResponses(fastify);
       return addPageRoutes(fastify, dashboardDir, () => quic.policySource);
     },
   };

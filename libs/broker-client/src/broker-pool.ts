@@ -127,8 +127,11 @@ export class BrokerPool {
     if (this.#isClosed) return;
     const { brokers, connect, credentials, clock, random } = this.#options;
     const addresses = brokersIn(brokers);
+    const isUnchanged =
+      addresses.length === this.#links.length &&
+      this.#links.every(({ address }, i) => address === addresses[i]);
+    if (isUnchanged) return;
     const known = new Map(this.#links.map((link) => [link.address, link]));
-    if (addresses.length === known.size && addresses.every((address) => known.has(address))) return;
     for (const link of this.#links) if (!addresses.includes(link.address)) link.close();
     this.#links = addresses.map(
       (address) =>

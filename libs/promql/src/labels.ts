@@ -3,7 +3,7 @@ import { METRIC_NAME } from './matcher.ts';
 import { derivedOf, groupedOf, intern, markReused } from './reused-labels.ts';
 import type { Labels, SeriesTable } from './series-source.ts';
 import type { Grouping } from './syntax/ast.ts';
-import { compareText, quote, quoteName } from './text.ts';
+import { codePointKey, compareText, quote, quoteName } from './text.ts';
 
 export const NO_LABELS: Labels = Object.create(null);
 
@@ -101,21 +101,18 @@ export class Grouper {
 /** Sorts by label set in Prometheus' order: pair by pair, in the order of the names. */
 export function sortByLabels<T>(items: readonly T[], labelsOf: (item: T) => Labels): T[] {
   if (items.length < 2) return [...items];
-  const keyed = items.map((item) => ({ item, key: sortKeyOf(labelsOf(item)) }));
-  // UTF-16 order differs from code point order only for surrogates.
-  const isPlain = keyed.every(({ key }) => !/[\ud800-\udfff]/.test(key));
-  keyed.sort(
-    isPlain ? (a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0) : (a, b) => compareText(a.key, b.key),
-  );
-  return keyed.map(({ item }) => item);
+  const keys = items.map((item) => sortKeyOf(labelsOf(item)));
+  const order = keys.map((_, i) => i);
+  order.sort((a, b) => (keys[a] === keys[b] ? 0 : (keys[a] as string) < (keys[b] as string) ? -1 : 1));
+  return order.map((i) => items[i] as T);
 }
 
 function sortKeyOf(labels: Labels): string {
   const derived = derivedOf(labels);
   if (derived?.sortKey !== undefined) return derived.sortKey;
   const names = Object.keys(labels).sort();
-  const key = names.map((name) => `${name}\0${labels[name]}`).join('\0');
-  if (derived !== undefined) derived.sortKey = key;
+  const key = codePointKey(names.map((name) => `${name}\0${labels[name]}`).join('\0'));
+  if (derived !== undefined) derived.sortKey = intern(key);
   return key;
 }
 

@@ -12,6 +12,7 @@ export const UNITS = {
 };
 const DURATION = /^(?:(\d+)y)?(?:(\d+)w)?(?:(\d+)d)?(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?(?:(\d+)ms)?$/;
 const FLOAT = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
+const SURROGATE = /[\ud800-\udfff]/;
 const ESCAPES: Readonly<Record<string, string>> = {
   '\u0007': 'a',
   '\b': 'b',
@@ -88,4 +89,17 @@ export function compareText(a: string, b: string): number {
   let at = 0;
   while (at < a.length && a.charCodeAt(at) === b.charCodeAt(at)) at++;
   return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
+}
+
+/** Sorts in place, in the order of {@link compareText}. */
+export function sortTexts(texts: string[]): string[] {
+  return texts.some((text) => SURROGATE.test(text)) ? texts.sort(compareText) : texts.sort();
+}
+
+/** Returns a key whose UTF-16 order is the code point order of the text. */
+export function codePointKey(text: string): string {
+  // Surrogates precede U+E000 to U+FFFF in UTF-16, so the two ranges change places.
+  return text.replaceAll(/[\ud800-\uffff]/g, (unit) =>
+    String.fromCharCode(unit.charCodeAt(0) + (SURROGATE.test(unit) ? 0x2000 : -0x800)),
+  );
 }

@@ -3,13 +3,14 @@
  * of its last sample, and whole windows are evicted.
  *
  *     chunk   f64 address of the series' previous chunk | u32 offset of its clock | column of values
- *     clock   f64 last stamp | u8 samples | column of stamps
+ *     clock   f64 last stamp | f64 first stamp | u8 samples | column of stamps
  *
  * The series of one scrape or report have equal stamps, and then share a clock. Hot path.
  */
 import { ByteReader, ByteWriter } from '@ringwatch/metrics/internal';
 import { COLUMN_VALUES_MAX, readDeltaColumn, writeDeltaColumn } from './delta-column.ts';
 import type { SampleList } from './sample-buffer.ts';
+import { withCapacity } from './with-capacity.ts';
 
 export const WINDOW_MS = 600_000;
 export const CHUNK_SAMPLES = COLUMN_VALUES_MAX;
@@ -18,7 +19,7 @@ export const NO_CHUNK = -1;
 /** An address is the number of a window, counted from the first, times this, plus an offset. */
 const WINDOW_ADDRESSES = 2 ** 32;
 const CHUNK = { previous: 0, clock: 8, values: 12 } as const;
-const CLOCK = { last: 0, count: 8, stamps: 9 } as const;
+const CLOCK = { last: 0, first: 8, count: 16, stamps: 17 } as const;
 /** The decoders read whole words, which may extend past the end of a column. */
 const READ_AHEAD_BYTES = 8;
 /** A prime, so that regular timestamps spread over the entries. */
@@ -42,7 +43,8 @@ interface Clock {
 }
 
 const writer = new ByteWriter();
-const decoded = new Float64Array(CHUNK_SAMPLES);
+/** The chunks that {@link ChunkStore.list} has found, newest first. */
+let found = new Float64Array(16);
 
 export class ChunkStore {
   bytes = 0;
@@ -65,6 +67,7 @@ export class ChunkStore {
     const clock = this.#cachedClock(last);
     if (hasStamps(clock, stamps, from, count)) return clock.address;
     writer.view.setFloat64(CLOCK.last, last, true);
+    writer.view.setFloat64(CLOCK.first, stamps[from] as number, true);
     writer.view.setUint8(CLOCK.count, count);
     writer.at = CLOCK.stamps;
     writeDeltaColumn(writer, stamps, count, from);
@@ -118,23 +121,54 @@ export class ChunkStore {
     return newest;
   }
 
+  /**
+   * Appends the chunks of a series to `list`, from the chunk that has its newest sample up to `neededMs` on.
+   * It skips the chunks that end before `startMs` or begin after `endMs`.
+   */
+  list(newest: number, startMs: number, neededMs: number, endMs: number, list: SampleList): void {
+    let count = 0;
+    let address = newest;
+    for (let window = this.#windowOf(address); window !== undefined; window = this.#windowOf(address)) {
+      const offset = offsetOf(address);
+      const view = blockOf(window, offset);
+      const clock = view.getUint32(positionOf(offset) + CHUNK.clock, true);
+      const clockView = blockOf(window, clock);
+      if (clockView.getFloat64(positionOf(clock) + CLOCK.last, true) < startMs) break;
+      const first = clockView.getFloat64(positionOf(clock) + CLOCK.first, true);
+      if (first < endMs + 1) {
+        if (count === found.length) found = withCapacity(found, count + 1);
+        found[count] = address;
+        count++;
+      }
+      if (first <= neededMs) break;
+      address = view.getFloat64(positionOf(offset) + CHUNK.previous, true);
+    }
+    for (let i = count - 1; i >= 0; i--) this.read(found[i] as number, list);
+  }
+
   /** Appends the samples of a chunk to `list`. */
   read(address: number, list: SampleList): void {
     const window = this.#windowOf(address) as Window;
-    const clockAddress = address - offsetOf(address) + clockOffsetOf(window, address);
-    const view = blockOf(window, clockAddress);
-    const clockAt = positionOf(clockAddress);
+    const offset = offsetOf(address);
+    const block = blockOf(window, offset);
+    const clockOffset = block.getUint32(positionOf(offset) + CHUNK.clock, true);
+    const clockAddress = address - offset + clockOffset;
+    const view = blockOf(window, clockOffset);
+    const clockAt = positionOf(clockOffset);
     const clock = this.#cachedClock(view.getFloat64(clockAt + CLOCK.last, true));
     if (clock.address !== clockAddress) {
       clock.address = clockAddress;
       clock.count = view.getUint8(clockAt + CLOCK.count);
       readDeltaColumn(new ByteReader(view, clockAt + CLOCK.stamps), clock.stamps, clock.count);
     }
-    const values = new ByteReader(blockOf(window, address), positionOf(address) + CHUNK.values);
-    readDeltaColumn(values, decoded, clock.count);
     list.reserve(CHUNK_SAMPLES);
+    readDeltaColumn(
+      new ByteReader(block, positionOf(offset) + CHUNK.values),
+      list.values,
+      clock.count,
+      list.length,
+    );
     list.stamps.set(clock.stamps, list.length);
-    list.values.set(decoded, list.length);
     list.length += clock.count;
   }
 

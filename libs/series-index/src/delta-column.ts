@@ -42,10 +42,10 @@ export function writeDeltaColumn(
   writeColumn(to, values, count, from, stride);
 }
 
-/** It may read up to 8 bytes past the end of the column. */
-export function readDeltaColumn(from: ByteReader, into: Float64Array, count: number): void {
+/** Decodes to `into[first]` and on. It may read up to 8 bytes past the end of the column. */
+export function readDeltaColumn(from: ByteReader, into: Float64Array, count: number, first = 0): void {
   const exponent = from.u8();
-  if (exponent === GENERAL) return void readColumn(from, into, count);
+  if (exponent === GENERAL) return void readColumn(from, into.subarray(first), count);
   const scale = SCALES[exponent] as number;
   let integer = from.signed();
   const smallest = from.signed();
@@ -53,11 +53,11 @@ export function readDeltaColumn(from: ByteReader, into: Float64Array, count: num
   const factor = width === 0 ? 0 : 1 << from.u8();
   const mask = (1 << width) - 1;
   const { view, at } = from;
-  into[0] = integer / scale;
+  into[first] = integer / scale;
   for (let i = 1, bit = 0; i < count; i++, bit += width) {
     const residual = (view.getInt32(at + (bit >> 3), true) >> (bit & 7)) & mask;
     integer += smallest + residual * factor;
-    into[i] = integer / scale;
+    into[first + i] = integer / scale;
   }
 }
 

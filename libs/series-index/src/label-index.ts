@@ -5,6 +5,7 @@
  * series are added, and may later ask for only the series that are new.
  */
 import type { Labels } from '@ringwatch/promql';
+import { intern } from '@ringwatch/promql/internal';
 import { withCapacity } from './with-capacity.ts';
 
 /** Ends a list, and stands for an absent series or pair. */
@@ -113,8 +114,8 @@ export class LabelIndex {
     const known = byValue.get(value);
     if (known !== undefined) return known;
     const pair = this.#values.length;
-    // The value may be a slice, which would keep its whole series key in memory.
-    const copy = JSON.parse(JSON.stringify(value)) as string;
+    // A slice would keep its whole series key in memory. All partitions share an interned value.
+    const copy = intern(value);
     byValue.set(copy, pair);
     this.#names.push(name);
     this.#values.push(copy);

@@ -31,6 +31,9 @@ export class SampleList {
   search(timeMs: number): number {
     let low = 0;
     let high = this.length;
+    // Most bounds of a read lie outside the list.
+    if (high === 0 || (this.stamps[0] as number) >= timeMs) return 0;
+    if ((this.stamps[high - 1] as number) < timeMs) return high;
     while (low < high) {
       const middle = (low + high) >>> 1;
       if ((this.stamps[middle] as number) < timeMs) low = middle + 1;

@@ -256,15 +256,7 @@ export class SampleStore {
   }
 
   #listChunks(id: number, startMs: number, neededMs: number, endMs: number): void {
-    const newestFirst: number[] = [];
-    for (let chunk = this.#newestChunks[id] as number; ; chunk = this.#chunks.previousOf(chunk)) {
-      const last = this.#chunks.lastStampOf(chunk);
-      if (last === -Infinity || last < startMs) break;
-      if (last >= endMs) newestFirst.length = 0;
-      newestFirst.push(chunk);
-      if (last <= neededMs) break;
-    }
-    for (let i = newestFirst.length - 1; i >= 0; i--) this.#chunks.read(newestFirst[i] as number, list);
+    this.#chunks.list(this.#newestChunks[id] as number, startMs, neededMs, endMs, list);
   }
 }
 

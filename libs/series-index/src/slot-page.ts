@@ -5,6 +5,7 @@
  * The series of one target have equal offsets, so a page stores one offset per row until two slots disagree.
  */
 import { CHUNK_SAMPLES } from './chunk-store.ts';
+import type { SampleList } from './sample-buffer.ts';
 
 export const PAGE_BITS = 6;
 export const PAGE_SLOTS = 1 << PAGE_BITS;
@@ -39,13 +40,24 @@ export class SlotPage {
     return this.#cellOffsets.byteLength;
   }
 
-  offsetAt(slot: number, row: number): number {
-    if (this.#cellOffsets === undefined) return this.#rowOffsets[row] as number;
-    return this.#cellOffsets[cellOf(slot, row)] as number;
-  }
-
-  valueAt(slot: number, row: number): number {
-    return this.#values[cellOf(slot, row)] as number;
+  /** Appends the `count` samples of a slot to `list`, from the newest sample up to `neededMs` on. */
+  list(slot: number, count: number, firstMs: number, neededMs: number, list: SampleList): void {
+    const values = this.#values;
+    const column = cellOf(slot, 0);
+    const isByCell = this.#cellOffsets !== undefined;
+    const offsets = this.#cellOffsets ?? this.#rowOffsets;
+    const firstOffset = isByCell ? column : 0;
+    const shift = isByCell ? PAGE_BITS : 0;
+    let row = firstMs > neededMs ? 0 : count - 1;
+    while (row > 0 && firstMs + (offsets[firstOffset + (row << shift)] as number) / 2 > neededMs) row--;
+    list.reserve(count - row);
+    const { stamps, values: listed } = list;
+    let { length } = list;
+    for (; row < count; row++, length++) {
+      stamps[length] = firstMs + (offsets[firstOffset + (row << shift)] as number) * 0.5;
+      listed[length] = values[column + (row << PAGE_BITS)] as number;
+    }
+    list.length = length;
   }
 
   /** Records that a slot with `count` samples is empty again. */

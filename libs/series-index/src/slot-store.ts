@@ -55,18 +55,7 @@ export class SlotStore {
     const count = this.countOf(id);
     if (count === 0) return;
     const slot = this.#slots[id] as number;
-    const firstMs = this.#firstsMs[id] as number;
-    const page = this.#pageOf(slot);
-    let row = firstMs > neededMs ? 0 : count - 1;
-    while (row > 0 && firstMs + page.offsetAt(slot, row) / 2 > neededMs) row--;
-    list.reserve(count - row);
-    const { stamps, values: listed } = list;
-    let { length } = list;
-    for (; row < count; row++, length++) {
-      stamps[length] = firstMs + page.offsetAt(slot, row) / 2;
-      listed[length] = page.valueAt(slot, row);
-    }
-    list.length = length;
+    this.#pageOf(slot).list(slot, count, this.#firstsMs[id] as number, neededMs, list);
   }
 
   /** The next series that needs a slot gets this one. */

@@ -7,12 +7,16 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { Fault } from '@ringwatch/kernel';
 import { isLoopback } from './start-process.ts';
 
+/** These need no URL parser. */
+const USUAL_LOOPBACK = /^(?:127\.0\.0\.1|localhost):[1-5]?\d{1,4}$/;
+
 /**
  * Returns `permission_denied` (`host_not_allowed`) if a listener on `listen` must refuse this `Host` header.
  * A non-loopback listener accepts any name.
  */
 export function hostRefusal(listen: string, host: string | undefined): Fault | undefined {
-  if (host === undefined || !isLoopback(listen) || isLoopback(hostnameOf(host))) return undefined;
+  if (host === undefined || USUAL_LOOPBACK.test(host)) return undefined;
+  if (!isLoopback(listen) || isLoopback(hostnameOf(host))) return undefined;
   return new Fault('permission_denied', 'this host name is not allowed', { reason: 'host_not_allowed' });
 }
 

@@ -41,12 +41,17 @@ export class Kernel {
   readonly call: Functions;
   /** The address of the caller's space: a multiple of 16. */
   readonly heap: number;
+  /** Where a range function leaves its results, in `doubles` and in `bytes`. */
+  readonly valuesCell: number;
+  readonly presentByte: number;
   /** The object whose data the heap holds. */
   owner: object | undefined;
   bytes!: Uint8Array;
   integers!: Int32Array;
   doubles!: Float64Array;
   readonly #memory: Exports['memory'];
+  /** Growth of the memory empties it. */
+  #totals: Float64Array = new Float64Array(0);
 
   private constructor() {
     compiled ??= new WebAssembly.Module(Uint8Array.from(atob(KERNEL_MODULE), (char) => char.charCodeAt(0)));
@@ -54,6 +59,8 @@ export class Kernel {
     this.call = exports;
     this.#memory = exports.memory;
     this.heap = Math.ceil(exports['__heap_base'].value / 16) * 16;
+    this.valuesCell = exports.valuesAddress() / 8;
+    this.presentByte = exports.presentAddress();
     this.#grow(0);
   }
 
@@ -68,6 +75,13 @@ export class Kernel {
     if (missing > 0) current.#grow(Math.ceil(missing / PAGE_BYTES));
     current.owner = owner;
     return current;
+  }
+
+  /** A view of the totals to which a range function adds its results. */
+  totalsOf(cells: number): Float64Array {
+    if (this.#totals.length !== cells)
+      this.#totals = new Float64Array(this.doubles.buffer, this.call.totalsAddress(), cells);
+    return this.#totals;
   }
 
   #grow(pages: number): void {

@@ -5,10 +5,19 @@ import { Table, type Layout } from './table.ts';
 export class SampleTable extends Table {
   /** @param timesMs strictly ascending, one for each sample. */
   constructor(
-    private readonly timesMs: Float64Array,
-    private readonly samples: Float64Array,
+    private timesMs: Float64Array,
+    private samples: Float64Array,
   ) {
     super();
+  }
+
+  /** Holds another series. If that has the same array of timestamps, the kernel keeps its plan of the steps. */
+  replace(timesMs: Float64Array, samples: Float64Array): void {
+    const kernel = timesMs === this.timesMs ? this.loadedKernel : undefined;
+    this.timesMs = timesMs;
+    this.samples = samples;
+    if (kernel === undefined) this.unload();
+    else kernel.doubles.set(samples, kernel.heap / 8 + samples.length);
   }
 
   protected load(): Layout {

@@ -17,8 +17,8 @@ import type { Totals } from './totals.ts';
 
 /** One call visits about this many samples, plus four times the table's rows. */
 const WORK_PER_CALL = 100_000;
-/** A loop copies this many cells faster than a view is created. */
-const LOOP_CELLS_MAX = 32;
+/** A loop copies this many cells faster than `set` does. */
+const LOOP_CELLS_MAX = 16;
 
 /** Where a loaded table is. Its timestamps start at `kernel.heap`, and each column is `stride` cells long. */
 export interface Layout {
@@ -53,11 +53,10 @@ export abstract class Table {
     progress: Progress,
   ): void {
     const first = progress.step;
-    const { call, doubles, bytes } = this.#evaluate(column, spec, -1, progress);
-    const [values, present] = [call.valuesAddress() / 8, call.presentAddress()];
+    const { doubles, bytes, valuesCell, presentByte } = this.#evaluate(column, spec, -1, progress);
     for (let step = first; step < progress.step; step++) {
-      result.values[step] = doubles[values + step] as number;
-      result.present[step] = bytes[present + step] as number;
+      result.values[step] = doubles[valuesCell + step] as number;
+      result.present[step] = bytes[presentByte + step] as number;
     }
   }
 
@@ -69,12 +68,10 @@ export abstract class Table {
     { cells }: Totals,
     progress: Progress,
   ): void {
-    const { call, doubles } = this.layout().kernel;
-    const at = call.totalsAddress() / 8;
-    doubles.set(cells, at);
+    const totals = this.layout().kernel.totalsOf(cells.length);
+    copyCells(cells, totals);
     this.#evaluate(column, spec, GROUP_FUNCTIONS.indexOf(reduction), progress);
-    if (cells.length > LOOP_CELLS_MAX) cells.set(doubles.subarray(at, at + cells.length));
-    else for (let i = 0; i < cells.length; i++) cells[i] = doubles[at + i] as number;
+    copyCells(totals, cells);
   }
 
   /** A copy of the timestamps. */
@@ -91,6 +88,15 @@ export abstract class Table {
 
   /** Acquires the kernel and fills its heap. */
   protected abstract load(): Layout;
+
+  /** Undefined unless the kernel's memory holds this table. */
+  protected get loadedKernel(): Kernel | undefined {
+    return this.#layout?.kernel.owner === this ? this.#layout.kernel : undefined;
+  }
+
+  protected unload(): void {
+    this.#layout = undefined;
+  }
 
   protected layout(): Layout {
     if (this.#layout?.kernel.owner !== this) {
@@ -128,4 +134,9 @@ export abstract class Table {
     progress.hasValue ||= (outcome & 1) === 1;
     return kernel;
   }
+}
+
+function copyCells(from: Float64Array, to: Float64Array): void {
+  if (from.length > LOOP_CELLS_MAX) to.set(from);
+  else for (let i = 0; i < from.length; i++) to[i] = from[i] as number;
 }

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { openNodeExporterFull, type Panel } from '../prometheus/node-exporter-full.ts';
 import { promql } from './instant-query.ts';
 import { configure } from '../chaos/configuration.ts';
 import { launch, stopLaunchers, type Launched } from '../launcher.ts';
@@ -9,13 +10,6 @@ import { corpusFolder } from '../reference/host-rules.ts';
 
 const WAIT = { timeout: 90_000, interval: 500 };
 const FIRST_SCREEN_PANELS = 15;
-
-interface Panel {
-  type: string;
-  title: string;
-  panels?: Panel[];
-  targets?: { expr?: string; hide?: boolean }[];
-}
 
 let system: Launched;
 const hasData = async (query: string) => (await promql(system.url, query)).length > 0;
@@ -31,27 +25,15 @@ afterAll(stopLaunchers);
 test.skipIf(corpusFolder === undefined)(
   'the variables, the first screen and at least 70 panels of Node Exporter Full have data',
   async () => {
-    const dashboard = JSON.parse(
-      readCorpus('dashboards/rfmoz+grafana-dashboards/prometheus/node-exporter-full.json'),
+    const { panels, choices } = await openNodeExporterFull(
+      corpusFolder as string,
+      `${system.url}prometheus`,
+      '1m',
     );
-    const variables = new Map([['__rate_interval', '1m']]);
-    const fill = (text: string) => text.replaceAll(/\$(\w+)/g, (whole, name) => variables.get(name) ?? whole);
-    for (const { type, name, query } of dashboard.templating.list) {
-      if (type !== 'query') continue;
-      const [, selector = '', label] = /^label_values\((.*), (\w+)\)$/.exec(fill(query.query)) ?? [];
-      const parameters = new URLSearchParams({ 'match[]': selector });
-      const response = await fetch(`${system.url}prometheus/api/v1/label/${label}/values?${parameters}`);
-      const { data } = (await response.json()) as { data: [string] };
-      expect(data).toHaveLength(1);
-      variables.set(name, data[0]);
-    }
-    const panels = (dashboard.panels as Panel[]).flatMap((panel) =>
-      panel.type === 'row' ? (panel.panels ?? []) : panel,
-    );
+    for (const values of choices) expect(values).toHaveLength(1);
     const filled = new Set<Panel>();
     for (const panel of panels)
-      for (const { expr, hide } of panel.targets ?? [])
-        if (expr && !hide && (await hasData(fill(expr)))) filled.add(panel);
+      for (const { expr } of panel.targets ?? []) if (await hasData(expr)) filled.add(panel);
     console.info(`${filled.size} of ${panels.length} panels have data`);
     expect(
       panels

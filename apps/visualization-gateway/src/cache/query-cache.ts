@@ -88,18 +88,20 @@ export class QueryCache {
             run: (shared) => run({ ...options, signal: shared }),
             bytesOf: ({ value, isPartial }) => (isPartial ? undefined : bytesOf(value)),
           });
+    if (!options.explain) return { value: result.value, ageMs: Math.ceil(ageMs), explain: undefined };
     const broker = outcome === 'hit' ? undefined : result.broker;
     const explain = {
       totalMs: Number((this.clock.monotonicMs() - startedMs).toFixed(2)),
       gatewayCache: { outcome, ageMs: Math.ceil(ageMs) },
       ...(broker !== undefined && { broker }),
     };
-    return { value: result.value, ageMs: Math.ceil(ageMs), explain: options.explain ? explain : undefined };
+    return { value: result.value, ageMs: Math.ceil(ageMs), explain };
   }
 }
 
 /** Unknown and malformed directives are ignored. If there are several ages, the lowest counts. */
 export function parseCacheControl(header = ''): { readonly maxAgeMs: number; readonly noStore: boolean } {
+  if (header === '') return { maxAgeMs: 0, noStore: false };
   const directives = header.split(',').map((directive) => directive.trim().toLowerCase());
   const ages = directives.flatMap((directive) => /^max-age=("?)(\d+)\1$/.exec(directive)?.[2] ?? []);
   return {

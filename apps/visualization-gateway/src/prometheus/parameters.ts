@@ -19,24 +19,25 @@ const VALUE_CHARS_SHOWN = 64;
 
 /** An empty parameter counts as absent. Every reader throws `invalid_argument` for a malformed value. */
 export class Parameters {
-  readonly #sources: readonly URLSearchParams[];
+  readonly #pairs: URLSearchParams;
 
   /** A value in the form takes precedence over one in the URL. */
   constructor(url: string, form = '') {
     const start = url.indexOf('?');
-    this.#sources = [form, start < 0 ? '' : url.slice(start + 1)].map((text) => new URLSearchParams(text));
+    const query = start < 0 ? '' : url.slice(start + 1);
+    this.#pairs = new URLSearchParams(form === '' ? query : `${form}&${query}`);
   }
 
   get entries(): [name: string, value: string][] {
-    return this.#sources.flatMap((source) => [...source]);
+    return [...this.#pairs];
   }
 
   all(name: string): string[] {
-    return this.#sources.flatMap((source) => source.getAll(name));
+    return this.#pairs.getAll(name);
   }
 
   text(name: string): string {
-    return this.all(name)[0] ?? '';
+    return this.#pairs.get(name) ?? '';
   }
 
   flag(name: string): boolean {

@@ -1,12 +1,12 @@
 import { Readable } from 'node:stream';
-import { Controller, Req, Res, UseInterceptors } from '@nestjs/common';
+import { Controller, Req, Res } from '@nestjs/common';
 import { HostScope } from '@ringwatch/access';
 import { assert } from '@ringwatch/kernel';
 import { Clients } from '@ringwatch/service';
 import { Route } from '@ringwatch/service/internal/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { ClientSignal } from '../client-signal.ts';
-import { FairTurns } from '../fair-turns.ts';
+import { disconnectSignal } from '../client-signal.ts';
+import { QueryAdmission } from '../query-admission.ts';
 import { endpointRoutes } from './endpoint-routes.ts';
 import { API_PREFIX, ENDPOINTS } from './endpoints.ts';
 import { JSON_TYPE } from './error-envelope.ts';
@@ -18,45 +18,43 @@ type Request = FastifyRequest<{ Params: { readonly name?: string }; Body: string
 /** A smaller body is copied into one buffer, which is faster than a stream. */
 const STREAMED_BYTES_MIN = 256 * 1024;
 
-/** The Prometheus HTTP API. */
-@UseInterceptors(FairTurns)
+/** The Prometheus HTTP API. It calls the admission itself, because an interceptor is costly for a small query. */
+
 @Controller(API_PREFIX)
 export class PrometheusController {
   constructor(
     private readonly api: PrometheusApi,
     private readonly clients: Clients,
+    private readonly admission: QueryAdmission,
   ) {}
 
   @Route(...endpointRoutes('get'))
-  async get(
-    @Req() request: Request,
-    @Res() reply: FastifyReply,
-    @ClientSignal() signal: AbortSignal,
-  ): Promise<void> {
-    const endpoint = ENDPOINTS[request.routeOptions.url?.slice(API_PREFIX.length) ?? ''];
+  get(@Req() request: Request, @Res() reply: FastifyReply): Promise<void> {
+    return this.admission.admit(request.raw, () => this.#respond(request, reply));
+  }
+
+  @Route(...endpointRoutes('post'))
+  post(@Req() request: Request, @Res() reply: FastifyReply): Promise<void> {
+    return this.get(request, reply);
+  }
+
+  async #respond(request: Request, reply: FastifyReply): Promise<void> {
+    const route = request.routeOptions.url ?? '';
+    const endpoint = ENDPOINTS[route.slice(API_PREFIX.length)];
     assert(endpoint !== undefined, 'every route has an endpoint');
     const { name = '' } = request.params;
     const body = await this.api.respond(endpoint, {
-      path: `${request.routeOptions.url} ${name}`,
+      path: `${route} ${name}`,
       parameters: new Parameters(request.url, request.body),
       name,
       cacheControl: request.headers['cache-control'],
       scope: this.clients.identify(request.headers)?.reads ?? HostScope.ALL,
-      signal,
+      signal: disconnectSignal(reply.raw),
     });
     const bytes = body.reduce((sum, { length }) => sum + length, 0);
     // The query counts towards the client's limits until its result has left the gateway's memory.
     await reply
       .headers({ 'content-type': JSON_TYPE, 'content-length': bytes })
       .send(bytes < STREAMED_BYTES_MIN ? Buffer.concat(body) : Readable.from(body));
-  }
-
-  @Route(...endpointRoutes('post'))
-  post(
-    @Req() request: Request,
-    @Res() reply: FastifyReply,
-    @ClientSignal() signal: AbortSignal,
-  ): Promise<void> {
-    return this.get(request, reply, signal);
   }
 }

@@ -28,19 +28,28 @@ export function labelReplace([
   }
   checkName(target, 'destination', 'label_replace');
   const named = new Map(Object.entries(regex.namedGroups()));
-  return (labels) => {
-    const match = regex.matcher(labels[source] ?? '');
-    if (!match.matches()) return labels;
+  const replace = (input: string): string | null => {
+    const match = regex.matcher(input);
+    if (!match.matches()) return null;
     let length = 0;
-    const value = template.replaceAll(REFERENCE, (_, bare?: string, braced?: string) => {
+    return template.replaceAll(REFERENCE, (_, bare?: string, braced?: string) => {
       const name = bare ?? braced;
       if (name === undefined) return '$';
       const group = /^(?:0|[1-9]\d*)$/.test(name) ? Number(name) : named.get(name);
       const text = group === undefined || group > regex.groupCount() ? '' : (match.group(group) ?? '');
-      checkLength((length += text.length), 'label_replace');
+      length += text.length;
+      checkLength(length, 'label_replace');
       return text;
     });
-    return withLabels(labels, [[target, value]]);
+  };
+  // The series of one target are neighbours, and have equal values in most labels.
+  let lastInput: string | undefined;
+  let lastValue: string | null = null;
+  return (labels) => {
+    const input = labels[source] ?? '';
+    if (input !== lastInput) lastValue = replace(input);
+    lastInput = input;
+    return lastValue === null ? labels : withLabels(labels, [[target, lastValue]]);
   };
 }
 

@@ -7,7 +7,7 @@ import type { QueryContext } from '../query-context.ts';
 import { HeadEvicted } from './head-session.ts';
 import type { HostOrigin } from './host-origin.ts';
 import type { PlannedMatches, ReadPlan } from './read-plan.ts';
-import type { Match, Selection } from './selections.ts';
+import type { LabelledSeries, Match, Selection } from './selections.ts';
 
 /** The work that a series counts as, besides its samples. */
 const SERIES_WORK = 50;
@@ -23,6 +23,11 @@ export class HeadCursor {
   readonly #buffer = new SampleBuffer();
   #head = 0;
   #match = 0;
+  /** The match whose series are being read, and the position in them. */
+  #open: Match | undefined;
+  #series: readonly LabelledSeries[] | undefined;
+  #position = 0;
+  #work = 0;
 
   /** @param instantMs only the newest of a series' samples up to this time is needed. */
   constructor(
@@ -59,32 +64,67 @@ export class HeadCursor {
   async *batches(beforeHostId?: string): AsyncGenerator<readonly HostSeries[]> {
     const { context } = this;
     let batch: HeadSeries[] = [];
-    let work = 0;
-    for (let match = this.next(beforeHostId); match !== undefined; match = this.next(beforeHostId)) {
-      const { origin, ids } = match;
-      if (match.labelled.length < ids.length && !this.#mayHaveSamples(match)) continue;
-      if (match.labelled.length < ids.length)
+    for (;;) {
+      const need = this.#fill(batch, beforeHostId);
+      if (need === 'nothing') break;
+      if (need === 'labels') {
+        const match = this.#open as Match;
         await context.run((this.plan.selection as Selection).label(match));
-      for (const { id, key, labels, target } of match.labelled) {
-        const samples = this.read(id);
-        work += SERIES_WORK;
-        if (samples !== undefined) {
-          const { timestamps, values, stale } = samples;
-          const { series, targets } = entryOf(batch, origin);
-          series.push({ key, labels, timestamps, values, stale });
-          if (targets.at(-1) !== target) targets.push(target);
-          if (this.plan.request.countsSeries !== false) context.countSeries(1);
-          context.countHeadSamples(values.length);
-          work += values.length;
-        }
-        if (work < BATCH_WORK) continue;
-        yield batch;
-        await context.checkpoint(work);
-        batch = [];
-        work = 0;
+        this.#series = match.labelled;
+        continue;
       }
+      yield batch;
+      await context.checkpoint(this.#work);
+      batch = [];
+      this.#work = 0;
     }
     if (batch.length > 0) yield batch;
+  }
+
+  /** Hot path. Adds series to the batch, and returns what it needs in order to continue. */
+  #fill(batch: HeadSeries[], beforeHostId: string | undefined): 'nothing' | 'labels' | 'pause' {
+    for (;;) {
+      if (this.#series !== undefined) this.#readSeries(batch, (this.#open as Match).origin, this.#series);
+      if (this.#work >= BATCH_WORK) return 'pause';
+      this.#series = undefined;
+      this.#position = 0;
+      this.#open = this.next(beforeHostId);
+      if (this.#open === undefined) return 'nothing';
+      if (this.#open.labelled.length === this.#open.ids.length) this.#series = this.#open.labelled;
+      else if (this.#mayHaveSamples(this.#open)) return 'labels';
+    }
+  }
+
+  #readSeries(batch: HeadSeries[], origin: HostOrigin, all: readonly LabelledSeries[]): void {
+    let entry: HeadSeries | undefined;
+    let lastTarget: Labels | undefined;
+    let sampleCount = 0;
+    for (; this.#position < all.length && this.#work < BATCH_WORK; this.#position++) {
+      const { id, key, labels, target } = all[this.#position] as LabelledSeries;
+      const samples = this.read(id);
+      this.#work += SERIES_WORK;
+      if (samples === undefined) continue;
+      const { timestamps, values, stale } = samples;
+      const series = { key, labels, timestamps, values, stale };
+      if (entry === undefined)
+        entry = {
+          host: origin,
+          isImported: origin.target === undefined,
+          series: [series],
+          targets: [target],
+        };
+      else {
+        entry.series.push(series);
+        if (target !== lastTarget) entry.targets.push(target);
+      }
+      lastTarget = target;
+      sampleCount += values.length;
+      this.#work += values.length;
+    }
+    if (entry === undefined) return;
+    batch.push(entry);
+    if (this.plan.request.countsSeries !== false) this.context.countSeries(entry.series.length);
+    this.context.countHeadSamples(sampleCount);
   }
 
   /** Label sets are expensive, and a host whose matching series have all ended needs none. */
@@ -92,13 +132,4 @@ export class HeadCursor {
     const { startMs, endMs } = this.plan.request;
     return ids.some((id) => origin.head.mayHaveSamples(id, startMs, endMs));
   }
-}
-
-/** Returns the batch's last entry, after adding one if that belongs to another origin. */
-function entryOf(batch: HeadSeries[], origin: HostOrigin): HeadSeries {
-  const last = batch.at(-1);
-  if (last?.host === origin) return last;
-  const entry = { host: origin, isImported: origin.target === undefined, series: [], targets: [] };
-  batch.push(entry);
-  return entry;
 }

@@ -123,6 +123,9 @@ export class Selection {
   }
 }
 
+/** The matchers of a cached expression are the same array in each of its queries. */
+const cacheKeys = new WeakMap<readonly Matcher[], string>();
+
 export class Selections {
   readonly #cache: LRUCache<string, { readonly selection: Selection; readonly bytes: number }>;
 
@@ -136,7 +139,8 @@ export class Selections {
 
   /** @throws {Fault} `invalid_argument` for an invalid regular expression. */
   of(matchers: readonly Matcher[]): Selection {
-    const key = JSON.stringify(matchers);
+    const key = cacheKeys.get(matchers) ?? JSON.stringify(matchers);
+    cacheKeys.set(matchers, key);
     const known = this.#cache.get(key);
     if (known !== undefined) return known.selection;
     const selection = new Selection(matchers, (added) => {

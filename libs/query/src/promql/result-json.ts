@@ -1,13 +1,16 @@
 /** Encodes results as the JSON of the Prometheus HTTP API, in pieces that fit a gRPC message. */
-import { formatDecimal, formatSampleValue, type Labels, type QueryValue } from '@ringwatch/promql';
-import { derivedOf } from '@ringwatch/promql/internal';
+import { formatDecimal, type Labels, type QueryValue, type Series } from '@ringwatch/promql';
+import { derivedOf, intern } from '@ringwatch/promql/internal';
+import type { Steps } from '@ringwatch/series-index';
 import type { QueryContext } from '../query-context.ts';
+import { formatPoints, formatValues } from './sample-text.ts';
 
 /** A piece has at most three bytes per character. */
 const PIECE_CHARS = 256 * 1024;
 /** The work that encoding one sample counts as. */
 const SAMPLE_WORK = 10;
 const SAMPLES_PER_STEP = 4_096;
+const ITEMS_PER_STEP = 256;
 
 const encoder = new TextEncoder();
 
@@ -25,13 +28,17 @@ export class JsonWriter {
     if (this.#text.length >= PIECE_CHARS) this.#flush();
   }
 
+  /** @param items all strings, or all label sets. */
   async writeList(items: readonly unknown[]): Promise<void> {
     this.write('[');
-    for (const [i, item] of items.entries()) {
-      this.write(
-        (i === 0 ? '' : ',') + (typeof item === 'string' ? JSON.stringify(item) : labelsJson(item as Labels)),
-      );
-      if (i % 64 === 0) await this.context.checkpoint(64 * SAMPLE_WORK);
+    for (let from = 0; from < items.length; from += ITEMS_PER_STEP) {
+      const some = items.slice(from, from + ITEMS_PER_STEP);
+      const text =
+        typeof some[0] === 'string'
+          ? JSON.stringify(some).slice(1, -1)
+          : (some as Labels[]).map(labelsJson).join(',');
+      this.write(from === 0 ? text : `,${text}`);
+      await this.context.checkpoint(some.length * SAMPLE_WORK);
     }
     this.write(']');
   }
@@ -41,7 +48,10 @@ export class JsonWriter {
     if (value.type === 'string') this.write(`[${value.timestamp / 1_000},${JSON.stringify(value.value)}]`);
     else if (value.type === 'scalar')
       this.write(`[${value.timestamp / 1_000},"${formatDecimal(value.value)}"]`);
-    else await this.#writeSeries(value);
+    else
+      await this.context.run(
+        value.type === 'vector' ? this.#vector(value.series) : this.#matrix(value.series),
+      );
     this.write('}');
   }
 
@@ -50,29 +60,39 @@ export class JsonWriter {
     return this.#pieces;
   }
 
-  async #writeSeries({ type, series }: Extract<QueryValue, { series: unknown }>): Promise<void> {
-    // Series mostly share their timestamps, and formatting a number is the main cost.
-    const [times, prefixes] = [[] as number[], [] as string[]];
-    let work = 0;
-    const field = type === 'vector' ? '"value":' : '"values":[';
+  *#vector(all: readonly Series[]): Steps<void> {
+    const prefix = `,"value":[${(all[0]?.timestamps[0] ?? 0) / 1_000},"`;
     this.write('[');
-    for (const [i, { labels, timestamps, values }] of series.entries()) {
-      let text = `${i === 0 ? '' : ','}{"metric":${labelsJson(labels)},${field}`;
-      for (let row = 0; row < values.length; row++) {
-        const time = timestamps[row] as number;
-        if (times[row] !== time)
-          [times[row], prefixes[row]] = [time, `${row === 0 ? '' : ','}[${time / 1_000},"`];
-        text += `${prefixes[row]}${formatSampleValue(values[row] as number)}"]`;
-        if ((row + 1) % SAMPLES_PER_STEP !== 0) continue;
+    for (let from = 0; from < all.length; from += ITEMS_PER_STEP) {
+      const some = all.slice(from, from + ITEMS_PER_STEP);
+      const texts = formatValues(
+        some.map(({ values }) => values[0] as number),
+        0,
+        some.length,
+      );
+      let work = 0;
+      some.forEach(({ labels }, i) => {
+        const text = `${from + i === 0 ? '{"metric":' : ',{"metric":'}${labelsJson(labels)}${prefix}${texts[i]}"]}`;
         this.write(text);
-        text = '';
-        await this.context.checkpoint(SAMPLES_PER_STEP * SAMPLE_WORK);
+        work += 2 * SAMPLE_WORK + (text.length >> 4);
+      });
+      yield work;
+    }
+    this.write(']');
+  }
+
+  *#matrix(all: readonly Series[]): Steps<void> {
+    this.write('[');
+    for (const [i, series] of all.entries()) {
+      const rows = series.values.length;
+      const labels = labelsJson(series.labels);
+      this.write(`${i === 0 ? '' : ','}{"metric":${labels},"values":[`);
+      for (let from = 0; from < rows; from += SAMPLES_PER_STEP) {
+        const to = Math.min(rows, from + SAMPLES_PER_STEP);
+        this.write(formatPoints(series, from, to));
+        yield (1 + to - from) * SAMPLE_WORK + (labels.length >> 4);
       }
-      this.write(type === 'vector' ? `${text}}` : `${text}]}`);
-      work += (1 + (values.length % SAMPLES_PER_STEP)) * SAMPLE_WORK + (text.length >> 4);
-      if (work < SAMPLES_PER_STEP * SAMPLE_WORK) continue;
-      await this.context.checkpoint(work);
-      work = 0;
+      this.write(rows === 0 ? ']}' : '"]]}');
     }
     this.write(']');
   }
@@ -80,7 +100,8 @@ export class JsonWriter {
   #flush(): void {
     const bytes = encoder.encode(this.#text);
     this.#text = '';
-    this.context.checkMemory((this.#bytes += bytes.length));
+    this.#bytes += bytes.length;
+    this.context.checkMemory(this.#bytes);
     for (let at = 0; at < bytes.length; at += 4 * PIECE_CHARS)
       this.#pieces.push(bytes.length <= 4 * PIECE_CHARS ? bytes : bytes.slice(at, at + 4 * PIECE_CHARS));
   }
@@ -94,6 +115,6 @@ function labelsJson(labels: Labels): string {
     .sort()
     .map((name) => `${JSON.stringify(name)}:${JSON.stringify(labels[name])}`);
   const json = `{${pairs.join(',')}}`;
-  if (derived !== undefined) derived.json = json;
+  if (derived !== undefined) derived.json = intern(json);
   return json;
 }

@@ -1,12 +1,6 @@
 /** The listings of the Prometheus API. They read the index, and scan the hosts that it does not cover. */
-import {
-  compareText,
-  formatLabels,
-  METRIC_NAME,
-  sortByLabels,
-  type Labels,
-  type Matcher,
-} from '@ringwatch/promql';
+import { formatLabels, METRIC_NAME, sortByLabels, type Labels, type Matcher } from '@ringwatch/promql';
+import { sortTexts } from '@ringwatch/promql/internal';
 import type { Steps } from '@ringwatch/series-index';
 import { aliasNamesOf, listAliases } from '../aliases/alias-listing.ts';
 import { IndexListing } from '../head/index-listing.ts';
@@ -66,7 +60,7 @@ export async function listLabelNames(context: QueryContext, query: ListingQuery)
       for (const name in labels) names.add(name);
     });
   for (const labels of await aliasesOf(context, query)) for (const name in labels) names.add(name);
-  return [...names].sort(compareText);
+  return sortTexts([...names]);
 }
 
 export async function listLabelValues(
@@ -84,7 +78,7 @@ export async function listLabelValues(
   if (listsAllNames && context.hasAliases && query.sources === 'all')
     for (const alias of aliasNamesOf(values)) values.add(alias);
   values.delete('');
-  return [...values].sort(compareText);
+  return sortTexts([...values]);
 }
 
 async function aliasesOf(context: QueryContext, query: ListingQuery): Promise<Labels[]> {

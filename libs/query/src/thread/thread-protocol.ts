@@ -93,11 +93,14 @@ const TRANSFER_BYTES_MIN = 16 * 1024;
 
 /** The buffers of the large typed arrays that are fields of `message`, or elements of an array field. */
 export function transferablesOf(message: unknown): ArrayBuffer[] {
-  const views = Object.values(message ?? {})
-    .flat()
-    .filter((value) => ArrayBuffer.isView(value));
-  const owning = views.filter(
-    (view) => view.byteLength >= TRANSFER_BYTES_MIN && view.byteLength === view.buffer.byteLength,
-  );
-  return [...new Set(owning.map(({ buffer }) => buffer as ArrayBuffer))];
+  const buffers = new Set<ArrayBuffer>();
+  const add = (value: unknown): void => {
+    if (!ArrayBuffer.isView(value) || value.byteLength < TRANSFER_BYTES_MIN) return;
+    if (value.byteLength === value.buffer.byteLength) buffers.add(value.buffer as ArrayBuffer);
+  };
+  for (const field of Object.values(message ?? {})) {
+    if (Array.isArray(field)) field.forEach(add);
+    else add(field);
+  }
+  return [...buffers];
 }

@@ -167,7 +167,7 @@ export class HttpListener {
       const decide = (): void => {
         // Skip a client that disconnected during verification: its body reservation would never be released.
         if (request.raw.socket.destroyed) return;
-        const refusal = this.#admit(request, reply);
+        const refusal = this.#admit(request, reply, url);
         if (refusal === undefined) done();
         else refuse(reply, refusal);
       };
@@ -195,9 +195,9 @@ export class HttpListener {
     }
   }
 
-  #admit(request: FastifyRequest, reply: FastifyReply): Fault | undefined {
-    const refusal = this.#accessRefusal(request, reply);
-    const { url } = request.routeOptions;
+  /** @param url the registered path. Fastify builds `routeOptions` anew at each access. */
+  #admit(request: FastifyRequest, reply: FastifyReply, url: string | undefined): Fault | undefined {
+    const refusal = this.#accessRefusal(request, reply, url);
     if (refusal !== undefined || url === '/livez') return refusal;
     const { host } = request.headers;
     // Health probes may omit the Host header; browsers never do.
@@ -210,12 +210,12 @@ export class HttpListener {
       foreignOriginRefusal(request.method, request.headers, this.#options.allowedOrigins) ??
       (this.#options.access &&
         originRefusal(request.method, request.headers, this.#options.allowedOrigins)) ??
-      this.#queryRefusal(request) ??
+      this.#queryRefusal(request, url) ??
       this.#reserveBody(request)
     );
   }
 
-  #queryRefusal({ method, url: target, query, routeOptions: { url } }: FastifyRequest): Fault | undefined {
+  #queryRefusal({ method, url: target, query }: FastifyRequest, url: string | undefined): Fault | undefined {
     if (method === 'GET' || method === 'HEAD' || url === undefined || !target.includes('?')) return undefined;
     const right = this.#routes.rightFor(method, url);
     return queryRefusal(this.#queryParameters, {
@@ -225,17 +225,21 @@ export class HttpListener {
     });
   }
 
-  #accessRefusal(request: FastifyRequest, { raw: response }: FastifyReply): Fault | undefined {
-    const { method, url, headers, routeOptions, raw } = request;
+  #accessRefusal(
+    request: FastifyRequest,
+    { raw: response }: FastifyReply,
+    route: string | undefined,
+  ): Fault | undefined {
+    const { method, url, headers, raw } = request;
     const { access, https, trustedProxies = new TrustedProxies() } = this.#options;
-    const right = this.#routes.rightFor(method, routeOptions.url);
+    const right = this.#routes.rightFor(method, route);
     if (access === undefined || right === 'open') return undefined;
     const need = needOfToken(right);
     const isForMembers = need !== right;
     if (isForMembers && https?.memberAt(raw.socket) !== undefined) return undefined;
     const address = trustedProxies.clientOf(raw);
     const refusal = access.refusal(headers, need, address);
-    if (refusal !== undefined || !isChange(method, need, routeOptions.url)) return refusal;
+    if (refusal !== undefined || !isChange(method, need, route)) return refusal;
     const identity = access.identify(headers);
     response.once('close', () => {
       // The change may have taken effect even if the client disconnected.
@@ -247,12 +251,14 @@ export class HttpListener {
   }
 
   /** Reserves capacity for the request's body until it has been read or aborted. */
-  #reserveBody({ headers, raw, routeOptions }: FastifyRequest): Fault | undefined {
+  #reserveBody(request: FastifyRequest): Fault | undefined {
+    const { headers, raw } = request;
     const { bodiesBytesMax = BODIES_BYTES_MAX } = this.#options;
     const announced =
       headers['transfer-encoding'] === undefined ? Number(headers['content-length'] ?? 0) : Infinity;
-    const bytes = Math.min(announced, routeOptions.bodyLimit); // A larger body is refused unread.
-    if (bytes === 0) return undefined;
+    if (announced === 0) return undefined;
+    const bytes = Math.min(announced, request.routeOptions.bodyLimit); // A larger body is refused unread.
+
     if (this.#bodiesBytes + bytes > bodiesBytesMax) {
       return new Fault(
         'unavailable',
