@@ -52,8 +52,11 @@ export const HOSTS: readonly Definition[] = [
   },
   {
     name: 'RingwatchTargetDown',
-    expression: `${TARGET_DOWN} unless ignoring (${HOST_KEY}) (${TARGETS_OF_OFFLINE_HOSTS})`,
-    forMs: MINUTE,
+    // The alert is pending only for the second half of its minute, when `ALERTS` has an offline host.
+    expression:
+      `${TARGET_DOWN} and ${TARGET_UP} offset 30s == 0 ` +
+      `unless ignoring (${HOST_KEY}) (${TARGETS_OF_OFFLINE_HOSTS})`,
+    forMs: 30 * SECOND,
     severity: 'warning',
     summary: `Target ${INSTANCE} of job {{ $labels.job }} is down`,
     description:

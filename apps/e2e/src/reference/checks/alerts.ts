@@ -45,6 +45,7 @@ interface Sighting {
   readonly name: string;
   readonly query: string;
   readonly state: string;
+  readonly labels: object;
   readonly activeAtMs: number;
   readonly isAfterKill: boolean;
 }
@@ -64,7 +65,7 @@ export function checkAlerts(trial: Trial, system: ReferenceSystem): Check {
         const key = [name, query, state, activeAt].join();
         const isAfterKill = Date.now() >= trial.killedAtMs;
         if (!sightings.has(key))
-          sightings.set(key, { name, query, state, activeAtMs: Date.parse(activeAt), isAfterKill });
+          sightings.set(key, { name, query, state, labels, activeAtMs: Date.parse(activeAt), isAfterKill });
       }
     }
   };
@@ -92,10 +93,11 @@ export function checkAlerts(trial: Trial, system: ReferenceSystem): Check {
       if (starts !== 1) trial.fail(CHECK, `${WATCHDOG_ALERT} started ${starts} times, expected once`);
       const expected = new Set<string>();
       for (const sighting of sightings.values()) {
-        const { name, state, activeAtMs } = sighting;
+        const { name, state, labels, activeAtMs } = sighting;
+        const since = new Date(activeAtMs).toISOString();
         const reason = await explain(sighting);
         if (reason !== undefined) expected.add(`${name} ${state} (${reason})`);
-        else trial.fail(CHECK, `${name} was ${state}, and active from ${new Date(activeAtMs).toISOString()}`);
+        else trial.fail(CHECK, `${name}${JSON.stringify(labels)} was ${state}, and active from ${since}`);
       }
       trial.print('expected alerts:');
       for (const line of expected) trial.print(`  ${line}`);
