@@ -8,5 +8,5 @@ export {
   SYSTEM_JOB,
 } from './series-host.ts';
 export { labelLookupOf } from './key-label.ts';
-export { decodePage } from './pages/page.ts';
-export { firstMsFrom } from './sample-series.ts';
+export { decodePage, firstAfter, VerifiedPage } from './pages/page.ts';
+export { firstMsFrom, inTimeOrder } from './sample-series.ts';

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { SampleList } from './sample-buffer.ts';
 import { SlotPage } from './slot-page.ts';
 
 test('a page grows only when two occupied slots disagree, and then keeps both offsets', () => {
@@ -8,7 +9,9 @@ test('a page grows only when two occupied slots disagree, and then keeps both of
   page.release(1);
   expect(page.set(0, 0, 32, 3)).toBe(0);
   expect(page.set(1, 0, 34, 4)).toBeGreaterThan(0);
-  expect([0, 1].map((slot) => [page.offsetAt(slot, 0), page.valueAt(slot, 0)])).toEqual([
+  const list = new SampleList();
+  for (const slot of [0, 1]) page.list(slot, 1, 0, 0, list);
+  expect([0, 1].map((i) => [2 * (list.stamps[i] as number), list.values[i]])).toEqual([
     [32, 3],
     [34, 4],
   ]);

@@ -126,10 +126,11 @@ function setKeys(origin: HostOrigin, numbers: readonly number[], keys: readonly 
 
 // Each of the following functions returns the position of the next operation.
 
-function addSamples({ head, ids }: HostOrigin, cells: Float64Array, start: number): number {
+function addSamples({ head, ids, pages }: HostOrigin, cells: Float64Array, start: number): number {
   const end = start + 1 + 3 * (cells[start] as number);
   for (let at = start + 1; at < end; at += 3) {
     const code = cells[at] as number;
+    pages?.invalidateFrom(cells[at + 1] as number);
     head.append(ids[code >> 1] as number, cells[at + 1] as number, cells[at + 2] as number, (code & 1) === 1);
   }
   return end;

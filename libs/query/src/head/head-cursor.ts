@@ -1,12 +1,12 @@
 /** Reads the samples of a plan's matches from the head, host after host. */
 import type { Labels } from '@ringwatch/promql';
-import { SampleBuffer, type Samples } from '@ringwatch/series-index';
+import { SampleBuffer, type Samples, type TimeSpan } from '@ringwatch/series-index';
 import type { KeyedSeries } from '../columns/page-decoder.ts';
 import type { HostSeries } from '../columns/scan-tables.ts';
 import type { QueryContext } from '../query-context.ts';
 import { HeadEvicted } from './head-session.ts';
 import type { HostOrigin } from './host-origin.ts';
-import type { PlannedMatches, ReadPlan } from './read-plan.ts';
+import type { CachedPart, PlannedMatches, ReadPlan } from './read-plan.ts';
 import type { LabelledSeries, Match, Selection } from './selections.ts';
 
 /** The work that a series counts as, besides its samples. */
@@ -52,12 +52,12 @@ export class HeadCursor {
   }
 
   /** Reads a series of the current match. @throws {HeadEvicted} */
-  read(id: number): Samples | undefined {
+  read(id: number, span: TimeSpan = this.plan.request): Samples | undefined {
     const { head, floorMs } = this.plan.heads[this.#head] as PlannedMatches;
     const { request } = this.plan;
     const isAffected = head.floorMs !== floorMs && request.startMs < head.floorMs;
     if (isAffected && head.mayHaveSamples(id, request.startMs, head.floorMs - 1)) throw new HeadEvicted();
-    return head.read(id, request, this.#buffer, this.instantMs);
+    return head.read(id, span, this.#buffer, this.instantMs);
   }
 
   /** Yields the series that have samples, up to the host `beforeHostId`, and pauses between batches. */
@@ -99,9 +99,10 @@ export class HeadCursor {
     let entry: HeadSeries | undefined;
     let lastTarget: Labels | undefined;
     let sampleCount = 0;
+    const cached = this.plan.cachedParts.get(origin);
     for (; this.#position < all.length && this.#work < BATCH_WORK; this.#position++) {
       const { id, key, labels, target } = all[this.#position] as LabelledSeries;
-      const samples = this.read(id);
+      const samples = cached === undefined ? this.read(id) : this.#readJoined(id, key, cached);
       this.#work += SERIES_WORK;
       if (samples === undefined) continue;
       const { timestamps, values, stale } = samples;
@@ -125,6 +126,11 @@ export class HeadCursor {
     batch.push(entry);
     if (this.plan.request.countsSeries !== false) this.context.countSeries(entry.series.length);
     this.context.countHeadSamples(sampleCount);
+  }
+
+  #readJoined(id: number, key: string, { span, pages }: CachedPart): Samples | undefined {
+    const recent = this.read(id, { startMs: span.endMs + 1, endMs: this.plan.request.endMs });
+    return pages.read(key, span, recent);
   }
 
   /** Label sets are expensive, and a host whose matching series have all ended needs none. */

@@ -7,6 +7,7 @@ import { FeedWriter } from './feed-writer.ts';
 import { HeadFeed } from './head-feed.ts';
 import { HeadModel } from './head-model.suite.ts';
 import { HostOrigin } from './host-origin.ts';
+import { HostPages } from './host-pages.ts';
 import { ReadPlan } from './read-plan.ts';
 
 const SEEDS = seedCount('HEAD_MODEL_SEEDS', { quick: 4, full: 120 });
@@ -96,6 +97,13 @@ const BUGS: Record<string, () => unknown> = {
     const barrier = Reflect.get(HeadFeed.prototype, 'barrier');
     vi.spyOn(HeadFeed.prototype, 'barrier').mockImplementation(async function (this: HeadFeed, ...args) {
       return { ...(await barrier.apply(this, args)), remote: [] };
+    });
+  },
+  'cached pages miss a late sample': () => vi.spyOn(HostPages.prototype, 'invalidateFrom').mockReturnValue(),
+  'cached pages hide the samples of the head': () => {
+    const read = Reflect.get(HostPages.prototype, 'read');
+    vi.spyOn(HostPages.prototype, 'read').mockImplementation(function (this: HostPages, key, span) {
+      return read.call(this, key, span, undefined);
     });
   },
   'a query overtakes the feed': () => vi.spyOn(HeadFeed.prototype, 'flush').mockReturnValue(),

@@ -70,6 +70,7 @@ export class HeadModel {
       release();
       await this.#thread.servers.at(-1)?.head?.loader.idle();
       for (let query = 0; query < 3; query++) wrong ??= await this.#compare();
+      wrong ??= await this.#compareDashboard();
       wrong ??= await this.#compareListing();
       wrong ??= await this.#compareAggregate();
       if (wrong !== undefined) return `after operation ${i} (${changes.join(', ')}): ${wrong}`;
@@ -198,9 +199,17 @@ export class HeadModel {
     return labelSets.map((labels) => [labels, Math.round(time * 1_000), value()]);
   }
 
-  async #compare(): Promise<string | undefined> {
-    const selector = this.#pick(SELECTORS);
-    const seconds = this.#pick(RANGES_SECONDS);
+  /** Repeated queries of the time before the head fill the page cache. */
+  async #compareDashboard(): Promise<string | undefined> {
+    let wrong: string | undefined;
+    for (const name of ['load', 'disk', 'load']) wrong ??= await this.#compare(`${name}{job="node"}`, 12_000);
+    return wrong;
+  }
+
+  async #compare(
+    selector = this.#pick(SELECTORS),
+    seconds = this.#pick(RANGES_SECONDS),
+  ): Promise<string | undefined> {
     const endMs = Math.round(this.#bench.now * 1_000) - this.#pick([0, 0, this.#below(200_000)]);
     const steps = { kind: 'query_range', startMs: endMs - seconds * 1_000, stepMs: seconds * 125 };
     const request = this.#requestOf({

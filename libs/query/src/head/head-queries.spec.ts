@@ -50,6 +50,22 @@ describe.each(['local', 'shared'] as const)('with a %s store', (kind) => {
     expect(scans()).toEqual([]);
   });
 
+  test('the panels of one host share a load of its pages, which a late sample invalidates', async () => {
+    const { bench, values, warmUp, scans, write } = open(kind);
+    const series = pods(20, { 'odd.name': 'a"\\\n', Zone: 'é' });
+    for (const hours of [9, 6, 0]) await write(series, hours * 3_600);
+    await bench.advance(700);
+    await warmUp();
+    const panels = async () =>
+      (await Promise.all(series.map(({ pod }) => values(`count_over_time(m{pod="${pod}"}[12h])`)))).flat();
+    expect(await panels()).toEqual(series.map(() => 3));
+    await write(series);
+    expect(await panels()).toEqual(series.map(() => 4));
+    expect(scans()).toHaveLength(3);
+    await write(series, 7 * 3_600);
+    expect(await panels()).toEqual(series.map(() => 5));
+  });
+
   test('an older range scans only the hosts that had a matching series', async () => {
     const { request, values, warmUp, scans, write } = open(kind);
     await write(

@@ -10,12 +10,15 @@ import type { FeedBatch, FeedCommand } from './feed-protocol.ts';
 import { FeedReader } from './feed-reader.ts';
 import { HeadLoader } from './head-loader.ts';
 import type { HostedHead, HostOrigin } from './host-origin.ts';
+import { PageCache } from './page-cache.ts';
 import { Selections } from './selections.ts';
 
 /** The time that the head keeps if memory allows, and the time that it keeps before it drops a partition. */
 const KEPT_MS = { max: 2 * 3_600_000 + WINDOW_MS, min: WINDOW_MS };
 /** The part of the limit that cached selections may use. */
 const SELECTIONS_PART = 1 / 8;
+/** The part of the limit that cached pages may use, while the heads leave it spare. */
+const PAGES_PART = 1 / 8;
 /** Below this part of the limit, the index loads older series and evicted partitions are rebuilt. */
 const SPARE_PART = 0.7;
 /** Above this part, series without recent samples count as unused. Their loads stop well below it. */
@@ -47,6 +50,7 @@ export interface HeadOptions {
 export class Head {
   readonly selections: Selections;
   readonly loader: HeadLoader;
+  readonly pages: PageCache;
   readonly #reader = new FeedReader(
     (head) => this.#activate(head),
     (origin) => this.loader.preload([origin]),
@@ -64,6 +68,7 @@ export class Head {
   constructor(private readonly options: HeadOptions) {
     this.#bytesMax = options.bytesMax * (1 - SELECTIONS_PART);
     this.selections = new Selections(options.bytesMax * SELECTIONS_PART);
+    this.pages = new PageCache(options.bytesMax * PAGES_PART, () => this.#hasSpareMemory);
     this.loader = new HeadLoader({
       context: options.loadContext,
       hasSpareMemory: () => this.#hasSpareMemory,
@@ -75,7 +80,7 @@ export class Head {
     const series = this.#heads.reduce((sum, { index }) => sum + index.size, 0);
     const seconds = (this.#nowMs - this.#floorMs) / 1_000;
     return {
-      bytes: this.#bytes + this.selections.bytes,
+      bytes: this.#bytes + this.selections.bytes + this.pages.bytes,
       series,
       seconds,
       evictedPartitions: this.#evicted.size,
@@ -152,6 +157,7 @@ export class Head {
   /** Rebuilds one partition, or several small ones, so that few queries have to scan at any time. */
   #maintain(): void {
     this.#maintainedMs = this.#nowMs;
+    this.pages.prune(this.#nowMs);
     const hasSpareMemory = this.#hasSpareMemory;
     const isFull = this.#bytes > FULL_PART * this.#bytesMax;
     const usedSinceMs = ({ retention }: HostOrigin): number =>

@@ -6,6 +6,7 @@ import { seriesLabels, targetLabels } from '../port/host-labels.ts';
 import { UP_KEY } from '../promql/up-series.ts';
 import { expiredUntil, expiryOf, type HostRetention } from '../retention/expiry.ts';
 import type { OriginEvent } from './feed-protocol.ts';
+import type { HostPages } from './host-pages.ts';
 
 export const NO_SERIES = -1;
 /** The value of `up` for a report that has none. Reported values are finite, and NaN means no sample. */
@@ -35,6 +36,8 @@ export class HostOrigin extends Origin {
   /** Two series with a sample per report, from which `up` is computed: its value of `up` and its interval. */
   readonly upId: number = NO_SERIES;
   readonly intervalId: number = NO_SERIES;
+  /** The pages that the page cache holds or is loading. */
+  pages: HostPages | undefined;
   /** As in `ScannedHost`. */
   readonly latest = { newest: -Infinity, intervalMs: 0, latestUp: Number.NaN };
 

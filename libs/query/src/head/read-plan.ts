@@ -8,6 +8,8 @@ import { hostsOfSelector, intersectionOf, reportHostsOf, type HostIds } from '..
 import type { QueryContext } from '../query-context.ts';
 import type { HeadSession } from './head-session.ts';
 import type { HostedHead, HostOrigin } from './host-origin.ts';
+import type { HostPages } from './host-pages.ts';
+import { CACHED_HOSTS_PER_SELECTOR } from './page-cache.ts';
 import type { Match, Selection } from './selections.ts';
 
 const UPDATES_MAX = 4;
@@ -36,6 +38,12 @@ export interface PlannedMatches {
   readonly matches: readonly Match[];
 }
 
+/** The part of a request that precedes the head, and the pages that have it. */
+export interface CachedPart {
+  readonly span: TimeSpan;
+  readonly pages: HostPages;
+}
+
 export class ReadPlan {
   /** In the order of the partitions. */
   readonly heads: PlannedMatches[] = [];
@@ -43,6 +51,9 @@ export class ReadPlan {
   readonly selection: Selection | undefined;
   /** The hosts that must be scanned although their partition has a head. */
   readonly scannedHosts = new Set<string>();
+  readonly cachedParts = new Map<HostOrigin, CachedPart>();
+  /** The origins that are scanned because the page cache lacks a span. */
+  readonly #misses = new Map<HostOrigin, TimeSpan>();
   readonly #scannedPartitions: number[] = [];
   readonly #hostIds: HostIds;
   readonly #hosts: ReadonlySet<string> | undefined;
@@ -59,6 +70,19 @@ export class ReadPlan {
   }
 
   static async of(context: QueryContext, request: PlanRequest): Promise<ReadPlan> {
+    const plan = await ReadPlan.#make(context, request);
+    if (plan.#misses.size === 0 || plan.scannedHosts.size > CACHED_HOSTS_PER_SELECTOR) return plan;
+    const { head, nowMs } = context.head as HeadSession;
+    const loads = [...plan.#misses].flatMap(
+      ([origin, span]) => head.pages.request(origin, span, context, nowMs) ?? [],
+    );
+    if (loads.length === 0) return plan;
+    await Promise.all(loads);
+    context.signal.throwIfAborted();
+    return ReadPlan.#make(context, request);
+  }
+
+  static async #make(context: QueryContext, request: PlanRequest): Promise<ReadPlan> {
     const plan = new ReadPlan(context, request);
     const session = request.fromHead === 'none' ? undefined : context.head;
     const partitions = context.partitionsOf(plan.#hostIds);
@@ -125,9 +149,10 @@ export class ReadPlan {
     if (!head.isIndexedFrom(this.request.startMs, session.nowMs)) this.#scanUnindexed(session, head);
     if (all.length === 0 && this.request.needs !== 'postings') return;
     const admitted = all.filter(({ origin }) => this.admits(origin));
-    for (const match of admitted)
-      if (this.#lacksSamples(match) || this.#isUnsuitable(match.origin, session.nowMs))
-        this.#scanOrigin(session, match.origin);
+    for (const match of admitted) {
+      if (this.#isUnsuitable(match.origin, session.nowMs)) this.#scanOrigin(session, match.origin);
+      else if (this.#lacksSamples(match)) this.#readEarlierPart(session, match.origin);
+    }
     const matches =
       scannedHosts.size === 0 ? admitted : admitted.filter(({ origin }) => !scannedHosts.has(origin.hostId));
     this.heads.push({ head, floorMs: head.floorMs, matches });
@@ -165,6 +190,21 @@ export class ReadPlan {
     const untilMs = Math.min(endMs, coveredFromMs - 1);
     const needed = needs === 'up' ? [origin.upId] : ids;
     return needed.some((id) => head.mayHaveSamples(id, startMs, untilMs));
+  }
+
+  #readEarlierPart(session: HeadSession, origin: HostOrigin): void {
+    const { startMs, endMs } = this.request;
+    const { floorMs } = origin.head;
+    const isCacheable = origin.target === undefined && origin.completeFromMs <= floorMs && floorMs < Infinity;
+    if (!isCacheable || this.scannedHosts.has(origin.hostId)) return this.#scanOrigin(session, origin);
+    const span = { startMs, endMs: Math.min(endMs, floorMs - 1) };
+    const pages = session.head.pages.get(origin, span, session.nowMs);
+    if (pages !== undefined) {
+      this.cachedParts.set(origin, { span, pages });
+      return;
+    }
+    this.#misses.set(origin, span);
+    this.#scanOrigin(session, origin);
   }
 
   #scanOrigin({ head, nowMs }: HeadSession, origin: HostOrigin): void {

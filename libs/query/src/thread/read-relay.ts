@@ -7,6 +7,9 @@ import { LOADER_QUERY, toPlainFault, transferablesOf, type ToQueryThread } from 
 /** The evaluation times whose barriers are kept. */
 const SHARED_BARRIERS_MAX = 8;
 
+/** An abort without a reason would build a stack trace. */
+const CLOSED = new DOMException('the read is closed', 'AbortError');
+
 interface OpenRead {
   readonly batches: AsyncIterator<unknown>;
   readonly controller: AbortController;
@@ -62,7 +65,7 @@ export class ReadRelay {
   close(read: number): void {
     const open = this.#open.get(read);
     this.#open.delete(read);
-    open?.controller.abort();
+    open?.controller.abort(CLOSED);
     open?.batches.return?.().catch(() => undefined);
   }
 

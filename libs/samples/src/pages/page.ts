@@ -6,7 +6,7 @@
  */
 import { crc32 } from 'node:zlib';
 import { Fault } from '@ringwatch/kernel';
-import { chunkSchemaHash, encodeChunkTable, openChunk, type Schema } from '@ringwatch/metrics';
+import { chunkSchemaHash, encodeChunkTable, openChunk, type Chunk, type Schema } from '@ringwatch/metrics';
 import {
   ByteReader,
   ByteWriter,
@@ -26,6 +26,8 @@ const CHUNK_LENGTH_AT = 5;
 /** The offsets of the retention and of the number of columns in a chunk. */
 const LIFETIME_AT = 8;
 const WIDTH_AT = 12;
+/** The estimated size of the objects of a verified page. */
+const VERIFIED_PAGE_BYTES = 800;
 const NAN = 1;
 const STALE = 2;
 
@@ -158,6 +160,43 @@ export function describePage(bytes: Uint8Array, schemaOf: (hash: string) => Sche
     lifetimeSeconds,
     bytes,
   };
+}
+
+/** A page that is verified once and read many times. */
+export class VerifiedPage {
+  readonly timestamps: Float64Array;
+  readonly lifetimeSeconds: number;
+  readonly #chunk: Chunk;
+  readonly #kinds: Uint8Array | undefined;
+
+  /** @throws {Fault} as {@link readPage}. */
+  constructor({ schema, bytes }: Pick<StoredPage, 'schema' | 'bytes'>) {
+    const { chunk, width, lifetimeSeconds, kinds } = openPage(bytes);
+    checkSchema(chunk, width, schema);
+    this.#chunk = openChunk(chunk);
+    this.#kinds = kinds;
+    this.timestamps = this.#chunk.timestamps();
+    this.lifetimeSeconds = lifetimeSeconds;
+    checkTimestamps(this.timestamps);
+  }
+
+  /** The estimated size in memory. */
+  get bytes(): number {
+    const { bytes, columns, rows } = this.#chunk;
+    return VERIFIED_PAGE_BYTES + bytes.length + 12 * columns + 8 * rows + (this.#kinds?.length ?? 0);
+  }
+
+  /**
+   * Decodes a column, with its expired samples.
+   * @param values receives the values, and has one cell per row.
+   */
+  read(column: number, key: string, values: Float64Array<ArrayBuffer>): SampleSeries {
+    const series = { key, timestamps: this.timestamps, values: this.#chunk.column(column, values) };
+    for (let row = 0; row < values.length; row++)
+      if (Number.isNaN(values[row]))
+        return withoutAbsent(series, this.#kinds?.subarray(column * values.length));
+    return series;
+  }
 }
 
 /** The last four bytes of a page, which depend on all its content. */
