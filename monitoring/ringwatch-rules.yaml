@@ -26,12 +26,12 @@ groups:
             exporter and scraper. If the host is retired, remove its scrape target, and then run `ringwatch
             hosts delete`.
       - alert: RingwatchTargetDown
-        expr: up{job!="ringwatch", job!="ringwatch-system"} == 0 unless ignoring (__host__)
-          (label_replace(label_join(up{job!="ringwatch", job!="ringwatch-system"} == 0, "__host__", "\n",
-          "host_name", "instance", "host"), "__host__", "$1$2$3", "__host__",
-          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\n]+))(?::\\d{1,5})?\\n.*|\\n*([^\\n]*).*") and on (__host__)
-          label_join(ALERTS{alertname="HostOffline"}, "__host__", "", "instance"))
-        for: 1m
+        expr: up{job!="ringwatch", job!="ringwatch-system"} == 0 and up{job!="ringwatch", job!="ringwatch-system"}
+          offset 30s == 0 unless ignoring (__host__) (label_replace(label_join(up{job!="ringwatch",
+          job!="ringwatch-system"} == 0, "__host__", "\n", "host_name", "instance", "host"), "__host__",
+          "$1$2$3", "__host__", "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\n]+))(?::\\d{1,5})?\\n.*|\\n*([^\\n]*).*")
+          and on (__host__) label_join(ALERTS{alertname="HostOffline"}, "__host__", "", "instance"))
+        for: 30s
         labels:
           severity: warning
         annotations:

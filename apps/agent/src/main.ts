@@ -15,7 +15,7 @@ import {
   runService,
   startProcess,
 } from '@ringwatch/service';
-import { readConfigFile, observeConsul } from '@ringwatch/service/internal';
+import { governHeaps, observeConsul, readConfigFile } from '@ringwatch/service/internal';
 import { httpsOf, processCertificates } from '@ringwatch/tls';
 import { channelCredentials, tokenCredentials } from '@ringwatch/tls/grpc';
 import { Agent } from './agent.ts';
@@ -37,6 +37,7 @@ const service = startProcess({
 });
 const { config, logger, lifecycle, metrics, readiness } = service;
 if (config.demo === 0) preferMemory();
+else lifecycle.on('close', 'heap governor', governHeaps());
 
 await runService(service, async () => {
   const { dataDir, listen, httpPort, access } = config;

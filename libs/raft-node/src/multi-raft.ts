@@ -23,7 +23,7 @@ import type { GroupId, GroupMessage, PeerTransport, SnapshotSink } from './peers
 import { RaftGroup } from './group/raft-group.ts';
 import type { SnapshotFiles } from './group/snapshot-files.ts';
 import { resumeFromTombstone, storedGroups, writeTombstone, type StoredGroups } from './group/tombstone.ts';
-import { timingOf, type Timing, type TimingOptions } from './timing.ts';
+import { quietTicksOf, timingOf, type Timing, type TimingOptions } from './timing.ts';
 import type { Wal } from './wal/wal.ts';
 
 export interface MultiRaftOptions extends TimingOptions {
@@ -75,6 +75,7 @@ export class MultiRaft implements GroupContext {
   #handOverAtMs = 0;
   #scheduled = false;
   #tickDue = false;
+  #ticksSinceBeat = 0;
   #stopTicks: () => void = () => undefined;
   #broken: Fault | undefined;
   #closed = false;
@@ -215,6 +216,7 @@ export class MultiRaft implements GroupContext {
     const groups = [...this.#awake];
     this.#awake.clear();
     for (const group of groups) group.turn();
+    if (this.#ticksSinceBeat >= quietTicksOf(this.timing)) this.#beat();
     this.transport.flush();
     this.#makeDurable(groups);
     for (const group of groups) if (group.hasWork) this.wake(group);
@@ -348,9 +350,15 @@ export class MultiRaft implements GroupContext {
 
   #tick(): void {
     this.#tickDue = false;
+    this.#ticksSinceBeat++;
     this.#options.wal.reclaim();
     for (const group of this.#groups.values()) group.tick();
     this.#checkDiskSpace();
+  }
+
+  #beat(): void {
+    this.#ticksSinceBeat = 0;
+    for (const group of this.#groups.values()) group.beat();
   }
 
   /** True if the log's disk is full, or was full recently. */

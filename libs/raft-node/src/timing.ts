@@ -30,6 +30,14 @@ const PROPOSAL_TIMEOUT_MS = 10_000;
 /** Ticks per heartbeat interval. Finer ticks spread the election timeouts better. */
 const HEARTBEAT_TICKS = 2;
 
+/**
+ * The ticks between the heartbeats of quiet groups, which share one packet per peer. A follower still gets
+ * five of them per election timeout. With a short timeout they are not delayed at all.
+ */
+export function quietTicksOf({ electionTicks, heartbeatTicks }: Timing): number {
+  return electionTicks >= 10 * heartbeatTicks ? 2 * heartbeatTicks : 1;
+}
+
 /** Fills in the defaults. */
 export function withDefaults(options: TimingOptions): Required<TimingOptions> {
   const { heartbeatMs = HEARTBEAT_MS, electionMs = ELECTION_MS } = options;

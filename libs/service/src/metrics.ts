@@ -19,12 +19,16 @@ const MISNAMED = ['resources', 'handles', 'requests'].map((kind) => `nodejs_acti
 const LOOP_DELAYS = ['min', 'max', 'mean', 'stddev', 'p50', 'p90', 'p99'].map(
   (figure) => `nodejs_eventloop_lag_${figure}_seconds`,
 );
+/** Each sample of the event-loop delay wakes the process. */
+const LOOP_SAMPLE_MS = 100;
+/** A sample includes its interval. Dashboards and thresholds assume that of prom-client, 10 ms. */
+const LOOP_EXCESS_SECONDS = (LOOP_SAMPLE_MS - 10) / 1_000;
 const HOUR_MS = 3_600_000;
 
 export interface MetricsOptions {
   /**
-   * Whether to sample the event-loop delay. Default: true. Sampling wakes the process 100 times a second,
-   * which is a fifth of a mostly idle process's CPU time. `nodejs_eventloop_lag_seconds` is exported either
+   * Whether to sample the event-loop delay. Default: true. Sampling wakes the process ten times a second.
+   * `nodejs_eventloop_lag_seconds` is exported either
    * way.
    */
   readonly sampleLoop?: boolean;
@@ -36,8 +40,10 @@ export class Metrics {
   /** @param app value of the label `app` on every series. */
   constructor(app: string, { sampleLoop = true }: MetricsOptions = {}) {
     this.registry.setDefaultLabels({ app });
-    const precision = sampleLoop ? {} : { eventLoopMonitoringPrecision: HOUR_MS };
-    collectDefaultMetrics({ register: this.registry, ...precision });
+    const eventLoopMonitoringPrecision = sampleLoop ? LOOP_SAMPLE_MS : HOUR_MS;
+    collectDefaultMetrics({ register: this.registry, eventLoopMonitoringPrecision });
+    for (const name of LOOP_DELAYS)
+      if (!name.includes('stddev')) omitLoopExcess(this.registry.getSingleMetric(name) as Gauge);
     const unwanted = sampleLoop ? MISNAMED : [...MISNAMED, ...LOOP_DELAYS];
     for (const name of unwanted) this.registry.removeSingleMetric(name);
   }
@@ -122,4 +128,10 @@ export class Metrics {
   text(): Promise<string> {
     return this.registry.metrics();
   }
+}
+
+function omitLoopExcess(gauge: Gauge): void {
+  const set = gauge.set.bind(gauge);
+  gauge.set = (_labels: unknown, seconds: number = 0): void =>
+    set(Math.max(0, seconds - LOOP_EXCESS_SECONDS));
 }

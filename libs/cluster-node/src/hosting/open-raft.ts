@@ -3,7 +3,10 @@ import { RaftThread, type RaftThreadOptions } from '@ringwatch/raft-node';
 
 /** Segments scale with the log limit, so that a small log can still free whole segments. */
 const SEGMENT_BYTES_MAX = 64 * 1024 * 1024;
+const FIRST_SEGMENT_BYTES = 2 * 1024 * 1024;
 const SEGMENT_PART = 1 / 8;
+/** Replicas cache their applied entries, so this cache only serves entries in flight and slow followers. */
+const CACHE_BYTES = 16 * 1024 * 1024;
 /** Clients fail over after 1 s. A shorter timeout lets this broker respond with its local data first. */
 const READ_TIMEOUT_MS = 700;
 /** Brokers that start together open their Raft ports at different times. */
@@ -32,6 +35,8 @@ export function openRaft({ dataDir, logBytesMax, ...options }: OpenRaftOptions):
     folder: join(dataDir, 'raft'),
     limitBytes: logBytesMax,
     segmentBytes: segmentBytesOf(logBytesMax),
+    firstSegmentBytes: FIRST_SEGMENT_BYTES,
+    cacheBytes: CACHE_BYTES,
     readTimeoutMs: READ_TIMEOUT_MS,
     startGraceMs: START_GRACE_MS,
   });

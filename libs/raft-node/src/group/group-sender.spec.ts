@@ -20,7 +20,7 @@ function sending(diskStalled = false) {
   };
   const snapshots = { openToSend } as unknown as SenderContext['snapshots'];
   const reportSnapshot = (to: NodeId, taken: boolean): void => void sent.push(`snapshot at ${to}: ${taken}`);
-  const sender = new GroupSender({ group: 5, process, snapshots, reportSnapshot });
+  const sender = new GroupSender({ group: 5, process, snapshots, reportSnapshot, lastIndex: () => 8 });
   const append = (to: NodeId, commit: number, entries: readonly Entry[] = []): void => {
     const message = newMessage('MsgApp', 1, to, 1);
     message.commit = commit;
@@ -88,4 +88,19 @@ test('a snapshot that cannot be opened is reported as failed, so that its follow
   const snapshot = { index: 7, term: 1, confState: confStateOf([1]), data: NO_DATA };
   sender.send({ ...newMessage('MsgSnap', 1, 2, 1), snapshot });
   expect(sent).toEqual(['snapshot at 2: false']);
+});
+
+test('only a heartbeat that changes nothing waits for the beat', () => {
+  const { sender, sent } = sending();
+  const heartbeat = (commit: number, readRound = 0) => {
+    sender.send(Object.assign(newMessage('MsgHeartbeat', 1, 2, 1), { commit, readRound }));
+    return sent.splice(0).length;
+  };
+  expect([heartbeat(7), heartbeat(7), heartbeat(8), heartbeat(8, 1)]).toEqual([1, 1, 1, 1]);
+  expect([heartbeat(8), heartbeat(8)]).toEqual([0, 0]);
+  sender.beat(true);
+  expect(sent.splice(0)).toEqual(['MsgHeartbeat of group 5 to 2: 0 entries, commit 8']);
+  heartbeat(8);
+  sender.beat(false);
+  expect(sent).toEqual([]);
 });

@@ -5,6 +5,8 @@
  * 2. Snapshot data is streamed from its file over a separate connection.
  * 3. An append that carries only a commit index is delayed briefly. Under load the next entries follow at
  *    once and carry that index too, so each entry costs a follower one message instead of two.
+ * 4. A heartbeat that carries no read and no new commit index to a follower that has the whole log waits for
+ *    the next beat of the process. Only the latest is sent, together with those of the other groups.
  */
 import type { Message, NodeId } from '@ringwatch/raft';
 import type { GroupContext } from './group-context.ts';
@@ -16,6 +18,7 @@ export interface SenderContext {
   readonly group: GroupId;
   readonly process: Pick<GroupContext, 'transport' | 'diskStalled' | 'soon'>;
   readonly snapshots: GroupSnapshots;
+  readonly lastIndex: () => number;
   /** Reports whether `peer` accepted a snapshot. */
   readonly reportSnapshot: (peer: NodeId, accepted: boolean) => void;
 }
@@ -25,6 +28,9 @@ export class GroupSender {
   /** Delayed commit-only appends. Only the latest is kept per follower, because it supersedes the others. */
   readonly #delayedCommits = new Map<NodeId, Message>();
   #isFlushScheduled = false;
+  readonly #quietHeartbeats = new Map<NodeId, Message>();
+  /** By follower: the commit index of the last append or heartbeat. */
+  readonly #sentCommits = new Map<NodeId, number>();
 
   constructor(context: SenderContext) {
     this.#context = context;
@@ -33,9 +39,10 @@ export class GroupSender {
   send(message: Message): void {
     switch (message.type) {
       case 'MsgHeartbeat':
-        if (!this.#context.process.diskStalled) this.#sendNow(message);
+        this.#heartbeat(message);
         return;
       case 'MsgApp':
+        this.#sentCommits.set(message.to, message.commit);
         this.#append(message);
         return;
       case 'MsgSnap':
@@ -44,6 +51,26 @@ export class GroupSender {
       default:
         this.#sendNow(message);
     }
+  }
+
+  /** Sends the waiting heartbeats, or drops them if this node no longer leads. */
+  beat(isLeader: boolean): void {
+    if (this.#quietHeartbeats.size === 0) return;
+    if (isLeader && !this.#context.process.diskStalled)
+      for (const heartbeat of this.#quietHeartbeats.values()) this.#sendNow(heartbeat);
+    this.#quietHeartbeats.clear();
+  }
+
+  #heartbeat(message: Message): void {
+    const { to, commit, readRound } = message;
+    if (this.#context.process.diskStalled) return;
+    if (readRound === 0 && commit === this.#sentCommits.get(to) && commit === this.#context.lastIndex()) {
+      this.#quietHeartbeats.set(to, message);
+      return;
+    }
+    this.#quietHeartbeats.delete(to);
+    this.#sentCommits.set(to, commit);
+    this.#sendNow(message);
   }
 
   #sendNow(message: Message): void {

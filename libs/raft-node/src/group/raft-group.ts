@@ -94,7 +94,13 @@ export class RaftGroup implements TurnTaker {
     });
     const reportSnapshot = (peer: NodeId, taken: boolean): void =>
       this.#guarded(() => this.#node.reportSnapshot(peer, taken));
-    this.#sender = new GroupSender({ group: this.id, process: context, snapshots, reportSnapshot });
+    this.#sender = new GroupSender({
+      group: this.id,
+      process: context,
+      snapshots,
+      reportSnapshot,
+      lastIndex: () => this.lastIndex,
+    });
     const { timing, nodeId } = context;
     const storage = new GroupStorage(log, () => this.#taker.canSend());
     this.#node = new RawNode(coreOptions(this.#options, { nodeId, timing, storage, applied: this.#applied }));
@@ -250,6 +256,11 @@ export class RaftGroup implements TurnTaker {
     if (this.#node.isLeaderSilent) this.#guarded(() => this.#node.forgetLeader());
     this.#intake.tick();
     if (this.isLogFull) this.#taker.relieve();
+  }
+
+  /** Called by MultiRaft when the heartbeats of quiet groups are due. */
+  beat(): void {
+    this.#sender.beat(this.#failed === undefined && this.isLeader);
   }
 
   /** Called by MultiRaft for each message from a peer. */

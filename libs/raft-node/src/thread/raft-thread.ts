@@ -88,7 +88,8 @@ export class RaftThread {
     this.#options = options;
     this.#logger = logger;
     const { proposalTimeoutMs, readTimeoutMs, electionMs, heartbeatMs } = withDefaults(options);
-    this.#leaseMs = electionMs - 2 * heartbeatMs;
+    // The heartbeats of a group that falls quiet are up to two and a half intervals apart.
+    this.#leaseMs = electionMs - (electionMs > 9 * heartbeatMs ? 3 : 2) * heartbeatMs;
     this.#waiting = new WaitingCalls({
       propose: proposalTimeoutMs,
       read: readTimeoutMs,

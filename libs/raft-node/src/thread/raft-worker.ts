@@ -53,6 +53,7 @@ export interface WorkerOptions extends TimingOptions {
   /** Folder with this process's certificates. By default peers connect without TLS. */
   readonly certificatesFolder?: string | undefined;
   readonly segmentBytes?: number;
+  readonly firstSegmentBytes?: number;
   readonly limitBytes?: number;
   readonly cacheBytes?: number;
   /** See `TcpTransportOptions.startGraceMs`. */
@@ -115,8 +116,8 @@ class RaftWorker {
       logger: this.#logger,
     });
     const onBroken = (fault: Fault): void => this.#broken(fault);
-    const { segmentBytes, limitBytes, cacheBytes } = options;
-    const sizes = Object.entries({ segmentBytes, limitBytes, cacheBytes }).filter(
+    const { segmentBytes, firstSegmentBytes, limitBytes, cacheBytes } = options;
+    const sizes = Object.entries({ segmentBytes, firstSegmentBytes, limitBytes, cacheBytes }).filter(
       ([, size]) => size !== undefined,
     );
     this.#wal = Wal.open({

@@ -4,12 +4,12 @@ import type { SegmentUse } from './wal-section.ts';
 import type { WalSegment } from './wal-segment.ts';
 
 export class SegmentChain {
-  readonly #segmentBytes: number;
+  readonly #capacityOf: (number: number) => number;
   #segments: readonly WalSegment[];
 
-  constructor(segments: readonly WalSegment[], segmentBytes: number) {
+  constructor(segments: readonly WalSegment[], capacityOf: (number: number) => number) {
     this.#segments = segments;
-    this.#segmentBytes = segmentBytes;
+    this.#capacityOf = capacityOf;
   }
 
   get length(): number {
@@ -37,9 +37,14 @@ export class SegmentChain {
     return bytes;
   }
 
+  /** The capacity of the active segment, or of the first segment of a new log. */
+  get activeCapacity(): number {
+    return this.#capacityOf(this.active?.number ?? 1);
+  }
+
   /** Remaining capacity of the active segment, in bytes. */
   get remainingBytes(): number {
-    return this.active === undefined ? 0 : this.#segmentBytes - this.active.usedBytes;
+    return this.active === undefined ? 0 : this.activeCapacity - this.active.usedBytes;
   }
 
   /** Returns the segments to list in the first frame of `segment`: all except itself and `dropped`. */
@@ -81,6 +86,6 @@ export class SegmentChain {
   }
 
   #sizeOf(segment: WalSegment): number {
-    return Math.max(segment.usedBytes, this.#segmentBytes);
+    return Math.max(segment.usedBytes, this.#capacityOf(segment.number));
   }
 }

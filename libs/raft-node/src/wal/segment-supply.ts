@@ -34,7 +34,7 @@ export interface SegmentSupplyOptions {
   readonly disk: LogDisk;
   readonly folder: string;
   readonly walId: string;
-  readonly segmentBytes: number;
+  readonly capacityOf: (number: number) => number;
   readonly random: Random;
   /** Number of the first segment to create. */
   readonly nextNumber: number;
@@ -72,14 +72,14 @@ export class SegmentSupply {
   constructor(options: SegmentSupplyOptions) {
     this.#options = options;
     this.#number = options.nextNumber;
-    this.#zeros = Buffer.alloc(Math.min(FILL_STEP_BYTES, options.segmentBytes));
+    this.#zeros = Buffer.alloc(Math.min(FILL_STEP_BYTES, options.capacityOf(Infinity)));
   }
 
   /** Fraction of the next segment that is prepared, from 0 to 1. */
   get progress(): number {
     if (this.#next !== undefined) return 1;
     // Writing the header counts as one more step.
-    return (this.#pending?.filledBytes ?? 0) / (this.#options.segmentBytes + this.#zeros.length);
+    return (this.#pending?.filledBytes ?? 0) / (this.#options.capacityOf(this.#number) + this.#zeros.length);
   }
 
   /** True if the frame count in the next segment's header is due for an update. */
@@ -133,7 +133,8 @@ export class SegmentSupply {
 
   /** Performs the I/O of one step. Returns the file that must be synced to complete it, if any. */
   #work(): LogFile | undefined {
-    const { disk, folder, walId, segmentBytes, random, frames } = this.#options;
+    const { disk, folder, walId, capacityOf, random, frames } = this.#options;
+    const segmentBytes = capacityOf(this.#number);
     if (this.#next !== undefined) {
       if (this.#free.length > SPARES_MAX) disk.remove(this.#free.shift() as string);
       if (!this.isFrameCountDue) return undefined;
@@ -159,7 +160,8 @@ export class SegmentSupply {
 
   /** Opens a recycled file under a spare name, or creates a new file. */
   #begin(path: string): PendingSegment {
-    const { disk, folder, segmentBytes } = this.#options;
+    const { disk, folder, capacityOf } = this.#options;
+    const segmentBytes = capacityOf(this.#number);
     const [free] = this.#free.splice(Math.max(this.#free.indexOf(path), 0), 1);
     if (free !== undefined) {
       if (free !== path) disk.rename(free, path);

@@ -7,6 +7,8 @@ export interface WalOptions {
   readonly folder: string;
   /** Size of a segment, a multiple of 8 from 4 KiB to 1 GiB. Default 64 MiB. */
   readonly segmentBytes?: number;
+  /** Size of the first segment. Each further segment doubles, up to `segmentBytes`. Default: that size. */
+  readonly firstSegmentBytes?: number;
   /**
    * Size limit of the log. Above it, the groups that pin the oldest segments cannot append. Above
    * {@link LIMIT_FACTOR} times the limit, no group can. At least two segments. Default 1 GiB.
@@ -45,6 +47,7 @@ export const LIMIT_FACTOR = 2;
 /** Limit on the staged entries of all groups. While it is exceeded, no group can append. */
 export const STAGED_BYTES_MAX = 64 * 1024 * 1024;
 export const SEGMENT_BYTES_DEFAULT = 64 * 1024 * 1024;
+
 const SEGMENT_BYTES_MIN = 4 * 1024;
 const SEGMENT_BYTES_MAX = 1024 * 1024 * 1024;
 const LIMIT_BYTES_DEFAULT = 1024 * 1024 * 1024;
@@ -54,6 +57,7 @@ const CACHE_BYTES_DEFAULT = 64 * 1024 * 1024;
 export function withDefaults(options: WalOptions): Required<WalOptions> {
   const {
     segmentBytes = SEGMENT_BYTES_DEFAULT,
+    firstSegmentBytes = segmentBytes,
     limitBytes = LIMIT_BYTES_DEFAULT,
     cacheBytes = CACHE_BYTES_DEFAULT,
     onTorn = () => undefined,
@@ -68,9 +72,18 @@ export function withDefaults(options: WalOptions): Required<WalOptions> {
     const expected = `a multiple of 8 from ${SEGMENT_BYTES_MIN} to ${SEGMENT_BYTES_MAX}`;
     throw new Fault('invalid_argument', `invalid log segment size ${segmentBytes}: expected ${expected}`);
   }
+  checkIntegers({ firstSegmentBytes }, { firstSegmentBytes: { min: SEGMENT_BYTES_MIN } });
   if (limitBytes < 2 * segmentBytes) {
     const expected = `at least two segments (${2 * segmentBytes} bytes)`;
     throw new Fault('invalid_argument', `invalid log size limit ${limitBytes}: expected ${expected}`);
   }
-  return { ...options, segmentBytes, limitBytes, cacheBytes, onTorn };
+  return { ...options, segmentBytes, firstSegmentBytes, limitBytes, cacheBytes, onTorn };
+}
+
+/** The size to which a segment is preallocated and filled. Segments are numbered from 1. */
+export function capacityOf(
+  { segmentBytes, firstSegmentBytes }: Required<WalOptions>,
+  number: number,
+): number {
+  return Math.min(segmentBytes, 8 * Math.ceil(firstSegmentBytes / 8) * 2 ** (number - 1));
 }

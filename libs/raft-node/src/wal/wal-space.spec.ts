@@ -277,3 +277,16 @@ describe('a failing disk', () => {
     expect([open().group(1).lastIndex, open().group(1).hardState.term]).toEqual([lastIndex + 1, term]);
   });
 });
+
+test('segments double from the first size, also in a log that had only large segments', () => {
+  const sizes = { segmentBytes: 4 * SEGMENT_BYTES, limitBytes: MIB };
+  const earlier = open(sizes);
+  write(earlier, 1, 10, 1_000);
+  earlier.close();
+  const wal = open({ ...sizes, firstSegmentBytes: SEGMENT_BYTES / 2 });
+  write(wal, 1, 60, 1_000);
+  wal.close();
+  const segments = disk.paths().slice(0, 5);
+  expect(segments.map((path) => disk.open(path, false).sizeBytes() / SEGMENT_BYTES)).toEqual([4, 1, 2, 4, 4]);
+  expect(sizesOf(open(sizes), 1)).toHaveLength(70);
+});

@@ -22,6 +22,7 @@ import { SegmentSupply } from './segment-supply.ts';
 import { FrameWriter } from './wal-frame.ts';
 import { movable, moveBytes, readMoves, type Move } from './wal-moves.ts';
 import {
+  capacityOf,
   GROUP_MAX,
   LIMIT_FACTOR,
   STAGED_BYTES_MAX,
@@ -72,10 +73,11 @@ export class Wal {
   #stats = { flushes: 0, syncLastMs: 0, syncMaxMs: 0, bytesWritten: 0, movedBytes: 0, segmentsFreed: 0 };
 
   private constructor(options: Required<WalOptions>, replayed: Replayed) {
-    const { disk, folder, segmentBytes, random } = options;
+    const { disk, folder, random } = options;
+    const capacityAt = (number: number): number => capacityOf(options, number);
     this.#options = options;
     this.walId = replayed.walId ?? newWalId(random);
-    this.#chain = new SegmentChain(replayed.chain, segmentBytes);
+    this.#chain = new SegmentChain(replayed.chain, capacityAt);
     this.#frames = replayed.frames;
     this.#unsyncedTail = replayed.tail;
     this.#host = {
@@ -94,7 +96,7 @@ export class Wal {
       disk,
       folder,
       walId,
-      segmentBytes,
+      capacityOf: capacityAt,
       random,
       nextNumber,
       frames,
@@ -154,7 +156,7 @@ export class Wal {
   /** True while the disk is full and the log's remaining space is reserved for terms and votes. */
   get isDiskFull(): boolean {
     const remainingBytes = this.#chain.remainingBytes - this.#stagedBytes;
-    return this.#supply.isStarved && remainingBytes < this.#options.segmentBytes * RESERVED_SHARE;
+    return this.#supply.isStarved && remainingBytes < this.#chain.activeCapacity * RESERVED_SHARE;
   }
 
   /** Size of the log in bytes, including the staged entries. */
@@ -281,7 +283,7 @@ export class Wal {
     const { active } = this.#chain;
     if (active !== undefined) {
       const frame = this.#encode(active);
-      if (active.isEmpty || active.usedBytes + frame.bytes.length <= this.#options.segmentBytes)
+      if (active.isEmpty || active.usedBytes + frame.bytes.length <= this.#chain.activeCapacity)
         return then(frame);
     }
     this.#supply.take((segment, fault) => {
@@ -361,7 +363,7 @@ export class Wal {
   #keepPace(): void {
     const { active } = this.#chain;
     if (active === undefined || this.#isClosed) return;
-    const isBehind = this.#supply.progress < active.usedBytes / this.#options.segmentBytes;
+    const isBehind = this.#supply.progress < active.usedBytes / this.#chain.activeCapacity;
     if (isBehind || this.#supply.isFrameCountDue) this.#prepareStep();
   }
 

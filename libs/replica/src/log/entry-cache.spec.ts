@@ -9,7 +9,7 @@ function ownerOf(cache: EntryCache) {
     sizes.push(bytes);
     cache.add(owner, bytes);
   };
-  return { sizes, add };
+  return { sizes, add, drop: () => cache.drop(owner) };
 }
 
 test('the oldest entries across partitions are evicted first, and the newest stays', () => {
@@ -26,6 +26,19 @@ test('the oldest entries across partitions are evicted first, and the newest sta
   for (let i = 0; i < 10; i++) two.add(10);
   one.add(10);
   expect([one.sizes, two.sizes.length, cache.bytes]).toEqual([[10], 9, 100]);
+});
+
+test('a dropped entry frees its bytes, and the later entries of its partition keep their turn', () => {
+  const cache = new EntryCache(100);
+  const one = ownerOf(cache);
+  const two = ownerOf(cache);
+  one.add(40);
+  two.add(30);
+  one.add(20);
+  one.drop();
+  expect(cache.bytes).toBe(50);
+  two.add(60);
+  expect([one.sizes, two.sizes, cache.bytes]).toEqual([[20], [60], 80]);
 });
 
 test('memory for entries is aligned to 8 bytes and overlaps no other', () => {

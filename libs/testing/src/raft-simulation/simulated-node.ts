@@ -192,6 +192,7 @@ export class SimulatedNode {
       disk,
       folder: 'raft/wal',
       segmentBytes: SEGMENT_BYTES,
+      firstSegmentBytes: SEGMENT_BYTES / 4,
       random: world.random,
       clock,
       onBroken: () => undefined,
