@@ -1,8 +1,10 @@
 import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
 import { WebSocketGateway, type OnGatewayConnection } from '@nestjs/websockets';
 import { FRAME_SIZE_MAX } from '@ringwatch/live';
 import type { Viewer } from '@ringwatch/live/internal';
 import type { RawData, WebSocket } from 'ws';
+import * as ws from 'ws';
 import { FleetViews } from './fleet-views.ts';
 import { Admission, LIVE_PATH } from './live-adapter.ts';
 import { enterViewer } from './viewer-entry.ts';
@@ -14,6 +16,10 @@ const PING_EVERY_MS = 30_000;
 
 /** How long a peer may take to confirm a close. A peer that reads nothing would otherwise delay shutdown. */
 const CLOSE_GRACE_MS = 2_000;
+
+const TEXT_OPCODE = 1;
+/** The types of `ws` omit this export. */
+const { Sender } = ws as unknown as { readonly Sender: { frame(data: Buffer, options: object): Buffer[] } };
 
 const SOCKET_OPTIONS = {
   path: LIVE_PATH,
@@ -31,7 +37,7 @@ export class LiveGateway implements OnGatewayConnection<WebSocket> {
   ) {}
 
   handleConnection(socket: WebSocket, request: IncomingMessage): void {
-    const viewer = new SocketViewer(socket);
+    const viewer = new SocketViewer(socket, request.socket);
     const entry = enterViewer(this.views, this.admission, request, viewer);
     if (entry === undefined) return;
     const stopPinging = keepAlive(socket);
@@ -46,15 +52,33 @@ export class LiveGateway implements OnGatewayConnection<WebSocket> {
   }
 }
 
+const sharedFrames = new WeakMap<Buffer, Buffer>();
+
+/** The WebSocket frame of a text that many viewers receive. It is built once, and needs one plain write. */
+function sharedFrameOf(text: Buffer): Buffer {
+  let frame = sharedFrames.get(text);
+  if (frame === undefined) {
+    frame = Buffer.concat(Sender.frame(text, { fin: true, opcode: TEXT_OPCODE }));
+    sharedFrames.set(text, frame);
+  }
+  return frame;
+}
+
 class SocketViewer implements Viewer {
-  constructor(private readonly socket: WebSocket) {}
+  constructor(
+    private readonly socket: WebSocket,
+    private readonly connection: Socket,
+  ) {}
 
   get bufferedBytes(): number {
     return this.socket.bufferedAmount;
   }
 
   send(data: string | Buffer): void {
-    if (this.socket.readyState === this.socket.OPEN) this.socket.send(data, { binary: false });
+    if (this.socket.readyState !== this.socket.OPEN) return;
+    // Without compression `ws` queues nothing itself, so its writes and these stay in order.
+    if (typeof data === 'string') this.socket.send(data);
+    else this.connection.write(sharedFrameOf(data));
   }
 
   close(code: number, reason: string): void {

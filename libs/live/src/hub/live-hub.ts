@@ -223,8 +223,7 @@ export class LiveHub {
     this.#announcePositions();
     for (const state of this.#busyViewers) {
       state.perform(state.session.drain(state.moment()));
-      if (state.session.idle && state.viewer.bufferedBytes < CONFLATE_FROM_BYTES)
-        this.#busyViewers.delete(state);
+      if (!isBusy(state)) this.#busyViewers.delete(state);
     }
   }
 
@@ -308,6 +307,12 @@ export class LiveHub {
   }
 
   #perform(state: ViewerState, effects: readonly SessionEffect[], shared?: string | Buffer): void {
+    const isForwarded = effects.length === 1 && effects[0]?.kind === 'forward';
+    if (isForwarded && shared !== undefined) {
+      this.#send(state.viewer, shared);
+      if (isBusy(state)) this.#busyViewers.add(state);
+      return;
+    }
     this.#busyViewers.add(state);
     for (const effect of effects) {
       switch (effect.kind) {
@@ -335,6 +340,10 @@ export class LiveHub {
     this.#totals.framesSent++;
     viewer.send(data);
   }
+}
+
+function isBusy({ session, viewer }: ViewerState): boolean {
+  return !session.idle || viewer.bufferedBytes >= CONFLATE_FROM_BYTES;
 }
 
 function groupKey(filterKey: string, resumable: boolean): string {

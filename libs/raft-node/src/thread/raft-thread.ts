@@ -73,7 +73,8 @@ export class RaftThread {
   /** Shared by all groups, because their snapshots may coincide. */
   readonly #snapshotSlices = new TickQueue();
   #lastPulseMs = 0;
-  #stopTicks: () => void = () => undefined;
+  /** Undefined while no call waits. */
+  #stopTicks: (() => void) | undefined;
   #address = '';
   #failure: Fault | undefined;
   #isAbandoned = false;
@@ -136,7 +137,7 @@ export class RaftThread {
       throw error;
     }
     thread.#starting = undefined;
-    thread.#armTick();
+
     return thread;
   }
 
@@ -268,6 +269,7 @@ export class RaftThread {
   ): Promise<T> {
     const refusal = this.#failure ?? this.#waiting.refusal(kind, data.length);
     if (refusal !== undefined) return Promise.reject(refusal);
+    if (this.#stopTicks === undefined) this.#armTick();
     return new Promise<T>((resolve, reject) => {
       send(this.#waiting.add(kind, { resolve: resolve as Call['resolve'], reject, group, data }));
     });
@@ -275,7 +277,8 @@ export class RaftThread {
 
   #armTick(): void {
     this.#stopTicks = systemClock.after(TICK_MS, () => {
-      this.#armTick();
+      this.#stopTicks = undefined;
+      if (this.#waiting.size > 0) this.#armTick();
       this.#waiting.tick();
     });
   }
@@ -391,7 +394,7 @@ export class RaftThread {
   /** Fails all pending calls and groups, because the worker will not respond any more. */
   #failPending(fault: Fault): void {
     this.#isAbandoned = true;
-    this.#stopTicks();
+    this.#stopTicks?.();
     this.#waiting.fail(fault);
     for (const group of this.#groups.values()) group.ended(fault);
   }
