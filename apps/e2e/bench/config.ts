@@ -27,6 +27,9 @@ const CREATE_PAUSE_MS = 20;
 /** Lets the work that follows a change, such as snapshots, end before the next change. */
 const CHANGE_PAUSE_MS = 1_000;
 const SETTLE_MS = 3_000;
+/** The start of the readers is over when none receives this much in this time. */
+const STARTED_BYTES = 100_000;
+const STARTED_MS = 8_000;
 const WAIT_MS_MAX = 180_000;
 const BYTES_TARGET = 10_000;
 
@@ -114,8 +117,14 @@ async function measureChanges(sync: ChildApp, children: readonly ChildProcess[])
     return Promise.all(children.map((child) => nextMessage(child, ({ event }) => event === 'bytes')));
   };
   await Promise.all(children.map((child) => nextMessage(child, ({ event }) => event === 'loaded')));
-  await sleep(SETTLE_MS);
-  const before = await receivedBytes();
+  // A reader is loaded as soon as one source has responded, while its listing of the other may still run.
+  let before = await receivedBytes();
+  for (let isListing = true; isListing;) {
+    const earlier = before;
+    await sleep(STARTED_MS);
+    before = await receivedBytes();
+    isListing = before.some(({ bytes }, index) => bytes - (earlier[index]?.bytes ?? 0) > STARTED_BYTES);
+  }
   const latencies: number[] = [];
   for (let change = 0; change < changes; change++) {
     const startMs = nowMs();
