@@ -1,5 +1,6 @@
 import { FairIngest, type FairIngestOptions } from './fair-ingest.ts';
 import { Ingest, type IngestOptions } from './ingest.ts';
+import { withLeaderChangeRetry } from './leader-change-retry.ts';
 import { ReporterLimits, type ReporterLimitsOptions } from './reporter-limits.ts';
 
 export type CreateIngestOptions = IngestOptions &
@@ -17,5 +18,6 @@ export interface WritePath {
 export function createIngest(options: CreateIngestOptions): WritePath {
   const limits = new ReporterLimits(options);
   const { clock, onAcknowledged } = options;
-  return { ingest: new FairIngest({ ingest: new Ingest(options), limits, clock, onAcknowledged }), limits };
+  const ingest = new Ingest({ ...options, partitions: withLeaderChangeRetry(options.partitions, clock) });
+  return { ingest: new FairIngest({ ingest, limits, clock, onAcknowledged }), limits };
 }

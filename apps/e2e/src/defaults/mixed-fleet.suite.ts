@@ -1,7 +1,7 @@
 /** Machines with an agent, with node exporter and with both are one fleet. */
 import type { Labels } from '@ringwatch/metrics';
 import type { Page } from 'playwright-core';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { listRules } from '../alerts/alert-history.ts';
 import { request } from '../json-request.ts';
 import type { Launched } from '../launcher.ts';
@@ -30,7 +30,7 @@ async function writeHistory(target: Labels, machine: Machine, endMs = startMs): 
     timesMs,
     values: timesMs.map((timeMs) => valueAt(timeMs, 0)),
   }));
-  await vi.waitFor(() => remoteWrite(system.broker, encodeWriteRequest(series)), WAIT);
+  await remoteWrite(system.broker, encodeWriteRequest(series));
 }
 
 function writeSample(name: string, instance: string, value: number, job = 'node'): Promise<void> {

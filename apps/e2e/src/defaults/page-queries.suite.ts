@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { BrowserContext, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import type { Launched } from '../launcher.ts';
 import { openContext, sharedSystem } from './default-system.ts';
 
@@ -50,11 +50,7 @@ async function send(reports: readonly object[]): Promise<void> {
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify(reports),
   };
-  // A new cluster still transfers leaderships, and a sender must retry the status 503.
-  const response = await vi.waitUntil(async () => {
-    const attempt = await fetch(`${system.broker}/api/v1/reports`, init);
-    return attempt.status !== 503 && attempt;
-  }, WAIT);
+  const response = await fetch(`${system.broker}/api/v1/reports`, init);
   expect(await response.json()).toMatchObject({ accepted: reports.length });
 }
 

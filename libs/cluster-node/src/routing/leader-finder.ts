@@ -4,7 +4,7 @@
  * 1. A broker that is in the partition's Raft group sends to the leader that the group knows, and follows
  *    redirects. Any other broker also tries each replica in turn.
  * 2. A request goes to each node at most once, and peers never forward, so no loop is possible.
- * 3. The search does not wait for an election. It fails with a retry delay, and the client retries.
+ * 3. The search does not wait for an election. It fails with a retry delay, and the caller retries.
  * 4. The search skips a node that timed out until that node responds to a probe, so a frozen broker delays
  *    only the requests that were in flight.
  */
@@ -127,9 +127,15 @@ function namePartition(partition: number, faults: ReadonlyMap<NodeId, Fault>): F
   });
 }
 
+/** Its cause is the fault of the presumed leader: the first node that still has the partition. */
 function unreachableFault(partition: number, faults: ReadonlyMap<NodeId, Fault>): Fault {
   const attempts = Array.from(faults, ([node, { detail }]) => `node ${node}: ${detail}`);
   const why = attempts.length > 0 ? attempts.join('; ') : 'no replica responds';
   const detail = `cannot reach the leader of partition ${partition} (${why}); retry, or check its brokers`;
-  return new Fault('unavailable', detail, { reason: 'partition_unavailable', retryAfterMs: RETRY_AFTER_MS });
+  const cause = [...faults.values()].find(({ reason }) => reason !== 'partition_not_hosted');
+  return new Fault('unavailable', detail, {
+    reason: 'partition_unavailable',
+    retryAfterMs: RETRY_AFTER_MS,
+    cause,
+  });
 }
