@@ -70,6 +70,7 @@ import { openBackup } from './backup/open-backup.ts';
 /** Returns the certificate roles that may call a gRPC method. */
 function rolesOf(path: string): readonly Role[] {
   if (path.startsWith(`/${PACKAGE}.PeerService/`)) return ['broker'];
+  if (path.startsWith(`/${PACKAGE}.RuleService/`)) return ['broker'];
   if (path.startsWith(`/${PACKAGE}.AlertService/`)) return ['broker', 'gateway'];
   if (path.startsWith(`/${PACKAGE}.SignOutService/`)) return ['broker', 'gateway'];
   if (path.startsWith(`/${PACKAGE}.SelfReportService/`)) return ['gateway', 'config-sync'];

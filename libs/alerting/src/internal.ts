@@ -1,8 +1,8 @@
 export { builtInRule } from './built-in-rules.ts';
 export { listSystemProblems } from './built-in/system-problems.ts';
 export { countFailingRules } from './evaluation/failing-rules.ts';
-export { expandTemplates } from './evaluation/expansion.ts';
-export type { RuleQuery, RuleQueryResult } from './evaluation/ports.ts';
+export { expandTemplates, type Expansion } from './evaluation/expansion.ts';
+export type { RulePeers, RuleQuery, RuleQueryResult } from './evaluation/ports.ts';
 export { planImport, type ImportPlan, type PlannedRule } from './import/import-plan.ts';
 export type { FileRule, StoredRule } from './import/pair-rules.ts';
 export { chartUrlOf, type GroupMessage } from './delivery/group-message.ts';
@@ -12,3 +12,4 @@ export { LabelFilter } from './silences/label-filter.ts';
 export { authorOf, SilenceAdmin } from './silences/silence-admin.ts';
 export { SilenceIndex } from './silences/silence-index.ts';
 export { LISTING_BYTES_MAX } from './evaluation/rules-json.ts';
+export type { EvaluatorOptions } from './evaluation/leader-term.ts';

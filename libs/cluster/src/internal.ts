@@ -21,3 +21,4 @@ export { BROKERS_MAX } from './member-refusals.ts';
 export { ALIASES_VERSION, HOST_KINDS_VERSION, RULE_FILES_VERSION } from './control-entry.ts';
 export type { Silence } from './silence-table.ts';
 export { ID_PREFIX_CHARS, isReplaced, memberNameOf } from './member-names.ts';
+export { rulePeersOf } from './rule-peers.ts';

@@ -6,7 +6,7 @@ import {
   SelfReportServiceService,
 } from './gen/ringwatch/v1/ingest.ts';
 import { AlertServiceService, MonitorServiceService, protobufPackage } from './gen/ringwatch/v1/monitor.ts';
-import { PeerServiceService } from './gen/ringwatch/v1/peer.ts';
+import { PeerServiceService, RuleServiceService } from './gen/ringwatch/v1/peer.ts';
 import { SignOutServiceService } from './gen/ringwatch/v1/sign_out.ts';
 
 /** The protobuf package of every service here. */
@@ -27,6 +27,7 @@ export const packageDefinition: Record<string, Record<string, AnyMethod>> = {
   [`${PACKAGE}.ConfigService`]: definitionOf(ConfigServiceService),
   [`${PACKAGE}.ConsumerService`]: definitionOf(ConsumerServiceService),
   [`${PACKAGE}.PeerService`]: definitionOf(PeerServiceService),
+  [`${PACKAGE}.RuleService`]: definitionOf(RuleServiceService),
   [`${PACKAGE}.SignOutService`]: definitionOf(SignOutServiceService),
 };
 

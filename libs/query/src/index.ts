@@ -4,6 +4,7 @@ export type { PartitionReader } from './port/partition-reader.ts';
 export { RemoteReader, serveRead, type ReadCall } from './port/remote-reader.ts';
 export { readPartitionStatus, type PartitionStatus, type PartitionStatuses } from './port/status-reads.ts';
 export { queryEvents, resultEvents } from './promql/query-events.ts';
+export { callRuleQuery, serveRuleQuery } from './routing/peer-rule-query.ts';
 export { servePeerRead } from './routing/peer-source.ts';
 export { RoutedReader, type RoutedReaderOptions } from './routing/routed-reader.ts';
 export { StatusCache } from './routing/status-cache.ts';

@@ -90,9 +90,14 @@ export class QueryContext {
     return this.#series;
   }
 
+  /** The work so far, as the scheduler counts it. */
+  get work(): number {
+    return this.options.ticket.work;
+  }
+
   /** Whether the query has the slot of a large query. */
   get isLarge(): boolean {
-    return this.options.ticket.work > SMALL_WORK_MAX;
+    return this.work > SMALL_WORK_MAX;
   }
 
   /** Subjects a PromQL evaluation to the query's limits, scheduling and cancellation. */

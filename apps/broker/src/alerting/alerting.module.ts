@@ -4,23 +4,28 @@ import { SilenceAdmin } from '@ringwatch/alerting/internal';
 import type { RouteRights } from '@ringwatch/service/nest';
 import { LeaderClient } from './leader-client.ts';
 import { NotificationsController } from './notifications.controller.ts';
+import { PeerQueries } from './peer-queries.ts';
 import { RuleListing } from './rule-listing.ts';
 import { RulesController } from './rules.controller.ts';
 
 /** Only gateways and brokers may call these methods, because the requests name a client and its scope. */
-export const ALERTING_RIGHTS: RouteRights = { 'CALL /ringwatch.v1.AlertService/*': 'member' };
+export const ALERTING_RIGHTS: RouteRights = {
+  'CALL /ringwatch.v1.AlertService/*': 'member',
+  'CALL /ringwatch.v1.RuleService/*': 'member',
+};
 
 export interface AlertingParts {
   readonly ruleListing: RuleListing;
   readonly leader: LeaderClient;
   readonly silenceAdmin: SilenceAdmin;
+  readonly peerQueries: PeerQueries;
   readonly notifier: Notifier;
 }
 
 /** Serves the alerting rules, their alerts and silences. */
 @Module({})
 export class AlertingModule {
-  static of({ ruleListing, leader, silenceAdmin, notifier }: AlertingParts): DynamicModule {
+  static of({ ruleListing, leader, silenceAdmin, peerQueries, notifier }: AlertingParts): DynamicModule {
     return {
       module: AlertingModule,
       controllers: [RulesController, NotificationsController],
@@ -28,6 +33,7 @@ export class AlertingModule {
         { provide: RuleListing, useValue: ruleListing },
         { provide: LeaderClient, useValue: leader },
         { provide: SilenceAdmin, useValue: silenceAdmin },
+        { provide: PeerQueries, useValue: peerQueries },
         { provide: Notifier, useValue: notifier },
       ],
     };

@@ -9,6 +9,10 @@ export const evaluationConfig = z.object({
     .boolean()
     .default(true)
     .describe('Evaluate rules while this broker leads the control group; set it on all brokers'),
+  spreadRules: z
+    .boolean()
+    .default(true)
+    .describe('Send costly rule queries to other brokers while the rule load is high'),
   alertSeries: z
     .boolean()
     .default(true)

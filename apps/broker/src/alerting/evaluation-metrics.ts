@@ -1,8 +1,13 @@
 import type { RuleEvaluator } from '@ringwatch/alerting';
 import { countFailingRules } from '@ringwatch/alerting/internal';
 import type { ServiceProcess } from '@ringwatch/service';
+import type { PeerQueries } from './peer-queries.ts';
 
-export function publishEvaluation({ metrics }: ServiceProcess, evaluator: RuleEvaluator): void {
+export function publishEvaluation(
+  { metrics }: ServiceProcess,
+  evaluator: RuleEvaluator,
+  peerQueries: PeerQueries,
+): void {
   const counters = [
     ['ringwatch_rule_evaluations_total', 'Evaluations of alerting and recording rules', 'evaluated'],
     ['ringwatch_rule_evaluation_failures_total', 'Evaluations that failed or had a partial result', 'failed'],
@@ -18,6 +23,12 @@ export function publishEvaluation({ metrics }: ServiceProcess, evaluator: RuleEv
     ],
   ] as const;
   for (const [name, help, count] of counters) metrics.counter(name, help, [], () => evaluator.counts[count]);
+  metrics.counter(
+    'ringwatch_rule_peer_queries_total',
+    'Rule queries that this broker ran for the evaluating broker',
+    [],
+    () => peerQueries.served,
+  );
   metrics.gauges('ringwatch_rule_failing', 'Rules whose last evaluation failed', ['rule', 'cause'], () =>
     evaluator.isEvaluating ? countFailingRules(evaluator.statuses) : [],
   );

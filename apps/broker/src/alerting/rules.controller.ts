@@ -1,15 +1,20 @@
-import type { Metadata, ServerUnaryCall } from '@grpc/grpc-js';
+import type { Metadata, ServerUnaryCall, ServerWritableStream } from '@grpc/grpc-js';
 import { Controller, Inject, UseGuards } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
-import type { GetRulesReply, GetRulesRequest } from '@ringwatch/contracts';
+import type { GetRulesReply, GetRulesRequest, ReadFrame } from '@ringwatch/contracts';
+import type { Observable } from 'rxjs';
 import { MemberGuard } from '../cluster/member-guard.ts';
-import { cancellationOf } from '../query/server-stream.ts';
+import { cancellationOf, serverStream } from '../query/server-stream.ts';
+import { PeerQueries, type RunQueryRequest } from './peer-queries.ts';
 import { RuleListing } from './rule-listing.ts';
 
 @Controller()
 @UseGuards(MemberGuard)
 export class RulesController {
-  constructor(@Inject(RuleListing) private readonly listing: RuleListing) {}
+  constructor(
+    @Inject(RuleListing) private readonly listing: RuleListing,
+    @Inject(PeerQueries) private readonly peerQueries: PeerQueries,
+  ) {}
 
   @GrpcMethod('MonitorService', 'GetRules')
   getRules(
@@ -18,5 +23,14 @@ export class RulesController {
     call: ServerUnaryCall<unknown, unknown>,
   ): Promise<GetRulesReply> {
     return this.listing.getRules(request, cancellationOf(call));
+  }
+
+  @GrpcMethod('RuleService', 'RunQuery')
+  runQuery(
+    request: RunQueryRequest,
+    _metadata: Metadata,
+    call: ServerWritableStream<RunQueryRequest, ReadFrame>,
+  ): Observable<never> {
+    return serverStream(call, (signal) => this.peerQueries.serve(request, signal));
   }
 }

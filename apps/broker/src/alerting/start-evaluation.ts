@@ -7,9 +7,14 @@ import {
   type Receiver,
   type RunRuleQuery,
 } from '@ringwatch/alerting';
-import { SilenceAdmin, SilenceIndex } from '@ringwatch/alerting/internal';
+import {
+  SilenceAdmin,
+  SilenceIndex,
+  type EvaluatorOptions,
+  type RuleQuery,
+} from '@ringwatch/alerting/internal';
 import { ALERTING_VERSION } from '@ringwatch/cluster';
-import type { ControlGroup } from '@ringwatch/cluster-node';
+import type { ControlGroup, Partitions } from '@ringwatch/cluster-node';
 import { RULE_FILES_VERSION } from '@ringwatch/cluster/internal';
 import type { ConfigReader } from '@ringwatch/config-store';
 import type { FairIngest } from '@ringwatch/ingest';
@@ -23,11 +28,15 @@ import { ConfiguredRules } from './configured-rules.ts';
 import type { EvaluationConfig } from './evaluation-config.ts';
 import { publishEvaluation } from './evaluation-metrics.ts';
 import { LeaderClient } from './leader-client.ts';
+import { PeerQueries } from './peer-queries.ts';
 import { RuleListing } from './rule-listing.ts';
 import { ruleWriteOf } from './rule-write.ts';
 
 export interface EvaluationParts {
   readonly process: ServiceProcess<EvaluationConfig>;
+  /** This broker's member id. */
+  readonly self: string;
+  readonly partitions: Pick<Partitions, 'channels'>;
   readonly control: ControlGroup;
   readonly reader: ConfigReader;
   readonly readPath: ReadPath;
@@ -53,15 +62,11 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
   const log = alertLogOf(control);
   const hasHeartbeat = config.heartbeat || receivers.some(({ kind }) => kind === 'heartbeat');
   const source = new ConfiguredRules(reader, config.ruleIntervalMs, config.ruleAlertsMax, hasHeartbeat);
-  const query: RunRuleQuery = (request, signal) => {
-    const allowsQueries = control.state.clusterVersion >= RULE_FILES_VERSION;
-    return readPath.thread.run('rule', { ...request, ...external, allowsQueries }, signal);
-  };
-  const queries = { query, prepareQueries: () => readPath.thread.prepare() };
+  const { peerQueries, ...queries } = openQueries(parts);
   let ingest: FairIngest;
   const writes = { write: ruleWriteOf(() => ingest, clock), hasAlertSeries: config.alertSeries };
   const evaluator = new RuleEvaluator({ log, source, ...queries, ...writes, notifier, clock, logger });
-  publishEvaluation(parts.process, evaluator);
+  publishEvaluation(parts.process, evaluator, peerQueries);
   lifecycle.signal.addEventListener('abort', () => evaluator.stop(), { once: true });
   const leader = new LeaderClient(control, credentials);
   lifecycle.on('close', 'evaluating broker', () => leader.close());
@@ -80,8 +85,36 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
     void evaluator.run();
   };
   return {
-    alerting: { ruleListing, leader, notifier, silenceAdmin: new SilenceAdmin(control, clock) },
+    alerting: { ruleListing, leader, peerQueries, notifier, silenceAdmin: new SilenceAdmin(control, clock) },
     start,
+  };
+}
+
+interface RuleQueries extends Pick<EvaluatorOptions, 'query' | 'peers' | 'prepareQueries'> {
+  readonly peerQueries: PeerQueries;
+}
+
+function openQueries({ process, self, control, partitions, readPath }: EvaluationParts): RuleQueries {
+  const { thread, clock } = readPath;
+  const external = externalOf(process.config);
+  const withSettings = (request: RuleQuery): RuleQuery => {
+    const allowsQueries = control.state.clusterVersion >= RULE_FILES_VERSION;
+    return { ...request, ...external, allowsQueries };
+  };
+  const run: RunRuleQuery = (request, signal) => thread.run('rule', request, signal);
+  const peerQueries = new PeerQueries({
+    self,
+    control,
+    channels: partitions.channels,
+    withSettings,
+    run,
+    clock,
+  });
+  return {
+    query: (request, signal) => run(withSettings(request), signal),
+    prepareQueries: () => thread.prepare(),
+    peerQueries,
+    ...(process.config.spreadRules && { peers: peerQueries }),
   };
 }
 

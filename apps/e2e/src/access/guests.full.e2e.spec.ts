@@ -63,6 +63,7 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'PeerService/RecoverGroup': ['broker'],
     'PeerService/Relay': ['broker'],
     'RoutingService/GetLeaders': ALL,
+    'RuleService/RunQuery': ['broker'],
     'SelfReportService/Store': ['gateway', 'config-sync'],
     'SignOutService/Exchange': ['broker', 'gateway'],
   },

@@ -1,19 +1,13 @@
 /** Evaluates the rules and sends their alerts while this broker leads the control group in one Raft term. */
-import { Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { Fault, toFault } from '@ringwatch/kernel';
 import type { Notifier } from '../delivery/notifier.ts';
 import { HEARTBEAT, isHeartbeat } from '../heartbeat.ts';
 import type { Rule } from '../rule.ts';
 import { AlertSender } from './alert-sender.ts';
 import { ALERT_LIMITS, AlertStore, type AlertLimits } from './alert-store.ts';
 import { templatesOf } from './expansion.ts';
-import type {
-  AlertLog,
-  RuleQuery,
-  RuleQueryResult,
-  RuleSource,
-  RunRuleQuery,
-  WriteSamples,
-} from './ports.ts';
+import type { AlertLog, RuleQuery, RuleQueryResult, RuleSource, WriteSamples } from './ports.ts';
+import { QueryDispatcher, type DispatchOptions } from './query-dispatcher.ts';
 import { QuerySlots } from './query-slots.ts';
 import { RuleRunner } from './rule-runner.ts';
 import { RuleSchedule, type Step } from './rule-schedule.ts';
@@ -24,18 +18,15 @@ import { stagesOf } from './stages.ts';
 const RETIRE_EVERY_MS = 1_000;
 const HEARTBEAT_DELAY_MS_MAX = 60_000;
 
-export interface EvaluatorOptions {
+export interface EvaluatorOptions extends DispatchOptions {
   readonly log: AlertLog;
   readonly source: RuleSource;
-  readonly query: RunRuleQuery;
   /** Called when this broker begins to evaluate, some seconds before its first query. */
   readonly prepareQueries?: () => void;
   readonly write: WriteSamples;
   /** If false, `ALERTS` is not written. Default: true. */
   readonly hasAlertSeries?: boolean;
   readonly notifier: Pick<Notifier, 'send' | 'clear'>;
-  readonly clock: Clock;
-  readonly logger: Logger;
   readonly limits?: AlertLimits;
 }
 
@@ -71,6 +62,7 @@ export class LeaderTerm {
   readonly #runner: RuleRunner;
   readonly #sender: AlertSender;
   readonly #series: RuleSeries;
+  readonly #dispatcher: QueryDispatcher;
   readonly #slots = new QuerySlots();
   /** The tasks that are queued or being evaluated. */
   readonly #running = new Set<string>();
@@ -90,6 +82,7 @@ export class LeaderTerm {
     const { log, source, clock, limits = ALERT_LIMITS } = options;
     this.store = new AlertStore(log, limits);
     this.#runner = new RuleRunner(this.store, source, clock, this.#end.signal);
+    this.#dispatcher = new QueryDispatcher(options, this.#end.signal);
     this.#sender = new AlertSender(this.store);
     this.#series = new RuleSeries(this.store, options, counts);
   }
@@ -127,6 +120,7 @@ export class LeaderTerm {
     for (const [key, { expression }] of this.evaluations) {
       if (this.#schedule.ruleOf(key)?.expression === expression) continue;
       this.evaluations.delete(key);
+      this.#dispatcher.removeRule(key);
       this.#slots.removeExpression(expression);
     }
   }
@@ -166,7 +160,7 @@ export class LeaderTerm {
 
   /** Never rejects. */
   async #query(rules: Step, timeMs: number): Promise<QueryOutcome> {
-    const { clock, query } = this.options;
+    const { clock } = this.options;
     const { expression, queryOffsetMs } = rules[0];
     const samplesMax = 1 + rules.reduce((most, { limit }) => Math.max(most, limit), 0);
     const templates = rules.filter(({ isRecording }) => !isRecording).map(templatesOf);
@@ -175,7 +169,8 @@ export class LeaderTerm {
     const startMs = clock.monotonicMs();
     if (this.isOver)
       return { ...request, rules, startMs, result: new Fault('unavailable', 'the term has ended') };
-    const result = await query(request, this.#end.signal).catch(toFault);
+    const result = await this.#dispatcher.run(rules[0], request);
+    if (this.#schedule.ruleOf(rules[0].key) === undefined) this.#dispatcher.removeRule(rules[0].key);
     this.#slots.recordDuration(expression, clock.monotonicMs() - startMs);
     return { ...request, rules, startMs, result };
   }

@@ -48,6 +48,8 @@ export interface RuleQueryResult {
   readonly samples: readonly RuleSample[];
   /** The cost of the query. Unlike its duration, it does not depend on other queries. */
   readonly samplesRead?: number;
+  /** The estimated CPU time at the broker that ran the query, in units of about 10 ns. */
+  readonly work?: number;
   /** The reason for each gap of a partial result. */
   readonly gaps: readonly string[];
   /** By rule key. */
@@ -55,6 +57,13 @@ export interface RuleQueryResult {
 }
 
 export type RunRuleQuery = (query: RuleQuery, signal: AbortSignal) => Promise<RuleQueryResult>;
+
+/** The other brokers, by member id. Their queries see every acknowledged write, or report a gap. */
+export interface RulePeers {
+  available(): readonly string[];
+  /** Must reject when the signal aborts. */
+  query(peer: string, query: RuleQuery, signal: AbortSignal): Promise<RuleQueryResult>;
+}
 
 /**
  * Stores samples that rules derive. Resolves once queries return them, with the fault of the first sample

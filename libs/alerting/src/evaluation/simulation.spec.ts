@@ -6,6 +6,7 @@ import type { AlertNotice } from '../rule.ts';
 import { SilenceIndex } from '../silences/silence-index.ts';
 import { ControlReplica } from './control-model.suite.ts';
 import type { EvaluatorOptions } from './leader-term.ts';
+import type { RulePeers } from './ports.ts';
 import { AlertSimulation } from './simulation.suite.ts';
 
 /** `ALERT_SEEDS=500` runs a longer search. */
@@ -78,6 +79,37 @@ test.each(Object.entries(BUGS))(
     for (let seed = 1; seed <= 12 && violations.length === 0; seed++) {
       const simulation = new AlertSimulation(seed);
       simulation.rewire = (options) => ({ ...options, ...plant(options) });
+      ({ violations } = await simulation.run());
+    }
+    expect(violations).not.toEqual([]);
+  },
+);
+
+test.each(SEEDS)('seed %i has the same guarantees while peers run queries', TIMEOUT, async (seed) => {
+  const simulation = new AlertSimulation(seed, true);
+  expect((await simulation.run()).violations).toEqual([]);
+  expect(simulation.peerQueries).toBeGreaterThan(10);
+});
+
+const PEER_BUGS: Record<string, (peers: RulePeers) => RulePeers['query']> = {
+  "a peer's gaps are lost":
+    (peers) =>
+    async (...call) => ({ ...(await peers.query(...call)), gaps: [] }),
+  'a call has no deadline': (peers) => (peer, query) =>
+    peers.query(peer, query, new AbortController().signal),
+};
+
+test.each(Object.entries(PEER_BUGS))(
+  'the simulation finds a planted bug: %s',
+  { ...TIMEOUT, tags: ['full'] },
+  async (_, plant) => {
+    let violations: readonly string[] = [];
+    for (let seed = 1; seed <= 12 && violations.length === 0; seed++) {
+      const simulation = new AlertSimulation(seed, true);
+      simulation.rewire = (options) => ({
+        ...options,
+        peers: { ...options.peers!, query: plant(options.peers!) },
+      });
       ({ violations } = await simulation.run());
     }
     expect(violations).not.toEqual([]);

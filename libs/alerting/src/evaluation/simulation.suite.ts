@@ -34,6 +34,8 @@ const RULES = [
 ];
 const NO_RULES: typeof RULES = [];
 const RECEIVERS = (['webhook', 'alertmanager'] as const).map((kind) => ({ kind, url: kind, name: kind }));
+/** Enough to spread the queries. */
+const QUERY_WORK = 50_000_000;
 const FAULTS_MS = 600_000;
 const CALM_MS = 330_000;
 /** The longest time from an evaluation to its commit. */
@@ -83,8 +85,13 @@ export class AlertSimulation {
   readonly #untilMs = { partial: 0, failing: 0, empty: 0, webhook: 0, mail: 0, outdated: 0, alertmanager: 0 };
   readonly #violations: string[] = [];
   #isCalm = false;
+  peerQueries = 0;
 
-  constructor(seed: number) {
+  /** @param hasPeers whether unreliable peers run some of the queries. */
+  constructor(
+    seed: number,
+    private readonly hasPeers = false,
+  ) {
     this.#random = new SeededRandom(seed);
     this.#rejected = seed % 2 === 0 ? 'Sticky' : undefined;
     const endMs = this.#clock.nowMs() + FAULTS_MS;
@@ -221,7 +228,8 @@ export class AlertSimulation {
     // No `ALERTS` write succeeds, and notifications must not depend on that.
     const write = (): Promise<never> =>
       sleep(clock, 60_000).then(() => Promise.reject(new Fault('unavailable', 'no leader')));
-    const options = { log: replica, source, query: this.#query, write, notifier, clock, logger };
+    const peers = { available: () => (this.hasPeers ? ['b', 'c'] : []), query: this.#queryPeer };
+    const options = { log: replica, source, query: this.#query, peers, write, notifier, clock, logger };
     const evaluator = new RuleEvaluator(this.rewire(options));
     void evaluator.run();
     return { replica, evaluator };
@@ -241,7 +249,21 @@ export class AlertSimulation {
     const samples = present.map((instance) => ({ labels: { instance }, value: 1 }));
     const context = { compile: compileTemplate, checkpoint: () => undefined };
     const expansions = await expandTemplates(templates, samples, context);
-    return { samples, expansions, gaps: isPartial ? ['a gap'] : [] };
+    return { samples, expansions, gaps: isPartial ? ['a gap'] : [], work: QUERY_WORK };
+  };
+
+  /** A peer crashes, hangs or is cut off, even in the calm period. */
+  readonly #queryPeer = async (
+    _: string,
+    query: RuleQuery,
+    signal: AbortSignal,
+  ): Promise<RuleQueryResult> => {
+    this.peerQueries++;
+    const fault = (['crash', 'hang', 'cut off'] as const)[this.#below(20)];
+    if (fault === undefined) return this.#query(query);
+    if (fault === 'cut off') return { samples: [], expansions: new Map(), gaps: ['no leader'] };
+    if (fault === 'hang') await sleep(this.#clock, 3_600_000, signal);
+    throw new Fault('unavailable', 'the peer failed');
   };
 
   readonly #post = async (url: string, body: string, signal: AbortSignal): Promise<number> => {

@@ -57,7 +57,7 @@ export async function runRuleQuery(query: RuleQuery, context: QueryContext): Pro
       return context.checkpoint(EXPANSION_WORK + characters);
     },
   });
-  return { samples, gaps, expansions, samplesRead: context.samplesRead };
+  return { samples, gaps, expansions, samplesRead: context.samplesRead, work: context.work };
 }
 
 /** @returns the reason if the query fails, so that only its template fails. */

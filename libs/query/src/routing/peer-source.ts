@@ -11,7 +11,7 @@ import { untilSilent } from './silence.ts';
 
 /** The last message. A stream that ends without it is truncated. */
 const END = { isEnd: true } as const;
-const HEARTBEAT: ReadFrame = { bytes: Buffer.alloc(0), last: false };
+export const HEARTBEAT: ReadFrame = { bytes: Buffer.alloc(0), last: false };
 
 export class PeerSource implements ReplicaSource {
   constructor(

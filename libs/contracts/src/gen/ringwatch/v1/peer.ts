@@ -72,6 +72,13 @@ export interface ReadRequest {
   readonly routing?: Buffer | undefined;
 }
 
+export interface RunQueryRequest {
+  /** The intended receiver. Any other broker refuses, because it may belong to another cluster. */
+  readonly memberId: string;
+  /** Encoded like the request of a read. */
+  readonly query: Buffer;
+}
+
 /** A piece of an encoded batch. An empty piece is a heartbeat. */
 export interface ReadFrame {
   readonly bytes: Buffer;
@@ -651,6 +658,63 @@ export const ReadRequest: MessageFns<ReadRequest> = {
             }
 
             message.routing = Buffer.from(reader.bytes());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRunQueryRequest(): RunQueryRequest {
+  return { memberId: "", query: Buffer.alloc(0) };
+}
+
+export const RunQueryRequest: MessageFns<RunQueryRequest> = {
+  encode(message: RunQueryRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.memberId !== "") {
+      writer.uint32(10).string(message.memberId);
+    }
+    if (message.query.length !== 0) {
+      writer.uint32(18).bytes(message.query);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RunQueryRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRunQueryRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.memberId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.query = Buffer.from(reader.bytes());
             continue;
           }
         }
@@ -2858,6 +2922,45 @@ export const PeerServiceClient = makeGenericClientConstructor(
 ) as unknown as {
   new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): PeerServiceClient;
   service: typeof PeerServiceService;
+  serviceName: string;
+};
+
+/** The broker that evaluates rules sends some of their queries to other brokers. */
+export type RuleServiceService = typeof RuleServiceService;
+export const RuleServiceService = {
+  /** Runs a rule's expression and templates, without side effects. The frames carry one result. */
+  runQuery: {
+    path: "/ringwatch.v1.RuleService/RunQuery" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: RunQueryRequest): Buffer => Buffer.from(RunQueryRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): RunQueryRequest => RunQueryRequest.decode(value),
+    responseSerialize: (value: ReadFrame): Buffer => Buffer.from(ReadFrame.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ReadFrame => ReadFrame.decode(value),
+  },
+} as const;
+
+export interface RuleServiceServer extends UntypedServiceImplementation {
+  /** Runs a rule's expression and templates, without side effects. The frames carry one result. */
+  runQuery: handleServerStreamingCall<RunQueryRequest, ReadFrame>;
+}
+
+export interface RuleServiceClient extends Client {
+  /** Runs a rule's expression and templates, without side effects. The frames carry one result. */
+  runQuery(request: RunQueryRequest, options?: Partial<CallOptions>): ClientReadableStream<ReadFrame>;
+  runQuery(
+    request: RunQueryRequest,
+    metadata?: Metadata,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<ReadFrame>;
+}
+
+export const RuleServiceClient = makeGenericClientConstructor(
+  RuleServiceService,
+  "ringwatch.v1.RuleService",
+) as unknown as {
+  new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): RuleServiceClient;
+  service: typeof RuleServiceService;
   serviceName: string;
 };
 
