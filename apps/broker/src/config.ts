@@ -71,6 +71,10 @@ export const brokerConfig = z.object({
     60_000,
     'Time that a broker may stay down before its partitions are reassigned',
   ),
+  leaderBalanceIntervalMs: durationMsField(
+    60_000,
+    'Interval at which the write load is measured to balance partition leaders (0 turns balancing off)',
+  ),
   dataDir: z
     .string()
     .min(1)

@@ -204,7 +204,14 @@ const brokerLoad = z.object({
   cpuCores: z.number().meta({ description: 'Average CPU usage over 5 s' }),
   logBytes: bytes,
   replicas: z.array(
-    z.object({ partition, hosts: count, logBytes: bytes, snapshotBytes: bytes, historyBytes: bytes }),
+    z.object({
+      partition,
+      hosts: count,
+      logBytes: bytes,
+      snapshotBytes: bytes,
+      historyBytes: bytes,
+      appliedBytes: bytes.optional(),
+    }),
   ),
   moves: z.array(move),
   problem: z.string().optional().meta({ description: 'Why every move onto the broker has stopped' }),

@@ -16,6 +16,7 @@ export {
 } from './hosting/replica-reconciler.ts';
 export { startReconciliation, type Reconciliation } from './hosting/start-reconciliation.ts';
 
+export { LeaderBalancer } from './load/leader-balancer.ts';
 export { ClusterLoads } from './load/cluster-loads.ts';
 export { sizePlan, type SizedPlan } from './load/partition-moves.ts';
 

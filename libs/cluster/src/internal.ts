@@ -22,3 +22,9 @@ export { ALIASES_VERSION, HOST_KINDS_VERSION, RULE_FILES_VERSION } from './contr
 export type { Silence } from './silence-table.ts';
 export { ID_PREFIX_CHARS, isReplaced, memberNameOf } from './member-names.ts';
 export { rulePeersOf } from './rule-peers.ts';
+export {
+  BALANCE_THRESHOLDS,
+  planLeaders,
+  type BalanceThresholds,
+  type LoadSample,
+} from './leader-balance.ts';

@@ -22,6 +22,8 @@ export interface SnapshotParts {
 export class PartitionMachine {
   /** The size of the latest snapshot that was written or restored, or 0. */
   snapshotBytes = 0;
+  /** The size of all entries that this machine has applied. */
+  appliedBytes = 0;
   #replica: Replica;
   /** The most recently started snapshot. */
   #parts: ReturnType<typeof writeSnapshot> | undefined;
@@ -40,6 +42,7 @@ export class PartitionMachine {
   }
 
   apply(entries: readonly CommittedEntry[], done: () => void): void {
+    for (const { data } of entries) this.appliedBytes += data.length;
     this.#unlessUnreadable(() => {
       for (const { index, data } of entries) this.#replica.apply(index, asBuffer(data));
     }, done);

@@ -1,6 +1,6 @@
-/** Connects the collection of broker loads to this broker's process, partitions and peers. */
+/** Connects the collection of broker loads to this broker's process, partitions, peers and balancer. */
 import { Metadata } from '@grpc/grpc-js';
-import { ClusterLoads, type OtherBrokers } from '@ringwatch/cluster-node';
+import { ClusterLoads, LeaderBalancer, type OtherBrokers } from '@ringwatch/cluster-node';
 import type { BrokerLoad } from '@ringwatch/contracts';
 import { sleep, type Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -11,14 +11,14 @@ const DISK_FULL = "the log's disk is full; free space or lower the broker's weig
 const CPU_WINDOW_MS = 5_000;
 
 export function openLoads(
-  { lifecycle }: ServiceProcess,
+  { config, lifecycle, logger }: ServiceProcess<{ readonly leaderBalanceIntervalMs: number }>,
   { partitions, control, history }: OpenedPartitions,
   others: OtherBrokers,
 ): ClusterLoads {
   const clock = systemClock;
   const self = others.asker.member.id;
   const cpuCores = measureCpu(clock, lifecycle.signal);
-  return new ClusterLoads({
+  const loads = new ClusterLoads({
     self,
     clock,
     state: () => control.state,
@@ -26,11 +26,12 @@ export function openLoads(
       id: self,
       cpuCores: cpuCores(),
       logBytes: partitions.logBytes,
-      replicas: Array.from(partitions.local, ([partition, { replica, snapshotBytes }]) => ({
+      replicas: Array.from(partitions.local, ([partition, { replica, snapshotBytes, appliedBytes }]) => ({
         partition,
         hosts: replica.hostRetention.listedCount,
         logBytes: replica.retainedBytes,
         snapshotBytes,
+        appliedBytes,
         historyBytes: history.historyBytes(partition),
       })),
       moves: history.progress.map((progress) => ({ ...progress, target: self })),
@@ -45,6 +46,9 @@ export function openLoads(
         );
       }),
   });
+  const balancer = new LeaderBalancer({ control, loads, clock, logger });
+  void balancer.run(config.leaderBalanceIntervalMs, lifecycle.signal);
+  return loads;
 }
 
 /** Returns a function that yields the CPU cores that this process used in the last complete window. */

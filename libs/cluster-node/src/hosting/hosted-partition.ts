@@ -88,6 +88,10 @@ export class HostedPartition {
     return this.#machine.snapshotBytes;
   }
 
+  get appliedBytes(): number {
+    return this.#machine.appliedBytes;
+  }
+
   get group(): ThreadGroup {
     return this.#group as ThreadGroup;
   }

@@ -123,6 +123,8 @@ export interface BrokerResponses {
           readonly snapshotBytes: number;
           /** Bytes */
           readonly historyBytes: number;
+          /** Bytes */
+          readonly appliedBytes?: number;
         }>;
         readonly moves: ReadonlyArray<{
           /** Partition number */

@@ -695,6 +695,8 @@ export interface ReplicaLoad {
   readonly logBytes: number;
   readonly snapshotBytes: number;
   readonly historyBytes: number;
+  /** A counter of the log bytes that the replica has applied since the broker opened it. */
+  readonly appliedBytes?: number | undefined;
 }
 
 export interface PartitionMove {
@@ -4953,7 +4955,7 @@ export const BrokerLoad: MessageFns<BrokerLoad> = {
 };
 
 function createBaseReplicaLoad(): ReplicaLoad {
-  return { partition: 0, hosts: 0, logBytes: 0, snapshotBytes: 0, historyBytes: 0 };
+  return { partition: 0, hosts: 0, logBytes: 0, snapshotBytes: 0, historyBytes: 0, appliedBytes: undefined };
 }
 
 export const ReplicaLoad: MessageFns<ReplicaLoad> = {
@@ -4972,6 +4974,9 @@ export const ReplicaLoad: MessageFns<ReplicaLoad> = {
     }
     if (message.historyBytes !== 0) {
       writer.uint32(41).double(message.historyBytes);
+    }
+    if (message.appliedBytes !== undefined) {
+      writer.uint32(49).double(message.appliedBytes);
     }
     return writer;
   },
@@ -5027,6 +5032,14 @@ export const ReplicaLoad: MessageFns<ReplicaLoad> = {
             }
 
             message.historyBytes = reader.double();
+            continue;
+          }
+          case 6: {
+            if (tag !== 49) {
+              break;
+            }
+
+            message.appliedBytes = reader.double();
             continue;
           }
         }
