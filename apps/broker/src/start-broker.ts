@@ -50,6 +50,7 @@ import { channelCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
 import { authorizeMemberSocket } from '@ringwatch/tls/internal/calls';
 import { prepareEvaluation } from './alerting/start-evaluation.ts';
 import { BrokerModule, ROUTE_RIGHTS } from './broker.module.ts';
+import { releaseAfterDeletions } from './release-memory.ts';
 import { BrokerStatus } from './status/broker-status.ts';
 import { publishRaft } from './status/raft-metrics.ts';
 import { StorageMetrics } from './status/storage-metrics.ts';
@@ -126,6 +127,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const identity = { self: member.id, credentials: channelCredentials(certificates) };
   const hasAliases = (): boolean => settings.hasAliases(membership.founding);
   const readPath = new ReadPath({ process: service, ...opened, ...identity, hasAliases, clock });
+  lifecycle.on('close', 'memory', releaseAfterDeletions(partitions, readPath.thread));
   const view = new ClusterView(member.id, control, readPath, others, foundBy);
   publishCluster({ view, control, others, peers, offlineMs }, metrics, readiness);
   let port = 0;

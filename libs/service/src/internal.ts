@@ -14,3 +14,5 @@ export { durationHistogram, publishDurations } from './duration-metrics.ts';
 export type { OidcGrant } from './account-sign-in.ts';
 export { respondToExchange, SignOutExchange, type SignOutMessage } from './sign-out-exchange.ts';
 export { governHeaps } from './heap-governor.ts';
+export { watchShrinking } from './shrink-watch.ts';
+export { releaseMemory } from './v8-memory.ts';

@@ -11,7 +11,11 @@ const COLLECTED_HEAP_BYTES_MAX = 128 * 1024 * 1024;
  * MB of 120 MB and takes 50 to 100 ms before the first request.
  */
 export function releaseStartMemory(): void {
-  if (process.memoryUsage().heapUsed > COLLECTED_HEAP_BYTES_MAX) return;
+  if (process.memoryUsage().heapUsed <= COLLECTED_HEAP_BYTES_MAX) releaseMemory();
+}
+
+/** Collects and compacts the heap of this thread, which pauses meanwhile. */
+export function releaseMemory(): void {
   setFlagsFromString('--expose-gc');
   // `gc` is occasionally missing despite the flag, which must not prevent startup.
   const collect = runInNewContext('globalThis.gc') as ((options: object) => void) | undefined;

@@ -46,6 +46,10 @@ export class FramedServer extends Server implements CustomTransportStrategy {
       for (const method of Object.values(service)) this.#methods.set(method.path, method);
   }
 
+  get connections(): number {
+    return this.#connections.size;
+  }
+
   /** The gRPC listener must be bound first. */
   listen(onListening: () => void): void {
     const servers = this.options.http2Servers();

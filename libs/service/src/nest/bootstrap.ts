@@ -171,6 +171,12 @@ function connectFramed(
     drainGraceMs: grpc.drainGraceMs ?? DRAIN_GRACE_MS,
     clock,
   });
+  metrics.gauge(
+    'ringwatch_framed_connections',
+    'Open connections of the framed transport',
+    [],
+    () => server.connections,
+  );
   app.connectMicroservice({ strategy: server }, { inheritAppConfig: true });
   return server;
 }
