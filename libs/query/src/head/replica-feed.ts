@@ -82,12 +82,13 @@ export class ReplicaFeed {
     for (let at = block.start, i = 0; at < block.end; at = block.next(at), i++) {
       if (statuses[i] !== ReportStatus.accepted && statuses[i] !== ReportStatus.late) continue;
       const host = hosts.next().value as HostRecord;
-      const fed = this.#reportsOf(host);
+      const timestamp = block.timestampAt(at);
+      const timeMs = Math.round(timestamp * 1_000);
+      const fed = this.#reportsOf(host, timeMs);
       const schema = schemas[block.schemaAt(at)] as Schema;
       if (fed.schemaHash !== schema.hash) fed.schema = writer.schemaNumber(schema);
       fed.schemaHash = schema.hash;
-      const timestamp = block.timestampAt(at);
-      const timeMs = Math.round(timestamp * 1_000);
+
       const isNewest = statuses[i] === ReportStatus.accepted && timeMs > fed.newestMs;
       const cell = writer.reserve(isNewest ? Operation.report : Operation.late, 4 + schema.keys.length);
       writer.cells[cell] = fed.origin;
@@ -145,14 +146,15 @@ export class ReplicaFeed {
   }
 
   /** The series of reports carry the host's current labels, so new labels begin a new origin. */
-  #reportsOf(host: HostRecord): FedReports {
+  #reportsOf(host: HostRecord, timeMs = -Infinity): FedReports {
     const known = this.#reports.get(host.hostId);
     const labelledIndex = this.replica.state.labelledIndexOf(host);
     if (known?.labelledIndex === labelledIndex) return known;
     this.#remove(this.#reports, host.hostId);
     const isNew = known === undefined && this.#remaining === undefined;
     const newestMs = isNew ? -Infinity : Math.round(newestOf(host) * 1_000);
-    const origin = this.#introduce(host, newestMs, { labels: cachedLabelsOf(host), oldestMs: -Infinity });
+    const fields = { labels: cachedLabelsOf(host), oldestMs: -Infinity };
+    const origin = this.#introduce(host, newestMs, fields, isNew ? timeMs : -Infinity);
     const fed = { origin, labelledIndex, newestMs, schemaHash: '', schema: 0 };
     this.#reports.set(host.hostId, fed);
     this.#writeLatest(origin, host);
@@ -170,14 +172,22 @@ export class ReplicaFeed {
     return fed;
   }
 
-  /** @param missedMs the time of the newest data that was applied before. */
-  #introduce(host: HostRecord, missedMs: number, fields: Pick<OriginEvent, 'labels' | 'oldestMs'>): number {
+  /**
+   * @param missedMs the time of the newest data that was applied before.
+   * @param firstMs the time of the host's first report or sample, if it is known.
+   */
+  #introduce(
+    host: HostRecord,
+    missedMs: number,
+    fields: Pick<OriginEvent, 'labels' | 'oldestMs'>,
+    firstMs = fields.oldestMs,
+  ): number {
     const { hostId, firstSeenMs } = host;
     const origin = this.writer.nextNumber();
     // A store may have history from before the host's record, if an earlier log was lost.
     // That history precedes a recent first sample, so the load need not read the sample back from the log.
-    const isRecent = fields.oldestMs >= firstSeenMs - SENDER_DELAY_MS;
-    const storedUntilMs = isRecent ? Math.min(fields.oldestMs - 1, firstSeenMs) : firstSeenMs;
+    const isRecent = firstMs >= firstSeenMs - SENDER_DELAY_MS;
+    const storedUntilMs = isRecent ? Math.min(firstMs - 1, firstSeenMs) : firstSeenMs;
     const fromMs = Math.floor(Math.max(missedMs, storedUntilMs)) + 1;
     const retentionMs = this.replica.retentionMsOf(hostId);
     const retention = { firstSeenMs, retentionMs, past: this.retention.pastOf(hostId) };
