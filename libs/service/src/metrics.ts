@@ -132,6 +132,6 @@ export class Metrics {
 
 function omitLoopExcess(gauge: Gauge): void {
   const set = gauge.set.bind(gauge);
-  gauge.set = (_labels: unknown, seconds: number = 0): void =>
-    set(Math.max(0, seconds - LOOP_EXCESS_SECONDS));
+  gauge.set = (_labels: unknown, seconds?: number): void =>
+    set(Math.max(0, (seconds ?? 0) - LOOP_EXCESS_SECONDS));
 }

@@ -11,7 +11,7 @@ export class SampleTable extends Table {
     super();
   }
 
-  /** Holds another series. If that has the same array of timestamps, the kernel keeps its plan of the steps. */
+  /** Holds another series. With the same array of timestamps, the kernel keeps its plan of the steps. */
   replace(timesMs: Float64Array, samples: Float64Array): void {
     const kernel = timesMs === this.timesMs ? this.loadedKernel : undefined;
     this.timesMs = timesMs;

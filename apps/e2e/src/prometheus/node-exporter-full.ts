@@ -23,7 +23,7 @@ interface Dashboard {
   readonly templating: { readonly list: readonly { type: string; name: string; query: { query: string } }[] };
 }
 
-/** Returns the visible queries of each panel. Each variable has the first value that the API at `url` lists. */
+/** Returns the visible queries of each panel. Each variable has the first value that `url` lists. */
 export async function openNodeExporterFull(
   corpusFolder: string,
   url: string,

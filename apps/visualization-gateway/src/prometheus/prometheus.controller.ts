@@ -18,7 +18,7 @@ type Request = FastifyRequest<{ Params: { readonly name?: string }; Body: string
 /** A smaller body is copied into one buffer, which is faster than a stream. */
 const STREAMED_BYTES_MIN = 256 * 1024;
 
-/** The Prometheus HTTP API. It calls the admission itself, because an interceptor is costly for a small query. */
+/** The Prometheus HTTP API. It calls the admission itself, because an interceptor slows small queries. */
 
 @Controller(API_PREFIX)
 export class PrometheusController {

@@ -72,7 +72,8 @@ export class JsonWriter {
       );
       let work = 0;
       some.forEach(({ labels }, i) => {
-        const text = `${from + i === 0 ? '{"metric":' : ',{"metric":'}${labelsJson(labels)}${prefix}${texts[i]}"]}`;
+        const opening = from + i === 0 ? '{"metric":' : ',{"metric":';
+        const text = `${opening}${labelsJson(labels)}${prefix}${texts[i]}"]}`;
         this.write(text);
         work += 2 * SAMPLE_WORK + (text.length >> 4);
       });

@@ -3,7 +3,7 @@ import { formatSampleValue, type Series } from '@ringwatch/promql';
 
 /** Above the default limit on the steps of a query. */
 const CACHED_ROWS = 16_384;
-/** By row: the text before its value. The series of a result and the panels of a dashboard share their times. */
+/** By row: the text before its value. Series and the panels of a dashboard share their times. */
 const prefixTimes: number[] = [];
 const prefixes: string[] = [];
 

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect as connectHttp2, createServer } from 'node:http2';
 import { connect, type AddressInfo, type Socket } from 'node:net';
 import { setImmediate as tick, setTimeout as delay } from 'node:timers/promises';
-import { status } from '@grpc/grpc-js';
+import { status, type ServiceError } from '@grpc/grpc-js';
 import { Fault, randomBelow } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { lastValueFrom, throwError, toArray } from 'rxjs';
@@ -25,8 +25,8 @@ const METHOD = {
   requestStream: false,
   responseStream: true,
   requestSerialize: (request: unknown) => Buffer.from(JSON.stringify(request)),
-  requestDeserialize: (reader: any) => JSON.parse(Buffer.from(reader.buf).toString()),
-  responseSerialize: vi.fn((message: any) => Buffer.alloc(message.size, message.fill)),
+  requestDeserialize: (reader: Buffer) => JSON.parse(Buffer.from(Reflect.get(reader, 'buf')).toString()),
+  responseSerialize: vi.fn((message: unknown) => Buffer.alloc(...(message as [number, number]))),
   responseDeserialize: (bytes: Buffer) => `${bytes.length} × ${bytes.at(-1)}`,
 };
 const SMALL = { fill: 7, sizes: [1] };
@@ -58,7 +58,7 @@ async function open(options: Partial<FramedServerOptions> = {}) {
     });
   server.addHandler(METHOD.path, async ({ fill, sizes, hangs }: Request, signal: AbortSignal) => {
     if (hangs) await hang(signal);
-    if (sizes.length > 0) return sizes.map((size) => ({ size, fill }));
+    if (sizes.length > 0) return sizes.map((size) => [size, fill]);
     return throwError(() => faultToGrpc(new Fault('not_found', `no ${fill}`, { reason: 'missing' })));
   });
   server.listen(() => undefined);
@@ -178,10 +178,10 @@ async function runModel(seed: number): Promise<string | undefined> {
   for (let fill = 0; fill < 100; fill++) {
     const sizes = Array.from({ length: below(4) }, () => 1 + below(2 ** below(19)));
     const expected = sizes.map((size) => `${size} × ${fill}`).join() || `no ${fill} missing`;
-    const compare = (outcome: any) => {
+    const compare = (outcome: string[] | ServiceError) => {
       const actual = Array.isArray(outcome)
         ? outcome.join()
-        : `${outcome.details} ${outcome.metadata.get('ringwatch-reason')}`;
+        : `${outcome.details} ${outcome.metadata.get('ringwatch-reason').join()}`;
       return actual === expected ? undefined : `seed ${seed}: ${actual} instead of ${expected}`;
     };
     if (below(3) > 0) differences.push(call({ fill, sizes }).then(compare));
