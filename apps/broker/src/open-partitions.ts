@@ -16,7 +16,7 @@ import {
   withRestartGap,
   type Reconciliation,
 } from '@ringwatch/cluster-node';
-import { HOST_KINDS_VERSION } from '@ringwatch/cluster/internal';
+import { HOST_KINDS_VERSION, SAMPLE_ROLLUPS_VERSION } from '@ringwatch/cluster/internal';
 import { toFault, type Clock } from '@ringwatch/kernel';
 import type { MetricsStore } from '@ringwatch/metrics-store';
 import type { StorageClusters } from '@ringwatch/metrics-store/internal';
@@ -95,6 +95,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
         withRestartGap(targetAt(partition), () => control.state.copies?.restartedAtMs(partition)),
       otherTarget: targetAt,
       pastRetentionsOf: (hostId) => retention.pastOf(hostId),
+      allowsSampleRollups: () => control.state.clusterVersion >= SAMPLE_ROLLUPS_VERSION,
       seriesLimits: () => settings.current.limits,
       settings: () =>
         migrationSettings(

@@ -130,6 +130,11 @@ export const PARTIAL_PLACEMENT_VERSION = 7;
 export const SAMPLES_VERSION = 7;
 /** The first version in which rules belong to files, and their templates may run queries. */
 export const RULE_FILES_VERSION = 8;
+/**
+ * The first version in which stores hold rollups of imported series. Older brokers neither move nor delete
+ * them.
+ */
+export const SAMPLE_ROLLUPS_VERSION = 8;
 /** The first version in which the control log has the process names of members. */
 export const MEMBER_NAMES_VERSION = 8;
 

@@ -18,7 +18,12 @@ export {
 export type { CopyState, RecoveredCopy } from './control-entry.ts';
 export { FULL_COPY_MEMBERS_MAX, type CopyTable } from './copy-table.ts';
 export { BROKERS_MAX } from './member-refusals.ts';
-export { ALIASES_VERSION, HOST_KINDS_VERSION, RULE_FILES_VERSION } from './control-entry.ts';
+export {
+  ALIASES_VERSION,
+  HOST_KINDS_VERSION,
+  RULE_FILES_VERSION,
+  SAMPLE_ROLLUPS_VERSION,
+} from './control-entry.ts';
 export type { Silence } from './silence-table.ts';
 export { ID_PREFIX_CHARS, isReplaced, memberNameOf } from './member-names.ts';
 export { rulePeersOf } from './rule-peers.ts';

@@ -14,3 +14,4 @@ export type { FormerCluster } from './policy/ports.ts';
 export { ReadFailureLog } from './policy/read-failure-log.ts';
 export { StorageClusters } from './policy/storage-clusters.ts';
 export { adoptMarks, targetOf, WRITES_MAX, type TargetScope } from './policy/store-target.ts';
+export { tablesOf } from './embedded/embedded-tables.ts';

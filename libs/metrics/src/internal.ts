@@ -24,3 +24,5 @@ export { causeOfGap, GAP_CAUSES, isRetentionGap, type GapCause } from './gap-cau
 export { readColumn } from './chunk/read-column.ts';
 export { writeColumn } from './chunk/write-column.ts';
 export { EXPORTER_ALIASES, KERNEL_FIELDS, type ExporterAlias } from './exporter-aliases.ts';
+export { shortestDecimal } from './summary/shortest-decimal.ts';
+export { isReset } from './counter.ts';

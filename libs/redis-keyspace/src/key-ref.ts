@@ -18,6 +18,12 @@ export type KeyRef =
   | { readonly kind: 'page-schema'; readonly hostId: string; readonly hash: string }
   /** Sorted set, member = host id (not encoded), score = about when its last pages expire. */
   | { readonly kind: 'page-hosts' }
+  /** Hash {@link PAGE_FIELDS}: the rollup pages of one host's imported series on one UTC day. */
+  | { readonly kind: 'rollup-pages'; readonly hostId: string; readonly windowStart: number }
+  /** Hash {@link PAGE_FIELDS}: the series keys of some of a host's rollup pages. */
+  | { readonly kind: 'rollup-schema'; readonly hostId: string; readonly hash: string }
+  /** Sorted set, member and score = start of a day on which the host has rollup pages. */
+  | { readonly kind: 'rollup-days'; readonly hostId: string }
   /** Hash, field = start of the UTC day, value = packed chunk of hourly rollups. */
   | { readonly kind: 'rollup'; readonly hostId: string }
   /**

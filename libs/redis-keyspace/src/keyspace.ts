@@ -98,6 +98,21 @@ export class Keyspace {
     return `${this.#prefix}monitor:page-hosts`;
   }
 
+  /** `monitor:rollup-pages:{host}:{day}` */
+  rollupPages(hostId: string, day: number): string {
+    return `${this.#prefix}monitor:rollup-pages:${this.#host(hostId)}:${formatSeconds(day)}`;
+  }
+
+  /** `monitor:rollup-schema:{host}:{hash}` */
+  rollupSchema(hostId: string, hash: string): string {
+    return `${this.#prefix}monitor:rollup-schema:${this.#host(hostId)}:${encodeName(hash)}`;
+  }
+
+  /** `monitor:rollup-days:{host}` */
+  rollupDays(hostId: string): string {
+    return `${this.#prefix}monitor:rollup-days:${this.#host(hostId)}`;
+  }
+
   /** @deprecated Pass only the host id: only hourly rollups exist. */
   rollup(resolution: RollupResolution, hostId: string): string;
   /** `monitor:aggregation:1h:{host}` */
@@ -180,6 +195,12 @@ export class Keyspace {
         return this.pageSchema(ref.hostId, ref.hash);
       case 'page-hosts':
         return this.pageHosts();
+      case 'rollup-pages':
+        return this.rollupPages(ref.hostId, ref.windowStart);
+      case 'rollup-schema':
+        return this.rollupSchema(ref.hostId, ref.hash);
+      case 'rollup-days':
+        return this.rollupDays(ref.hostId);
       case 'rollup':
         return this.rollup(ref.hostId);
       case 'summary':
@@ -253,12 +274,17 @@ function grammarOf(profile: KeyProfile): readonly Rule[] {
       named(host, (hostId) => timed(time, (windowStart) => ({ kind: 'chunk', hostId, windowStart }))),
     ),
     rule(`monitor:schema:${NAME}`, (hash) => named(hash, (hash) => ({ kind: 'schema', hash }))),
-    rule(`monitor:pages:${host}:${TIME}`, (host, time) =>
-      named(host, (hostId) => timed(time, (windowStart) => ({ kind: 'pages', hostId, windowStart }))),
+    ...(['pages', 'rollup-pages'] as const).map((kind) =>
+      rule(`monitor:${kind}:${host}:${TIME}`, (host, time) =>
+        named(host, (hostId) => timed(time, (windowStart) => ({ kind, hostId, windowStart }))),
+      ),
     ),
-    rule(`monitor:page-schema:${host}:${NAME}`, (host, hash) =>
-      named(host, (hostId) => named(hash, (hash) => ({ kind: 'page-schema', hostId, hash }))),
+    ...(['page-schema', 'rollup-schema'] as const).map((kind) =>
+      rule(`monitor:${kind}:${host}:${NAME}`, (host, hash) =>
+        named(host, (hostId) => named(hash, (hash) => ({ kind, hostId, hash }))),
+      ),
     ),
+    rule(`monitor:rollup-days:${host}`, (host) => named(host, (hostId) => ({ kind: 'rollup-days', hostId }))),
     rule('monitor:page-hosts', () => ({ kind: 'page-hosts' })),
     rule(`monitor:aggregation:1h:${host}`, (host) => named(host, (hostId) => ({ kind: 'rollup', hostId }))),
     rule(`monitor:summary:${NUMBER}:${TIME}:(\\d{1,15}|1h)`, (partition, time, part) =>

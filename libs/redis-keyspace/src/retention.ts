@@ -50,6 +50,9 @@ export function lifetimeMsOf(kind: KeyKind, { rawMs, historyMs }: Retention): nu
     case 'page-hosts':
       return historyMs + DAY_MS;
     case 'rollup':
+    case 'rollup-pages':
+    case 'rollup-schema':
+    case 'rollup-days':
       return ROLLUP_MS;
     case 'canary':
     case 'config':

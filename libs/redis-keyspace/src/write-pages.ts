@@ -41,6 +41,8 @@ export interface HostPages {
     readonly bytes?: Uint8Array | undefined;
   }[];
   readonly logged?: LogPosition | undefined;
+  /** True for a day of rollup pages, which leaves the host's metadata unchanged. */
+  readonly isRollups?: boolean;
 }
 
 /**
@@ -53,10 +55,13 @@ export type WritePagesOutcome = 'written' | 'outdated' | 'deleted' | 'refused' |
 
 /** A schema outlives its windows by this time, so that a reader of a window still finds it. */
 const SCHEMA_MARGIN_MS = 3_600_000;
+/** A day stays in the index for this long after its start has expired. */
+const DAYS_MARGIN_SECONDS = 2 * 86_400;
 
 // KEYS: pages, host, schema …
 // ARGV: expected, directory, kept pages, left, log, index, host ttl, window, lifetime, width of the windows,
 //       (change, needed, bytes) for each schema, page …
+// For rollup pages, the width is empty, and the host's index of days is an additional last key.
 export const WRITE_PAGES: Script = {
   name: 'ringwatchWritePages',
   lua: `
@@ -73,17 +78,24 @@ if log ~= '' then
     if string.find(seen[at] or '', log .. '+', 1, true) == 1 then return -4 end
   end
 end
-if (seen[8] or ARGV[10]) ~= ARGV[10] then return -5 end
+local isRollups = ARGV[10] == ''
+local lastSchema = isRollups and #KEYS - 1 or #KEYS
+if isRollups then
+  local count = redis.pcall('ZCARD', KEYS[#KEYS])
+  if type(count) == 'table' then return failure(count) end
+elseif (seen[8] or ARGV[10]) ~= ARGV[10] then
+  return -5
+end
 if (stored or '') ~= ARGV[1] then return 0 end
 local uses = {}
-for i = 3, #KEYS do
+for i = 3, lastSchema do
   uses[i] = redis.pcall('HGET', KEYS[i], 'uses')
   if type(uses[i]) == 'table' then return failure(uses[i]) end
   if not uses[i] and ARGV[3 * i + 3] == '1' and ARGV[3 * i + 4] == '' then return 0 end
 end
 -- The first write must be one that Redis rejects when it is out of memory, because it permits all later ones.
 redis.call('HSET', KEYS[1], 'directory', ARGV[2])
-local page, first = tonumber(ARGV[3]), 3 * #KEYS + 5
+local page, first = tonumber(ARGV[3]), 3 * lastSchema + 5
 if page == 0 and stored then
   redis.call('UNLINK', KEYS[1])
   redis.call('HSET', KEYS[1], 'directory', ARGV[2])
@@ -91,7 +103,7 @@ end
 for at = first, #ARGV do redis.call('HSET', KEYS[1], page + at - first, ARGV[at]) end
 redis.call('PEXPIRE', KEYS[1], ARGV[4])
 local schemaLeft = tonumber(ARGV[4]) + ${SCHEMA_MARGIN_MS}
-for i = 3, #KEYS do
+for i = 3, lastSchema do
   local change, bytes = tonumber(ARGV[3 * i + 2]), ARGV[3 * i + 4]
   local count = uses[i] and (tonumber(uses[i]) or 1) + change or (bytes ~= '' and 1 or 0)
   if count <= 0 then
@@ -103,6 +115,15 @@ for i = 3, #KEYS do
       redis.call('PEXPIRE', KEYS[i], string.format('%.0f', schemaLeft))
     end
   end
+end
+if isRollups then
+  redis.call('ZADD', KEYS[#KEYS], ARGV[8], ARGV[8])
+  local oldest = ARGV[8] - ARGV[9] - ${DAYS_MARGIN_SECONDS}
+  redis.call('ZREMRANGEBYSCORE', KEYS[#KEYS], '-inf', string.format('(%.0f', oldest))
+  if redis.call('PTTL', KEYS[#KEYS]) < schemaLeft then
+    redis.call('PEXPIRE', KEYS[#KEYS], string.format('%.0f', schemaLeft))
+  end
+  return 1
 end
 local window, width = tonumber(ARGV[8]), tonumber(ARGV[10])
 local lifetime = math.max(tonumber(seen[9] or '') or 0, tonumber(ARGV[9]))
@@ -123,12 +144,15 @@ return 1
 
 /** Builds a {@link WRITE_PAGES} call. */
 export function writePagesCall(keyspace: Keyspace, write: HostPages): ScriptCall {
-  const { hostId, window, lifetimeSeconds, schemas } = write;
+  const { hostId, window, lifetimeSeconds, schemas, isRollups = false } = write;
   return {
     keys: [
-      keyspace.pages(hostId, window),
+      isRollups ? keyspace.rollupPages(hostId, window) : keyspace.pages(hostId, window),
       keyspace.host(hostId),
-      ...schemas.map(({ hash }) => keyspace.pageSchema(hostId, hash)),
+      ...schemas.map(({ hash }) =>
+        isRollups ? keyspace.rollupSchema(hostId, hash) : keyspace.pageSchema(hostId, hash),
+      ),
+      ...(isRollups ? [keyspace.rollupDays(hostId)] : []),
     ],
     args: [
       argumentOf(write.expected),
@@ -139,7 +163,7 @@ export function writePagesCall(keyspace: Keyspace, write: HostPages): ScriptCall
       String(lifetimeMsOf('host', retentionFor(lifetimeSeconds * 1_000))),
       formatSeconds(window),
       formatSeconds(lifetimeSeconds),
-      formatSeconds(write.windowSeconds),
+      isRollups ? '' : formatSeconds(write.windowSeconds),
       ...schemas.flatMap(({ change, isNeeded, bytes }) => [
         String(change),
         isNeeded ? '1' : '0',

@@ -1,7 +1,7 @@
 /**
  * The lifetime of a silent host. By default it leaves the listings after 15 days, and is deleted when its
- * last hourly rollup has expired. A host without reports has no rollups, and is deleted when its samples
- * have expired. With an explicit retention, a host stays listed until it is deleted.
+ * last hourly rollup has expired. A short-lived host has no rollups, and is deleted when its samples have
+ * expired. With an explicit retention, a host stays listed until it is deleted.
  *
  * Listing is computed at read time and is not part of the replicated state. Only deletions are logged. System
  * hosts, pseudo-hosts such as `job:batch`, and hosts that have only results of rules are never listed.
@@ -10,6 +10,7 @@ import { isSystemHost } from '@ringwatch/kernel';
 import type { HostRecord, PartitionState } from '@ringwatch/partition';
 import { hasReports, kindOf } from '@ringwatch/partition/internal';
 import { isPseudoHost } from '@ringwatch/samples';
+import { HOUR_MS } from '@ringwatch/samples/internal';
 import type { ReplicaOptions } from './replica-options.ts';
 
 const DAY_MS = 86_400_000;
@@ -30,6 +31,12 @@ export interface HostRetentionOptions {
   readonly historyMsOf: (hostId: string) => number;
   readonly pastRetentionsOf?: ReplicaOptions['pastRetentionsOf'];
   readonly nowMs: () => number;
+}
+
+/** True for a host without reports whose samples span less than the resolution of rollups. */
+export function isShortLived(host: HostRecord): boolean {
+  const { firstMs = 0, lastMs = 0 } = host.samples ?? {};
+  return !hasReports(host) && lastMs - firstMs < HOUR_MS;
 }
 
 export class HostRetention {
@@ -68,10 +75,10 @@ export class HostRetention {
     );
   }
 
-  /** Returns true if a host without reports has no data left at `nowMs`, and is due for deletion. */
+  /** Returns true if a short-lived host has no data left at `nowMs`, and is due for deletion. */
   isEmpty(host: HostRecord, nowMs: number): boolean {
     const { explicitMs, historyMsOf, pastRetentionsOf } = this.options;
-    if (explicitMs !== undefined || hasReports(host)) return false;
+    if (explicitMs !== undefined || !isShortLived(host)) return false;
     const { hostId, firstSeenMs, lastSeenMs, samples } = host;
     const isMachine = kindOf(host) === 'machine';
     if (nowMs - lastSeenMs <= (isMachine ? LISTED_MS : SILENT_MS_MIN)) return false;

@@ -4,7 +4,10 @@ export type { HostPart, Scan, ScanEnd, ScanPart } from './read/scan.ts';
 export type { HostSamplePart, SamplePart, SampleScan } from './read/sample-scan.ts';
 export type { SampleSelection } from './read/sample-reader.ts';
 export type { History } from './ports.ts';
-export { HistoryCheck } from './read/history-check.ts';
+export { HistoryCheck, isReadable } from './read/history-check.ts';
 export { REVISION_SECONDS } from './read/window-revisions.ts';
 export { deletedHosts, type RetainedEntry } from './log/retained-log.ts';
 export { acceptedGroups } from './log/sample-index.ts';
+export { sampleRollupsOf } from './flush/rollup-maker.ts';
+
+export { causeOfFailure } from './read/missing.ts';

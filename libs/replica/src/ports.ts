@@ -2,10 +2,18 @@
  * The external interfaces of a replica. A Raft group and the stores of libs/metrics-store satisfy them
  * structurally.
  */
-import type { Hours, MetricSelection, Report, SummarisedHosts, SummarisedHour } from '@ringwatch/metrics';
+import type {
+  Hours,
+  MetricSelection,
+  Report,
+  Schema,
+  SummarisedHosts,
+  SummarisedHour,
+} from '@ringwatch/metrics';
 import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
 import type { StoreIdentity } from '@ringwatch/partition';
 import type { HostSeries, PageRange, SampleCounts, StoredPages } from '@ringwatch/samples';
+import type { SampleRollups } from '@ringwatch/samples/internal';
 
 /** A log entry that was read back. */
 export interface LogEntry {
@@ -126,6 +134,8 @@ export interface WindowSummaries {
   ): Promise<(readonly SummarisedHosts[] | undefined)[]>;
   /** Returns a host's rollups for the hours that start in [start, end). See {@link missingHours}. */
   hours(hostId: string, start: number, end: number, select: MetricSelection): Promise<SummarisedHour[]>;
+  /** Returns the schemas of the rollups that {@link hours} would read. */
+  hourSchemas?(hostId: string, start: number, end: number): Promise<Schema[]>;
   /** The rollups of a host on those of `days` that have any, by day; undefined for a corrupt day. */
   readRollups?(hostId: string, days: readonly number[]): Promise<ReadonlyMap<number, Hours | undefined>>;
   /** Adds rollups to a day of a host. Of two for the same hour, the one that covers more reports stays. */
@@ -189,6 +199,8 @@ export interface StorageTarget {
   writeSamples?(hosts: readonly HostSeries[], options: TargetWrite): Promise<SampleCounts>;
   /** Packed history only: a bounded part of a host's pages of samples, undecoded. */
   pages?(hostId: string, range: PageRange): Promise<StoredPages>;
+  /** Packed history only: the hourly rollups of samples. It carries no compatibility promise. */
+  readonly sampleRollups?: SampleRollups;
   /**
    * Shared targets only. Reads the target's own record of the index up to which it has log `logId`, which
    * reveals a restore from an older copy. Returns 0 if it has nothing, or undefined if it cannot tell.

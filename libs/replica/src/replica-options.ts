@@ -30,6 +30,8 @@ export interface ReplicaOptions {
    * days and is deleted when all its data has expired.
    */
   readonly hostRetentionMs?: number | undefined;
+  /** Returns true once the cluster version allows rollups of imported series. Default: never. */
+  readonly allowsSampleRollups?: (() => boolean) | undefined;
   /** The earlier retentions of a host, and the times at which they ended. All are milliseconds. */
   readonly pastRetentionsOf?:
     | ((hostId: string) => readonly { untilMs: number; retentionMs: number }[])

@@ -14,6 +14,7 @@
 import { checkIntegers, Fault } from '@ringwatch/kernel';
 import { DEFAULT_LIMITS, type Report, type Selection } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, type AppliedEntry, type HostRecord, type PartitionState } from '@ringwatch/partition';
+import { RollupMaker } from './flush/rollup-maker.ts';
 import { admit, admitSamples, FILL_MAX, logFull, paced } from './log/admission.ts';
 import { Feed } from './read/feed.ts';
 import { FleetQuery } from './read/fleet-query.ts';
@@ -61,6 +62,7 @@ export class Replica {
   readonly refused = new RefusedReports();
   readonly targets: Targets;
   readonly #summaries: SummaryMaker;
+  readonly #rollupMaker: RollupMaker;
   readonly #listeners = new Set<(entry: RetainedEntry) => void>();
   #leader: Leader | undefined;
   /** Set by `stop`. Later submissions are rejected with this fault. */
@@ -95,14 +97,9 @@ export class Replica {
       refused: this.refused,
       nowMs: () => this.#certainMs,
       onWritten: (...written) => this.#summaries.written(...written),
+      onSamplesWritten: (...written) => this.#rollupMaker.written(...written),
     });
-    this.#summaries = new SummaryMaker({
-      clock,
-      logger,
-      state,
-      retained: this.#retained,
-      nowMs,
-    });
+    this.#summaries = new SummaryMaker({ clock, logger, state, retained: this.#retained, nowMs });
     const historiesOf = (hostId: string): readonly History[] => this.targets.historiesOf(hostId);
     this.#sources = { state, retained: this.#retained, late: this.#late, historiesOf };
     this.query = new RecentQuery(this.#sources);
@@ -115,11 +112,10 @@ export class Replica {
     };
     this.fleet = new FleetQuery({ ...summarised, query: this.query, defer: options.defer });
     this.hours = new HourQuery({ ...summarised, forgotten: state.forgotten });
-    this.rollups = new HostRollups({
-      historiesOf: (hostId) => this.targets.historiesOf(hostId),
-      forgotten: state.forgotten,
-      nowMs,
-    });
+    const { allowsSampleRollups = () => false } = options;
+    this.rollups = new HostRollups({ historiesOf, forgotten: state.forgotten, nowMs, allowsSampleRollups });
+    const isActive = (): boolean => this.isFlushing && !this.#stopFault && allowsSampleRollups();
+    this.#rollupMaker = new RollupMaker({ ...options, logId: log.logId, historiesOf, isActive, nowMs });
   }
 
   get state(): PartitionState {
@@ -238,6 +234,7 @@ export class Replica {
   /** See {@link Flusher.filled}. The summaries that the backfill invalidated are then rebuilt. */
   filled(lostUntil: number, stillUntil?: number): Promise<void> {
     this.#summaries.reset();
+    this.#rollupMaker.reset();
     return this.flusher.filled(lostUntil, stillUntil);
   }
 
@@ -300,6 +297,7 @@ export class Replica {
     });
     this.targets.lead(this.#leader);
     if (this.targets.isShared) this.#summaries.reset();
+    if (this.targets.isShared) this.#rollupMaker.reset();
     // Propose the settings now, so that the first reports of a new partition already follow its routes.
     void this.#leader.maintain(this.targets.shareBytes);
   }
@@ -374,6 +372,7 @@ export class Replica {
   async maintain(shareBytes: number): Promise<void> {
     this.targets.shareBytes = shareBytes;
     if (this.isFlushing) void this.#summaries.look(this.targets.written);
+    void this.#rollupMaker.run();
     await this.#leader?.maintain(shareBytes);
   }
 }

@@ -10,3 +10,17 @@ export {
 export { labelLookupOf } from './key-label.ts';
 export { decodePage, firstAfter, VerifiedPage } from './pages/page.ts';
 export { firstMsFrom, inTimeOrder } from './sample-series.ts';
+export {
+  DAY_MS,
+  dayStartMs,
+  HOUR_MS,
+  hourStartMs,
+  mergeRollups,
+  ROLLUP_RETENTION_MS,
+  rollupOfSample,
+  type Rollup,
+} from './rollups/rollup.ts';
+export { RollupPage } from './rollups/rollup-page.ts';
+export { isPageRecord, pageOfRecord, recordOfPage } from './rollups/rollup-records.ts';
+export { RollupStore, type SampleRollups } from './rollups/rollup-store.ts';
+export { pagesByDay } from './rollups/rollup-day.ts';

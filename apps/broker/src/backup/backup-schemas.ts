@@ -15,6 +15,10 @@ const rollupRecord = z.strictObject({
 export const rollupsQuery = z.strictObject({
   hostId: z.string(),
   start: z.coerce.number().min(0).default(0).meta({ description: 'The first hour, Unix seconds' }),
+  source: z
+    .enum(['reports', 'imported'])
+    .default('reports')
+    .meta({ description: 'With `imported`, `start` is 0 or the `next` of the previous page' }),
 });
 
 export const rollupsAnswer = z.strictObject({
@@ -41,6 +45,7 @@ export const backupAnswer = z.strictObject({
   forwardsRollups: z.boolean().meta({
     description: 'True if rollups posted to this broker reach every store; otherwise post them to each',
   }),
+  hasImportedRollups: z.boolean().meta({ description: 'True if imported series have rollups' }),
   configSync: z.string().optional().meta({ description: 'The likely `host:port` of config-sync' }),
 });
 

@@ -51,6 +51,7 @@ export class BackupController {
       hasConfiguration,
       configSync,
       forwardsRollups: this.rollups.reachesAllStores,
+      hasImportedRollups: this.rollups.hasImported,
     };
   }
 
@@ -63,8 +64,10 @@ export class BackupController {
     response: rollupsAnswer,
     validate: validateHostRequest,
   })
-  async readRollups(@Query() { hostId, start }: z.output<typeof rollupsQuery>): Promise<RollupsAnswer> {
-    const { records, corruptDays, next } = await this.rollups.read(hostId, start);
+  async readRollups(
+    @Query() { hostId, start, source }: z.output<typeof rollupsQuery>,
+  ): Promise<RollupsAnswer> {
+    const { records, corruptDays, next } = await this.rollups.read(hostId, start, source === 'imported');
     const encoded = records.map(rollupRecordToJson).map((one) => ({ ...one, schemas: [...one.schemas] }));
     return { records: encoded, corruptDays: [...corruptDays], next };
   }

@@ -46,10 +46,11 @@ export class PeerController {
   }
 
   @GrpcMethod('PeerService', 'GetRollups')
-  async getRollups({ hostId, start }: GetRollupsRequest): Promise<GetRollupsReply> {
-    const { records, corruptDays, next } = await this.partitions
-      .replicaOf(hostId)
-      .rollups.read(hostId, start);
+  async getRollups({ hostId, start, isImported }: GetRollupsRequest): Promise<GetRollupsReply> {
+    const { rollups } = this.partitions.replicaOf(hostId);
+    const { records, corruptDays, next } = await (isImported === true
+      ? rollups.readImported(hostId, start)
+      : rollups.read(hostId, start));
     return {
       records: records.map((record) => ({ ...record, schemas: [...record.schemas] })),
       corruptDays: [...corruptDays],

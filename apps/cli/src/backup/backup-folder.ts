@@ -13,7 +13,7 @@ import { createGunzip, createGzip } from 'node:zlib';
 import { EXIT, Failure } from '../broker-api.ts';
 import type { Retention } from './backup-routes.ts';
 
-/** The content of `backup.json`. Version 1 has only reports, and only version 3 has samples. */
+/** The content of `backup.json`. Version 1 has only reports, 3 adds samples, and 4 their rollups. */
 export interface Backup {
   readonly version: number;
   /**
@@ -32,6 +32,7 @@ export interface Backup {
   readonly retention?: Retention | undefined;
   readonly parts?: Readonly<Record<'hosts' | 'rollups' | 'configuration', readonly PartFile[]>> & {
     readonly samples?: readonly PartFile[];
+    readonly sampleRollups?: readonly PartFile[];
     readonly metadata?: readonly PartFile[];
   };
 }
@@ -47,9 +48,9 @@ interface PartFile extends BackupFile {
   readonly lines: number;
 }
 
-/** A reader of version 2 would skip the samples silently, so a backup that has any is of version 3. */
-export const BACKUP_VERSIONS = { withoutSamples: 2, withSamples: 3 };
-const VERSION_MAX = BACKUP_VERSIONS.withSamples;
+/** An older reader would skip a newer part silently, so a backup has the version of its newest part. */
+export const BACKUP_VERSIONS = { withoutSamples: 2, withSamples: 3, withSampleRollups: 4 };
+const VERSION_MAX = BACKUP_VERSIONS.withSampleRollups;
 const INDEX = 'backup.json';
 /** The uncompressed size of a file, about ten times its size on disk. The last page may exceed it. */
 const FILE_CHARS = 512 * 1024 * 1024;

@@ -9,7 +9,10 @@ import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
 /** Report retention by glob of host ids; the first match applies. */
 export type Retention = SystemDescription['retention'];
 
-export type SystemDescription = AddedLater<BrokerResponses['describeBackup'], 'forwardsRollups'>;
+export type SystemDescription = AddedLater<
+  BrokerResponses['describeBackup'],
+  'forwardsRollups' | 'hasImportedRollups'
+>;
 
 export type RestoreModeState = BrokerResponses['renewRestoreMode'];
 
@@ -32,8 +35,9 @@ export class BackupRoutes {
     return (await this.broker.request('GET', 'backup')) as SystemDescription;
   }
 
-  async readRollups(hostId: string, start: number): Promise<RollupPage> {
-    const path = `backup/rollups?hostId=${encodeURIComponent(hostId)}&start=${start}`;
+  async readRollups(hostId: string, start: number, isImported = false): Promise<RollupPage> {
+    const source = isImported ? '&source=imported' : '';
+    const path = `backup/rollups?hostId=${encodeURIComponent(hostId)}&start=${start}${source}`;
     return (await withRetries(() => this.broker.request('GET', path))) as RollupPage;
   }
 

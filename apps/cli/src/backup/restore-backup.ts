@@ -1,6 +1,7 @@
 /**
  * `ringwatch store restore`. Configuration goes first, since it sets retention and routes; then rollups,
- * reports, samples and metadata. Every step is idempotent, so an interrupted restore can be repeated.
+ * reports, samples, their rollups and metadata. Every step is idempotent, so an interrupted restore can be
+ * repeated.
  */
 import type { PlainReport } from '@ringwatch/metrics';
 import type { SampleLine } from '@ringwatch/samples';
@@ -16,6 +17,7 @@ import {
 } from './configuration-copy.ts';
 import { restoreMetadata } from './metadata-copy.ts';
 import { ReportReplay } from './report-replay.ts';
+import { RollupAnchors } from './rollup-anchors.ts';
 import { SampleReplay } from './sample-replay.ts';
 import { RestoreSession } from './restore-session.ts';
 import { plural } from '../plural.ts';
@@ -35,7 +37,7 @@ export interface RestoreOptions extends ConfigurationFlags {
 export interface Restored extends Imported {
   /** Reports older than the retention. Their hourly rollups are restored. */
   readonly expired: number;
-  /** Samples older than the retention, which are not restored. Absent if the backup has no samples. */
+  /** Samples older than the retention, of which only rollups remain. Absent if the backup has no samples. */
   readonly expiredSamples?: number;
   readonly configuration: RestoredConfiguration;
   /** One sentence for each part of the backup that was not restored. */
@@ -68,6 +70,7 @@ export async function restoreBackup(
     const keptMs = retentionOf(await session.ready(system.hasConfiguration ? configuration.restored : []));
     for await (const page of readPart<HostRollups>(folder, backup.parts?.rollups))
       for (const rollups of page) await session.mergeRollups(rollups);
+
     const hosts = await readAll<PlainReport>(folder, backup.parts?.hosts);
     // Version 1 does not record the retention, so any of its expired reports may have been wanted.
     const ages = { keptMs, originalKeptMs: retentionOf(backup.retention ?? []), nowMs: () => Date.now() };
@@ -81,6 +84,7 @@ export async function restoreBackup(
     const imported = await options.send(
       concat(replay.pages(readPart(folder, backup.files)), samples.pages(readPart(folder, sampleFiles))),
     );
+    await restoreSampleRollups(readPart(folder, backup.parts?.sampleRollups), session, options);
     await restoreMetadata(broker, await readAll(folder, backup.parts?.metadata));
     const { expired, cutShort } = replay;
     const note = retentionNote(cutShort, 'report');
@@ -92,6 +96,26 @@ export async function restoreBackup(
   } finally {
     await session.close();
   }
+}
+
+async function restoreSampleRollups(
+  stored: AsyncIterable<readonly HostRollups[]>,
+  session: RestoreSession,
+  { send }: RestoreOptions,
+): Promise<void> {
+  const anchors = new RollupAnchors();
+  for await (const page of stored) {
+    for (const rollups of page) {
+      await session.mergeRollups(rollups);
+      anchors.add(rollups);
+    }
+  }
+  if (anchors.isEmpty) return;
+  const sent = await send(anchors.pages());
+  if (sent.refused > 0)
+    session.gaps.add(
+      'brokers rejected some hosts of imported series, so queries cannot find their rollups; restore again',
+    );
 }
 
 function retentionNote(count: number, noun: 'report' | 'sample'): string {

@@ -50,8 +50,22 @@ export async function takeBackup(broker: BrokerApi, folder: string, options: Bac
     const hasSamples = samples.length > 0;
     // Rollups come last, so that they cover the reports that expired during the backup.
     const rollups = system === undefined ? [] : await writePart(folder, 'rollups', source.rollups(system));
+    const importing = system?.hasImportedRollups === true ? await series.hosts() : [];
+    const sampleRollups =
+      system === undefined || importing.length === 0
+        ? []
+        : await writePart(
+            folder,
+            'sample-rollups',
+            source.rollups(
+              system,
+              importing.map(({ hostId }) => hostId),
+            ),
+          );
+    const hasSampleRollups = sampleRollups.length > 0;
+    const version = hasSamples ? BACKUP_VERSIONS.withSamples : BACKUP_VERSIONS.withoutSamples;
     const backup: Backup = {
-      version: hasSamples ? BACKUP_VERSIONS.withSamples : BACKUP_VERSIONS.withoutSamples,
+      version: hasSampleRollups ? BACKUP_VERSIONS.withSampleRollups : version,
       time,
       hosts,
       reports: stored.reports,
@@ -59,7 +73,13 @@ export async function takeBackup(broker: BrokerApi, folder: string, options: Bac
       lacks: [...source.gaps, ...sentencesOf(stored.gaps, 'reports'), ...sentencesOf(series.gaps, 'samples')],
       files: reportFiles.map(({ lines, ...file }) => ({ ...file, reports: lines })),
       retention: system?.retention,
-      parts: { hosts: hostFiles, rollups, configuration, ...(hasSamples && { samples, metadata }) },
+      parts: {
+        hosts: hostFiles,
+        rollups,
+        configuration,
+        ...(hasSamples && { samples, metadata }),
+        ...(hasSampleRollups && { sampleRollups }),
+      },
     };
     await writeIndex(folder, backup);
     return backup;
@@ -118,15 +138,20 @@ class BackupSource {
     }
   }
 
-  /** The rollups of the hosts that {@link hosts} has listed. */
-  async *rollups({ isShared }: SystemDescription): AsyncGenerator<string[]> {
+  /** The rollups of the hosts that {@link hosts} has listed, or of the imported series of `importing`. */
+  async *rollups({ isShared }: SystemDescription, importing?: readonly string[]): AsyncGenerator<string[]> {
+    const hostIds = importing ?? this.#hostIds;
     let corrupt = 0;
     try {
       const routes = new BackupRoutes(isShared ? this.#broker : await this.#completeBroker());
-      for (const [done, hostId] of this.#hostIds.entries()) {
-        showProgress(`rollups of ${done} of ${plural(this.#hostIds.length, 'host')}`);
+      for (const [done, hostId] of hostIds.entries()) {
+        showProgress(`rollups of ${done} of ${plural(hostIds.length, 'host')}`);
         for (let start: number | undefined = 0; start !== undefined;) {
-          const { records, corruptDays, next } = await routes.readRollups(hostId, start);
+          const { records, corruptDays, next } = await routes.readRollups(
+            hostId,
+            start,
+            importing !== undefined,
+          );
           for (const day of corruptDays) {
             const date = new Date(day * 1_000).toISOString().slice(0, 10);
             if (++corrupt <= ROLLUP_GAPS_MAX) this.#addGap(`the corrupt rollups of ${hostId} on ${date}`);

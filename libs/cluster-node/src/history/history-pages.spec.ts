@@ -1,8 +1,16 @@
 import { systemClock } from '@ringwatch/kernel/system';
+import { tablesOf } from '@ringwatch/metrics-store/internal';
 import { loadReport } from '@ringwatch/replica/fake';
 import { readPage, type HostSeries } from '@ringwatch/samples';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { DAY, HistoryBench, RETENTION_MS, until, type BenchBroker } from './history-bench.suite.ts';
+import {
+  DAY,
+  HistoryBench,
+  PARTITION,
+  RETENTION_MS,
+  until,
+  type BenchBroker,
+} from './history-bench.suite.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
 
@@ -65,6 +73,21 @@ test.each([600, 240, 1_800])(
     expect(await target.reportsOf('a')).toHaveLength(1);
   },
 );
+
+test('a move copies the rollups of expired samples, and a drop deletes them', async () => {
+  const { source, target } = await addBrokers();
+  const { sampleRollups, samples } = tablesOf(source.store);
+  const everything = { start: 0, end: Infinity };
+  await sampleRollups.build('a', { startMs: 0, endMs: (DAY + 3_600) * 1_000, retentionMs: RETENTION_MS });
+  await samples.forget('a');
+  const { pages } = await sampleRollups.pages('a', everything);
+  expect(pages.flatMap(({ schema }) => schema.keys)).toHaveLength(300);
+  target.start();
+  await until(() => target.isComplete);
+  expect(await tablesOf(target.store).sampleRollups.covers('a', DAY * 1_000, pages)).toBe(true);
+  await source.partitions.drop(PARTITION);
+  expect((await sampleRollups.pages('a', everything)).pages).toEqual([]);
+});
 
 test('a replica that has cut the same samples differently keeps its pages', async () => {
   const { target } = await addBrokers();

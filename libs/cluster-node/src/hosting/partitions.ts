@@ -44,6 +44,7 @@ export interface PartitionsOptions {
   readonly retainedMs: number;
   readonly hostRetentionMs: number | undefined;
   readonly pastRetentionsOf?: ReplicaOptions['pastRetentionsOf'];
+  readonly allowsSampleRollups?: ReplicaOptions['allowsSampleRollups'];
   readonly target: (partition: number) => StorageTarget;
   /** Returns the target for any tier except the main one. Absent if there are no other tiers. */
   readonly otherTarget?: (partition: number, cluster: string) => StorageTarget;
@@ -334,6 +335,7 @@ export class Partitions implements ReplicaHost {
           retainedMs,
           hostRetentionMs,
           pastRetentionsOf: this.#options.pastRetentionsOf,
+          allowsSampleRollups: this.#options.allowsSampleRollups,
         }),
     });
     this.#setLocal([...this.#local, [partition, hosted]]);

@@ -4,6 +4,7 @@
  * move is still filling. Redis needs one merge.
  */
 import { PARTIAL_PLACEMENT_VERSION, type ControlState } from '@ringwatch/cluster';
+import { SAMPLE_ROLLUPS_VERSION } from '@ringwatch/cluster/internal';
 import type { GetRollupsReply } from '@ringwatch/contracts';
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { RollupRecord } from '@ringwatch/metrics/internal';
@@ -36,16 +37,23 @@ export class ClusterRollups {
     return isShared || state().clusterVersion >= PARTIAL_PLACEMENT_VERSION;
   }
 
+  get hasImported(): boolean {
+    return this.options.state().clusterVersion >= SAMPLE_ROLLUPS_VERSION;
+  }
+
   /** Reads a page of rollups from `start` on, Unix seconds. @throws {Fault} if no replica responds. */
-  read(hostId: string, start: number): Promise<RollupsPage> {
+  read(hostId: string, start: number, isImported = false): Promise<RollupsPage> {
     const { partitions } = this.options;
     const partition = partitions.partitionOf(hostId);
-    if (partitions.serves(partition)) return partitions.replica(partition).rollups.read(hostId, start);
+    if (partitions.serves(partition)) {
+      const { rollups } = partitions.replica(partition);
+      return isImported ? rollups.readImported(hostId, start) : rollups.read(hostId, start);
+    }
     return this.#onAnyReplica(partition, (address) =>
       callPeer<GetRollupsReply>(
         { channels: partitions.channels, address },
         REQUEST_TIMEOUT_MS,
-        (peer, ...rest) => peer.getRollups({ hostId, start }, ...rest),
+        (peer, ...rest) => peer.getRollups({ hostId, start, isImported }, ...rest),
       ),
     );
   }

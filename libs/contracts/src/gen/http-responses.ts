@@ -14,6 +14,8 @@ export interface BrokerResponses {
     readonly hasConfiguration: boolean;
     /** True if rollups posted to this broker reach every store; otherwise post them to each */
     readonly forwardsRollups: boolean;
+    /** True if imported series have rollups */
+    readonly hasImportedRollups: boolean;
     /** The likely `host:port` of config-sync */
     readonly configSync?: string;
   };

@@ -161,3 +161,30 @@ describe('pages in the embedded store', { timeout: 60_000 }, () => {
     expect(counts()).toEqual([0, 0, 0, 0]);
   });
 });
+
+test('rollups outlive their samples, are part of a merged snapshot, and last 400 days', async () => {
+  let nowMs = T;
+  const clock = Object.assign(new SetClock(), { nowMs: () => nowMs });
+  const from = await newFolder();
+  const to = await newFolder();
+  const source = await EmbeddedStore.open({ folder: from, clock });
+  await source.writeSamples([scrapesOf('a', 9, 0, 40), scrapesOf('b', 9, 0, 40)], FOR_A_DAY);
+  for (const hostId of ['a', 'b'])
+    await tablesOf(source).sampleRollups.build(hostId, {
+      startMs: 0,
+      endMs: T + WINDOW_MS,
+      retentionMs: FOR_A_DAY.retentionMs(),
+    });
+  await source.close();
+  await importPartitions({ from, to, partitions: [0], partitionOf });
+  const store = await EmbeddedStore.open({ folder: to, clock });
+  onTestFinished(() => store.close());
+  const { pages, rollupPages, sampleRollups } = tablesOf(store);
+  nowMs += 399 * 86_400_000;
+  await store.sweep();
+  expect([pages.hostIds(), rollupPages.hostIds()]).toEqual([[], ['a']]);
+  expect((await sampleRollups.pages('a', EVERYTHING)).pages[0]?.schema.keys).toHaveLength(9);
+  nowMs += 2 * 86_400_000;
+  await store.sweep();
+  expect(rollupPages.hostIds()).toEqual([]);
+});

@@ -1,5 +1,5 @@
 /** The samples of the embedded store: a `PageStore` on a {@link PageTree}, and its background work. */
-import { TimeSlices, type Clock } from '@ringwatch/kernel';
+import type { Clock } from '@ringwatch/kernel';
 import { chunkWindowStart } from '@ringwatch/redis-keyspace';
 import {
   PageStore,
@@ -9,8 +9,10 @@ import {
   type SampleCounts,
   type WindowChange,
 } from '@ringwatch/samples';
+import { RollupStore } from '@ringwatch/samples/internal';
 import type { WriteOptions } from '../metrics-store.ts';
 import { lifetimeOf } from '../packed-reports.ts';
+import { backgroundPauses, urgentPauses } from '../page-pauses.ts';
 import type { LmdbTransactions } from './lmdb-transactions.ts';
 import type { MergeTask, PageTree } from './page-tree.ts';
 
@@ -47,11 +49,21 @@ export class EmbeddedPages {
       schemas: async (refs) => refs.map((ref) => tree.schema(ref)),
       hasSchemas: async (refs) => refs.map((ref) => tree.hasSchema(ref)),
     };
-    const pauses = () => {
-      const slices = new TimeSlices(clock, () => true);
-      return () => slices.pause();
-    };
-    this.store = new PageStore({ backend, clock, pauses });
+    this.store = new PageStore({ backend, clock, pauses: urgentPauses(clock) });
+  }
+
+  /** Returns the rollups of these samples, which are stored in `days`. */
+  openRollups(days: EmbeddedPages): RollupStore {
+    const { clock } = this.options;
+    return new RollupStore({
+      backend: days.store.backend,
+      clock,
+      pauses: urgentPauses(clock),
+      backgroundPauses: backgroundPauses(clock),
+      samples: this.store,
+      mergeSamples: (windows) => this.store.merge(windows, (changes) => this.commit(changes)),
+      commit: (changes, { isWanted = () => true }) => days.commit(changes, { accepts: isWanted }),
+    });
   }
 
   write(hosts: readonly HostSeries[], options: WriteOptions): Promise<SampleCounts> {

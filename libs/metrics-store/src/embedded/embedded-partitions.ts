@@ -3,6 +3,7 @@ import { statfs } from 'node:fs/promises';
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { EmbeddedStore } from './embedded-store.ts';
 import { tablesOf, type EmbeddedTables } from './embedded-tables.ts';
+import { holdExpiredSamples } from './eviction.ts';
 import {
   digestOf,
   HistoryPieces,
@@ -52,6 +53,7 @@ export class EmbeddedPartitions {
     const tables = (this.#tables = tablesOf(store));
     this.#partitionOf = partitionOf;
     this.#spareBytes = spareBytes ?? (() => spareBytesIn(tables.folder));
+    holdExpiredSamples(tables);
     this.pieces = new HistoryPieces(tables);
     this.#drops = new PartitionDrops(tables, partitionOf);
     this.#schedule();
@@ -152,7 +154,7 @@ export class EmbeddedPartitions {
   }
 
   #estimateSizes(): Map<number, number> {
-    const { chunks, pages, summaries, inMemory, windowSeconds } = this.#tables;
+    const { chunks, pages, rollupPages, summaries, inMemory, windowSeconds } = this.#tables;
     const oldest = chunks.oldestWindow ?? 0;
     const weights = new Map<number, number>();
     let total = 0;
@@ -168,7 +170,7 @@ export class EmbeddedPartitions {
     const sizes = new Map(
       Array.from(weights, ([one, weight]) => [one, Math.round((bytes * weight) / total)]),
     );
-    for (const { key: hostId, value } of pages.hosts()) {
+    for (const { key: hostId, value } of [...pages.hosts(), ...rollupPages.hosts()]) {
       const partition = this.#partitionOf(hostId);
       sizes.set(partition, (sizes.get(partition) ?? 0) + value.bytes);
     }

@@ -30,7 +30,7 @@ import type { HostSeries, PageRange, SampleCounts, StoredPages } from '@ringwatc
 import type { RootDatabase } from 'lmdb';
 import type { ChunkTree } from './chunk-tree.ts';
 import { EmbeddedTables } from './embedded-tables.ts';
-import { evictOldest } from './eviction.ts';
+import { evictOldest, sweepPages } from './eviction.ts';
 import { afterReports, encodeHost, finderOf, type HostEntry, type KnownHost } from './known-host.ts';
 import { checkLmdbFile } from './lmdb-file.ts';
 import type { LmdbTransactions } from './lmdb-transactions.ts';
@@ -169,7 +169,7 @@ export class EmbeddedStore implements MetricsStore {
   }
 
   async #forget(hostIds: readonly string[]): Promise<void> {
-    const { hosts, summaries, inMemory, samples } = this.#tables;
+    const { hosts, summaries, inMemory, samples, rollupDays } = this.#tables;
     for (let first = 0; first < hostIds.length; first += HOSTS_PER_DELETION) {
       const some = hostIds.slice(first, first + HOSTS_PER_DELETION);
       // The search visits every window, which a batch of expired hosts without reports cannot afford.
@@ -182,7 +182,7 @@ export class EmbeddedStore implements MetricsStore {
         }
       });
       for (const hostId of some) inMemory.forget(hostId);
-      await Promise.all(some.map((hostId) => samples.forget(hostId)));
+      await Promise.all(some.flatMap((hostId) => [samples.forget(hostId), rollupDays.forget(hostId)]));
     }
   }
 
@@ -311,7 +311,7 @@ export class EmbeddedStore implements MetricsStore {
       swept += step.swept;
       isMore = step.isMore;
     }
-    while (!this.#closed && (await this.#tables.samples.sweep()));
+    while (!this.#closed && (await sweepPages(this.#tables)));
     return swept;
   }
 

@@ -1,5 +1,6 @@
 /** The tables of an embedded store, which its reads, writes, partition moves and compaction share. */
 import { silentLogger, type Clock, type Logger } from '@ringwatch/kernel';
+import { DAY_MS, type RollupStore } from '@ringwatch/samples/internal';
 import type { Database, RootDatabase } from 'lmdb';
 import { expiryClock } from '../expiry-clock.ts';
 import { ChunkTree } from './chunk-tree.ts';
@@ -9,7 +10,7 @@ import { EmbeddedSummaries } from './embedded-summaries.ts';
 import { decodeHost, HostMemory, type HostDocument } from './known-host.ts';
 import { isFull } from './lmdb-failure.ts';
 import { LmdbTransactions } from './lmdb-transactions.ts';
-import { PageTree } from './page-tree.ts';
+import { PageTree, ROLLUP_TABLES } from './page-tree.ts';
 import { PartitionFences } from './partition-fences.ts';
 import { StoredSchemas } from './stored-schemas.ts';
 import { WaitingNotes } from './waiting-notes.ts';
@@ -37,6 +38,9 @@ export class EmbeddedTables {
   readonly chunks: ChunkTree;
   readonly pages: PageTree;
   readonly samples: EmbeddedPages;
+  readonly rollupPages: PageTree;
+  readonly rollupDays: EmbeddedPages;
+  readonly sampleRollups: RollupStore;
   readonly inMemory = new HostMemory();
   readonly fences = new PartitionFences();
   readonly notes = new WaitingNotes((key, note) => this.root.putSync(NOTE + key, note));
@@ -45,6 +49,8 @@ export class EmbeddedTables {
   hosts: Database<HostDocument, string>;
   /** Older reports and samples were dropped for lack of space, in Unix seconds. */
   keptSince: number;
+  /** The monotonic time before which expired samples are not removed. See `holdExpiredSamples`. */
+  samplesHeldUntilMs = -Infinity;
   #fileUser: Promise<unknown> = Promise.resolve();
 
   constructor(store: { readonly kind: 'embedded' }, options: EmbeddedStoreOptions, root: Root) {
@@ -72,6 +78,14 @@ export class EmbeddedTables {
       clock,
       windowSeconds,
     });
+    this.rollupPages = new PageTree(root, DAY_MS / 1_000, ROLLUP_TABLES);
+    this.rollupDays = new EmbeddedPages({
+      tree: this.rollupPages,
+      transactions: this.transactions,
+      clock,
+      windowSeconds: DAY_MS / 1_000,
+    });
+    this.sampleRollups = this.samples.openRollups(this.rollupDays);
     this.hosts = openHosts(root);
     for (const { key: hostId, value } of this.hosts.getRange())
       this.inMemory.restore(hostId, decodeHost(value));
@@ -87,7 +101,8 @@ export class EmbeddedTables {
   switchTo(root: Root): void {
     this.root = root;
     this.hosts = openHosts(root);
-    for (const table of [this.schemas, this.summaries, this.chunks, this.pages]) table.switchTo(root);
+    for (const table of [this.schemas, this.summaries, this.chunks, this.pages, this.rollupPages])
+      table.switchTo(root);
   }
 
   /** Runs work that needs the database file to stay open, such as a copy, after all earlier such work. */

@@ -1,5 +1,19 @@
-/** Keeps the embedded store within its size limit. Chunks and pages are dropped together, oldest first. */
+/** Frees space in the embedded store: expired pages, and above its size limit the oldest chunks and pages. */
 import type { EmbeddedTables } from './embedded-tables.ts';
+
+const HOLD_MS = 300_000;
+
+/** Delays the removal of samples that expired while the broker was down, so that they still get rollups. */
+export function holdExpiredSamples(tables: EmbeddedTables): void {
+  tables.samplesHeldUntilMs = tables.clock.monotonicMs() + HOLD_MS;
+}
+
+/** Removes some expired pages of samples or rollups. Returns false if there were none. */
+export async function sweepPages(tables: EmbeddedTables): Promise<boolean> {
+  const isHeld = tables.clock.monotonicMs() < tables.samplesHeldUntilMs;
+  if (!isHeld && (await tables.samples.sweep())) return true;
+  return tables.rollupDays.sweep();
+}
 
 /** Drops a part of the oldest window. Returns false if the store fits, or that window is still open. */
 export async function evictOldest(tables: EmbeddedTables): Promise<boolean> {

@@ -11,14 +11,23 @@ import {
   type Schema,
 } from '@ringwatch/metrics';
 import { chunkWindowStart } from '@ringwatch/redis-keyspace';
-import { decodePageDirectory, decodePageSchema, describePage, expiryMsOf } from '@ringwatch/samples';
+import {
+  decodePageDirectory,
+  decodePageSchema,
+  describePage,
+  expiryMsOf,
+  type EncodedPage,
+} from '@ringwatch/samples';
+import { RollupPage } from '@ringwatch/samples/internal';
 import { expirySecondsOf, PackedWindow } from '../packed-reports.ts';
 import type { EmbeddedTables } from './embedded-tables.ts';
+import type { PageTree } from './page-tree.ts';
 
 /** Identifies a host's chunks or pages of one window, or its hourly rollups of one day. */
 export interface PieceKey {
   readonly hostId: string;
   readonly isRollups: boolean;
+  /** With `isRollups`: the rollup pages of imported series. */
   readonly isPages?: boolean | undefined;
   /** The start of the window or day, in Unix seconds. */
   readonly start: number;
@@ -71,15 +80,31 @@ export function reportSchemasOf({ pieces, schemas }: PieceBatch): PieceBatch['sc
   return new Map(used.map((hash) => [hash, schemaOf(hash)]));
 }
 
+/** Verifies a page of a piece. @throws {Fault} `data_loss` if it is corrupt. */
+export function describeValue(
+  { isRollups }: PieceKey,
+  value: Buffer,
+  schemaOf: (hash: string) => Schema,
+): EncodedPage {
+  return isRollups ? new RollupPage(value).describe(schemaOf) : describePage(value, schemaOf);
+}
+
 export class HistoryPieces {
   constructor(private readonly tables: EmbeddedTables) {}
 
-  /** Yields the keys of a host's pieces, beginning at `from`: rollups, chunks and pages, each ascending. */
+  /**
+   * Yields the keys of a host's pieces from `from` on: rollups, chunks, pages and rollup pages, each
+   * ascending.
+   */
   *keysFrom(from: PieceKey): Generator<PieceKey, void, undefined> {
-    const { hostId, isPages = false, start } = from;
+    const { hostId, isRollups, isPages = false, start } = from;
+    const { pages, rollupPages } = this.tables;
+    const isRollupPages = isPages && isRollups;
     if (!isPages) yield* this.#reportKeysFrom(from);
-    for (const window of this.tables.pages.windowsOf(hostId, isPages ? start : 0, Infinity))
+    for (const window of isRollupPages ? [] : pages.windowsOf(hostId, isPages ? start : 0, Infinity))
       yield { hostId, isRollups: false, isPages: true, start: window };
+    for (const day of rollupPages.windowsOf(hostId, isRollupPages ? start : 0, Infinity))
+      yield { hostId, isRollups: true, isPages: true, start: day };
   }
 
   *#reportKeysFrom({ hostId, isRollups, start }: PieceKey): Generator<PieceKey, void, undefined> {
@@ -94,7 +119,7 @@ export class HistoryPieces {
 
   valuesOf({ hostId, isRollups, isPages, start }: PieceKey): Buffer[] {
     if (isPages === true) {
-      const { pages } = this.tables;
+      const pages = this.#treeOf(isRollups);
       const ref = { hostId, window: start };
       const { entries, hasLoss } = decodePageDirectory(pages.directory(ref));
       return [...entries.map((entry) => pages.page(ref, entry) ?? LOST), ...(hasLoss ? [LOST] : [])];
@@ -104,21 +129,29 @@ export class HistoryPieces {
     return value === undefined ? [] : [value];
   }
 
+  #treeOf(isRollups: boolean): PageTree {
+    return isRollups ? this.tables.rollupPages : this.tables.pages;
+  }
+
   /** Reads pieces for another broker. `corrupt` counts the values that were left out as unreadable. */
   read(keys: readonly PieceKey[]): PieceBatch & { readonly corrupt: number } {
     const nowSeconds = this.tables.clock.nowMs() / 1_000;
     const schemas = new Map<string, Schema>();
     const use = (hash: string): void => void schemas.set(hash, this.tables.schemas.get(hash));
     let corrupt = 0;
-    const pageSchemaOf = (hostId: string, hash: string): Schema => {
-      const schema = schemas.get(hash) ?? decodePageSchema(hash, this.tables.pages.schema({ hostId, hash }));
+    const pageSchemaOf = ({ hostId, isRollups }: PieceKey, hash: string): Schema => {
+      const schema =
+        schemas.get(hash) ?? decodePageSchema(hash, this.#treeOf(isRollups).schema({ hostId, hash }));
       if (schema !== undefined) schemas.set(hash, schema);
       return schemaLookup(schemas)(hash);
     };
-    const isUsable = (value: Buffer, { hostId, isRollups, isPages }: PieceKey): boolean => {
+    const isUsable = (value: Buffer, key: PieceKey): boolean => {
+      const { isRollups, isPages } = key;
       try {
         if (isPages === true)
-          return expiryMsOf(describePage(value, (hash) => pageSchemaOf(hostId, hash))) > nowSeconds * 1_000;
+          return (
+            expiryMsOf(describeValue(key, value, (hash) => pageSchemaOf(key, hash))) > nowSeconds * 1_000
+          );
         if (isRollups) {
           for (const { schema } of this.hoursIn(value).values()) use(schema.hash);
           return true;

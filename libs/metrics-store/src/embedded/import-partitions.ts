@@ -8,6 +8,7 @@ import { Fault } from '@ringwatch/kernel';
 import type { Key, RootDatabase } from 'lmdb';
 import { checkLmdbFile } from './lmdb-file.ts';
 import { openDatabase } from './open-database.ts';
+import { ROLLUP_TABLES } from './page-tree.ts';
 
 export interface PartitionImport {
   /** The folders of the two stores. The target is created if it is missing. */
@@ -72,9 +73,14 @@ function copyHosts(source: Root, target: Root, isWanted: (hostId: string) => boo
   copyTree(source, target, 'hosts', (key) => isWanted(key as string));
   copyTree(source, target, 'rollups', hasHostAt(0));
   copyTree(source, target, 'unmerged', hasHostAt(1));
-  copyTree(source, target, 'page-hosts', (key) => isWanted(key as string));
-  copyTree(source, target, 'page-schemas', hasHostAt(0));
-  copyTree(source, target, 'page-tasks', (key) => isWanted((key as readonly Key[]).at(-1) as string));
+  for (const prefix of ['', ROLLUP_TABLES]) {
+    copyTree(source, target, `${prefix}page-hosts`, (key) => isWanted(key as string));
+    copyTree(source, target, `${prefix}page-schemas`, hasHostAt(0));
+    copyTree(source, target, `${prefix}page-tasks`, (key) =>
+      isWanted((key as readonly Key[]).at(-1) as string),
+    );
+  }
+  copyTree(source, target, `${ROLLUP_TABLES}pages`, hasHostAt(1));
   return copyTree(source, target, 'chunks', hasHostAt(1)) + copyTree(source, target, 'pages', hasHostAt(1));
 }
 

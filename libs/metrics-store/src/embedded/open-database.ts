@@ -30,7 +30,7 @@ export function openRoot(folder: string): RootDatabase<string, string> {
   return open<string, string>({
     path: folder,
     noSubdir: isSingleFile(folder),
-    maxDbs: 16,
+    maxDbs: 24,
     encoding: 'string',
     eventTurnBatching: false,
   });

@@ -2,20 +2,22 @@
  * Compares and imports the pages of a host and window that another broker sent. Replicas flush at different
  * times and so cut their pages differently, which is why they are compared sample by sample.
  */
-import { describePage, type EncodedPage } from '@ringwatch/samples';
+import type { EncodedPage } from '@ringwatch/samples';
 import type { EmbeddedTables } from './embedded-tables.ts';
-import { pieceBytes, schemaLookup, type Piece, type PieceBatch } from './history-pieces.ts';
+import { describeValue, pieceBytes, schemaLookup, type Piece, type PieceBatch } from './history-pieces.ts';
 import { PAGE_OVERHEAD, storeFullFault, type ImportOptions } from './piece-import.ts';
 
 /**
- * Whether the store has every unexpired sample of a piece, with the same value.
+ * Whether the store has every unexpired sample of a piece, with the same value, or all its rollups.
  * @throws {Fault} `data_loss` if the piece is corrupt.
  */
 export async function coversPages(
-  { samples }: EmbeddedTables,
+  { samples, sampleRollups }: EmbeddedTables,
   piece: Piece,
   schemas: PieceBatch['schemas'],
 ): Promise<boolean> {
+  if (piece.isRollups)
+    return sampleRollups.covers(piece.hostId, piece.start * 1_000, pagesOf(piece, schemas));
   return (await samples.store.countMissing(piece.hostId, pagesOf(piece, schemas))) === 0;
 }
 
@@ -25,9 +27,15 @@ export async function importPages(
   { pieces, schemas }: PieceBatch,
   { accepts, bytesMax, onWritten }: ImportOptions,
 ): Promise<void> {
-  const { samples } = tables;
+  const { samples, sampleRollups } = tables;
+  for (const piece of pieces.filter(({ isRollups }) => isRollups)) {
+    const { hostId, start } = piece;
+    await sampleRollups.merge(hostId, start * 1_000, pagesOf(piece, schemas), {
+      isWanted: () => accepts(hostId),
+    });
+  }
   let spareBytes = bytesMax - tables.historyBytes;
-  const wanted = pieces.filter(({ hostId }) => accepts(hostId));
+  const wanted = pieces.filter(({ hostId, isRollups }) => !isRollups && accepts(hostId));
   const fitting = wanted.filter((piece) => (spareBytes -= PAGE_OVERHEAD * pieceBytes(piece)) >= 0);
   const copies = fitting.map((piece) => ({ hostId: piece.hostId, pages: pagesOf(piece, schemas) }));
   await samples.store.import(copies, (changes) =>
@@ -38,6 +46,6 @@ export async function importPages(
   if (fitting.length < wanted.length) throw storeFullFault(tables, bytesMax);
 }
 
-function pagesOf({ values }: Piece, schemas: PieceBatch['schemas']): EncodedPage[] {
-  return values.map((bytes) => describePage(bytes, schemaLookup(schemas)));
+function pagesOf(piece: Piece, schemas: PieceBatch['schemas']): EncodedPage[] {
+  return piece.values.map((bytes) => describeValue(piece, bytes, schemaLookup(schemas)));
 }

@@ -43,6 +43,8 @@ export interface MergeTask extends WindowRef {
   readonly writtenMs: number;
 }
 
+/** The prefix of a second set of these tables, which holds rollup pages by day. */
+export const ROLLUP_TABLES = 'rollup-';
 /** A block of lmdb, less its header. It is part of the stored format. */
 const SLICE_BYTES = 4_072;
 /** Keys per scan step. */
@@ -57,16 +59,17 @@ export class PageTree {
   constructor(
     root: RootDatabase<string, string>,
     private readonly windowSeconds: number,
+    private readonly prefix: '' | typeof ROLLUP_TABLES = '',
   ) {
     this.switchTo(root);
   }
 
   /** Opens the tables in `root`. */
   switchTo(root: RootDatabase<string, string>): void {
-    this.#pages = root.openDB({ name: 'pages', encoding: 'binary' });
-    this.#schemas = root.openDB({ name: 'page-schemas', encoding: 'binary' });
-    this.#hosts = root.openDB({ name: 'page-hosts', encoding: 'json' });
-    this.#tasks = root.openDB({ name: 'page-tasks', encoding: 'json' });
+    this.#pages = root.openDB({ name: `${this.prefix}pages`, encoding: 'binary' });
+    this.#schemas = root.openDB({ name: `${this.prefix}page-schemas`, encoding: 'binary' });
+    this.#hosts = root.openDB({ name: `${this.prefix}page-hosts`, encoding: 'json' });
+    this.#tasks = root.openDB({ name: `${this.prefix}page-tasks`, encoding: 'json' });
   }
 
   /** The disk space of the pages and their schemas. */

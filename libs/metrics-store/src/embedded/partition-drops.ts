@@ -59,7 +59,12 @@ export class PartitionDrops {
     const { notes, summaries, inMemory } = tables;
     this.#checkRunning(partition);
     const marks = tables.noteKeys(MARKS).filter((key) => key.endsWith(`/${partition}`));
-    const stored = new Set([...inMemory.ids(), ...summaries.hostIds(), ...tables.pages.hostIds()]);
+    const stored = new Set([
+      ...inMemory.ids(),
+      ...summaries.hostIds(),
+      ...tables.pages.hostIds(),
+      ...tables.rollupPages.hostIds(),
+    ]);
     const hostIds = [...stored].filter((hostId) => this.partitionOf(hostId) === partition);
     const isEmpty = marks.length === 0 && hostIds.length === 0 && !summaries.has(partition);
     if (isEmpty && tables.recall(DROPPING + partition) === '') return;
@@ -87,6 +92,7 @@ export class PartitionDrops {
           const resumeAt = tables.chunks.forget(hostId, window, isOver);
           if (resumeAt !== undefined) return { host, window: resumeAt };
           if (tables.pages.forget(hostId, isOver)) return { host, window: Infinity };
+          if (tables.rollupPages.forget(hostId, isOver)) return { host, window: Infinity };
           tables.summaries.forget(hostId);
           tables.hosts.removeSync(hostId);
           window = 0;

@@ -30,7 +30,7 @@ export function compact(tables: EmbeddedTables, spareBytes: () => Promise<number
   return tables.withFile(async () => {
     if (isSingleFile(folder)) return;
     const fileBytes = (await stat(join(folder, 'data.mdb'))).size;
-    const bytes = [tables.chunks, tables.pages, tables.summaries, tables.schemas].reduce(
+    const bytes = [tables.chunks, tables.pages, tables.rollupPages, tables.summaries, tables.schemas].reduce(
       (sum, table) => sum + table.fileBytes,
       treeBytes(tables.hosts),
     );

@@ -7,6 +7,7 @@ import { Fault, toFault, type Logger } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, packedPlaceOf } from '@ringwatch/partition';
 import { formatRedisUrl, parseRedisUrl, withCredentials, type ServerInfo } from '@ringwatch/redis-client';
+import type { RollupStore } from '@ringwatch/samples/internal';
 import {
   RedisHistory,
   RedisStore,
@@ -99,6 +100,11 @@ export class ConfiguredStore implements MetricsStore {
 
   pages(...request: Parameters<RedisHistory['pages']>): ReturnType<RedisHistory['pages']> {
     return this.#packed('pages').pages(...request);
+  }
+
+  /** For ringwatch's own packages: it carries no compatibility promise. */
+  get sampleRollups(): RollupStore {
+    return this.#packed('pages').sampleRollups;
   }
 
   async pageHostIds(offset: number, limit: number): Promise<string[]> {

@@ -1,4 +1,5 @@
 /** The interfaces between the storage policy and the broker that uses it. */
+import type { SampleRollups } from '@ringwatch/samples/internal';
 import type { CodecName, EmbeddedStore, MetricsStore, StoreIdentity, Summaries } from '../index.ts';
 
 /** A Redis deployment, as a configuration document describes it. */
@@ -52,7 +53,15 @@ export interface StoredMark {
 
 export type TargetSummaries = { readonly windowSeconds: number } & Pick<
   Summaries,
-  'missing' | 'missingHours' | 'make' | 'makeHour' | 'read' | 'hours' | 'readRollups' | 'mergeRollups'
+  | 'missing'
+  | 'missingHours'
+  | 'make'
+  | 'makeHour'
+  | 'read'
+  | 'hours'
+  | 'hourSchemas'
+  | 'readRollups'
+  | 'mergeRollups'
 >;
 
 /**
@@ -73,6 +82,7 @@ export interface PartitionTarget extends Pick<
   readonly chunks?: EmbeddedStore['chunks'];
   readonly writeSamples?: EmbeddedStore['writeSamples'];
   readonly pages?: EmbeddedStore['pages'];
+  readonly sampleRollups?: SampleRollups;
   readonly readWatermark?: (logId: string) => Promise<number | undefined>;
   readonly keepWatermark?: (logId: string, index: number) => boolean;
   readonly recall?: (logId: string) => Promise<StoredMark | undefined>;

@@ -21,13 +21,19 @@ export class ReadFailureLog {
 
   /** Returns `target` with reads that log a warning when they fail or find corrupt data. */
   observe(target: PartitionTarget): PartitionTarget {
-    const { id, chunks, pages, summaries } = target;
+    const { id, chunks, pages, summaries, sampleRollups } = target;
     return {
       ...target,
       point: (...request) => this.#read(id, 'point', () => target.point(...request)),
       range: (...request) => this.#readRange(id, 'range', () => target.range(...request)),
       ...(chunks && { chunks: (...request) => this.#read(id, 'chunks', () => chunks(...request)) }),
       ...(pages && { pages: (...request) => this.#readRange(id, 'pages', () => pages(...request)) }),
+      ...(sampleRollups && {
+        sampleRollups: {
+          ...sampleRollups,
+          pages: (...request) => this.#readRange(id, 'rollup pages', () => sampleRollups.pages(...request)),
+        },
+      }),
       ...(summaries && { summaries: this.#observeSummaries(id, summaries) }),
     };
   }

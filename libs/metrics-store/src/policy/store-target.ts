@@ -1,5 +1,6 @@
 /** Adapts a store to the storage target that one partition flushes to. */
 import { Semaphore } from '@ringwatch/kernel';
+import type { SampleRollups } from '@ringwatch/samples/internal';
 import { tablesOf } from '../embedded/embedded-tables.ts';
 import { MARKS } from '../embedded/partition-drops.ts';
 import type { PartitionFence } from '../embedded/partition-fences.ts';
@@ -40,6 +41,8 @@ type SummarisedStore = EmbeddedStore | ConfiguredStore;
 
 /** Summaries are built one at a time across all partitions, because each reads hundreds of hosts. */
 const summarySlots = new Semaphore(1);
+/** The same for the rollups of imported series, whose backlog must not delay summaries. */
+const rollupSlots = new Semaphore(1);
 
 /** A partition is never dropped from Redis. */
 const NO_FENCE: PartitionFence = { isDropped: false, run: (work) => work() };
@@ -66,9 +69,23 @@ function withSummaries(
       makeHour: (made) => summarySlots.run(() => fence.run(() => summaries().makeHour(made))),
       read: (windows, select) => summaries().read(windows, select),
       hours: (...request) => summaries().hours(...request),
+      hourSchemas: (...request) => summaries().hourSchemas(...request),
       readRollups: (...request) => summaries().readRollups(...request),
       mergeRollups: (...request) => fence.run(() => summaries().mergeRollups(...request)),
     },
+  };
+}
+
+function sampleRollupsOf(store: SummarisedStore, fence: PartitionFence): SampleRollups {
+  const rollups = (): SampleRollups =>
+    (store instanceof EmbeddedStore ? tablesOf(store) : store).sampleRollups;
+  return {
+    windowSeconds: store.windowSeconds,
+    build: (...request) => rollupSlots.run(() => fence.run(() => rollups().build(...request))),
+    merge: (...request) => fence.run(() => rollups().merge(...request)),
+    pages: (...request) => rollups().pages(...request),
+    firstMs: (...request) => rollups().firstMs(...request),
+    exactHours: (...request) => rollups().exactHours(...request),
   };
 }
 
@@ -84,6 +101,7 @@ export function targetOf({ store, slots }: OpenTier, scope: TargetScope): Partit
     chunks: (hostId, range) => store.chunks(hostId, range),
     writeSamples: (hosts, options) => fence.run(() => store.writeSamples(hosts, options)),
     pages: (hostId, range) => store.pages(hostId, range),
+    sampleRollups: sampleRollupsOf(store, fence),
     writeBytes:
       (logBytesMax / partitions) * PACKED_FRACTION[store instanceof EmbeddedStore ? 'local' : 'shared'],
     gatherMs: store.windowSeconds * 1_000,

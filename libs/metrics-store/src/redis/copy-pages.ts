@@ -1,6 +1,7 @@
-/** Copies a host's samples from one Redis to another, as a part of `moveHost`. */
+/** Copies a host's samples and their rollups from one Redis to another, as a part of `moveHost`. */
 import { Fault } from '@ringwatch/kernel';
 import { mergeSeries, readPage, type SampleSeries, type StoredPages } from '@ringwatch/samples';
+import { hourStartMs, pagesByDay } from '@ringwatch/samples/internal';
 import type { MovedStore, MoveHostOptions } from './move-host.ts';
 import type { RedisHistory } from './redis-history.ts';
 
@@ -33,6 +34,33 @@ export async function copyPages(
     const { written, conflicts, expired } = await write(decodePart(again, nowMs() + EXPIRING_MS).series);
     staying += written + conflicts + expired;
   }
+  return staying;
+}
+
+/**
+ * Call it after {@link copyPages}, which bypasses the brokers' schedule of rollups.
+ * @returns the number of days and unreadable pages that keep the host in the source.
+ */
+export async function copyRollupPages(
+  hostId: string,
+  { from, to, retentionMs }: MovedStore<RedisHistory>,
+  { settled, nowMs, pace }: MoveHostOptions,
+): Promise<number> {
+  let staying = 0;
+  let hasRollups = false;
+  for (let next: number | undefined = 0; next !== undefined;) {
+    const part: StoredPages = await from.sampleRollups.pages(hostId, { start: next, end: Infinity });
+    next = part.nextStart;
+    staying += part.unreadable.length;
+    for (const [dayMs, pages] of pagesByDay(part.pages)) {
+      hasRollups = true;
+      await pace(pages.length);
+      await to.sampleRollups.merge(hostId, dayMs, pages, { logged: settled });
+      if (!(await to.sampleRollups.covers(hostId, dayMs, pages))) staying++;
+    }
+  }
+  const build = { startMs: 0, endMs: hasRollups ? hourStartMs(nowMs()) : 0, retentionMs, logged: settled };
+  while (build.startMs < build.endMs) build.startMs = await to.sampleRollups.build(hostId, build);
   return staying;
 }
 

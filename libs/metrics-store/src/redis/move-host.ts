@@ -13,7 +13,7 @@ import type { Report } from '@ringwatch/metrics';
 import type { LogPosition } from '@ringwatch/redis-keyspace';
 import { copyRollups } from '../summaries/copy-rollups.ts';
 import type { StoredRange } from '../metrics-store.ts';
-import { copyPages } from './copy-pages.ts';
+import { copyPages, copyRollupPages } from './copy-pages.ts';
 import type { RedisHistory } from './redis-history.ts';
 import type { RedisStore } from './redis-store.ts';
 
@@ -64,6 +64,7 @@ export async function moveHost(hostId: string, options: MoveHostOptions): Promis
     if ('summaryValues' in from && 'summaryValues' in to) {
       await copyRollups(hostId, from.summaryValues, to.summaryValues, options.nowMs());
       staying += await copyPages(hostId, { ...store, from, to }, options);
+      staying += await copyRollupPages(hostId, { ...store, from, to }, options);
     }
     for (const span of await spansOf(hostId, from)) {
       const moved = await copyReports(hostId, span, store, options);

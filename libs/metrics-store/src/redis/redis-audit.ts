@@ -144,8 +144,8 @@ class Audit {
     for (const { key, ref } of known) if (ref.kind === 'chunk') await this.#checkWindow(key, ref);
     const ask = (commands: readonly KeyedCommand[]): Promise<readonly unknown[]> => this.#ask(commands);
     for (const { key, ref } of known) {
-      if (ref.kind === 'pages' && !(await arePagesIntact(ref, this.#options.keyspace, ask)))
-        this.#add('damaged', key);
+      const hasPages = ref.kind === 'pages' || ref.kind === 'rollup-pages';
+      if (hasPages && !(await arePagesIntact(ref, this.#options.keyspace, ask))) this.#add('damaged', key);
       if (ref.kind !== 'summary' && ref.kind !== 'rollup') continue;
       if (!(await isSummaryIntact(key, ref, this.#options.keyspace, ask))) this.#add('damaged', key);
     }

@@ -22,6 +22,7 @@ import {
   type LogPosition,
 } from '@ringwatch/redis-keyspace';
 import type { HostSeries, PageRange, SampleCounts, StoredPages } from '@ringwatch/samples';
+import type { RollupStore } from '@ringwatch/samples/internal';
 import { expiryClock } from '../expiry-clock.ts';
 import type {
   MetricsStore,
@@ -122,6 +123,11 @@ export class RedisHistory implements MetricsStore {
     return this.#pages.store.read(hostId, range);
   }
 
+  /** For ringwatch's own packages: it carries no compatibility promise. */
+  get sampleRollups(): RollupStore {
+    return this.#pages.rollups;
+  }
+
   /** Returns some of the hosts that may have pages. */
   pageHostIds(offset: number, limit: number): Promise<string[]> {
     return this.#pages.hostIds(offset, limit);
@@ -202,7 +208,8 @@ export class RedisHistory implements MetricsStore {
         const some = windows.splice(0, REPORTS_PER_CALL_MAX);
         isLast = windows.length === 0;
         // Schemas go before their windows, through which an interrupted deletion finds them again.
-        const pageKeys = await this.#pages.keysOf(hostId, some);
+        const rollupKeys = isLast ? await this.#pages.rollupKeysOf(hostId) : [];
+        const pageKeys = [...(await this.#pages.keysOf(hostId, some)), ...rollupKeys];
         while (pageKeys.length > 0) await unlink([], false, pageKeys.splice(0, REPORTS_PER_CALL_MAX));
         reply = await unlink(some, isLast);
       }

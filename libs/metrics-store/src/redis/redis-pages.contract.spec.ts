@@ -2,6 +2,7 @@ import { reportOf } from '@ringwatch/metrics/internal';
 import { silentLogger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { RedisClient } from '@ringwatch/redis-client';
+import { DAY_MS, dayStartMs } from '@ringwatch/samples/internal';
 import { Redis } from 'ioredis';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { testServer } from '../../../../tools/services/index.mjs';
@@ -108,6 +109,37 @@ describe.runIf(server.available)('pages in Redis', { timeout: 60_000 }, () => {
     expect((await auditRedis({ client, keyspace, prefix })).examples).toEqual([
       { kind: 'damaged', key: lost },
     ]);
+  });
+
+  test('rollups are audited, move with their host, and cannot be recreated after its deletion', async () => {
+    const { store: from, redis, keyspace, prefix, count } = await open();
+    const { store: to } = await open();
+    const client = new RedisClient({ url, clock: systemClock, logger: silentLogger });
+    onTestFinished(() => client.close());
+    await client.ready();
+    const everything = { start: 0, end: Infinity };
+    const retentionMs = FOR_A_DAY.retentionMs();
+    const keyCounts = () => Promise.all(['rollup-pages', 'rollup-schema', 'rollup-days'].map(count));
+    await from.writeSamples([scrapesOf('a', 9, 0, 40)], at(1));
+    await from.sampleRollups.build('a', { startMs: 0, endMs: T + WINDOW_MS, retentionMs });
+    const { pages } = await from.sampleRollups.pages('a', everything);
+    expect(await keyCounts()).toEqual([1, 1, 1]);
+    expect(await redis.pttl(keyspace.rollupDays('a'))).toBeGreaterThan(400 * DAY_MS);
+    expect((await auditRedis({ client, keyspace, prefix })).examples).toEqual([]);
+    const settled = { log: 'l', index: 5, appliedIndex: 5 };
+    await moveHost('a', {
+      stores: [{ from, to, retentionMs }],
+      settled,
+      nowMs: () => T,
+      pace: async () => undefined,
+    });
+    expect(await to.sampleRollups.covers('a', dayStartMs(T), pages)).toBe(true);
+    await from.sampleRollups.merge('a', dayStartMs(T), pages, at(4));
+    expect(await keyCounts()).toEqual([0, 0, 0]);
+    await from.sampleRollups.merge('a', dayStartMs(T), pages, at(6));
+    const key = keyspace.rollupPages('a', dayStartMs(T) / 1_000);
+    await redis.hset(key, '0', 'corrupt');
+    expect((await auditRedis({ client, keyspace, prefix })).examples).toEqual([{ kind: 'damaged', key }]);
   });
 
   test('a move copies samples, and a conflict keeps them in the source', async () => {

@@ -1,6 +1,6 @@
 /**
  * Samples in Redis: a `PageStore` on the keys `monitor:pages:{host}:{window}` and
- * `monitor:page-schema:{host}:{hash}`.
+ * `monitor:page-schema:{host}:{hash}`, and a `RollupStore` on the keys `monitor:rollup-…`.
  *
  * 1. Pages share the host's fence and range of windows with its chunks, so one deletion covers both.
  * 2. Writes merge the windows that have ended. The queue of those windows is in memory, so the first write of
@@ -8,32 +8,32 @@
  *
  * Tested by redis-pages.contract.spec.ts.
  */
-import { Fault, TimeSlices } from '@ringwatch/kernel';
-import { isWrongType, redisFault, scriptCommand, type KeyedCommand } from '@ringwatch/redis-client';
+import { Fault } from '@ringwatch/kernel';
+import { redisFault, scriptCommand } from '@ringwatch/redis-client';
 import {
   DEFAULT_RETENTION,
   lifetimeMsOf,
-  PAGE_FIELDS,
   readWritePages,
   retentionFor,
   WRITE_PAGES,
   writePagesCall,
 } from '@ringwatch/redis-keyspace';
 import {
-  decodePageDirectory,
   PageStore,
   type ChangeOutcome,
   type HostSeries,
   type PageBackend,
-  type ReplicaRead,
   type SampleCounts,
   type WindowChange,
   type WindowRef,
 } from '@ringwatch/samples';
+import { DAY_MS, dayStartMs, ROLLUP_RETENTION_MS, RollupStore } from '@ringwatch/samples/internal';
 import type { WriteOptions } from '../metrics-store.ts';
 import { lifetimeOf } from '../packed-reports.ts';
+import { backgroundPauses, urgentPauses } from '../page-pauses.ts';
 import { ignoreWrongType } from './redis-hosts.ts';
 import type { HistoryLink } from './redis-link.ts';
+import { RedisPageBackend, type PageKeys } from './redis-page-backend.ts';
 
 /** A window is merged this long after it ends, by which time most late samples have arrived. */
 const SETTLED_SECONDS = 60;
@@ -43,11 +43,12 @@ const QUIET_MS = 10_000;
 const UNMERGED_MAX = 200_000;
 /** Windows per merge round. A write merges one round more than twice the windows that it wrote. */
 const MERGED_TOGETHER = 16;
-/** Stands for a value of the wrong type, which readers then report as corrupt. */
-const WRONG_TYPE = Buffer.alloc(0);
 
 export class RedisPages {
   readonly store: PageStore;
+  readonly rollups: RollupStore;
+  readonly #samples: RedisPageBackend;
+  readonly #days: RedisPageBackend;
   /** The windows to merge, by Redis key. */
   readonly #unmerged = new Map<string, WindowRef & { readonly dueMs: number }>();
 
@@ -57,34 +58,32 @@ export class RedisPages {
     windows: PageBackend['windows'],
   ) {
     const { keys, clock } = link;
-    const field = (key: string, name: string): KeyedCommand => {
-      return { key, name: 'hget', args: [key, name], isBinary: true };
+    const sampleKeys: PageKeys = {
+      window: ({ hostId, window }) => keys.pages(hostId, window),
+      schema: ({ hostId, hash }) => keys.pageSchema(hostId, hash),
     };
-    const backend: PageBackend = {
-      windowSeconds,
-      windows,
-      directories: (refs, read) =>
-        this.#get(
-          refs.map(({ hostId, window }) => field(keys.pages(hostId, window), PAGE_FIELDS.directory)),
-          read,
-        ),
-      pages: (pages, read) =>
-        this.#get(
-          pages.map((one) => field(keys.pages(one.hostId, one.window), String(one.entry.index))),
-          read,
-        ),
-      schemas: (refs) =>
-        this.#get(refs.map(({ hostId, hash }) => field(keys.pageSchema(hostId, hash), PAGE_FIELDS.keys))),
-      hasSchemas: async (refs) => {
-        const uses = refs.map(({ hostId, hash }) => field(keys.pageSchema(hostId, hash), PAGE_FIELDS.uses));
-        return (await this.#get(uses)).map((value) => value !== undefined);
+    const rollupKeys: PageKeys = {
+      window: ({ hostId, window }) => keys.rollupPages(hostId, window),
+      schema: ({ hostId, hash }) => keys.rollupSchema(hostId, hash),
+    };
+    this.#samples = new RedisPageBackend(link, sampleKeys, windowSeconds, windows);
+    this.#days = new RedisPageBackend(link, rollupKeys, DAY_MS / 1_000, (...range) => this.#daysOf(...range));
+    const pauses = urgentPauses(clock);
+    this.store = new PageStore({ backend: this.#samples, clock, pauses });
+    this.rollups = new RollupStore({
+      backend: this.#days,
+      clock,
+      pauses,
+      backgroundPauses: backgroundPauses(clock),
+      samples: this.store,
+      mergeSamples: (refs, { retentionMs }) =>
+        this.store.merge(refs, (changes) => this.#commit(changes, { retentionMs })),
+      commit: async (changes, { isWanted, logged }) => {
+        await this.#list(changes);
+        if (isWanted?.() === false) return changes.map(() => 'deleted');
+        return this.#commit(changes, { retentionMs: ROLLUP_RETENTION_MS, logged }, true);
       },
-    };
-    const pauses = () => {
-      const slices = new TimeSlices(clock, () => true);
-      return () => slices.pause();
-    };
-    this.store = new PageStore({ backend, clock, pauses });
+    });
   }
 
   async write(hosts: readonly HostSeries[], options: WriteOptions): Promise<SampleCounts> {
@@ -120,41 +119,36 @@ export class RedisPages {
   }
 
   /** Returns the keys of those of `windows` that have pages, after the keys of their schemas. */
-  async keysOf(hostId: string, windows: readonly number[]): Promise<string[]> {
-    const { keys } = this.link;
-    const names = windows.map((window) => keys.pages(hostId, window));
-    const stored = await this.#get(
-      names.map((key) => ({ key, name: 'hget', args: [key, PAGE_FIELDS.directory], isBinary: true })),
-    );
-    const hashes = new Set(
-      stored.flatMap((one) => decodePageDirectory(one).entries.map((e) => e.schemaHash)),
-    );
-    const schemas = Array.from(hashes, (hash) => keys.pageSchema(hostId, hash));
-    return [...schemas, ...names.filter((_, i) => stored[i] !== undefined)];
+  keysOf(hostId: string, windows: readonly number[]): Promise<string[]> {
+    return this.#samples.keysOf(hostId, windows);
   }
 
-  async #get(commands: readonly KeyedCommand[], read?: ReplicaRead): Promise<(Buffer | undefined)[]> {
-    if (commands.length === 0) return [];
-    const { client } = this.link;
-    const { replies, stalenessMs } = read
-      ? await client.read(commands)
-      : { replies: await client.send(commands), stalenessMs: 0 };
-    if (read) read.stalenessMs = Math.max(read.stalenessMs, stalenessMs);
-    return replies.map(([error, value]) => {
-      if (error === null) return (value as Buffer | null) ?? undefined;
-      if (isWrongType(error)) return WRONG_TYPE;
-      throw redisFault(error);
-    });
+  /** Returns all keys of a host's rollups. Each key precedes the key through which it is found. */
+  async rollupKeysOf(hostId: string): Promise<string[]> {
+    const days = await this.#daysOf(hostId, 0, Infinity);
+    if (days.length === 0) return [];
+    return [...(await this.#days.keysOf(hostId, days)), this.link.keys.rollupDays(hostId)];
   }
 
-  async #commit(changes: readonly WindowChange[], options: WriteOptions): Promise<ChangeOutcome[]> {
+  async #daysOf(hostId: string, start: number, end: number): Promise<number[]> {
+    const key = this.link.keys.rollupDays(hostId);
+    const args = [key, dayStartMs(start * 1_000) / 1_000, Number.isFinite(end) ? `(${end}` : '+inf'];
+    const days = await this.link.client.call({ key, name: 'zrangebyscore', args }).catch(ignoreWrongType);
+    return (days as string[]).map(Number);
+  }
+
+  async #commit(
+    changes: readonly WindowChange[],
+    options: WriteOptions,
+    isRollups = false,
+  ): Promise<ChangeOutcome[]> {
     const { client, keys, clock, state } = this.link;
     const { windowSeconds } = this;
     state.check(options.to);
     const nowMs = clock.nowMs();
     const commands = changes.map((change) => {
       const lifetimeSeconds = lifetimeOf(change.hostId, options, nowMs);
-      const write = { ...change, windowSeconds, lifetimeSeconds, leftMs: change.expiryMs - nowMs };
+      const write = { ...change, isRollups, windowSeconds, lifetimeSeconds, leftMs: change.expiryMs - nowMs };
       const call = writePagesCall(keys, { ...write, keptPages: change.kept.count, logged: options.logged });
       return scriptCommand(WRITE_PAGES, call);
     });

@@ -40,6 +40,25 @@ export async function readRollups(
   return found;
 }
 
+/** The schemas of a host's rollups of the hours that start in [start, end), without decoding any series. */
+export async function readHourSchemas(
+  values: SummaryValues,
+  hostId: string,
+  start: number,
+  end: number,
+): Promise<Schema[]> {
+  const days: number[] = [];
+  for (let day = rollupPeriodStart(start); day < end; day += DAY_MS / 1_000) days.push(day);
+  const hashes = new Set<string>();
+  for (const [i, bytes] of (await values.read(days.map((day) => ({ place: { hostId, day } })))).entries()) {
+    for (const { hours, head } of bytes === undefined ? [] : decodeDay(bytes)) {
+      const times = hours.map((hour) => (days[i] as number) + hour * 3_600);
+      if (times.some((time) => time >= start && time < end)) hashes.add(head.schemaHash);
+    }
+  }
+  return Promise.all(Array.from(hashes, (hash) => values.schema(hash)));
+}
+
 /**
  * Adds rollups to a day of a host. Of two for the same hour, the one that covers more reports stays, and the
  * stored one on a tie. A corrupt day is replaced.

@@ -45,7 +45,7 @@ import {
   rollupPeriodStart,
   type SummaryPart,
 } from '@ringwatch/redis-keyspace';
-import { mergeRollups, readableHoursIn, readRollups } from './copy-rollups.ts';
+import { mergeRollups, readableHoursIn, readHourSchemas, readRollups } from './copy-rollups.ts';
 import type { MetricsStore } from '../metrics-store.ts';
 import { readHosts } from '../read-hosts.ts';
 import type { SummaryWrite, SummaryKey, SummaryValues } from './summary-values.ts';
@@ -248,6 +248,11 @@ export class Summaries {
       }
     }
     return hours.sort((a, b) => a.start - b.start);
+  }
+
+  /** Returns the schemas of the rollups that {@link hours} would read. */
+  hourSchemas(hostId: string, start: number, end: number): Promise<Schema[]> {
+    return readHourSchemas(this.options.values, hostId, start, end);
   }
 
   /** See {@link readRollups}. */

@@ -43,6 +43,11 @@ export async function flushSamples(
   }
   if (hosts.length === 0) return;
   const { conflicts } = await target.writeSamples(hosts, write);
+  for (const [host, groups] of byHost)
+    samples.onWritten?.(
+      host,
+      groups.reduce((oldestMs, { firstMs }) => Math.min(oldestMs, firstMs), Infinity),
+    );
   if (conflicts > 0)
     logger.warn({ count: conflicts }, 'the store kept its earlier values for samples with equal timestamps');
 }

@@ -1,7 +1,7 @@
 /** The dependencies of a flusher. */
 import type { Clock, Logger, Random } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
-import type { PartitionState } from '@ringwatch/partition';
+import type { HostRecord, PartitionState } from '@ringwatch/partition';
 import type { OwnReports } from './carry.ts';
 import type { FlushMark, StorageTarget } from '../ports.ts';
 import type { RefusedReports } from './refused-reports.ts';
@@ -18,6 +18,8 @@ export interface FlusherOptions {
   readonly samples?: {
     readonly state: Pick<PartitionState, 'firstIndex' | 'hosts' | 'series'>;
     readonly takes: TakesHost;
+    /** Called after a write, with the oldest timestamp of each host in Unix milliseconds. */
+    readonly onWritten?: (host: HostRecord, firstMs: number) => void;
   };
   /** Returns this target's share of the reports, or undefined if it is the only target. */
   readonly own: () => OwnReports | undefined;

@@ -1,7 +1,7 @@
 /** The dependencies of a partition's storage targets. */
 import type { Clock, Logger, Random } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
-import type { PartitionState, Watermark } from '@ringwatch/partition';
+import type { HostRecord, PartitionState, Watermark } from '@ringwatch/partition';
 import type { RetainedLog } from '../log/retained-log.ts';
 import type { StorageTarget } from '../ports.ts';
 import type { CarrierOptions } from './carry.ts';
@@ -21,6 +21,7 @@ export interface TargetsOptions {
   /** The time by which stored reports expire, Unix milliseconds. */
   readonly nowMs: () => number;
   readonly onWritten: (target: StorageTarget, reports: readonly Report[]) => void;
+  readonly onSamplesWritten?: (target: StorageTarget, host: HostRecord, firstMs: number) => void;
 }
 
 /** The leader operations that shared targets need. */

@@ -344,7 +344,7 @@ export class Targets {
   }
 
   #newFlusher(tier: string): Flusher {
-    const { main: _, others: __, onWritten, ...shared } = this.#options;
+    const { main: _, others: __, onWritten, onSamplesWritten, ...shared } = this.#options;
     const { state, logId } = shared;
     const target = this.#targetOf(tier);
     const id = this.#idOf(tier);
@@ -362,6 +362,7 @@ export class Targets {
       samples: {
         state,
         takes: (hostId, index) => this.#isAlone || state.routes.sampleTierAt(hostId, index) === tier,
+        onWritten: (host, firstMs) => onSamplesWritten?.(target, host, firstMs),
       },
       recall: async () => (isShared ? state.targets.get(id) : target.recall?.(logId)),
       remember: async (mark) => {

@@ -7,12 +7,16 @@
 import { Fault } from '@ringwatch/kernel';
 import type { Hours } from '@ringwatch/metrics';
 import { decodeRollupRecord, encodeRollupRecord, type RollupRecord } from '@ringwatch/metrics/internal';
+import { isPageRecord, pageOfRecord, pagesByDay } from '@ringwatch/samples/internal';
 import { HOUR_SECONDS, type History } from '../ports.ts';
+import { exportRollupPages } from './rollup-export.ts';
 
 const DAY_SECONDS = 86_400;
 const ROLLUP_RETENTION_DAYS = 400;
 /** A page ends with the record that reaches this size. A larger day is split into its hours. */
 const PAGE_BYTES = 512 * 1024;
+/** Each record of imported series may cost a commit, and a restore must merge a page within a request. */
+const PAGE_RECORDS = 32;
 /** Days in one request to a store. */
 const DAYS_PER_READ = 64;
 
@@ -23,6 +27,8 @@ export interface HostRollupsOptions {
   readonly forgotten: ReadonlyMap<string, number>;
   /** Unix milliseconds. */
   readonly nowMs: () => number;
+  /** See `ReplicaOptions`. */
+  readonly allowsSampleRollups?: () => boolean;
 }
 
 export interface RollupPage {
@@ -59,6 +65,32 @@ export class HostRollups {
     return { records, corruptDays, next: undefined };
   }
 
+  /** As {@link read}, for imported series. `start` is 0, or the `next` of the previous page. */
+  async readImported(hostId: string, start: number): Promise<RollupPage> {
+    const histories = this.options
+      .historiesOf(hostId)
+      .filter((history) => !this.#isDeletionPending(hostId, history));
+    const stores = histories.flatMap(({ target }) => target.sampleRollups ?? []);
+    const records: RollupRecord[] = [];
+    const corrupt = new Set<number>();
+    let bytes = 0;
+    for await (const { position, record } of exportRollupPages(
+      stores,
+      hostId,
+      start,
+      this.#keptDays().last,
+    )) {
+      if (bytes >= PAGE_BYTES || records.length === PAGE_RECORDS)
+        return { records, corruptDays: [...corrupt], next: position };
+      if (record === undefined) corrupt.add(dayOf(position));
+      else {
+        records.push(record);
+        bytes += bytesOf(record);
+      }
+    }
+    return { records, corruptDays: [...corrupt], next: undefined };
+  }
+
   /**
    * Merges `records` into the host's current target. Of two rollups of an hour, the one that covers more
    * reports stays, so the call is idempotent. Expired days are skipped.
@@ -67,8 +99,16 @@ export class HostRollups {
    */
   async merge(hostId: string, records: readonly RollupRecord[]): Promise<void> {
     const { first, last } = this.#keptDays();
-    const days = records.map((record) => ({ day: record.day, hours: decodeRollupRecord(record) }));
-    const ahead = days.find(({ day }) => day > last + DAY_SECONDS);
+    const pages = records.filter(isPageRecord).map(pageOfRecord);
+    if (pages.length > 0 && this.options.allowsSampleRollups?.() !== true) {
+      const detail =
+        'cannot store rollups of imported series in this cluster version; run ringwatch finalise';
+      throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
+    }
+    const days = records
+      .filter((record) => !isPageRecord(record))
+      .map((record) => ({ day: record.day, hours: decodeRollupRecord(record) }));
+    const ahead = records.find(({ day }) => day > last + DAY_SECONDS);
     if (ahead !== undefined) {
       const detail = `the rollup record of day ${ahead.day} is in the future; check the clocks`;
       throw new Fault('invalid_argument', detail, { reason: 'rollup_invalid' });
@@ -85,6 +125,11 @@ export class HostRollups {
     }
     for (const { day, hours } of days)
       if (day >= first) await history.target.summaries?.mergeRollups?.(hostId, day, hours);
+    const deletedIndex = this.options.forgotten.get(hostId) ?? 0;
+    const isWanted = (): boolean => (this.options.forgotten.get(hostId) ?? 0) <= deletedIndex;
+    for (const [dayMs, ofDay] of pagesByDay(pages))
+      if (dayMs / 1_000 >= first)
+        await history.target.sampleRollups?.merge(hostId, dayMs, ofDay, { isWanted });
   }
 
   /** Each of `days` over all targets of the host, ascending. */

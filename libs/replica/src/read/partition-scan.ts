@@ -47,8 +47,9 @@ async function readSegment(
 ): Promise<Segment> {
   const { target } = history;
   if (target.chunks !== undefined) {
+    const wants = scan.wantsOf ? await scan.wantsOf(host) : scan.wants;
     const cache = scan.cacheOf?.(host, history);
-    const packed = await target.chunks(host.hostId, { start, end, wants: scan.wants, cache });
+    const packed = await target.chunks(host.hostId, { start, end, wants, cache });
     check.add(packed);
     return { ...packed, runs: [] };
   }

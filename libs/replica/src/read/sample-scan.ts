@@ -17,6 +17,8 @@ export interface SampleScan extends PageRange {
   readonly matchesKey?: ((key: string) => boolean) | undefined;
   /** If true, only the samples before each host's first log entry are certain to be returned. */
   readonly skipsLog?: boolean | undefined;
+  /** Overrides `wants` for a host. It is called before each read of the host's store. */
+  readonly wantsOf?: ((host: HostRecord) => Promise<PageRange['wants']>) | undefined;
   /** Called between steps. It yields to the event loop when a time slice ends, and throws to cancel. */
   readonly pause: () => Promise<void> | undefined;
 }
@@ -46,7 +48,7 @@ export function scanSamples(
   replica: SampleSources,
   scan: SampleScan,
 ): AsyncGenerator<SamplePart, void, undefined> {
-  const { wants, selects, isSchemasOnly } = scan;
+  const { selects, isSchemasOnly } = scan;
   const ofSampleHosts = { ...scan, hosts: scan.hosts.filter(({ samples }) => samples !== undefined) };
   const scanner = new HostScanner<HostRecord, HostSampleTail, Segment, HostSamplePart>(
     replica.state,
@@ -57,6 +59,7 @@ export function scanSamples(
       openTail: () => new SampleTail(replica, scan),
       storeEndOf: ({ storeEnd }) => storeEnd,
       async readSegment({ host }, { history, check, start, end }) {
+        const wants = scan.wantsOf ? await scan.wantsOf(host) : scan.wants;
         const stored = await history.target.pages?.(host.hostId, {
           start,
           end,

@@ -12,6 +12,8 @@ export interface Scan extends ChunkRange {
   readonly columnsOf: (schema: Schema) => readonly number[];
   /** Returns the cache of a host's windows in a store, if they may be cached. */
   readonly cacheOf?: ((host: HostRecord, history: History) => ChunkRange['cache']) | undefined;
+  /** Overrides `wants` for a host. It is called before each read of the host's store. */
+  readonly wantsOf?: ((host: HostRecord) => Promise<ChunkRange['wants']>) | undefined;
   /** Called between steps. It yields to the event loop when a time slice ends, and throws to cancel. */
   readonly pause: () => Promise<void> | undefined;
 }

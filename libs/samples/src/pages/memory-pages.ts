@@ -1,4 +1,6 @@
 /** Pages in memory, for tests and simulations. Expired pages are invisible, but are not removed. */
+import { RollupStore } from '../rollups/rollup-store.ts';
+import { DAY_MS } from '../rollups/rollup.ts';
 import type { HostSeries } from '../sample-series.ts';
 import type { PageRange, SampleCounts, StoredPages } from '../sample-store.ts';
 import type { ChangeOutcome, PageBackend, WindowChange, WindowRef } from './page-backend.ts';
@@ -12,8 +14,12 @@ interface HostPages {
 export class MemoryPages {
   readonly #hosts = new Map<string, HostPages>();
   readonly #store: PageStore;
+  #days: MemoryPages | undefined;
 
-  constructor(clock: { nowMs(): number }, windowSeconds = 600) {
+  constructor(
+    private readonly clock: { nowMs(): number },
+    windowSeconds = 600,
+  ) {
     const windowAt = ({ hostId, window }: WindowRef) => this.#hosts.get(hostId)?.windows.get(window);
     const backend: PageBackend = {
       windowSeconds,
@@ -45,6 +51,20 @@ export class MemoryPages {
     return this.#store.read(hostId, range);
   }
 
+  /** For ringwatch's own packages: it carries no compatibility promise. */
+  openRollups(): RollupStore {
+    this.#days ??= new MemoryPages(this.clock, DAY_MS / 1_000);
+    const days = this.#days;
+    return new RollupStore({
+      backend: days.#store.backend,
+      clock: this.clock,
+      samples: this.#store,
+      commit: async (changes, { isWanted }) =>
+        changes.map((change) => (isWanted?.() === false ? 'deleted' : days.#apply(change))),
+      mergeSamples: (windows) => this.#store.merge(windows, this.#commit),
+    });
+  }
+
   /** Merges the pages of every window. */
   merge(): Promise<void> {
     const refs = [...this.#hosts].flatMap(([hostId, { windows }]) =>
@@ -55,6 +75,7 @@ export class MemoryPages {
 
   forget(hostIds: readonly string[]): void {
     for (const hostId of hostIds) this.#hosts.delete(hostId);
+    this.#days?.forget(hostIds);
   }
 
   readonly #commit = async (changes: readonly WindowChange[]): Promise<ChangeOutcome[]> =>

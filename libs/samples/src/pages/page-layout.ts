@@ -106,12 +106,14 @@ function fits(timestamps: Float64Array, { rows, rowsMax }: SharedClock): boolean
 }
 
 /** Ends each page before the key with the smallest CRC-32 among those that leave it at least half full. */
-function* cutByKey(sorted: readonly SampleSeries[]): Generator<readonly SampleSeries[], void, undefined> {
+export function* cutByKey<T extends { readonly key: string }>(
+  sorted: readonly T[],
+): Generator<readonly T[], void, undefined> {
   let from = 0;
   while (sorted.length - from > PAGE_SERIES_MAX) {
     let [cut, smallest] = [0, Infinity];
     for (let at = from + PAGE_SERIES_MAX / 2; at <= from + PAGE_SERIES_MAX; at++) {
-      const hash = crc32((sorted[at] as SampleSeries).key);
+      const hash = crc32((sorted[at] as T).key);
       if (hash < smallest) [cut, smallest] = [at, hash];
     }
     yield sorted.slice(from, cut);

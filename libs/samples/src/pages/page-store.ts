@@ -12,7 +12,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { mergeSeries, type HostSeries, type SampleSeries } from '../sample-series.ts';
 import type { PageRange, SampleCounts, StoredPages } from '../sample-store.ts';
-import type { ChangeOutcome, CommitChanges, WindowChange, WindowRef } from './page-backend.ts';
+import type { ChangeOutcome, CommitChanges, PageBackend, WindowChange, WindowRef } from './page-backend.ts';
 import { encodePageSchema } from './page-directory.ts';
 import { PageReader, type PageStoreOptions, type Pause } from './page-reader.ts';
 import { countSamples, splitByWindow, windowOf } from './page-samples.ts';
@@ -41,15 +41,18 @@ interface CopiedWindow {
 type Counts = { -readonly [K in keyof SampleCounts]: number };
 
 export class PageStore {
-  readonly #reader: PageReader;
+  /** For ringwatch's own packages, as is `backend`: it carries no compatibility promise. */
+  readonly reader: PageReader;
+  readonly backend: PageBackend;
 
   constructor(private readonly options: PageStoreOptions) {
-    this.#reader = new PageReader(options);
+    this.reader = new PageReader(options);
+    this.backend = options.backend;
   }
 
   /** Returns one part of a host's pages. */
   read(hostId: string, range: PageRange): Promise<StoredPages> {
-    return this.#reader.part(hostId, range);
+    return this.reader.part(hostId, range);
   }
 
   async write(
@@ -82,6 +85,11 @@ export class PageStore {
     }
     await this.#run(round, commit, pause);
     return counts;
+  }
+
+  /** Changes one window. For ringwatch's own packages: it carries no compatibility promise. */
+  change(ref: WindowRef, plan: Job['plan'], commit: CommitChanges): Promise<void> {
+    return this.#run([{ ...ref, plan }], commit, this.options.pauses?.());
   }
 
   /** Merges those of `windows` that are fragmented. A window with an unreadable page stays as it is. */
@@ -121,7 +129,7 @@ export class PageStore {
     let missing = 0;
     for (const [window, byKey] of byWindow) {
       const [stored] = await backend.directories([{ hostId, window }]);
-      const own = new PageWindow({ hostId, window }, stored, { reader: this.#reader, nowMs, pause });
+      const own = new PageWindow({ hostId, window }, stored, { reader: this.reader, nowMs, pause });
       missing += countSamples(await own.subtract(Array.from(byKey.values(), mergeSeries), counts));
     }
     return missing + counts.conflicts;
@@ -170,7 +178,7 @@ export class PageStore {
       if (tries === TRIES)
         throw new Fault('unavailable', `writing pages conflicted with other writers ${TRIES} times; retry`);
       const directories = await backend.directories(open);
-      const context = { reader: this.#reader, nowMs: clock.nowMs(), pause };
+      const context = { reader: this.reader, nowMs: clock.nowMs(), pause };
       const planned: (Draft & { readonly job: Job })[] = [];
       for (const [i, job] of open.entries()) {
         const draft = await job.plan(new PageWindow(job, directories[i], context));

@@ -72,11 +72,16 @@ export class PageWindow {
     return [...fresh.values()].filter(({ timestamps }) => timestamps.length > 0);
   }
 
+  /** Fetches all readable pages, in write order. */
+  async pages(): Promise<EncodedPage[]> {
+    return this.context.reader.fetch(await this.#list(() => true), this.unreadable);
+  }
+
   /** Decodes all readable samples, in write order. */
   async samples(): Promise<RetainedSeries[]> {
-    const { reader, pause } = this.context;
+    const { pause } = this.context;
     const parts: RetainedSeries[] = [];
-    for (const page of await reader.fetch(await this.#list(() => true), this.unreadable)) {
+    for (const page of await this.pages()) {
       parts.push({ lifetimeSeconds: page.lifetimeSeconds, series: this.#read(page, undefined) });
       await pause?.();
     }

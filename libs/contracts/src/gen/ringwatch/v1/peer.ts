@@ -237,7 +237,7 @@ export interface HistoryKey {
   readonly isRollups: boolean;
   /** Start of the window or day, Unix seconds. */
   readonly start: number;
-  /** The window's pages of samples instead of its chunks. */
+  /** The window's pages of samples instead of its chunks. With `is_rollups`: the day's rollup pages. */
   readonly isPages?: boolean | undefined;
 }
 
@@ -276,6 +276,8 @@ export interface GetRollupsRequest {
   readonly hostId: string;
   /** The first hour, Unix seconds. */
   readonly start: number;
+  /** The rollups of imported series instead of reports. `start` is then 0 or the previous `next`. */
+  readonly isImported?: boolean | undefined;
 }
 
 export interface GetRollupsReply {
@@ -2352,7 +2354,7 @@ export const HistoryPage: MessageFns<HistoryPage> = {
 };
 
 function createBaseGetRollupsRequest(): GetRollupsRequest {
-  return { hostId: "", start: 0 };
+  return { hostId: "", start: 0, isImported: undefined };
 }
 
 export const GetRollupsRequest: MessageFns<GetRollupsRequest> = {
@@ -2362,6 +2364,9 @@ export const GetRollupsRequest: MessageFns<GetRollupsRequest> = {
     }
     if (message.start !== 0) {
       writer.uint32(17).double(message.start);
+    }
+    if (message.isImported !== undefined) {
+      writer.uint32(24).bool(message.isImported);
     }
     return writer;
   },
@@ -2393,6 +2398,14 @@ export const GetRollupsRequest: MessageFns<GetRollupsRequest> = {
             }
 
             message.start = reader.double();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.isImported = reader.bool();
             continue;
           }
         }

@@ -1,0 +1,88 @@
+import { MemoryPages, SampleBatch } from '@ringwatch/samples';
+import { DAY_MS, HOUR_MS, hourStartMs, RollupPage } from '@ringwatch/samples/internal';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { ReplicaBench } from '../fake.ts';
+
+vi.setConfig({ testTimeout: 60_000 });
+
+function open(retentionMs = 15 * DAY_MS) {
+  const cluster = { isFinalised: true };
+  const bench = new ReplicaBench({ allowsSampleRollups: () => cluster.isFinalised });
+  onTestFinished(() => bench.close());
+  const pages = new MemoryPages(bench.clock);
+  const sampleRollups = pages.openRollups();
+  Object.assign(bench.target, {
+    sampleRollups,
+    retentionMs: () => retentionMs,
+    writeSamples: pages.writeSamples.bind(pages),
+    pages: pages.pages.bind(pages),
+  });
+  const hourMs = hourStartMs(bench.clock.nowMs());
+  const send = async (...hours: number[]): Promise<void> => {
+    const batch = new SampleBatch();
+    for (const hour of hours)
+      batch.of('a').add('m{instance="a"}', Math.round(hourMs + hour * HOUR_MS), 1, false);
+    await Promise.all([
+      bench.replica.submitSamples({ hosts: batch.hosts, metadata: [] }),
+      bench.clock.advance(5_000),
+    ]);
+  };
+  const counts = async (): Promise<number[]> => {
+    const stored = await sampleRollups.pages('a', { start: 0, end: Infinity });
+    return stored.pages.flatMap(({ bytes }) => new RollupPage(bytes).rollupsOf(0).map(({ count }) => count));
+  };
+  const { clock, replica } = bench;
+  return { clock, replica, cluster, hourMs, send, counts, build: vi.spyOn(sampleRollups, 'build') };
+}
+
+test('stored samples get rollups after finalise, and late samples update them', async () => {
+  const { clock, cluster, send, counts } = open();
+  cluster.isFinalised = false;
+  await send(-200.5, -100.5, -3.5);
+  expect(await counts()).toEqual([]);
+  cluster.isFinalised = true;
+  await clock.advance(2_000);
+  expect(await counts()).toEqual([1, 1, 1]);
+  await send(-100.75);
+  expect(await counts()).toEqual([1, 2, 1]);
+});
+
+test('the current hour costs one build, after it has settled', async () => {
+  const { clock, hourMs, send, counts, build } = open();
+  await clock.advance(Math.max(0, hourMs + HOUR_MS / 2 - clock.nowMs()));
+  await send(-5.5, -3.5);
+  build.mockClear();
+  await send(0.1);
+  await send(0.2);
+  await clock.advance(hourMs + 1.3 * HOUR_MS - clock.nowMs());
+  expect(build).not.toHaveBeenCalled();
+  await clock.advance(HOUR_MS / 10);
+  expect(build).toHaveBeenCalledOnce();
+  expect(await counts()).toEqual([1, 1, 2]);
+});
+
+test('a short retention builds rollups after each window', async () => {
+  const { clock, hourMs, send, counts } = open(HOUR_MS / 2);
+  await send(-2, (clock.nowMs() - hourMs) / HOUR_MS);
+  await clock.advance(600_000);
+  expect(await counts()).toEqual([1]);
+});
+
+test('a host has rollups, and outlives its samples, once they span an hour', async () => {
+  const { clock, replica, send, counts } = open();
+  const isDeletedWithSamples = () =>
+    replica.hostRetention.isEmpty(replica.state.hosts.get('a')!, clock.nowMs() + 20 * DAY_MS);
+  await send(-50.9, -50.1);
+  expect([await counts(), isDeletedWithSamples()]).toEqual([[], true]);
+  await send(-3.5);
+  expect([await counts(), isDeletedWithSamples()]).toEqual([[2, 1], false]);
+});
+
+test('a failed build is retried after a delay', async () => {
+  const { clock, send, counts, build } = open();
+  build.mockRejectedValueOnce(new Error('the store is down'));
+  await send(-5.5, -3.5);
+  expect(build).toHaveBeenCalledOnce();
+  await clock.advance(30_000);
+  expect(await counts()).toEqual([1, 1]);
+});

@@ -1,0 +1,95 @@
+import { expect, test } from 'vitest';
+import { MemoryPages } from '../pages/memory-pages.ts';
+import { RollupDay } from './rollup-day.ts';
+import { appendSamples, DAY_MS, HOUR_MS, mergeRollups, type Rollup } from './rollup.ts';
+
+const DAY = 19_675 * DAY_MS;
+
+function seriesOf(minutes: readonly number[], key = 'm') {
+  return {
+    key,
+    timestamps: Float64Array.from(minutes, (minute) => DAY + minute * 60_000),
+    values: Float64Array.from(minutes),
+  };
+}
+
+function open() {
+  const samples = new MemoryPages({ nowMs: () => DAY + DAY_MS });
+  const store = samples.openRollups();
+  const retentionMs = 15 * DAY_MS;
+  const pages = async () => (await store.pages('a', { start: 0, end: Infinity })).pages;
+  const day = async () => RollupDay.open(DAY, await pages(), undefined);
+  return {
+    store,
+    pages,
+    day,
+    write: (...series: ReturnType<typeof seriesOf>[]) =>
+      samples.writeSamples([{ hostId: 'a', series }], { retentionMs: () => retentionMs }),
+    build: (startMs = 0, isWanted = () => true) =>
+      store.build('a', { startMs, endMs: DAY + DAY_MS, retentionMs, isWanted }),
+    exactHours: async () => store.exactHours('a', (await day()).stamps, DAY, DAY + DAY_MS),
+  };
+}
+
+test('a late sample outdates its hour until the next build, and an unchanged day is kept', async () => {
+  const { write, build, day, pages, exactHours } = open();
+  await write(seriesOf([1, 5, 61]));
+  await build();
+  await write(seriesOf([3]));
+  expect(await exactHours()).toEqual([DAY + HOUR_MS]);
+  await build();
+  expect(await exactHours()).toEqual([DAY, DAY + HOUR_MS]);
+  expect((await day()).get('m')).toMatchObject([{ count: 3, sum: 9 }, { count: 1 }]);
+  const [before] = await pages();
+  await build();
+  expect((await pages())[0]?.bytes).toBe(before?.bytes);
+});
+
+test('a copied rollup survives a build from fewer samples, and does not stand in for them', async () => {
+  const source = open();
+  await source.write(seriesOf([1, 5, 9]));
+  await source.build();
+  const { store, write, build, day, exactHours } = open();
+  await write(seriesOf([9]));
+  await build();
+  expect(await store.covers('a', DAY, await source.pages())).toBe(false);
+  await store.merge('a', DAY, await source.pages(), {});
+  expect(await exactHours()).toEqual([]);
+  await build();
+  expect(await exactHours()).toEqual([]);
+  expect(await store.covers('a', DAY, await source.pages())).toBe(true);
+  expect((await day()).get('m')).toMatchObject([{ count: 3 }]);
+});
+
+test('later windows extend an hour whose start has expired, once', () => {
+  const rollupsOf = (...windows: number[][]): Rollup[] => {
+    const rollups: Rollup[] = [];
+    for (const minutes of windows) appendSamples(rollups, seriesOf(minutes), false);
+    return rollups;
+  };
+  const fresh = rollupsOf([11, 12], [21], [31, 32]);
+  const merged = mergeRollups(fresh, rollupsOf([1, 11, 12]));
+  expect(merged).toEqual(rollupsOf([1, 11, 12, 21, 31, 32]));
+  expect(mergeRollups(fresh, merged)).toEqual(merged);
+});
+
+test('a corrupt page is rebuilt from the samples', async () => {
+  const { write, build, day, pages } = open();
+  await write(seriesOf([1, 61]));
+  await build();
+  (await pages())[0]!.bytes[30]! ^= 1;
+  expect((await day()).hasCorruptPage).toBe(true);
+  await build();
+  expect((await day()).get('m')).toHaveLength(2);
+});
+
+test('a large day is built in several commits, unless its host is deleted', { timeout: 60_000 }, async () => {
+  const { write, build, pages, exactHours } = open();
+  const minutes = Array.from({ length: 24 }, (_, hour) => [60 * hour, 60 * hour + 1]).flat();
+  await write(...Array.from({ length: 2_500 }, (_, i) => seriesOf(minutes, `m${i}`)));
+  expect(await build(0, () => false)).toBe(DAY + DAY_MS);
+  expect(await pages()).toEqual([]);
+  expect(await build()).toBe(DAY + 20 * HOUR_MS);
+  expect(await build(DAY + 20 * HOUR_MS)).toBe(DAY + DAY_MS);
+  expect(await exactHours()).toHaveLength(24);
+});

@@ -1,0 +1,156 @@
+/**
+ * A rollup aggregates consecutive samples of one series within one hour. A sample exactly on the hour has a
+ * rollup of its own, so that both PromQL's ranges (a, b] and the ranges [a, b) consist of whole rollups.
+ */
+import { isReset, shortestDecimal } from '@ringwatch/metrics/internal';
+import type { SampleSeries } from '../sample-series.ts';
+
+export const HOUR_MS = 3_600_000;
+export const DAY_MS = 24 * HOUR_MS;
+export const ROLLUP_RETENTION_MS = 400 * DAY_MS;
+/** The value of {@link Rollup.falls} for two or more falls. */
+export const MANY_FALLS = 2;
+
+/** Times are Unix milliseconds. Staleness markers are not samples. */
+export interface Rollup {
+  firstMs: number;
+  lastMs: number;
+  /** The time of a staleness marker after the last sample in the same hour, or NaN. */
+  staleMs: number;
+  count: number;
+  first: number;
+  last: number;
+  /** As in PromQL, the extremes are NaN only if all values are. */
+  min: number;
+  max: number;
+  sum: number;
+  /** The number of samples that are lower than their predecessor, up to {@link MANY_FALLS}. */
+  falls: number;
+  /** The sum of those predecessors. PromQL's increase is `last - first + loss`. */
+  loss: number;
+  /** The part of `loss` that typed queries do not count, because they tell dips from resets. */
+  dips: number;
+}
+
+export function hourStartMs(timeMs: number): number {
+  return Math.floor(timeMs / HOUR_MS) * HOUR_MS;
+}
+
+export function dayStartMs(timeMs: number): number {
+  return Math.floor(timeMs / DAY_MS) * DAY_MS;
+}
+
+export function rollupOfSample(timeMs: number, value: number): Rollup {
+  return {
+    firstMs: timeMs,
+    lastMs: timeMs,
+    staleMs: Number.NaN,
+    count: 1,
+    first: value,
+    last: value,
+    min: value,
+    max: value,
+    sum: value,
+    falls: 0,
+    loss: 0,
+    dips: 0,
+  };
+}
+
+/**
+ * Adds samples that follow all of `rollups`. Hot path.
+ * @param continues false if the samples must not join the last rollup.
+ */
+export function appendSamples(
+  rollups: Rollup[],
+  { timestamps, values, stale }: SampleSeries,
+  continues = true,
+): void {
+  let open = rollups.at(-1);
+  let openUntilMs = open !== undefined && continues ? slotEndMs(open.firstMs) : 0;
+  for (let i = 0; i < timestamps.length; i++) {
+    const timeMs = timestamps[i] as number;
+    const value = values[i] as number;
+    if (stale?.[i] === 1) {
+      if (open !== undefined && Number.isNaN(open.staleMs) && hourStartMs(timeMs) <= open.firstMs)
+        open.staleMs = timeMs;
+    } else if (open !== undefined && timeMs < openUntilMs) addSample(open, timeMs, value);
+    else {
+      open = rollupOfSample(timeMs, value);
+      openUntilMs = slotEndMs(timeMs);
+      rollups.push(open);
+    }
+  }
+}
+
+function addSample(rollup: Rollup, timeMs: number, value: number): void {
+  if (value < rollup.last) addFall(rollup, value);
+  addExtremes(rollup, value, value);
+  rollup.lastMs = timeMs;
+  rollup.staleMs = Number.NaN;
+  rollup.count++;
+  rollup.last = value;
+  rollup.sum += value;
+}
+
+function addFall(rollup: Rollup, value: number): void {
+  rollup.falls = Math.min(rollup.falls + 1, MANY_FALLS);
+  rollup.loss += rollup.last;
+  rollup.dips += isReset(rollup.last, value) ? Math.min(0, value) : value;
+}
+
+function addExtremes(rollup: Rollup, min: number, max: number): void {
+  if (min < rollup.min || Number.isNaN(rollup.min)) rollup.min = min;
+  if (max > rollup.max || Number.isNaN(rollup.max)) rollup.max = max;
+}
+
+/** Removes the floating-point error of the sums, so that they compress like the values. */
+export function roundSums(rollup: Rollup, isCounter: boolean): void {
+  const { count, first, min, max, sum, falls, loss } = rollup;
+  const error = count * Number.EPSILON;
+  if (min === max && !Number.isNaN(sum)) rollup.sum = first * count;
+  else rollup.sum = shortestDecimal(sum, error * Math.abs(sum));
+  if (falls === MANY_FALLS) rollup.loss = shortestDecimal(loss, error * Math.abs(loss));
+  if (!isCounter) rollup.dips = 0;
+}
+
+/**
+ * Merges two ascending lists of one series, idempotently. Where rollups overlap, the rollup with more samples
+ * stays, and that of `preferred` on a tie. Disjoint parts of an hour are joined. Other rollups are not
+ * copied.
+ */
+export function mergeRollups(preferred: readonly Rollup[], others: readonly Rollup[]): Rollup[] {
+  const disjoint: Rollup[] = [];
+  for (const next of [...preferred, ...others].sort((a, b) => a.firstMs - b.firstMs)) {
+    const last = disjoint.at(-1);
+    if (last === undefined || last.lastMs < next.firstMs) disjoint.push(next);
+    else if (next.count > last.count) disjoint[disjoint.length - 1] = next;
+  }
+  const merged: Rollup[] = [];
+  for (const next of disjoint) {
+    const last = merged.at(-1);
+    if (last === undefined || slotEndMs(last.firstMs) <= next.firstMs) merged.push(next);
+    else merged[merged.length - 1] = joinRollups(last, next);
+  }
+  return merged;
+}
+
+function joinRollups(earlier: Rollup, later: Rollup): Rollup {
+  const joined = { ...earlier };
+  if (later.first < earlier.last) addFall(joined, later.first);
+  addExtremes(joined, later.min, later.max);
+  joined.lastMs = later.lastMs;
+  joined.staleMs = later.staleMs;
+  joined.count += later.count;
+  joined.last = later.last;
+  joined.sum += later.sum;
+  joined.falls = Math.min(joined.falls + later.falls, MANY_FALLS);
+  joined.loss += later.loss;
+  joined.dips += later.dips;
+  return joined;
+}
+
+/** A rollup that begins at `firstMs` has only samples before the returned time. */
+export function slotEndMs(firstMs: number): number {
+  return firstMs % HOUR_MS === 0 ? firstMs + 1 : hourStartMs(firstMs) + HOUR_MS;
+}
