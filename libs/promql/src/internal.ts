@@ -11,3 +11,12 @@ export {
 } from './distributed/evaluate-distributed.ts';
 export { evaluateFragment, type Fragment, type FragmentSink } from './distributed/evaluate-fragment.ts';
 export type { FragmentRow } from './distributed/partial-groups.ts';
+export {
+  extrapolate,
+  findResets,
+  firstAbove,
+  WINDOW_FUNCTIONS,
+  type WindowFunction,
+} from './functions/window-functions.ts';
+export type { RangeReduction } from './series-source.ts';
+export { withoutMarkers } from './engine/select.ts';

@@ -16,6 +16,10 @@ export interface Series {
   readonly values: Float64Array;
   /** 1 for each sample that is a staleness marker. Undefined if the series has no marker. */
   readonly stale?: Uint8Array | undefined;
+  /**
+   * The source has applied `SelectRequest.reduction`: the samples are its results, at the ends of the ranges.
+   */
+  readonly isReduced?: true;
 }
 
 export interface SelectRequest {
@@ -33,6 +37,19 @@ export interface SelectRequest {
    * series' samples up to this time is needed.
    */
   readonly firstInstantMs?: number | undefined;
+  /** For ringwatch's own sources, with no compatibility promise: what the evaluator does with the samples. */
+  readonly reduction?: RangeReduction | undefined;
+}
+
+/** A source that has aggregates in place of some samples may compute the results of a series itself. */
+export interface RangeReduction {
+  /** The name of a range function, or `instant`, whose results are samples and staleness markers. */
+  readonly function: string;
+  /** The ranges are (t - rangeMs, t], for t = startMs + i × stepMs and i below `count`. */
+  readonly ends: { readonly startMs: number; readonly stepMs: number; readonly count: number };
+  readonly rangeMs: number;
+  /** Receives the source's remarks on the result. */
+  readonly notes: { addAnnotation(level: 'info', text: string): void };
 }
 
 /** Series that share their timestamps, in the form that the kernels read. They have no staleness markers. */

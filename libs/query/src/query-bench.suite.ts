@@ -54,6 +54,7 @@ export class QueryBench {
   /** The pages that the stores have returned. */
   pagesRead = 0;
   samplePagesRead = 0;
+  hasSampleRollups = false;
   retentionSeconds = RETENTION_SECONDS;
   /** The retention with which the chunks were written. Default: the current retention. */
   lifetimeSeconds: number | undefined;
@@ -64,7 +65,13 @@ export class QueryBench {
   };
 
   constructor(kind: StoreKind = 'local') {
-    this.benches = this.stores.map((store) => new ReplicaBench({ target: this.#targetOf(store, kind) }));
+    this.benches = this.stores.map(
+      (store) =>
+        new ReplicaBench({
+          target: this.#targetOf(store, kind),
+          allowsSampleRollups: () => this.hasSampleRollups,
+        }),
+    );
     this.local = this.readerWith(undefined);
     this.remote = new RemoteReader((request, signal) => serveRead(this.local, PARTITIONS, request, signal));
     const peer = { local: this.local, partitionCount: PARTITIONS, clock: systemClock };

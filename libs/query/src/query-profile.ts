@@ -4,6 +4,7 @@ import { RowRank } from '@ringwatch/replica/internal';
 import type { ReadKind, Reads } from './port/partition-reader.ts';
 import type { ScanBatch } from './port/scan-batch.ts';
 import type { SummaryBatch } from './port/summary-batch.ts';
+import { hoursInPart } from './rollups/rollup-request.ts';
 
 type Counts = Record<string, number>;
 
@@ -144,7 +145,8 @@ export class QueryProfile {
     tiers.chunkBytes += bytes.length;
     this.#chunkCache.hits += chunkCache?.hits ?? 0;
     this.#chunkCache.misses += chunkCache?.misses ?? 0;
-    for (const { chunkBytes, runs, imported } of hosts) {
+    for (const { chunkBytes, runs, imported, rollups } of hosts) {
+      if (rollups !== undefined) tiers.rollupHours += hoursInPart(rollups);
       tiers.pages += imported?.pages.length ?? 0;
       tiers.pageBytes += imported?.bytes.length ?? 0;
       tiers.chunks += chunkBytes.length;

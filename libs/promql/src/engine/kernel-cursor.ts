@@ -74,6 +74,7 @@ export class KernelCursor {
     const { spec, instants } = this;
     this.#tableSpec = spec;
     if ('samples' in input) return input;
+    if (input.isReduced) this.#tableSpec = { ...spec, function: 'last_over_time', rangeMs: 1 };
     if (input.stale?.includes(1) !== true) return this.#single.hold(input);
     if (instants === undefined) return this.#single.hold(withoutMarkers(input));
     const stepped = latestAtSteps(input, instants, spec.rangeMs, 'values') ?? emptySeries(input.labels, 0);

@@ -37,8 +37,8 @@ export class KernelPlan {
     const ends = evaluation.shifted(grid, node);
     const rangeMs = isInstant ? evaluation.settings.lookbackMs : evaluation.durationMs(node.range);
     this.request = isInstant
-      ? instantRequest(node, ends, rangeMs)
-      : selectRequest(node.selector, ends, rangeMs);
+      ? instantRequest(node, ends, rangeMs, evaluation)
+      : selectRequest(node.selector, ends, rangeMs, { function: name, notes: evaluation });
     const spec = { function: name, steps: ends.count, startMs: ends.startMs, stepMs: ends.stepMs, rangeMs };
     const counterNames =
       WINDOW_FUNCTIONS[name]?.isForCounters === true ? new CounterNameCheck(evaluation, argument) : undefined;

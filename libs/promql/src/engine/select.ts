@@ -1,7 +1,7 @@
 /** Selectors and subqueries: the expressions that produce samples. */
 import { LimitError } from '../errors.ts';
 import { acceptedValues, METRIC_NAME } from '../matcher.ts';
-import type { SelectRequest, Series } from '../series-source.ts';
+import type { RangeReduction, SelectRequest, Series } from '../series-source.ts';
 import {
   childrenOf,
   type Expression,
@@ -46,8 +46,9 @@ export async function* selectInstant(
 ): VectorStream {
   const times = evaluation.shifted(grid, node);
   const { lookbackMs, source, signal } = evaluation.settings;
+  const request = instantRequest(node, times, lookbackMs, picks === 'values' ? evaluation : undefined);
   let batch: StepSeries[] = [];
-  for await (const selected of source.select(instantRequest(node, times, lookbackMs), signal)) {
+  for await (const selected of source.select(request, signal)) {
     for (const series of selected) {
       const stepped = latestAtSteps(series, times, lookbackMs, picks);
       if (stepped !== undefined) batch.push(stepped);
@@ -81,10 +82,16 @@ export function latestAtSteps(
   return result;
 }
 
-export function selectRange(evaluation: Evaluation, node: RangeSelector | Subquery, grid: Grid): RangeVector {
+/** @param name the function that reduces the ranges. With it, the source may return reduced series. */
+export function selectRange(
+  evaluation: Evaluation,
+  node: RangeSelector | Subquery,
+  grid: Grid,
+  name?: string,
+): RangeVector {
   const [ends, rangeMs] = [evaluation.shifted(grid, node), evaluation.durationMs(node.range)];
   if (node.kind === 'range')
-    return { ends, rangeMs, series: dropMarkers(read(evaluation, node.selector, ends, rangeMs)) };
+    return { ends, rangeMs, series: dropMarkers(read(evaluation, node.selector, ends, rangeMs, name)) };
   const { limits, subqueryStepMs } = evaluation.settings;
   const stepMs = node.step === undefined ? subqueryStepMs : Math.max(1, evaluation.durationMs(node.step));
   // The steps of a subquery are multiples of its step, whatever the time of the query.
@@ -124,20 +131,43 @@ function read(
   node: Selector,
   times: Grid,
   widthMs: number,
+  name: string | undefined,
 ): AsyncIterable<readonly Series[]> {
   const { source, signal } = evaluation.settings;
-  return source.select(selectRequest(node, times, widthMs), signal);
+  return source.select(
+    selectRequest(
+      node,
+      times,
+      widthMs,
+      name === undefined ? undefined : { function: name, notes: evaluation },
+    ),
+    signal,
+  );
 }
 
 /** The request for the samples in (t - widthMs, t], at each of the `times`. */
-export function selectRequest({ matchers }: Selector, times: Grid, widthMs: number): SelectRequest {
+export function selectRequest(
+  { matchers }: Selector,
+  times: Grid,
+  widthMs: number,
+  use?: Pick<RangeReduction, 'function' | 'notes'>,
+): SelectRequest {
+  const reduction = use && { function: use.function, notes: use.notes, ends: times, rangeMs: widthMs };
   const steps = times.count > 1 && times.stepMs > widthMs ? { everyMs: times.stepMs, widthMs } : undefined;
-  return { matchers, startMs: times.startMs - widthMs + 1, endMs: lastTimeMs(times), steps };
+  return { matchers, startMs: times.startMs - widthMs + 1, endMs: lastTimeMs(times), steps, reduction };
 }
 
 /** The request for the newest sample within the lookback, at each of the `times`. */
-export function instantRequest(node: Selector, times: Grid, lookbackMs: number): SelectRequest {
-  return { ...selectRequest(node, times, lookbackMs), firstInstantMs: times.startMs };
+export function instantRequest(
+  node: Selector,
+  times: Grid,
+  lookbackMs: number,
+  notes?: Evaluation,
+): SelectRequest {
+  return {
+    ...selectRequest(node, times, lookbackMs, notes && { function: 'instant', notes }),
+    firstInstantMs: times.startMs,
+  };
 }
 
 async function* dropMarkers(batches: AsyncIterable<readonly Series[]>): AsyncGenerator<readonly Series[]> {

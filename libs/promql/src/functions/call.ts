@@ -13,7 +13,7 @@ import { forMetric, overHistograms } from './histograms.ts';
 import { labelJoin, labelReplace } from './label-functions.ts';
 import { overWindows } from './over-windows.ts';
 import { VALUE_FUNCTIONS, type ValueFunction } from './value-functions.ts';
-import { WINDOW_FUNCTIONS, type WindowFunction } from './window-functions.ts';
+import { WINDOW_FUNCTIONS } from './window-functions.ts';
 
 const MONOTONICITY_HELP =
   'https://prometheus.io/docs/prometheus/latest/querying/functions/#histogram_quantile';
@@ -44,7 +44,7 @@ function invoke(invocation: Invocation): VectorStream {
   if (windowFunction !== undefined) {
     const stream =
       KernelPlan.of(evaluation, call, grid)?.series() ??
-      overWindows(evaluation, windowFunction, input, grid, scalars[0]);
+      overWindows(evaluation, call.name, input, grid, scalars[0]);
     return windowFunction.keepsName === true ? stream : nameless(stream);
   }
   if (valueFunction !== undefined)
@@ -65,10 +65,7 @@ function invoke(invocation: Invocation): VectorStream {
     case 'absent':
       return absent(invocation, evaluation.vector(input, grid));
     case 'absent_over_time':
-      return absent(
-        invocation,
-        overWindows(evaluation, WINDOW_FUNCTIONS['present_over_time'] as WindowFunction, input, grid),
-      );
+      return absent(invocation, overWindows(evaluation, 'present_over_time', input, grid));
     case 'sort':
     case 'sort_desc':
       return sortByValue(invocation);

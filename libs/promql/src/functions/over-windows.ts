@@ -9,27 +9,28 @@ import {
   type StepSeries,
   type VectorStream,
 } from '../engine/evaluation.ts';
-import { selectRange, type RangeSeries } from '../engine/select.ts';
+import { latestAtSteps, selectRange, type RangeSeries } from '../engine/select.ts';
 import { METRIC_NAME } from '../matcher.ts';
 import { unwrap, type Expression, type RangeSelector, type Subquery } from '../syntax/ast.ts';
 import { CounterNameCheck } from './counter-names.ts';
-import { findResets, type Window, type WindowFunction } from './window-functions.ts';
+import { findResets, WINDOW_FUNCTIONS, type Window, type WindowFunction } from './window-functions.ts';
 
 const NO_RESETS: readonly number[] = [];
 
 /** The results keep their metric names. @param parameter the function's scalar argument at each step. */
 export async function* overWindows(
   evaluation: Evaluation,
-  fn: WindowFunction,
+  name: string,
   argument: Expression,
   grid: Grid,
   parameter?: Float64Array,
 ): VectorStream {
+  const fn = WINDOW_FUNCTIONS[name] as WindowFunction;
   const {
     ends,
     rangeMs,
     series: batches,
-  } = selectRange(evaluation, unwrap(argument) as RangeSelector | Subquery, grid);
+  } = selectRange(evaluation, unwrap(argument) as RangeSelector | Subquery, grid, name);
   const slider = new Slider(fn, grid, ends, rangeMs, parameter);
   const counterNames = fn.isForCounters === true ? new CounterNameCheck(evaluation, argument) : undefined;
   let batch: StepSeries[] = [];
@@ -82,7 +83,12 @@ class Slider {
     return this.#step === this.grid.count;
   }
 
-  begin({ labels, timestamps, values, dropsName }: RangeSeries): StepSeries {
+  begin(series: RangeSeries): StepSeries {
+    const { labels, timestamps, values, dropsName } = series;
+    if (series.isReduced) {
+      this.#step = this.grid.count;
+      return latestAtSteps(series, this.ends, 1, 'values') ?? emptySeries(labels, this.grid.count);
+    }
     const resets = this.fn.isForCounters === true ? findResets(values) : NO_RESETS;
     Object.assign(this.#window, { timestamps, values, resets, from: 0, to: 0 });
     this.#step = 0;

@@ -38,17 +38,31 @@ const EXTRAPOLATION_INTERVALS = 1.1;
 
 /** The change over the whole range, extrapolated from the first and the last sample. */
 function extrapolatedChange(window: Window, isCounter: boolean, perSeconds: number): number {
-  const { timestamps, values, resets, from, to, endMs, rangeMs } = window;
-  const [first, firstMs, lastMs] = [
-    values[from] as number,
-    timestamps[from] as number,
-    timestamps[to - 1] as number,
-  ];
+  const { timestamps, values, resets, from, to } = window;
+  const first = values[from] as number;
   let change = (values[to - 1] as number) - first;
   for (let i = firstAbove(resets, from); i < resets.length && (resets[i] as number) < to; i++)
     change += values[(resets[i] as number) - 1] as number;
+  const firstMs = timestamps[from] as number;
+  const lastMs = timestamps[to - 1] as number;
+  return extrapolate({ first, firstMs, lastMs, count: to - from, change }, window, isCounter, perSeconds);
+}
+
+/** Extends the change between the first and the last of `count` samples to their range. */
+export function extrapolate(
+  {
+    first,
+    firstMs,
+    lastMs,
+    count,
+    change,
+  }: Readonly<Record<'first' | 'firstMs' | 'lastMs' | 'count' | 'change', number>>,
+  { endMs, rangeMs }: Pick<Window, 'endMs' | 'rangeMs'>,
+  isCounter: boolean,
+  perSeconds: number,
+): number {
   const sampled = (lastMs - firstMs) / 1_000;
-  const interval = sampled / (to - from - 1);
+  const interval = sampled / (count - 1);
   let before = (firstMs - (endMs - rangeMs)) / 1_000;
   let after = (endMs - lastMs) / 1_000;
   if (before >= interval * EXTRAPOLATION_INTERVALS) before = interval / 2;
@@ -59,7 +73,7 @@ function extrapolatedChange(window: Window, isCounter: boolean, perSeconds: numb
   return change * ((sampled + before + after) / sampled / perSeconds);
 }
 
-function firstAbove(ascending: readonly number[], bound: number): number {
+export function firstAbove(ascending: ArrayLike<number>, bound: number): number {
   let [low, high] = [0, ascending.length];
   while (low < high) {
     const middle = (low + high) >>> 1;

@@ -5,7 +5,9 @@
 import type { SelectRequest, Series } from '@ringwatch/promql';
 import { copiedSeries, seriesOf } from '../promql/host-series.ts';
 import type { QueryContext } from '../query-context.ts';
+import { bytesOfSeries, type RolledSeries } from '../rollups/rolled-series.ts';
 import { select, type SeriesRequest } from '../select/select.ts';
+import { withPlaceholders, withRollups } from './alias-rollups.ts';
 import { MOUNT_METRIC, nameMatcher, type AliasSelector } from './alias-selector.ts';
 import { MountDevices } from './mount-devices.ts';
 import { presenceOf, unionOf, withoutSpans, type Span } from './time-spans.ts';
@@ -16,12 +18,13 @@ export const PRECEDENCE_MS = 300_000;
 const BATCH_SAMPLES = 1_000_000;
 /** A series counts as this many samples, besides its own. */
 const SERIES_WORK = 100;
+const SAMPLE_BYTES = 16;
 
-type AliasRequest = SelectRequest & Pick<SeriesRequest, 'scope' | 'hostIds'>;
+type AliasRequest = SelectRequest & Pick<SeriesRequest, 'scope' | 'hostIds' | 'rollups'>;
 
 interface OwnedSeries {
   readonly hostId: string;
-  readonly series: Series;
+  readonly series: RolledSeries;
 }
 
 export async function* selectAliases(
@@ -38,7 +41,7 @@ export async function* selectAliases(
   })) {
     for (const owned of part) {
       batch.push(owned);
-      work += SERIES_WORK + owned.series.values.length;
+      work += SERIES_WORK + bytesOfSeries(owned.series) / SAMPLE_BYTES;
     }
     if (work < BATCH_SAMPLES) continue;
     yield await translate(context, selector, request, batch);
@@ -55,8 +58,9 @@ async function translate(
   batch: readonly OwnedSeries[],
 ): Promise<Series[]> {
   const hostIds = [...new Set(batch.map(({ hostId }) => hostId))];
+  const rollups = request.rollups && ({ use: 'present_over_time' } as const);
   // A lookup needs more than the newest sample, because a report may have arrived since the batch was read.
-  const lookup = { ...request, hostIds, firstInstantMs: undefined, countsSeries: false };
+  const lookup = { ...request, hostIds, rollups, firstInstantMs: undefined, countsSeries: false };
   const hidden = await readPresence(context, {
     ...lookup,
     matchers: selector.storedMatchers,
@@ -65,7 +69,8 @@ async function translate(
   const devices = selector.needsDevice ? await readDevices(context, lookup, batch) : undefined;
   const { convert } = selector.alias;
   const aliases: Series[] = [];
-  for (const { hostId, series } of batch) {
+  for (const { hostId, series: source } of batch) {
+    const series = withPlaceholders(source);
     const { timestamps } = series;
     const values = convert
       ? series.values.map((value, i) => convert(value, timestamps[i] as number))
@@ -73,7 +78,8 @@ async function translate(
     const renamed = { labels: selector.labelsOf(series.labels), timestamps, values };
     const spans = hidden.get(hostId) ?? [];
     for (const alias of devices?.split(renamed, spans) ?? [withoutSpans(renamed, spans)])
-      if (alias.values.length > 0 && selector.filter.matches(alias.labels)) aliases.push(alias);
+      if (alias.values.length > 0 && selector.filter.matches(alias.labels))
+        aliases.push(withRollups(alias, source, convert));
     const pause = context.checkpoint(SERIES_WORK + values.length + spans.length);
     if (pause !== undefined) await pause;
   }
@@ -98,7 +104,8 @@ async function readDevices(
 ): Promise<MountDevices> {
   const devices = new MountDevices(batch.map(({ series }) => series.labels));
   const startMs = batch.reduce(
-    (least, { series }) => Math.min(least, series.timestamps[0] ?? least),
+    (least, { series }) =>
+      Math.min(least, series.timestamps[0] ?? least, series.rolled?.rollups[0]?.firstMs ?? least),
     request.endMs,
   );
   for await (const part of read(context, {
@@ -107,7 +114,7 @@ async function readDevices(
     matchers: [nameMatcher(MOUNT_METRIC)],
     sources: 'reports',
   }))
-    for (const { series } of part) devices.add(series);
+    for (const { series } of part) devices.add(withPlaceholders(series));
   return devices;
 }
 

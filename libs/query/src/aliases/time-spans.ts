@@ -1,5 +1,7 @@
 /** The times at which a series is present, and the removal of such times from another series. */
 import type { Series } from '@ringwatch/promql';
+import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
+import type { RolledSeries } from '../rollups/rolled-series.ts';
 
 /** Unix milliseconds: fromMs <= time < toMs. */
 export interface Span {
@@ -8,7 +10,7 @@ export interface Span {
 }
 
 /** A sample counts for `lookbackMs` despite a staleness marker, so that a failed scrape leaves no hole. */
-export function presenceOf({ timestamps, stale }: Series, lookbackMs: number): Span[] {
+export function presenceOf({ timestamps, stale, rolled }: RolledSeries, lookbackMs: number): Span[] {
   const spans: Span[] = [];
   for (let i = 0; i < timestamps.length; i++) {
     const timeMs = timestamps[i] as number;
@@ -17,7 +19,14 @@ export function presenceOf({ timestamps, stale }: Series, lookbackMs: number): S
     if (last !== undefined && timeMs <= last.toMs) last.toMs = timeMs + lookbackMs;
     else spans.push({ fromMs: timeMs, toMs: timeMs + lookbackMs });
   }
-  return spans;
+  if (rolled === undefined) return spans;
+  // A rollup hides its hour, but no sample that is still stored.
+  const untilMs = Math.floor(Math.max(...rolled.expired.map(({ end }) => end)) * 1_000);
+  const hours = rolled.rollups.map(({ firstMs }) => hourStartMs(firstMs));
+  return unionOf(
+    spans,
+    hours.map((fromMs) => ({ fromMs, toMs: Math.min(fromMs + HOUR_MS, untilMs) })),
+  );
 }
 
 /** Returns disjoint spans in time order. */

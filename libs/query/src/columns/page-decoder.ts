@@ -4,7 +4,6 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import { declaredRows } from '@ringwatch/metrics/internal';
-import type { Series } from '@ringwatch/promql';
 import { mergeSeries, type SampleSeries, type StoredPage } from '@ringwatch/samples';
 import { decodePage } from '@ringwatch/samples/internal';
 import { ChunkTable } from '@ringwatch/top-k/internal';
@@ -12,6 +11,7 @@ import type { ScannedHost } from '../port/scan-batch.ts';
 import type { QueryContext } from '../query-context.ts';
 import { unflushedSeries, type ImportedPart, type PageLayout } from '../imported/imported-part.ts';
 import { labelsOfKey } from '../imported/key-labels.ts';
+import type { RolledSeries } from '../rollups/rolled-series.ts';
 import type { ColumnScan } from './host-decoder.ts';
 
 /** A group of series has about this many samples, judging by the previous group. */
@@ -23,7 +23,7 @@ const SERIES_WORK = 200;
 const SAMPLE_BYTES = 16;
 
 /** `key` is the stored key, which lacks the host's labels in a report. */
-export interface KeyedSeries extends Series {
+export interface KeyedSeries extends RolledSeries {
   readonly key: string;
 }
 

@@ -7,8 +7,13 @@ import { declaredRows, haveSameSchema } from '@ringwatch/metrics/internal';
 import type { Labels } from '@ringwatch/promql';
 import { ChunkTable, type ChunkRun, type RowRun } from '@ringwatch/top-k/internal';
 import { sizeOfPart } from '../imported/imported-part.ts';
+import { labelsOfKey } from '../imported/key-labels.ts';
+import { parseStoredKey, seriesLabels, targetLabels } from '../port/host-labels.ts';
 import type { ScanBatch, ScannedHost, ScannedSchema } from '../port/scan-batch.ts';
+import { presentSamples } from '../promql/host-series.ts';
 import type { QueryContext } from '../query-context.ts';
+import { attachRollups } from '../rollups/attach-rollups.ts';
+import { sizeOfRollups } from '../rollups/rollup-request.ts';
 import { PageDecoder, type KeyedSeries } from './page-decoder.ts';
 import {
   CHUNK_WORK,
@@ -83,9 +88,13 @@ export async function* scanTables<T>(
       for (const size of host.chunkBytes) byte += size;
       for (const { schema, rows } of host.runs) cell += rows * rowWidth(schemas.get(schema) as ScannedSchema);
       if (host.imported !== undefined) open.bytes += sizeOfPart(host.imported);
+      if (host.rollups !== undefined) open.bytes += sizeOfRollups(host.rollups);
       context.checkMemory(open.bytes);
       if (!host.isLast) continue;
-      yield* decodeHost(context, scan, { parts: open.parts, schemas, unit });
+      const decode = open.parts.some((part) => part.host.rollups !== undefined)
+        ? decodeWithRollups
+        : decodeHost;
+      yield* decode(context, scan, { parts: open.parts, schemas, unit });
       open = { parts: [], bytes: 0 };
     }
   }
@@ -108,21 +117,71 @@ export function columnsOf<T>(decoded: DecodedTable<T> | HostColumns<T>): HostCol
   return { host, times: table.timestamps(), intervals: undefined, tags, columns };
 }
 
+interface HostParts {
+  readonly parts: readonly Part[];
+  readonly schemas: ReadonlyMap<string, ScannedSchema>;
+  readonly unit: 'ms' | 's';
+}
+
+function importedGroups<T>(
+  context: QueryContext,
+  scan: ColumnScan<T>,
+  parts: readonly Part[],
+): AsyncGenerator<KeyedSeries[]> {
+  const { host, batch } = parts.at(-1) as Part;
+  const imported = parts.flatMap((part) => part.host.imported ?? []);
+  return new PageDecoder(context, { host, imported, nowMs: batch.nowMs }, scan).groups();
+}
+
+async function* decodeWithRollups<T>(
+  context: QueryContext,
+  scan: ColumnScan<T>,
+  all: HostParts,
+): AsyncGenerator<Decoded<T>> {
+  const { host } = all.parts.at(-1) as Part;
+  const rollups = all.parts.flatMap((part) => part.host.rollups ?? []);
+  const ofImported = {
+    ...scan,
+    parts: rollups.filter(({ isImported }) => isImported),
+    labelsOf: labelsOfKey,
+  };
+  for await (const series of attachRollups(context, importedGroups(context, scan, all.parts), ofImported))
+    yield { host, isImported: true, series: [series] };
+  const reports = { ...all, parts: all.parts.filter((part) => part.host.imported === undefined) };
+  const parts = rollups.filter(({ isImported }) => !isImported);
+  if (parts.length === 0) return yield* decodeHost(context, scan, reports);
+  const target = targetLabels(host.hostId, host.labels);
+  const select = scan.selectorOf(host);
+  const labelsOf = (key: string): Labels | undefined =>
+    select(key) === undefined ? undefined : seriesLabels(target, parseStoredKey(key));
+  const groups = reportedGroups(decodeHost(context, scan, { ...reports, unit: 's' }), target);
+  for await (const series of attachRollups(context, groups, { ...scan, parts, labelsOf }))
+    yield { host, isImported: false, series: [series] };
+}
+
+async function* reportedGroups<T>(
+  tables: AsyncIterable<Decoded<T>>,
+  target: Labels,
+): AsyncGenerator<KeyedSeries[]> {
+  for await (const decoded of tables) {
+    if ('series' in decoded) continue;
+    const { times, columns } = columnsOf(decoded);
+    const timestamps = times.map((time) => Math.round(time * 1_000));
+    for (const { key, values } of columns)
+      yield [
+        { key, labels: seriesLabels(target, parseStoredKey(key)), ...presentSamples(timestamps, values) },
+      ];
+  }
+}
+
 async function* decodeHost<T>(
   context: QueryContext,
   scan: ColumnScan<T>,
-  {
-    parts,
-    schemas,
-    unit,
-  }: { parts: readonly Part[]; schemas: ReadonlyMap<string, ScannedSchema>; unit: 'ms' | 's' },
+  { parts, schemas, unit }: HostParts,
 ): AsyncGenerator<Decoded<T>> {
-  const { host, batch } = parts.at(-1) as Part;
-  if (parts[0]?.host.imported !== undefined) {
-    const imported = parts.flatMap((part) => part.host.imported ?? []);
-    const decoder = new PageDecoder(context, { host, imported, nowMs: batch.nowMs }, scan);
-    for await (const series of decoder.groups()) yield { host, isImported: true, series };
-  }
+  const { host } = parts.at(-1) as Part;
+  if (parts[0]?.host.imported !== undefined)
+    for await (const series of importedGroups(context, scan, parts)) yield { host, isImported: true, series };
   const select = scan.selectorOf(host);
   const needsRows = scan.content === 'reports' || parts.some((part) => part.host.mayConflict);
   const runs = needsRows ? undefined : runsOf(parts, schemas, scan);

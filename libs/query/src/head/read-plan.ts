@@ -164,8 +164,10 @@ export class ReadPlan {
     const reportHostIds = this.selection?.reportHostIds;
     const reporting = reportHostIds && new Set(reportHostIds);
     for (const origin of head.origins) {
+      // The index lacks the imported series that have only restored rollups.
+      const needsExpired = this.#readsSamples || origin.target === undefined;
       const mayHaveExpired =
-        this.#readsSamples && !ignoresExpiry && origin.expiredUntilMs(startMs, session.nowMs) > -Infinity;
+        needsExpired && !ignoresExpiry && origin.expiredUntilMs(startMs, session.nowMs) > -Infinity;
       if (startMs >= origin.indexedFromMs && !mayHaveExpired) continue;
       const mayMatch = origin.target === undefined || reporting?.has(origin.hostId) !== false;
       if (mayMatch && this.admits(origin)) this.#scanOrigin(session, origin);

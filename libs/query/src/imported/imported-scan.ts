@@ -7,6 +7,8 @@ import type { Replica } from '@ringwatch/replica';
 import type { SamplePart, Scan, ScanPart } from '@ringwatch/replica/internal';
 import type { ScanRequest } from '../port/scan-batch.ts';
 import { sortHosts } from '../port/scan-order.ts';
+import type { RollupPart } from '../rollups/rollup-request.ts';
+import type { RollupScan } from '../rollups/rollup-scan.ts';
 import { ImportedEncoder, keysOnly, type ImportedPart } from './imported-part.ts';
 import type { SeriesFilter } from '../port/series-filter.ts';
 
@@ -17,6 +19,7 @@ const PART_SERIES_MAX = 2_048;
 export type ImportedScanPart =
   | ScanPart
   | { readonly kind: 'imported'; readonly host: HostRecord; readonly imported: ImportedPart }
+  | { readonly kind: 'rollups'; readonly host: HostRecord; readonly rollups: RollupPart }
   /** Ends a host that has imported parts and no parts of reports. */
   | { readonly kind: 'close'; readonly host: HostRecord };
 
@@ -24,6 +27,7 @@ export interface ImportedScanOptions extends Pick<Scan, 'wants' | 'pause'> {
   readonly replica: Replica;
   readonly request: ScanRequest;
   readonly filter: SeriesFilter;
+  readonly rollups: RollupScan | undefined;
 }
 
 export class ImportedScan {
@@ -39,7 +43,7 @@ export class ImportedScan {
   async *interleave(
     sampleHosts: readonly HostRecord[],
     reportHosts: readonly HostRecord[],
-    reports: AsyncGenerator<ScanPart>,
+    reports: AsyncGenerator<ImportedScanPart>,
   ): AsyncGenerator<ImportedScanPart> {
     const [importing, reporting] = [new Set(sampleHosts), new Set(reportHosts)];
     const hosts = [...new Set([...reportHosts, ...sampleHosts])];
@@ -47,9 +51,9 @@ export class ImportedScan {
     const samples = this.#scanSamples(hosts.filter((host) => importing.has(host)));
     try {
       for (const host of hosts) {
-        for await (const imported of importing.has(host) ? this.#partsOf(host, samples) : []) {
+        for await (const part of importing.has(host) ? this.#partsOf(host, samples) : []) {
           if (this.matched.at(-1) !== host) this.matched.push(host);
-          yield { kind: 'imported', host, imported };
+          yield part;
         }
         if (reporting.has(host)) yield* partsOfNextHost(reports);
         else if (this.matched.at(-1) === host) yield { kind: 'close', host };
@@ -68,6 +72,7 @@ export class ImportedScan {
       start: request.start,
       end: request.end,
       wants,
+      wantsOf: this.options.rollups?.wantsOf,
       pause,
       selects: (schema) => filter.matchingColumnsOf(schema).length > 0,
       matchesKey: (key) => filter.matchesFullKey(key),
@@ -76,7 +81,18 @@ export class ImportedScan {
     });
   }
 
-  async *#partsOf(host: HostRecord, samples: AsyncGenerator<SamplePart>): AsyncGenerator<ImportedPart> {
+  async *#partsOf(host: HostRecord, samples: AsyncGenerator<SamplePart>): AsyncGenerator<ImportedScanPart> {
+    const { rollups: scan, request } = this.options;
+    for await (const imported of this.#importedPartsOf(host, samples))
+      yield { kind: 'imported', host, imported };
+    if (request.content !== 'samples' || scan?.concerns(host) !== true) return;
+    for await (const rollups of scan.partsOf(host)) yield { kind: 'rollups', host, rollups };
+  }
+
+  async *#importedPartsOf(
+    host: HostRecord,
+    samples: AsyncGenerator<SamplePart>,
+  ): AsyncGenerator<ImportedPart> {
     const { replica, request, filter, pause } = this.options;
     if (request.content === 'latest') {
       const span = host.samples && { firstMs: host.samples.firstMs, lastMs: host.samples.lastMs };
@@ -94,11 +110,17 @@ export class ImportedScan {
       for (const pages of slicesOf(part.pages, PART_PAGES_MAX)) yield encoder.encode(pages, []);
       for (const series of slicesOf(part.series, PART_SERIES_MAX)) yield encoder.encode([], series);
     }
+    const { rollups } = this.options;
+    if (request.content !== 'schemas' || rollups?.concerns(host) !== true) return;
+    for await (const schema of rollups.schemasOf(host))
+      yield encoder.encode([{ schema, firstMs: 0, lastMs: 0, bytes: new Uint8Array() }], []);
   }
 }
 
 /** Unlike a loop over `parts`, this leaves the generator open. */
-async function* partsOfNextHost<T extends ScanPart | SamplePart>(parts: AsyncIterator<T>): AsyncGenerator<T> {
+async function* partsOfNextHost<T extends ImportedScanPart | SamplePart>(
+  parts: AsyncIterator<T>,
+): AsyncGenerator<T> {
   for (let next = await parts.next(); next.done !== true; next = await parts.next()) {
     yield next.value;
     if (next.value.kind === 'host' && next.value.isLast) return;

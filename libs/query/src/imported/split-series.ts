@@ -4,8 +4,8 @@
  * Release 0eb16cb also stored the results of rules over reports under that second host.
  */
 import { formatLabels, type Labels, type Series } from '@ringwatch/promql';
-import { mergeSeries } from '@ringwatch/samples';
 import { mayBeReportJob, ownerOfSeries } from '@ringwatch/samples/internal';
+import { bytesOfSeries, joinSeries } from '../rollups/rolled-series.ts';
 
 /** Beyond this size, further series of a selector pass through without being joined. */
 const HELD_BYTES_MAX = 16 * 1024 * 1024;
@@ -50,10 +50,9 @@ export class SplitSeries {
     const key = formatLabels(labels);
     const known = this.#held.get(key);
     if (known === undefined && this.#bytes > HELD_BYTES_MAX) return false;
-    const parts = known && (winsTies ? [series, known] : [known, series]);
-    const joined = parts && { labels, ...mergeSeries(parts.map((part) => ({ ...part, key }))) };
+    const joined = known && (winsTies ? joinSeries(series, known) : joinSeries(known, series));
     this.#held.set(key, joined ?? series);
-    this.#bytes += SERIES_BYTES + 2 * series.values.byteLength;
+    this.#bytes += SERIES_BYTES + bytesOfSeries(series);
     return true;
   }
 }

@@ -3,11 +3,11 @@
  * distinct label sets, so twins are merged, and the report wins a shared timestamp.
  */
 import { formatLabels, METRIC_NAME, type Series } from '@ringwatch/promql';
-import { mergeSeries } from '@ringwatch/samples';
 import { REPORT_JOBS } from '@ringwatch/samples/internal';
 import { INSTANCE } from '../port/host-labels.ts';
 import type { ScannedHost } from '../port/scan-batch.ts';
 import { UP } from '../promql/up-series.ts';
+import { bytesOfSeries, joinSeries } from '../rollups/rolled-series.ts';
 
 export class TwinSeries {
   /** The imported series of the current host that may have a twin, by their labels. */
@@ -41,12 +41,13 @@ export class TwinSeries {
     imported: readonly Series[],
   ): readonly Series[] {
     return imported.filter((series) => {
-      const { labels, values } = series;
+      const { labels } = series;
       if (labels[INSTANCE] !== hostId || !REPORT_JOBS.includes(labels['job'] ?? '')) return true;
       if (labels[METRIC_NAME] === UP) this.#ups.set(formatLabels(labels), series);
       else if (skipsReports === true) return true;
       else this.#ofHost.set(formatLabels(labels), series);
-      this.checkMemory((this.#hostBytes += 2 * values.byteLength));
+      this.#hostBytes += bytesOfSeries(series);
+      this.checkMemory(this.#hostBytes);
       return false;
     });
   }
@@ -59,7 +60,7 @@ export class TwinSeries {
       const twin = held.get(key);
       if (twin === undefined) return series;
       held.delete(key);
-      return { labels: series.labels, ...mergeSeries([series, twin].map((one) => ({ ...one, key }))) };
+      return joinSeries(series, twin);
     });
   }
 

@@ -1,9 +1,18 @@
 /** The scan of partitions that this broker hosts. It runs on the main thread and only copies bytes. */
 import type { HostRecord } from '@ringwatch/partition';
 import { MissingParts, type Replica } from '@ringwatch/replica';
-import type { Scan, ScanPart } from '@ringwatch/replica/internal';
+import type { HostPart, Scan, ScanPart } from '@ringwatch/replica/internal';
 import { ImportedScan, type ImportedScanPart } from '../imported/imported-scan.ts';
 import { expiredGaps, expiredUntil } from '../retention/expiry.ts';
+import { ImportedRollups } from '../rollups/imported-rollups.ts';
+import { ReportRollups } from '../rollups/report-rollups.ts';
+import { isRollupUse } from '../rollups/rollup-request.ts';
+import {
+  evictedUntilOf,
+  RollupScan,
+  type RollupScanOptions,
+  type RollupSource,
+} from '../rollups/rollup-scan.ts';
 import type { LocalRead } from './local-reader.ts';
 import type { ScanBatch, ScanRequest } from './scan-batch.ts';
 import { newestOf, ScanBatcher } from './scan-batcher.ts';
@@ -29,6 +38,7 @@ export async function* scanLocally(request: ScanRequest, read: LocalRead): Async
       yield { ...batcher.take(clock.nowMs()), completes: part.partition, ...(isLast && { chunkCache }) };
     } else if (part.kind === 'end') batcher.addGaps(part.gaps, part.stalenessMs);
     else if (part.kind === 'imported') batcher.addImported(part.host, part.imported);
+    else if (part.kind === 'rollups') batcher.addRollups(part.host, part.rollups);
     else if (part.kind === 'close') batcher.closeHost(part.host);
     else if (request.content === 'latest') batcher.addSchemas(part.host, part.schemas, true);
     else batcher.add(part);
@@ -56,27 +66,78 @@ class LocalScan {
   }
 
   async *partsOf(replica: Replica): AsyncGenerator<ImportedScanPart> {
-    const { request, read } = this;
-    const { content, start, sources } = request;
+    const { request } = this;
+    const { content, start } = request;
     const reporting = await this.#hosts.withReports(replica);
     if (request.sortsHosts === true) sortHosts(reporting);
-    await this.#addExpiry(replica, reporting);
+    const ofReports = await this.#rollupScan(replica, reporting, ReportRollups);
     // `up` needs the hosts that went silent before the range, too.
     const active = content === 'samples' ? reporting.filter((host) => newestOf(host) >= start) : reporting;
-    const reports = this.#reportParts(replica, active);
+    const reports = this.#reportParts(replica, active, ofReports);
     const importing = await this.#hosts.withSamples(replica);
-    if (importing.length === 0) return yield* reports;
-    const filter = this.#filter;
-    const imported = new ImportedScan({ replica, request, filter, wants: this.#wants, pause: read.pause });
+    yield* importing.length === 0 ? reports : this.#withImported(replica, importing, active, reports);
+    // A host that went silent before the range has no rollups in it.
+    const hasRollups = ({ hostId }: HostRecord): boolean =>
+      ofReports !== undefined && replica.targets.soleHistoryOf(hostId)?.target.summaries !== undefined;
+    await this.#addExpiry(
+      replica,
+      reporting,
+      ofReports,
+      (host) => newestOf(host) >= start || !hasRollups(host),
+    );
+  }
+
+  async *#withImported(
+    replica: Replica,
+    importing: readonly HostRecord[],
+    active: readonly HostRecord[],
+    reports: AsyncGenerator<ImportedScanPart>,
+  ): AsyncGenerator<ImportedScanPart> {
+    const { request, read } = this;
+    const { start, sources } = request;
+    const rollups = await this.#rollupScan(replica, importing, ImportedRollups);
+    const imported = new ImportedScan({
+      replica,
+      request,
+      filter: this.#filter,
+      rollups,
+      wants: this.#wants,
+      pause: read.pause,
+    });
     const recent = importing.filter(({ samples }) => (samples?.lastMs ?? 0) / 1_000 >= start);
     yield* imported.interleave(recent, active, reports);
     // With `samples`, the caller may have rollups of the metric, so other hosts' samples are no gap of it.
     const hasExpired = (host: HostRecord): boolean =>
       (host.samples?.firstMs ?? 0) / 1_000 < expiredUntil(read.expiryOf(replica, host, replica.nowMs));
-    await this.#addExpiry(replica, sources === 'samples' ? imported.matched : importing, hasExpired);
+    await this.#addExpiry(replica, sources === 'samples' ? imported.matched : importing, rollups, hasExpired);
   }
 
-  async *#reportParts(replica: Replica, hosts: readonly HostRecord[]): AsyncGenerator<ScanPart> {
+  async #rollupScan(
+    replica: Replica,
+    [host]: readonly HostRecord[],
+    Source: new (options: RollupScanOptions) => RollupSource,
+  ): Promise<RollupScan | undefined> {
+    const { request, read } = this;
+    if (host === undefined || request.rollups === undefined || !isRollupUse(request.rollups.use))
+      return undefined;
+    const evictedUntil = await evictedUntilOf(replica, host, request.start);
+    const options = {
+      ...request.rollups,
+      evictedUntil,
+      replica,
+      request,
+      read,
+      filter: this.#filter,
+      wants: this.#wants,
+    };
+    return new RollupScan(options, new Source(options));
+  }
+
+  async *#reportParts(
+    replica: Replica,
+    hosts: readonly HostRecord[],
+    rollups: RollupScan | undefined,
+  ): AsyncGenerator<ImportedScanPart> {
     const { request, read } = this;
     if (request.content === 'latest') return yield* latestParts(hosts, request);
     const cached = read.chunkCache?.begin(replica, this.chunkCache);
@@ -85,19 +146,33 @@ class LocalScan {
       start: request.start,
       end: request.end,
       wants: this.#wants,
+      wantsOf: rollups?.wantsOf,
       columnsOf: request.content === 'schemas' ? () => [] : (schema) => this.#filter.columnsOf(schema),
       pause: read.pause,
       cacheOf: cached?.cacheOf,
     });
-    yield* cached?.confirming(parts) ?? parts;
+    for await (const part of cached?.confirming(parts) ?? parts) {
+      if (part.kind === 'host' && part.isLast && rollups?.concerns(part.host) === true)
+        yield* this.#rollupParts(part, rollups);
+      yield part;
+    }
+  }
+
+  async *#rollupParts(last: HostPart, scan: RollupScan): AsyncGenerator<ImportedScanPart> {
+    const { host } = last;
+    if (this.request.content === 'schemas')
+      for await (const schema of scan.schemasOf(host)) yield { ...last, schemas: [schema], isLast: false };
+    else for await (const rollups of scan.partsOf(host)) yield { kind: 'rollups', host, rollups };
   }
 
   /** Reports the parts of the scanned range in which data of any of the hosts may have expired. */
   async #addExpiry(
     replica: Replica,
     hosts: readonly HostRecord[],
-    counts?: (host: HostRecord) => boolean,
+    rollups: RollupScan | undefined,
+    counts: (host: HostRecord) => boolean,
   ): Promise<void> {
+    this.batcher.addGaps(rollups?.gaps ?? []);
     const { request, read } = this;
     if (request.content === 'latest' || request.content === 'schemas' || request.ignoresExpiry === true)
       return;
@@ -105,7 +180,8 @@ class LocalScan {
     const gaps = new MissingParts();
     for (const [i, host] of hosts.entries()) {
       if (i % HOSTS_PER_STEP === 0) await read.pause();
-      if (counts?.(host) !== false) gaps.add(expiredGaps(read.expiryOf(replica, host, nowMs), request));
+      if (counts(host))
+        gaps.add(rollups?.uncoveredOf(host) ?? expiredGaps(read.expiryOf(replica, host, nowMs), request));
     }
     this.batcher.addGaps(gaps.all);
   }

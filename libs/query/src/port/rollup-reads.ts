@@ -28,8 +28,8 @@ export async function* readRollups(request: SummaryRequest, read: LocalRead): As
     for (let from = 0; from < all.length; from += HOSTS_PER_BATCH) {
       const hosts = all.slice(from, from + HOSTS_PER_BATCH);
       const width = Math.max(...hosts.map((host) => selectedWidth(host, select)));
-      const days = Math.min(Math.ceil(SERIES_DAYS_MAX / width), DAYS_MAX);
-      for (const { start, end } of pagesOf(request, days, replica.nowMs / 1_000)) {
+
+      for (const { start, end } of pagesOf(request, width, replica.nowMs / 1_000)) {
         const readHost = async (host: HostRecord): Promise<HostPieces> => {
           if (request.onlyRestored === true)
             return readRestored(replica, host, { start, end }, select, request);
@@ -79,7 +79,8 @@ function toRow({ start, reports, schema, stats }: SummarisedHour): HoursPiece['h
 }
 
 /** Splits a range at day boundaries. The times that cannot have rollups join the first and the last page. */
-function* pagesOf(range: TimeRange, days: number, now: number): Generator<TimeRange> {
+export function* pagesOf(range: TimeRange, series: number, now: number): Generator<TimeRange> {
+  const days = Math.min(Math.ceil(SERIES_DAYS_MAX / series), DAYS_MAX);
   for (let { start } = range; start < range.end;) {
     const next = (Math.floor(Math.max(start, now - ROLLUP_SECONDS) / DAY_SECONDS) + days) * DAY_SECONDS;
     const end = next > now ? range.end : Math.min(next, range.end);
@@ -92,7 +93,11 @@ function* pagesOf(range: TimeRange, days: number, now: number): Generator<TimeRa
  * The whole hours that were summarised before their reports expired. In this range, an hour without a rollup
  * had no reports that have expired since.
  */
-function guaranteedHours(replica: Replica, hostId: string, request: SummaryRequest): TimeRange {
+export function guaranteedHours(
+  replica: Replica,
+  hostId: string,
+  request: Pick<SummaryRequest, 'start' | 'end' | 'expiry'>,
+): TimeRange {
   const windowSeconds = replica.targets.soleHistoryOf(hostId)?.target.summaries?.windowSeconds ?? Number.NaN;
   const isGuaranteed =
     HOUR_SECONDS % windowSeconds === 0 &&
@@ -107,6 +112,18 @@ function guaranteedHours(replica: Replica, hostId: string, request: SummaryReque
 
 const NO_HOURS: TimeRange = { start: 0, end: 0 };
 
+/** The parts of a span without rollups in which reports may have expired unsummarised. */
+export function uncoveredParts(
+  { start, end, hasFailed }: TimeRange & { readonly hasFailed?: boolean | undefined },
+  guaranteed: TimeRange,
+): TimeRange[] {
+  const covered = hasFailed === true ? NO_HOURS : guaranteed;
+  return [
+    { start, end: Math.min(end, covered.start) },
+    { start: Math.max(start, covered.end), end },
+  ].filter((edge) => edge.start < edge.end);
+}
+
 function piecesOf(
   hostId: string,
   spans: readonly HourSpan[],
@@ -120,11 +137,7 @@ function piecesOf(
       pieces.push({ kind: 'hours', hostId, start, end, hours: hours.map(toRow) });
       continue;
     }
-    const covered = hasFailed === true ? NO_HOURS : guaranteed;
-    const edges = [
-      { start, end: Math.min(end, covered.start) },
-      { start: Math.max(start, covered.end), end },
-    ].filter((edge) => edge.start < edge.end);
+    const edges = uncoveredParts({ start, end, hasFailed }, guaranteed);
     uncovered.push(...edges);
     if (edges.length > 0 || end > expiry[0].end) pieces.push({ kind: 'raw', start, end, hostIds: [hostId] });
   }

@@ -4,6 +4,7 @@ import type { Matcher } from '@ringwatch/promql';
 import type { RowRank } from '@ringwatch/replica/internal';
 import type { TimeSpan } from '@ringwatch/series-index';
 import type { ImportedPart } from '../imported/imported-part.ts';
+import type { RollupPart, RollupRequest } from '../rollups/rollup-request.ts';
 import type { BatchCompleteness } from './partition-reader.ts';
 
 export interface ScanRequest {
@@ -39,6 +40,8 @@ export interface ScanRequest {
   readonly ignoresExpiry?: boolean;
   /** True if the caller has all imported samples of the hosts' log entries, so the scan may omit them. */
   readonly skipsLog?: boolean;
+  /** Adds hourly rollups. Brokers up to release 0eb16cb ignore it, and report expired ranges as gaps. */
+  readonly rollups?: RollupRequest | undefined;
 }
 
 /** The part of the cluster that a scan reads. */
@@ -94,6 +97,8 @@ export interface ScannedHost {
   readonly mayConflict: boolean;
   /** A part has either reports or imported series. The imported series come first. */
   readonly imported?: ImportedPart;
+  /** A part with rollups has nothing else. It follows the imported parts. */
+  readonly rollups?: RollupPart;
   /** In the last part: the scan has not read the host's reports. */
   readonly skipsReports?: true;
   readonly isLast: boolean;

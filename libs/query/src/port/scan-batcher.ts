@@ -6,6 +6,7 @@ import type { Missing } from '@ringwatch/replica';
 import type { HostPart, RowRun } from '@ringwatch/replica/internal';
 import { sizeOfPart, type ImportedPart } from '../imported/imported-part.ts';
 import { UP } from '../promql/up-series.ts';
+import { sizeOfRollups, type RollupPart } from '../rollups/rollup-request.ts';
 import { cachedLabelsOf } from './host-labels.ts';
 import type { ScanBatch, ScannedHost, ScannedSchema, ScanRequest } from './scan-batch.ts';
 import type { SeriesFilter } from './series-filter.ts';
@@ -51,6 +52,11 @@ export class ScanBatcher {
   addImported(host: HostRecord, imported: ImportedPart): void {
     this.#addHost(host, { ...NO_REPORTS, imported, isLast: false });
     this.#size += sizeOfPart(imported);
+  }
+
+  addRollups(host: HostRecord, rollups: RollupPart): void {
+    this.#addHost(host, { ...NO_REPORTS, rollups, isLast: false });
+    this.#size += sizeOfRollups(rollups);
   }
 
   /** Ends a host whose reports the scan does not read. */

@@ -105,6 +105,7 @@ export class LabelScan {
       matchers,
       content,
       hostIds,
+      rollups: { use: 'labels' } as const,
       ...(sources !== 'reports' && { sources }),
     };
     for await (const batch of this.context.read('scan', request, hostIds, this.target.partitions)) {

@@ -8,6 +8,7 @@ import {
   type SeriesSource,
   type SeriesTable,
 } from '@ringwatch/promql';
+import type { RangeReduction } from '@ringwatch/promql/internal';
 import { aliasSelectorsOf } from '../aliases/alias-selector.ts';
 import { selectAliases } from '../aliases/select-aliases.ts';
 import type { HostColumns } from '../columns/host-decoder.ts';
@@ -16,6 +17,9 @@ import { INSTANCE, targetLabels } from '../port/host-labels.ts';
 import type { HostIds } from '../port/selector-hosts.ts';
 import { listedValues, SeriesFilter } from '../port/series-filter.ts';
 import type { QueryContext } from '../query-context.ts';
+import { reduceRollups } from '../rollups/reduce-rollups.ts';
+import type { RolledSeries } from '../rollups/rolled-series.ts';
+import { rollupRequestOf } from '../rollups/rollup-request.ts';
 import { select } from '../select/select.ts';
 import { copiedSeries, labelledTable, seriesOf } from './host-series.ts';
 import { selectUp } from './select-up.ts';
@@ -50,7 +54,11 @@ export class StoredSeries implements SeriesSource {
     let batch: Series[] = [];
     let samples = 0;
     for await (const input of this.#inputs(request)) {
-      for (const series of 'table' in input ? copiedSeries(input) : input) {
+      for (const series of 'table' in input
+        ? copiedSeries(input)
+        : hasRollups(input)
+          ? await this.#reduce(input, request)
+          : input) {
         if (series.timestamps.length === 0) continue;
         batch.push(series);
         samples += series.timestamps.length;
@@ -66,8 +74,13 @@ export class StoredSeries implements SeriesSource {
   async *selectTables(request: SelectRequest): AsyncGenerator<readonly (SeriesTable | Series)[]> {
     for await (const input of this.#inputs(request)) {
       if ('table' in input) yield [labelledTable(input)];
+      else if (hasRollups(input)) yield await this.#reduce(input, request);
       else if (input.length > 0) yield input;
     }
+  }
+
+  #reduce(batch: readonly RolledSeries[], { reduction }: SelectRequest): Promise<Series[]> {
+    return reduceRollups(this.context, batch, reduction as RangeReduction);
   }
 
   async *#inputs(request: SelectRequest): AsyncGenerator<Input> {
@@ -81,6 +94,7 @@ export class StoredSeries implements SeriesSource {
       hostIds,
       sources,
       decodes: isStored,
+      rollups: rollupRequestOf(request.reduction, true),
     })) {
       if ('host' in selected) yield* this.#joinColumns(selected, joiner);
       else yield this.#joinSeries(selected, joiner);
@@ -93,7 +107,12 @@ export class StoredSeries implements SeriesSource {
         yield joiner.addReported(batch);
       }
     for (const selector of aliases)
-      for await (const batch of selectAliases(context, selector, { ...request, scope, hostIds })) {
+      for await (const batch of selectAliases(context, selector, {
+        ...request,
+        scope,
+        hostIds,
+        rollups: rollupRequestOf(request.reduction, false),
+      })) {
         for (const { labels } of batch) onSelected?.(labels[INSTANCE] as string);
         yield joiner.addAliases(batch);
       }
@@ -129,6 +148,10 @@ export class StoredSeries implements SeriesSource {
     if (imported === undefined) onSelected(hostId);
     else for (const labels of imported) onSelected(hostId, labels);
   }
+}
+
+function hasRollups(batch: readonly RolledSeries[]): boolean {
+  return batch.some(({ rolled }) => rolled !== undefined);
 }
 
 /** A reported `up` is only an input of the computed `up`. */

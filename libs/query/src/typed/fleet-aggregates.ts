@@ -58,7 +58,11 @@ export async function aggregateHosts(
   const tiers = !needsSamples && stepSeconds % hosts.windowSeconds === 0 ? summaries : 'reports';
   if (tiers !== 'reports') hosts.checkCost(range, isHourly);
   await reduce(hosts.cohorts, tiers, (hostId, key) => hosts.labelsOf(hostId, key));
-  await reduce(hosts.importingCohorts, 'imported', (_, key) => labelsOfKey(key));
+  await reduce(
+    hosts.importingCohorts,
+    isHourly && !needsSamples ? 'imported+rollups' : 'imported',
+    (_, key) => labelsOfKey(key),
+  );
   const steps = await totals.overall();
   return {
     steps,

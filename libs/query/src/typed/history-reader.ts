@@ -18,6 +18,8 @@ export interface SeriesSink {
    * tiers of summaries and rollups need it.
    */
   addSummary?(hostId: string, key: string, time: number, stats: Float64Array, at: number): void;
+  /** True if expired data is no gap of the result. */
+  readonly isOptional?: boolean;
   /** Limits scans to this range, if the read is wider in order to get more summaries. */
   readonly sampleRange?: TimeRange;
   /** Returns false for a series whose samples need not be decoded. */
@@ -33,14 +35,21 @@ export interface SeriesSink {
 }
 
 /**
- * - `imported`: the imported series, which have no other tier.
+ * - `imported`: the samples of imported series.
+ * - `imported+rollups`: as `imported`, and rollups for the hours whose samples may have expired.
  * - `reports`: the samples of reports only.
  * - `rollups`: each host's hourly rollups, which is cheapest for a few hosts.
  * - `summaries`: each partition's window summaries, which is cheapest for many hosts.
  * - `summaries+rollups`: as `summaries`, and rollups for the hours whose reports may have expired, here
  *   or in the system that a restored backup came from.
  */
-export type Tiers = 'imported' | 'reports' | 'rollups' | 'summaries' | 'summaries+rollups';
+export type Tiers =
+  | 'imported'
+  | 'imported+rollups'
+  | 'reports'
+  | 'rollups'
+  | 'summaries'
+  | 'summaries+rollups';
 
 /** One scan holds at most this many samples of a host, so that a long range needs little memory. */
 const SLAB_SAMPLES_MAX = 2_000_000;
@@ -74,9 +83,14 @@ export class HistoryReader {
   async read(tiers: Tiers, { start, end }: TimeRange): Promise<void> {
     const { hostIds } = this.cohort;
     if (start >= end) return;
+    if (tiers === 'imported+rollups') {
+      await this.#samples.readImported({ start, end, hostIds }, true);
+      for (const span of this.#samples.unusable) this.uncovered.push(span);
+      return;
+    }
     if (tiers === 'imported') {
       // Rollups may serve the expired range of a metric that only reports have.
-      const hasSamples = await this.#samples.readImported({ start, end, hostIds });
+      const hasSamples = await this.#samples.readImported({ start, end, hostIds }, false);
       if (hasSamples) this.uncovered.push({ start, end });
       return;
     }

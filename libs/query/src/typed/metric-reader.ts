@@ -8,6 +8,8 @@ import { parseStoredKey } from '../port/host-labels.ts';
 import type { RawPiece } from '../port/summary-batch.ts';
 import { UP } from '../promql/up-series.ts';
 import type { QueryContext } from '../query-context.ts';
+import type { TimeRange } from '../retention/expiry.ts';
+import { feedSeries } from '../rollups/rollup-summaries.ts';
 import { select, type SeriesRequest } from '../select/select.ts';
 import type { SeriesSink } from './history-reader.ts';
 
@@ -17,6 +19,8 @@ const NAMES_MAX = 32;
 type Slab = Omit<RawPiece, 'kind'>;
 
 export class MetricReader {
+  /** The spans of the rollups of imported series that the sink could not receive. */
+  readonly unusable: TimeRange[] = [];
   readonly #selection: MetricSelection;
 
   /** @param metrics series selectors; empty selects all series of reports. */
@@ -45,7 +49,8 @@ export class MetricReader {
   }
 
   /** A metric selects the series with its name and all of its labels. @returns true if there is any. */
-  async readImported(slab: Slab): Promise<boolean> {
+  async readImported(slab: Slab, usesRollups: boolean): Promise<boolean> {
+    const rollups = { rollups: { use: 'summaries' }, ignoresExpiry: this.sink.isOptional === true } as const;
     let hasSamples = false;
     for (const { name: metric, labels } of this.metrics.map(parseStoredKey)) {
       const matchers = [[METRIC_NAME, metric] as const, ...labels].map(([name, value]): Matcher => ({
@@ -53,7 +58,7 @@ export class MetricReader {
         type: '=',
         value,
       }));
-      const isFound = await this.#read(slab, { matchers, sources: 'samples' });
+      const isFound = await this.#read(slab, { matchers, sources: 'samples', ...(usesRollups && rollups) });
       hasSamples ||= isFound;
     }
     return hasSamples;
@@ -61,7 +66,7 @@ export class MetricReader {
 
   async #read(
     { start, end, hostIds }: Slab,
-    request: Pick<SeriesRequest, 'matchers' | 'sources' | 'fromHead' | 'rows'>,
+    request: Pick<SeriesRequest, 'matchers' | 'sources' | 'fromHead' | 'rows' | 'rollups' | 'ignoresExpiry'>,
   ): Promise<boolean> {
     const { context, sink } = this;
     const selection = select(context, {
@@ -72,7 +77,7 @@ export class MetricReader {
       // The choice of hosts has applied the caller's scope.
       scope: undefined,
       hostIds,
-      ignoresExpiry: true,
+      ignoresExpiry: request.ignoresExpiry ?? true,
       countsSeries: false,
       decodes: (hostId, key) => sink.wants?.(hostId, key) !== false,
     });
@@ -80,7 +85,7 @@ export class MetricReader {
     for await (const selected of selection) {
       if (!('host' in selected)) {
         hasData = true;
-        for (const host of selected) await this.#addSeries(host);
+        for (const host of selected) await this.#addSeries(host, { start, end });
         continue;
       }
       const { host, times, columns } = columnsOf(selected);
@@ -94,14 +99,12 @@ export class MetricReader {
     return hasData;
   }
 
-  /** Typed responses have only finite numbers, so any other value counts as absent. */
-  async #addSeries({ host, series }: HostSeries): Promise<void> {
-    for (const { key, timestamps, values } of series) {
-      if (this.sink.wants?.(host.hostId, key) === false) continue;
-      const times = timestamps.map((timeMs) => timeMs / 1_000);
-      const finite = values.map((value) => (Number.isFinite(value) ? value : Number.NaN));
-      this.sink.addSamples(host.hostId, key, times, finite);
-      await this.context.checkpoint(values.length);
+  async #addSeries({ host, series: all }: HostSeries, range: TimeRange): Promise<void> {
+    for (const series of all) {
+      if (this.sink.wants?.(host.hostId, series.key) === false) continue;
+      const [first] = feedSeries(this.sink, host.hostId, series, range);
+      if (first !== undefined) this.unusable.push(first);
+      await this.context.checkpoint(series.values.length);
     }
   }
 }

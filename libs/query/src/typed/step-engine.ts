@@ -85,6 +85,7 @@ async function findBaselines(context: QueryContext, query: StepQuery, all: First
     for (const first of open) wanted.add(first);
     const hostIds = [...new Set(open.map(({ hostId }) => hostId))];
     const reader = new HistoryReader(context, { ...query.cohort, hostIds }, query.metrics, {
+      isOptional: true,
       wants: (hostId, key) => wanted.get(hostId, key) !== undefined,
       addSamples: (hostId, key, times, values) => wanted.get(hostId, key)?.addSamples(times, values),
       addSummary: (hostId, key, time, stats, at) => wanted.get(hostId, key)?.addSummary(time, stats, at),
@@ -93,7 +94,8 @@ async function findBaselines(context: QueryContext, query: StepQuery, all: First
     // Whole hours can come from rollups, so a round ends at the full hour after the previous round's start.
     const aligned = Math.min(Math.ceil(end / HOUR_SECONDS) * HOUR_SECONDS, query.start);
     const ofReports = hostIds.length <= FEW_HOSTS ? 'rollups' : 'summaries+rollups';
-    await reader.read(query.tiers === 'imported' ? 'imported' : ofReports, { start, end: aligned });
+    const isImported = query.tiers === 'imported' || query.tiers === 'imported+rollups';
+    await reader.read(isImported ? 'imported+rollups' : ofReports, { start, end: aligned });
     end = start;
   }
 }
