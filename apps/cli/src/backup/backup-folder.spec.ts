@@ -35,7 +35,7 @@ test.each<[string, (folder: string) => void]>([
   ['was interrupted', (folder) => rmSync(join(folder, 'backup.json'))],
   ['is not JSON', (folder) => writeFileSync(join(folder, 'backup.json'), '{')],
   ['is not the index of a backup', (folder) => writeFileSync(join(folder, 'backup.json'), '{"version":1}')],
-  ['upgrade ringwatch', (folder) => writeFileSync(join(folder, 'backup.json'), '{"version":4}')],
+  ['upgrade ringwatch', (folder) => writeFileSync(join(folder, 'backup.json'), '{"version":5}')],
 ])('a corrupt backup is refused: %s', async (message, corrupt) => {
   const folder = await writeBackup();
   corrupt(folder);
