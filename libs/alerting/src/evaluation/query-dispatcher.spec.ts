@@ -109,19 +109,28 @@ test('a peer has time for a query that takes most of its interval everywhere', a
 });
 
 test.each(['failing', 'hung', 'partial'] as const)(
-  'a %s peer costs no evaluation, and is skipped for a minute',
+  'a %s peer costs no evaluation, and is skipped for a minute after its second failure',
   async (health) => {
     const brokers = new Brokers();
     await brokers.run(3);
     brokers.health.set('b', health);
-    expect(await brokers.run()).toBe(RULES);
+    for (let round = 0; round < 3; round++) expect(await brokers.run()).toBe(RULES);
     brokers.health.clear();
-    await brokers.run();
+    await brokers.run(5);
     expect(brokers.used).toEqual(['c', 'leader']);
     await brokers.run(PEER_SKIP_MS / INTERVAL_MS);
     expect(brokers.used).toEqual(['b', 'c', 'leader']);
   },
 );
+
+test('a peer that is slow to start returns within seconds', async () => {
+  const brokers = new Brokers();
+  brokers.health.set('b', 'hung');
+  await brokers.run(3);
+  brokers.health.clear();
+  await brokers.run(2);
+  expect(brokers.used).toEqual(['b', 'c', 'leader']);
+});
 
 test('queries that fail everywhere return to the leader, and no peer is skipped', async () => {
   const brokers = new Brokers();

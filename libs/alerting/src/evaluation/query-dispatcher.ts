@@ -11,6 +11,9 @@ import { QueryPlacement } from './query-placement.ts';
 const PLACE_EVERY_MS = 5_000;
 /** A peer gets no query for this long after it failed a query that the leader completed. */
 export const PEER_SKIP_MS = 60_000;
+/** After its first failure, a peer returns sooner: it may only have been starting its query thread. */
+const FIRST_SKIP_MS = 5_000;
+const FAILURE_EXPIRY_MS = 300_000;
 /** A peer may use this part of a rule's interval, which leaves the rest for the leader's query. */
 const PEER_TIME_PART = 0.5;
 /** A slow query may instead take this multiple of its last duration on the leader. */
@@ -63,8 +66,12 @@ export class QueryDispatcher {
     if (peers === undefined || nowMs < this.#placeAtMs) return;
     this.#placeAtMs = nowMs + PLACE_EVERY_MS;
     for (const [peer, untilMs] of this.#skippedUntilMs)
-      if (untilMs <= nowMs) this.#skippedUntilMs.delete(peer);
-    this.#placement.update(peers.available().filter((peer) => !this.#skippedUntilMs.has(peer)));
+      if (untilMs + FAILURE_EXPIRY_MS <= nowMs) this.#skippedUntilMs.delete(peer);
+    this.#placement.update(peers.available().filter((peer) => !this.#isSkipped(peer)));
+  }
+
+  #isSkipped(peer: string): boolean {
+    return this.options.clock.monotonicMs() < (this.#skippedUntilMs.get(peer) ?? 0);
   }
 
   async #delegate(peer: string, rule: Rule, request: RuleQuery): Promise<RuleQueryResult | Fault> {
@@ -73,12 +80,13 @@ export class QueryDispatcher {
     const fault = problemOf(remote);
     if (fault === undefined || this.signal.aborted) return remote;
     const local = await this.#runHere(rule, request);
-    if (problemOf(local) !== undefined || this.#skippedUntilMs.has(peer)) return local;
+    if (problemOf(local) !== undefined || this.#isSkipped(peer)) return local;
+    const retryMs = this.#skippedUntilMs.has(peer) ? PEER_SKIP_MS : FIRST_SKIP_MS;
     logger.warn(
-      { peer, rule: rule.key, fault, retryMs: PEER_SKIP_MS },
+      { peer, rule: rule.key, fault, retryMs },
       'a broker failed a rule query; other brokers run its queries',
     );
-    this.#skippedUntilMs.set(peer, clock.monotonicMs() + PEER_SKIP_MS);
+    this.#skippedUntilMs.set(peer, clock.monotonicMs() + retryMs);
     this.#placeAtMs = 0;
     return local;
   }
