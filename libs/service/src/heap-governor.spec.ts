@@ -21,6 +21,12 @@ test('short bursts leave the heaps small', async () => {
   expect(await changesUnder('#.#..#.#')).toEqual(['0 quiet']);
 });
 
-test('sustained load lets the heaps grow until the process has been quiet for ten seconds', async () => {
-  expect(await changesUnder('.##.........#..........')).toEqual(['0 quiet', '3 busy', '23 quiet']);
+test('sustained load lets the heaps grow and they shrink once after it', async () => {
+  expect(await changesUnder(`.##.......##${'.'.repeat(400)}`)).toEqual([
+    '0 quiet',
+    '3 busy',
+    '22 quiet',
+    '132 shrinking',
+    '162 quiet',
+  ]);
 });

@@ -9,22 +9,28 @@ import { systemClock } from '@ringwatch/kernel/system';
 const SAMPLE_MS = 1_000;
 /** The load, in cores, from which a process is busy. */
 const BUSY_LOAD = 0.5;
-/** The consecutive samples that change the mode. A periodic task or a page load is shorter. */
-const SAMPLES_UNTIL = { busy: 2, quiet: 10 };
+/** The consecutive samples after which a process is busy. A periodic task or a page load is shorter. */
+const BUSY_SAMPLES = 2;
+/** The mode that begins this many samples after the process was last busy. */
+const AFTER_BUSY: Readonly<Record<number, HeapMode>> = { 10: 'quiet', 120: 'shrinking', 150: 'quiet' };
 
 /**
  * V8 reads these flags at each collection, in all threads. A busy heap may double before a full collection,
- * which takes half of the CPU time for 50 to 100 ms.
+ * which takes half of the CPU time for 50 to 100 ms. The collections that shrink a heap also discard
+ * optimized code, so that mode is brief.
  */
 const FLAGS = {
   busy: '--no-optimize-for-size --semi-space-growth-factor=2 --heap-growing-percent=100',
-  quiet: '--optimize-for-size --semi-space-growth-factor=1 --heap-growing-percent=40',
+  quiet: '--no-optimize-for-size --semi-space-growth-factor=1 --heap-growing-percent=40',
+  shrinking: '--optimize-for-size',
 };
 
 export type HeapMode = keyof typeof FLAGS;
 
 /** @returns a function that stops it. */
 export function governHeaps(): () => void {
+  // Waking helper threads for a minor collection costs more CPU than they save.
+  setFlagsFromString('--no-parallel-scavenge');
   return followLoad(systemClock, loadMeter(), (mode) => setFlagsFromString(FLAGS[mode]));
 }
 
@@ -36,14 +42,13 @@ export function followLoad(
 ): () => void {
   let mode: HeapMode = 'quiet';
   let streak = 0;
+  let sinceBusy = Infinity;
   const sample = (): void => {
-    const wanted = readLoad() >= BUSY_LOAD ? 'busy' : 'quiet';
-    streak = wanted === mode ? 0 : streak + 1;
-    if (streak === SAMPLES_UNTIL[wanted]) {
-      mode = wanted;
-      streak = 0;
-      enter(mode);
-    }
+    streak = readLoad() >= BUSY_LOAD ? streak + 1 : 0;
+    sinceBusy = streak >= BUSY_SAMPLES ? 0 : sinceBusy + 1;
+    const next = sinceBusy === 0 ? 'busy' : (AFTER_BUSY[sinceBusy] ?? mode);
+    if (next !== mode) enter(next);
+    mode = next;
     stop = clock.after(SAMPLE_MS, sample);
   };
   let stop = clock.after(SAMPLE_MS, sample);
