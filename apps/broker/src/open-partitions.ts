@@ -214,6 +214,7 @@ function reconcile(
       return migration?.isFinished === true ? { ...member, isMigrating: undefined } : member;
     },
     control,
+    onControlChange: (listener) => control.onChange(listener),
     host: partitions,
     history,
     freeBytes: () => statfs(config.dataDir).then(({ bavail, bsize }) => bavail * bsize),

@@ -371,6 +371,7 @@ export class Replica {
   /** Runs periodic maintenance; call it every second. `shareBytes` is the partition's share of the log. */
   async maintain(shareBytes: number): Promise<void> {
     this.targets.shareBytes = shareBytes;
+    if (!this.targets.isShared) this.#retained.uncacheFlushed(this.targets.flushed, this.nowMs);
     if (this.isFlushing) void this.#summaries.look(this.targets.written);
     void this.#rollupMaker.run();
     await this.#leader?.maintain(shareBytes);

@@ -1,11 +1,14 @@
 /** Runs a broker's two reconciliation loops: one for the groups that it leads, and one for its replicas. */
 import { ClusterReconciler, type MovedGroup, type ReconcilerOptions } from '@ringwatch/cluster';
-import { toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { toFault, type Logger } from '@ringwatch/kernel';
 import type { PartitionHistory } from './partition-history.ts';
 import { ReplicaReconciler, type PlacedReplica, type ReplicaHost } from './replica-reconciler.ts';
+import { RestingLoop } from './resting-loop.ts';
 
 const GROUPS_EVERY_MS = 500;
 const REPLICAS_EVERY_MS = 250;
+/** The loops do not rest while a member's last heartbeat is older than this. */
+const LATE_MS = 2_000;
 
 export interface ReconciliationOptions extends Omit<ReconcilerOptions, 'member' | 'partitions'> {
   /** Returns this broker's current profile. */
@@ -20,6 +23,8 @@ export interface ReconciliationOptions extends Omit<ReconcilerOptions, 'member' 
   readonly hasImported?: () => boolean;
   /** See `ReplicaReconcilerOptions.freeBytes`. */
   readonly freeBytes?: () => Promise<number>;
+  /** Registers a listener for applied control entries, without which the loops never rest. */
+  readonly onControlChange?: (listener: () => void) => void;
   readonly logger: Logger;
 }
 
@@ -44,34 +49,23 @@ export function startReconciliation(options: ReconciliationOptions): Reconciliat
   });
   const replicas = new ReplicaReconciler({ ...options, self: member().id });
   // Separate loops, so that a slow group never delays the opening of a replica.
-  const stops = [
-    repeat(clock, GROUPS_EVERY_MS, logger, () => groups.turn()),
-    repeat(clock, REPLICAS_EVERY_MS, logger, () => replicas.turn()),
+  const onError = (error: unknown): void =>
+    logger.debug({ fault: toFault(error).message }, 'cluster reconciliation failed');
+  const mayRest = (): boolean =>
+    options.onControlChange !== undefined &&
+    [...options.sights().values()].every(({ atMs }) => clock.monotonicMs() - atMs < LATE_MS);
+  const loops = [
+    new RestingLoop({ clock, everyMs: GROUPS_EVERY_MS, mayRest, onError, pass: () => groups.turn() }),
+    new RestingLoop({ clock, everyMs: REPLICAS_EVERY_MS, mayRest, onError, pass: () => replicas.turn() }),
   ];
+  options.onControlChange?.(() => {
+    for (const loop of loops) loop.wake();
+  });
   return {
     problem: () => replicas.problem,
     stop: () => {
-      for (const stop of stops) stop();
+      for (const loop of loops) loop.stop();
       return replicas.stop();
     },
-  };
-}
-
-/** Runs `pass` with pauses of `everyMs`. Returns a function that stops the loop. */
-function repeat(clock: Clock, everyMs: number, logger: Logger, pass: () => Promise<void>): () => void {
-  let isStopped = false;
-  const run = (): void => {
-    void pass()
-      .catch((error: unknown) =>
-        logger.debug({ fault: toFault(error).message }, 'cluster reconciliation failed'),
-      )
-      .then(() => {
-        if (!isStopped) cancel = clock.after(everyMs, run);
-      });
-  };
-  let cancel = clock.after(everyMs, run);
-  return () => {
-    isStopped = true;
-    cancel();
   };
 }

@@ -34,8 +34,8 @@ import { deletedHosts, reportsOf, type RetainedEntry } from '../log/retained-log
 const BACKOFF_BASE_MS = 100;
 const BACKOFF_MAX_MS = 2_000;
 const DRAIN_POLL_MS = 20;
-/** How often the size of a pending batch is checked. */
-const BATCH_POLL_MS = 250;
+/** New entries cause a check of the pending batch at most this often. */
+const BATCH_CHECK_MS = 250;
 /** How often an idle target is probed. */
 const PROBE_EVERY_MS = 2_000;
 
@@ -140,6 +140,7 @@ export class Flusher {
     const { clock, state } = this.options;
     const untilMs = clock.monotonicMs() + (this.#running === undefined ? 0 : drainMs);
     this.#drain.abort();
+    if (this.flushed < state.appliedIndex) this.#wake?.();
     while (this.#progress.flushed < state.appliedIndex && clock.monotonicMs() < untilMs)
       await sleep(clock, DRAIN_POLL_MS);
     this.#stop.abort();
@@ -246,15 +247,18 @@ export class Flusher {
 
   /** Waits for new entries, or until the next probe is due. */
   async #awaitWork(): Promise<void> {
+    await this.#awaitEntry(PROBE_EVERY_MS);
+    if (this.flushed >= this.options.state.appliedIndex) await this.#probe();
+  }
+
+  async #awaitEntry(timeoutMs: number): Promise<void> {
     let cancel = (): void => undefined;
-    const woken = new Promise<void>((resolve) => {
+    await new Promise<void>((resolve) => {
       this.#wake = resolve;
-      cancel = this.options.clock.after(PROBE_EVERY_MS, resolve);
+      cancel = this.options.clock.after(timeoutMs, resolve);
     });
-    await woken;
     cancel();
     this.#wake = undefined;
-    if (this.flushed >= this.options.state.appliedIndex) await this.#probe();
   }
 
   /** An idle target can also fail or be replaced. */
@@ -289,7 +293,10 @@ export class Flusher {
     while (!signal.aborted && !this.#needsResync) {
       const leftMs = this.#batcher.leftMs(this.flushed);
       if (leftMs === 0) return;
-      await sleep(clock, Math.min(leftMs, BATCH_POLL_MS), signal);
+      const checkedMs = clock.monotonicMs();
+      await this.#awaitEntry(Math.min(leftMs, PROBE_EVERY_MS));
+      const pauseMs = checkedMs + Math.min(leftMs, BATCH_CHECK_MS) - clock.monotonicMs();
+      if (pauseMs > 0) await sleep(clock, pauseMs, signal);
       if (clock.monotonicMs() - probedAtMs < PROBE_EVERY_MS) continue;
       probedAtMs = clock.monotonicMs();
       await this.#probe();

@@ -32,6 +32,9 @@ const READ_BYTES = 128 * 1024;
 /** The minimum size of a read from the log's files, which has a higher fixed cost. */
 const READ_BACK_BYTES = 1024 * 1024;
 
+/** A subscriber usually resumes within this time. */
+const FLUSHED_CACHED_MS = 60_000;
+
 /** An applied entry with the schemas of its block, when it carries reports. */
 export interface RetainedEntry extends AppliedEntry {
   readonly schemas: readonly Schema[];
@@ -89,6 +92,11 @@ export class RetainedLog {
     return index >= this.#cachedFrom;
   }
 
+  /** Frees the entries up to `index` that a local store serves instead, once subscribers have had them. */
+  uncacheFlushed(index: number, nowMs: number): void {
+    this.#uncacheBefore(Math.min(index + 1, this.ledger.since(nowMs - FLUSHED_CACHED_MS) ?? Infinity));
+  }
+
   /** Evicts the oldest cached entry, for `EntryCache`. @returns its size in bytes, or 0 if there is none. */
   evict(): number {
     if (this.#cached.size === 0) return 0;
@@ -141,13 +149,17 @@ export class RetainedLog {
     });
   }
 
+  #uncacheBefore(end: number): void {
+    for (const index of this.#cached.keys()) {
+      if (index >= end) break;
+      this.cache.drop(this);
+    }
+  }
+
   #dropTrimmed(): void {
     this.ledger.dropBefore(this.firstIndex);
     this.samples.trim(this.firstIndex);
-    for (const index of this.#cached.keys()) {
-      if (index >= this.firstIndex) break;
-      this.cache.drop(this);
-    }
+    this.#uncacheBefore(this.firstIndex);
     for (const index of this.#statuses.keys()) {
       if (index >= this.firstIndex) break;
       this.#statuses.delete(index);

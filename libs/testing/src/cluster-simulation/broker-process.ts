@@ -101,6 +101,7 @@ export class BrokerProcess {
       ...world.settings,
       member: () => member,
       control: this.#controlPort(),
+      onControlChange: (listener) => this.#control.onChange(listener),
       host: replicas,
       history: replicas,
       sights: () => this.#others.sights,
