@@ -6,6 +6,7 @@ import type { ScanTarget } from '../port/scan-batch.ts';
 import { compareCodeUnits, mergeOrdered } from '../port/scan-order.ts';
 import { hostsOfSelector, intersectionOf, reportHostsOf, type HostIds } from '../port/selector-hosts.ts';
 import type { QueryContext } from '../query-context.ts';
+import type { RollupRequest } from '../rollups/rollup-request.ts';
 import type { HeadSession } from './head-session.ts';
 import type { HostedHead, HostOrigin } from './host-origin.ts';
 import type { HostPages } from './host-pages.ts';
@@ -29,6 +30,8 @@ export interface PlanRequest extends TimeSpan {
   /** As in `ColumnScan`. */
   readonly countsSeries?: boolean;
   readonly ignoresExpiry?: boolean;
+  /** With it, scanned series may have rollups, which the caller must use. */
+  readonly rollups?: RollupRequest | undefined;
 }
 
 /** The matches in one head, and its floor when the plan was made. */
@@ -160,7 +163,9 @@ export class ReadPlan {
 
   /** A scan also serves a range that may have expired, because it filters the samples and reports the gap. */
   #scanUnindexed(session: HeadSession, head: HostedHead): void {
-    const { startMs, ignoresExpiry = false } = this.request;
+    const { startMs, rollups } = this.request;
+    // The index lacks a series whose samples have all expired, but a scan finds its rollups.
+    const ignoresExpiry = this.request.ignoresExpiry === true && rollups === undefined;
     const reportHostIds = this.selection?.reportHostIds;
     const reporting = reportHostIds && new Set(reportHostIds);
     for (const origin of head.origins) {

@@ -1,4 +1,5 @@
 /** Beyond the retention, rollups serve queries. The oracle is the same query before the samples expired. */
+import { QueryRequest } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { EmbeddedStore } from '@ringwatch/metrics-store';
 import { tablesOf } from '@ringwatch/metrics-store/internal';
@@ -10,6 +11,7 @@ import { submitSamples, type Sample } from '../imported/sample-bench.suite.ts';
 import { evaluateStored, LOOKBACK_MS } from '../promql/evaluate-stored.ts';
 import { listLabelValues } from '../promql/series-listings.ts';
 import { HOUR, minutely } from '../typed/typed-bench.suite.ts';
+import { PushingCluster } from '../push-down/pushing-cluster.suite.ts';
 import { RESOLUTION_NOTICE } from './reduce-rollups.ts';
 import { RollupBench, STORES } from './rollup-bench.suite.ts';
 
@@ -96,6 +98,21 @@ describe.each(STORES)('with $name', ({ url }) => {
         gaps: [],
       });
     }
+  });
+
+  test('push-down returns the same results and the notice', async () => {
+    const { bench, expire, hourly } = await open(url);
+    await expire();
+    const cluster = new PushingCluster(bench);
+    const single = bench.thread({}, bench.local, { hasAliases: () => true });
+    const { signal } = new AbortController();
+    for (const expression of ['sum(rate(jobs_total[2h]))', 'avg_over_time(load1[3h])', 'max(node_load1)']) {
+      const request = { ...QueryRequest.decode(Buffer.alloc(0)), ...hourly, kind: 'query_range', expression };
+      const pushed = await cluster.threadOf('a').run('prometheus', request, signal);
+      expect(pushed).toEqual(await single.run('prometheus', request, signal));
+      expect(pushed.end.infos).toEqual([RESOLUTION_NOTICE]);
+    }
+    expect(cluster.calls).not.toContain('scan');
   });
 
   test('ranges that cut hours have the right rate, and unexpired steps are unchanged', async () => {

@@ -19,7 +19,6 @@ import { scanRangeOf, type ScannedHost } from '../port/scan-batch.ts';
 import { SeriesFilter } from '../port/series-filter.ts';
 import type { QueryContext } from '../query-context.ts';
 import type { TimeRange } from '../retention/expiry.ts';
-import type { RollupRequest } from '../rollups/rollup-request.ts';
 import { RegexMatchers } from './regex-matchers.ts';
 import { scanMatchersOf } from './scan-matchers.ts';
 
@@ -29,8 +28,6 @@ export interface SeriesRequest
   readonly exactRange?: TimeRange;
   /** Returns false for a series of reports that a scan must not decode. */
   readonly decodes?: (hostId: string, key: string) => boolean;
-  /** With it, scanned series may have rollups, which the caller must use. */
-  readonly rollups?: RollupRequest | undefined;
   /** Only scans have the rows and schemas of reports, so it requires `fromHead: 'none'`. */
   readonly rows?: Pick<ColumnScan<SeriesKey>, 'content' | 'keysOf'> | undefined;
 }
