@@ -87,15 +87,22 @@ describe('embedded store', () => {
   });
 
   test('saves a note soon even without further writes', async () => {
-    const [path, crashed] = [await folder(), await folder()];
+    const path = await folder();
     const clock = new FakeClock();
     const store = await EmbeddedStore.open({ folder: path, clock });
     store.remember('flushed', '7');
     for (let second = 0; second < 12; second++) await clock.advance(1_000);
-    await cp(path, crashed, { recursive: true });
-    const again = await EmbeddedStore.open({ folder: crashed });
-    expect(again.recall('flushed')).toBe('7');
-    await Promise.all([store.close(), again.close()]);
+    // The clock has started the commit, which takes real time.
+    const recallAfterCrash = async () => {
+      const crashed = await folder();
+      await cp(path, crashed, { recursive: true });
+      const again = await EmbeddedStore.open({ folder: crashed });
+      const note = again.recall('flushed');
+      await again.close();
+      return note;
+    };
+    await expect.poll(recallAfterCrash, { timeout: 5_000 }).toBe('7');
+    await store.close();
   });
 
   test('sweeps only expired data', async () => {

@@ -2,16 +2,15 @@ import { ServerInterceptingCall, status, type ServerInterceptor } from '@grpc/gr
 import type { Counter } from 'prom-client';
 import type { Metrics } from '../metrics.ts';
 
-const NAME = 'ringwatch_grpc_requests_total';
-
 export type CountCall = (route: string, code: status) => void;
 
 /** All transports of a process share the counter. */
 export function callCounter(metrics: Metrics): CountCall {
   const help = 'Finished gRPC calls by method and status';
   const calls =
-    (metrics.registry.getSingleMetric(NAME) as Counter<'route' | 'code'> | undefined) ??
-    metrics.counter(NAME, help, ['route', 'code']);
+    (metrics.registry.getSingleMetric('ringwatch_grpc_requests_total') as
+      | Counter<'route' | 'code'>
+      | undefined) ?? metrics.counter('ringwatch_grpc_requests_total', help, ['route', 'code']);
   return (route, code) => calls.inc({ route, code: status[code] });
 }
 

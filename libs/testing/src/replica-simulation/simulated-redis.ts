@@ -35,6 +35,8 @@ export class SimulatedRedis {
         const found = args.slice(1).map((field) => this.#hash(key)[String(field)] ?? null);
         return [null, name === 'hget' ? found[0] : found];
       }
+      case 'zrangebyscore':
+        return [null, []]; // The days with rollups, which no simulated replica builds.
       case 'evalsha': {
         const count = Number(args[1]);
         const keys = args.slice(2, 2 + count).map(String);
