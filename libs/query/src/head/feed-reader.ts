@@ -130,9 +130,11 @@ function addSamples({ head, ids, pages }: HostOrigin, cells: Float64Array, start
   const end = start + 1 + 3 * (cells[start] as number);
   for (let at = start + 1; at < end; at += 3) {
     const code = cells[at] as number;
-    pages?.invalidateFrom(cells[at + 1] as number);
+
     head.append(ids[code >> 1] as number, cells[at + 1] as number, cells[at + 2] as number, (code & 1) === 1);
   }
+  for (const cached of pages)
+    for (let at = start + 2; at < end; at += 3) cached.invalidateFrom(cells[at] as number);
   return end;
 }
 

@@ -57,13 +57,33 @@ describe.each(['local', 'shared'] as const)('with a %s store', (kind) => {
     await bench.advance(700);
     await warmUp();
     const panels = async () =>
-      (await Promise.all(series.map(({ pod }) => values(`count_over_time(m{pod="${pod}"}[12h])`)))).flat();
+      (
+        await Promise.all(
+          series.map(({ pod }) => values(`sum_over_time(m{pod="${pod}"}[12h]) / (${pod} + 1)`)),
+        )
+      ).flat();
     expect(await panels()).toEqual(series.map(() => 3));
     await write(series);
     expect(await panels()).toEqual(series.map(() => 4));
     expect(scans()).toHaveLength(3);
     await write(series, 7 * 3_600);
     expect(await panels()).toEqual(series.map(() => 5));
+  });
+
+  test('panels with different offsets share the cached pages', async () => {
+    const { bench, values, warmUp, scans, write } = open(kind);
+    for (const hours of [20, 4]) await write(pods(1), hours * 3_600);
+    await bench.advance(700);
+    await warmUp();
+    const refresh = async () => {
+      for (let panel = 0; panel < 6; panel++)
+        expect(await values('sum_over_time(m[30m] offset 4h) + sum_over_time(m[30m] offset 20h)')).toEqual([
+          2,
+        ]);
+      return scans().length;
+    };
+    const scanned = await refresh();
+    expect(await refresh()).toBe(scanned);
   });
 
   test('an older range scans only the hosts that had a matching series', async () => {

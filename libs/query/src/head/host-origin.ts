@@ -11,6 +11,7 @@ import type { HostPages } from './host-pages.ts';
 export const NO_SERIES = -1;
 /** The value of `up` for a report that has none. Reported values are finite, and NaN means no sample. */
 export const UNREPORTED_UP = -Infinity;
+const NO_PAGES: readonly HostPages[] = [];
 const NO_LABELS: Labels = Object.create(null);
 
 export class HostOrigin extends Origin {
@@ -37,7 +38,7 @@ export class HostOrigin extends Origin {
   readonly upId: number = NO_SERIES;
   readonly intervalId: number = NO_SERIES;
   /** The pages that the page cache holds or is loading. */
-  pages: HostPages | undefined;
+  pages = NO_PAGES;
   /** As in `ScannedHost`. */
   readonly latest = { newest: -Infinity, intervalMs: 0, latestUp: Number.NaN };
 

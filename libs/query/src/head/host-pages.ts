@@ -19,6 +19,7 @@ interface ListedPage {
 interface Layout {
   readonly schema: Schema;
   readonly pages: ListedPage[];
+  rows: number;
 }
 
 interface SeriesParts {
@@ -28,6 +29,8 @@ interface SeriesParts {
 
 export class HostPages {
   bytes = 0;
+  /** The rows of the longest run of pages with one schema. */
+  seriesRowsMax = 0;
   /** The shortest retention of any page. */
   #lifetimeMs = Infinity;
   #pageCount = 0;
@@ -60,18 +63,21 @@ export class HostPages {
     }
     for (const { hash, series } of part.layouts) {
       const keys = series.map((number) => this.#keys[number] as string);
-      const layout = { schema: { hash, keys }, pages: [] };
+      const layout = { schema: { hash, keys }, pages: [], rows: 0 };
       this.#layouts.push(layout);
       keys.forEach((key, column) => this.#series.get(key)?.columns.push({ layout, column }));
       this.bytes += keys.length * BYTES.column;
     }
     let at = 0;
     for (const { layout, size, firstMs, lastMs } of part.pages) {
-      const { schema, pages } = this.#layouts[layout] as Layout;
+      const target = this.#layouts[layout] as Layout;
+      const { schema, pages } = target;
       const page = new VerifiedPage({ schema, bytes: part.bytes.subarray(at, at + size) });
       at += size;
       pages.push({ order: this.#pageCount, firstMs, lastMs, page });
       this.#pageCount++;
+      target.rows += page.timestamps.length;
+      this.seriesRowsMax = Math.max(this.seriesRowsMax, target.rows);
       this.#lifetimeMs = Math.min(this.#lifetimeMs, page.lifetimeSeconds * 1_000);
       this.bytes += page.bytes;
     }

@@ -17,11 +17,14 @@ import { HostPages } from './host-pages.ts';
 /** A selector that has to scan more hosts loads none of them. */
 export const CACHED_HOSTS_PER_SELECTOR = 8;
 const HOST_BYTES_MAX = 64 * 1024 * 1024;
+/** A series is decoded without a pause. */
+const SERIES_ROWS_MAX = 500_000;
 /** A host is loaded at its third scan within this time, plus one scan for each 1,000 series. */
 const DEMAND = { withinMs: 10_000, scans: 3, seriesPerScan: 1_000 };
 /** The panels of a dashboard differ in their ranges, and refreshes move the end. */
 const MARGIN_MS = 3_600_000;
 const UNUSED_MS_MAX = 600_000;
+const IN_USE_MS = 60_000;
 const RETRY_MS = 300_000;
 
 interface Demand {
@@ -43,9 +46,7 @@ export class PageCache {
     this.#entries = new LRUCache({
       maxSize: Math.ceil(bytesMax),
       sizeCalculation: ({ pages }) => 1 + pages.bytes,
-      dispose: (_, origin) => {
-        origin.pages = undefined;
-      },
+      dispose: ({ pages }, origin) => detach(origin, pages),
     });
   }
 
@@ -55,7 +56,7 @@ export class PageCache {
 
   /** Undefined unless the cache has all samples of the origin in the span. */
   get(origin: HostOrigin, span: TimeSpan, nowMs: number): HostPages | undefined {
-    const entry = origin.pages && this.#entries.get(origin);
+    const entry = this.#entries.get(origin);
     if (entry?.pages.covers(span, nowMs) !== true) return undefined;
     entry.usedMs = nowMs;
     return entry.pages;
@@ -90,9 +91,14 @@ export class PageCache {
   }
 
   async #load(origin: HostOrigin, span: TimeSpan, context: QueryContext, nowMs: number): Promise<void> {
-    const pages = new HostPages(span.startMs - MARGIN_MS, span.endMs + MARGIN_MS);
-    this.#entries.delete(origin);
-    origin.pages = pages;
+    const known = this.#entries.peek(origin);
+    // Panels with different offsets would otherwise replace each other's pages.
+    const kept = known !== undefined && nowMs - known.usedMs < IN_USE_MS ? known.pages : span;
+    const pages = new HostPages(
+      Math.min(kept.startMs, span.startMs - MARGIN_MS),
+      Math.max(kept.endMs, span.endMs + MARGIN_MS),
+    );
+    origin.pages = [...origin.pages, pages];
     let isComplete = false;
     try {
       isComplete = await this.#fill(pages, origin.hostId, context);
@@ -101,8 +107,8 @@ export class PageCache {
       if (!(error instanceof Fault)) throw error;
     } finally {
       if (isComplete) this.#entries.set(origin, { pages, usedMs: nowMs });
-      else origin.pages = undefined;
-      const isUseful = context.signal.aborted || (isComplete && pages.covers(span, nowMs));
+      else detach(origin, pages);
+      const isUseful = isComplete && pages.covers(span, nowMs);
       this.#demands.set(origin, { sinceMs: isUseful ? nowMs : nowMs + RETRY_MS, scans: 0 });
     }
   }
@@ -126,6 +132,7 @@ export class PageCache {
           if (imported !== undefined) pages.add(imported);
           this.#loadingBytes += pages.bytes - countedBytes;
           countedBytes = pages.bytes;
+          if (pages.seriesRowsMax > SERIES_ROWS_MAX) return false;
           if (pages.bytes > HOST_BYTES_MAX || this.#loadingBytes >= this.bytesMax) return false;
           // Counted work could make this query wait for a slot that a waiting query holds.
           await context.checkpoint(0);
@@ -136,6 +143,10 @@ export class PageCache {
       this.#loadingBytes -= countedBytes;
     }
   }
+}
+
+function detach(origin: HostOrigin, pages: HostPages): void {
+  origin.pages = origin.pages.filter((other) => other !== pages);
 }
 
 /** Also resolves when the signal aborts. */

@@ -1,12 +1,12 @@
 /** Divides the read of one selector between the head and scans. Each host is read from only one of them. */
 import { HostScope } from '@ringwatch/access';
-import type { Matcher } from '@ringwatch/promql';
-import type { TimeSpan } from '@ringwatch/series-index';
+import type { Matcher, SelectRequest } from '@ringwatch/promql';
+import { WINDOW_MS, type TimeSpan } from '@ringwatch/series-index';
 import type { ScanTarget } from '../port/scan-batch.ts';
 import { compareCodeUnits, mergeOrdered } from '../port/scan-order.ts';
 import { hostsOfSelector, intersectionOf, reportHostsOf, type HostIds } from '../port/selector-hosts.ts';
 import type { QueryContext } from '../query-context.ts';
-import type { RollupRequest } from '../rollups/rollup-request.ts';
+import { supportOf, type RollupRequest } from '../rollups/rollup-request.ts';
 import type { HeadSession } from './head-session.ts';
 import type { HostedHead, HostOrigin } from './host-origin.ts';
 import type { HostPages } from './host-pages.ts';
@@ -17,7 +17,7 @@ const UPDATES_MAX = 4;
 
 export type Sources = 'all' | 'reports' | 'samples';
 
-export interface PlanRequest extends TimeSpan {
+export interface PlanRequest extends TimeSpan, Pick<SelectRequest, 'steps'> {
   readonly matchers: readonly Matcher[];
   /** The host id patterns that the caller may read. Undefined: all hosts. */
   readonly scope: readonly string[] | undefined;
@@ -203,7 +203,8 @@ export class ReadPlan {
     const { startMs, endMs } = this.request;
     const { floorMs } = origin.head;
     const isCacheable = origin.target === undefined && origin.completeFromMs <= floorMs && floorMs < Infinity;
-    if (!isCacheable || this.scannedHosts.has(origin.hostId)) return this.#scanOrigin(session, origin);
+    if (!isCacheable || scanSkipsPages(this.request) || this.scannedHosts.has(origin.hostId))
+      return this.#scanOrigin(session, origin);
     const span = { startMs, endMs: Math.min(endMs, floorMs - 1) };
     const pages = session.head.pages.get(origin, span, session.nowMs);
     if (pages !== undefined) {
@@ -218,4 +219,12 @@ export class ReadPlan {
     this.scannedHosts.add(origin.hostId);
     head.loader.request(origin, this.request.startMs, nowMs);
   }
+}
+
+/** Such a scan decodes fewer samples than a read of the page cache would. */
+function scanSkipsPages({ steps, rollups }: PlanRequest): boolean {
+  return (
+    (rollups?.ranges !== undefined && supportOf(rollups.use).exact.includes('imported')) ||
+    (steps !== undefined && steps.everyMs - steps.widthMs > 3 * WINDOW_MS)
+  );
 }
