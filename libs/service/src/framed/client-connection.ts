@@ -6,6 +6,9 @@ import type { Clock } from '@ringwatch/kernel';
 import { decodeStatus, serviceError } from './frame-bodies.ts';
 import { CALLS_MAX, FrameKind, FrameSocket, HELLO } from './frame-socket.ts';
 
+/** Open calls receive a heartbeat every second. A connection that is silent for longer may be dead. */
+const SILENT_MS = 1_500;
+
 export interface OpenCall {
   readonly decode: (message: Buffer) => unknown;
   readonly deliver: (packet: WritePacket) => void;
@@ -19,9 +22,13 @@ export class ClientConnection {
   readonly #frames: FrameSocket;
   readonly #calls = new Map<number, OpenCall>();
   #lastCall = 0;
+  #silentSinceMs = 0;
   #settle = (): void => undefined;
 
-  constructor(socket: Socket, clock: Clock) {
+  constructor(
+    socket: Socket,
+    private readonly clock: Clock,
+  ) {
     this.settled = new Promise((resolve) => {
       this.#settle = resolve;
     });
@@ -33,6 +40,7 @@ export class ClientConnection {
   }
 
   get acceptsCalls(): boolean {
+    if (this.#calls.size > 0 && this.clock.monotonicMs() - this.#silentSinceMs > SILENT_MS) return false;
     return this.state === 'ready' && this.#calls.size < CALLS_MAX && !this.#frames.isCongested;
   }
 
@@ -40,6 +48,7 @@ export class ClientConnection {
   call(request: Buffer, open: OpenCall): () => void {
     this.#lastCall = (this.#lastCall + 1) >>> 0;
     const call = this.#lastCall;
+    if (this.#calls.size === 0) this.#silentSinceMs = this.clock.monotonicMs();
     this.#calls.set(call, open);
     this.#frames.send(FrameKind.request, call, request);
     return () => {
@@ -55,6 +64,7 @@ export class ClientConnection {
   }
 
   #receive(kind: number, call: number, body: Buffer): void {
+    this.#silentSinceMs = this.clock.monotonicMs();
     switch (kind) {
       case FrameKind.hello:
         if (this.state === 'connecting') this.state = 'ready';

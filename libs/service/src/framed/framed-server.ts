@@ -3,7 +3,7 @@
  * the port, the certificates, the messages and the statuses of the gRPC listener.
  *
  * A handler declares `@MessagePattern(path, FRAMED)`. Its context is the call's `AbortSignal`, and it returns
- * the messages of its response.
+ * the messages of its response. Its rpc must be a stream in which an empty message is a heartbeat.
  */
 import type { Server as NetServer, Socket } from 'node:net';
 import type { MethodDefinition, status, StatusObject } from '@grpc/grpc-js';

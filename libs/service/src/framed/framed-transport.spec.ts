@@ -136,11 +136,22 @@ test('a stopping server finishes its calls, and closes connections that never se
   await closed;
 });
 
+test('a slow call receives a heartbeat every second', async () => {
+  const { clock, call, hanging } = await open();
+  const outcome = call({ ...SMALL, hangs: true });
+  await vi.waitUntil(() => hanging.size === 1);
+  await clock.advance(2_000);
+  for (const release of hanging) release();
+  expect(await outcome).toEqual(['0 × undefined', '0 × undefined', '1 × 7']);
+});
+
 test('a silent peer fails the open calls', async () => {
-  const { clock, call, sockets } = await open();
+  const { clock, client, call, sockets } = await open();
   sockets[0]?.pause();
   const outcome = call(SMALL);
-  await clock.advance(16_000);
+  await clock.advance(2_000);
+  expect(client.isReady).toBe(false);
+  await clock.advance(14_000);
   expect(await outcome).toMatchObject({ code: status.UNAVAILABLE });
 });
 

@@ -8,6 +8,7 @@ import { CALLS_MAX, FrameKind, FrameSocket, HELLO } from './frame-socket.ts';
 /** As for gRPC. The new connection presents renewed certificates. */
 const AGE_MS_MAX = 30 * 60_000;
 const AGE_GRACE_MS = 60_000;
+const HEARTBEAT_MS = 1_000;
 /** An abort without a reason would build a stack trace. */
 const CALLER_LEFT = new DOMException('the caller has left', 'AbortError');
 
@@ -32,6 +33,8 @@ export class ServerConnection {
   /** The calls that still hold memory, which includes cancelled calls that have yet to stop. */
   #running = 0;
   #isGreeted = false;
+  /** One timer serves all calls. Undefined while none is open. */
+  #stopHeartbeats: (() => void) | undefined;
   #stopTimer: () => void;
 
   constructor(
@@ -75,6 +78,7 @@ export class ServerConnection {
     const controller = new AbortController();
     this.#calls.set(call, controller);
     this.#running++;
+    if (this.#stopHeartbeats === undefined) this.#scheduleHeartbeats();
     void this.#serve(call, path, message, controller.signal);
   }
 
@@ -102,12 +106,23 @@ export class ServerConnection {
     }
   }
 
+  #scheduleHeartbeats(): void {
+    this.#stopHeartbeats = this.options.clock.after(HEARTBEAT_MS, () => {
+      this.#stopHeartbeats = undefined;
+      if (this.#calls.size === 0) return;
+      if (!this.#frames.isCongested)
+        for (const call of this.#calls.keys()) this.#frames.send(FrameKind.message, call);
+      this.#scheduleHeartbeats();
+    });
+  }
+
   #cancel(call: number): void {
     this.#calls.get(call)?.abort(CALLER_LEFT);
     this.#calls.delete(call);
   }
 
   #cancelAll(): void {
+    this.#stopHeartbeats?.();
     this.#stopTimer();
     for (const call of this.#calls.keys()) this.#cancel(call);
   }
