@@ -29,9 +29,10 @@ export function loadSamples(load: Load): Promise<void> {
   return load.origins[0]?.target === undefined ? loadImported(load) : loadReports(load);
 }
 
+/** Includes the series that have only rollups, so that listings beyond the retention can use the index. */
 export async function loadKeys(load: Load): Promise<void> {
   const { context } = load;
-  const request = { ...requestOf(load), content: 'schemas' } as const;
+  const request = { ...requestOf(load), content: 'schemas', rollups: { use: 'labels' } } as const;
   const schemas = new Map<string, readonly SeriesKey[]>();
   const loaded = new Set<string>();
   for await (const batch of context.read('scan', request, request.hostIds)) {

@@ -164,15 +164,13 @@ export class ReadPlan {
   /** A scan also serves a range that may have expired, because it filters the samples and reports the gap. */
   #scanUnindexed(session: HeadSession, head: HostedHead): void {
     const { startMs, rollups } = this.request;
-    // The index lacks a series whose samples have all expired, but a scan finds its rollups.
+    // Only a scan reads rollups.
     const ignoresExpiry = this.request.ignoresExpiry === true && rollups === undefined;
     const reportHostIds = this.selection?.reportHostIds;
     const reporting = reportHostIds && new Set(reportHostIds);
     for (const origin of head.origins) {
-      // The index lacks the imported series that have only restored rollups.
-      const needsExpired = this.#readsSamples || origin.target === undefined;
       const mayHaveExpired =
-        needsExpired && !ignoresExpiry && origin.expiredUntilMs(startMs, session.nowMs) > -Infinity;
+        this.#readsSamples && !ignoresExpiry && origin.expiredUntilMs(startMs, session.nowMs) > -Infinity;
       if (startMs >= origin.indexedFromMs && !mayHaveExpired) continue;
       const mayMatch = origin.target === undefined || reporting?.has(origin.hostId) !== false;
       if (mayMatch && this.admits(origin)) this.#scanOrigin(session, origin);

@@ -10,6 +10,7 @@ import { ResultCache } from '../cache/result-cache.ts';
 import { submitSamples, type Sample } from '../imported/sample-bench.suite.ts';
 import { evaluateStored, LOOKBACK_MS } from '../promql/evaluate-stored.ts';
 import { listLabelValues } from '../promql/series-listings.ts';
+import { ask } from '../query-bench.suite.ts';
 import { HOUR, minutely } from '../typed/typed-bench.suite.ts';
 import { PushingCluster } from '../push-down/pushing-cluster.suite.ts';
 import { RESOLUTION_NOTICE } from './reduce-rollups.ts';
@@ -233,4 +234,20 @@ test('a recent query reads no rollups', async () => {
   const pages = vi.spyOn(RollupStore.prototype, 'pages');
   expect((await bench.query('rate(jobs_total[1h]) + on () queue', at(11))).samples).toBeGreaterThan(0);
   expect(pages).not.toHaveBeenCalled();
+});
+
+test('the index serves listings beyond the retention, and knows the series that have only rollups', async () => {
+  const { bench, expire } = await open(undefined);
+  await expire();
+  await submitSamples(bench, [[{ __name__: 'fresh', instance: 'a' }, Math.round(bench.now * 1_000), 1]]);
+  const thread = bench.headThread();
+  const list = async (name: string, selector: string) =>
+    (await ask(thread, { kind: 'label_values', name, selectors: [selector], endMs: bench.now * 1_000 })).data;
+  await list('pod', 'queue');
+  await thread.servers[0]?.head?.loader.idle();
+  const reads = vi.spyOn(bench.local, 'read');
+  expect(await list('instance', 'fresh')).toEqual(['a']);
+  expect(reads).not.toHaveBeenCalled();
+  expect(await list('pod', 'queue')).toEqual(['new', 'old']);
+  expect(await list('instance', 'early')).toEqual(['r']);
 });

@@ -121,7 +121,7 @@ export class RollupScan {
       (range) => Math.max(range.start, request.start) < Math.min(range.end, request.end),
     );
     // After a failure the store is not tried again, so that its timeout is paid once.
-    if (expired.length === 0 || this.gaps.some(({ cause }) => cause === 'unreachable')) return;
+    if (expired.length === 0 || this.gaps.some(({ cause }) => cause === 'unavailable')) return;
     const start = Math.max(floorHour(request.start), ceilHour(this.#nowMs / 1_000 - ROLLUP_SECONDS));
     const end = ceilHour(Math.min(request.end, Math.max(...expired.map((range) => range.end))));
     const uncovered = new MissingParts();
