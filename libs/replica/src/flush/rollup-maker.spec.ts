@@ -1,3 +1,4 @@
+import { Fault } from '@ringwatch/kernel';
 import { MemoryPages, SampleBatch } from '@ringwatch/samples';
 import { DAY_MS, HOUR_MS, hourStartMs, RollupPage } from '@ringwatch/samples/internal';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -18,10 +19,12 @@ function open(retentionMs = 15 * DAY_MS) {
     pages: pages.pages.bind(pages),
   });
   const hourMs = hourStartMs(bench.clock.nowMs());
+  const hostIds = ['a'];
   const send = async (...hours: number[]): Promise<void> => {
     const batch = new SampleBatch();
     for (const hour of hours)
-      batch.of('a').add('m{instance="a"}', Math.round(hourMs + hour * HOUR_MS), 1, false);
+      for (const id of hostIds)
+        batch.of(id).add(`m{instance="${id}"}`, Math.round(hourMs + hour * HOUR_MS), 1, false);
     await Promise.all([
       bench.replica.submitSamples({ hosts: batch.hosts, metadata: [] }),
       bench.clock.advance(5_000),
@@ -32,7 +35,7 @@ function open(retentionMs = 15 * DAY_MS) {
     return stored.pages.flatMap(({ bytes }) => new RollupPage(bytes).rollupsOf(0).map(({ count }) => count));
   };
   const { clock, replica } = bench;
-  return { clock, replica, cluster, hourMs, send, counts, build: vi.spyOn(sampleRollups, 'build') };
+  return { clock, replica, hostIds, cluster, hourMs, send, counts, build: vi.spyOn(sampleRollups, 'build') };
 }
 
 test('stored samples get rollups after finalise, and late samples update them', async () => {
@@ -81,6 +84,16 @@ test('a host has rollups, and outlives its samples, once they span an hour', asy
 test('a failed build is retried after a delay', async () => {
   const { clock, send, counts, build } = open();
   build.mockRejectedValueOnce(new Error('the store is down'));
+  await send(-5.5, -3.5);
+  expect(build).toHaveBeenCalledOnce();
+  await clock.advance(30_000);
+  expect(await counts()).toEqual([1, 1]);
+});
+
+test('an unavailable target is tried once per pass', async () => {
+  const { clock, hostIds, send, counts, build } = open();
+  hostIds.push('b', 'c');
+  build.mockRejectedValueOnce(new Fault('unavailable', 'the store is down'));
   await send(-5.5, -3.5);
   expect(build).toHaveBeenCalledOnce();
   await clock.advance(30_000);

@@ -8,7 +8,7 @@
  *
  * Tested by rollup-maker.spec.ts.
  */
-import { TimeSlices, type Clock, type Logger } from '@ringwatch/kernel';
+import { TimeSlices, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { HostRecord, PartitionState } from '@ringwatch/partition';
 import { HOUR_MS, ROLLUP_RETENTION_MS, type SampleRollups } from '@ringwatch/samples/internal';
 import { isShortLived } from '../host-retention.ts';
@@ -92,6 +92,7 @@ export class RollupMaker {
     const pending = this.#pending ?? this.#scheduleAll();
     const slices = new TimeSlices(clock);
     let failure: object | undefined;
+    const unavailable = new Set<string>();
     this.#dueMs = Infinity;
     for (const id of Array.from(pending.keys())) {
       if (!isActive() || pending !== this.#pending) return this.reset();
@@ -102,9 +103,16 @@ export class RollupMaker {
       }
       // A write from now on schedules the host again.
       pending.delete(id);
+      if (unavailable.has(task.target.id)) {
+        this.#schedule({ ...task, dueMs: nowMs() + RETRY_MS });
+        continue;
+      }
       try {
         await this.#build(task);
       } catch (error) {
+        // Each further host would wait for the same timeout.
+        if (['unavailable', 'deadline_exceeded'].includes(toFault(error).code))
+          unavailable.add(task.target.id);
         failure = { hostId: task.host.hostId, target: task.target.id, error: String(error) };
         this.#schedule({ ...task, dueMs: nowMs() + RETRY_MS });
       }

@@ -20,6 +20,7 @@ function open() {
   const pages = async () => (await store.pages('a', { start: 0, end: Infinity })).pages;
   const day = async () => RollupDay.open(DAY, await pages(), undefined);
   return {
+    samples,
     store,
     pages,
     day,
@@ -71,6 +72,33 @@ test('later windows extend an hour whose start has expired, once', () => {
   const merged = mergeRollups(fresh, rollupsOf([1, 11, 12]));
   expect(merged).toEqual(rollupsOf([1, 11, 12, 21, 31, 32]));
   expect(mergeRollups(fresh, merged)).toEqual(merged);
+});
+
+test('a window that grew after its build extends an hour whose start has expired', async () => {
+  const source = open();
+  await source.write(seriesOf([1, 2, 3, 11]));
+  await source.build();
+  const { store, write, day } = open();
+  await store.merge('a', DAY, await source.pages(), {});
+  await write(seriesOf([11, 12]));
+  await store.build('a', { startMs: 0, endMs: DAY + DAY_MS, retentionMs: DAY_MS - 600_000 });
+  expect((await day()).get('m')).toMatchObject([{ count: 5, sum: 29 }]);
+});
+
+test('a day reports a loss while some of its samples are corrupt', async () => {
+  const { samples, store, write, build } = open();
+  const range = { start: 0, end: Infinity };
+  const lossesAfter = async (minute: number) => {
+    await write(seriesOf([minute]));
+    await build();
+    return (await store.pages('a', range)).unreadable.length;
+  };
+  await write(seriesOf([1, 11]));
+  const { bytes } = (await samples.pages('a', range)).pages[0]!;
+  bytes[10]! ^= 1;
+  expect([await lossesAfter(61), await lossesAfter(121)]).toEqual([1, 1]);
+  bytes[10]! ^= 1;
+  expect(await lossesAfter(181)).toBe(0);
 });
 
 test('a corrupt page is rebuilt from the samples', async () => {

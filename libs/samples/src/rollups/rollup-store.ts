@@ -179,14 +179,20 @@ export class RollupStore {
     const expiredUntilMs = clock.nowMs() - retentionMs;
     const aggregator = new HourAggregator(samples.reader, backgroundPauses?.());
     const built = new Set<number>();
+    // A loss in a day that still has all its samples is checked again below.
+    let hasLoss = (isDamaged || window.directory.hasLoss) && window.ref.window * 1_000 <= expiredUntilMs;
     for (const stored of hours) {
       const hour = hourOfDay(stored.startMs);
-      if (inexactStamp(stamps[hour] as number) === inexactStamp(stored.stamp)) continue;
+      const isInexact = stamps[hour] === inexactStamp(stored.stamp);
+      const isRetried = window.directory.hasLoss && !hasLoss && aggregator.size < COMMIT_ROLLUPS;
+      if (stamps[hour] === stored.stamp || (isInexact && !isRetried)) continue;
       if (aggregator.size >= COMMIT_ROLLUPS) {
         progress.nextMs = stored.startMs;
         break;
       }
-      const isComplete = await aggregator.add(stored, stored.startMs > expiredUntilMs);
+      const isUnexpired = stored.startMs > expiredUntilMs;
+      const isComplete = await aggregator.add(stored, isUnexpired ? undefined : day);
+      if (isUnexpired && !isComplete) hasLoss = true;
       stamps[hour] = isComplete ? stored.stamp : inexactStamp(stored.stamp);
       built.add(hour);
     }
@@ -197,7 +203,7 @@ export class RollupStore {
         if (built.has(hour)) stamps[hour] = inexactStamp(stamps[hour] as number);
       return merged;
     });
-    const hasLoss = (isDamaged || window.directory.hasLoss) && window.ref.window * 1_000 <= expiredUntilMs;
+
     return pages.length === 0 ? undefined : window.replace(pages, hasLoss);
   }
 

@@ -6,6 +6,7 @@ import { decodePageDirectory, type PageDirectory } from '../pages/page-directory
 import type { PageReader, Pause } from '../pages/page-reader.ts';
 import { readPage } from '../pages/page.ts';
 import { mergeSeries, type SampleSeries } from '../sample-series.ts';
+import type { RollupsByKey } from './rollup-day.ts';
 import { appendSamples, hourStartMs, type Rollup } from './rollup.ts';
 
 /** Set in a stamp if the hour's rollups aggregate exactly its stored samples. */
@@ -20,7 +21,6 @@ export interface StoredHour {
   readonly windows: (WindowRef & { readonly directory: PageDirectory })[];
   /** A checksum of the windows' directories, which changes with every write and merge. */
   stamp: number;
-
   /** The time at which the first of its samples expires. */
   expiryMs: number;
 }
@@ -48,13 +48,7 @@ export async function listHours(
     const { window } = refs[i] as WindowRef;
     const hourMs = hourStartMs(window * 1_000);
     if (hours.at(-1)?.startMs !== hourMs)
-      hours.push({
-        startMs: hourMs,
-        windows: [],
-        stamp: 0,
-
-        expiryMs: Infinity,
-      });
+      hours.push({ startMs: hourMs, windows: [], stamp: 0, expiryMs: Infinity });
     const hour = hours.at(-1) as StoredHour;
     const directory = decodePageDirectory(bytes);
     hour.windows.push({ hostId, window, directory });
@@ -79,19 +73,21 @@ export class HourAggregator {
     private readonly pause: Pause | undefined,
   ) {}
 
-  /**
-   * @param joinsWindows false gives each window its own rollups, which can extend the stored rollups of an
-   * hour whose first windows have expired.
+  /** @param stored the stored rollups, for an hour whose first windows have expired. The new rollups then end
+   * with each window and where the stored ones end, so that they can extend those.
    * @returns false if some samples could not be read.
    */
-  async add({ windows }: StoredHour, joinsWindows: boolean): Promise<boolean> {
+  async add({ windows }: StoredHour, stored?: RollupsByKey): Promise<boolean> {
     const unreadable: string[] = [];
     for (const window of windows) {
       let steps = 0;
       for (const [key, parts] of await this.#read(window, unreadable)) {
         const rollups = this.rollups.get(key) ?? [];
         const before = rollups.length;
-        appendSamples(rollups, mergeSeries(parts), joinsWindows);
+        const series = mergeSeries(parts);
+        if (stored === undefined) appendSamples(rollups, series);
+        else
+          for (const part of splitAfter(series, stored.get(key) ?? [])) appendSamples(rollups, part, false);
         this.size += rollups.length - before;
         if (before === 0 && rollups.length > 0) this.rollups.set(key, rollups);
         steps++;
@@ -120,4 +116,18 @@ export class HourAggregator {
     }
     return byKey;
   }
+}
+
+/** Divides the samples at the end of the last rollup that begins before their end. */
+function splitAfter(series: SampleSeries, rollups: readonly Rollup[]): SampleSeries[] {
+  const { key, timestamps, values, stale } = series;
+  const endMs = rollups.findLast(({ firstMs }) => firstMs <= (timestamps.at(-1) ?? 0))?.lastMs ?? 0;
+  const at = timestamps.findLastIndex((timeMs) => timeMs <= endMs) + 1;
+  const part = (from: number, to: number): SampleSeries => ({
+    key,
+    timestamps: timestamps.subarray(from, to),
+    values: values.subarray(from, to),
+    stale: stale?.subarray(from, to),
+  });
+  return [part(0, at), part(at, timestamps.length)];
 }
