@@ -13,5 +13,5 @@ export { hasRawReports } from './embedded/raw-reports.ts';
 export type { FormerCluster } from './policy/ports.ts';
 export { ReadFailureLog } from './policy/read-failure-log.ts';
 export { StorageClusters } from './policy/storage-clusters.ts';
-export { adoptMarks, targetOf, WRITES_MAX, type TargetScope } from './policy/store-target.ts';
+export { adoptMarks, rollupStoreOf, targetOf, WRITES_MAX, type TargetScope } from './policy/store-target.ts';
 export { tablesOf } from './embedded/embedded-tables.ts';

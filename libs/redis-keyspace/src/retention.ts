@@ -47,8 +47,9 @@ export function lifetimeMsOf(kind: KeyKind, { rawMs, historyMs }: Retention): nu
     case 'host':
     case 'hosts':
     case 'page-schema':
-    case 'page-hosts':
       return historyMs + DAY_MS;
+    case 'page-hosts': // It also lists the hosts that have only rollups.
+      return Math.max(historyMs, ROLLUP_MS) + DAY_MS;
     case 'rollup':
     case 'rollup-pages':
     case 'rollup-schema':

@@ -24,3 +24,4 @@ export { RollupPage } from './rollups/rollup-page.ts';
 export { isPageRecord, pageOfRecord, recordOfPage } from './rollups/rollup-records.ts';
 export { RollupStore, type SampleRollups } from './rollups/rollup-store.ts';
 export { pagesByDay } from './rollups/rollup-day.ts';
+export { HostAnchors } from './rollups/host-anchors.ts';

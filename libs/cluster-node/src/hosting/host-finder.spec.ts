@@ -74,6 +74,22 @@ test('the span has a sample of a series with host_name from the middle of the ra
   };
   const series = [seriesOf('a', 3, 2, 1), seriesOf('b{host_name="h"}', 2)];
   await pages.writeSamples([{ hostId: 'h', series }], { retentionMs: () => 86_400_000 });
-  const span = await readSpan(pages as never, 'h', Infinity, clock.nowMs());
+  const span = await readSpan(pages, undefined, 'h', Infinity, clock.nowMs());
   expect(span?.keys).toContain('b{host_name="h"}');
+});
+
+test('the span covers the rollups of expired samples', async () => {
+  const clock = new FakeClock();
+  const pages = new MemoryPages(clock);
+  const rollups = pages.openRollups();
+  const retentionMs = 7 * 86_400_000;
+  const timestamps = Float64Array.from([100, 50, 3], (hours) => clock.nowMs() - hours * 3_600_000);
+  const series = [{ key: 'a{instance="h"}', timestamps, values: Float64Array.of(1, 2, 3) }];
+  await pages.writeSamples([{ hostId: 'h', series }], { retentionMs: () => retentionMs });
+  const build = { startMs: 0, endMs: clock.nowMs(), retentionMs };
+  while (build.startMs < build.endMs) build.startMs = await rollups.build('h', build);
+  await clock.advance(2 * retentionMs);
+  expect(await readSpan(pages, undefined, 'h', Infinity, clock.nowMs())).toBeUndefined();
+  const span = await readSpan(pages, rollups, 'h', Infinity, clock.nowMs());
+  expect([...span!.values]).toEqual([1, 3]);
 });

@@ -5,6 +5,7 @@
 import { toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { Block, encodeBlock } from '@ringwatch/metrics';
 import type { MetricsStore } from '@ringwatch/metrics-store';
+import { rollupStoreOf } from '@ringwatch/metrics-store/internal';
 import type { PartitionState } from '@ringwatch/partition';
 import type { Partitions } from './partitions.ts';
 import { readSpan, type PagedStore } from './stored-span.ts';
@@ -123,7 +124,7 @@ export class HostFinder {
     const replica = lost.has(partition) ? partitions.local.get(partition)?.replica : undefined;
     if (replica === undefined || replica.state.forgotten.has(hostId)) return false;
     const knownSinceMs = replica.state.hosts.get(hostId)?.samples?.firstMs ?? Infinity;
-    const span = await readSpan(store, hostId, knownSinceMs, clock.nowMs());
+    const span = await readSpan(store, rollupStoreOf(store), hostId, knownSinceMs, clock.nowMs());
     if (span === undefined || replica.state.forgotten.has(hostId)) return false;
     return (await replica.submitSamples({ hosts: [span], metadata: [] })).accepted > 0;
   }

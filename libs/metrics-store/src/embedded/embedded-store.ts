@@ -255,9 +255,14 @@ export class EmbeddedStore implements MetricsStore {
     return range.start < keptSince ? { ...part, keptSince } : part;
   }
 
-  /** Returns some of the hosts that have pages. */
+  /** Returns some of the hosts that have pages, and after them those that have rollup pages. */
   async pageHostIds(offset: number, limit: number): Promise<string[]> {
-    return this.#tables.pages.hostIds(offset, limit);
+    const { pages, rollupPages } = this.#tables;
+    const hostIds = pages.hostIds(offset, limit);
+    const skipped = Math.max(0, offset - pages.hostCount);
+    return hostIds.length === limit
+      ? hostIds
+      : [...hostIds, ...rollupPages.hostIds(skipped, limit - hostIds.length)];
   }
 
   async host(hostId: string): Promise<StoredHost | undefined> {

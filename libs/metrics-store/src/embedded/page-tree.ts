@@ -95,6 +95,10 @@ export class PageTree {
     return this.#hosts.doesExist(hostId);
   }
 
+  get hostCount(): number {
+    return (this.#hosts.getStats() as { entryCount: number }).entryCount;
+  }
+
   hostIds(offset = 0, limit?: number): string[] {
     return Array.from(this.#hosts.getKeys({ offset, ...(limit !== undefined && { limit }) }));
   }

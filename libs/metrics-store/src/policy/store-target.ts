@@ -76,9 +76,14 @@ function withSummaries(
   };
 }
 
+/** Returns the rollups of imported series, or undefined for a store that has none. */
+export function rollupStoreOf(store: object): SampleRollups | undefined {
+  if (store instanceof EmbeddedStore) return tablesOf(store).sampleRollups;
+  return 'sampleRollups' in store ? (store.sampleRollups as SampleRollups) : undefined;
+}
+
 function sampleRollupsOf(store: SummarisedStore, fence: PartitionFence): SampleRollups {
-  const rollups = (): SampleRollups =>
-    (store instanceof EmbeddedStore ? tablesOf(store) : store).sampleRollups;
+  const rollups = (): SampleRollups => rollupStoreOf(store) as SampleRollups;
   return {
     windowSeconds: store.windowSeconds,
     build: (...request) => rollupSlots.run(() => fence.run(() => rollups().build(...request))),

@@ -14,7 +14,6 @@ import {
   DEFAULT_RETENTION,
   lifetimeMsOf,
   readWritePages,
-  retentionFor,
   WRITE_PAGES,
   writePagesCall,
 } from '@ringwatch/redis-keyspace';
@@ -167,13 +166,12 @@ export class RedisPages {
     const created = changes.filter(({ expected }) => expected === undefined);
     if (created.length === 0) return;
     const key = keys.pageHosts();
-    const leftMs = created.reduce((most, { expiryMs }) => Math.max(most, expiryMs - clock.nowMs()), 0);
-    const retention = leftMs > DEFAULT_RETENTION.historyMs ? retentionFor(leftMs) : DEFAULT_RETENTION;
+    const lifetimeMs = lifetimeMsOf('page-hosts', DEFAULT_RETENTION) as number;
     const scores = created.flatMap(({ hostId, expiryMs }) => [Math.ceil(expiryMs / 1_000), hostId]);
     const replies = await client.send([
       { key, name: 'zadd', args: [key, 'GT', ...scores] },
       { key, name: 'zremrangebyscore', args: [key, '-inf', clock.nowMs() / 1_000 - this.windowSeconds] },
-      { key, name: 'pexpire', args: [key, Math.ceil(lifetimeMsOf('page-hosts', retention) as number)] },
+      { key, name: 'pexpire', args: [key, lifetimeMs] },
     ]);
     for (const [error] of replies) if (error !== null) this.link.passOver(error);
   }
