@@ -72,6 +72,8 @@ const NO_SAMPLES: SampleSubscriptions = {
 /** A viewer is closed after this many consecutive rate-limited frames. */
 const RATE_STRIKES_MAX = 100;
 
+const FORWARD: readonly SessionEffect[] = [{ kind: 'forward' }];
+
 export class LiveSession {
   readonly #deliveries = new Map<string, Delivery>();
   #closed = false;
@@ -176,7 +178,7 @@ export class LiveSession {
     if (this.#closed || delivery?.channel !== channel) return [];
     if (delivery.direct && at.bufferedBytes < CONFLATE_FROM_BYTES) {
       const text = delivery.follow(update, at.wallMs);
-      return [text === undefined ? { kind: 'forward' } : { kind: 'send', text }];
+      return text === undefined ? FORWARD : [{ kind: 'send', text }];
     }
     delivery.conflate(update);
     return this.drain(at);

@@ -25,7 +25,8 @@ const JOIN_BELOW_BYTES = CONFLATE_FROM_BYTES / 4;
 /** The session of one viewer, and the means to act on its socket. */
 export interface ViewerLink {
   readonly session: LiveSession;
-  moment(): SessionMoment;
+  /** @param earlier a moment of the same broadcast, whose times are reused. */
+  moment(earlier?: SessionMoment): SessionMoment;
   /** @param shared the frame that a `forward` effect sends. */
   perform(effects: readonly SessionEffect[], shared?: string | Buffer): void;
 }
@@ -251,13 +252,15 @@ export class ChannelGroup {
     this.context.totals.framesEncoded++;
     const body = Buffer.from(update.body);
     const frames = new Map<string, Buffer>();
+    let at: SessionMoment | undefined;
     for (const { link, id } of this.#following) {
       let frame = frames.get(id);
       if (frame === undefined) {
         frame = Buffer.concat([Buffer.from(updateHead(id)), body]);
         frames.set(id, frame);
       }
-      link.perform(link.session.offer(id, this.channel, update, link.moment()), frame);
+      at = link.moment(at);
+      link.perform(link.session.offer(id, this.channel, update, at), frame);
     }
   }
 

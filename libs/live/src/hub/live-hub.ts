@@ -25,7 +25,7 @@ import type { LatestTable, LiveReport } from '../latest-table.ts';
 import { CLOSE_GOING_AWAY, CONFLATE_FROM_BYTES } from '../limits.ts';
 import type { SampleLink } from '../samples/sample-stream.ts';
 import { ViewerSamples, type SampleSource } from '../samples/viewer-samples.ts';
-import { LiveSession, type FrameGuard, type SessionEffect } from '../session.ts';
+import { LiveSession, type FrameGuard, type SessionEffect, type SessionMoment } from '../session.ts';
 import {
   ChannelGroup,
   type GroupContext,
@@ -146,10 +146,10 @@ export class LiveHub {
   enter(viewer: Viewer, guard?: FrameGuard): void {
     const { clock, intervalMs, backends, status, features, samples: source } = this.#options;
     const link: SampleLink = {
-      moment: () => ({
+      moment: (earlier?: SessionMoment) => ({
         bufferedBytes: viewer.bufferedBytes,
-        monotonicMs: clock.monotonicMs(),
-        wallMs: clock.nowMs(),
+        monotonicMs: earlier?.monotonicMs ?? clock.monotonicMs(),
+        wallMs: earlier?.wallMs ?? clock.nowMs(),
       }),
       perform: (effects, shared) => this.#perform(state, effects, shared),
     };
