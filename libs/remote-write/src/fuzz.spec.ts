@@ -16,7 +16,7 @@ const VALUES = ['', 'x', 'x:9100', ':80', '[::1]:80', 'job:', 'a"b', 'a\\b', 'a\
 const name = fc.constantFrom(...NAMES, ...NAMES, ...NAMES, ...BAD_NAMES);
 const value = fc.oneof(fc.constantFrom(...VALUES), fc.string({ unit: 'binary', maxLength: 3 }));
 const sample = fc.tuple(
-  fc.maxSafeInteger(),
+  fc.oneof(fc.maxSafeInteger(), fc.integer({ min: 2 ** 34, max: 2 ** 43 })),
   fc.oneof(fc.double(), fc.constantFrom<number | 'stale'>('stale', Number.NaN, 0)),
 );
 const series = fc

@@ -19,6 +19,8 @@ import type { SeriesCache } from './series-cache.ts';
 const VALUE = tagOf(1, FIXED64);
 const TIMESTAMP = tagOf(2, VARINT);
 const SAMPLE_FIELDS = fieldsOf(1, 2);
+/** The offsets in a `Sample` field, from its length, with a value and a timestamp from 1971 to 2109. */
+const USUAL_SAMPLE = { value: 2, timestamp: 11, bytes: 17 } as const;
 /** The two halves of the NaN that marks a series as stale. */
 const STALE_HIGH = 0x7ff00000;
 const STALE_LOW = 2;
@@ -59,6 +61,11 @@ export class RequestBuilder {
   /** Reads a `Sample` field of the current series. */
   readSample(): void {
     const { reader } = this;
+    const { view, at } = reader;
+    if (at + USUAL_SAMPLE.bytes <= reader.end && isUsualSample(view, at)) {
+      reader.at += USUAL_SAMPLE.bytes;
+      return this.#addSample(sixByteVarint(view, at + USUAL_SAMPLE.timestamp), at + USUAL_SAMPLE.value);
+    }
     const outerEnd = reader.enter();
     let valueOffset = -1;
     let timeMs = 0;
@@ -69,9 +76,14 @@ export class RequestBuilder {
       else reader.skip(tag, SAMPLE_FIELDS);
     }
     reader.leave(outerEnd);
+    this.#addSample(timeMs, valueOffset);
+  }
+
+  #addSample(timeMs: number, valueOffset: number): void {
     this.budget.charge(1, 0);
     this.#timesMs[this.#samples] = timeMs;
-    this.#valueOffsets[this.#samples++] = valueOffset;
+    this.#valueOffsets[this.#samples] = valueOffset;
+    this.#samples++;
   }
 
   /**
@@ -154,6 +166,27 @@ export class RequestBuilder {
     this.#invalid.count += this.#samples;
     return false;
   }
+}
+
+function isUsualSample(view: DataView, at: number): boolean {
+  const { timestamp, bytes } = USUAL_SAMPLE;
+  return (
+    view.getUint16(at) === (((bytes - 1) << 8) | VALUE) &&
+    view.getUint8(at + timestamp - 1) === TIMESTAMP &&
+    (~view.getInt32(at + timestamp) & 0x80808080) === 0 &&
+    (view.getUint16(at + timestamp + 4) & 0x8080) === 0x8000
+  );
+}
+
+function sixByteVarint(view: DataView, at: number): number {
+  const low = withoutContinuationBits(view.getInt32(at, true));
+  return withoutContinuationBits(view.getUint16(at + 4, true)) * 2 ** 28 + low;
+}
+
+function withoutContinuationBits(word: number): number {
+  return (
+    (word & 0x7f) | ((word >> 1) & (0x7f << 7)) | ((word >> 2) & (0x7f << 14)) | ((word >> 3) & (0x7f << 21))
+  );
 }
 
 function malformedFault(subject: string, problem: string): Fault {
