@@ -23,8 +23,8 @@ export interface ThreadGroupOptions extends SentGroupOptions {
   readonly onFailed?: (fault: Fault) => void;
 }
 
-/** Applied bytes are reported to the worker in batches of this size, far below its in-flight limit. */
-const REPORT_EVERY_BYTES = 256 * 1024;
+/** Applied bytes are reported to the worker in batches of this size, below half of its in-flight limits. */
+const REPORT_EVERY_BYTES = 128 * 1024;
 
 /** The operations that a group needs from its RaftThread. */
 export interface GroupLink {

@@ -12,6 +12,8 @@ import { CHUNKS_PER_SLICE, TO_MAIN, type RecordWriter } from './thread-protocol.
 
 /** Backpressure limit on the bytes of entries in flight to the main thread. */
 const IN_FLIGHT_BYTES_MAX = 8 * 1024 * 1024;
+/** The limit while entries are copied, as in a replay. All groups replay at once, faster than they are applied. */
+const COPYING_BYTES_MAX = 512 * 1024;
 
 /** The parts of the worker that the proxy uses. */
 export interface MachineContext {
@@ -29,6 +31,7 @@ export interface MachineContext {
 
 export class ThreadMachine implements StateMachine {
   #inFlightBytes = 0;
+  #inFlightBytesMax = IN_FLIGHT_BYTES_MAX;
   #waiting: (() => void) | undefined;
   readonly #jobs = new Map<number, StateStream>();
   #lastJob = 0;
@@ -49,15 +52,16 @@ export class ThreadMachine implements StateMachine {
       writer.varint(id === undefined ? 0 : id + 1);
       if (id === undefined) writer.sized(data);
       this.#inFlightBytes += data.length;
+      this.#inFlightBytesMax = id === undefined ? COPYING_BYTES_MAX : IN_FLIGHT_BYTES_MAX;
     }
-    if (this.#inFlightBytes <= IN_FLIGHT_BYTES_MAX) done();
+    if (this.#inFlightBytes <= this.#inFlightBytesMax) done();
     else this.#waiting = done;
   }
 
   /** Records that the main thread has applied `bytes` more bytes. */
   taken(bytes: number): void {
     this.#inFlightBytes -= bytes;
-    if (this.#waiting === undefined || this.#inFlightBytes > IN_FLIGHT_BYTES_MAX / 2) return;
+    if (this.#waiting === undefined || this.#inFlightBytes > this.#inFlightBytesMax / 2) return;
     const done = this.#waiting;
     this.#waiting = undefined;
     done();
