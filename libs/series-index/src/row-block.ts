@@ -10,6 +10,7 @@ export class RowBlock {
   /** The times of all rows, and then the rows. */
   readonly #cells: Float64Array;
   readonly #width: number;
+  #isDense = true;
 
   /** @param ids the series of each column. */
   constructor(readonly ids: readonly number[]) {
@@ -30,11 +31,16 @@ export class RowBlock {
   }
 
   push(timeMs: number, values: Float64Array, valuesAt: number): void {
-    this.#cells[this.count] = timeMs;
-    this.#cells.set(
-      values.subarray(valuesAt, valuesAt + this.#width),
-      CHUNK_SAMPLES + this.count * this.#width,
-    );
+    const cells = this.#cells;
+    const width = this.#width;
+    const at = CHUNK_SAMPLES + this.count * width;
+    cells[this.count] = timeMs;
+    if (this.count === 0) this.#isDense = true;
+    for (let column = 0; column < width; column++) {
+      const value = values[valuesAt + column] as number;
+      cells[at + column] = value;
+      if (Number.isNaN(value)) this.#isDense = false;
+    }
     this.count++;
   }
 
@@ -57,7 +63,7 @@ export class RowBlock {
   writeDense(chunks: ChunkStore, newestChunks: Float64Array): boolean {
     const { ids, count } = this;
     const cells = this.#cells;
-    for (let at = 0; at < cells.length; at++) if (Number.isNaN(cells[at])) return false;
+    if (!this.#isDense) return false;
     const clock = chunks.writeClock(cells, 0, count);
     for (let column = 0; column < ids.length; column++) {
       const id = ids[column] as number;

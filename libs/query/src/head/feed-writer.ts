@@ -80,14 +80,7 @@ export class FeedWriter {
 
   /** Sends a batch even if it is empty, so that the head's time advances. */
   heartbeat(): void {
-    // Unlike `slice`, this does not zero the memory first.
-    const cells = new Float64Array(Buffer.allocUnsafeSlow(8 * this.#length).buffer, 0, this.#length);
-    cells.set(this.cells.subarray(0, this.#length));
-    const batch = {
-      nowMs: this.clock.nowMs(),
-      cells,
-      events: this.#events,
-    };
+    const batch = { nowMs: this.clock.nowMs(), cells: this.#takeCells(), events: this.#events };
     this.sentBytes += 8 * this.#length + this.#eventBytes;
     this.#length = 0;
     this.#events = [];
@@ -95,5 +88,14 @@ export class FeedWriter {
     if (this.sentBytes < this.#acknowledgeAtBytes) return this.send(batch);
     this.#acknowledgeAtBytes = this.sentBytes + ACKNOWLEDGE_EVERY_BYTES;
     this.send({ ...batch, sentBytes: this.sentBytes });
+  }
+
+  /** Gives a well-filled buffer away, and copies from any other. */
+  #takeCells(): Float64Array {
+    const used = this.cells.subarray(0, this.#length);
+    if (used.byteLength < BATCH_BYTES / 2) return used.slice();
+    this.bytes = Buffer.allocUnsafeSlow(BATCH_BYTES);
+    this.cells = new Float64Array(this.bytes.buffer);
+    return used;
   }
 }

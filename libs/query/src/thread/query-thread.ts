@@ -19,7 +19,6 @@ import { ReadRelay } from './read-relay.ts';
 import {
   fromPlainFault,
   LOADER_QUERY,
-  transferablesOf,
   type FromQueryThread,
   type ThreadPort,
   type ThreadSettings,
@@ -162,7 +161,7 @@ export class QueryThread {
     const headBytes = headSources === undefined ? 0 : (this.options.headBytes ?? 0);
     const worker = spawn({ partitionCount, limits, resultCacheBytes, headBytes });
     const send = (batch: FeedBatch): void =>
-      worker.postMessage({ type: 'feed', batch }, transferablesOf(batch));
+      worker.postMessage({ type: 'feed', batch }, [batch.cells.buffer as ArrayBuffer]);
     const onFailed = (cause: unknown): void => this.#replace(thread, cause);
     const feed =
       headSources === undefined || headBytes === 0
