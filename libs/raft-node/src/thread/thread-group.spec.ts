@@ -34,7 +34,7 @@ test('applied bytes are reported to the worker in batches', () => {
   const group = new ThreadGroup({ id: 1, machine }, link);
   const entry = { index: 1, term: 1, type: 'EntryNormal', data: Buffer.alloc(100 * 1024) } as const;
   for (let i = 0; i < 7; i++) group.apply([entry]);
-  expect(reported).toEqual([300 * 1024, 300 * 1024]);
+  expect(reported).toEqual([200 * 1024, 200 * 1024, 200 * 1024]);
 });
 
 test('a snapshot is read a few chunks at a time, yielding to the event loop in between', async () => {

@@ -10,14 +10,14 @@ const CHUNKS = 100;
 const MINE = Buffer.from('proposed here');
 
 /** Returns a machine whose deferred slices run on `slice`, and the sizes of the chunks that it sent. */
-function machine() {
+function machine(proposed = MINE) {
   const deferred: (() => void)[] = [];
   const faults: Fault[] = [];
   const writer = new RecordWriter(() => undefined);
   const tested = new ThreadMachine({
     group: 7,
     writer,
-    proposalOf: (data) => (data === MINE ? 4 : undefined),
+    proposalOf: (data) => (data === proposed ? 4 : undefined),
     defer: (run) => void deferred.push(run),
     onState: () => undefined,
     onFault: (fault) => void faults.push(fault),
@@ -67,16 +67,19 @@ test('an entry that the main thread proposed is sent back as a call id, without 
   expect([readSized(reader), reader.left]).toEqual([others, 0]);
 });
 
-test('entries wait while too many bytes are in flight to the main thread', () => {
-  const { tested } = machine();
-  const entry = { index: 1, term: 1, type: 'EntryNormal', data: Buffer.alloc(5 * 1024 * 1024) } as const;
+test.each([
+  ['proposed', 1024 * 1024],
+  ['copied', 64 * 1024],
+])('%s entries wait while too many bytes are in flight to the main thread', (kind, unit) => {
+  const entry = { index: 1, term: 1, type: 'EntryNormal', data: Buffer.alloc(5 * unit) } as const;
+  const { tested } = machine(kind === 'proposed' ? entry.data : MINE);
   const done: number[] = [];
   tested.apply([entry], () => done.push(1));
   tested.apply([entry], () => done.push(2));
   expect(done).toEqual([1]);
-  tested.taken(2 * 1024 * 1024);
+  tested.taken(2 * unit);
   expect(done).toEqual([1]);
-  tested.taken(5 * 1024 * 1024);
+  tested.taken(5 * unit);
   expect(done).toEqual([1, 2]);
 });
 
