@@ -1,6 +1,6 @@
 /**
- * Finds the oldest and newest samples of a host, in its pages and its rollups. A log that has both knows the host's time span. If a
- * series has the label `host_name`, the log also needs one of its samples, which sets `hasHostName`.
+ * Finds the oldest and newest samples of a host, in its pages and its rollups. A log that has both knows the
+ * host's time span. If a series has the label `host_name`, the log also needs one of its samples.
  */
 import { Fault } from '@ringwatch/kernel';
 import type { EmbeddedStore } from '@ringwatch/metrics-store';

@@ -236,7 +236,7 @@ test('a recent query reads no rollups', async () => {
   expect(pages).not.toHaveBeenCalled();
 });
 
-test('the index serves listings beyond the retention, and knows the series that have only rollups', async () => {
+test('the index serves listings beyond the retention, and knows the series of rollups', async () => {
   const { bench, expire } = await open(undefined);
   await expire();
   await submitSamples(bench, [[{ __name__: 'fresh', instance: 'a' }, Math.round(bench.now * 1_000), 1]]);

@@ -12,7 +12,7 @@ import { CHUNKS_PER_SLICE, TO_MAIN, type RecordWriter } from './thread-protocol.
 
 /** Backpressure limit on the bytes of entries in flight to the main thread. */
 const IN_FLIGHT_BYTES_MAX = 8 * 1024 * 1024;
-/** The limit while entries are copied, as in a replay. All groups replay at once, faster than they are applied. */
+/** The limit while entries are copied, as in a replay, which all groups run at once. */
 const COPYING_BYTES_MAX = 512 * 1024;
 
 /** The parts of the worker that the proxy uses. */
