@@ -1,5 +1,5 @@
 /** For ringwatch's own packages. This entry point carries no compatibility promise. */
-export { sortTexts } from './text.ts';
+export { formatDuration, sortTexts } from './text.ts';
 export { derivedOf, intern, markReused } from './reused-labels.ts';
 export { compileRegex, excludingMatcher, needsRegex } from './matcher.ts';
 export { withLabels } from './labels.ts';
@@ -20,3 +20,4 @@ export {
 } from './functions/window-functions.ts';
 export type { RangeReduction } from './series-source.ts';
 export { withoutMarkers } from './engine/select.ts';
+export { expandTemplate } from './regex-template.ts';

@@ -3,6 +3,7 @@ import type { RE2JS } from 're2js';
 import { EvaluationError } from '../errors.ts';
 import { withLabels } from '../labels.ts';
 import { compileRegex } from '../matcher.ts';
+import { expandTemplate } from '../regex-template.ts';
 import type { Labels } from '../series-source.ts';
 import { quote } from '../text.ts';
 
@@ -11,8 +12,6 @@ export type Relabel = (labels: Labels) => Labels;
 
 /** Nested calls can double a value's length each time. */
 const VALUE_LENGTH_MAX = 65_536;
-/** `$$`, `$name` or `${name}`, where a name is a group's name or number. */
-const REFERENCE = /\$(?:\$|([\p{L}\p{Nd}_]+)|\{([\p{L}\p{Nd}_]+)\})/gu;
 
 export function labelReplace([
   target = '',
@@ -27,20 +26,11 @@ export function labelReplace([
     throw new EvaluationError(`invalid regular expression in label_replace(): ${pattern.slice(0, 200)}`);
   }
   checkName(target, 'destination', 'label_replace');
-  const named = new Map(Object.entries(regex.namedGroups()));
   const replace = (input: string): string | null => {
     const match = regex.matcher(input);
-    if (!match.matches()) return null;
-    let length = 0;
-    return template.replaceAll(REFERENCE, (_, bare?: string, braced?: string) => {
-      const name = bare ?? braced;
-      if (name === undefined) return '$';
-      const group = /^(?:0|[1-9]\d*)$/.test(name) ? Number(name) : named.get(name);
-      const text = group === undefined || group > regex.groupCount() ? '' : (match.group(group) ?? '');
-      length += text.length;
-      checkLength(length, 'label_replace');
-      return text;
-    });
+    return match.matches()
+      ? expandTemplate(template, match, (length) => checkLength(length, 'label_replace'))
+      : null;
   };
   // The series of one target are neighbours, and have equal values in most labels.
   let lastInput: string | undefined;
