@@ -15,3 +15,4 @@ export {
   type QuerySeries,
 } from './query-table.ts';
 export { jsonDiff, type FieldChange } from './json-diff.ts';
+export { findPasteError } from './paste-errors.ts';

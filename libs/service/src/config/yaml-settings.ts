@@ -2,6 +2,7 @@
  * Parses the YAML of a configuration file. This module is imported on demand, so that a process without a
  * file never loads the YAML library. No message quotes the file, because any part of it may be a secret.
  */
+import { findPasteError } from '@ringwatch/kernel/internal/text';
 import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments } from 'yaml';
 import type { Document, ErrorCode, Node, Pair } from 'yaml';
 
@@ -47,6 +48,9 @@ export function parseYamlSettings(text: string): YamlSettings {
   });
   // Later syntax errors are usually consequences of the first.
   const [error] = documents.flatMap(({ errors }) => errors);
+  const cause = error && findPasteError(source);
+  if (cause !== undefined)
+    return { settings: [], errors: [{ line: cause.line, message: `invalid YAML: ${cause.remedy}` }] };
   if (error !== undefined)
     return failure(error.pos[0], `invalid YAML: ${SYNTAX_REMEDIES[error.code] ?? KEY_VALUE}`);
   const [document, second] = documents.filter(({ contents }) => !isNull(contents));
