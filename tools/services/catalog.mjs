@@ -116,6 +116,11 @@ export const CATALOG = {
     checkArgs: ['version', '--client'],
     remedy: 'install kubectl',
   },
+  // Debian has no API server.
+  kubernetes: {
+    commands: { 'kube-apiserver': 'bin/kube-apiserver' },
+    remedy: "install conda-forge's kubernetes-server",
+  },
   compose: {
     commands: { 'docker-compose': 'usr/libexec/docker/cli-plugins/docker-compose' },
     majorMin: 2,

@@ -123,6 +123,18 @@ export function startPrometheus(options?: {
   readonly configuration?: string;
   readonly args?: readonly string[];
 }): Promise<Server | Missing>;
+export interface Kubernetes {
+  readonly reason?: undefined;
+  readonly url: string;
+  readonly caFile: string;
+  readonly tokenFile: string;
+  call(method: string, path: string, body?: object): Promise<string>;
+  kill(): Promise<void>;
+  /** Starts the killed server, which then accepts only `token`, and writes that to `tokenFile`. */
+  start(token: string): Promise<void>;
+  stop(): Promise<void>;
+}
+export function startKubernetes(): Promise<Kubernetes | Missing>;
 export function startVmagent(options: {
   /** The text of a prometheus.yml. */
   readonly configuration: string;

@@ -58,3 +58,4 @@ async function serverFor(url, start) {
     .catch(() => start())
     .catch((error) => ({ reason: error.message }));
 }
+export { startKubernetes } from './kubernetes.mjs';

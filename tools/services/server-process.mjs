@@ -86,7 +86,7 @@ export async function dataFolder(given, name) {
  * @returns `{ pid, kill(), pause(), resume(), stop() }`; `kill` and `stop` wait for the process to exit.
  * @throws with the server's last output if it exits early or is not ready in time.
  */
-export async function startProcess({ path, args, probe, folder }) {
+export async function startProcess({ path, args, probe, folder, readyMs = READY_TIMEOUT_MS }) {
   const child = spawn(path, args, { cwd: folder.path, stdio: ['ignore', 'pipe', 'pipe'] });
   const output = [];
   const keep = (chunk) => {
@@ -120,7 +120,7 @@ export async function startProcess({ path, args, probe, folder }) {
     if (folder.fresh) await rm(folder.path, { recursive: true, force: true });
   };
 
-  const deadlineMs = Date.now() + READY_TIMEOUT_MS;
+  const deadlineMs = Date.now() + readyMs;
   while (!(await probe().catch(() => false))) {
     if (ended || Date.now() > deadlineMs) {
       await stop();
