@@ -39,6 +39,14 @@ groups:
           description: Scrapes of the target fail, so rules about its metrics cannot fire. The agent or Prometheus that
             scrapes it has the cause. Restart the exporter, or remove the target from the scrape
             configuration.
+      - alert: RingwatchScrapeConfigInvalid
+        expr: agent_scrape_config_valid == 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The agent on {{ $labels.instance }} cannot reload its Prometheus configuration
+          description: The agent keeps its previous jobs, and would fail to start. Run `ringwatch check-config` on the
+            file, correct it, and send SIGHUP to the agent.
   - name: ringwatch-host-resources
     interval: 1m
     limit: 10000

@@ -36,7 +36,7 @@ const service = startProcess({
   metrics: { sampleLoop: false },
 });
 const { config, logger, lifecycle, metrics, readiness } = service;
-if (config.demo === 0) preferMemory();
+if (config.demo === 0 && config.prometheusConfig === undefined) preferMemory();
 else lifecycle.on('close', 'heap governor', governHeaps());
 
 await runService(service, async () => {
@@ -78,6 +78,8 @@ await runService(service, async () => {
     const scraping = new Scraping({ ...options, consul });
     lifecycle.on('drain', 'scraping', () => scraping.close());
     scraping.publish(metrics, readiness);
+    if (config.prometheusConfig !== undefined)
+      await scraping.follow(config.prometheusConfig, config.hostId, systemClock);
   }
   const started = new Agent(options);
   agent = started;

@@ -6,6 +6,7 @@ import { addAccessCommands } from './access-commands.ts';
 import { LOCAL_BROKERS, prependBrokers } from './broker-addresses.ts';
 import { BrokerApi, Failure, type GlobalFlags } from './broker-api.ts';
 import { addCertificateCommands } from './certificate-commands.ts';
+import { addCheckConfigCommand } from './check-config-command.ts';
 import { addClusterCommands } from './cluster-commands.ts';
 import type { CommandContext } from './command-context.ts';
 import { addConfigCommands } from './config/config-commands.ts';
@@ -65,6 +66,7 @@ export function createProgram(): Command {
   addAlertsCommand(program, context);
   addSilenceCommands(program, context);
   addRulesCommands(program, context);
+  addCheckConfigCommand(program, context);
   addConfigCommands(program, context);
   addStatusCommands(program, context);
   addClusterCommands(program, context);

@@ -111,6 +111,7 @@ const shortCertificate = (dueSeconds: number): Scenario => ({
 const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['HostOffline', { [UP]: step(1, 0) }],
   ['RingwatchTargetDown', { [TARGET]: step(1, 0) }],
+  ['RingwatchScrapeConfigInvalid', { [`agent_scrape_config_valid${HOST}`]: step(1, 0) }],
   ['HostDiskNearlyFull', { [DISK]: step(11 * GIB, 9 * GIB) }],
   ['HostDiskFullWithinADay', { [DISK]: (t) => 50 * GIB - counter(0, GIB / 1_200)(t) }],
   ['HostMemoryLow', { [`memory_available_bytes${HOST}`]: step(2 * GIB, GIB / 2) }],

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { LINE_LENGTH_MAX, parseExposition, parseSeries, type ExpositionFormat } from './exposition.ts';
-import { storedSeriesKey } from './series-labels.ts';
+import { LINE_LENGTH_MAX, parseExposition, type ExpositionFormat } from './exposition.ts';
+import { storedSeriesOf } from './series-labels.ts';
 
 function parse(text: string, format: ExpositionFormat = 'text'): unknown[] {
   return Array.from(parseExposition(text, format), (entry) =>
     entry.kind === 'sample'
-      ? [storedSeriesKey(parseSeries(entry), 'unknown', {}), entry.value, entry.timeMs]
-      : [entry.kind, entry.name, entry.text],
+      ? [storedSeriesOf(entry, 'unknown', { labels: {} })?.key, entry.value, entry.timeMs]
+      : Object.values(entry),
   );
 }
 
@@ -37,7 +37,7 @@ test('OpenMetrics has units, timestamps in seconds, and exemplars, which are ski
 });
 
 test.each<[string, ExpositionFormat, string]>([
-  ['a 1\n<html>', 'text', 'line 2 of the response: expected a sample'],
+  ['a 1\n<html>', 'text', 'line 2: expected a sample'],
   ['a-b 1', 'text', 'expected a sample'],
   ['a{b="c} 1', 'text', 'expected a sample'],
   ['a{b=c} 1', 'text', 'must be in double quotes'],
@@ -59,11 +59,14 @@ test.each<[string, ExpositionFormat, string]>([
   expect(() => parse(text, format)).toThrow(message);
 });
 
-test('lines that provoke backtracking are refused, as is a line over the limit', () => {
+test('lines that provoke backtracking are refused, and a line over the limit costs only itself', () => {
   for (const unit of ['a', ' ', '"', '""', '\\"', '{', '1', 'a="b",'])
     for (const head of ['a', 'a{', 'a{b="', 'a 1', 'a 1 # {']) {
       const line = `${head}${unit.repeat((LINE_LENGTH_MAX - 10) / unit.length)}!`;
       expect(() => parse(line, 'openmetrics')).toThrow('cannot parse line 1');
     }
-  expect(() => parse(`a{b="${'c'.repeat(LINE_LENGTH_MAX)}"} 1`)).toThrow(`limit ${LINE_LENGTH_MAX}`);
+  expect(parse(`a{b="${'c'.repeat(LINE_LENGTH_MAX)}"} 1\nn 1`)).toEqual([
+    ['oversized', expect.stringContaining('a{b=')],
+    ['n', 1, undefined],
+  ]);
 });

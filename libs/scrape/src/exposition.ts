@@ -30,6 +30,12 @@ export interface ExposedDescriptor {
   readonly text: string;
 }
 
+/** A sample whose line exceeds the limit. Such a line is not parsed. */
+export interface OversizedSample {
+  readonly kind: 'oversized';
+  readonly excerpt: string;
+}
+
 /** Maximum characters in a line. */
 export const LINE_LENGTH_MAX = 65_536;
 const EXCERPT_LENGTH = 60;
@@ -41,6 +47,7 @@ const SERIES = new RegExp(String.raw`^(?:(?:${NAME}[ \t]*)?${BRACES}|${NAME}(?=[
 const DESCRIPTOR = new RegExp(String.raw`^#[ \t]+(HELP|TYPE|UNIT)[ \t]+(${NAME}|${QUOTED})(?:[ \t]|$)`, 's');
 const EXEMPLAR = new RegExp(String.raw`^#[ \t]+${BRACES}[ \t]+\S+(?:[ \t]+\S+)?$`, 's');
 const QUOTED_OR_TAB = new RegExp(String.raw`${QUOTED}|\t`, 'gs');
+const LABEL = new RegExp(String.raw`(\w+|${QUOTED})(?:[ \t]*=[ \t]*(${QUOTED}))?`, 'gs');
 const BLANKS = /[ \t]+/;
 const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 const NOT_FINITE = /^[+-]?(?:nan|inf|infinity)$/i;
@@ -60,20 +67,21 @@ const TYPES = new Set([
 export function* parseExposition(
   text: string,
   format: ExpositionFormat,
-): Generator<ExposedSample | ExposedDescriptor> {
+): Generator<ExposedSample | ExposedDescriptor | OversizedSample> {
   let isEnded = false;
   let number = 0;
   for (let start = 0; start < text.length;) {
     const feed = text.indexOf('\n', start);
     const end = feed < 0 ? text.length : feed;
     number++;
-    if (end - start > LINE_LENGTH_MAX)
-      throw malformedLine(number, `it has ${end - start} characters (limit ${LINE_LENGTH_MAX})`);
+
     const line = text.slice(start, end).trim();
     start = end + 1;
     if (line === '') continue;
     if (isEnded) throw malformedLine(number, 'there is data after "# EOF"');
-    if (line[0] !== '#') yield parseSample(line, number, format);
+    if (line.length > LINE_LENGTH_MAX) {
+      if (line[0] !== '#') yield { kind: 'oversized', excerpt: excerpt(line) };
+    } else if (line[0] !== '#') yield parseSample(line, number, format);
     else if (format === 'openmetrics' && line === '# EOF') isEnded = true;
     else {
       const descriptor = parseDescriptor(line, number, format);
@@ -98,6 +106,13 @@ export function parseSeries({ series, line }: ExposedSample): SeriesKey {
   }
 }
 
+/** The names of the labels with an empty value, which {@link parseSeries} omits. */
+export function emptyLabelsOf({ series }: ExposedSample): string[] {
+  if (!series.includes('""')) return [];
+  const empty = [...series.matchAll(LABEL)].filter(([, , value]) => value === '""');
+  return empty.map(([, name = '']) => (name[0] === '"' ? unescapeText(name.slice(1, -1), true) : name));
+}
+
 /** Parses a number as Prometheus does. Returns undefined for other text, and for a number out of range. */
 export function parseNumber(text: string): number | undefined {
   if (DECIMAL.test(text)) {
@@ -115,10 +130,16 @@ function toKeySyntax(token: string): string {
   return token.replace(/\\(.)/gs, (pair, char: string) => ('\\"n'.includes(char) ? pair : `\\${pair}`));
 }
 
-function parseSample(text: string, line: number, format: ExpositionFormat): ExposedSample {
+/** Parses a trimmed line that is no comment. @throws {Fault} as {@link parseExposition}. */
+export function parseSample(text: string, line: number, format: ExpositionFormat): ExposedSample {
   const series = SERIES.exec(text)?.[0];
-  if (series === undefined)
-    throw malformedLine(line, `expected a sample such as name{label="value"} 1, got ${excerpt(text)}`);
+  if (series === undefined) {
+    const cause = text.includes('{') && !text.includes('}') ? 'a closing brace is missing: ' : '';
+    throw malformedLine(
+      line,
+      `${cause}expected a sample such as name{label="value"} 1, got ${excerpt(text)}`,
+    );
+  }
   let rest = text.slice(series.length);
   const hash = format === 'openmetrics' ? rest.indexOf(' #') : -1;
   if (hash >= 0) {
@@ -129,7 +150,10 @@ function parseSample(text: string, line: number, format: ExpositionFormat): Expo
   const fields = rest.trim().split(BLANKS, 3);
   const value = parseNumber(fields[0] as string);
   if (value === undefined)
-    throw malformedLine(line, `the value ${excerpt(fields[0] as string)} is not a 64-bit float`);
+    throw malformedLine(
+      line,
+      `the value ${excerpt(fields[0] as string)} is not a 64-bit float; write it like 1234.5`,
+    );
   if (fields[2] !== undefined) throw malformedLine(line, `${excerpt(fields[2])} follows the timestamp`);
   const timeMs = fields[1] === undefined ? undefined : parseTimestamp(fields[1], line, format);
   return { kind: 'sample', series, value, timeMs, line };
@@ -166,12 +190,12 @@ function unescapeText(text: string, hasEscapedQuotes: boolean): string {
   return text.replace(escapes, (_, char: string) => (char === 'n' ? '\n' : char));
 }
 
-function excerpt(text: string): string {
+export function excerpt(text: string): string {
   return JSON.stringify(text.length > EXCERPT_LENGTH ? `${text.slice(0, EXCERPT_LENGTH)}…` : text);
 }
 
 function malformedLine(line: number, problem: string): Fault {
-  return new Fault('invalid_argument', `cannot parse line ${line} of the response: ${problem}`, {
+  return new Fault('invalid_argument', `cannot parse line ${line}: ${problem}`, {
     reason: 'exposition_malformed',
   });
 }

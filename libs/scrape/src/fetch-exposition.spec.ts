@@ -1,10 +1,12 @@
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { fetchExposition } from './fetch-exposition.ts';
+import { httpGet } from './http-client.ts';
 
 const BYTES_MAX = 10_000;
 const clock = new FakeClock();
@@ -17,7 +19,7 @@ const ROUTES: Readonly<Record<string, RequestListener>> = {
   '/echo': ({ headers }, response) => response.end(headers.authorization),
   '/moved': (_, response) => response.writeHead(307, { location: '/echo' }).end(),
   '/loop': (_, response) => response.writeHead(302, { location: '/loop' }).end(),
-  '/away': (_, response) => response.writeHead(302, { location: `https://127.0.0.1:${port}/` }).end(),
+  '/away': (_, response) => response.writeHead(302, { location: `http://localhost:${port}/echo` }).end(),
   '/error': (_, response) => response.writeHead(500).end('a 1\n'),
   '/page': (_, response) => response.writeHead(200, { 'content-type': 'text/html' }).end('<html>'),
   '/large': (_, response) => response.write(Buffer.alloc(BYTES_MAX + 1)),
@@ -50,9 +52,27 @@ test('credentials in the URL are sent, also after a redirect within the origin',
   expect(await get('/moved', 'u:p%40@')).toEqual({ text: `Basic ${btoa('u:p@')}`, format: 'text' });
 });
 
+test('a redirect to another origin is followed without the credentials', async () => {
+  expect(await get('/away', 'u:p@')).toEqual({ text: '', format: 'text' });
+  const http = { authorization: { type: 'Bearer', credentials: 't' } };
+  const textOf = (path: string) =>
+    httpGet(
+      {
+        url: `http://127.0.0.1:${port}${path}`,
+        http,
+        headers: {},
+        timeoutMs: 1_000,
+        clock,
+        signal: new AbortController().signal,
+      },
+      text,
+    );
+  expect([await textOf('/moved'), await textOf('/away')]).toEqual(['Bearer t', '']);
+});
+
 test.each([
-  ['/loop', 'redirected more than 5 times'],
-  ['/away', 'redirects to another origin'],
+  ['/loop', 'redirected more than 10 times'],
+
   ['/error', 'HTTP status 500'],
   ['/page', 'text/html'],
   ['/large', 'larger than 10000 bytes'],

@@ -1,6 +1,7 @@
-export { discoverConsul, type ConsulDiscoveryOptions } from './consul-discovery.ts';
-export { discoverFiles, type FileDiscoveryOptions } from './file-discovery.ts';
+export { discoverConsul, type ConsulDiscoveryOptions } from './discovery/consul-discovery.ts';
+export { discoverFiles, type FileDiscoveryOptions } from './discovery/file-discovery.ts';
 export type { ScrapeOptions, TargetHealth } from './scrape-loop.ts';
 export { Scraper } from './scraper.ts';
 export type { Scrape } from './target-series.ts';
 export { targetOfUrl, type Discovery, type Target, type TargetDefaults } from './target.ts';
+export { fileTargetsOf } from './discovery/target-file.ts';

@@ -34,6 +34,7 @@ const COMMON = [
   'conflict{job="a",exported_job="b",instance="c",rack="d",empty=""} 1e3',
   String.raw`escapes{a="\\ \" \n \d é # }"} 0.1`,
   '{"disk.used","mount.point"="/"} 18446744073709551615',
+  'm{host_name="web-1"} 1',
   'repeated 1',
   'repeated 2',
 ];
@@ -73,7 +74,7 @@ test('both formats yield the series and values that Prometheus stores', async ()
     const series = new TargetSeries(target);
     const options = { bytesMax: 1e6, clock: systemClock, signal: new AbortController().signal };
     const reading = await series.read(await fetchExposition(target, options), 1, 100);
-    const { keys, values } = series.commit(reading, 1, 0).samples;
+    const { keys, values } = series.commit(reading, 1, 0).hosts[0]!;
     for (const [i, key] of keys.entries()) ours.set(key, VARYING.test(key) ? 0 : (values[i] as number));
   }
   await vi.waitFor(async () => expect(await storedSeries(prometheus.url)).toEqual(ours), { timeout: 60_000 });

@@ -5,11 +5,15 @@
  *    schedule across restarts, and gives two agents with the same target the same timestamps.
  * 2. Scrapes never overlap. A scrape that starts on time has its scheduled timestamp, which compresses well.
  * 3. A scrape that is in flight when the loop stops yields nothing.
+ * 4. A removed target gets its markers after two missed scrapes, dated at the first. A target that returns or
+ *    moves to another agent therefore has no gap: the first value of a timestamp wins.
  */
 import { crc32 } from 'node:zlib';
 import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { LINE_LENGTH_MAX } from './exposition.ts';
 import { fetchExposition } from './fetch-exposition.ts';
-import { TargetSeries, type Reading, type Scrape } from './target-series.ts';
+import { requestFault } from './http-client.ts';
+import { sampleLimitFault, TargetSeries, type Reading, type Scrape } from './target-series.ts';
 import { redactUrl, type Target } from './target.ts';
 
 export interface ScrapeOptions {
@@ -41,6 +45,9 @@ export class ScrapeLoop {
   #wait = new AbortController();
   #nextLogMs = Number.NEGATIVE_INFINITY;
   #isFailureLogged = false;
+  #isOversizedLogged = false;
+  /** `missedMs` is the time of the first scrape that the removal has cancelled. */
+  #removal: { readonly onEnded: () => void; missedMs?: number } | undefined;
 
   constructor(target: Target, options: ScrapeOptions) {
     this.#target = target;
@@ -49,23 +56,31 @@ export class ScrapeLoop {
     void this.#run();
   }
 
-  /** Applies a new URL, interval or timeout. The labels must be unchanged, so the series continue. */
+  get isRemoved(): boolean {
+    return this.#removal !== undefined;
+  }
+
+  /** Applies new settings, and cancels a removal. The labels must be unchanged, so the series continue. */
   update(target: Target): void {
     if (target.intervalMs !== this.#target.intervalMs) this.#wait.abort();
     this.#target = target;
+    this.#removal = undefined;
   }
 
-  /** Stops without staleness markers, so that the series continue after a restart. */
+  /** Only a removed target gets staleness markers, so that other series continue after a restart. */
   stop(): void {
     this.#stop.abort();
     this.#wait.abort();
+    if (this.#removal === undefined) return;
+    const markers = this.#series.end(this.#removal.missedMs ?? Math.floor(this.#options.clock.nowMs()));
+    if (markers !== undefined) this.#options.onScrape(markers);
+    this.#removal.onEnded();
   }
 
-  /** Stops and marks all series of the target as stale. */
-  remove(): void {
-    this.stop();
-    const markers = this.#series.end(Math.floor(this.#options.clock.nowMs()));
-    if (markers !== undefined) this.#options.onScrape(markers);
+  /** See invariant 4. */
+  remove(onEnded: () => void): void {
+    this.#removal = { onEnded };
+    if (this.health === 'unknown') this.stop();
   }
 
   async #run(): Promise<void> {
@@ -80,6 +95,11 @@ export class ScrapeLoop {
       await sleep(clock, dueMs - nowMs, this.#wait.signal);
       if (this.#wait.signal.aborted) continue;
       previousMs = dueMs;
+      if (this.#removal?.missedMs !== undefined) return this.stop();
+      if (this.#removal !== undefined) {
+        this.#removal.missedMs = dueMs;
+        continue;
+      }
       const startMs = Math.floor(clock.nowMs());
       await this.#scrape(Math.abs(startMs - dueMs) <= intervalMs * ON_TIME_RATIO ? dueMs : startMs);
     }
@@ -92,14 +112,24 @@ export class ScrapeLoop {
     let reading: Reading | undefined;
     let failure: string | undefined;
     try {
+      if (this.#target.failure !== undefined) throw requestFault(this.#target.failure);
       const exposition = await fetch(this.#target, { bytesMax, clock, signal });
-      reading = await this.#series.read(exposition, timeMs, samplesMax);
+      reading = await this.#series.read(exposition, timeMs, samplesMax, this.#target.policy);
+      failure = sampleLimitFault(reading)?.detail;
     } catch (error) {
       failure = toFault(error).detail;
     }
     if (signal.aborted) return;
     this.#setHealth(failure);
+    this.#logOversized(reading?.oversized);
     onScrape(this.#series.commit(reading, timeMs, clock.monotonicMs() - startMs));
+  }
+
+  #logOversized(line: string | undefined): void {
+    if (line === undefined || this.#isOversizedLogged) return;
+    this.#isOversizedLogged = true;
+    const fields = { url: redactUrl(this.#target.url), line, lengthMax: LINE_LENGTH_MAX };
+    this.#options.logger.warn(fields, 'skipping a series whose line is too long; shorten its labels');
   }
 
   #setHealth(failure: string | undefined): void {

@@ -20,7 +20,8 @@ function setUp() {
       if (url.includes('down')) throw new Fault('unavailable', 'connection refused');
       return { text: 'a 1', format: 'text' };
     },
-    onScrape: ({ samples }) => {
+    onScrape: ({ hosts }) => {
+      const samples = hosts[0]!;
       const i = samples.keys.findIndex((key) => key.startsWith('up{'));
       const value = samples.isStaleAt(i) ? 'stale' : (samples.values[i] as number);
       ups.push({ value, timeMs: samples.timesMs[i] as number });
@@ -41,8 +42,19 @@ test('a target that two sources list is scraped once per interval, until both re
   list('consul');
   await clock.advance(5_000);
   expect(ups.map(({ value }) => value)).toEqual([1, 1, 1, 'stale']);
-  expect(new Set(ups.slice(0, 3).map(({ timeMs }) => timeMs % 1_000)).size).toBe(1);
+  expect(ups.map(({ timeMs }) => timeMs - ups[0]!.timeMs)).toEqual([0, 1_000, 2_000, 3_000]);
   expect(clock.pending).toBe(0);
+});
+
+test('a target that returns soon gets no markers, and closing ends a removed target', async () => {
+  const { clock, scraper, ups, list } = setUp();
+  for (const urls of [['http://db-1:1'], [], ['http://db-1:1'], []]) {
+    list('file', ...urls);
+    await clock.advance(1_000);
+    expect(scraper.countTargets('up')).toBe(urls.length);
+  }
+  scraper.close();
+  expect(ups.map(({ value }) => value)).toEqual([1, 1, 'stale']);
 });
 
 test('a new URL continues the series, a failure is logged once, and closing writes no markers', async () => {

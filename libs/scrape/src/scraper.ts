@@ -24,7 +24,7 @@ export class Scraper {
   }
 
   countTargets(health: TargetHealth): number {
-    return [...this.#loops.values()].filter((loop) => loop.health === health).length;
+    return [...this.#loops.values()].filter((loop) => !loop.isRemoved && loop.health === health).length;
   }
 
   /** Replaces the targets of `source`. A target that no source lists any more is marked as stale. */
@@ -33,18 +33,18 @@ export class Scraper {
     this.#sources.set(source, discovery);
     const { targets, problems } = mergeDiscoveries([...this.#sources.values()]);
     const { logger } = this.#options;
-    let [added, removed] = [0, 0];
+    let added = 0;
+    let removed = 0;
     for (const [id, loop] of this.#loops) {
-      if (targets.has(id)) continue;
-      this.#loops.delete(id);
-      loop.remove();
+      if (targets.has(id) || loop.isRemoved) continue;
+      loop.remove(() => this.#loops.delete(id));
       removed++;
     }
     for (const [id, target] of targets) {
-      this.#loops.get(id)?.update(target);
-      if (this.#loops.has(id)) continue;
-      this.#loops.set(id, new ScrapeLoop(target, this.#options));
-      added++;
+      const loop = this.#loops.get(id);
+      if (loop === undefined || loop.isRemoved) added++;
+      if (loop === undefined) this.#loops.set(id, new ScrapeLoop(target, this.#options));
+      else loop.update(target);
     }
     if (added + removed > 0)
       logger.info({ source, added, removed, targets: targets.size }, 'scrape targets changed');
@@ -66,12 +66,14 @@ function mergeDiscoveries(sources: readonly Discovery[]): {
   const targets = new Map<string, Target>();
   const problems = sources.flatMap((source) => source.problems);
   for (const target of sources.flatMap((source) => source.targets)) {
-    const first = targets.get(target.id);
+    // Prometheus scrapes every URL, even under equal labels.
+    const id = target.policy === undefined ? target.id : `${target.id} ${target.url}`;
+    const first = targets.get(id);
     if (first === undefined && targets.size === TARGETS_MAX) {
       problems.unshift(`only the first ${TARGETS_MAX} targets are scraped; divide them among several agents`);
       break;
     }
-    if (first === undefined) targets.set(target.id, target);
+    if (first === undefined) targets.set(id, target);
     else if (first.url !== target.url) {
       const [url, other] = [redactUrl(target.url), redactUrl(first.url)];
       problems.push(`${url} is not scraped: it has the same labels as ${other}; give it another job`);

@@ -2,20 +2,21 @@ import { expect, test } from 'vitest';
 import { Fault, randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { formatSeriesKey } from '@ringwatch/metrics';
-import { HostSamples } from '@ringwatch/samples';
-import { parseExposition, parseSeries } from './exposition.ts';
+import { SampleBatch } from '@ringwatch/samples';
+import { parseExposition } from './exposition.ts';
 import { loadWithBug, type PlantedBug } from './planted-bug.suite.ts';
-import { storedSeriesKey } from './series-labels.ts';
+import { storedSeriesOf } from './series-labels.ts';
 import { METADATA_INTERVAL_MS, TargetSeries, type Scrape } from './target-series.ts';
 
-const TARGET = { hostId: 'web-1', labels: { job: 'j' } };
+const TARGET = { hostId: 'job:j', labels: { job: 'j' } };
 
 async function scrape(series: TargetSeries, text: string, timeMs: number): Promise<Scrape> {
   const reading = await series.read({ text, format: 'text' }, timeMs, 10).catch(() => undefined);
   return series.commit(reading, timeMs, 250);
 }
 
-function linesOf({ samples }: Scrape): string[] {
+function linesOf({ hosts }: Scrape): string[] {
+  const samples = hosts[0]!;
   return samples.keys.map(
     (key, i) => `${key} ${samples.isStaleAt(i) ? 'stale' : samples.values[i]} ${samples.timesMs[i]}`,
   );
@@ -34,11 +35,12 @@ test('a scrape has the first sample of each series, and the series that describe
   ]);
 });
 
-test('exposed labels cannot replace the labels or the host of the target', async () => {
+test('exposed labels cannot replace the labels of the target, and host_name selects the host', async () => {
   const text = 'a{job="x",exported_job="y",host_name="other"} 1';
-  expect((await scrape(new TargetSeries(TARGET), text, 1)).samples.keys[0]).toBe(
-    'a{exported_exported_job="x",exported_host_name="other",exported_job="y",job="j"}',
-  );
+  expect((await scrape(new TargetSeries(TARGET), text, 1)).hosts[0]).toMatchObject({
+    hostId: 'other',
+    keys: ['a{exported_exported_job="x",exported_job="y",host_name="other",job="j"}'],
+  });
 });
 
 test('a response with too many samples is refused with the limit and the flag', async () => {
@@ -67,8 +69,9 @@ async function findWrongStaleness(Series: typeof TargetSeries): Promise<number |
     const random = new SeededRandom(seed);
     const series = new Series(TARGET);
     const newest = new Map<string, { timeMs: number; isStale: boolean }>();
-    const apply = ({ samples }: Scrape): boolean =>
-      samples.keys.every((key, i) => {
+    const apply = ({ hosts }: Scrape): boolean =>
+      hosts[0]!.keys.every((key, i) => {
+        const samples = hosts[0]!;
         const [known, timeMs, isStale] = [
           newest.get(key),
           samples.timesMs[i] as number,
@@ -98,12 +101,12 @@ test('a series gets one marker when it disappears, its scrape fails or its targe
 });
 
 test.each<PlantedBug>([
-  ['a failed scrape marks nothing', 'reading?.live ?? new Set()', 'reading?.live ?? this.#live'],
-  ['markers are repeated', 'this.#live = live;', 'this.#live = new Set([...this.#live, ...live]);'],
-  ['a sample with a timestamp gets a marker', 'if (entry.timeMs === undefined)', 'if (true)'],
+  ['a failed scrape marks nothing', 'reading?.live ?? new Map()', 'reading?.live ?? this.#live'],
+  ['markers are repeated', 'this.#live = live;', 'this.#live = new Map([...this.#live, ...live]);'],
+  ['a sample with a timestamp gets a marker', 'policy?.tracksTimestampsStaleness === true', 'true'],
   ['the last markers collide with the last scrape', 'this.#lastMs + 1', 'this.#lastMs'],
 ])('the model finds a planted bug: %s', { tags: ['full'] }, async (...bug) => {
-  const imports = { Fault, formatSeriesKey, HostSamples, parseExposition, parseSeries, storedSeriesKey };
+  const imports = { Fault, formatSeriesKey, SampleBatch, parseExposition, storedSeriesOf };
   const planted = loadWithBug('target-series.ts', bug, imports) as { TargetSeries: typeof TargetSeries };
   expect(await findWrongStaleness(planted.TargetSeries)).toBeDefined();
 });

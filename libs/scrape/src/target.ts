@@ -2,7 +2,35 @@
 import { Fault } from '@ringwatch/kernel';
 import { canonicalSeriesKey, checkHostId, DEFAULT_LIMITS, formatSeriesKey } from '@ringwatch/metrics';
 import type { Labels } from '@ringwatch/metrics';
+import { parseDuration } from '@ringwatch/promql';
 import { hostOfSeries } from '@ringwatch/samples';
+import type { HttpSettings } from './http-client.ts';
+
+/** Returns undefined to drop the label set. @throws {Fault} `out_of_range`. */
+export type Relabel = (labels: Labels) => Labels | undefined;
+
+export const COUNT_LIMITS = [
+  'sample_limit',
+  'target_limit',
+  'label_limit',
+  'label_name_length_limit',
+  'label_value_length_limit',
+] as const;
+
+/** The settings of a job in `prometheus.yml` that apply to each scrape. */
+export interface ScrapePolicy {
+  readonly http: HttpSettings;
+  readonly honorsLabels: boolean;
+  readonly honorsTimestamps: boolean;
+  readonly tracksTimestampsStaleness: boolean;
+  readonly compresses: boolean;
+  readonly prefersText: boolean;
+  /** Whether a response of any content type is parsed. */
+  readonly hasFallbackFormat: boolean;
+  /** Infinity for no limit. */
+  readonly limits: Readonly<Record<(typeof COUNT_LIMITS)[number] | 'body_size_limit', number>>;
+  readonly relabel?: Relabel | undefined;
+}
 
 export interface Target {
   /** The key of the target's `up` series. Targets with equal ids would write the same series. */
@@ -15,6 +43,10 @@ export interface Target {
   readonly hostId: string;
   readonly intervalMs: number;
   readonly timeoutMs: number;
+  /** Absent for the targets of flags. */
+  readonly policy?: ScrapePolicy;
+  /** If present, each scrape fails with this message, and sends no request. */
+  readonly failure?: string;
 }
 
 export interface TargetDefaults {
@@ -25,19 +57,18 @@ export interface TargetDefaults {
 }
 
 /** The current result of one source of targets. */
-export interface Discovery {
-  readonly targets: readonly Target[];
+export interface Discovery<T = Target> {
+  readonly targets: readonly T[];
   /** One message for each target or file that could not be used. */
   readonly problems: readonly string[];
 }
 
 const DEFAULT_JOB = 'scrape';
 const DEFAULT_PATH = '/metrics';
-const PARAM_PREFIX = '__param_';
+export const PARAM_PREFIX = '__param_';
 const DURATION_MIN_MS = 100;
 const DURATION_MAX_MS = 86_400_000;
-const DURATION = /^(?:(\d+)d)?(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?(?:(\d+)ms)?$/;
-const DURATION_UNITS_MS = [86_400_000, 3_600_000, 60_000, 1_000, 1];
+
 /** Host names, as `URL` normalizes them, that mean "this machine" on every machine. */
 const LOOPBACK_NAME =
   /^(?:(?:.+\.)?localhost|localhost[46]?(?:\.localdomain6?)?|ip6-(?:localhost|loopback))\.?$/;
@@ -66,10 +97,26 @@ export function targetOfUrl(text: string, defaults: TargetDefaults): Target {
  * @throws {Fault} `invalid_argument`.
  */
 export function targetOfAddress(address: string, labels: Labels, defaults: TargetDefaults): Target {
+  const url = urlOf(address, labels);
+  const durationMs = (name: string, fallback: number): number =>
+    labels[name] ? parseDurationMs(address, name, labels[name]) : fallback;
+  return completeTarget(
+    url,
+    { job: DEFAULT_JOB, instance: withHost(address), ...storedLabelsOf(labels) },
+    {
+      hostId: defaults.hostId,
+      intervalMs: durationMs('__scrape_interval__', defaults.intervalMs),
+      timeoutMs: durationMs('__scrape_timeout__', defaults.timeoutMs),
+    },
+  );
+}
+
+/** @throws {Fault} `invalid_argument`. */
+export function urlOf(address: string, labels: Labels): URL {
   const scheme = labels['__scheme__'] || 'http';
   if (scheme !== 'http' && scheme !== 'https')
     throw invalid(address, `__scheme__ is ${JSON.stringify(scheme)}; use http or https`);
-  const hostPort = /^:\d+$/.test(address) ? `localhost${address}` : address;
+  const hostPort = withHost(address);
   const url = /[\s/\\?#@]|:$/.test(hostPort) ? null : URL.parse(`${scheme}://${hostPort}`);
   if (url === null) {
     const remedy = 'set the scheme and the path with the labels __scheme__ and __metrics_path__';
@@ -78,18 +125,21 @@ export function targetOfAddress(address: string, labels: Labels, defaults: Targe
   url.pathname = labels['__metrics_path__'] || DEFAULT_PATH;
   for (const [name, value] of Object.entries(labels))
     if (name.startsWith(PARAM_PREFIX)) url.searchParams.set(name.slice(PARAM_PREFIX.length), value);
-  const durationMs = (name: string, fallback: number): number =>
-    labels[name] ? parseDurationMs(address, name, labels[name]) : fallback;
-  const stored = Object.entries(labels).filter(([name, value]) => value !== '' && !name.startsWith('__'));
-  return completeTarget(
-    url,
-    { job: DEFAULT_JOB, instance: hostPort, ...Object.fromEntries(stored) },
-    {
-      hostId: defaults.hostId,
-      intervalMs: durationMs('__scrape_interval__', defaults.intervalMs),
-      timeoutMs: durationMs('__scrape_timeout__', defaults.timeoutMs),
-    },
+  return url;
+}
+
+export function storedLabelsOf(labels: Labels): Labels {
+  return Object.fromEntries(
+    Object.entries(labels).filter(([name, value]) => value !== '' && !name.startsWith('__')),
   );
+}
+
+export function joinHostPort(host: string, port: number | string): string {
+  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
+}
+
+function withHost(address: string): string {
+  return /^:\d+$/.test(address) ? `localhost${address}` : address;
 }
 
 /** Returns the labels that assign the target at `port` to the host `hostId`. */
@@ -108,12 +158,21 @@ function completeTarget(url: URL, given: Labels, defaults: TargetDefaults): Targ
   const { instance = '', ...others } = given;
   const port = /:(\d+)$/.exec(instance)?.[1] ?? '';
   const labels = isLoopback(instance) ? { ...labelsOfHost(defaults.hostId, port), ...others } : given;
+  return identifyTarget(url, labels, defaults);
+}
+
+/** Derives the id and the host of a target from its final labels. @throws {Fault} `invalid_argument`. */
+export function identifyTarget(
+  url: URL,
+  labels: Labels,
+  { intervalMs, timeoutMs }: Omit<TargetDefaults, 'hostId'>,
+): Target {
   const hostId = hostOf(labels);
   try {
     const fault = checkHostId(hostId, DEFAULT_LIMITS);
     if (fault !== undefined) throw fault;
     const id = canonicalSeriesKey(formatSeriesKey('up', labels));
-    const { intervalMs, timeoutMs } = defaults;
+
     return { id, url: url.href, labels, hostId, intervalMs, timeoutMs: Math.min(timeoutMs, intervalMs) };
   } catch (error) {
     throw error instanceof Fault ? invalid(redactUrl(url.href), error.detail) : error;
@@ -129,9 +188,8 @@ function isLoopback(instance: string): boolean {
   return LOOPBACK_NAME.test(hostname) || LOOPBACK_ADDRESS.test(hostname);
 }
 
-function parseDurationMs(address: string, name: string, text: string): number {
-  const parts = DURATION.exec(text) ?? [];
-  const totalMs = DURATION_UNITS_MS.reduce((sum, unitMs, i) => sum + unitMs * Number(parts[i + 1] ?? 0), 0);
+export function parseDurationMs(address: string, name: string, text: string): number {
+  const totalMs = parseDuration(text) ?? 0;
   if (totalMs >= DURATION_MIN_MS && totalMs <= DURATION_MAX_MS) return totalMs;
   throw invalid(address, `${name} is ${JSON.stringify(text)}; use a duration from 100ms to 1d, such as 30s`);
 }

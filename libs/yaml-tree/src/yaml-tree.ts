@@ -1,4 +1,5 @@
 /** Reads YAML as Prometheus does: every scalar is text, and aliases and merge keys are resolved. */
+import { findPasteError } from '@ringwatch/kernel/internal/text';
 import {
   isAlias,
   isMap,
@@ -31,12 +32,6 @@ const ENTRIES_MAX = 250_000;
 /** The library recurses, and would otherwise overflow the stack. */
 const DEPTH_MAX = 100;
 const MERGE_DEPTH_MAX = 16;
-/** Common causes of syntax errors that the library's message does not name. */
-const CAUSES = [
-  [/^<{7} /m, 'resolve the merge conflict'],
-  [/^```/m, 'remove the Markdown fence'],
-  [/^[ -]*(?:\w+:)?\u00A0/m, 'use an ordinary space'],
-] as const;
 
 /** Each accessor records a value of the wrong type in `errors`, and returns an empty value for it. */
 export class YamlTree {
@@ -58,9 +53,8 @@ export class YamlTree {
     const options = { lineCounter: this.#lines, prettyErrors: false, uniqueKeys: false };
     const documents = parseAllDocuments(source, options);
     const errors = documents.flatMap((document) => document.errors);
-    const cause = errors.length === 0 ? undefined : CAUSES.find(([pattern]) => pattern.test(source));
-    if (cause !== undefined)
-      this.fail(this.#lines.linePos(source.search(cause[0])).line, `invalid YAML: ${cause[1]}`);
+    const cause = errors.length === 0 ? undefined : findPasteError(source);
+    if (cause !== undefined) this.fail(cause.line, `invalid YAML: ${cause.remedy}`);
     for (const { pos, message } of errors)
       this.fail(this.#lines.linePos(pos[0]).line, `invalid YAML: ${message}`);
     if (errors.length > 0) return;

@@ -26,9 +26,12 @@ export class SampleBuffer extends SegmentQueue<Buffer> {
   }
 
   /** @throws the disk error. */
-  append({ samples, metadata }: Scrape): void {
-    for (const portion of splitSamples([samples], metadata))
-      this.appendRecord(encodeSampleBatch(portion.hosts, portion.metadata), portion.hosts[0]?.size ?? 0);
+  append({ hosts, metadata }: Scrape): void {
+    for (const portion of splitSamples(hosts, metadata))
+      this.appendRecord(
+        encodeSampleBatch(portion.hosts, portion.metadata),
+        portion.hosts.reduce((sum, { size }) => sum + size, 0),
+      );
   }
 
   /** Returns the oldest waiting samples as few encoded batches, or undefined if none is waiting. */

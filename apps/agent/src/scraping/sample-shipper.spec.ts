@@ -14,7 +14,7 @@ const AGE_MAX_MS = 600_000;
 function scrapeAt(timeMs: number, series = 1): Scrape {
   const samples = new HostSamples('web-1');
   for (let i = 0; i < series; i++) samples.add(`a{i="${i}",instance="web-1:1"}`, timeMs, i);
-  return { samples, metadata: [] };
+  return { hosts: [samples], metadata: [] };
 }
 
 function freshFolder(): string {
@@ -70,7 +70,7 @@ test('a scrape that exceeds one message arrives whole', async () => {
   add(scrape);
   await clock.advance(0);
   expect(broker.stored.length).toBeGreaterThan(1);
-  expect(broker.stored.flatMap(({ keys }) => keys)).toEqual(scrape.samples.keys);
+  expect(broker.stored.flatMap(({ keys }) => keys)).toEqual(scrape.hosts[0]!.keys);
   expect(shipper.counts).toEqual({ stored: 30_000, refused: 0 });
 });
 

@@ -11,6 +11,11 @@ export function scrapeFields() {
   const texts = z.array(z.string().min(1)).max(1_000);
   const list = (description: string) => texts.default([]).describe(description);
   return {
+    prometheusConfig: z
+      .string()
+      .min(1)
+      .optional()
+      .describe('prometheus.yml whose jobs are scraped; SIGHUP reloads it'),
     // A URL can contain a password or a token.
     scrape: texts
       .optional()
@@ -57,6 +62,7 @@ export function scrapesConsul({ scrapeConsulService, scrapeConsulTag }: ScrapeCo
 
 /** True if scraping is configured, or if an earlier run left samples to send. */
 export function needsScraping(config: ScrapeConfig & { readonly dataDir: string }): boolean {
+  if (config.prometheusConfig !== undefined) return true;
   if (config.scrape !== undefined || config.scrapeFile.length > 0) return true;
   if (scrapesConsul(config) || config.scrapeConsulNode !== undefined) return true;
   const folder = sampleFolderOf(config.dataDir);

@@ -3,9 +3,11 @@ import type { IngestStreamOptions } from '@ringwatch/broker-client';
 import { SampleClient } from '@ringwatch/broker-client/internal';
 import { ConsulWatches, type ConsulOptions } from '@ringwatch/consul-client';
 import { Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { discoverConsul, discoverFiles, Scraper, targetOfUrl } from '@ringwatch/scrape';
+import { discoverConsul, discoverFiles, fileTargetsOf, Scraper, targetOfUrl } from '@ringwatch/scrape';
 import type { Discovery, Scrape, TargetDefaults } from '@ringwatch/scrape';
+import type { ConfigReloader } from '@ringwatch/scrape/internal/prometheus';
 import type { Metrics, Readiness } from '@ringwatch/service';
+import { podVariables } from '@ringwatch/service/internal';
 import type { AgentConfig } from '../config.ts';
 import { SampleBuffer } from './sample-buffer.ts';
 import { SampleShipper } from './sample-shipper.ts';
@@ -26,6 +28,7 @@ export class Scraping {
   readonly #scraper: Scraper;
   readonly #stop = new AbortController();
   #watches: ConsulWatches | undefined;
+  #reloader: ConfigReloader | undefined;
   #lost = 0;
   #diskFault: string | undefined;
 
@@ -57,6 +60,25 @@ export class Scraping {
     this.#shipper.pump();
   }
 
+  /** Scrapes the jobs of a `prometheus.yml`, and reloads it on SIGHUP. @throws {Fault} if it is invalid. */
+  async follow(file: string, hostId: string, clock: Clock): Promise<void> {
+    // Loaded on demand, because it brings a YAML parser and a regular expression engine.
+    const prometheus = await import('@ringwatch/scrape/internal/prometheus');
+    const reloader = new prometheus.ConfigReloader({
+      file,
+      hostId,
+      clock,
+      env: podVariables(),
+      scraper: this.#scraper,
+      onScrape: (scrape) => this.#bufferSamples(scrape),
+      logger: this.#logger,
+      signal: this.#stop.signal,
+    });
+    this.#reloader = reloader;
+    process.on('SIGHUP', () => void reloader.reload());
+    await reloader.start();
+  }
+
   /** Registers the metrics and readiness checks of scraping. */
   publish(metrics: Metrics, readiness: Readiness): void {
     const [buffer, { counts }] = [this.#buffer, this.#shipper];
@@ -78,7 +100,13 @@ export class Scraping {
       [],
       () => buffer.dropped + this.#lost,
     );
-    readiness.watchProblem('targets', () => this.#scraper.problems.join('; ') || undefined);
+    metrics.gauge('agent_scrape_config_valid', '0 if the last reload of prometheus.yml failed', [], () =>
+      Number(this.#reloader?.problem === undefined),
+    );
+    readiness.watchProblem(
+      'targets',
+      () => this.#reloader?.problem ?? (this.#scraper.problems.join('; ') || undefined),
+    );
     readiness.watchProblem('samples', () => this.#diskFault ?? this.#shipper.problem);
   }
 
@@ -96,7 +124,10 @@ export class Scraping {
     const { signal } = this.#stop;
     const listenerOf = (source: string) => (found: Discovery) => this.#scraper.setTargets(source, found);
     for (const pattern of config.scrapeFile)
-      void discoverFiles({ pattern, defaults, clock, onChange: listenerOf(`file ${pattern}`) }, signal);
+      void discoverFiles(
+        { pattern, targetOf: fileTargetsOf(defaults), clock, onChange: listenerOf(`file ${pattern}`) },
+        signal,
+      );
     if (consul === undefined || !scrapesConsul(config)) return;
     const { scrapeConsulService: services, scrapeConsulTag: tags, scrapeConsulNode: node } = config;
     const watches = (this.#watches = new ConsulWatches(consul));
@@ -109,7 +140,7 @@ export class Scraping {
       this.#buffer.append(scrape);
       this.#diskFault = undefined;
     } catch (error) {
-      this.#lost += scrape.samples.size;
+      for (const { size } of scrape.hosts) this.#lost += size;
       if (this.#diskFault === undefined) this.#logger.error({ error }, 'cannot buffer samples');
       this.#diskFault = toFault(error).detail;
     }

@@ -93,3 +93,8 @@ test('a byte order mark, histogram buckets and quoted names are accepted', () =>
     '{"disk.used",mount="/"}': 5,
   });
 });
+
+test('a file follows the rules of a scrape for backslashes and for numbers out of range', () => {
+  expect([...parse(Buffer.from('x{path="C:\\temp"} 1\n')).keys()]).toEqual([String.raw`x{path="C:\\temp"}`]);
+  expect(() => parse(Buffer.from('x 1e999\n'))).toThrow('is not a 64-bit float');
+});

@@ -10,7 +10,7 @@ const seriesOf = async (source: TextfileSource): Promise<Record<string, number>>
 
 test.each([
   ['a syntax error', 'ok 1\nbad{ 2\n', 'line 2: a closing brace is missing'],
-  ['a decimal comma', 'bad 1,5\n', 'line 1: the value "1,5" is not a number'],
+  ['a decimal comma', 'bad 1,5\n', 'line 1: the value "1,5" is not a 64-bit float; write it like 1234.5'],
   ['a timestamp', 'bad 1 1700000000000\n', 'timestamps are not supported'],
   ['an incomplete last line', 'bad 12', 'end it with a line feed'],
   ['a repeated series', 'bad{x="1",y="2"} 1\nbad{y="2",x="1"} 1\n', 'occurs twice'],
@@ -29,6 +29,7 @@ test.each([
     expect(await seriesOf(source)).toEqual({ first: 1, last: 3 });
   }
   expect((await source.read()).problems).toEqual([expect.stringContaining(problem)]);
+  expect((await source.read()).values.get('textfile_skipped_files')).toBe(1);
   expect(logger.lines.map((line) => JSON.stringify(line))).toEqual([expect.stringContaining('b.prom')]);
   writeTree({ 'b.prom': 'repaired 2\n' }, folder);
   expect(await seriesOf(source)).toEqual({ first: 1, repaired: 2, last: 3 });
@@ -39,7 +40,11 @@ test('pipes, folders, hidden and temporary files are skipped, and a deleted file
   execFileSync('mkfifo', [`${folder}/pipe.prom`]);
   const source = new TextfileSource(folder, new MemoryLogger());
   const { values } = await source.read();
-  expect([...values.keys()]).toEqual(['a', 'textfile_timestamp_seconds{file="a.prom"}']);
+  expect([...values.keys()]).toEqual([
+    'a',
+    'textfile_timestamp_seconds{file="a.prom"}',
+    'textfile_skipped_files',
+  ]);
   rmSync(`${folder}/a.prom`);
   expect(await seriesOf(source)).toEqual({});
 });

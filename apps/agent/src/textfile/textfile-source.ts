@@ -65,7 +65,7 @@ export class TextfileSource implements SlowSource {
     this.#files = files;
     this.#skipped = skipped;
     const problems = [...skipped].map(([name, problem]) => `${name}: ${problem}`);
-    return { values: new Map([...values, ...times]), problems };
+    return { values: new Map([...values, ...times, ['textfile_skipped_files', skipped.size]]), problems };
   }
 
   /** Returns undefined if the file was deleted meanwhile. */

@@ -38,7 +38,7 @@ export async function launch(invocation: Invocation): Promise<void> {
   // The system keeps running when the reader of its output leaves (`| head`, a closed terminal).
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   const { node, bundle } = invocation;
-  const options = readOptions(invocation);
+  const options = await addPrometheusConfig(readOptions(invocation));
   if (process.env['RINGWATCH_CONFIG'])
     console.error('ringwatch: start ignores RINGWATCH_CONFIG, because a file configures a single process');
   for (const warning of unknownVariableWarnings(process.env)) console.error(`ringwatch: ${warning}`);
@@ -65,6 +65,12 @@ export async function launch(invocation: Invocation): Promise<void> {
   onNpmExit(stop);
   if (!(await supervisor.started())) return;
   const pidOf = (name: string): number | undefined => supervisor.pidOf(name);
+  if (options.prometheusConfig !== undefined) {
+    const { applyRuleFiles } = await import('./prometheus-setup.ts');
+    const outcome = await applyRuleFiles(options.prometheusConfig, `127.0.0.1:${ports['sync']}`);
+    console.error(`ringwatch: rule_files: ${outcome}`);
+    console.error(`ringwatch: to reload the scrape jobs, run kill -HUP ${pidOf('agent')}`);
+  }
   if (options.json === true) console.log(JSON.stringify(summarizeSystem(options, ports, pidOf)));
   else console.log(describeSystem(options, ports, pidOf, await describeQuic(ports, process.env)));
   const hint = await finaliseHint(`http://127.0.0.1:${ports['broker']}`);
@@ -88,6 +94,14 @@ function readOptions({ command, args, bundle }: Invocation): StartOptions {
     fail(EXIT.usage, `${(error as Error).message}\n${usage}`);
   }
   return process.exit(0);
+}
+
+async function addPrometheusConfig(options: StartOptions): Promise<StartOptions> {
+  if (options.prometheusConfig === undefined) return options;
+  const { withPrometheusConfig } = await import('./prometheus-setup.ts');
+  return withPrometheusConfig(options, options.prometheusConfig, process.env).catch((error: unknown) =>
+    fail(EXIT.usage, toFault(error).detail),
+  );
 }
 
 async function requireServers({ redis, consul }: StartOptions): Promise<void> {

@@ -18,6 +18,12 @@ export interface StartOptions {
   readonly webhooks: readonly string[];
   /** The absolute path of the receivers file. */
   readonly receivers?: string;
+  /** An absolute path. */
+  readonly prometheusConfig?: string;
+  /** Each is `URL` or `JOB=URL`. */
+  readonly scrape?: readonly string[];
+  /** Each is `NAME=VALUE`. */
+  readonly externalLabels?: readonly string[];
   readonly json?: boolean;
 }
 
@@ -45,6 +51,8 @@ export function parseStartOptions(
       'alertmanager-url': { type: 'string', multiple: true },
       'webhook-url': { type: 'string', multiple: true },
       receivers: { type: 'string' },
+      'prometheus-config': { type: 'string' },
+      scrape: { type: 'string', multiple: true },
       json: { type: 'boolean' },
       help: { type: 'boolean', short: 'h' },
       version: { type: 'boolean' },
@@ -54,6 +62,7 @@ export function parseStartOptions(
   if (values.version) return 'version';
   const data = dataFolder(values.data, cwd);
   const receivers = values.receivers ?? (env['RINGWATCH_RECEIVERS'] || undefined);
+  const prometheusConfig = values['prometheus-config'] ?? (env['RINGWATCH_PROMETHEUS_CONFIG'] || undefined);
   return {
     brokers: brokerCount(values.brokers, data),
     demo: integerIn('--demo', values.demo, 0, 1_000) ?? 0,
@@ -63,14 +72,17 @@ export function parseStartOptions(
     data,
     ...(values.json === true && { json: true }),
     ...(receivers !== undefined && { receivers: resolve(cwd, receivers) }),
-    alertmanagers: receiverUrls('--alertmanager-url', values['alertmanager-url']),
-    webhooks: receiverUrls('--webhook-url', values['webhook-url']),
+    ...(prometheusConfig !== undefined && { prometheusConfig: resolve(cwd, prometheusConfig) }),
+    ...(values.scrape !== undefined && { scrape: httpUrls('--scrape', values.scrape, /^[^=/]+=/) }),
+    alertmanagers: httpUrls('--alertmanager-url', values['alertmanager-url']),
+    webhooks: httpUrls('--webhook-url', values['webhook-url']),
   };
 }
 
 /** The message omits the URL, which may be secret. Commas are escaped, because they separate a variable. */
-function receiverUrls(flag: string, given: readonly string[] = []): string[] {
-  if (given.some((url) => !/^https?:\/\//i.test(url) || !URL.canParse(url)))
+function httpUrls(flag: string, given: readonly string[] = [], prefix = /^/): string[] {
+  const urls = given.map((text) => text.replace(prefix, ''));
+  if (urls.some((url) => !/^https?:\/\//i.test(url) || !URL.canParse(url)))
     throw new Error(`${flag} takes an http:// or https:// URL`);
   return given.map((url) => url.replaceAll(',', '%2C'));
 }

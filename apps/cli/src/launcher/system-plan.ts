@@ -49,6 +49,7 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
     ...(options.receivers !== undefined && { RINGWATCH_RECEIVERS: options.receivers }),
     ...(options.webhooks.length > 0 && { RINGWATCH_WEBHOOK_URL: options.webhooks.join(',') }),
   };
+  const labels = (options.externalLabels ?? []).map((label) => `--external-label=${label}`);
   const configSync = { RINGWATCH_CONFIG_SYNC_GRPC: local('syncGrpc') };
   const consulUrl = consul ?? `http://${local('sync')}`;
   // A Redis Cluster holds only reports, not the copy of the configuration.
@@ -68,7 +69,7 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
       },
     ),
     ...names.map((name) =>
-      plan('broker', name, brokerFlags(name), {
+      plan('broker', name, [...brokerFlags(name), ...labels], {
         RINGWATCH_CONSUL_URL: consulUrl,
         RINGWATCH_REDIS_URL: redis,
         ...configSync,
@@ -78,7 +79,15 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
     plan(
       'visualization-gateway',
       'visualization-gateway',
-      ['--http-port', port('gateway'), '--quic-port', quicPortOf(ports, env), ...brokers, ...backends],
+      [
+        '--http-port',
+        port('gateway'),
+        '--quic-port',
+        quicPortOf(ports, env),
+        ...brokers,
+        ...backends,
+        ...labels,
+      ],
       {
         RINGWATCH_CONSUL_URL: consulUrl,
         RINGWATCH_CONFIG_REDIS_URL: copy,
@@ -87,7 +96,12 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
         ...notifications,
       },
     ),
-    plan('agent', 'agent', ['--http-port', port('agent'), ...brokers, '--demo', String(demo)]),
+    plan('agent', 'agent', ['--http-port', port('agent'), ...brokers, '--demo', String(demo)], {
+      ...(options.prometheusConfig !== undefined && {
+        RINGWATCH_PROMETHEUS_CONFIG: options.prometheusConfig,
+      }),
+      ...(options.scrape !== undefined && { RINGWATCH_SCRAPE: options.scrape.join(',') }),
+    }),
   ];
 }
 

@@ -1,6 +1,8 @@
-/** `ringwatch rules check` and `ringwatch rules import`. */
+/** `ringwatch rules check`, `import` and `sync`. */
+import { dirname, relative } from 'node:path';
 import { builtInRule, planImport, type ImportPlan, type PlannedRule } from '@ringwatch/alerting/internal';
 import { formatLabels } from '@ringwatch/promql';
+import { checkAccepted, loadPrometheusConfig } from '@ringwatch/scrape/internal/prometheus';
 import { Failure } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
 import { plural } from '../plural.ts';
@@ -11,6 +13,7 @@ import { readRuleFiles, titleOf, type RuleFiles } from './rule-file.ts';
 import { StoredRules } from './stored-rules.ts';
 
 type Print = CommandContext['print'];
+type Owners = Pick<OwnerNames, 'ofFile' | 'prefixes'>;
 
 interface ImportFlags extends ConfigSyncFlags {
   readonly dryRun?: boolean;
@@ -53,7 +56,7 @@ export async function checkRules(files: readonly string[], print: Print): Promis
 async function planChecked(
   stored: StoredRules,
   { rules, files }: RuleFiles & { files: string[] },
-  names: OwnerNames,
+  names: Owners,
 ): Promise<ImportPlan & { readonly warnings: string[] }> {
   const owners = new Map<string, string>();
   for (const file of files) owners.set(file, await names.ofFile(file));
@@ -120,9 +123,35 @@ function copyWarnings(
 }
 
 export async function importRules(args: readonly string[], flags: ImportFlags, print: Print): Promise<void> {
-  const { dryRun = false, prune = false } = flags;
   const names = new OwnerNames(args, flags.as);
   const result = await readValidFiles(args, print, '; nothing was imported');
+  await storeRules(result, names, flags, print);
+}
+
+/** The configuration owns the rules, so a file that it no longer lists loses its rules too. */
+export async function syncRules(path: string, flags: ImportFlags, print: Print): Promise<void> {
+  const config = await loadPrometheusConfig(path, 'all');
+  checkAccepted(config);
+  const prefix = `rule_files:${await new OwnerNames([], undefined).ofFile(path)}:`;
+  const names: Owners = {
+    ofFile: async (file) => prefix + relative(dirname(path), file),
+    prefixes: async () => [prefix],
+  };
+  const result = await readValidFiles(config.ruleFiles, print, '; nothing was imported');
+  const rules = result.rules.map((rule) => {
+    const intervalMs = rule.document.intervalMs ?? config.evaluationIntervalMs;
+    return { ...rule, document: { ...rule.document, intervalMs } };
+  });
+  await storeRules({ ...result, rules }, names, { ...flags, prune: true }, print);
+}
+
+async function storeRules(
+  result: RuleFiles & { files: string[] },
+  names: Owners,
+  flags: ImportFlags,
+  print: Print,
+): Promise<void> {
+  const { dryRun = false, prune = false } = flags;
   const stored = await StoredRules.read(flags);
   const plan = await planChecked(stored, result, names);
   const pruned = prune ? plan.removed : [];

@@ -6,7 +6,7 @@ import type { CommandContext } from '../command-context.ts';
 import { gatewayOption } from '../query/gateway-flag.ts';
 import type { ConfigSyncFlags } from '../config/find-config-sync.ts';
 import { asLines, tableCell } from '../terminal.ts';
-import { checkRules, importRules } from './import-rules.ts';
+import { checkRules, importRules, syncRules } from './import-rules.ts';
 import { previewRules, type PreviewFlags } from './preview-rules.ts';
 import { StoredRules } from './stored-rules.ts';
 
@@ -33,6 +33,12 @@ export function addRulesCommands(program: Command, context: CommandContext): voi
     .option('--as <name>', 'the name that owns the rules; default: the Git origin and path, or the full path')
     .option('--dry-run', 'list the changes and write nothing')
     .action((files: string[], _: unknown, command: Command) => importRules(files, flagsOf(command), print));
+  add(
+    'sync <file>',
+    "store the rules of a prometheus.yml's rule_files, and delete those that it no longer has",
+  )
+    .option('--dry-run', 'list the changes and write nothing')
+    .action((file: string, _: unknown, command: Command) => syncRules(file, flagsOf(command), print));
   add('preview [rule]', 'show when a stored rule, the rules of a file or an expression would have fired')
     .addOption(gatewayOption())
     .option('--file <file>', 'a Prometheus rule file; [rule] selects an alert name in it')

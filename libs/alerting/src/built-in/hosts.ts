@@ -63,6 +63,16 @@ export const HOSTS: readonly Definition[] = [
       'Scrapes of the target fail, so rules about its metrics cannot fire. The agent or Prometheus that ' +
       'scrapes it has the cause. Restart the exporter, or remove the target from the scrape configuration.',
   },
+  {
+    name: 'RingwatchScrapeConfigInvalid',
+    expression: 'agent_scrape_config_valid == 0',
+    forMs: 0,
+    severity: 'warning',
+    summary: `The agent on ${INSTANCE} cannot reload its Prometheus configuration`,
+    description:
+      'The agent keeps its previous jobs, and would fail to start. Run `ringwatch check-config` on the ' +
+      'file, correct it, and send SIGHUP to the agent.',
+  },
 ];
 
 export const HOST_RESOURCES: readonly Definition[] = [

@@ -8,15 +8,15 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { compileGlob, sleep, toFault, type Clock } from '@ringwatch/kernel';
-import { parseTargetFile } from './target-file.ts';
-import type { Discovery, TargetDefaults } from './target.ts';
+import { parseTargetFile, type TargetOf } from './target-file.ts';
+import type { Discovery } from '../target.ts';
 
-export interface FileDiscoveryOptions {
+export interface FileDiscoveryOptions<T> {
   /** A path. Its last segment may contain `*`. */
   readonly pattern: string;
-  readonly defaults: TargetDefaults;
+  readonly targetOf: TargetOf<T>;
   readonly clock: Clock;
-  readonly onChange: (discovery: Discovery) => void;
+  readonly onChange: (discovery: Discovery<T>) => void;
 }
 
 /** The content of each file, or the reason why it cannot be read. */
@@ -27,9 +27,9 @@ const FILE_BYTES_MAX = 4 * 1024 * 1024;
 const FILES_MAX = 1_000;
 
 /** Runs until `signal` aborts. */
-export async function discoverFiles(options: FileDiscoveryOptions, signal: AbortSignal): Promise<void> {
-  const { pattern, defaults, clock, onChange } = options;
-  let files: ReadonlyMap<string, Discovery> = new Map();
+export async function discoverFiles<T>(options: FileDiscoveryOptions<T>, signal: AbortSignal): Promise<void> {
+  const { pattern, targetOf, clock, onChange } = options;
+  let files: ReadonlyMap<string, Discovery<T>> = new Map();
   let applied: Contents | undefined;
   let previous: Contents | undefined;
   for (; !signal.aborted; await sleep(clock, POLL_MS, signal)) {
@@ -38,7 +38,7 @@ export async function discoverFiles(options: FileDiscoveryOptions, signal: Abort
     previous = contents;
     if (!isStable || isDeepStrictEqual(contents, applied)) continue;
     applied = contents;
-    files = await parseFiles(contents, files, defaults);
+    files = await parseFiles(contents, files, targetOf);
     const found = [...files.values()];
     const isMissing = contents.size === 0 && !basename(pattern).includes('*');
     onChange({
@@ -50,16 +50,16 @@ export async function discoverFiles(options: FileDiscoveryOptions, signal: Abort
   }
 }
 
-async function parseFiles(
+async function parseFiles<T>(
   contents: Contents,
-  previous: ReadonlyMap<string, Discovery>,
-  defaults: TargetDefaults,
-): Promise<ReadonlyMap<string, Discovery>> {
-  const files = new Map<string, Discovery>();
+  previous: ReadonlyMap<string, Discovery<T>>,
+  targetOf: TargetOf<T>,
+): Promise<ReadonlyMap<string, Discovery<T>>> {
+  const files = new Map<string, Discovery<T>>();
   for (const [path, content] of contents) {
     try {
       if (typeof content === 'string') throw new Error(content);
-      files.set(path, await parseTargetFile(path, content, defaults));
+      files.set(path, await parseTargetFile(path, content, targetOf));
     } catch (error) {
       files.set(path, { targets: previous.get(path)?.targets ?? [], problems: [toFault(error).detail] });
     }

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { discoverFiles, POLL_MS } from './file-discovery.ts';
-import { parseTargetFile } from './target-file.ts';
-import type { Discovery } from './target.ts';
+import { fileTargetsOf, parseTargetFile } from './target-file.ts';
+import type { Discovery } from '../target.ts';
 
-const defaults = { hostId: 'web-1', intervalMs: 1_000, timeoutMs: 1_000 };
-const parse = (path: string, text: string | Buffer) => parseTargetFile(path, Buffer.from(text), defaults);
+const targetOf = fileTargetsOf({ hostId: 'web-1', intervalMs: 1_000, timeoutMs: 1_000 });
+const parse = (path: string, text: string | Buffer) => parseTargetFile(path, Buffer.from(text), targetOf);
 const YAML = '# Databases\n- targets:\n    - db-1:9100\n  labels: &common\n    version: 1.10\n    rack:\n';
 
 test.each([
@@ -29,6 +29,8 @@ test.each([
   ['a.json', '{"targets": ["a:1"]}', /expected a list of target groups/],
   ['a.json', '["a:1"]', /group 1: expected "targets" and "labels"/],
   ['a.json', '[{"labels": {"port": 1}}]', /"port" must be a string/],
+  ['a.json', '```json\n[]\n```', /line 1: remove the Markdown fence/],
+  ['a.yml', '- targets:\u00A0[a:1]', /line 1: use an ordinary space/],
   ['a.yml', '- target: [a:1]', /unknown key "target"/],
   ['a.yml', '- targets: a:1', /must be a list of strings/],
   ['a.yml', '- labels: [a]', /must be a mapping/],
@@ -50,7 +52,7 @@ function follow(name: string) {
   const [clock, stop] = [new FakeClock(), new AbortController()];
   let current: Discovery | undefined;
   const onChange = (discovery: Discovery): void => void (current = discovery);
-  const running = discoverFiles({ pattern: join(folder, name), defaults, clock, onChange }, stop.signal);
+  const running = discoverFiles({ pattern: join(folder, name), targetOf, clock, onChange }, stop.signal);
   onTestFinished(async () => {
     stop.abort();
     await running;

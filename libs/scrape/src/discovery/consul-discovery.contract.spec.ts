@@ -1,9 +1,9 @@
 // @module-tag consul
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { ConsulWatches } from '@ringwatch/consul-client';
-import { startConsul } from '../../../tools/services/index.mjs';
+import { startConsul } from '../../../../tools/services/index.mjs';
 import { discoverConsul, type ConsulDiscoveryOptions } from './consul-discovery.ts';
-import type { Discovery } from './target.ts';
+import type { Discovery } from '../target.ts';
 
 const consul = await startConsul();
 afterAll(() => (consul.reason === undefined ? consul.stop() : undefined));

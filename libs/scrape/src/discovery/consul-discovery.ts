@@ -6,7 +6,14 @@
  */
 import type { ConsulWatches, ServiceInstance, State, WatchStatesOptions } from '@ringwatch/consul-client';
 import { toFault } from '@ringwatch/kernel';
-import { labelsOfHost, targetOfAddress, type Discovery, type Target, type TargetDefaults } from './target.ts';
+import {
+  joinHostPort,
+  labelsOfHost,
+  targetOfAddress,
+  type Discovery,
+  type Target,
+  type TargetDefaults,
+} from '../target.ts';
 
 export interface ConsulDiscoveryOptions {
   readonly watches: Pick<ConsulWatches, 'service' | 'services'>;
@@ -135,5 +142,5 @@ function targetOfInstance(instance: ServiceInstance, defaults: TargetDefaults): 
     __metrics_path__: meta['metrics_path'] ?? '',
     ...(node === defaults.hostId && labelsOfHost(node, port)),
   };
-  return targetOfAddress(`${address.includes(':') ? `[${address}]` : address}:${port}`, labels, defaults);
+  return targetOfAddress(joinHostPort(address, port), labels, defaults);
 }

@@ -4,38 +4,54 @@
  */
 import { parse as parsePath } from 'node:path';
 import { Fault } from '@ringwatch/kernel';
-import { decodeText, parseJson } from '@ringwatch/kernel/internal/text';
+import { decodeText, findPasteError, parseJson } from '@ringwatch/kernel/internal/text';
 import type { Labels } from '@ringwatch/metrics';
-import { targetOfAddress, type Discovery, type Target, type TargetDefaults } from './target.ts';
+import { targetOfAddress, type Discovery, type Target, type TargetDefaults } from '../target.ts';
 
 const EXAMPLE = '[{"targets": ["host:9100"], "labels": {"job": "node"}}]';
 /** Enough for one group with 30 labels for each of the most targets that a scraper accepts. */
 const JSON_LIMITS = { depthMax: 8, itemsMax: 400_000, containersMax: 40_000, lengthMax: 100_000 };
 
-/**
- * A `.json` file is JSON, and any other is YAML. The default job is the file's name without its extension.
- * @throws {Fault} `invalid_argument`.
- */
-export async function parseTargetFile(
+/** Converts an address of the file or URL `source`. @throws {Fault} to skip the target. */
+export type TargetOf<T> = (address: string, labels: Labels, source: string) => T;
+
+/** The targets of `--scrape-file`. The default job is the file's name without its extension. */
+export function fileTargetsOf(defaults: TargetDefaults): TargetOf<Target> {
+  return (address, labels, path) =>
+    targetOfAddress(address, { ...labels, job: labels['job'] || parsePath(path).name }, defaults);
+}
+
+/** A `.json` file is JSON, and any other is YAML. @throws {Fault} `invalid_argument`. */
+export async function parseTargetFile<T>(
   path: string,
   bytes: Uint8Array,
-  defaults: TargetDefaults,
-): Promise<Discovery> {
-  const { name: job, ext } = parsePath(path);
+  targetOf: TargetOf<T>,
+): Promise<Discovery<T>> {
   const text = decodeText(bytes, { source: path });
-  const isJson = ext.toLowerCase() === '.json';
-  const groups = isJson
-    ? parseJson(text, { source: path, limits: JSON_LIMITS })
-    : await parseYaml(text, path);
+  const isJson = parsePath(path).ext.toLowerCase() === '.json';
+  try {
+    const groups = isJson
+      ? parseJson(text, { source: path, limits: JSON_LIMITS })
+      : await parseYaml(text, path);
+    return readTargetGroups(groups, path, targetOf);
+  } catch (error) {
+    const cause = findPasteError(text);
+    throw cause === undefined ? error : invalid(`${path}, line ${cause.line}`, cause.remedy);
+  }
+}
+
+/** @throws {Fault} `invalid_argument`. */
+export function readTargetGroups<T>(groups: unknown, path: string, targetOf: TargetOf<T>): Discovery<T> {
   if (groups !== null && !Array.isArray(groups))
     throw invalid(path, `expected a list of target groups, such as ${EXAMPLE}`);
-  const [targets, problems]: [Target[], string[]] = [[], []];
+  const targets: T[] = [];
+  const problems: string[] = [];
   for (const [i, group] of ((groups ?? []) as unknown[]).entries()) {
     const where = `${path}, group ${i + 1}`;
     const { addresses, labels } = readGroup(group, where);
     for (const address of addresses) {
       try {
-        targets.push(targetOfAddress(address, { ...labels, job: labels['job'] || job }, defaults));
+        targets.push(targetOf(address, labels, path));
       } catch (error) {
         if (!(error instanceof Fault)) throw error;
         problems.push(`${where}: ${error.detail}`);

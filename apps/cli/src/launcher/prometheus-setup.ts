@@ -1,0 +1,52 @@
+/** Applies the rules and the Alertmanagers of `--prometheus-config`. The agent reads the jobs itself. */
+import { setTimeout as delay } from 'node:timers/promises';
+import {
+  alertmanagerUrlOf,
+  checkAccepted,
+  externalLabelsOf,
+  formatFinding,
+  loadPrometheusConfig,
+} from '@ringwatch/scrape/internal/prometheus';
+import { readValidFiles, syncRules } from '../rules/import-rules.ts';
+import { asLines } from '../terminal.ts';
+import type { StartOptions } from './start-options.ts';
+
+/** A new config-sync may not know the cluster's version yet. */
+const SYNC = { attempts: 10, delayMs: 1_000 };
+
+/** Prints the ignored settings. @throws if the file or one of its rule files is invalid. */
+export async function withPrometheusConfig(
+  options: StartOptions,
+  file: string,
+  env: NodeJS.ProcessEnv,
+): Promise<StartOptions> {
+  const config = await loadPrometheusConfig(file, 'all');
+  checkAccepted(config);
+  await readValidFiles(config.ruleFiles, (_, text) => process.stderr.write(text), ' in the rule files');
+  process.stderr.write(
+    asLines(config.findings.filter(({ verdict }) => verdict === 'ignored').map(formatFinding)),
+  );
+  const urls = await Promise.all(config.alertmanagers.map(alertmanagerUrlOf));
+  return {
+    ...options,
+    alertmanagers: [...options.alertmanagers, ...urls],
+    externalLabels: Object.entries(externalLabelsOf(config, env)).map((pair) => pair.join('=')),
+  };
+}
+
+/** @returns the warnings and the counts of the import, or its failure. */
+export async function applyRuleFiles(file: string, configSync: string): Promise<string> {
+  let lines: string[] = [];
+  for (let attempt = 1; ; attempt++) {
+    try {
+      await syncRules(file, { broker: configSync, configSync }, (_, text) => {
+        lines = text.trimEnd().split('\n');
+      });
+      return [lines.at(-1), ...lines.filter((line) => line.startsWith('warning:'))].join('\n');
+    } catch (error) {
+      if (attempt === SYNC.attempts)
+        return `NOT APPLIED: ${(error as Error).message}; run ringwatch rules sync ${file}`;
+      await delay(SYNC.delayMs);
+    }
+  }
+}

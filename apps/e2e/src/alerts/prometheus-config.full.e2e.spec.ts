@@ -1,0 +1,66 @@
+/** `ringwatch start --prometheus-config`, from the scrape to the Alertmanager, with a reload. */
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { promisify } from 'node:util';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { launch, stopLaunchers } from '../launcher.ts';
+import { appMain } from '../system.ts';
+
+const WAIT = { timeout: 90_000, interval: 500 };
+
+afterAll(stopLaunchers);
+
+test('jobs, rules and Alertmanagers apply, and an invalid reload raises an alert', async () => {
+  const alerts: Record<string, string>[] = [];
+  const server = createServer((request, response) => {
+    if (request.url !== '/am/api/v2/alerts') return void response.end('queue{instance="w1"} 7\n');
+    void json(request).then((body) => {
+      for (const { labels } of body as { labels: Record<string, string> }[]) alerts.push(labels);
+      response.end();
+    });
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => server.close().closeAllConnections());
+  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-prometheus-yml-'));
+  const file = join(folder, 'prometheus.yml');
+  const configOf = (job: string): string => `
+global: {scrape_interval: 1s, evaluation_interval: 2s, external_labels: {site: "a,b"}}
+alerting: {alertmanagers: [{path_prefix: /am, static_configs: [{targets: ["${address}"]}]}]}
+scrape_configs: [{job_name: ${job}, honor_labels: true, static_configs: [{targets: ["${address}"]}]}]
+`;
+  writeFileSync(join(folder, 'a.rules'), 'groups: [{name: g, rules: [{alert: Long, expr: queue > 5}]}]');
+  writeFileSync(file, `${configOf('first')}rule_files: ["*.rules"]`);
+  const system = await launch('--prometheus-config', file, '--scrape', `flag=http://${address}`);
+  const run = async (...args: string[]): Promise<string> =>
+    (await promisify(execFile)(process.execPath, [appMain('cli'), '-b', system.broker, ...args])).stdout;
+  const reload = (text: string): void => {
+    writeFileSync(file, text);
+    process.kill(Number(/kill -HUP (\d+)/.exec(system.output())?.[1]), 'SIGHUP');
+  };
+  const expectAlert = async (labels: object) => {
+    await expect.poll(() => alerts, WAIT).toContainEqual(expect.objectContaining(labels));
+  };
+
+  expect(await run('check-config', file)).toContain('1 job, 1 rule, 1 Alertmanager');
+  expect(system.output()).not.toContain('warning');
+  await expectAlert({ alertname: 'Long', job: 'first', instance: 'w1', site: 'a,b' });
+  await expectAlert({ alertname: 'Long', job: 'flag' });
+
+  reload('scrape_config: []');
+  await expect(run('check-config', file)).rejects.toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining(':1: refused'),
+  });
+  await expectAlert({ alertname: 'RingwatchScrapeConfigInvalid' });
+
+  reload(configOf('second'));
+  await expectAlert({ alertname: 'Long', job: 'second' });
+  expect(await run('rules', 'sync', file)).toContain('1 deleted');
+}, 300_000);

@@ -1,0 +1,179 @@
+/**
+ * The HTTP client of scrapes and discovery. It uses `node:http`, because `fetch` loads a second HTTP stack
+ * into the agent and refuses some ports.
+ *
+ * 1. Credentials, extra headers and the client certificate go only to the origin of the first URL.
+ * 2. Files with secrets are read for each request, so that they can rotate.
+ * 3. The size limit applies before and after decompression, while the response is being read.
+ */
+import { readFile } from 'node:fs/promises';
+import { get as getHttp, type IncomingMessage } from 'node:http';
+import { get as getHttps, type RequestOptions } from 'node:https';
+import type { SecureVersion } from 'node:tls';
+import { promisify } from 'node:util';
+import { gunzip } from 'node:zlib';
+import { Fault, type Clock } from '@ringwatch/kernel';
+
+/** A text, or the file that has it. */
+export type Secret = string | { readonly file: string };
+
+export interface TlsSettings {
+  readonly ca?: Secret | undefined;
+  readonly cert?: Secret | undefined;
+  readonly key?: Secret | undefined;
+  readonly serverName?: string | undefined;
+  readonly skipsVerification?: boolean;
+  readonly minVersion?: SecureVersion | undefined;
+  readonly maxVersion?: SecureVersion | undefined;
+}
+
+export interface HttpSettings {
+  readonly basicAuth?: { readonly username: Secret; readonly password: Secret } | undefined;
+  readonly authorization?: { readonly type: string; readonly credentials: Secret } | undefined;
+  readonly headers?: Readonly<Record<string, readonly Secret[]>>;
+  readonly tls?: TlsSettings;
+  /** Default: true. */
+  readonly followsRedirects?: boolean;
+}
+
+export interface HttpRequest {
+  readonly url: string;
+  readonly http: HttpSettings;
+  /** These headers follow redirects. */
+  readonly headers: Readonly<Record<string, string>>;
+  /** For the whole exchange. */
+  readonly timeoutMs: number;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+const REDIRECTS_MAX = 10;
+const REDIRECT_STATUSES = new Set([301, 302, 303, 307, 308]);
+
+/** @throws {Fault} `deadline_exceeded`, `unavailable`, or the fault of `read`. */
+export async function httpGet<T>(
+  request: HttpRequest,
+  read: (response: IncomingMessage) => Promise<T>,
+): Promise<T> {
+  const { timeoutMs, clock, signal } = request;
+  const attempt = new AbortController();
+  const abort = (): void => attempt.abort();
+  const cancelTimer = clock.after(timeoutMs, abort);
+  signal.addEventListener('abort', abort);
+  let response: IncomingMessage | undefined;
+  try {
+    signal.throwIfAborted();
+    response = await followRedirects({ ...request, signal: attempt.signal });
+    return await read(response);
+  } catch (error) {
+    if (error instanceof Fault) throw error;
+    if (!attempt.signal.aborted) throw requestFault(`the request failed: ${describeError(error)}`);
+    throw new Fault('deadline_exceeded', `no complete response within ${timeoutMs} ms`);
+  } finally {
+    response?.destroy();
+    cancelTimer();
+    signal.removeEventListener('abort', abort);
+  }
+}
+
+/** @throws {Fault} `out_of_range` if the body exceeds `bytesMax`. */
+export async function readBody(response: IncomingMessage, bytesMax: number): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size > bytesMax) throw tooLarge(bytesMax);
+    chunks.push(chunk);
+  }
+  return decompress(Buffer.concat(chunks), response.headers['content-encoding'], bytesMax);
+}
+
+export async function readSecret(secret: Secret): Promise<string> {
+  return typeof secret === 'string' ? secret : (await readFile(secret.file, 'utf8')).trim();
+}
+
+export function requestFault(problem: string): Fault {
+  return new Fault('unavailable', problem, { reason: 'scrape_failed' });
+}
+
+async function followRedirects({ url, http, headers, signal }: HttpRequest): Promise<IncomingMessage> {
+  let location = new URL(url);
+  const { origin, username, password } = location;
+  let settings = http;
+  for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
+    const tls = location.protocol === 'https:' ? await tlsOptionsOf(settings.tls ?? {}) : {};
+    const response = await send(location, {
+      ...tls,
+      signal,
+      headers: { ...headers, ...(await headersOf(settings)) },
+    });
+    if (http.followsRedirects === false || !REDIRECT_STATUSES.has(response.statusCode ?? 0)) return response;
+    response.destroy();
+    location = new URL(response.headers.location ?? '', location);
+    if (location.origin !== origin) settings = { tls: { ...http.tls, cert: undefined, key: undefined } };
+    else if (settings === http) Object.assign(location, { username, password });
+  }
+  throw requestFault(`the server redirected more than ${REDIRECTS_MAX} times`);
+}
+
+/** Each request has its own connection: a reused one fails if the server closes it at the same moment. */
+function send(url: URL, options: RequestOptions): Promise<IncomingMessage> {
+  const get = url.protocol === 'https:' ? getHttps : getHttp;
+  return new Promise((resolve, reject) => {
+    get(url, { ...options, agent: false }, resolve).on('error', reject);
+  });
+}
+
+async function headersOf({
+  basicAuth,
+  authorization,
+  headers = {},
+}: HttpSettings): Promise<Record<string, string>> {
+  const all: Record<string, string> = { 'user-agent': 'ringwatch-agent' };
+  for (const [name, values] of Object.entries(headers))
+    all[name] = (await Promise.all(values.map(readSecret))).join(', ');
+  if (authorization !== undefined)
+    all['authorization'] = `${authorization.type} ${await readSecret(authorization.credentials)}`;
+  if (basicAuth !== undefined) {
+    const login = `${await readSecret(basicAuth.username)}:${await readSecret(basicAuth.password)}`;
+    all['authorization'] = `Basic ${Buffer.from(login).toString('base64')}`;
+  }
+  return all;
+}
+
+async function tlsOptionsOf(tls: TlsSettings): Promise<RequestOptions> {
+  return {
+    ca: tls.ca && (await readSecret(tls.ca)),
+    cert: tls.cert && (await readSecret(tls.cert)),
+    key: tls.key && (await readSecret(tls.key)),
+    servername: tls.serverName,
+    minVersion: tls.minVersion,
+    maxVersion: tls.maxVersion,
+    ...(tls.skipsVerification === true && { rejectUnauthorized: false }),
+  };
+}
+
+async function decompress(body: Buffer, encoding: string | undefined, bytesMax: number): Promise<Buffer> {
+  if (!encoding || encoding.toLowerCase() === 'identity') return body;
+  if (!/^(?:x-)?gzip$/i.test(encoding))
+    throw requestFault(`the response has the encoding ${JSON.stringify(encoding)}; only gzip is supported`);
+  try {
+    return await promisify(gunzip)(body, { maxOutputLength: bytesMax });
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') throw tooLarge(bytesMax);
+    throw requestFault(`the gzip data of the response is corrupt: ${describeError(error)}`);
+  }
+}
+
+/** A host name with several addresses fails with one error per address, and no message of its own. */
+function describeError(error: unknown): string {
+  if (error instanceof AggregateError) return error.errors.map(describeError).join('; ');
+  const { message } = error as Error;
+  return message === 'aborted' ? 'the connection closed before the end of the response' : message.trim();
+}
+
+function tooLarge(bytesMax: number): Fault {
+  return new Fault('out_of_range', `the response is larger than ${bytesMax} bytes`, {
+    reason: 'scrape_too_large',
+  });
+}

@@ -1,0 +1,168 @@
+/** Loads a `prometheus.yml`, with a finding for each of its settings. It contacts no server. */
+import { readFile, stat } from 'node:fs/promises';
+import { posix } from 'node:path';
+import { Fault, toFault } from '@ringwatch/kernel';
+import { decodeText } from '@ringwatch/kernel/internal/text';
+import type { Labels } from '@ringwatch/metrics';
+import { glob, isDynamicPattern } from 'tinyglobby';
+import { readSecret, type HttpSettings } from '../http-client.ts';
+import { readJob, readJobDefaults, type JobDefaults, type ScrapeJob } from './read-job.ts';
+import { readStatic } from './read-sources.ts';
+import { Section, type Finding } from './section.ts';
+
+export interface Alertmanager extends Pick<HttpSettings, 'basicAuth'> {
+  readonly url: string;
+}
+
+export interface PrometheusConfig {
+  readonly jobs: readonly ScrapeJob[];
+  /** Absolute paths. */
+  readonly ruleFiles: readonly string[];
+  readonly evaluationIntervalMs: number;
+  /** For alerts. As in Prometheus, stored series do not get them. */
+  readonly externalLabels: Labels;
+  readonly alertmanagers: readonly Alertmanager[];
+  readonly findings: readonly Finding[];
+}
+
+const FILE_BYTES_MAX = 8 * 1024 * 1024;
+const REFUSALS_SHOWN = 10;
+const IGNORED_SECTIONS = {
+  remote_write: 'samples go only to the brokers',
+  remote_read: "queries read only ringwatch's data",
+  storage: 'the brokers have their own retention and limits',
+  otlp: 'the brokers accept OTLP with their own translation',
+  runtime: 'it tunes the Go runtime',
+  tracing: 'ringwatch sends no traces',
+};
+
+/**
+ * @param scope `scraping` ignores the rules and the Alertmanagers, which an agent does not use.
+ * @throws {Fault} `invalid_argument` if a file cannot be read as text.
+ */
+export async function loadPrometheusConfig(
+  file: string,
+  scope: 'all' | 'scraping',
+): Promise<PrometheusConfig> {
+  const root = await readRoot(file);
+  for (const [key, reason] of Object.entries(IGNORED_SECTIONS)) root.ignore([key], reason);
+  const global = root.section('global');
+  if (scope === 'scraping')
+    global.ignore(['external_labels'], 'they are not added to samples; use relabel_configs');
+  global.ignore(['query_log_file'], 'the brokers log slow queries');
+  global.ignore(['rule_query_offset'], 'set query_offset in the rule groups');
+  const roots = [root];
+  for (const included of await expand(root.paths('scrape_config_files')))
+    roots.push(await readRoot(included));
+  if (scope === 'scraping')
+    root.ignore(['rule_files', 'alerting'], 'an agent only scrapes; "ringwatch start" applies it');
+  const config = {
+    jobs: readJobs(roots, readJobDefaults(global)),
+    ruleFiles: scope === 'all' ? await expand(root.paths('rule_files')) : [],
+    externalLabels: global.labels('external_labels'),
+    evaluationIntervalMs: global.durationMs('evaluation_interval', 60_000),
+    alertmanagers: scope === 'all' ? readAlerting(root.section('alerting')) : [],
+  };
+  return { ...config, findings: roots.flatMap((section) => section.findings()) };
+}
+
+export function formatFinding({ file, line, verdict, setting, message }: Finding): string {
+  return [`${file}:${line}`, verdict, setting, message].filter(Boolean).join(': ');
+}
+
+/** @throws {Fault} `invalid_argument` if a setting is refused. */
+export function checkAccepted({ findings }: PrometheusConfig): void {
+  const refusals = findings.filter(({ verdict }) => verdict === 'refused');
+  if (refusals.length === 0) return;
+  const lines = refusals.slice(0, REFUSALS_SHOWN).map(formatFinding);
+  const summary = 'cannot load the Prometheus configuration; "ringwatch check-config" lists all findings';
+  throw new Fault('invalid_argument', [summary, ...lines].join('\n'));
+}
+
+/** Returns the URL with its credentials. */
+export async function alertmanagerUrlOf({ url, basicAuth }: Alertmanager): Promise<string> {
+  const username = encodeURIComponent(await readSecret(basicAuth?.username ?? ''));
+  const password = encodeURIComponent(await readSecret(basicAuth?.password ?? ''));
+  return Object.assign(new URL(url), { username, password }).href;
+}
+
+async function readRoot(file: string): Promise<Section> {
+  let bytes: Buffer;
+  try {
+    const stats = await stat(file);
+    if (!stats.isFile()) throw new Error('it is not a regular file');
+    if (stats.size > FILE_BYTES_MAX)
+      throw new Error(
+        `it has ${stats.size} bytes (limit ${FILE_BYTES_MAX}); split it with scrape_config_files`,
+      );
+    bytes = await readFile(file);
+  } catch (error) {
+    throw new Fault('invalid_argument', `cannot read ${file}: ${toFault(error).detail}`);
+  }
+  return Section.parse(file, decodeText(bytes, { source: file }));
+}
+
+/** A pattern may match nothing. A plain path is listed even if it is missing, so that reading it fails. */
+async function expand(patterns: readonly string[]): Promise<string[]> {
+  const files = new Set<string>();
+  for (const pattern of patterns) {
+    // Go's patterns have no groups, so a folder such as "conf (old)" is literal.
+    const escaped = pattern.replaceAll(/[(){}!+@|]/g, '\\$&');
+    const isPattern = /[*?[]/.test(pattern) && isDynamicPattern(escaped);
+    const found = isPattern
+      ? await glob(escaped, { cwd: '/', absolute: true, expandDirectories: false })
+      : [pattern];
+    for (const file of found.sort()) files.add(file);
+  }
+  return [...files];
+}
+
+/** Replaces `$NAME` and `${NAME}` from the environment, and omits the labels that end up empty. */
+export function externalLabelsOf({ externalLabels }: PrometheusConfig, env: NodeJS.ProcessEnv): Labels {
+  const valueOf = (text: string, bare?: string, braced?: string): string =>
+    text === '$$' ? '$' : (env[bare ?? braced ?? ''] ?? '');
+  const expanded = Object.entries(externalLabels).map(
+    ([name, value]) => [name, value.replaceAll(/\$(?:\$|(\w+)|\{(\w+)\})/g, valueOf)] as const,
+  );
+  return Object.fromEntries(expanded.filter(([, value]) => value !== ''));
+}
+
+function readJobs(roots: readonly Section[], defaults: JobDefaults): ScrapeJob[] {
+  const jobs = new Map<string, ScrapeJob>();
+  for (const section of roots.flatMap((root) => root.sections('scrape_configs'))) {
+    const job = readJob(section, defaults);
+    if (jobs.has(job.name))
+      section.refuse('job_name', `another job is named ${JSON.stringify(job.name)}; rename one`);
+    jobs.set(job.name, job);
+  }
+  return [...jobs.values()];
+}
+
+function readAlerting(section: Section): Alertmanager[] {
+  section.ignore(['alert_relabel_configs'], 'alerts are sent with the labels of their rules');
+  return section.sections('alertmanagers').flatMap(readAlertmanagers);
+}
+
+function readAlertmanagers(section: Section): Alertmanager[] {
+  const discoveries = section.keys.filter((key) => key.endsWith('_sd_configs'));
+  section.reject(
+    [...discoveries, 'relabel_configs'],
+    'Alertmanagers are not discovered; list them in static_configs',
+  );
+  section.reject(
+    ['authorization', 'bearer_token', 'bearer_token_file', 'oauth2', 'sigv4', 'http_headers', 'proxy_url'],
+    'Alertmanagers are reached directly, with basic_auth at most',
+  );
+  section.ignore(['tls_config'], 'name a private CA in NODE_EXTRA_CA_CERTS');
+  section.ignore(['alert_relabel_configs'], 'alerts are sent with the labels of their rules');
+  section.ignore(['timeout', 'follow_redirects', 'enable_http2'], 'notifications have fixed HTTP settings');
+  section.choice('api_version', ['v2']);
+  const scheme = section.choice('scheme', ['http', 'https']);
+  const path = posix.join('/', section.text('path_prefix'));
+  const login = section.section('basic_auth');
+  const basicAuth = { username: login.secret('username') ?? '', password: login.secret('password') ?? '' };
+  const urls = readStatic(section).map((labels) => `${scheme}://${labels['__address__']}${path}`);
+  if (!urls.every((url) => URL.canParse(url)))
+    section.refuse('static_configs', 'expected targets of the form host:port');
+  return urls.map((url) => ({ url, basicAuth }));
+}

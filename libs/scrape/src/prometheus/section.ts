@@ -1,0 +1,197 @@
+/** Reads one mapping of `prometheus.yml`. Every key gets a finding: an unread key is refused. */
+import { dirname, resolve } from 'node:path';
+import { findPasteError } from '@ringwatch/kernel/internal/text';
+import type { Labels } from '@ringwatch/metrics';
+import { parseDuration } from '@ringwatch/promql';
+import { YamlTree, type Entry, type Fields } from '@ringwatch/yaml-tree';
+import type { Secret } from '../http-client.ts';
+
+export interface Finding {
+  readonly file: string;
+  readonly line: number;
+  /** A file with a refused setting is not loaded. */
+  readonly verdict: 'supported' | 'ignored' | 'refused';
+  /** Such as `scrape_configs[0].scheme`. Empty for an error in the YAML. */
+  readonly setting: string;
+  /** Never contains a secret. */
+  readonly message: string;
+}
+
+const TRUE = /^(?:true|yes|on|y)$/i;
+const FALSE = /^(?:false|no|off|n|)$/i;
+const DURATION_MS = { min: 100, max: 86_400_000 };
+
+export class Section {
+  readonly #fields: Fields;
+  readonly #verdicts = new Map<string, Pick<Finding, 'verdict' | 'message'>>();
+  readonly #children: Section[] = [];
+
+  private constructor(
+    private readonly file: string,
+    private readonly tree: YamlTree,
+    private readonly entry: Entry | undefined,
+    private readonly path: string,
+  ) {
+    this.#fields = tree.fields(entry, path || 'the file');
+  }
+
+  static parse(file: string, text: string): Section {
+    const tree = new YamlTree(text);
+    const [root, second] = tree.roots;
+    const cause = findPasteError(text);
+    // A no-break space can leave the YAML valid, with another structure.
+    if (cause !== undefined && tree.errors.length === 0) tree.fail(cause.line, cause.remedy);
+    if (second !== undefined)
+      tree.fail(second.line, 'a second YAML document starts here; merge or remove it');
+    return new Section(file, tree, root, '');
+  }
+
+  get keys(): string[] {
+    return [...this.#fields.keys()];
+  }
+
+  /** Call it on the root, after all reads. */
+  findings(): Finding[] {
+    const { file } = this;
+    const errors = this.tree.errors.map((error): Finding => ({
+      ...error,
+      file,
+      verdict: 'refused',
+      setting: '',
+    }));
+    return [...errors, ...this.#findings()].sort((a, b) => a.line - b.line);
+  }
+
+  /** False for a key without a value, too. */
+  has(key: string): boolean {
+    return this.#read(key)?.node !== undefined;
+  }
+
+  /** The first refusal of a key stays. */
+  refuse(key: string, message: string): void {
+    if (this.#verdicts.get(key)?.verdict !== 'refused')
+      this.#verdicts.set(key, { verdict: 'refused', message });
+  }
+
+  /** Applies to the keys that have a value. */
+  reject(keys: readonly string[], message: string): void {
+    for (const key of keys) if (this.has(key)) this.refuse(key, message);
+  }
+
+  /** Applies to the keys that have a value. */
+  ignore(keys: readonly string[], message: string): void {
+    for (const key of keys) if (this.has(key)) this.#verdicts.set(key, { verdict: 'ignored', message });
+  }
+
+  text(key: string, fallback = ''): string {
+    return this.#fields.has(key) ? this.tree.text(this.#read(key), this.#pathOf(key)) : fallback;
+  }
+
+  required(key: string): string {
+    const text = this.text(key);
+    if (text === '') this.refuse(key, 'a value is required');
+    return text;
+  }
+
+  texts(key: string): string[] {
+    return this.tree.texts(this.#read(key), this.#pathOf(key));
+  }
+
+  /** The first choice is the default. */
+  choice<T extends string>(key: string, choices: readonly T[]): T {
+    const text = this.text(key);
+    const choice = choices.find((one) => one.toLowerCase() === text.toLowerCase());
+    if (choice === undefined && text !== '') this.#expect(key, `one of ${choices.join(', ')}`);
+    return choice ?? (choices[0] as T);
+  }
+
+  flag(key: string, fallback = false): boolean {
+    const text = this.text(key, String(fallback));
+    if (!TRUE.test(text) && !FALSE.test(text)) this.#expect(key, 'true or false');
+    return TRUE.test(text);
+  }
+
+  /** 0 if the key is absent. */
+  count(key: string): number {
+    const count = Number(this.text(key).replaceAll('_', ''));
+    if (Number.isSafeInteger(count) && count >= 0) return count;
+    this.#expect(key, 'a whole number');
+    return 0;
+  }
+
+  /** As in Prometheus, a duration of 0 selects the default. */
+  durationMs(key: string, fallback: number): number {
+    const text = this.text(key) || '0';
+    const ms = text === '0' ? 0 : (parseDuration(text) ?? Number.NaN);
+    if (ms >= DURATION_MS.min && ms <= DURATION_MS.max) return ms;
+    if (ms !== 0) this.#expect(key, 'a duration from 100ms to 1d, such as 30s');
+    return fallback;
+  }
+
+  /** Relative paths start at the file's folder. */
+  paths(key: string): string[] {
+    return this.texts(key)
+      .filter(Boolean)
+      .map((path) => resolve(dirname(this.file), path));
+  }
+
+  /** Reads `KEY` or `KEY_file`. */
+  secret(key: string): Secret | undefined {
+    const text = this.text(key);
+    const [file] = this.paths(`${key}_file`);
+    this.reject([`${key}_ref`], `secret managers are not supported; use ${key}_file`);
+    if (text !== '' && file !== undefined) this.refuse(key, `set either ${key} or ${key}_file`);
+    return file === undefined ? text || undefined : { file };
+  }
+
+  labels(key: string): Labels {
+    const section = this.section(key);
+    return Object.fromEntries(section.keys.map((name) => [name, section.text(name)]));
+  }
+
+  section(key: string): Section {
+    return this.#child(this.#read(key), this.#pathOf(key));
+  }
+
+  sections(key: string): Section[] {
+    const path = this.#pathOf(key);
+    return this.tree.list(this.#read(key), path).map((entry, i) => this.#child(entry, `${path}[${i}]`));
+  }
+
+  #child(entry: Entry | undefined, path: string): Section {
+    const child = new Section(this.file, this.tree, entry, path);
+    this.#children.push(child);
+    return child;
+  }
+
+  #read(key: string): Entry | undefined {
+    const entry = this.#fields.get(key);
+    if (entry !== undefined && !this.#verdicts.has(key))
+      this.#verdicts.set(key, { verdict: 'supported', message: '' });
+    return entry;
+  }
+
+  #expect(key: string, expected: string): void {
+    this.refuse(key, `expected ${expected}, got ${JSON.stringify(this.text(key).slice(0, 60))}`);
+  }
+
+  /** A key such as `password:secret`, which lacks a blank, is shown without its value. */
+  #pathOf(key: string): string {
+    const name = key.replace(/([:=\s]).+/s, '$1…');
+    return this.path === '' ? name : `${this.path}.${name}`;
+  }
+
+  #findings(): Finding[] {
+    for (const key of this.keys) {
+      const remedy = key.includes('\u00A0')
+        ? 'replace the no-break space'
+        : 'check its spelling and indentation';
+      if (!this.#verdicts.has(key)) this.refuse(key, `unknown setting; ${remedy}`);
+    }
+    const own = Array.from(this.#verdicts, ([key, verdict]) => {
+      const line = (this.#fields.get(key) ?? this.entry)?.line ?? 1;
+      return { file: this.file, line, setting: this.#pathOf(key), ...verdict };
+    });
+    return [...own, ...this.#children.flatMap((child) => child.#findings())];
+  }
+}
