@@ -41,6 +41,8 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'rules check': '@/rules.yaml',
   'rules import': '@/rules.yaml',
   'rules preview': '--expr up --start now-1m',
+  'rules sync': '@/prometheus.yml',
+  'check-config': '@/prometheus.yml',
   'rules list': '',
   'rules delete': 'mine',
   'rules disable': 'mine',
@@ -97,6 +99,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
 
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-json-'));
 writeFileSync(join(folder, 'rules.yaml'), 'groups: [{ name: g, rules: [{ alert: A, expr: up }] }]');
+writeFileSync(join(folder, 'prometheus.yml'), 'rule_files: [rules.yaml]');
 mkdirSync(join(folder, 'documents/brokers'), { recursive: true });
 writeFileSync(join(folder, 'documents/brokers/settings.json'), '{}');
 afterAll(() => rmSync(folder, { recursive: true }));
