@@ -12,6 +12,7 @@ import { QUERY_RIGHTS, QueryModule, type QueryParts } from './query/query.module
 import { SettingsHolder } from './settings.ts';
 import { SIGN_OUT_RIGHTS, SignOutsModule, type SignOutParts } from './sign-outs.module.ts';
 import { StatusModule, type StatusParts } from './status/status.module.ts';
+import { TARGET_RIGHTS, TargetsModule } from './targets.module.ts';
 
 /** The right that each gRPC method of a broker requires. */
 export const ROUTE_RIGHTS: RouteRights = {
@@ -20,6 +21,7 @@ export const ROUTE_RIGHTS: RouteRights = {
   ...ALERTING_RIGHTS,
   ...CLUSTER_RIGHTS,
   ...SIGN_OUT_RIGHTS,
+  ...TARGET_RIGHTS,
 };
 
 export interface BrokerParts
@@ -60,6 +62,7 @@ export class BrokerModule {
         BackupModule.of(parts),
         AlertingModule.of(parts),
         SignOutsModule.of(parts),
+        TargetsModule.of(parts),
       ],
       providers: shared,
       exports: shared,

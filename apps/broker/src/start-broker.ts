@@ -74,6 +74,7 @@ function rolesOf(path: string): readonly Role[] {
   if (path.startsWith(`/${PACKAGE}.RuleService/`)) return ['broker'];
   if (path.startsWith(`/${PACKAGE}.AlertService/`)) return ['broker', 'gateway'];
   if (path.startsWith(`/${PACKAGE}.SignOutService/`)) return ['broker', 'gateway'];
+  if (path === `/${PACKAGE}.TargetService/ListTargets`) return ['broker', 'gateway'];
   if (path.startsWith(`/${PACKAGE}.SelfReportService/`)) return ['gateway', 'config-sync'];
   return /\/(DeleteHost|GetClientUses)$/.test(path) ? ['gateway', 'operator'] : ROLES;
 }
@@ -84,6 +85,7 @@ function rolesOf(path: string): readonly Role[] {
 const enforcesHostLimit = (path: string): boolean =>
   /\.(IngestService\/(Push|PushSamples|Upload)|RoutingService\/GetLeaders)$/.test(path) ||
   /\.MonitorService\/(GetMetrics|GetLatest)$/.test(path) ||
+  path === `/${PACKAGE}.TargetService/ReportTargets` ||
   path === `/${METRICS_SERVICE}/Export`;
 
 /** The readiness check that fails until the broker accepts reports. */

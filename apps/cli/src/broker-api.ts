@@ -65,6 +65,12 @@ const RECOVERY_MS = 90_000;
 /** The duration of a snapshot depends on the disk. */
 const SNAPSHOT_MS = 3_600_000;
 
+export function readTokenFile(path: string | undefined): string | undefined {
+  if (path === undefined) return undefined;
+  if (!existsSync(path)) throw new Failure(`the token file ${path} does not exist`, EXIT.usage);
+  return decodeText(readFileSync(path), { source: path }).trim();
+}
+
 export class BrokerApi {
   readonly #addresses: BrokerAddresses;
   readonly #credentials: Credentials;
@@ -88,11 +94,7 @@ export class BrokerApi {
         if (URL.canParse(url)) return url;
         throw new Failure(`${flag} ${address || `"${broker}"`} is not host:port or a URL`, EXIT.usage);
       });
-    if (tokenFile !== undefined && !existsSync(tokenFile))
-      throw new Failure(`the token file ${tokenFile} does not exist`, EXIT.usage);
-    const token =
-      tokenFile === undefined ? undefined : decodeText(readFileSync(tokenFile), { source: tokenFile }).trim();
-    return new BrokerApi([...new Set(urls)], { certificates, token });
+    return new BrokerApi([...new Set(urls)], { certificates, token: readTokenFile(tokenFile) });
   }
 
   /** Returns a client for another server at `host:port`, with the same credentials. */

@@ -13,7 +13,7 @@ export interface Credentials {
   readonly token?: string | undefined;
 }
 
-/** A request body. `URLSearchParams` are sent as a form, and any other value as JSON. */
+/** A request body. `URLSearchParams` are sent as a form, bytes as they are, and any other value as JSON. */
 export interface Content {
   readonly headers: Readonly<Record<string, string>>;
   readonly value: unknown;
@@ -48,8 +48,7 @@ export function send(
     const signal = AbortSignal.timeout(timeoutMs);
     const { token } = credentials;
     const trust = trustFor(url, credentials);
-    const form = content?.value instanceof URLSearchParams ? content.value.toString() : undefined;
-    const type = form === undefined ? 'application/json' : 'application/x-www-form-urlencoded';
+    const { type, payload } = encodeBody(content?.value);
     const headers = {
       ...(token !== undefined && { authorization: `Bearer ${token}` }),
       ...content?.headers,
@@ -61,8 +60,15 @@ export function send(
     call.on('error', (error) =>
       reject(signal.aborted ? new Error(`timed out after ${timeoutMs / 1_000} s`) : error),
     );
-    call.end(form ?? (content && JSON.stringify(content.value)));
+    call.end(payload);
   });
+}
+
+function encodeBody(value: unknown): { type: string; payload: string | Uint8Array | undefined } {
+  if (value instanceof Uint8Array) return { type: 'application/octet-stream', payload: value };
+  if (value instanceof URLSearchParams)
+    return { type: 'application/x-www-form-urlencoded', payload: value.toString() };
+  return { type: 'application/json', payload: JSON.stringify(value) };
 }
 
 export function tryParseJson(body: string): unknown {

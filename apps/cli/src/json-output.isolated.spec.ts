@@ -10,7 +10,15 @@ import { createProgram } from './program.ts';
 
 const { totals } = vi.hoisted(() => {
   const counts = { hosts: 0, reports: 0, accepted: 0, refused: 0, found: {} };
-  const lists = { reasons: [], lacks: [], files: [], staying: [], stats: [], examples: [] };
+  const lists = {
+    reasons: [],
+    lacks: [],
+    files: [],
+    staying: [],
+    stats: [],
+    examples: [],
+    nativeHistograms: [],
+  };
   return { totals: async () => ({ ...counts, ...lists, configuration: { restored: [], kept: [] } }) };
 });
 vi.mock('./report-transfer.ts', () => ({
@@ -21,6 +29,7 @@ vi.mock('./report-transfer.ts', () => ({
 }));
 vi.mock('./backup/take-backup.ts', () => ({ takeBackup: totals }));
 vi.mock('./backup/restore-backup.ts', () => ({ restoreBackup: totals }));
+vi.mock('./import/import-prometheus.ts', () => ({ importPrometheus: totals }));
 vi.mock('./store-move.ts', () => ({ moveHosts: totals }));
 vi.mock('./redis-commands.ts', async (original) => ({ ...(await original<object>()), scanRedis: totals }));
 
@@ -43,6 +52,8 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'rules preview': '--expr up --start now-1m',
   'rules sync': '@/prometheus.yml',
   'check-config': '@/prometheus.yml',
+  targets: '',
+  'import prometheus': 'http://unused',
   'rules list': '',
   'rules delete': 'mine',
   'rules disable': 'mine',
@@ -113,7 +124,14 @@ const EMPTY_LISTS =
 /** One body with the fields of every response that the commands read. */
 function anyResponse({ pathname }: URL, address: string): object {
   const lists = Object.fromEntries(EMPTY_LISTS.split(' ').map((name) => [name, []]));
-  const data = { resultType: 'matrix', result: [], groups: [] };
+  const data = {
+    resultType: 'matrix',
+    result: [],
+    groups: [],
+    activeTargets: [],
+    droppedTargets: [],
+    droppedTargetCounts: {},
+  };
   return {
     ...lists,
     ...RULE,

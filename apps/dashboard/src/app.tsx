@@ -18,6 +18,7 @@ const TopView = lazyView('Top', async () => (await import('./top/top-view.tsx'))
 const AlertsView = lazyView('Alerts', async () => (await import('./alerts/alerts-view.tsx')).AlertsView);
 const ClusterView = lazyView('Brokers', async () => (await import('./cluster/cluster-view.tsx')).ClusterView);
 const SystemView = lazyView('System', async () => (await import('./system/system-view.tsx')).SystemView);
+const TargetsView = lazyView('Targets', async () => (await import('./targets/targets-view.tsx')).TargetsView);
 const CardinalityView = lazyView(
   'Cardinality',
   async () => (await import('./samples/cardinality-view.tsx')).CardinalityView,
@@ -56,6 +57,8 @@ function View({ route: here }: { readonly route: Route }): JSX.Element {
       return <ClusterView />;
     case 'cardinality':
       return <CardinalityView />;
+    case 'targets':
+      return <TargetsView route={here} />;
     case 'top':
       return <TopView route={here} />;
     case 'explore':
@@ -79,6 +82,8 @@ function titleOf(here: Route): string {
       return 'Brokers · ringwatch';
     case 'cardinality':
       return 'Cardinality · ringwatch';
+    case 'targets':
+      return 'Targets · ringwatch';
     case 'top':
       return 'Top hosts · ringwatch';
     case 'explore':

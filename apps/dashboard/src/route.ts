@@ -21,6 +21,7 @@ export type Route =
   | HostRoute
   | ClusterRoute
   | CardinalityRoute
+  | TargetsRoute
   | TopRoute
   | ExploreRoute
   | AlertsRoute
@@ -85,6 +86,11 @@ export interface CardinalityRoute extends ChartsRoute {
   readonly page: 'cardinality';
 }
 
+export interface TargetsRoute extends ChartsRoute {
+  readonly page: 'targets';
+  readonly find: string;
+}
+
 export interface TopRoute extends ChartsRoute, TopParams {
   readonly page: 'top';
   readonly range: Range;
@@ -134,8 +140,10 @@ export const CLUSTER: ClusterRoute = {
   tables: [],
 };
 export const CARDINALITY: CardinalityRoute = { ...CLUSTER, page: 'cardinality' };
+export const TARGETS: TargetsRoute = { ...CLUSTER, page: 'targets', find: '' };
 const CLUSTER_PATH = '/cluster';
 const CARDINALITY_PATH = '/cardinality';
+const TARGETS_PATH = '/targets';
 const TOP_PATH = '/top';
 const EXPLORE_PATH = '/explore';
 const ALERTS_PATH = '/alerts';
@@ -160,6 +168,7 @@ export function parseRoute(path: string, search: string): Route {
   if (path === CLUSTER_PATH) return CLUSTER;
   if (path === CARDINALITY_PATH) return CARDINALITY;
   const query = new URLSearchParams(search);
+  if (path === TARGETS_PATH) return { ...TARGETS, find: query.get('find') ?? '' };
   if (path === CONFIGURATION_PATH)
     return { ...CLUSTER, page: 'configuration', ...parseConfigurationParams(query) };
   if (path === TOP_PATH || path === EXPLORE_PATH) {
@@ -208,6 +217,8 @@ export function formatRoute(route: Route): string {
 function pathOf(route: Route): string {
   if (route.page === 'cluster') return CLUSTER_PATH;
   if (route.page === 'cardinality') return CARDINALITY_PATH;
+  if (route.page === 'targets')
+    return withQuery(TARGETS_PATH, new URLSearchParams(route.find ? { find: route.find } : {}));
   if (route.page === 'configuration') return withQuery(CONFIGURATION_PATH, configurationQueryOf(route));
   const query = new URLSearchParams();
   if (route.page === 'top' || route.page === 'explore') {

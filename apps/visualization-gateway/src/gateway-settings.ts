@@ -4,6 +4,7 @@ import {
   describeSourceProblem,
   type ConfigReader,
 } from '@ringwatch/config-store';
+import { DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
 import type { Check } from '@ringwatch/service';
 
 const INTERVAL_MS_DEFAULT = 1_000;
@@ -30,6 +31,11 @@ export class GatewaySettings {
   /** How often hosts are expected to report. */
   get intervalMs(): number {
     return this.#reader.get('brokers', SETTINGS_KEY).value?.intervalMs ?? INTERVAL_MS_DEFAULT;
+  }
+
+  /** The retention of hosts without a route. */
+  get historyRetentionMs(): number {
+    return this.#reader.get('brokers', SETTINGS_KEY).value?.historyRetentionMs ?? DEFAULT_RETENTION.historyMs;
   }
 
   /** Calls `listener` with the interval after each change of it. */

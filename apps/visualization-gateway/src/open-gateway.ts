@@ -52,6 +52,7 @@ import { PROMETHEUS_ROOT } from './prometheus/endpoints.ts';
 import { useErrorEnvelope } from './prometheus/error-envelope.ts';
 import { useFormBodies } from './prometheus/form-bodies.ts';
 import { PrometheusApi } from './prometheus/prometheus-api.ts';
+import { StatusApi } from './prometheus/status-api.ts';
 import { QuicTransport } from './quic/quic-transport.ts';
 import { ROUTE_RIGHTS } from './route-rights.ts';
 import { openSampleSources } from './sample-sources.ts';
@@ -117,7 +118,11 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
       clients: new Clients(access, trustedProxies),
       sessions,
       status,
-      prometheus: new PrometheusApi(brokers, queryDeadlineMs, cache, alerts.rules),
+      readiness,
+      prometheus: new PrometheusApi(brokers, queryDeadlineMs, cache, {
+        rules: alerts.rules,
+        status: new StatusApi({ brokers: alerts.client, settings, queryDeadlineMs }),
+      }),
       alerts,
       cache,
       configSync: connectConfigSync(service, reader, consul, certificates),

@@ -39,6 +39,7 @@ const VIEWS = [
   '/system',
   '/configuration',
   '/cardinality',
+  '/targets',
 ];
 
 /** True when `dashboardDir` holds a built page. */

@@ -1,6 +1,6 @@
 import { Module, type DynamicModule } from '@nestjs/common';
 import { ConsulModule, type ConsulModuleOptions } from '@ringwatch/consul-client/nest';
-import { Clients } from '@ringwatch/service';
+import { Clients, Readiness } from '@ringwatch/service';
 import { AlertsController } from './alerts/alerts.controller.ts';
 import { RulesApi } from './alerts/rules-api.ts';
 import { SilencesApi } from './alerts/silences-api.ts';
@@ -12,6 +12,7 @@ import { ClusterController } from './cluster.controller.ts';
 import { ConfigSyncApi } from './configuration/config-sync-api.ts';
 import { ConfigurationController } from './configuration/configuration.controller.ts';
 import { HostsController } from './hosts.controller.ts';
+import { ProbesController } from './prometheus/probes.controller.ts';
 import { QueryAdmission } from './query-admission.ts';
 import { FleetViews } from './fleet-views.ts';
 import { GatewayStatus } from './gateway-status.ts';
@@ -38,6 +39,7 @@ export interface GatewayParts {
   readonly clients: Clients;
   readonly sessions: BrowserSessions;
   readonly status: GatewayStatus;
+  readonly readiness: Readiness;
   readonly prometheus: PrometheusApi;
   readonly alerts: AlertParts;
   readonly streaming: Streaming;
@@ -57,6 +59,7 @@ export class VisualizationGatewayModule {
     clients,
     sessions,
     status,
+    readiness,
     prometheus,
     streaming,
     alerts,
@@ -77,6 +80,7 @@ export class VisualizationGatewayModule {
         MetricsController,
         NamesController,
         OidcController,
+        ProbesController,
         PrometheusController,
         SessionController,
         StatusController,
@@ -95,6 +99,7 @@ export class VisualizationGatewayModule {
         { provide: Admission, useValue: admission },
         { provide: QuicTransport, useValue: quic },
         { provide: GatewayStatus, useValue: status },
+        { provide: Readiness, useValue: readiness },
         { provide: PrometheusApi, useValue: prometheus },
         { provide: RulesApi, useValue: alerts.rules },
         { provide: SilencesApi, useValue: alerts.silences },

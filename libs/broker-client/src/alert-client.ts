@@ -1,5 +1,6 @@
-/** A gateway's client for silences and receivers, with the failover of queries. */
+/** A gateway's client for silences, receivers and targets, with the failover of queries. */
 import type { ChangeSilenceRequest, SilencesReply, TestReceiversReply } from '@ringwatch/contracts';
+import type { ListTargetsReply } from '@ringwatch/contracts/internal/targets';
 import { unary, type Rpc } from './broker-link.ts';
 import { BrokerPool, type BrokerPoolOptions } from './broker-pool.ts';
 import type { MonitorMethod } from './monitor-connection.ts';
@@ -11,7 +12,7 @@ const TEST_DEADLINE_MS = 30_000;
 export class AlertClient {
   readonly #pool: BrokerPool;
 
-  /** @param options its connections must also serve the methods of `AlertService`. */
+  /** @param options its connections must also serve the methods of `AlertService` and `TargetService`. */
   constructor(options: BrokerPoolOptions) {
     this.#pool = new BrokerPool(options);
   }
@@ -28,11 +29,22 @@ export class AlertClient {
     return this.#pool.callAny(alertRpc('testReceivers', { name }), { deadlineMs: TEST_DEADLINE_MS, signal });
   }
 
+  listAlertmanagers(signal: AbortSignal): Promise<{ readonly urls: readonly string[] }> {
+    return this.#pool.callAny(alertRpc('listAlertmanagers', {}), { deadlineMs: DEADLINE_MS, signal });
+  }
+
+  listTargets(after: string): Promise<ListTargetsReply> {
+    return this.#pool.callAny(alertRpc('listTargets', { after, isLocal: false }), {
+      signal: undefined,
+      deadlineMs: DEADLINE_MS,
+    });
+  }
+
   close(): void {
     this.#pool.close();
   }
 }
 
-function alertRpc<R>(method: 'listSilences' | 'changeSilence' | 'testReceivers', request: object): Rpc<R> {
+function alertRpc<R>(method: Exclude<keyof AlertClient, 'close'>, request: object): Rpc<R> {
   return unary(method as MonitorMethod, request);
 }

@@ -4,3 +4,4 @@ export { SelfReportClient } from './self-report-client.ts';
 export { SampleClient, type PushedSamples } from './sample-client.ts';
 export { AlertClient } from './alert-client.ts';
 export { KnownBrokers } from './known-brokers.ts';
+export { TargetClient } from './target-client.ts';

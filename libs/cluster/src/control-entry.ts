@@ -4,6 +4,7 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import type { AlertsChange } from './alert-table.ts';
+import type { HaClaim } from './ha-table.ts';
 import type { SettingsChange } from './settings-table.ts';
 import type { Silence } from './silence-table.ts';
 
@@ -107,6 +108,8 @@ type ControlChange =
   | { readonly kind: 'silence'; readonly silence: Silence; readonly atMs: number }
   /** Ends a silence at `atMs`. */
   | { readonly kind: 'unsilence'; readonly id: string; readonly atMs: number }
+  /** Elects or renews the accepted replica of a Prometheus HA pair. */
+  | ({ readonly kind: 'elect' } & HaClaim)
   /** Records changed configuration documents that affect stored data. Only the leader proposes it. */
   | ({ readonly kind: 'settings' } & SettingsChange)
   /** Raises the cluster version, which enables that version's entries. All members must support it. */
@@ -144,6 +147,8 @@ export const HOST_KINDS_VERSION = 8;
 export const ALIASES_VERSION = 8;
 /** The first version with silences. */
 const SILENCES_VERSION = 8;
+/** The first version that deduplicates Prometheus HA pairs. */
+const HA_PAIRS_VERSION = 8;
 
 const FORMAT = 1;
 /** The cluster version that introduced each kind of entry. */
@@ -165,6 +170,7 @@ const KINDS: Readonly<Record<ControlEntry['kind'], number>> = {
   recover: PARTIAL_PLACEMENT_VERSION,
   silence: SILENCES_VERSION,
   unsilence: SILENCES_VERSION,
+  elect: HA_PAIRS_VERSION,
 };
 
 /** Returns the cluster version required to write `entry`, or Infinity for an unknown kind. */

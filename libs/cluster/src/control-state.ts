@@ -16,6 +16,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { emptyMap, type PartitionMap, type RingMember } from '@ringwatch/hash-ring';
 import { AlertTable, type RuleAlerts, type RuleAlertsSnapshot } from './alert-table.ts';
+import { HaTable, type HaElection } from './ha-table.ts';
 import { SettingsTable, type SettingsSnapshot } from './settings-table.ts';
 import {
   PARTIAL_PLACEMENT_VERSION,
@@ -73,6 +74,8 @@ export interface ControlSnapshot {
   readonly alerts?: readonly RuleAlertsSnapshot[];
   /** Absent while there are no silences, and therefore before cluster version 8. */
   readonly silences?: readonly Silence[];
+  /** Absent while there are no HA pairs, and therefore before cluster version 8. */
+  readonly elections?: readonly HaElection[];
   /** Absent until settings are committed. */
   readonly settings?: SettingsSnapshot;
   /** Absent before cluster version 7. */
@@ -107,6 +110,7 @@ export class ControlState {
   readonly #placements: PartitionPlacement[];
   readonly #alerts: AlertTable;
   readonly #silences: SilenceTable;
+  readonly #elections: HaTable;
   readonly #settings: SettingsTable;
   #copies: CopyTable | undefined;
   #map: PartitionMap;
@@ -128,6 +132,7 @@ export class ControlState {
     this.#map = snapshot.map;
     this.#alerts = new AlertTable(snapshot.alerts);
     this.#silences = new SilenceTable(snapshot.silences);
+    this.#elections = new HaTable(snapshot.elections);
     this.#settings = new SettingsTable(snapshot.settings);
     this.#placements = [...snapshot.places];
     for (const member of snapshot.members) this.#members.set(member.id, member);
@@ -210,6 +215,11 @@ export class ControlState {
     return this.#silences.all;
   }
 
+  /** The accepted replicas of Prometheus HA pairs, least recently renewed first. */
+  get elections(): ReadonlyMap<string, HaElection> {
+    return this.#elections.byPair;
+  }
+
   /** The committed configuration documents. */
   get settings(): SettingsSnapshot {
     return this.#settings.current;
@@ -266,6 +276,7 @@ export class ControlState {
       changes: this.#changes,
       ...(this.alerts.size > 0 && { alerts: this.#alerts.snapshot() }),
       ...(this.silences.length > 0 && { silences: this.silences }),
+      ...(this.elections.size > 0 && { elections: [...this.elections.values()] }),
       ...(this.settings.revision > 0 && { settings: this.settings }),
       ...(this.#copies && this.#placements.length > 0 && { copies: this.#copies.snapshot() }),
     };
@@ -308,6 +319,8 @@ export class ControlState {
         return this.#silences.add(entry.silence, entry.atMs);
       case 'unsilence':
         return this.#silences.expire(entry.id, entry.atMs);
+      case 'elect':
+        return this.#elections.apply(this.#appliedIndex, entry);
       case 'settings':
         return this.#settings.apply(this.#appliedIndex, entry);
       case 'version':

@@ -33,3 +33,4 @@ export {
   type BalanceThresholds,
   type LoadSample,
 } from './leader-balance.ts';
+export { HA_PAIRS_MAX, HaTable, OTHER_REPLICA, type HaClaim, type HaElection } from './ha-table.ts';

@@ -53,6 +53,24 @@ const limits = z.strictObject({
   seriesPerPartitionMax: limit('seriesPerPartitionMax'),
 } satisfies Record<keyof Limits, z.ZodNumber>);
 
+const externalLabel = z.string().regex(/^(?!__name__$)[a-zA-Z_]\w{0,99}$/, 'expected a label name');
+/** These labels assign a series to its host, so they cannot be removed. */
+const HOST_LABELS = ['host_name', 'instance', 'host', 'job'];
+
+const haPairs = z
+  .strictObject({
+    clusterLabel: externalLabel.describe('The external label that names a pair'),
+    replicaLabel: externalLabel.describe('The external label that differs within a pair; it is not stored'),
+    failoverMs: z.number().int().min(10_000).max(HOUR_MS).optional().meta({
+      description: 'Silence after which the other replica is accepted, milliseconds',
+      defaultText: '30000',
+    }),
+  })
+  .refine(({ clusterLabel, replicaLabel }) => ![clusterLabel, ...HOST_LABELS].includes(replicaLabel), {
+    path: ['replicaLabel'],
+    message: `must differ from clusterLabel, ${HOST_LABELS.join(', ')}`,
+  });
+
 /**
  * The settings of brokers and gateways, under the key `settings`. An absent field takes its default. Exported
  * for the configuration reference.
@@ -75,6 +93,10 @@ export const brokerSettings = z
     nodeExporterAliases: z.boolean().optional().meta({
       description: "PromQL finds the agent's series under node exporter's names too",
       defaultText: 'true in a new cluster, false in an upgraded one',
+    }),
+    haPairs: haPairs.optional().meta({
+      description: 'remote_write accepts one replica of each Prometheus HA pair',
+      defaultText: 'off',
     }),
     limits: limits.partial().optional().describe('Overrides of the default ingest limits'),
   })

@@ -8,6 +8,7 @@ import {
 import { AlertServiceService, MonitorServiceService, protobufPackage } from './gen/ringwatch/v1/monitor.ts';
 import { PeerServiceService, RuleServiceService } from './gen/ringwatch/v1/peer.ts';
 import { SignOutServiceService } from './gen/ringwatch/v1/sign_out.ts';
+import { TargetServiceService } from './gen/ringwatch/v1/targets.ts';
 
 /** The protobuf package of every service here. */
 export const PACKAGE = protobufPackage;
@@ -29,6 +30,7 @@ export const packageDefinition: Record<string, Record<string, AnyMethod>> = {
   [`${PACKAGE}.PeerService`]: definitionOf(PeerServiceService),
   [`${PACKAGE}.RuleService`]: definitionOf(RuleServiceService),
   [`${PACKAGE}.SignOutService`]: definitionOf(SignOutServiceService),
+  [`${PACKAGE}.TargetService`]: definitionOf(TargetServiceService),
 };
 
 function definitionOf(service: ServiceDefinition): Record<string, AnyMethod> {

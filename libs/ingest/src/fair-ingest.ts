@@ -11,7 +11,7 @@ import type { Batch, BatchAck } from '@ringwatch/contracts';
 import { CLIENT_QUEUE_FULL, FairQueue, Fault, sleep, toFault, type Clock } from '@ringwatch/kernel';
 import { Block, BLOCK_HEADER_BYTES, RECORD_HEADER_BYTES } from '@ringwatch/metrics';
 import type { SampleRequest } from '@ringwatch/samples';
-import type { Ingest, IngestResult } from './ingest.ts';
+import type { Ingest, IngestResult, SampleOrigin } from './ingest.ts';
 import { toItemFault } from './item-fault.ts';
 import type { Amounts, Reporter, ReporterLimits } from './reporter-limits.ts';
 import type { HostPolicy } from './request-writer.ts';
@@ -78,20 +78,19 @@ export class FairIngest {
 
   /**
    * Stores the valid samples of a request. For rate limits, each host of the request counts as one report.
-   * @param options.isDerived the samples are results of rules, and do not make their hosts count as alive.
    * @throws {Fault} `unavailable` for every temporary failure, including a rate limit. The sender must retry
    *   the whole request.
    */
   async storeSamples(
     request: SampleRequest,
     reporter: Reporter,
-    options?: { readonly isDerived?: boolean },
+    origin?: SampleOrigin,
   ): Promise<SampleResult> {
     const { hosts, size } = request.batch;
     const overLimit = await this.#throttle(reporter, { reports: hosts.length, samples: () => size });
     if (overLimit !== undefined) throw toUnavailable(overLimit);
     const store = (): Promise<SampleResult> =>
-      this.#options.ingest.storeSamples(request, this.#policyOf(reporter), options?.isDerived);
+      this.#options.ingest.storeSamples(request, this.#policyOf(reporter), origin);
     try {
       return await this.#enqueue(reporter.id, (size + request.metadata.length + 1) * SAMPLE_BYTES, store);
     } catch (error) {

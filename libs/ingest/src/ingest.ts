@@ -32,6 +32,7 @@ import type { SampleRequest } from '@ringwatch/samples';
 import { toItemFault, type ItemRefusal } from './item-fault.ts';
 import type { IngestPartitions, IngestSettings } from './ports.ts';
 import { RequestWriter, reservedHostFault, type Checked, type HostPolicy } from './request-writer.ts';
+import type { SampleCheckOptions } from './sample-checks.ts';
 import { SampleWriter, type SampleResult } from './sample-writer.ts';
 
 export interface IngestResult {
@@ -60,6 +61,13 @@ export interface IngestOptions {
   /** Called with the outcome of each request with samples. */
   readonly onSamples?: (result: SampleResult, request: SampleRequest) => void;
   readonly acceptsSystemHosts?: boolean;
+}
+
+export interface SampleOrigin {
+  /** Results of rules, which do not make their hosts count as alive. */
+  readonly isDerived?: boolean;
+  /** History of any age. An expired sample is accepted, because it may have to create its host. */
+  readonly isBackfill?: boolean;
 }
 
 export const SURPLUS_FACTOR = 2;
@@ -131,7 +139,11 @@ export class Ingest {
    * @throws {Fault} `unavailable` / `old_cluster_version` before the cluster is finalised, or as
    *   {@link SampleWriter.write}.
    */
-  async storeSamples(request: SampleRequest, policy?: HostPolicy, isDerived = false): Promise<SampleResult> {
+  async storeSamples(
+    request: SampleRequest,
+    policy?: HostPolicy,
+    { isDerived = false, isBackfill = false }: SampleOrigin = {},
+  ): Promise<SampleResult> {
     const { partitions, settings, clock, onSamples } = this.options;
     if (!partitions.writes.acceptsSamples) {
       const detail = 'samples need cluster version 7; upgrade all brokers and run ringwatch finalise';
@@ -140,7 +152,7 @@ export class Ingest {
     const nowMs = clock.nowMs();
     const retentionNowMs = Math.min(nowMs, this.#steady.nowMs());
     const options = { limits: this.#limits(nowMs), settings, nowMs, retentionNowMs, policy, isDerived };
-    const result = await this.#samples.write(request, options);
+    const result = await this.#samples.write(request, isBackfill ? withoutAgeLimit(options) : options);
     onSamples?.(result, request);
     return result;
   }
@@ -255,6 +267,14 @@ export class Ingest {
       throw error;
     }
   }
+}
+
+function withoutAgeLimit(options: SampleCheckOptions): SampleCheckOptions {
+  return {
+    ...options,
+    limits: { ...options.limits, pastMaxMs: Infinity },
+    settings: { keptMsMin: Infinity, keptMsOf: () => Infinity },
+  };
 }
 
 /** Compares bytes, so that the common case decodes no host id. */

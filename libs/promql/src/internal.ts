@@ -21,3 +21,4 @@ export {
 export type { RangeReduction } from './series-source.ts';
 export { withoutMarkers } from './engine/select.ts';
 export { expandTemplate } from './regex-template.ts';
+export { treeJsonOf } from './syntax/tree-json.ts';

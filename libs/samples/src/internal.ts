@@ -7,10 +7,11 @@ export {
   REPORT_JOBS,
   SYSTEM_JOB,
 } from './series-host.ts';
-export { labelLookupOf } from './key-label.ts';
+export { labelLookupOf, withoutLabel } from './key-label.ts';
 export { decodePage, firstAfter, VerifiedPage } from './pages/page.ts';
 export { firstMsFrom, inTimeOrder } from './sample-series.ts';
 export {
+  appendSamples,
   DAY_MS,
   dayStartMs,
   HOUR_MS,
@@ -18,10 +19,11 @@ export {
   mergeRollups,
   ROLLUP_RETENTION_MS,
   rollupOfSample,
+  roundSums,
   type Rollup,
 } from './rollups/rollup.ts';
 export { RollupPage } from './rollups/rollup-page.ts';
-export { isPageRecord, pageOfRecord, recordOfPage } from './rollups/rollup-records.ts';
+export { checkRollupKey, isPageRecord, pageOfRecord, recordOfPage } from './rollups/rollup-records.ts';
 export { RollupStore, type SampleRollups } from './rollups/rollup-store.ts';
-export { pagesByDay } from './rollups/rollup-day.ts';
+export { pagesByDay, RollupDay } from './rollups/rollup-day.ts';
 export { HostAnchors } from './rollups/host-anchors.ts';

@@ -13,6 +13,12 @@ import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { LINE_LENGTH_MAX } from './exposition.ts';
 import { fetchExposition } from './fetch-exposition.ts';
 import { requestFault } from './http-client.ts';
+import {
+  describeTarget,
+  type ActiveTarget,
+  type LastScrape,
+  type TargetHealth,
+} from './listing/target-report.ts';
 import { sampleLimitFault, TargetSeries, type Reading, type Scrape } from './target-series.ts';
 import { redactUrl, type Target } from './target.ts';
 
@@ -29,8 +35,6 @@ export interface ScrapeOptions {
   readonly fetch?: typeof fetchExposition;
 }
 
-export type TargetHealth = 'unknown' | 'up' | 'down';
-
 /** A scrape is on time if it starts within this share of the interval. */
 const ON_TIME_RATIO = 0.01;
 /** A target that keeps failing, or alternates between success and failure, is logged at this interval. */
@@ -41,7 +45,9 @@ export class ScrapeLoop {
   readonly #options: ScrapeOptions;
   readonly #series: TargetSeries;
   readonly #stop = new AbortController();
+  readonly #onHealthChange: () => void;
   #target: Target;
+  #last: LastScrape | undefined;
   #wait = new AbortController();
   #nextLogMs = Number.NEGATIVE_INFINITY;
   #isFailureLogged = false;
@@ -49,7 +55,8 @@ export class ScrapeLoop {
   /** `missedMs` is the time of the first scrape that the removal has cancelled. */
   #removal: { readonly onEnded: () => void; missedMs?: number } | undefined;
 
-  constructor(target: Target, options: ScrapeOptions) {
+  constructor(target: Target, options: ScrapeOptions, onHealthChange: () => void) {
+    this.#onHealthChange = onHealthChange;
     this.#target = target;
     this.#options = options;
     this.#series = new TargetSeries(target);
@@ -58,6 +65,10 @@ export class ScrapeLoop {
 
   get isRemoved(): boolean {
     return this.#removal !== undefined;
+  }
+
+  describe(): ActiveTarget {
+    return describeTarget(this.#target, this.health, this.#last);
   }
 
   /** Applies new settings, and cancels a removal. The labels must be unchanged, so the series continue. */
@@ -120,9 +131,11 @@ export class ScrapeLoop {
       failure = toFault(error).detail;
     }
     if (signal.aborted) return;
+    const durationMs = clock.monotonicMs() - startMs;
+    this.#last = { timeMs, durationMs, failure };
     this.#setHealth(failure);
     this.#logOversized(reading?.oversized);
-    onScrape(this.#series.commit(reading, timeMs, clock.monotonicMs() - startMs));
+    onScrape(this.#series.commit(reading, timeMs, durationMs));
   }
 
   #logOversized(line: string | undefined): void {
@@ -135,7 +148,9 @@ export class ScrapeLoop {
   #setHealth(failure: string | undefined): void {
     const { clock, logger } = this.#options;
     const fields = { url: redactUrl(this.#target.url), job: this.#target.labels['job'] };
-    this.health = failure === undefined ? 'up' : 'down';
+    const health = failure === undefined ? 'up' : 'down';
+    if (health !== this.health) this.#onHealthChange();
+    this.health = health;
     if (failure === undefined) {
       if (this.#isFailureLogged) logger.info(fields, 'scrape succeeded again');
       this.#isFailureLogged = false;

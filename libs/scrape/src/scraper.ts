@@ -1,5 +1,6 @@
 /** Runs one scrape loop for each distinct target of several discovery sources. */
-import { ScrapeLoop, type ScrapeOptions, type TargetHealth } from './scrape-loop.ts';
+import type { TargetHealth, TargetReport } from './listing/target-report.ts';
+import { ScrapeLoop, type ScrapeOptions } from './scrape-loop.ts';
 import { redactUrl, type Discovery, type Target } from './target.ts';
 
 /** Maximum targets of one scraper. */
@@ -12,6 +13,7 @@ export class Scraper {
   readonly #sources = new Map<string, Discovery>();
   readonly #loops = new Map<string, ScrapeLoop>();
   #problems: readonly string[] = [];
+  #revision = 0;
   #isClosed = false;
 
   constructor(options: ScrapeOptions) {
@@ -23,6 +25,19 @@ export class Scraper {
     return this.#problems;
   }
 
+  /** Increases when the targets or their health change. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  report(): TargetReport {
+    return {
+      active: [...this.#loops.values()].flatMap((loop) => (loop.isRemoved ? [] : loop.describe())),
+      dropped: [...this.#sources.values()].flatMap(({ dropped }) => dropped ?? []),
+      problems: this.#problems,
+    };
+  }
+
   countTargets(health: TargetHealth): number {
     return [...this.#loops.values()].filter((loop) => !loop.isRemoved && loop.health === health).length;
   }
@@ -31,6 +46,7 @@ export class Scraper {
   setTargets(source: string, discovery: Discovery): void {
     if (this.#isClosed) return;
     this.#sources.set(source, discovery);
+    this.#revision++;
     const { targets, problems } = mergeDiscoveries([...this.#sources.values()]);
     const { logger } = this.#options;
     let added = 0;
@@ -43,7 +59,8 @@ export class Scraper {
     for (const [id, target] of targets) {
       const loop = this.#loops.get(id);
       if (loop === undefined || loop.isRemoved) added++;
-      if (loop === undefined) this.#loops.set(id, new ScrapeLoop(target, this.#options));
+      if (loop === undefined)
+        this.#loops.set(id, new ScrapeLoop(target, this.#options, () => this.#revision++));
       else loop.update(target);
     }
     if (added + removed > 0)

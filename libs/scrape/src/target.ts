@@ -5,6 +5,7 @@ import type { Labels } from '@ringwatch/metrics';
 import { parseDuration } from '@ringwatch/promql';
 import { hostOfSeries } from '@ringwatch/samples';
 import type { HttpSettings } from './http-client.ts';
+import type { DroppedTargets } from './listing/target-report.ts';
 
 /** Returns undefined to drop the label set. @throws {Fault} `out_of_range`. */
 export type Relabel = (labels: Labels) => Labels | undefined;
@@ -45,6 +46,8 @@ export interface Target {
   readonly timeoutMs: number;
   /** Absent for the targets of flags. */
   readonly policy?: ScrapePolicy;
+  /** The job of `prometheus.yml`, and the labels before relabelling, without secrets. */
+  readonly origin?: { readonly job: string; readonly labels: Labels };
   /** If present, each scrape fails with this message, and sends no request. */
   readonly failure?: string;
 }
@@ -61,6 +64,7 @@ export interface Discovery<T = Target> {
   readonly targets: readonly T[];
   /** One message for each target or file that could not be used. */
   readonly problems: readonly string[];
+  readonly dropped?: DroppedTargets;
 }
 
 const DEFAULT_JOB = 'scrape';

@@ -1,9 +1,18 @@
 /** The agent's pipeline for exporters: discover targets, scrape them, buffer the samples and send them. */
+import { resolve } from 'node:path';
+import { crc32 } from 'node:zlib';
 import type { IngestStreamOptions } from '@ringwatch/broker-client';
-import { SampleClient } from '@ringwatch/broker-client/internal';
+import { SampleClient, TargetClient } from '@ringwatch/broker-client/internal';
 import { ConsulWatches, type ConsulOptions } from '@ringwatch/consul-client';
 import { Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { discoverConsul, discoverFiles, fileTargetsOf, Scraper, targetOfUrl } from '@ringwatch/scrape';
+import {
+  discoverConsul,
+  discoverFiles,
+  fileTargetsOf,
+  reportTargets,
+  Scraper,
+  targetOfUrl,
+} from '@ringwatch/scrape';
 import type { Discovery, Scrape, TargetDefaults } from '@ringwatch/scrape';
 import type { ConfigReloader } from '@ringwatch/scrape/internal/prometheus';
 import type { Metrics, Readiness } from '@ringwatch/service';
@@ -57,6 +66,7 @@ export class Scraping {
     });
     this.#scraper.setTargets('--scrape', { targets, problems: [] });
     this.#discover(options, defaults);
+    void this.#reportTargets(options);
     this.#shipper.pump();
   }
 
@@ -132,6 +142,27 @@ export class Scraping {
     const { scrapeConsulService: services, scrapeConsulTag: tags, scrapeConsulNode: node } = config;
     const watches = (this.#watches = new ConsulWatches(consul));
     discoverConsul({ watches, services, tags, node, defaults, onChange: listenerOf('Consul') }, signal);
+  }
+
+  async #reportTargets({ config, brokers, credentials, clock, logger }: ScrapingOptions): Promise<void> {
+    const { signal } = this.#stop;
+    const agent = { hostId: config.hostId, instance: crc32(resolve(config.dataDir)) };
+    const client = new TargetClient({ brokers, credentials, key: config.hostId });
+    await reportTargets(
+      {
+        revision: () => this.#scraper.revision,
+        report: () => {
+          const report = this.#scraper.report();
+          const problem = this.#reloader?.problem;
+          return problem === undefined ? report : { ...report, problems: [problem, ...report.problems] };
+        },
+        send: (data) => client.report({ ...agent, data }, signal),
+        clock,
+        logger,
+      },
+      signal,
+    );
+    client.close();
   }
 
   /** On a disk error the samples are dropped and counted, and scraping continues. */

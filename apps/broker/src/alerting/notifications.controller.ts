@@ -63,6 +63,11 @@ export class NotificationsController {
     return { silences: [silence], warnings: [] };
   }
 
+  @GrpcMethod('AlertService', 'ListAlertmanagers')
+  listAlertmanagers(): { readonly urls: readonly string[] } {
+    return { urls: this.notifier.alertmanagerUrls };
+  }
+
   @GrpcMethod('AlertService', 'TestReceivers')
   async testReceivers(
     request: TestReceiversRequest,

@@ -1,11 +1,20 @@
 import { Module, type DynamicModule } from '@nestjs/common';
 import { ALERTING_VERSION } from '@ringwatch/cluster';
 import { Partitions, type ControlGroup } from '@ringwatch/cluster-node';
-import { countLive, createIngest, FairIngest, ReporterLimits, SystemIngest } from '@ringwatch/ingest';
+import {
+  countLive,
+  createIngest,
+  FairIngest,
+  HaFilter,
+  ReplicaElection,
+  ReporterLimits,
+  SystemIngest,
+} from '@ringwatch/ingest';
 import type { Clock } from '@ringwatch/kernel';
 import { publishLimitUses, type ServiceProcess } from '@ringwatch/service';
 import type { RouteRights } from '@ringwatch/service/nest';
 import type { SettingsHolder } from '../settings.ts';
+import { BackfillController } from './backfill.controller.ts';
 import { IngestController } from './ingest.controller.ts';
 import { IngestMetrics } from './ingest-metrics.ts';
 import { OtlpController } from './otlp.controller.ts';
@@ -51,10 +60,20 @@ export class IngestModule {
     });
     metrics.publishHeldBack(() => ingest.heldBack);
     publishLimitUses(process.metrics, () => limits.uses());
+    const dropped = process.metrics.counter(
+      'ringwatch_samples_deduplicated_total',
+      'Dropped samples of standby replicas of HA pairs',
+    );
+    const haPairs = new HaFilter({
+      election: new ReplicaElection(control, clock, process.logger),
+      settings: () => settings.haPairs,
+      onDropped: (samples) => dropped.inc(samples),
+    });
     const isSupported = (): boolean => control.state.clusterVersion >= ALERTING_VERSION;
     return {
       module: IngestModule,
       controllers: [
+        BackfillController,
         IngestController,
         OtlpController,
         RemoteWriteController,
@@ -65,6 +84,7 @@ export class IngestModule {
       providers: [
         { provide: Partitions, useValue: partitions },
         { provide: FairIngest, useValue: ingest },
+        { provide: HaFilter, useValue: haPairs },
         { provide: ReporterLimits, useValue: limits },
         { provide: SystemIngest, useValue: new SystemIngest({ partitions, settings, clock, isSupported }) },
       ],

@@ -1,5 +1,5 @@
 import { Body, Controller, Req, Res } from '@nestjs/common';
-import { FairIngest } from '@ringwatch/ingest';
+import { FairIngest, HaFilter } from '@ringwatch/ingest';
 import { systemClock } from '@ringwatch/kernel/system';
 import {
   WRITE_BODY_BYTES_MAX,
@@ -22,6 +22,7 @@ export class RemoteWriteController {
   constructor(
     private readonly ingest: FairIngest,
     private readonly reporters: Reporters,
+    private readonly haPairs: HaFilter,
   ) {}
 
   @Route({
@@ -39,9 +40,15 @@ export class RemoteWriteController {
   ): Promise<void> {
     void reply.headers(writtenHeaders(0));
     const version = writeVersionOf(raw.headers);
-    const request = (this.#decoder ??= new WriteDecoder(systemClock)).decode(body, version);
-    const result = await this.ingest.storeSamples(request, this.reporters.of(raw));
-    void reply.headers(writtenHeaders(result.written));
+    const reporter = this.reporters.of(raw);
+    this.#decoder ??= new WriteDecoder(systemClock);
+    const { request, dropped } = await this.haPairs.filter(
+      this.#decoder.decode(body, version),
+      reporter.scope,
+    );
+    const result = await this.ingest.storeSamples(request, reporter);
+    // A sender of protocol 2.0 treats a lower count as a failure.
+    void reply.headers(writtenHeaders(result.written + dropped));
     const fault = writeFaultOf(version, request, result);
     if (fault !== undefined) throw fault;
   }

@@ -1,4 +1,4 @@
-/** A client of a broker's routes below `/api/v1/backup`. */
+/** A client of a broker's routes for backups and imports. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
 import { compileGlob } from '@ringwatch/kernel';
@@ -43,6 +43,11 @@ export class BackupRoutes {
 
   async mergeRollups(value: HostRollups): Promise<void> {
     await withRetries(() => this.broker.request('POST', 'backup/rollups', { headers: {}, value }));
+  }
+
+  async backfill(value: Buffer): Promise<BrokerResponses['backfill']> {
+    const response = await withRetries(() => this.broker.request('POST', 'backfill', { headers: {}, value }));
+    return response as BrokerResponses['backfill'];
   }
 
   async renewRestoreMode(): Promise<RestoreModeState> {

@@ -8,7 +8,15 @@ import { lastSeconds, refreshMsFor, stepFor } from '../chart/query-steps.ts';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
 import { usePolled } from '../chart/use-polled.ts';
-import { CARDINALITY, formatRoute, navigate, RANGES, type ExploreRoute, type TimeSpan } from '../route.ts';
+import {
+  CARDINALITY,
+  formatRoute,
+  navigate,
+  RANGES,
+  TARGETS,
+  type ExploreRoute,
+  type TimeSpan,
+} from '../route.ts';
 import { followLink } from '../shell/host-link.tsx';
 import { useReports } from '../shell/use-reports.ts';
 import { Examples } from './examples.tsx';
@@ -44,6 +52,9 @@ export function ExploreView({ route }: { readonly route: ExploreRoute }): JSX.El
             onClick={(event) => followLink(event, () => navigate(CARDINALITY))}
           >
             Cardinality
+          </a>
+          <a href={formatRoute(TARGETS)} onClick={(event) => followLink(event, () => navigate(TARGETS))}>
+            Targets
           </a>
         </div>
         <RangeControls route={route} span={span}>

@@ -1,9 +1,9 @@
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
-import { navigate, type AlertsRoute, type FleetRoute, type HostRoute } from '../route.ts';
+import { navigate, type AlertsRoute, type FleetRoute, type HostRoute, type TargetsRoute } from '../route.ts';
 
 export interface FindFieldProps {
-  readonly route: AlertsRoute | FleetRoute | HostRoute;
+  readonly route: AlertsRoute | FleetRoute | HostRoute | TargetsRoute;
   readonly placeholder: string;
 }
 

@@ -13,6 +13,7 @@ import {
   navigate,
   route,
   SYSTEM,
+  TARGETS,
   TOP,
   type Route,
 } from '../route.ts';
@@ -54,6 +55,7 @@ export function Header(): JSX.Element {
         <ViewLink to={ALERTS} title="Alerts">
           <AlertCount />
         </ViewLink>
+        <ViewLink to={TARGETS} title="Targets" isOptional />
         <ViewLink to={CARDINALITY} title="Series" isOptional />
         {rights.includes('read:*') && <ViewLink to={SYSTEM} title="System" />}
         {rights.includes('read:*') && <ViewLink to={CLUSTER} title="Brokers" />}

@@ -43,6 +43,9 @@ const OPEN_PAGE = [
     '/system',
     '/configuration',
     '/cardinality',
+    '/targets',
+    '/prometheus/-/healthy',
+    '/prometheus/-/ready',
   ].flatMap((view) => [`GET ${view}`, `HEAD ${view}`]),
   ...['', '/start', '/callback'].flatMap((step) =>
     ['GET', 'HEAD'].map((method) => `${method} /api/v1/session/oidc${step}`),

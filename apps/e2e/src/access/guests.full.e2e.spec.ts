@@ -29,6 +29,7 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
   broker: {
     '/opentelemetry.proto.collector.metrics.v1.MetricsService/Export': ALL,
     'AlertService/ChangeSilence': ['broker', 'gateway'],
+    'AlertService/ListAlertmanagers': ['broker', 'gateway'],
     'AlertService/ListSilences': ['broker', 'gateway'],
     'AlertService/TestReceivers': ['broker', 'gateway'],
     'IngestService/Push': ALL,
@@ -66,6 +67,8 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'RuleService/RunQuery': ['broker'],
     'SelfReportService/Store': ['gateway', 'config-sync'],
     'SignOutService/Exchange': ['broker', 'gateway'],
+    'TargetService/ListTargets': ['broker', 'gateway'],
+    'TargetService/ReportTargets': ALL,
   },
   'config-sync': {
     'ConfigService/DeleteDocument': ['operator'],

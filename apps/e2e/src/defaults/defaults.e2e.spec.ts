@@ -16,6 +16,7 @@ const SUITES = [
   { name: 'the manual', tags: [], load: () => import('./manual.suite.ts') },
   { name: 'rules', tags: [], load: () => import('./rules.suite.ts') },
   { name: 'self-reports', tags: [], load: () => import('./self-reports.suite.ts') },
+  { name: 'targets', tags: [], load: () => import('./targets.suite.ts') },
   // The last two suites leave an invalid document and a killed broker behind.
   { name: 'the Configuration view', tags: PAGE, load: () => import('./page-configuration.suite.ts') },
   { name: 'the Brokers view', tags: PAGE, load: () => import('./page-brokers.suite.ts') },

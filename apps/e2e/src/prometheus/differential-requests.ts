@@ -70,7 +70,9 @@ export function differentialRequests(seed: number, start: number): DifferentialR
   return {
     pairs,
     reads: [...pairs.flat(), ...further, ...listings(start, end)],
-    formats: queries.map((query) => ({ path: 'format_query', params: { query } })),
+    formats: ['format_query', 'parse_query'].flatMap((path) =>
+      queries.map((query) => ({ path, params: { query } })),
+    ),
     invalid: [
       ...INVALID.flatMap((query) => [instant(query, start + 3_000), range(query, 60)]),
       ...INSTANT_ONLY.map((query) => range(query, 60)),

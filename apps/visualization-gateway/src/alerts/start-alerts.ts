@@ -16,6 +16,7 @@ import { SilencesApi } from './silences-api.ts';
 export interface AlertParts {
   readonly rules: RulesApi;
   readonly silences: SilencesApi;
+  readonly client: AlertClient;
 }
 
 export async function startAlerts(
@@ -40,7 +41,8 @@ export async function startAlerts(
     logger,
   });
   publishNotifier(service, receivers, notifier);
-  if (!config.evaluateRules) return { rules: new RulesApi(brokers, { statuses: [] }, index), silences };
+  if (!config.evaluateRules)
+    return { rules: new RulesApi(brokers, { statuses: [] }, index), silences, client };
   const watch = new ClusterWatch({
     probe: async (signal): Promise<ClusterHealth> => {
       const cluster = await brokers.getCluster({ signal }).catch(() => undefined);
@@ -54,5 +56,5 @@ export async function startAlerts(
     clock,
   });
   void watch.run(lifecycle.signal);
-  return { rules: new RulesApi(brokers, watch, index), silences };
+  return { rules: new RulesApi(brokers, watch, index), silences, client };
 }

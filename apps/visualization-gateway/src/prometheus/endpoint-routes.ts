@@ -26,6 +26,8 @@ const PARAMETERS: Readonly<Record<ParameterName, z.ZodType>> = {
   'rule_group[]': z.array(z.string()).describe('Only rules in one of these groups'),
   'file[]': z.array(z.string()).describe('Only groups of these origins: built-in or alert-rules'),
   exclude_alerts: z.boolean().describe('Omits the alerts of each rule'),
+  state: z.enum(['active', 'dropped', 'any']).describe('Only targets in this state'),
+  scrapePool: z.string().describe('Only the targets of this job'),
   ...cacheParameters,
 };
 

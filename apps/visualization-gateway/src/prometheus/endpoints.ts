@@ -2,6 +2,7 @@
 import type { QueryRequest } from '@ringwatch/contracts';
 import { BUILD } from '@ringwatch/service/internal';
 import { invalidParameter, unescapeName, type Parameters } from './parameters.ts';
+import type { StatusName } from './status-api.ts';
 
 export const PROMETHEUS_ROOT = '/prometheus/';
 export const API_PREFIX = `${PROMETHEUS_ROOT}api/v1/`;
@@ -26,7 +27,9 @@ export type ParameterName =
   | 'rule_name[]'
   | 'rule_group[]'
   | 'file[]'
-  | 'exclude_alerts';
+  | 'exclude_alerts'
+  | 'state'
+  | 'scrapePool';
 
 export type Endpoint = {
   readonly operationId: string;
@@ -45,6 +48,7 @@ export type Endpoint = {
       readonly data: object;
     }
   | { readonly listing: 'rules' | 'alerts' }
+  | { readonly status: StatusName }
 );
 
 const EVALUATION = ['limit', 'timeout', 'lookback_delta', 'explain', 'nocache'] as const;
@@ -99,6 +103,12 @@ export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
     required: ['query'],
     request: (given) => ({ kind: 'format_query', expression: given.text('query') }),
   },
+  parse_query: {
+    operationId: 'ParseQuery',
+    summary: 'Returns the syntax tree of a PromQL expression',
+    required: ['query'],
+    request: (given) => ({ kind: 'parse_query', expression: given.text('query') }),
+  },
   query_exemplars: {
     operationId: 'QueryExemplars',
     summary: 'Returns an empty list, because ringwatch stores no exemplars',
@@ -111,6 +121,32 @@ export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
     listing: 'rules',
   },
   alerts: { operationId: 'Alerts', summary: 'Lists the pending and firing alerts', listing: 'alerts' },
+  targets: {
+    operationId: 'Targets',
+    summary: 'Lists the scrape targets of all agents',
+    optional: ['state', 'scrapePool'],
+    status: 'targets',
+  },
+  alertmanagers: {
+    operationId: 'Alertmanagers',
+    summary: 'Lists the Alertmanagers that brokers notify',
+    status: 'alertmanagers',
+  },
+  'status/config': {
+    operationId: 'Config',
+    summary: 'Returns an empty configuration, because each agent has its own',
+    status: 'config',
+  },
+  'status/flags': {
+    operationId: 'Flags',
+    summary: "Returns the query timeout and the retention under the names of Prometheus' flags",
+    status: 'flags',
+  },
+  'status/runtimeinfo': {
+    operationId: 'RuntimeInfo',
+    summary: "Returns the gateway's start time, its clock and the retention",
+    status: 'runtimeinfo',
+  },
   'status/tsdb': {
     operationId: 'TsdbStatus',
     summary: 'Lists the metrics, labels and hosts that have the most active imported series',

@@ -13,6 +13,7 @@ import {
 } from '../cache/query-cache.ts';
 import type { Endpoint } from './endpoints.ts';
 import { invalidParameter } from './parameters.ts';
+import type { StatusApi } from './status-api.ts';
 
 export interface ApiRequest extends CachedRequest {
   /** The path parameter, or an empty string. */
@@ -27,14 +28,18 @@ export class PrometheusApi {
     private readonly brokers: Pick<BrokerQueries, 'query'>,
     private readonly deadlineMs: number,
     private readonly cache: QueryCache,
-    private readonly rules: RulesApi,
+    private readonly listings: { readonly rules: RulesApi; readonly status: StatusApi },
   ) {}
 
   /** @returns the pieces of the response body. @throws {Fault} see error-envelope.ts for the statuses. */
   async respond(endpoint: Endpoint, given: ApiRequest): Promise<Buffer[]> {
     if ('data' in endpoint) return [SUCCESS_START, Buffer.from(JSON.stringify(endpoint.data)), END];
     if ('listing' in endpoint)
-      return [Buffer.from(JSON.stringify(await this.rules.respond(endpoint.listing, given)))];
+      return [Buffer.from(JSON.stringify(await this.listings.rules.respond(endpoint.listing, given)))];
+    if ('status' in endpoint) {
+      const result = await this.listings.status.respond(endpoint.status, given);
+      return [Buffer.from(JSON.stringify({ status: 'success', ...result }))];
+    }
     const { parameters, name, scope } = given;
     const request = {
       ...endpoint.request(parameters, name),

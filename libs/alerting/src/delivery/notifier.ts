@@ -39,6 +39,15 @@ export class Notifier {
     }
   }
 
+  /** Credentials and a path prefix may be secret, and are omitted. */
+  get alertmanagerUrls(): string[] {
+    return this.options.receivers.flatMap((receiver) => {
+      if (receiver.kind !== 'alertmanager') return [];
+      const { origin, pathname } = new URL(receiver.url);
+      return `${origin}${pathname === '/api/v2/alerts' ? '' : '/xxxxx'}/api/v2/alerts`;
+    });
+  }
+
   /** In the order of the receivers. */
   get stats(): readonly DeliveryStats[] {
     return Array.from(this.#queues.values(), (queue) => queue.stats);

@@ -52,6 +52,7 @@ export class SettingsHolder {
   #routes: readonly (Route & { readonly matches: (hostId: string) => boolean })[] = [];
   #areLimitsLifted = false;
   #hasAliases: boolean | undefined;
+  #haPairs: BrokerSettings['haPairs'];
   readonly #listeners: (() => void)[] = [];
 
   /** @param isShared whether reports go to Redis. The embedded store has one retention for all hosts. */
@@ -74,6 +75,10 @@ export class SettingsHolder {
       this.#hasAliases ??
       members.every(({ version, isMigrating }) => version >= ALIASES_VERSION && isMigrating !== true)
     );
+  }
+
+  get haPairs(): BrokerSettings['haPairs'] {
+    return this.#haPairs;
   }
 
   /** Returns the document of a storage cluster, if there is one. */
@@ -201,6 +206,7 @@ export class SettingsHolder {
     const document = this.inForce.get('brokers', SETTINGS_KEY) ?? {};
     const settings = withDefaults(document);
     this.#hasAliases = document.nodeExporterAliases;
+    this.#haPairs = document.haPairs;
     this.#routes = this.inForce
       .list('routes')
       .map(({ key, value }) => ({ key, ...value, matches: compileGlob(value.hosts) }))

@@ -45,8 +45,11 @@ export async function checkChange(
     const newest = version8FieldsOf(rule);
     if (newest.length > 0) await requireVersion8(`a rule with this value of ${newest.join(', ')}`, checks);
   }
-  if (family === 'brokers' && valueOf(family, text).nodeExporterAliases !== undefined)
-    await requireVersion8('the setting nodeExporterAliases', checks);
+  if (family === 'brokers') {
+    const settings = valueOf(family, text);
+    for (const name of ['nodeExporterAliases', 'haPairs'] as const)
+      if (settings[name] !== undefined) await requireVersion8(`the setting ${name}`, checks);
+  }
   if (family === 'storage-clusters' && valueOf(family, text).credentials !== undefined)
     await requireFinalised('a storage cluster with credentials', checks);
 }

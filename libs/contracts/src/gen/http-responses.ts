@@ -295,6 +295,14 @@ export interface BrokerResponses {
     /** Brokers that neither respond nor count as lost */
     readonly unreachable?: ReadonlyArray<string>;
   };
+  readonly backfill: {
+    readonly written: number;
+    readonly refused: number;
+    readonly firstRefusal?: {
+      readonly reason: string;
+      readonly detail: string;
+    };
+  };
   readonly exportOtlp: {
     readonly [key: string]: unknown;
   };
@@ -587,6 +595,15 @@ export interface ConfigSyncResponses {
         readonly intervalMs?: number;
         /** PromQL finds the agent's series under node exporter's names too */
         readonly nodeExporterAliases?: boolean;
+        /** remote_write accepts one replica of each Prometheus HA pair */
+        readonly haPairs?: {
+          /** The external label that names a pair */
+          readonly clusterLabel: string;
+          /** The external label that differs within a pair; it is not stored */
+          readonly replicaLabel: string;
+          /** Silence after which the other replica is accepted, milliseconds */
+          readonly failoverMs?: number;
+        };
         /** Overrides of the default ingest limits */
         readonly limits?: {
           readonly hostIdBytesMax?: number;
@@ -1015,6 +1032,15 @@ export interface ConfigSyncResponses {
       readonly intervalMs?: number;
       /** PromQL finds the agent's series under node exporter's names too */
       readonly nodeExporterAliases?: boolean;
+      /** remote_write accepts one replica of each Prometheus HA pair */
+      readonly haPairs?: {
+        /** The external label that names a pair */
+        readonly clusterLabel: string;
+        /** The external label that differs within a pair; it is not stored */
+        readonly replicaLabel: string;
+        /** Silence after which the other replica is accepted, milliseconds */
+        readonly failoverMs?: number;
+      };
       /** Overrides of the default ingest limits */
       readonly limits?: {
         readonly hostIdBytesMax?: number;
@@ -1068,6 +1094,15 @@ export interface ConfigSyncResponses {
       readonly intervalMs?: number;
       /** PromQL finds the agent's series under node exporter's names too */
       readonly nodeExporterAliases?: boolean;
+      /** remote_write accepts one replica of each Prometheus HA pair */
+      readonly haPairs?: {
+        /** The external label that names a pair */
+        readonly clusterLabel: string;
+        /** The external label that differs within a pair; it is not stored */
+        readonly replicaLabel: string;
+        /** Silence after which the other replica is accepted, milliseconds */
+        readonly failoverMs?: number;
+      };
       /** Overrides of the default ingest limits */
       readonly limits?: {
         readonly hostIdBytesMax?: number;
@@ -2275,6 +2310,30 @@ export interface GatewayResponses {
       readonly [key: string]: unknown;
     };
   };
+  readonly prometheusParseQuery: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
+  readonly prometheusParseQueryPost: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
   readonly prometheusQueryExemplars: {
     readonly status: "success";
     /** The result, as in the Prometheus HTTP API */
@@ -2336,6 +2395,126 @@ export interface GatewayResponses {
     };
   };
   readonly prometheusAlertsPost: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
+  readonly prometheusTargets: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
+  readonly prometheusTargetsPost: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
+  readonly prometheusAlertmanagers: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
+  readonly prometheusAlertmanagersPost: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
+  readonly prometheusConfig: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
+  readonly prometheusConfigPost: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
+  readonly prometheusFlags: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
+  readonly prometheusFlagsPost: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
+  readonly prometheusRuntimeInfo: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
+  readonly prometheusRuntimeInfoPost: {
     readonly status: "success";
     /** The result, as in the Prometheus HTTP API */
     readonly data: unknown;

@@ -3,6 +3,7 @@ import { PATTERNS_MAX } from '@ringwatch/access';
 import type { QueryEnd, QueryRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { format, parse, parseSelector, type QueryResult } from '@ringwatch/promql';
+import { treeJsonOf } from '@ringwatch/promql/internal';
 import type { Missing } from '@ringwatch/replica';
 import type { StepRange } from '../cache/range-plan.ts';
 import { tsdbStatus } from '../imported/cardinality.ts';
@@ -47,6 +48,8 @@ export async function runPrometheusQuery(
   const run: Run = { request, context, out: new JsonWriter(context), warnings: [], infos: [] };
   if (request.kind === 'query' || request.kind === 'query_range') await runExpression(run);
   else if (request.kind === 'format_query') run.out.write(JSON.stringify(format(parse(request.expression))));
+  else if (request.kind === 'parse_query')
+    run.out.write(JSON.stringify(treeJsonOf(parse(request.expression))));
   else await runListing(run);
   const { gaps, stalenessMs } = context;
   const completeness = { partial: gaps.length > 0, missing: gaps, stalenessMs };

@@ -24,7 +24,7 @@ export function pageOfRecord({ day, schemas, data }: RollupRecord): EncodedPage 
     if (page.dayMs !== day * 1_000) throw new Fault('data_loss', 'its page belongs to another day');
     const keys = schemas.join('\n').split('\n');
     const described = page.describe(() => ({ hash: schemaHash(keys), keys }));
-    for (const key of keys) checkKey(key);
+    for (const key of keys) checkRollupKey(key);
     return described;
   } catch (error) {
     if (!(error instanceof Fault)) throw error;
@@ -33,7 +33,8 @@ export function pageOfRecord({ day, schemas, data }: RollupRecord): EncodedPage 
   }
 }
 
-function checkKey(key: string): void {
+/** @throws {Fault} `invalid_argument`. */
+export function checkRollupKey(key: string): void {
   if (key.length > SAMPLE_KEY_BYTES_MAX) throw keyTooLongFault(key);
   const { name, labels } = parseSeriesKey(key);
   if (formatSeriesKey(name, Object.fromEntries(labels)) !== key)

@@ -91,9 +91,9 @@ export class JobManager {
   #publish({ targets: job, sources, isReloaded }: RunningJob): void {
     const found = sources.flatMap((source) => source.found ?? []);
     if (isReloaded && found.length < sources.length) return;
-    const { targets, problems } = job.update(found.flatMap((one) => one.targets));
+    const { problems, ...updated } = job.update(found.flatMap((one) => one.targets));
     this.onTargets(job.job.name, {
-      targets,
+      ...updated,
       problems: [...found.flatMap((one) => one.problems), ...problems],
     });
   }

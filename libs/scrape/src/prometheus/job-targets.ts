@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import { Fault } from '@ringwatch/kernel';
 import type { Labels } from '@ringwatch/metrics';
 import { formatDuration } from '@ringwatch/promql/internal';
+import { DROPPED_LISTED_MAX, withoutSecrets } from '../listing/target-report.ts';
 import { identifyTarget, PARAM_PREFIX, parseDurationMs, storedLabelsOf, urlOf } from '../target.ts';
 import type { Discovery, Relabel, ScrapePolicy, Target } from '../target.ts';
 import type { ScrapeJob } from './read-job.ts';
@@ -41,6 +42,7 @@ export class JobTargets {
     const previous = this.#outcomes;
     const targets = new Map<string, Target>();
     const problems: string[] = [];
+    const dropped = { scrapePool: this.job.name, count: 0, listed: [] as Labels[] };
     this.#outcomes = new Map();
     for (const labels of discovered) {
       const key = hash('sha256', JSON.stringify(labels), 'base64');
@@ -48,18 +50,33 @@ export class JobTargets {
       this.#outcomes.set(key, outcome);
       if (typeof outcome === 'string') problems.push(outcome);
       else if (outcome !== undefined) targets.set(outcome.id + outcome.url, outcome);
+      else {
+        dropped.count++;
+        if (dropped.count <= DROPPED_LISTED_MAX)
+          dropped.listed.push(withoutSecrets(this.#withDefaults(labels)));
+      }
     }
     const limit = this.job.limits.target_limit;
-    if (targets.size <= limit) return { targets: [...targets.values()], problems };
+    if (targets.size <= limit) return { targets: [...targets.values()], problems, dropped };
     const failure = `the job has ${targets.size} targets (limit ${limit}); drop some or raise target_limit`;
-    return { targets: Array.from(targets.values(), (target) => ({ ...target, failure })), problems };
+    return { targets: Array.from(targets.values(), (target) => ({ ...target, failure })), problems, dropped };
+  }
+
+  #withDefaults(discovered: Labels): Labels {
+    const present = Object.entries(discovered).filter(([, value]) => value !== '');
+    return { ...this.#defaults, ...Object.fromEntries(present) };
   }
 
   #outcomeOf(discovered: Labels): Outcome {
-    const present = Object.entries(discovered).filter(([, value]) => value !== '');
+    const before = this.#withDefaults(discovered);
     try {
-      const labels = this.#relabel({ ...this.#defaults, ...Object.fromEntries(present) });
-      return labels && this.#targetOf(labels);
+      const labels = this.#relabel(before);
+      return (
+        labels && {
+          ...this.#targetOf(labels),
+          origin: { job: this.job.name, labels: withoutSecrets(before) },
+        }
+      );
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
       return `job ${JSON.stringify(this.job.name)}: ${error.detail}`;

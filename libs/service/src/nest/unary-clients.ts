@@ -16,8 +16,8 @@ export interface UnaryClientsOptions {
 type Method = (request: object, metadata: Metadata, options: CallOptions) => Observable<unknown>;
 
 const DEADLINE_MS = 5_000;
-/** Beyond this, the least recently used connection is closed. */
-const CONNECTIONS_MAX = 16;
+/** Beyond this, the least recently used connection is closed. A call to all brokers must fit. */
+const CONNECTIONS_MAX = 64;
 const CHANNEL_OPTIONS = {
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1_000,

@@ -73,6 +73,14 @@ export namespace HostKind {
   export type OTHER = typeof HostKind.OTHER;
 }
 
+export interface ListAlertmanagersRequest {
+}
+
+export interface ListAlertmanagersReply {
+  /** The receivers of the responding broker, without credentials and path prefixes. */
+  readonly urls: readonly string[];
+}
+
 export interface GetRulesRequest {
   /** Restricts the alerts to those whose label `instance` matches one of these patterns. */
   readonly onlyHosts?:
@@ -153,8 +161,8 @@ export interface ReceiverResult {
 /** The fields mean the same as the parameters of the Prometheus HTTP API. */
 export interface QueryRequest {
   /**
-   * "query", "query_range", "series", "labels", "label_values", "metadata", "tsdb_status" or "format_query".
-   * "sample_hosts" and "samples" export imported series: see docs/reference/grpc-api.md.
+   * "query", "query_range", "series", "labels", "label_values", "metadata", "tsdb_status", "format_query" or
+   * "parse_query". "sample_hosts" and "samples" export imported series: see docs/reference/grpc-api.md.
    */
   readonly kind: string;
   /** The PromQL expression. */
@@ -997,6 +1005,87 @@ export interface Forgotten {
   readonly index: number;
   readonly hostIds: readonly string[];
 }
+
+function createBaseListAlertmanagersRequest(): ListAlertmanagersRequest {
+  return {};
+}
+
+export const ListAlertmanagersRequest: MessageFns<ListAlertmanagersRequest> = {
+  encode(_: ListAlertmanagersRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListAlertmanagersRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListAlertmanagersRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseListAlertmanagersReply(): ListAlertmanagersReply {
+  return { urls: [] };
+}
+
+export const ListAlertmanagersReply: MessageFns<ListAlertmanagersReply> = {
+  encode(message: ListAlertmanagersReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.urls) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListAlertmanagersReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListAlertmanagersReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.urls.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
 
 function createBaseGetRulesRequest(): GetRulesRequest {
   return {
@@ -7658,6 +7747,17 @@ export const AlertServiceService = {
     responseSerialize: (value: TestReceiversReply): Buffer => Buffer.from(TestReceiversReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): TestReceiversReply => TestReceiversReply.decode(value),
   },
+  listAlertmanagers: {
+    path: "/ringwatch.v1.AlertService/ListAlertmanagers" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ListAlertmanagersRequest): Buffer =>
+      Buffer.from(ListAlertmanagersRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ListAlertmanagersRequest => ListAlertmanagersRequest.decode(value),
+    responseSerialize: (value: ListAlertmanagersReply): Buffer =>
+      Buffer.from(ListAlertmanagersReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ListAlertmanagersReply => ListAlertmanagersReply.decode(value),
+  },
 } as const;
 
 export interface AlertServiceServer extends UntypedServiceImplementation {
@@ -7665,6 +7765,7 @@ export interface AlertServiceServer extends UntypedServiceImplementation {
   /** Idempotent. The response has the changed silence. */
   changeSilence: handleUnaryCall<ChangeSilenceRequest, SilencesReply>;
   testReceivers: handleUnaryCall<TestReceiversRequest, TestReceiversReply>;
+  listAlertmanagers: handleUnaryCall<ListAlertmanagersRequest, ListAlertmanagersReply>;
 }
 
 export interface AlertServiceClient extends Client {
@@ -7713,6 +7814,21 @@ export interface AlertServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: TestReceiversReply) => void,
+  ): ClientUnaryCall;
+  listAlertmanagers(
+    request: ListAlertmanagersRequest,
+    callback: (error: ServiceError | null, response: ListAlertmanagersReply) => void,
+  ): ClientUnaryCall;
+  listAlertmanagers(
+    request: ListAlertmanagersRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ListAlertmanagersReply) => void,
+  ): ClientUnaryCall;
+  listAlertmanagers(
+    request: ListAlertmanagersRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ListAlertmanagersReply) => void,
   ): ClientUnaryCall;
 }
 

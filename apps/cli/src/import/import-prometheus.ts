@@ -1,0 +1,137 @@
+/** Connects `ringwatch import prometheus` to the source, the brokers and the terminal. */
+import { BrokerQueries } from '@ringwatch/broker-client';
+import { systemClock as clock } from '@ringwatch/kernel/system';
+import { rollupRecordToJson } from '@ringwatch/metrics/internal';
+import {
+  importHistory,
+  ImportWriter,
+  PrometheusSource,
+  scrapingStartMs,
+  type ImportPosition,
+  type ImportProgress,
+  type ImportTarget,
+} from '@ringwatch/prometheus-import';
+import { parseDuration } from '@ringwatch/promql';
+import { BackupRoutes, retentionOf } from '../backup/backup-routes.ts';
+import { EXIT, Failure, readTokenFile, type BrokerApi } from '../broker-api.ts';
+import { throttleProgress } from '../progress.ts';
+import { retryQuery } from '../stored-reports.ts';
+import { unixSeconds } from '../unix-seconds.ts';
+import { ImportCheckpoint } from './import-checkpoint.ts';
+
+export interface ImportFlags {
+  readonly since: string;
+  readonly until?: string;
+  readonly match?: string;
+  readonly keepLabel?: readonly string[];
+  readonly rate?: string;
+  readonly sourceTokenFile?: string;
+}
+
+export type Imported = ImportWriter['totals'] & {
+  readonly since: string;
+  readonly until: string;
+  readonly refusals: Readonly<Record<string, string>>;
+  readonly nativeHistograms: readonly string[];
+};
+
+const BAR_WIDTH = 12;
+
+export async function importPrometheus(
+  broker: BrokerApi,
+  url: string,
+  flags: ImportFlags,
+): Promise<Imported> {
+  const { since, until, match, keepLabel: keptLabels } = flags;
+  const samplesPerSecond = Number(flags.rate ?? Infinity);
+  if (!(samplesPerSecond >= 1))
+    throw new Failure(`--rate is "${flags.rate}"; use a number from 1`, EXIT.usage);
+  const source = await PrometheusSource.open({
+    url,
+    match,
+    keptLabels,
+    token: readTokenFile(flags.sourceTokenFile),
+  });
+  const routes = new BackupRoutes(broker);
+  const { retention, hasImportedRollups } = await routes.describe();
+  if (hasImportedRollups !== true)
+    throw new Failure('an import needs cluster version 8; upgrade all brokers and run ringwatch finalise');
+  const target: ImportTarget = {
+    writeSamples: (batch) => routes.backfill(batch),
+    mergeRollups: (hostId, records) =>
+      routes.mergeRollups({ hostId, records: records.map(rollupRecordToJson) }),
+    retentionMsOf: retentionOf(retention),
+  };
+  const writer = new ImportWriter({ target, clock, samplesPerSecond, warn: log });
+  const { totals } = writer;
+  const { id } = await broker.cluster();
+  const checkpoint = new ImportCheckpoint([id, source.url, since, until, match, keptLabels]);
+  const saved = checkpoint.load();
+  const from = saved?.position ?? (await firstPosition(broker, flags));
+  if (saved !== undefined) log(`resuming at ${isoOf(from.doneMs)}; delete ${checkpoint.path} to start again`);
+  Object.assign(totals, saved?.totals);
+  const save = (position: ImportPosition): void => checkpoint.save({ position, totals });
+  save(from);
+  await writer.writeMetadata(await source.metadata());
+  const report = throttleProgress(log);
+  await importHistory(from, {
+    source,
+    writer,
+    retentionsMs: retention.map(({ keptMs }) => keptMs),
+    clock,
+    save,
+    onProgress: (progress) => report(() => progressText(progress, totals.written + totals.rolledUp)),
+    warn: log,
+  });
+  checkpoint.delete();
+  return {
+    since: isoOf(from.startMs),
+    until: isoOf(from.endMs),
+    ...totals,
+    refusals: Object.fromEntries(writer.refusals),
+    nativeHistograms: [...source.nativeHistograms],
+  };
+}
+
+async function firstPosition(broker: BrokerApi, { since, until }: ImportFlags): Promise<ImportPosition> {
+  const nowMs = Math.floor(clock.nowMs());
+  const startMs = timeMsOf(since, nowMs);
+  const endMs =
+    until === undefined ? await defaultEndMs(broker, nowMs) : Math.min(nowMs, timeMsOf(until, nowMs));
+  if (startMs < endMs) return { phase: 'samples', startMs, endMs, doneMs: endMs };
+  throw new Failure(`cannot import ${isoOf(startMs)} to ${isoOf(endMs)}: set an earlier --since`, EXIT.usage);
+}
+
+async function defaultEndMs(broker: BrokerApi, nowMs: number): Promise<number> {
+  const queries = new BrokerQueries(await broker.link());
+  try {
+    const startMs = await scrapingStartMs(async (query) => {
+      const response = await retryQuery(() => queries.query({ kind: 'query_range', ...query }));
+      const { result } = response.json() as { result: { values: [number, string][] }[] };
+      return result[0]?.values.map(([seconds]) => Math.round(seconds * 1_000)) ?? [];
+    }, nowMs);
+    if (startMs !== undefined)
+      log(`the import ends at ${isoOf(startMs)}, when ringwatch began to scrape; --until overrides that`);
+    return startMs ?? nowMs;
+  } finally {
+    queries.close();
+  }
+}
+
+function timeMsOf(text: string, nowMs: number): number {
+  const ageMs = /[a-z]$/.test(text) ? parseDuration(text) : undefined;
+  return Math.max(0, Math.round(ageMs === undefined ? unixSeconds(text, nowMs) * 1_000 : nowMs - ageMs));
+}
+
+function progressText({ share, timeMs }: ImportProgress, samples: number): string {
+  const bar = '#'.repeat(Math.round(share * BAR_WIDTH)).padEnd(BAR_WIDTH, '-');
+  return `[${bar}] ${Math.floor(100 * share)}% ${isoOf(timeMs).slice(0, 10)}, ${samples} samples`;
+}
+
+function isoOf(timeMs: number): string {
+  return new Date(timeMs).toISOString().replace(/\.\d+Z$/, 'Z');
+}
+
+function log(line: string): void {
+  process.stderr.write(`${line}\n`);
+}

@@ -1,0 +1,129 @@
+/** The page of the scrape targets of all agents, by job. */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { hasWords, labelPairs } from '../alerts/active-alerts.ts';
+import { usePages } from '../alerts/use-pages.tsx';
+import { PROMETHEUS_API } from '../chart/prometheus-api.ts';
+import { QueryNotes } from '../chart/query-notes.tsx';
+import { usePolled } from '../chart/use-polled.ts';
+import { naturalOrder } from '../format/natural-order.ts';
+import { getJson } from '../live/rest.ts';
+import type { TargetsRoute } from '../route.ts';
+import { FindField } from '../shell/find-field.tsx';
+import { shownName } from '../shell/shown-name.ts';
+import { TargetRow, type Target } from './target-row.tsx';
+import './targets.css';
+
+interface TargetsResponse {
+  readonly data: {
+    readonly activeTargets: readonly Target[];
+    readonly droppedTargets: readonly Target[];
+    readonly droppedTargetCounts: Readonly<Record<string, number>>;
+  };
+  readonly warnings?: readonly string[];
+}
+
+const PATH = `${PROMETHEUS_API}/targets`;
+const REFRESH_MS = 10_000;
+const FIRST_JOBS = 30;
+const FIRST_TARGETS = 10;
+const STATES = ['Active', 'Down', 'Dropped'] as const;
+
+export function TargetsView({ route }: { readonly route: TargetsRoute }): JSX.Element {
+  const polled = usePolled(PATH, (signal) => getJson<TargetsResponse>(PATH, signal), REFRESH_MS);
+  const [state, setState] = useState<(typeof STATES)[number]>('Active');
+  const { data, warnings = [] } = polled.value ?? {};
+  const { activeTargets = [], droppedTargets = [], droppedTargetCounts = {} } = data ?? {};
+  const lists = { Active: activeTargets, Down: activeTargets.filter(isDown), Dropped: droppedTargets };
+  const dropped = Object.values(droppedTargetCounts).reduce((sum, count) => sum + count, 0);
+  const jobs = byJob(lists[state].filter((target) => matches(target, route.find)));
+  const { shown, more } = usePages(jobs, FIRST_JOBS, 'jobs');
+  return (
+    <main class="page targets" aria-busy={polled.loading}>
+      <div class="page-head">
+        <h1>Targets</h1>
+      </div>
+      <div class="toolbar">
+        <FindField route={route} placeholder="Job, address, label or error" />
+        <div class="segments" role="group" aria-label="State">
+          {STATES.map((name) => (
+            <button key={name} type="button" aria-pressed={name === state} onClick={() => setState(name)}>
+              {name} {name === 'Dropped' ? dropped : lists[name].length}
+            </button>
+          ))}
+        </div>
+      </div>
+      <QueryNotes polled={polled} warnings={warnings} />
+      {polled.loading && <p class="muted">Loading …</p>}
+      {state === 'Dropped' && dropped > droppedTargets.length && (
+        <p class="note note-info">Agents list only the first dropped targets of each job.</p>
+      )}
+      {data && jobs.length === 0 && (
+        <p class="note note-info" role="status">
+          {activeTargets.length + dropped > 0
+            ? 'No target matches.'
+            : 'No agent reports targets. Start one with --prometheus-config FILE or --scrape URL.'}
+        </p>
+      )}
+      {shown.map(([name, targets]) => (
+        <Job key={name} name={name} targets={targets} />
+      ))}
+      {more}
+    </main>
+  );
+}
+
+function Job({ name, targets }: { readonly name: string; readonly targets: readonly Target[] }): JSX.Element {
+  const { shown, more } = usePages(targets, FIRST_TARGETS, 'targets');
+  const up = targets.filter(({ health }) => health === 'up').length;
+  return (
+    <section>
+      <h2>
+        <bdi>{shownName(name)}</bdi>{' '}
+        <span class="muted">
+          {targets[0]?.health === undefined ? targets.length : `${up} of ${targets.length} up`}
+        </span>
+      </h2>
+      <ul class="card">
+        {shown.map((target, i) => (
+          <TargetRow
+            key={JSON.stringify([target.agent, target.scrapeUrl, target.labels ?? i])}
+            target={target}
+          />
+        ))}
+      </ul>
+      {more}
+    </section>
+  );
+}
+
+function isDown({ health }: Target): boolean {
+  return health === 'down';
+}
+
+function matches(
+  { scrapePool, agent, scrapeUrl = '', lastError = '', labels, discoveredLabels }: Target,
+  find: string,
+): boolean {
+  return (
+    find === '' ||
+    hasWords(find, [scrapePool, agent, scrapeUrl, lastError, ...labelPairs(labels ?? discoveredLabels)])
+  );
+}
+
+/** Failing targets and their jobs come first. */
+function byJob(targets: readonly Target[]): [string, Target[]][] {
+  const jobs = new Map<string, Target[]>();
+  const sorted = targets.toSorted(
+    (a, b) =>
+      Number(isDown(b)) - Number(isDown(a)) ||
+      naturalOrder(a.scrapePool, b.scrapePool) ||
+      naturalOrder(a.scrapeUrl ?? '', b.scrapeUrl ?? ''),
+  );
+  for (const target of sorted) {
+    const members = jobs.get(target.scrapePool) ?? [];
+    members.push(target);
+    jobs.set(target.scrapePool, members);
+  }
+  return [...jobs];
+}

@@ -1,0 +1,121 @@
+/** The targets of a `prometheus.yml` in the API, the CLI and the page, and the history before them. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Cluster } from '@ringwatch/contracts';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { request } from '../json-request.ts';
+import type { Launched } from '../launcher.ts';
+import { send } from '../prometheus/api-client.ts';
+import { resultOf } from '../prometheus/compare-responses.ts';
+import { startHistorySource } from '../prometheus/history-source.ts';
+import { encodeWriteRequest, remoteWrite } from '../prometheus/remote-write.ts';
+import { ringwatch } from '../query/guarded-system.ts';
+import { appMain } from '../system.ts';
+import { openContext, sharedSystem } from './default-system.ts';
+
+const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
+const WAIT = { timeout: 60_000, interval: 500 };
+const MARKUP = '<b>web</b>';
+let system: Launched;
+
+const api = (path: string, params = {}) => send(`${system.url}prometheus`, { path, params });
+const listed = async (...flags: string[]) =>
+  (await ringwatch('targets', '--gateway', system.url, ...flags)).stdout;
+
+beforeAll(async () => {
+  system = await sharedSystem();
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-targets-'));
+  const targets = [new URL(system.configSync).host];
+  const job = {
+    job_name: MARKUP,
+    scrape_interval: '1s',
+    basic_auth: { username: 'me', password: 's3cret' },
+    static_configs: [
+      { targets },
+      { targets, labels: { __metrics_path__: '/none', __param_key: 's3cret', n: '2' } },
+      { targets, labels: { n: 'off' } },
+    ],
+    relabel_configs: [
+      { source_labels: ['n'], regex: 'off', action: 'drop' },
+      { target_label: 'team', replacement: 'a' },
+    ],
+    metric_relabel_configs: [{ source_labels: ['__name__'], action: 'drop' }],
+  };
+  const file = join(folder, 'prometheus.yml');
+  writeFileSync(file, JSON.stringify({ scrape_configs: [job] }));
+  const { members } = (await request(`${system.broker}/api/v1/cluster`)) as Cluster;
+  const flags = [
+    '--host-id',
+    'scraper',
+    '--brokers',
+    members[2]?.addresses['grpc'] ?? '',
+    '--http-port',
+    '0',
+  ];
+  const agent = spawn(
+    process.execPath,
+    [appMain('agent'), ...flags, '--data-dir', folder, '--prometheus-config', file],
+    { stdio: 'ignore' },
+  );
+  const closed = once(agent, 'close');
+  return async () => {
+    agent.kill();
+    await closed;
+    rmSync(folder, { recursive: true });
+  };
+});
+
+test('the API and the CLI list states, errors and labels, but no secret', async () => {
+  await expect.poll(async () => JSON.stringify(await api('targets')), WAIT).toMatch(/"up".*"down"/);
+  expect(JSON.stringify(await api('targets'))).not.toContain('s3cret');
+  expect((await api('targets', { scrapePool: 'other' })).body.data).toMatchObject({ activeTargets: [] });
+  expect(await listed('--labels')).toMatch(
+    /^down.* scraper .*status 404\n {2}before: .*__scheme__.*\n {2}after: .*team="a"/,
+  );
+  expect(await listed('--state', 'dropped')).toMatch(/n="off".*\n.* 1 dropped/);
+});
+
+test('the other status endpoints of Prometheus respond', async () => {
+  expect((await api('alertmanagers')).body.data).toEqual({
+    activeAlertmanagers: [],
+    droppedAlertmanagers: [],
+  });
+  expect((await api('status/flags')).body.data).toMatchObject({ 'storage.tsdb.retention.time': '15d' });
+  expect((await api('status/runtimeinfo')).body.data).toMatchObject({ storageRetention: '15d' });
+  for (const path of ['-/healthy', '-/ready', 'api/v1/status/config'])
+    expect((await fetch(`${system.url}prometheus/${path}`)).status).toBe(200);
+});
+
+test('the view shows and filters the targets', { tags: ['chromium'] }, async () => {
+  const browser = await openContext();
+  onTestFinished(() => browser.close());
+  const page = await browser.newPage();
+  page.setDefaultTimeout(WAIT.timeout);
+  await page.goto(`${system.url}targets?find=/none`);
+  await page.getByRole('heading', { name: `${MARKUP} 0 of 1 up` }).waitFor();
+  await page.getByText('Labels before relabelling').click();
+  await page.getByText('__param_key=xxxxx').waitFor();
+  expect(
+    await page.evaluate(`${AXE};axe.run().then(({ violations }) => violations.map(({ id }) => id))`),
+  ).toEqual([]);
+});
+
+test('an import ends where the own scrapes begin', { tags: ['prometheus'] }, async () => {
+  const source = await startHistorySource();
+  onTestFinished(() => source.stop());
+  const resultsOf = async (query: string) => resultOf(await api('query', { query }));
+  await expect.poll(() => resultsOf('agent_scrape_config_valid offset 2s'), WAIT).toHaveLength(1);
+  const timesMs = [Date.now() - 2 * 86_400_000, Date.now() - 3_600_000, Date.now()];
+  await remoteWrite(
+    source.url,
+    encodeWriteRequest([{ labels: { __name__: 'before', instance: 'old' }, timesMs, values: [1, 2, 4] }]),
+  );
+  await ringwatch('-b', system.broker, 'import', 'prometheus', source.url, '--since', '3d');
+  expect(await resultsOf('sum_over_time(before[3d])')).toEqual([
+    { metric: { instance: 'old' }, value: [expect.any(Number), '3'] },
+  ]);
+});

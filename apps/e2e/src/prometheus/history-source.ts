@@ -1,0 +1,13 @@
+/** A real Prometheus with a synthetic history, as the source of an import. */
+import { startPrometheus, type Server } from '../../../../tools/services/index.mjs';
+import { required } from './reference-programs.ts';
+
+/** Its head spans the whole history, so that series can be written one after another. */
+export function startHistorySource(): Promise<Server> {
+  return required(
+    startPrometheus({
+      configuration: 'global: {external_labels: {site: a}}',
+      args: ['--storage.tsdb.min-block-duration=200d', '--storage.tsdb.retention.time=200d'],
+    }),
+  );
+}

@@ -1,0 +1,124 @@
+/** Keeps the samples of the elected replica of each HA pair, and removes their replica label. */
+import { hash } from 'node:crypto';
+import type { HostScope } from '@ringwatch/access';
+import { HA_PAIRS_MAX } from '@ringwatch/cluster/internal';
+import { Fault } from '@ringwatch/kernel';
+import { preview } from '@ringwatch/metrics/internal';
+import { SampleBatch, type SampleRequest } from '@ringwatch/samples';
+import { labelLookupOf, withoutLabel } from '@ringwatch/samples/internal';
+import type { ReplicaElection, Verdict } from './replica-election.ts';
+
+export interface HaSettings {
+  readonly clusterLabel: string;
+  readonly replicaLabel: string;
+  readonly failoverMs?: number | undefined;
+}
+
+export interface HaFilterOptions {
+  readonly election: Pick<ReplicaElection, 'decide'>;
+  /** Undefined turns the filter off. */
+  readonly settings: () => HaSettings | undefined;
+  readonly onDropped: (samples: number) => void;
+}
+
+export interface FilteredRequest {
+  readonly request: SampleRequest;
+  /** The samples of standby replicas. */
+  readonly dropped: number;
+}
+
+interface Sender {
+  readonly cluster: string;
+  readonly replica: string;
+  verdict?: Verdict;
+}
+
+const FAILOVER_MS = 30_000;
+/** A longer label value enters the control log as its hash. */
+const NAME_LENGTH_MAX = 200;
+
+export class HaFilter {
+  constructor(private readonly options: HaFilterOptions) {}
+
+  /** A series that lacks either label passes unchanged. @throws {Fault} as `ReplicaElection.decide`. */
+  async filter(request: SampleRequest, scope: HostScope): Promise<FilteredRequest> {
+    const settings = this.options.settings();
+    if (settings === undefined) return { request, dropped: 0 };
+    const { senders, bySample } = findSenders(request.batch, settings);
+    if (senders.length === 0) return { request, dropped: 0 };
+    // A client must not displace the replica of hosts for which it may not report.
+    const suffix = scope.isAll ? '' : ` (scope ${digestOf(JSON.stringify(scope.patterns.toSorted()))})`;
+    const decide = async (sender: Sender): Promise<void> => {
+      const pair = JSON.stringify(bounded(sender.cluster)) + suffix;
+      sender.verdict = await this.options.election.decide(
+        pair,
+        bounded(sender.replica),
+        settings.failoverMs ?? FAILOVER_MS,
+      );
+    };
+    await Promise.all(senders.slice(0, HA_PAIRS_MAX).map(decide));
+    const filtered = keepElected(request, bySample, settings.replicaLabel);
+    this.options.onDropped(filtered.dropped);
+    return filtered;
+  }
+}
+
+/** Every series is examined, because a relay such as vmagent mixes senders in one request. */
+function findSenders(
+  batch: SampleBatch,
+  { clusterLabel, replicaLabel }: HaSettings,
+): { senders: Sender[]; bySample: (Sender | undefined)[] } {
+  const byId = new Map<string, Sender>();
+  let last: Sender | undefined;
+  const senderOf = (key: string): Sender | undefined => {
+    const label = labelLookupOf(key);
+    const replica = label(replicaLabel);
+    const cluster = replica && label(clusterLabel);
+    if (!replica || !cluster) return undefined;
+    if (last?.cluster === cluster && last.replica === replica) return last;
+    const id = JSON.stringify([cluster, replica]);
+    last = byId.get(id) ?? { cluster, replica };
+    byId.set(id, last);
+    return last;
+  };
+  const bySample = batch.hosts.flatMap(({ keys }) => keys.map(senderOf));
+  return { senders: [...byId.values()], bySample };
+}
+
+function keepElected(
+  request: SampleRequest,
+  bySample: readonly (Sender | undefined)[],
+  replicaLabel: string,
+): FilteredRequest {
+  const batch = new SampleBatch();
+  let { invalid } = request;
+  let dropped = 0;
+  let position = 0;
+  for (const host of request.batch.hosts) {
+    for (const [i, key] of host.keys.entries()) {
+      const sender = bySample[position++];
+      if (sender === undefined || sender.verdict === 'elected') {
+        const kept = sender === undefined ? key : withoutLabel(key, replicaLabel);
+        batch
+          .of(host.hostId)
+          .add(kept, host.timesMs[i] as number, host.values[i] as number, host.isStaleAt(i));
+      } else if (sender.verdict === 'standby') dropped++;
+      else invalid = { count: (invalid?.count ?? 0) + 1, first: invalid?.first ?? tooManyPairs(sender) };
+    }
+  }
+  return { request: { ...request, batch, invalid }, dropped };
+}
+
+function bounded(value: string): string {
+  return value.length <= NAME_LENGTH_MAX ? value : digestOf(value);
+}
+
+function digestOf(text: string): string {
+  return hash('sha256', text).slice(0, 32);
+}
+
+function tooManyPairs({ cluster }: Sender): Fault {
+  const remedy = 'set haPairs.clusterLabel to a label that only external_labels sets';
+  const detail = `cannot add the HA pair ${preview(cluster)}: the limit is ${HA_PAIRS_MAX}; ${remedy}`;
+  return new Fault('invalid_argument', detail, { reason: 'too_many_ha_pairs' });
+}

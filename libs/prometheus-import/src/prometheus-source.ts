@@ -1,0 +1,164 @@
+/** Reads the series of a Prometheus server, with the labels that its own queries return. */
+import { Fault } from '@ringwatch/kernel';
+import { formatSeriesKey } from '@ringwatch/metrics';
+import { parseSelector, type Matcher } from '@ringwatch/promql';
+import { hostOfSeries, mergeSeries, type MetricMetadata, type SampleSeries } from '@ringwatch/samples';
+import { parse } from 'yaml';
+import { encodeReadRequest, readSeries, type ChunkedSeries, type TimeRange } from './remote-read.ts';
+import { SourceClient } from './source-client.ts';
+import { decodeXorChunk } from './xor-chunk.ts';
+
+export interface SourceOptions {
+  /** May contain a user and a password. */
+  readonly url: string;
+  readonly token?: string | undefined;
+  /** A series selector. */
+  readonly match?: string | undefined;
+  /** The external labels that become labels of the series. */
+  readonly keptLabels?: readonly string[] | undefined;
+}
+
+export interface SourceSeries extends SampleSeries {
+  readonly hostId: string;
+}
+
+/** Series to which remote read adds the same external labels. */
+interface Selection {
+  readonly matchers: readonly Matcher[];
+  readonly added: readonly (readonly [name: string, value: string])[];
+}
+
+const XOR = 1;
+const HISTOGRAM_ENCODINGS = new Set([2, 3]);
+/** Each such label doubles the number of requests. */
+const AMBIGUOUS_LABELS_MAX = 6;
+
+export class PrometheusSource {
+  /** The metrics whose native histogram samples were skipped. */
+  readonly nativeHistograms = new Set<string>();
+
+  private constructor(
+    private readonly client: SourceClient,
+    private readonly selections: readonly Selection[],
+  ) {}
+
+  /** @throws {Fault} if an option is invalid, or the server does not respond as Prometheus does. */
+  static async open({ url, token, match, keptLabels = [] }: SourceOptions): Promise<PrometheusSource> {
+    const client = new SourceClient(url, token);
+    const matchers = match === undefined ? [] : parseSelector(match);
+    const external = await externalLabelsOf(client);
+    const unknown = keptLabels.find((name) => !external.has(name));
+    if (unknown !== undefined) {
+      const known = [...external.keys()].join(', ') || 'none';
+      throw new Fault(
+        'invalid_argument',
+        `cannot keep the label "${unknown}": the external labels are ${known}`,
+      );
+    }
+    let selections: Selection[] = [{ matchers, added: [] }];
+    for (const [name, value] of external) {
+      if (keptLabels.includes(name)) continue;
+      const stored = await client.get<string[] | null>(`label/${encodeURIComponent(name)}/values`);
+      selections = selections.flatMap((one) =>
+        splitByLabel(one, name, value, stored?.includes(value) === true),
+      );
+      if (selections.length <= 2 ** AMBIGUOUS_LABELS_MAX) continue;
+      const problem = `more than ${AMBIGUOUS_LABELS_MAX} external labels also occur in stored series`;
+      throw new Fault('out_of_range', `cannot import: ${problem}; pass --keep-label ${name}`);
+    }
+    return new PrometheusSource(client, selections);
+  }
+
+  /** Without credentials. */
+  get url(): string {
+    return this.client.url;
+  }
+
+  /** The values of `instance` that may have samples in the range. The empty value selects all other series. */
+  async instances({ startMs, endMs }: TimeRange): Promise<string[]> {
+    const path = `label/instance/values?start=${startMs / 1_000}&end=${endMs / 1_000}`;
+    return ['', ...((await this.client.get<string[] | null>(path)) ?? [])];
+  }
+
+  async metadata(): Promise<MetricMetadata[]> {
+    const byName = await this.client.get<Record<string, Omit<MetricMetadata, 'name'>[]>>('metadata');
+    return Object.entries(byName).flatMap(([name, all]) =>
+      all.map((description) => ({ ...description, name })),
+    );
+  }
+
+  /** A long series spans consecutive items. @throws {Fault} */
+  async *read(instance: string, range: TimeRange): AsyncGenerator<SourceSeries> {
+    for (const { matchers, added } of this.selections) {
+      const request = encodeReadRequest([storedValueMatcher('instance', instance), ...matchers], range);
+      for await (const chunked of readSeries(this.client.read(request))) {
+        for (const [name, value] of added)
+          if (chunked.labels.get(name) === value) chunked.labels.delete(name);
+        const series = this.#decode(chunked, range);
+        if (series !== undefined) yield series;
+      }
+    }
+  }
+
+  #decode({ labels, chunks }: ChunkedSeries, range: TimeRange): SourceSeries | undefined {
+    const { __name__: name = '', ...others } = Object.fromEntries(labels);
+    const key = formatSeriesKey(name, others);
+    const parts: SampleSeries[] = [];
+    for (const { encoding, data } of chunks) {
+      if (encoding === XOR) parts.push(decodeXorChunk(key, data));
+      else if (HISTOGRAM_ENCODINGS.has(encoding)) this.nativeHistograms.add(name);
+      else
+        throw new Fault(
+          'unimplemented',
+          `cannot import ${name}: its chunk encoding is ${encoding}, not XOR; exclude it with --match`,
+        );
+    }
+    const series = parts.length === 0 ? undefined : within(mergeSeries(parts), range);
+    return series && { ...series, hostId: hostOfSeries((label) => labels.get(label)) };
+  }
+}
+
+/** Returns undefined if the series has no sample in the range. */
+export function within(
+  { key, timestamps, values, stale }: SampleSeries,
+  { startMs, endMs }: TimeRange,
+): SampleSeries | undefined {
+  const from = timestamps.findIndex((timeMs) => timeMs >= startMs);
+  const to = timestamps.findLastIndex((timeMs) => timeMs < endMs) + 1;
+  if (from < 0 || to <= from) return undefined;
+  return {
+    key,
+    timestamps: timestamps.subarray(from, to),
+    values: values.subarray(from, to),
+    stale: stale?.subarray(from, to),
+  };
+}
+
+async function externalLabelsOf(client: SourceClient): Promise<Map<string, string>> {
+  const { yaml = '' } = await client.get<{ readonly yaml?: string }>('status/config');
+  const config = parse(yaml, { schema: 'failsafe' }) as {
+    global?: { external_labels?: Record<string, string> };
+  } | null;
+  return new Map(Object.entries(config?.global?.external_labels ?? {}));
+}
+
+/** A series that has an external label of its own keeps it, so such series are read separately. */
+function splitByLabel(
+  { matchers, added }: Selection,
+  name: string,
+  value: string,
+  isStored: boolean,
+): Selection[] {
+  const withLabel = [...added, [name, value] as const];
+  if (!isStored) return [{ matchers, added: withLabel }];
+  return [
+    { matchers: [...matchers, { name, type: '!=', value }], added: withLabel },
+    { matchers: [...matchers, storedValueMatcher(name, value)], added },
+  ];
+}
+
+/** Remote read rewrites an equality matcher of an external label, but not a regular expression. */
+function storedValueMatcher(name: string, value: string): Matcher {
+  if (value === '') return { name, type: '=', value };
+  return { name, type: '=~', value: value.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&') };
+}

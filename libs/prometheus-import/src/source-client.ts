@@ -1,0 +1,106 @@
+/** HTTP requests to the source. `fetch` does not send credentials after a redirect to another origin. */
+import { unescape } from 'node:querystring';
+import { Fault } from '@ringwatch/kernel';
+
+const JSON_BYTES_MAX = 64 * 1024 * 1024;
+const TIMEOUT_MS = 120_000;
+const URL_REMEDY = "pass the URL of Prometheus' web interface, such as http://localhost:9090";
+
+export class SourceClient {
+  /** Without credentials. */
+  readonly url: string;
+  readonly #headers: Record<string, string> = {};
+
+  /** @throws {Fault} `invalid_argument`. */
+  constructor(address: string, token: string | undefined) {
+    const url = URL.parse(address.includes('://') ? address : `http://${address}`);
+    if (url === null || !/^https?:$/.test(url.protocol))
+      throw new Fault('invalid_argument', `the source is not an HTTP URL; ${URL_REMEDY}`);
+    if (token !== undefined && !/^[!-~]+$/.test(token))
+      throw new Fault('invalid_argument', 'the token of the source must be one word of ASCII characters');
+    // A URL that was copied from a browser or from `remote_read` has one of these endings.
+    this.url = url.origin + url.pathname.replace(/(\/(graph|query|targets|api\/v1(\/read)?))?\/?$/, '');
+    const login = unescape(`${url.username}:${url.password}`);
+    if (login !== ':') this.#headers['authorization'] = `Basic ${Buffer.from(login).toString('base64')}`;
+    if (token !== undefined) this.#headers['authorization'] = `Bearer ${token}`;
+  }
+
+  /** Returns the `data` of a response of the HTTP API. @throws {Fault} */
+  async get<T>(path: string): Promise<T> {
+    const pieces: Uint8Array[] = [];
+    let size = 0;
+    for await (const piece of this.#request(path, 'application/json', {
+      signal: AbortSignal.timeout(TIMEOUT_MS),
+    })) {
+      size += piece.length;
+      if (size > JSON_BYTES_MAX)
+        throw this.#fault('out_of_range', path, `the response exceeds ${JSON_BYTES_MAX} bytes`);
+      pieces.push(piece);
+    }
+    const data = dataOf(Buffer.concat(pieces).toString());
+    if (data === undefined)
+      throw this.#fault('failed_precondition', path, `the response has no data; ${URL_REMEDY}`);
+    return data as T;
+  }
+
+  /** Yields the body of a remote read response. `fetch` ends one that is silent for five minutes. */
+  read(body: Uint8Array): AsyncIterable<Uint8Array> {
+    const headers = {
+      ...this.#headers,
+      'content-type': 'application/x-protobuf',
+      'content-encoding': 'snappy',
+      'x-prometheus-remote-read-version': '0.1.0',
+    };
+    // A blob can be sent again after a redirect.
+    return this.#request('read', 'application/x-streamed-protobuf', {
+      method: 'POST',
+      headers,
+      body: new Blob([body]),
+    });
+  }
+
+  async *#request(path: string, type: string, init: RequestInit): AsyncGenerator<Uint8Array> {
+    try {
+      const response = await fetch(`${this.url}/api/v1/${path}`, { headers: this.#headers, ...init });
+      if (!response.ok || response.headers.get('content-type')?.startsWith(type) !== true) {
+        await response.body?.cancel();
+        throw this.#responseFault(path, response);
+      }
+      yield* response.body ?? [];
+    } catch (error) {
+      if (error instanceof Fault) throw error;
+      const { message, code } = ((error as Error).cause ?? error) as NodeJS.ErrnoException;
+      const remedy = /CERT|UNABLE_TO_VERIFY/.test(code ?? '') ? '; name its CA in NODE_EXTRA_CA_CERTS' : '';
+      throw this.#fault('unavailable', path, `${message || code}${remedy}`);
+    }
+  }
+
+  #responseFault(path: string, { status, headers }: Response): Fault {
+    if (status >= 500 || status === 429) return this.#fault('unavailable', path, `status ${status}`);
+    if (status === 401 || status === 403)
+      return this.#fault(
+        'permission_denied',
+        path,
+        `status ${status}; put a valid user:password@ into the URL, or pass --source-token-file`,
+      );
+    const remedy =
+      path === 'read' ? 'the source must support streamed remote read (Prometheus 2.13)' : URL_REMEDY;
+    return this.#fault(
+      'failed_precondition',
+      path,
+      `status ${status} with ${headers.get('content-type') ?? 'no content type'}; ${remedy}`,
+    );
+  }
+
+  #fault(code: Fault['code'], path: string, problem: string): Fault {
+    return new Fault(code, `cannot read ${this.url}/api/v1/${path}: ${problem}`);
+  }
+}
+
+function dataOf(text: string): unknown {
+  try {
+    return (JSON.parse(text) as { readonly data?: unknown }).data;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,2 @@
+export { TargetDirectory } from './target-directory.ts';
+export { TargetListing, type TargetList } from './target-listing.ts';
