@@ -28,6 +28,7 @@ const FLAGS = [
   '30',
 ];
 const RELEASE = '3ab8ab0';
+const RELEASE_CLUSTER_VERSION = 6;
 const REPORTS_PER_SECOND = 100;
 /** Slow enough that a kill interrupts a copy. */
 const SLOW_COPY_BYTES_PER_SECOND = MIB / 4;
@@ -111,7 +112,7 @@ export const scaleUpgrade: Scenario = {
     const shrunk = sizes.findIndex((bytes, i) => dataBytesOf(cluster, i) < bytes);
     if (shrunk >= 0) throw new Error(`broker ${shrunk + 1} dropped data before the cluster was finalised`);
     await checkSampleRoutes(trial, first, false);
-    await finalise(first);
+    await finalise(first, RELEASE_CLUSTER_VERSION);
     await checkSampleRoutes(trial, first, true);
     await freed(trial, cluster, sizes, 3 / 5);
     await trial.unload(load);

@@ -90,12 +90,12 @@ function git(...args: readonly string[]): string {
  * Checks that the cluster still has the previous version, waits until all members support the new one, and
  * finalises it.
  */
-export async function finalise(broker: ChildApp): Promise<void> {
+export async function finalise(broker: ChildApp, previous = CLUSTER_VERSION - 1): Promise<void> {
   const untilMs = performance.now() + TOLD_WITHIN_MS;
   for (;;) {
     const { version, members } = await clusterAt(broker);
     const versions = members.map((member) => member.version);
-    if (version !== CLUSTER_VERSION - 1) throw new Error(`the cluster has version ${version} already`);
+    if (version !== previous) throw new Error(`the cluster has version ${version} already`);
     if (versions.every((one) => one === CLUSTER_VERSION)) break;
     if (performance.now() > untilMs) throw new Error(`the members have the versions ${versions.join()}`);
     await delay(POLL_MS);
