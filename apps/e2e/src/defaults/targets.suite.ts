@@ -1,4 +1,4 @@
-/** The targets of a `prometheus.yml` in the API, the CLI and the page, and the history before them. */
+/** A move from Prometheus: targets in the API, the CLI and the page, the history, and HA pairs. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -118,4 +118,24 @@ test('an import ends where the own scrapes begin', { tags: ['prometheus'] }, asy
   expect(await resultsOf('sum_over_time(before[3d])')).toEqual([
     { metric: { instance: 'old' }, value: [expect.any(Number), '3'] },
   ]);
+});
+
+test('all brokers accept the same replica of an HA pair', async () => {
+  const config = (...words: string[]) => ringwatch('-b', system.broker, 'config', ...words);
+  const settings = JSON.stringify({ haPairs: { clusterLabel: 'pair', replicaLabel: '__replica__' } });
+  await config('put', 'brokers/settings', '--value', settings, '--wait');
+  onTestFinished(async () => void (await config('delete', 'brokers/settings')));
+  const { members } = (await request(`${system.broker}/api/v1/cluster`)) as Cluster;
+  for (const [i, { addresses }] of members.entries()) {
+    // Each broker sees a new pair, and the pairs that the earlier brokers have elected.
+    const series = Array.from({ length: i + 1 }, (_, pair) => ({
+      labels: { __name__: 'paired', pair: String(pair), __replica__: String(i) },
+      timesMs: [Date.now() - 1_000],
+      values: [10 ** i],
+    }));
+    await remoteWrite(`http://${addresses['http']}`, encodeWriteRequest(series));
+  }
+  expect(
+    resultOf(await api('query', { query: 'sum(sum_over_time(paired{__replica__=""}[5m]))' }))[0]?.value?.[1],
+  ).toBe('111');
 });

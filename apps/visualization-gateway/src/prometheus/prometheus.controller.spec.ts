@@ -148,7 +148,7 @@ describe('errors have the Prometheus envelope', () => {
   test('for requests that reach no handler', async () => {
     expect(await send('query', { headers: {} })).toEqual(failure(401, 'unauthorized'));
     expect(await post('query', 'query=1', bearer('sender'))).toEqual(failure(403, 'forbidden'));
-    expect(await post('targets', 'a=1')).toEqual(failure(404, 'not_found'));
+    expect(await post('unknown', 'a=1')).toEqual(failure(404, 'not_found'));
     expect(await post('query', `query=${'x'.repeat(1 << 20)}`)).toEqual(failure(413, 'bad_data'));
     const json = {
       method: 'POST',

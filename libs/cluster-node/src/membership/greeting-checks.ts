@@ -70,6 +70,7 @@ const entry = z.discriminatedUnion('kind', [
   }),
   z.looseObject({ kind: z.literal('moves'), arePaused: z.boolean() }),
   z.looseObject({ kind: z.literal('copying'), bytesPerSecond: count }),
+  z.looseObject({ kind: z.literal('elect'), pair: z.string().max(2_000), replica: id, afterIndex: count }),
   z.looseObject({ kind: z.literal('version'), version: count }),
 ]) satisfies z.ZodType<ControlEntry>;
 
