@@ -72,6 +72,12 @@ export function brokersIn(list: BrokerList): readonly string[] {
  * sender, and spreads different senders over the brokers.
  */
 export function orderBrokers(brokers: readonly string[], key: string): readonly string[] {
+  const input = JSON.stringify([key, brokers]);
+  if (lastOrder?.input === input) return lastOrder.brokers;
   const ring = HashRing.of([...new Set(brokers)].map((id) => ({ id })));
-  return ring.replicasOf(key, brokers.length).map((member) => member.id);
+  lastOrder = { input, brokers: ring.replicasOf(key, brokers.length).map((member) => member.id) };
+  return lastOrder.brokers;
 }
+
+/** Clients ask before each request, and building a ring costs more than sending one. */
+let lastOrder: { readonly input: string; readonly brokers: readonly string[] } | undefined;

@@ -7,11 +7,11 @@
  * 3. The size limit applies before and after decompression, while the response is being read.
  */
 import { readFile } from 'node:fs/promises';
-import { get as getHttp, type IncomingMessage } from 'node:http';
-import { get as getHttps, type RequestOptions } from 'node:https';
+import { Agent as HttpAgent, get as getHttp, type IncomingMessage } from 'node:http';
+import { Agent as HttpsAgent, get as getHttps, type RequestOptions } from 'node:https';
 import type { SecureVersion } from 'node:tls';
 import { promisify } from 'node:util';
-import { gunzip } from 'node:zlib';
+import { gunzip, gunzipSync } from 'node:zlib';
 import { Fault, type Clock } from '@ringwatch/kernel';
 
 /** A text, or the file that has it. */
@@ -47,6 +47,12 @@ export interface HttpRequest {
   readonly signal: AbortSignal;
 }
 
+/** Idle connections are probed every 30 s, and closed after five minutes. */
+const POOL = { keepAlive: true, keepAliveMsecs: 30_000, timeout: 300_000 };
+const HTTP = { get: getHttp, agent: new HttpAgent(POOL) };
+const HTTPS = { get: getHttps, agent: new HttpsAgent(POOL) };
+/** For a smaller gzipped body, the hand-overs to the thread pool cost more than the decompression. */
+const POOLED_GZIP_BYTES_MIN = 32 * 1024;
 const REDIRECTS_MAX = 10;
 const REDIRECT_STATUSES = new Set([301, 302, 303, 307, 308]);
 
@@ -116,11 +122,20 @@ async function followRedirects({ url, http, headers, signal }: HttpRequest): Pro
   throw requestFault(`the server redirected more than ${REDIRECTS_MAX} times`);
 }
 
-/** Each request has its own connection: a reused one fails if the server closes it at the same moment. */
+/** A server may close an idle connection at the moment of its reuse. The request then gets a new one. */
 function send(url: URL, options: RequestOptions): Promise<IncomingMessage> {
-  const get = url.protocol === 'https:' ? getHttps : getHttp;
+  const { get, agent } = url.protocol === 'https:' ? HTTPS : HTTP;
   return new Promise((resolve, reject) => {
-    get(url, { ...options, agent: false }, resolve).on('error', reject);
+    let hasResponse = false;
+    const request = get(url, { agent, ...options }, (response) => {
+      hasResponse = true;
+      resolve(response);
+    });
+    request.on('error', (error) => {
+      const isRetried = request.reusedSocket && !hasResponse && options.signal?.aborted !== true;
+      if (isRetried) resolve(send(url, { ...options, agent: false }));
+      else reject(error);
+    });
   });
 }
 
@@ -158,7 +173,10 @@ async function decompress(body: Buffer, encoding: string | undefined, bytesMax: 
   if (!/^(?:x-)?gzip$/i.test(encoding))
     throw requestFault(`the response has the encoding ${JSON.stringify(encoding)}; only gzip is supported`);
   try {
-    return await promisify(gunzip)(body, { maxOutputLength: bytesMax });
+    const options = { maxOutputLength: bytesMax, chunkSize: 64 * 1024 };
+    return body.length < POOLED_GZIP_BYTES_MIN
+      ? gunzipSync(body, options)
+      : await promisify(gunzip)(body, options);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') throw tooLarge(bytesMax);
     throw requestFault(`the gzip data of the response is corrupt: ${describeError(error)}`);

@@ -7,3 +7,4 @@ export { Scraper } from './scraper.ts';
 export type { Scrape } from './target-series.ts';
 export { targetOfUrl, type Discovery, type Target, type TargetDefaults } from './target.ts';
 export { fileTargetsOf } from './discovery/target-file.ts';
+export { ScrapeBatcher } from './scrape-batcher.ts';

@@ -9,7 +9,10 @@ export type PlantedBug = readonly [title: string, correct: string, wrong: string
 export function loadWithBug(file: string, [, correct, wrong]: PlantedBug, imports: object): unknown {
   const source = readFileSync(new URL(file, import.meta.url), 'utf8');
   if (!source.includes(correct)) throw new Error(`${file} no longer contains ${correct}`);
-  const code = stripTypeScriptTypes(source.replace(correct, () => wrong)).replaceAll(/^import [^;]*;/gm, '');
+  const code = stripTypeScriptTypes(
+    source.replace(correct, () => wrong),
+    { mode: 'transform' },
+  ).replaceAll(/^import [^;]*;/gm, '');
   const names = Array.from(code.matchAll(/^export (?:function\*?|class) (\w+)/gm), ([, name]) => name);
   const body = `${code.replaceAll(/^export /gm, '')}\nreturn { ${names.join()} };`;
   return compileFunction(body, Object.keys(imports))(...Object.values(imports));

@@ -5,6 +5,7 @@ import { formatSeriesKey } from '@ringwatch/metrics';
 import { SampleBatch } from '@ringwatch/samples';
 import { parseExposition } from './exposition.ts';
 import { loadWithBug, type PlantedBug } from './planted-bug.suite.ts';
+import { ResponseLayout } from './response-layout.ts';
 import { storedSeriesOf } from './series-labels.ts';
 import { METADATA_INTERVAL_MS, TargetSeries, type Scrape } from './target-series.ts';
 
@@ -106,7 +107,7 @@ test.each<PlantedBug>([
   ['a sample with a timestamp gets a marker', 'policy?.tracksTimestampsStaleness === true', 'true'],
   ['the last markers collide with the last scrape', 'this.#lastMs + 1', 'this.#lastMs'],
 ])('the model finds a planted bug: %s', { tags: ['full'] }, async (...bug) => {
-  const imports = { Fault, formatSeriesKey, SampleBatch, parseExposition, storedSeriesOf };
+  const imports = { Fault, formatSeriesKey, SampleBatch, parseExposition, storedSeriesOf, ResponseLayout };
   const planted = loadWithBug('target-series.ts', bug, imports) as { TargetSeries: typeof TargetSeries };
   expect(await findWrongStaleness(planted.TargetSeries)).toBeDefined();
 });

@@ -11,7 +11,13 @@ import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { Fault } from '@ringwatch/kernel';
 import { formatSeriesKey } from '@ringwatch/metrics';
 import { SampleBatch, type HostSamples, type MetricMetadata } from '@ringwatch/samples';
-import { parseExposition, type ExposedDescriptor, type ExpositionFormat } from './exposition.ts';
+import {
+  parseExposition,
+  type ExposedDescriptor,
+  type ExposedSample,
+  type ExpositionFormat,
+} from './exposition.ts';
+import { ResponseLayout } from './response-layout.ts';
 import { storedSeriesOf, type StoredSeries } from './series-labels.ts';
 import type { ScrapePolicy, Target } from './target.ts';
 
@@ -45,6 +51,15 @@ export interface Reading {
   readonly families: ReadonlyMap<string, MetricMetadata>;
 }
 
+/** What a later response with the same layout shares with a parsed one. */
+interface Parsed {
+  readonly layout: ResponseLayout;
+  readonly format: ExpositionFormat;
+  readonly reading: Omit<Reading, 'samples'>;
+  /** One element per sample line. Undefined for a sample that is not stored. */
+  readonly stored: readonly (StoredSeries | undefined)[];
+}
+
 const REPORT_METRICS = [
   'up',
   'scrape_duration_seconds',
@@ -65,7 +80,8 @@ export class TargetSeries {
   #keys: Reading['keys'] = new Map();
   #live: Reading['live'] = new Map();
   #policy: ScrapePolicy | undefined;
-  #metadata = { json: '[]', atMs: 0 };
+  #parsed: Parsed | undefined;
+  #metadata: { families: Reading['families']; atMs: number } = { families: new Map(), atMs: 0 };
   #lastMs: number | undefined;
 
   constructor(target: Pick<Target, 'labels' | 'hostId'>) {
@@ -73,8 +89,25 @@ export class TargetSeries {
     this.#reportKeys = REPORT_METRICS.map((name) => formatSeriesKey(name, target.labels));
   }
 
-  /** Parses a response without changing any state. @throws {Fault} if it is malformed or too large. */
+  /** Reads a response, which takes effect with `commit`. @throws {Fault} if it is malformed or too large. */
   async read(
+    exposition: Exposition,
+    timeMs: number,
+    samplesMax: number,
+    policy?: ScrapePolicy,
+  ): Promise<Reading> {
+    const parsed = this.#parsed;
+    const applies =
+      parsed?.format === exposition.format &&
+      parsed.reading.policy === policy &&
+      parsed.reading.scraped <= samplesMax;
+    return (
+      (applies ? readAgain(parsed, exposition.text, timeMs) : undefined) ??
+      this.#parse(exposition, timeMs, samplesMax, policy)
+    );
+  }
+
+  async #parse(
     { text, format }: Exposition,
     timeMs: number,
     samplesMax: number,
@@ -86,6 +119,8 @@ export class TargetSeries {
     const keys = new Map<string, StoredSeries | null>();
     const live = new Map<string, string>();
     const families = new Map<string, MetricMetadata>();
+    const exposed: ExposedSample[] = [];
+    const stored: (StoredSeries | undefined)[] = [];
     let type = 'unknown';
     let lines = 0;
     let scraped = 0;
@@ -105,6 +140,8 @@ export class TargetSeries {
       }
       scraped++;
       if (scraped > samplesMax) throw tooManySamples(samplesMax, '--scrape-samples-max');
+      exposed.push(entry);
+      stored.push(undefined);
       let series = known?.get(entry.series);
       if (series === undefined) series = storedSeriesOf(entry, type, target) ?? null;
       keys.set(entry.series, series);
@@ -115,8 +152,12 @@ export class TargetSeries {
       if (this.#reportKeys.includes(key) || (ownMs === undefined && live.has(key))) continue;
       if (ownMs === undefined || policy?.tracksTimestampsStaleness === true) live.set(key, hostId);
       samples.of(hostId).add(key, ownMs ?? timeMs, entry.value);
+      stored[scraped - 1] = series;
     }
-    return { samples, policy, scraped, kept, oversized, keys, live, families };
+    const reading = { policy, scraped, kept, oversized, keys, live, families };
+    const layout = ResponseLayout.of(text, exposed);
+    this.#parsed = layout && { layout, format, reading, stored };
+    return { ...reading, samples };
   }
 
   /** Completes a scrape. `parsed` is undefined if there is no valid response. */
@@ -126,7 +167,7 @@ export class TargetSeries {
     const samples = reading?.samples ?? new SampleBatch();
     this.#markStale(samples, reading?.live ?? new Map(), timeMs);
     let added = 0;
-    if (reading !== undefined) {
+    if (reading !== undefined && reading.keys !== this.#keys) {
       for (const [text, series] of reading.keys) if (series !== null && !this.#keys.has(text)) added++;
       this.#policy = reading.policy;
       this.#keys = reading.keys;
@@ -153,19 +194,30 @@ export class TargetSeries {
   }
 
   #markStale(samples: SampleBatch, live: Reading['live'], timeMs: number): void {
+    if (live === this.#live) return;
     for (const [key, hostId] of this.#live)
       if (!live.has(key)) samples.of(hostId).add(key, timeMs, Number.NaN, true);
     this.#live = live;
   }
 
   #dueMetadata({ families }: Reading, timeMs: number): readonly MetricMetadata[] {
-    const metadata = [...families.values()];
-    const json = JSON.stringify(metadata);
-    const { json: previous, atMs } = this.#metadata;
-    if (json === previous && Math.abs(timeMs - atMs) < METADATA_INTERVAL_MS) return [];
-    this.#metadata = { json, atMs: timeMs };
-    return metadata;
+    const { families: previous, atMs } = this.#metadata;
+    const isSame = families === previous || JSON.stringify([...families]) === JSON.stringify([...previous]);
+    const isDue = !isSame || Math.abs(timeMs - atMs) >= METADATA_INTERVAL_MS;
+    this.#metadata = { families, atMs: isDue ? timeMs : atMs };
+    return isDue ? [...families.values()] : [];
   }
+}
+
+function readAgain({ layout, reading, stored }: Parsed, text: string, timeMs: number): Reading | undefined {
+  const values = layout.valuesOf(text);
+  if (values === undefined) return undefined;
+  const samples = new SampleBatch();
+  for (let i = 0; i < stored.length; i++) {
+    const series = stored[i];
+    if (series !== undefined) samples.of(series.hostId).add(series.key, timeMs, values[i] as number);
+  }
+  return { ...reading, samples };
 }
 
 function describeFamily(

@@ -10,6 +10,7 @@ import {
   discoverFiles,
   fileTargetsOf,
   reportTargets,
+  ScrapeBatcher,
   Scraper,
   targetOfUrl,
 } from '@ringwatch/scrape';
@@ -34,6 +35,7 @@ export class Scraping {
   readonly #buffer: SampleBuffer;
   readonly #client: SampleClient;
   readonly #shipper: SampleShipper;
+  readonly #batcher: ScrapeBatcher;
   readonly #scraper: Scraper;
   readonly #stop = new AbortController();
   #watches: ConsulWatches | undefined;
@@ -57,10 +59,11 @@ export class Scraping {
     });
     this.#client = new SampleClient({ brokers, credentials, key: hostId });
     this.#shipper = new SampleShipper(this.#buffer, this.#client, clock, logger);
+    this.#batcher = new ScrapeBatcher(clock, (batch) => this.#bufferSamples(batch));
     this.#scraper = new Scraper({
       bytesMax: config.scrapeBytesMax,
       samplesMax: config.scrapeSamplesMax,
-      onScrape: (scrape) => this.#bufferSamples(scrape),
+      onScrape: this.#batcher.add,
       clock,
       logger,
     });
@@ -80,7 +83,7 @@ export class Scraping {
       clock,
       env: podVariables(),
       scraper: this.#scraper,
-      onScrape: (scrape) => this.#bufferSamples(scrape),
+      onScrape: this.#batcher.add,
       logger: this.#logger,
       signal: this.#stop.signal,
     });
@@ -124,6 +127,7 @@ export class Scraping {
   async close(): Promise<void> {
     this.#stop.abort();
     this.#scraper.close();
+    this.#batcher.close();
     this.#watches?.close();
     await this.#shipper.close();
     this.#client.close();

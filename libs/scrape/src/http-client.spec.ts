@@ -1,0 +1,45 @@
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:https';
+import { text } from 'node:stream/consumers';
+import type { TLSSocket } from 'node:tls';
+import { systemClock as clock } from '@ringwatch/kernel/system';
+import { expect, test } from 'vitest';
+import { httpGet, type HttpSettings } from './http-client.ts';
+import { serve, tempFile } from './prometheus/side-by-side.suite.ts';
+
+const get = (url: string, http: HttpSettings = {}) =>
+  httpGet({ url, http, headers: {}, timeoutMs: 30_000, clock, signal: new AbortController().signal }, text);
+
+test('a connection is reused, and replaced if the server closes it', async () => {
+  let requests = 0;
+  const address = await serve(({ socket }, response) => {
+    requests++;
+    if (requests === 3) socket.destroy();
+    else response.end(String(socket.remotePort));
+  });
+  const port = await get(`http://${address}`);
+  expect(await get(`http://${address}`)).toBe(port);
+  expect(await get(`http://${address}`)).not.toBe(port);
+});
+
+test('a pooled connection serves only requests with its TLS settings', { tags: ['full'] }, async () => {
+  const key = { file: tempFile('key.pem', '') };
+  const cert = { file: tempFile('cert.pem', '') };
+  const flags = 'req -x509 -newkey ed25519 -nodes -subj /CN=exporter'.split(' ');
+  execFileSync('openssl', [...flags, '-keyout', key.file, '-out', cert.file], { stdio: 'ignore' });
+  const pem = readFileSync(cert.file);
+  const server = createServer({
+    key: readFileSync(key.file),
+    cert: pem,
+    ca: pem,
+    requestCert: true,
+    rejectUnauthorized: false,
+  });
+  const url = `https://${await serve(({ socket }, response) => response.end(String((socket as TLSSocket).authorized)), server)}`;
+  expect(await get(url, { tls: { ca: cert, serverName: 'exporter', cert, key } })).toBe('true');
+  expect(await get(url, { tls: { ca: cert, serverName: 'exporter' } })).toBe('false');
+  expect(await get(url, { tls: { skipsVerification: true } })).toBe('false');
+  await expect(get(url)).rejects.toThrow('self-signed');
+  await expect(get(url, { tls: { ca: cert } })).rejects.toThrow('does not match');
+});
