@@ -35,6 +35,7 @@ export async function checkKeyListing(
 export interface ServiceQuery {
   readonly service: string;
   readonly dc?: string | undefined;
+  readonly allowsHiddenNodes?: boolean | undefined;
   readonly send: Send;
 }
 
@@ -45,12 +46,13 @@ export interface ServiceQuery {
  */
 export async function readServiceListing(
   link: ConsulLink,
-  { service, dc, send }: ServiceQuery,
+  { service, dc, allowsHiddenNodes = false, send }: ServiceQuery,
   options: CallOptions = {},
 ): Promise<Listing> {
   const listing = await link.read(send, options);
   const denied = (rules: string): Fault => filtered(`instances of service "${service}"`, rules);
-  if (isMarked(listing.headers)) throw denied(`service "${service}" and node_prefix ""`);
+  if (isMarked(listing.headers) && !allowsHiddenNodes)
+    throw denied(`service "${service}" and node_prefix ""`);
   if (!isEmpty(listing.body) || !isFromConsul(listing.headers)) return listing;
   const query = { dc };
   const { signal } = options;

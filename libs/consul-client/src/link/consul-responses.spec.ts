@@ -57,6 +57,13 @@ test('a listing that is marked as filtered is a fault, even when it has entries'
     await expect(read()).rejects.toMatchObject({ code: 'permission_denied', reason: 'consul_filtered' });
 });
 
+test('a filtered listing is accepted if the selection allows hidden nodes', async () => {
+  const headers = { ...HEADERS, 'x-consul-results-filtered-by-acls': 'true' };
+  const consul = await consulOf((_, response) => void response.writeHead(200, headers).end(instancesOn(1)));
+  const group = await consul.discovery.follow('web', { allowsHiddenNodes: true });
+  expect(group.instances).toHaveLength(1);
+});
+
 test('a watch that has worked outlives a 400 response', async () => {
   let requests = 0;
   const consul = await consulOf((_, response) => {

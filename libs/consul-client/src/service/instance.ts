@@ -35,6 +35,8 @@ export interface InstanceSelection {
   readonly near?: string;
   /** Defaults to the agent's data center. */
   readonly dataCenter?: string;
+  /** Accepts a listing in which ACLs hide some nodes. The token must still read the service and one node. */
+  readonly allowsHiddenNodes?: boolean;
 }
 
 interface HealthEntry {
@@ -58,7 +60,7 @@ export function instancesQuery(
   selection: InstanceSelection,
   maxAgeSeconds?: number,
 ): ServiceQuery {
-  const { tags = [], filter, near, dataCenter: dc, health } = selection;
+  const { tags = [], filter, near, dataCenter: dc, health, allowsHiddenNodes } = selection;
   // The package sends an option that is present, even if it is undefined.
   const query = {
     tag: tags,
@@ -68,10 +70,15 @@ export function instancesQuery(
     ...(health === 'passing' && { passing: '1' }),
   };
   if (maxAgeSeconds === undefined)
-    return { service, dc, send: (client, common) => client.health.service({ service, ...query, ...common }) };
+    return {
+      service,
+      dc,
+      allowsHiddenNodes,
+      send: (client, common) => client.health.service({ service, ...query, ...common }),
+    };
   const path = `/health/service/${encodeURIComponent(service)}`;
   const headers = { 'cache-control': `max-age=${maxAgeSeconds}` };
-  return { service, dc, send: byPath({ path, query: { cached: '', ...query }, headers }) };
+  return { service, dc, allowsHiddenNodes, send: byPath({ path, query: { cached: '', ...query }, headers }) };
 }
 
 /** A unique key for an instance. The ID alone is not enough, because it can repeat across nodes. */

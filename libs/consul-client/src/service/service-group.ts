@@ -49,14 +49,16 @@ export class ServiceGroup {
     options: ServiceGroupOptions,
     private readonly onEnd: (group: ServiceGroup) => void,
   ) {
-    const { dataCenters = [undefined], tags, meta, filter, health, near } = options;
+    const { dataCenters = [undefined], tags, meta, filter, health, near, allowsHiddenNodes } = options;
     this.#balancer = new Balancer(options);
     this.ready = new Promise((isReady, failed) => (this.#settle = { isReady, failed }));
     this.ready.catch(() => undefined); // The promise may never be awaited.
     this.#onFault = options.onFault;
     this.#onContact = options.onContact;
     const selection = Object.fromEntries(
-      Object.entries({ tags, meta, filter, health, near }).filter(([, value]) => value !== undefined),
+      Object.entries({ tags, meta, filter, health, near, allowsHiddenNodes }).filter(
+        ([, value]) => value !== undefined,
+      ),
     ) as InstanceSelection;
     this.#dataCenterStates = dataCenters.map(() => ({ instances: undefined, failures: 0 }));
     for (const [i, dataCenter] of dataCenters.entries()) {

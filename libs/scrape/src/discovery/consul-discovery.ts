@@ -76,7 +76,7 @@ class CatalogWatch {
       void this.#follow(
         name,
         AbortSignal.any([this.signal, service.stop.signal]),
-        (options) => watches.service(name, { tags, health: 'any' }, options),
+        (options) => watches.service(name, { tags, health: 'any', allowsHiddenNodes: true }, options),
         (instances) => void (service.found = targetsOfInstances(instances, this.options)),
       );
     }
