@@ -39,3 +39,10 @@ test('the shortcut for lists agrees with the regular expression engine', () => {
   });
   fc.assert(agrees, { seed: 1, numRuns: 3_000 });
 });
+
+test('a long list of values may have a suffix, but may not be repeated', () => {
+  const pods = Array.from({ length: 2_000 }, (_, i) => `checkout-${i}-7d9f8b6c5d-x2k4p`).join('|');
+  expect(matches(`(${pods}).*`, 'checkout-699-7d9f8b6c5d-x2k4p:80')).toBe(true);
+  expect(() => matches(`(${pods}){9}`, '')).toThrow('the limit is 16384');
+  expect(() => matches(`(${pods}|${pods}).*`, '')).toThrow('the limit is 65536');
+});

@@ -16,6 +16,11 @@ export const METRIC_NAME = '__name__';
 
 /** The length of a pattern that has to be compiled. A list of literal values has no limit of its own. */
 const REGEX_LENGTH_MAX = 16_384;
+/** For a matcher whose program grows only with its length, such as a dashboard's list with a suffix. */
+const FLAT_REGEX_LENGTH_MAX = 65_536;
+/** Counted repetitions and Unicode classes, which compile to far more than their length. */
+const EXPANSION = /\{|\\p/gi;
+const FLAT_EXPANSIONS_MAX = 16;
 /** Alternatives without special characters, which is how dashboards send a list of values. */
 const LITERALS = /^(?:[^\\.+*?()[\]{}^$]|\\[\\.+*?()[\]{}^$-])*$/;
 const PREFIX = /^[\w:/-]*\.\*$/;
@@ -69,16 +74,25 @@ function compilePattern(pattern: string): (text: string) => boolean {
     const accepted = new Set(literals);
     return (text) => accepted.has(text);
   }
-  const compiled = compileRegex(pattern);
+  const compiled = compileWithin(pattern, isFlat(pattern) ? FLAT_REGEX_LENGTH_MAX : REGEX_LENGTH_MAX);
   return (text) => compiled.matches(text);
 }
 
 /** @throws {Fault} `invalid_argument` for an invalid or too long pattern. */
 export function compileRegex(pattern: string): RE2JS {
+  return compileWithin(pattern, REGEX_LENGTH_MAX);
+}
+
+function isFlat(pattern: string): boolean {
+  const expansions = pattern.match(EXPANSION) ?? [];
+  return expansions.length <= FLAT_EXPANSIONS_MAX && !/(?:\)|\\E)\{/.test(pattern);
+}
+
+function compileWithin(pattern: string, lengthMax: number): RE2JS {
   try {
-    if (pattern.length > REGEX_LENGTH_MAX)
+    if (pattern.length > lengthMax)
       throw new Error(
-        `the regular expression has ${pattern.length} characters, and the limit is ${REGEX_LENGTH_MAX}`,
+        `the regular expression has ${pattern.length} characters, and the limit is ${lengthMax}`,
       );
     return RE2JS.compile(pattern, RE2JS.DOTALL);
   } catch (cause) {

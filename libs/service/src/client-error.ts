@@ -2,6 +2,7 @@
 import { STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import { Fault } from '@ringwatch/kernel';
+import { HEADER_BYTES_MAX } from './connections.ts';
 import { faultToProblem } from './fault-mapping.ts';
 
 /** Handles a server's `clientError` event: sends a problem document and closes the connection. */
@@ -9,7 +10,7 @@ export function answerClientError(error: NodeJS.ErrnoException, socket: Socket):
   // After a failed TLS handshake the client cannot read a response, and Node does not close the socket.
   const isUnsecured = /^(ERR_TLS|ERR_SSL|EPROTO)/.test(error.code ?? '');
   // No response is possible if the client has left or another response has already started.
-  if (isUnsecured || error.code === 'ECONNRESET' || !socket.writable || socket.bytesWritten > 0) {
+  if (isUnsecured || error.code === 'ECONNRESET' || !socket.writable || hasResponded(error, socket)) {
     socket.destroy();
     return;
   }
@@ -23,10 +24,22 @@ export function answerClientError(error: NodeJS.ErrnoException, socket: Socket):
   socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ''}\r\n${lines.join('')}\r\n${text}`);
 }
 
+/** Oversized headers start a new request, so the finished responses of a reused connection do not count. */
+function hasResponded({ code }: NodeJS.ErrnoException, socket: Socket): boolean {
+  // Node keeps the unfinished response in this field.
+  const isIdle = Reflect.get(socket, '_httpMessage') === null;
+  if (code === 'HPE_HEADER_OVERFLOW' && isIdle) return false;
+  return socket.bytesWritten > 0;
+}
+
 function faultOfParser(code: string | undefined): Fault {
   switch (code) {
     case 'HPE_HEADER_OVERFLOW':
-      return new Fault('invalid_argument', 'the headers are too large', { reason: 'headers_too_large' });
+      return new Fault(
+        'invalid_argument',
+        `the URL and headers exceed ${HEADER_BYTES_MAX} bytes; send long parameters by POST`,
+        { reason: 'headers_too_large' },
+      );
     case 'HPE_CHUNK_EXTENSIONS_OVERFLOW':
       return new Fault('invalid_argument', 'the chunk extensions are too large', {
         reason: 'body_too_large',

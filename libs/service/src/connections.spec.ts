@@ -171,7 +171,7 @@ describe('a parser error is a problem document', () => {
     ['bytes that are not HTTP', '\x16\x03\x01\x02\x00\r\n\r\n', 400, 'malformed_request'],
     ['a bad header', 'GET / HTTP/1.1\r\nHost localhost\r\n\r\n', 400, 'malformed_request'],
     ['two lengths', `${HEADERS}Content-Length: 1\r\nContent-Length: 2\r\n\r\n`, 400, 'malformed_request'],
-    ['headers of 20 KB', `GET / HTTP/1.1\r\nX: ${'x'.repeat(20_000)}\r\n\r\n`, 431, 'headers_too_large'],
+    ['headers of 132 KB', `GET / HTTP/1.1\r\nX: ${'x'.repeat(132_000)}\r\n\r\n`, 431, 'headers_too_large'],
   ])('%s', async (_title, text, status, reason) => {
     const answer = await answerTo(text);
     expect(answer).toMatch(new RegExp(`^HTTP/1.1 ${status} `));

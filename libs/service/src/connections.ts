@@ -23,6 +23,8 @@ export const CONNECTIONS_MAX = 512;
 export const CONNECTIONS_PER_ADDRESS_MAX = 128;
 /** Maximum pipelined requests waiting on one connection. */
 export const REQUESTS_AHEAD_MAX = 16;
+/** The URL and the headers together. Grafana puts all values of a variable into the URL. */
+export const HEADER_BYTES_MAX = 128 * 1024;
 const HEADERS_TIMEOUT_MS = 5_000;
 const REQUEST_TIMEOUT_MS = 15_000;
 
@@ -33,6 +35,7 @@ const REQUEST_TIMEOUT_MS = 15_000;
 export const SERVER_OPTIONS = {
   connectionsCheckingInterval: 500,
   headersTimeout: HEADERS_TIMEOUT_MS,
+  maxHeaderSize: HEADER_BYTES_MAX,
   requestTimeout: REQUEST_TIMEOUT_MS,
   requireHostHeader: false,
 };

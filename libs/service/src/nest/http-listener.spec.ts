@@ -98,7 +98,7 @@ test('a connection beyond the limit evicts the oldest silent connection', async 
 
 test.each([
   ['no request', '\0\r\n\r\n', 400, 'malformed_request'],
-  ['large headers', `GET / HTTP/1.1\r\nX: ${'x'.repeat(20_000)}\r\n\r\n`, 431, 'headers_too_large'],
+  ['large headers', `GET / HTTP/1.1\r\nX: ${'x'.repeat(132_000)}\r\n\r\n`, 431, 'headers_too_large'],
 ])('%s is answered by a problem document', async (_title, text, status, reason) => {
   const said = await ask(await opened(), text);
   expect(said).toMatch(new RegExp(`^HTTP/1.1 ${status} `));
