@@ -49,7 +49,7 @@ export const DEFAULT_LIMITS: Required<Limits> = {
   futureMaxMs: 5 * 60_000,
   newHostsPerHourMax: 10_000,
   newSchemasPerHostHourMax: 100,
-  seriesPerHostMax: 200_000,
+  seriesPerHostMax: 500_000,
   seriesPerPartitionMax: 1_000_000,
 };
 

@@ -17,7 +17,7 @@ export interface QueryLimits {
 
 export const DEFAULT_QUERY_LIMITS: QueryLimits = {
   stepsMax: 11_000,
-  seriesMax: 100_000,
+  seriesMax: 500_000,
   samplesMax: 200_000_000,
   memoryBytesMax: 256 * 1024 * 1024,
   timeoutMs: 30_000,

@@ -166,3 +166,21 @@ test('a target of 30,000 series is within the default limits', { timeout: 120_00
   expect(data.result.map(({ value }: { value: string[] }) => value[1])).toEqual(['20000', '20000', '20000']);
   expect(warnings).toEqual([]);
 });
+
+test('two copies of 120,000 series of one host are stored and counted', { timeout: 120_000 }, async () => {
+  const bench = new QueryBench();
+  const endMs = bench.now * 1_000;
+  for (const replica of ['a', 'b']) {
+    const sampleOf = (_: unknown, i: number): Sample => [
+      { __name__: `kube_m${i % 20}`, instance: 'ksm:8080', job: 'ksm', pod: `pod-${i}`, replica },
+      endMs,
+      1,
+    ];
+    await submitSamples(bench, Array.from({ length: 120_000 }, sampleOf));
+  }
+  const { data } = await ask(bench.thread({ timeoutMs: 120_000 }), {
+    expression: 'count({job="ksm"})',
+    endMs,
+  });
+  expect(data.result[0].value[1]).toBe('240000');
+});

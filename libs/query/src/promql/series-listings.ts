@@ -33,10 +33,15 @@ async function listStored(
   others: readonly Labels[] = [],
 ): Promise<Labels[]> {
   const series = new Map<string, Labels>();
+  let bytes = 0;
   const add = (labels: Labels): boolean => {
     if (series.size > limit) return false;
     const key = formatLabels(labels);
-    if (!series.has(key)) context.countSeries(1);
+    if (series.has(key)) return true;
+    context.countSeries(1);
+    // The text is held twice: as the key, and as labels.
+    bytes += 2 * key.length;
+    context.checkMemory(bytes);
     series.set(key, labels);
     return true;
   };
