@@ -4,7 +4,7 @@ import type { MetricMetadata } from '@ringwatch/samples';
 /** The number of families per partition. Beyond it, the family that changed longest ago is dropped. */
 export const METADATA_MAX = 10_000;
 /** The length of each field. A longer help text is truncated, and other long fields are not stored. */
-export const METADATA_LENGTH_MAX = 1_024;
+export const METADATA_LENGTH_MAX = 2_048;
 
 export class MetadataTable {
   readonly #byName = new Map<string, MetricMetadata>();

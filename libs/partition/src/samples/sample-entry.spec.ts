@@ -7,7 +7,7 @@ import { statusOf, type HostRecord } from '../host.ts';
 import { PartitionState, ReportStatus } from '../partition-state.ts';
 import { SnapshotReader, writeSnapshot } from '../snapshot.ts';
 import { gatherSeries } from './gather-series.ts';
-import { METADATA_LENGTH_MAX, METADATA_MAX } from './metadata-table.ts';
+import { METADATA_MAX } from './metadata-table.ts';
 import type { SampleBlock } from './sample-block.ts';
 import { SampleEntryWriter } from './sample-entry-writer.ts';
 import type { SeriesTable } from './series-table.ts';
@@ -205,7 +205,7 @@ test('derived samples postpone the expiry only of a host that has no other data'
 
 test('metadata is logged only when it changes, and is bounded', () => {
   const { metadata } = new PartitionState(SETTINGS);
-  const help = 'h'.repeat(METADATA_LENGTH_MAX + 1);
+  const help = 'h'.repeat(2_049);
   const all = Array.from({ length: METADATA_MAX + 1 }, (_, i) => ({
     name: `m${i}`,
     type: '',
