@@ -145,6 +145,8 @@ export const MEMBER_NAMES_VERSION = 8;
 export const HOST_KINDS_VERSION = 8;
 /** The first version in which the agent's series can have node exporter's names. */
 export const ALIASES_VERSION = 8;
+/** The first version with imported series keys above 4,096 bytes, and with shortened host ids. */
+export const LONG_SERIES_VERSION = 8;
 /** The first version with silences. */
 const SILENCES_VERSION = 8;
 /** The first version that deduplicates Prometheus HA pairs. */

@@ -21,6 +21,7 @@ export { BROKERS_MAX } from './member-refusals.ts';
 export {
   ALIASES_VERSION,
   HOST_KINDS_VERSION,
+  LONG_SERIES_VERSION,
   RULE_FILES_VERSION,
   SAMPLE_ROLLUPS_VERSION,
 } from './control-entry.ts';

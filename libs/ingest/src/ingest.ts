@@ -151,7 +151,16 @@ export class Ingest {
     }
     const nowMs = clock.nowMs();
     const retentionNowMs = Math.min(nowMs, this.#steady.nowMs());
-    const options = { limits: this.#limits(nowMs), settings, nowMs, retentionNowMs, policy, isDerived };
+    const { acceptsLongSeries = false } = partitions.writes;
+    const options = {
+      limits: this.#limits(nowMs),
+      settings,
+      nowMs,
+      retentionNowMs,
+      policy,
+      isDerived,
+      acceptsLongSeries,
+    };
     const result = await this.#samples.write(request, isBackfill ? withoutAgeLimit(options) : options);
     onSamples?.(result, request);
     return result;

@@ -70,6 +70,9 @@ export function withLeaderChangeRetry(partitions: IngestPartitions, clock: Clock
     writes: {
       stateOf: (partition) => partitions.writes.stateOf(partition),
       appliedIndexOf: (partition) => partitions.writes.appliedIndexOf(partition),
+      get acceptsLongSeries() {
+        return partitions.writes.acceptsLongSeries;
+      },
       get acceptsSamples() {
         return partitions.writes.acceptsSamples;
       },

@@ -22,6 +22,8 @@ export interface IngestPartitions {
     submit(partition: number, selection: Selection, checks: number): Promise<Outcome>;
     /** False until the cluster version allows samples in the log. */
     readonly acceptsSamples: boolean;
+    /** True once the cluster version allows long keys and host ids of imported series. */
+    readonly acceptsLongSeries?: boolean | undefined;
     /** As `submit`, for samples. */
     submitSamples(partition: number, write: SampleWrite, checks: number): Promise<SampleOutcome>;
   };

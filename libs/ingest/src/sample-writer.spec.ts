@@ -2,7 +2,7 @@ import { HostScope } from '@ringwatch/access';
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import type { SampleOutcome, SampleWrite } from '@ringwatch/replica';
-import { SampleBatch, type SampleRequest } from '@ringwatch/samples';
+import { hostOfSeries, SampleBatch, type SampleRequest } from '@ringwatch/samples';
 import { expect, onTestFinished, test } from 'vitest';
 import { createIngest } from './create-ingest.ts';
 import { MemoryIngest, SETTINGS } from './memory-ingest.suite.ts';
@@ -28,6 +28,7 @@ class Partitions {
   readonly clock = new FakeClock();
   readonly submitted: (SampleWrite & { readonly partition: number })[] = [];
   acceptsSamples = true;
+  acceptsLongSeries = false;
   /** The second partition refuses each host with this fault. */
   refusal: Fault | undefined;
   failure: Fault | undefined;
@@ -80,6 +81,21 @@ test.each([
   expect(result).toMatchObject({ written: 3, refused: 1, firstFault: { reason, retryable: false } });
   expect(result.firstFault?.detail).toContain(text);
   expect(partitions.keys).toEqual(['one', 'three', 'two']);
+});
+
+test.each<[string, string]>([
+  ['a', 'k'.repeat(32_768)],
+  ['h'.repeat(1_024), 'x'],
+  [hostOfSeries(() => 'h'.repeat(2_000)), 'x'],
+])('long series %# is accepted from cluster version 8', async (hostId, key) => {
+  const partitions = new Partitions();
+  const samples: Sample[] = [
+    [hostId, key],
+    ['a', 'k'.repeat(32_769)],
+  ];
+  expect(await partitions.store(samples)).toMatchObject({ written: 0, refused: 2 });
+  partitions.acceptsLongSeries = true;
+  expect(await partitions.store(samples)).toMatchObject({ written: 1, refused: 1 });
 });
 
 test('the reported fault is that of the first offender in request order', async () => {

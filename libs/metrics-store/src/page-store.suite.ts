@@ -102,6 +102,13 @@ export function describePageStore(name: string, open: Open, seeds = 8): void {
   describe(`pages: ${name}`, { timeout: 60_000 }, () => {
     describeWrites(start);
     describeReads(start);
+    test('hold the longest keys of the longest host id', async () => {
+      const { store } = await start();
+      const hostId = 'h'.repeat(1_024);
+      const keys = Array.from({ length: 300 }, (_, i) => `m${i}{a="${'v'.repeat(32_758)}"}`);
+      await store.writeSamples([{ hostId, series: keys.map((key) => seriesOf(key, [[T, 1]])) }], FOR_A_DAY);
+      expect(Object.keys(await pointsOf(store, hostId, T)).sort()).toEqual(keys.sort());
+    });
     test.each(Array.from({ length: seeds }, (_, i) => i + 1))(
       'match the model with seed %i',
       async (seed) => {

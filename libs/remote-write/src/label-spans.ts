@@ -1,7 +1,7 @@
 /** The labels of one series, as byte ranges of the request. One instance serves all series of a request. */
 
 /** More labels do not fit a series key. */
-const LABELS_MAX = 1_024;
+const LABELS_MAX = 8_192;
 /** Offsets within a span. */
 export const NAME_FROM = 0;
 export const NAME_TO = 1;

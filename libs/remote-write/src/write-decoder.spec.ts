@@ -39,7 +39,7 @@ describe.each([1, 2] as const)('version %i', (version) => {
     [series('a', ['__name__', 'b']), 'series_key_duplicate_label', 'occurs twice'],
     [{ ...series('a'), labels: [['job', 'x']] }, 'series_key_malformed', 'no label __name__'],
     [series('a', ['', 'x']), 'series_key_malformed', 'is empty'],
-    [series('a', ['x', 'y'.repeat(5_000)]), 'series_key_too_long', '4096 bytes'],
+    [series('a', ['x', 'y'.repeat(33_000)]), 'series_key_too_long', '32768 bytes'],
     [{ ...series('a'), extra: Buffer.from([0x12, 0x7f]) }, 'malformed_protobuf', 'series 2 "{__name__=a}"'],
     [{ ...series('a'), extra: integer(2, 5) }, 'malformed_protobuf', 'field 2 has the wrong wire type'],
   ] as const)('invalid series %# is named, and its neighbours are kept', (bad, reason, text) => {

@@ -7,6 +7,7 @@ export {
   REPORT_JOBS,
   SYSTEM_JOB,
 } from './series-host.ts';
+export { isShortenedHost } from './shorten-host.ts';
 export { labelLookupOf, withoutLabel } from './key-label.ts';
 export { decodePage, firstAfter, VerifiedPage } from './pages/page.ts';
 export { firstMsFrom, inTimeOrder } from './sample-series.ts';

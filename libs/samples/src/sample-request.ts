@@ -1,6 +1,5 @@
 /** The result of decoding one request of any input format. */
 import { Fault } from '@ringwatch/kernel';
-import { LIMITS_CEILING } from '@ringwatch/metrics';
 import { preview } from '@ringwatch/metrics/internal';
 import type { MetricMetadata } from './metric-metadata.ts';
 import type { SampleBatch } from './sample-batch.ts';
@@ -18,10 +17,12 @@ export interface SampleRequest {
    */
   readonly invalid: { readonly count: number; readonly first: Fault; readonly arrival?: number } | undefined;
   readonly unsupported: Readonly<Partial<Record<UnsupportedKind, number>>>;
+  /** Called for refused samples of `batch`. `position` is their start in the host, or 0 if unknown. */
+  readonly onRefused?: (hostId: string, position: number, count: number) => void;
 }
 
 /** The limit on a canonical series key, in bytes of UTF-8. */
-export const SAMPLE_KEY_BYTES_MAX = LIMITS_CEILING.seriesKeyBytesMax;
+export const SAMPLE_KEY_BYTES_MAX = 32 * 1024;
 const REQUEST_SAMPLES_MAX = 500_000;
 const REQUEST_KEY_BYTES_MAX = 64 * 1024 * 1024;
 

@@ -15,3 +15,8 @@ test.each([
 ])('the labels %j belong to the host %s', (labels: Record<string, string | undefined>, host) => {
   expect(hostOfSeries((name) => labels[name])).toBe(host);
 });
+
+test('only a host id above 1,024 bytes is shortened', () => {
+  expect(hostOfSeries(() => 'h'.repeat(1_024))).toBe('h'.repeat(1_024));
+  expect(hostOfSeries(() => 'h'.repeat(1_025))).toBe(`${'h'.repeat(256)}…203ca757`);
+});

@@ -2,6 +2,7 @@
  * Assigns a series to a host. The host determines the partition, the rights, the routes and the retention of
  * the series, so this rule must never change.
  */
+import { shortenHost } from './shorten-host.ts';
 
 /** Returns the value of a series' label, or undefined or '' if the series lacks it. */
 export type LabelLookup = (name: string) => string | undefined;
@@ -34,12 +35,12 @@ export function mayBeReportJob(job = ''): boolean {
 
 /**
  * The owner of an imported series: `host_name`, else `instance` without its port, else `host`, else `job:`
- * and the label `job`.
+ * and the label `job`. A value that is too long for a host id is shortened.
  */
 export function hostOfSeries(label: LabelLookup): string {
   const instance = label('instance') ?? '';
-  return (
-    label('host_name') || withoutPort(instance) || label('host') || PSEUDO_HOST_PREFIX + (label('job') ?? '')
+  return shortenHost(
+    label('host_name') || withoutPort(instance) || label('host') || PSEUDO_HOST_PREFIX + (label('job') ?? ''),
   );
 }
 

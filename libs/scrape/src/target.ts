@@ -1,6 +1,6 @@
 /** Scrape targets, and the rules that derive a target's URL, labels and host from what discovery found. */
 import { Fault } from '@ringwatch/kernel';
-import { canonicalSeriesKey, checkHostId, DEFAULT_LIMITS, formatSeriesKey } from '@ringwatch/metrics';
+import { canonicalSeriesKey, checkHostId, LIMITS_CEILING, formatSeriesKey } from '@ringwatch/metrics';
 import type { Labels } from '@ringwatch/metrics';
 import { parseDuration } from '@ringwatch/promql';
 import { hostOfSeries } from '@ringwatch/samples';
@@ -173,7 +173,7 @@ export function identifyTarget(
 ): Target {
   const hostId = hostOf(labels);
   try {
-    const fault = checkHostId(hostId, DEFAULT_LIMITS);
+    const fault = checkHostId(hostId, LIMITS_CEILING);
     if (fault !== undefined) throw fault;
     const id = canonicalSeriesKey(formatSeriesKey('up', labels));
 

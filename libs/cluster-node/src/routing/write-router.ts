@@ -1,5 +1,6 @@
 /** Sends writes and host administration to the leaders of their partitions: this broker, or any other. */
 import { PARTIAL_PLACEMENT_VERSION, SAMPLES_VERSION } from '@ringwatch/cluster';
+import { LONG_SERIES_VERSION } from '@ringwatch/cluster/internal';
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { Selection } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
@@ -63,6 +64,11 @@ export class WriteRouter {
   /** Whether every broker of the cluster can read samples in the log. */
   get acceptsSamples(): boolean {
     return this.options.state().clusterVersion >= SAMPLES_VERSION;
+  }
+
+  /** Whether every broker of the cluster can query and restore series with long keys and host ids. */
+  get acceptsLongSeries(): boolean {
+    return this.options.state().clusterVersion >= LONG_SERIES_VERSION;
   }
 
   /** As {@link submit}, for samples. */

@@ -10,7 +10,7 @@ const FRAGMENTED = 1;
 const LOSS = 2;
 /** Four varints, a hash and a checksum. */
 const ENTRY_BYTES_MAX = 4 * 8 + SCHEMA_HASH_BYTES + 4;
-/** 256 keys of 64 KiB, which is far above the limit on series keys. */
+/** 256 keys of 64 KiB, which is above the limit on series keys. */
 const SCHEMA_TEXT_BYTES_MAX = 16 * 1024 * 1024;
 
 export interface PageEntry {

@@ -116,10 +116,23 @@ export function* cutByKey<T extends { readonly key: string }>(
       const hash = crc32((sorted[at] as T).key);
       if (hash < smallest) [cut, smallest] = [at, hash];
     }
-    yield sorted.slice(from, cut);
+    yield* cutByKeyBytes(sorted.slice(from, cut));
     from = cut;
   }
-  yield sorted.slice(from);
+  yield* cutByKeyBytes(sorted.slice(from));
+}
+
+/** A page travels with its keys in one message. Only keys above 4 KiB can exceed this total. */
+const PAGE_KEY_BYTES_MAX = 1024 * 1024;
+
+/** Halves the series of a page until their keys fit. */
+function cutByKeyBytes<T extends { readonly key: string }>(series: readonly T[]): (readonly T[])[] {
+  const length = series.reduce((sum, { key }) => sum + key.length, 0);
+  if (length * 3 <= PAGE_KEY_BYTES_MAX || series.length === 1) return [series];
+  const bytes = series.reduce((sum, { key }) => sum + Buffer.byteLength(key), 0);
+  if (bytes <= PAGE_KEY_BYTES_MAX) return [series];
+  const half = Math.floor(series.length / 2);
+  return [...cutByKeyBytes(series.slice(0, half)), ...cutByKeyBytes(series.slice(half))];
 }
 
 function* cutByRows(sorted: readonly SampleSeries[]): Generator<readonly SampleSeries[], void, undefined> {
@@ -129,14 +142,14 @@ function* cutByRows(sorted: readonly SampleSeries[]): Generator<readonly SampleS
     const size = one.timestamps.reduce((sum, timeMs) => sum + (rows.has(timeMs) ? 0 : 1), rows.size);
     const isFull = part.length === PAGE_SERIES_MAX || size > Math.max(MIXED_ROWS_MAX, rows.size);
     if (isFull && part.length > 0) {
-      yield part;
+      yield* cutByKeyBytes(part);
       part = [];
       rows.clear();
     }
     part.push(one);
     for (const timeMs of one.timestamps) rows.add(timeMs);
   }
-  if (part.length > 0) yield part;
+  if (part.length > 0) yield* cutByKeyBytes(part);
 }
 
 /** Yields several tables if the rows exceed the capacity of a chunk. */
