@@ -25,7 +25,7 @@ import type { PartitionSettings } from '@ringwatch/partition';
 import { OTHER_HOSTS_FACTOR } from '@ringwatch/partition/internal';
 import type { RetentionHistory } from '@ringwatch/query';
 import type { RaftThread } from '@ringwatch/raft-node';
-import type { Missing } from '@ringwatch/replica';
+import type { Missing, ReplicaOptions } from '@ringwatch/replica';
 import { processNameOf } from '@ringwatch/service/internal';
 import type { Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
@@ -60,6 +60,7 @@ export interface OpenPartitionsOptions extends OpenStoresOptions {
   readonly certificates: Certificates | undefined;
   readonly legacyFolder: LegacyFolder | undefined;
   readonly clock: Clock;
+  readonly onSampleConflict?: ReplicaOptions['onSampleConflict'];
 }
 
 /**
@@ -97,6 +98,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       pastRetentionsOf: (hostId) => retention.pastOf(hostId),
       allowsSampleRollups: () => control.state.clusterVersion >= SAMPLE_ROLLUPS_VERSION,
       seriesLimits: () => settings.current.limits,
+      onSampleConflict: options.onSampleConflict,
       settings: () =>
         migrationSettings(
           partitionSettings(settings, clusters !== undefined, control.state.clusterVersion),

@@ -31,6 +31,7 @@ import type { ReplicaLog } from './ports.ts';
 import type { RetainedLog } from './log/retained-log.ts';
 import { SampleProposer } from './log/sample-proposer.ts';
 import { SampleSubmissions } from './log/sample-submissions.ts';
+import type { OnConflict } from './log/conflict-detector.ts';
 import type { SeriesLimits } from './log/series-quota.ts';
 import { Submissions, type Outcome } from './log/submissions.ts';
 import type { Targets } from './flush/targets.ts';
@@ -50,6 +51,7 @@ export interface LeaderOptions {
   readonly defer: (run: () => void) => void;
   readonly settings: () => PartitionSettings;
   readonly seriesLimits: () => SeriesLimits;
+  readonly onSampleConflict?: OnConflict | undefined;
   /** The retention of the log, in milliseconds. */
   readonly retainedMs: number;
   readonly hostRetention: Pick<HostRetention, 'keptMs' | 'isExpired' | 'isEmpty'>;

@@ -2,6 +2,7 @@
 import type { Clock, Logger, Random } from '@ringwatch/kernel';
 import type { PartitionSettings, PartitionState } from '@ringwatch/partition';
 import type { EntryCache } from './log/entry-cache.ts';
+import type { OnConflict } from './log/conflict-detector.ts';
 import type { SeriesLimits } from './log/series-quota.ts';
 import type { ReplicaLog, StorageTarget } from './ports.ts';
 
@@ -23,6 +24,8 @@ export interface ReplicaOptions {
   readonly settings: () => PartitionSettings;
   /** Returns the current limits on active series. Default: `DEFAULT_LIMITS`. */
   readonly seriesLimits?: (() => SeriesLimits) | undefined;
+  /** Called on the leader for a second, different value at the newest timestamp of a series. */
+  readonly onSampleConflict?: OnConflict | undefined;
   /** The retention of the log, in milliseconds. Default 15 min. */
   readonly retainedMs?: number;
   /**

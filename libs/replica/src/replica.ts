@@ -288,6 +288,7 @@ export class Replica {
       allocate: (bytes) => cache.allocate(bytes),
       settings,
       seriesLimits,
+      onSampleConflict: this.#options.onSampleConflict,
       retainedMs,
       hostRetention: this.hostRetention,
       retained: this.#retained,

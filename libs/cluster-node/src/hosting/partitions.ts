@@ -51,6 +51,7 @@ export interface PartitionsOptions {
   /** Returns the cluster-wide settings, before quotas are divided among partitions. */
   readonly settings: () => PartitionSettings;
   readonly seriesLimits?: ReplicaOptions['seriesLimits'];
+  readonly onSampleConflict?: ReplicaOptions['onSampleConflict'];
   /** Returns a temporary gap that affects every partition, if there is one. */
   readonly clusterGap?: () => Missing | undefined;
   /** Called when a partition stops permanently on this broker. */
@@ -332,6 +333,7 @@ export class Partitions implements ReplicaHost {
           defer: (run) => this.#defer(run),
           settings,
           seriesLimits: this.#options.seriesLimits,
+          onSampleConflict: this.#options.onSampleConflict,
           retainedMs,
           hostRetentionMs,
           pastRetentionsOf: this.#options.pastRetentionsOf,

@@ -99,6 +99,11 @@ export class SampleEntryWriter {
     return count;
   }
 
+  /** Per sample of the last slice, its series number. Valid only if the table had all series of the slice. */
+  get numbers(): ArrayLike<number> {
+    return references;
+  }
+
   /** Appends a group of a retained entry, unchanged. */
   copy({ bytes, at, byteLength, firstMs, lastMs }: SampleGroup): void {
     out.reserve(byteLength);

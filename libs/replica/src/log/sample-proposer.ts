@@ -11,6 +11,7 @@ import { QUOTA_RETRY_MS, ReportStatus, statusFault, type PartitionState } from '
 import { SampleEntryWriter, type SampleGroup } from '@ringwatch/partition/internal';
 import type { MetricMetadata } from '@ringwatch/samples';
 import type { ReplicaLog } from '../ports.ts';
+import { ConflictDetector, type OnConflict } from './conflict-detector.ts';
 import type { RetainedLog } from './retained-log.ts';
 import type { TalliedSlice } from './sample-submissions.ts';
 import { cannotAdd, SeriesQuota, type SeriesLimits } from './series-quota.ts';
@@ -21,6 +22,7 @@ export interface SampleProposerOptions {
   readonly retained: Pick<RetainedLog, 'statusesOf'>;
   readonly allocate: (bytes: number) => Buffer;
   readonly seriesLimits: () => SeriesLimits;
+  readonly onSampleConflict?: OnConflict | undefined;
   /** The leader's time, in Unix milliseconds. */
   readonly nowMs: () => number;
   /** True if the host's current route has a store for samples. */
@@ -45,9 +47,11 @@ const RETRY_AFTER_MS = 1_000;
 
 export class SampleProposer {
   readonly #quota: SeriesQuota;
+  readonly #conflicts: ConflictDetector;
 
   constructor(private readonly options: SampleProposerOptions) {
     this.#quota = new SeriesQuota(options.state, options.seriesLimits);
+    this.#conflicts = new ConflictDetector(options.onSampleConflict);
   }
 
   /** Logs the slices and fills their tallies. Resolves with an index at which they are all applied. */
@@ -110,10 +114,11 @@ export class SampleProposer {
       else fault ??= this.#quota.faultOf(excess, hostId, key);
       return excess === undefined;
     };
-    const count = writer.add(slice, {
-      table: usesNumbers ? series.tableOf(hosts.get(hostId)) : undefined,
-      admits,
-    });
+    const table = usesNumbers ? series.tableOf(hosts.get(hostId)) : undefined;
+    const count = writer.add(slice, { table, admits });
+    // A slice with new series is observed once they have numbers.
+    if (table !== undefined && keys.length === 0)
+      this.#conflicts.observe(table, slice, fault === undefined ? writer.numbers : undefined);
     return { slice, count, keys, fault };
   }
 
@@ -135,6 +140,7 @@ export class SampleProposer {
         if (fault !== undefined) tally.refuse(samples.hostId, to - from - count, fault);
         const table = keys.length > 0 ? series.tableOf(hosts.get(samples.hostId)) : undefined;
         for (const key of keys) table?.share(key);
+        if (table !== undefined) this.#conflicts.observe(table, slice);
       }
     }
     return outdated;
