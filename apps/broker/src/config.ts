@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { BROKERS_MAX } from '@ringwatch/cluster/internal';
+import { OTLP_LIMITS } from '@ringwatch/otlp';
 import { parsePrimaryUrl, parseRedisUrl } from '@ringwatch/redis-client';
 import { CHUNK_WINDOW_SECONDS } from '@ringwatch/redis-keyspace';
 import {
@@ -148,6 +149,13 @@ export const brokerConfig = z.object({
     .min(MIB)
     .default(256 * MIB)
     .describe('Size of the in-memory cache of log entries, in bytes'),
+  otlpBytesMax: z
+    .number()
+    .int()
+    .min(MIB)
+    .max(256 * MIB)
+    .default(OTLP_LIMITS.inflatedBytesMax)
+    .describe('Maximum size of an OTLP request after decompression, in bytes'),
   ...queryConfig.shape,
   ...selfReportFields(),
   ...staleAccessFields(),

@@ -59,6 +59,8 @@ import { ClusterView } from './cluster/cluster-view.ts';
 import { openLoads } from './cluster/open-loads.ts';
 import { foldersOf, hasOthers, type BrokerConfig } from './config.ts';
 import { useIngestBodyParsers } from './ingest/json-body.ts';
+import { useOtlpErrors } from './ingest/otlp-errors.ts';
+import { conflictReporter } from './ingest/sample-conflicts.ts';
 import { joinCluster } from './cluster/join-cluster.ts';
 import { openPartitions, type OpenedPartitions, type OpenPartitionsOptions } from './open-partitions.ts';
 import { withProgress } from './progress-log.ts';
@@ -153,7 +155,16 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     receivers,
   });
   const running = await bootstrap({
-    module: BrokerModule.of({ ...shared, ...identity, ...alerting, settings, status, clock, httpPort }),
+    module: BrokerModule.of({
+      otlpBytesMax: config.otlpBytesMax,
+      ...shared,
+      ...identity,
+      ...alerting,
+      settings,
+      status,
+      clock,
+      httpPort,
+    }),
     config,
     logger,
     lifecycle,
@@ -168,6 +179,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
       readiness.clear(STARTING);
       await stopProbes();
       useIngestBodyParsers(app, () => settings.current.limits);
+      useOtlpErrors(app);
     },
   });
   port = Number(new URL(running.http).port);
@@ -217,7 +229,10 @@ async function openStorage(
   const { config, logger, lifecycle, metrics } = service;
   const sampling = { clock: options.clock, logger, signal: lifecycle.signal };
   const storageMetrics = new StorageMetrics(metrics, sampling);
-  const opened = await withProgress(service, () => openPartitions({ ...options, storageMetrics }));
+  const onSampleConflict = conflictReporter(metrics, logger, options.clock);
+  const opened = await withProgress(service, () =>
+    openPartitions({ ...options, storageMetrics, onSampleConflict }),
+  );
   const { partitions, control, store, clusters, raft, close } = opened;
   lifecycle.on('close', 'partitions', close);
   lifecycle.on('stop-accepting', 'leaders', () => partitions.handOver());
@@ -281,11 +296,11 @@ async function watchMigration(
   });
 }
 
-function grpcOf({ access }: ServiceProcess, certificates: Certificates | undefined) {
+function grpcOf({ access, config }: ServiceProcess<BrokerConfig>, certificates: Certificates | undefined) {
   const callers = { rolesOf, enforcesHostLimit, guests: tokenInterceptor(access, ROUTE_RIGHTS) };
   return {
     package: PACKAGE,
-    packageDefinition: { ...packageDefinition, ...otlpDefinition },
+    packageDefinition: { ...packageDefinition, ...otlpDefinition(config.otlpBytesMax) },
     ...guardedGrpc(certificates, callers),
     authorizeFramed: (socket: Socket) => authorizeMemberSocket(certificates, callers, socket),
   };

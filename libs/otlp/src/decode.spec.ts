@@ -78,13 +78,13 @@ test.each([
   expect(() => decodeJson(metricJson(metric))).toThrow(problem);
 });
 
-test('nesting and the number of items are limited in both encodings', () => {
+test('nesting and the number of items are limited in both encodings', { timeout: 60_000 }, () => {
   let value: AnyValue = {};
   for (let i = 0; i < OTLP_LIMITS.depthMax / 2; i++) value = { arrayValue: { values: [value] } };
   const deep = { resourceMetrics: [{ resource: { attributes: [{ value }] } }] };
   expect(() => decodeProtobuf(toProtobuf(deep))).toThrow('levels of nesting');
   expect(() => decodeJson(toJson(deep))).toThrow('levels of nesting');
   const count = OTLP_LIMITS.itemsMax + 1;
-  expect(() => fromHex('0a00'.repeat(count))).toThrow('more than 1000000 fields');
-  expect(() => decodeJson(Buffer.from(`{"resourceMetrics":[${'{},'.repeat(count)}{}]}`))).toThrow('1000000');
+  expect(() => fromHex('0a00'.repeat(count))).toThrow('more than 4000000 fields');
+  expect(() => decodeJson(Buffer.from(`{"resourceMetrics":[${'{},'.repeat(count)}{}]}`))).toThrow('4000000');
 });

@@ -86,7 +86,8 @@ test('both encodings of a random request give its samples, with canonical keys a
     ]) {
       const actual = translate(decoded);
       expect(linesOf(actual), `seed ${seed}`).toEqual(linesOf(expected));
-      expect({ ...actual, batch: 0 }, `seed ${seed}`).toEqual({ ...expected, batch: 0 });
+      const opaque = { batch: 0, onRefused: 0, countRefusedPoints: 0 };
+      expect({ ...actual, ...opaque }, `seed ${seed}`).toEqual({ ...expected, ...opaque });
     }
   }
   expect(samples).toBeGreaterThan(1_000);

@@ -3,12 +3,14 @@ import { Fault } from '@ringwatch/kernel';
 
 /** A batch of the OpenTelemetry Collector has 8,192 data points by default. */
 export const OTLP_LIMITS = {
-  /** An HTTP body, as received and after decompression. */
+  /** An HTTP body or a gRPC message, as received. */
   bodyBytesMax: 16 * 1024 * 1024,
+  /** A request after decompression: the default of `--otlp-bytes-max`. */
+  inflatedBytesMax: 64 * 1024 * 1024,
   /** Nested messages. A plain attribute has depth 8. */
   depthMax: 32,
   /** Protobuf fields and packed elements, or JSON members and array elements. */
-  itemsMax: 1_000_000,
+  itemsMax: 4_000_000,
 } as const;
 
 export function tooManyFields(): Fault {

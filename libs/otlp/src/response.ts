@@ -1,7 +1,7 @@
-/** The `ExportMetricsServiceResponse`, which reports unsupported data as a partial success. */
+/** The responses to an export. Refused or unsupported data is reported as a partial success. */
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { Fault } from '@ringwatch/kernel';
-import type { SampleRequest, UnsupportedKind } from '@ringwatch/samples';
+import type { TranslatedRequest } from './translate.ts';
 
 /** The shape of the JSON encoding. */
 export interface ExportResponse {
@@ -12,11 +12,11 @@ export interface ExportResponse {
   };
 }
 
-const EXPLANATIONS: Readonly<Record<UnsupportedKind, string>> = {
-  native_histogram: 'data points of exponential histograms (use explicit buckets)',
-  delta: 'data points with delta temporality (export cumulative temporality)',
-  exemplar: 'exemplars (their data points are stored)',
-};
+/** Exemplars are omitted: their data points are stored, and senders log every partial success. */
+const EXPLANATIONS = [
+  ['native_histogram', 'data points of exponential histograms (use explicit buckets)'],
+  ['delta', 'data points with delta temporality (export cumulative temporality)'],
+] as const;
 
 interface Stored {
   readonly written: number;
@@ -24,28 +24,28 @@ interface Stored {
   readonly firstFault?: Fault | undefined;
 }
 
-/**
- * Exemplars are not data points, so they cause only a warning: a message with a count of 0.
- * @throws {Fault} the first fault, if any sample was refused. Senders do not retry it.
- */
+/** @throws {Fault} the first fault, if all samples were refused. Senders do not retry it. */
 export function responseOf(
-  { unsupported }: Pick<SampleRequest, 'unsupported'>,
-  stored: Stored,
+  { unsupported, countRefusedPoints }: Pick<TranslatedRequest, 'unsupported' | 'countRefusedPoints'>,
+  { written, refused, firstFault }: Stored,
 ): ExportResponse {
-  const parts = Object.entries(unsupported).map(
-    ([kind, count]) => `${EXPLANATIONS[kind as UnsupportedKind]}: ${count}`,
-  );
-  const errorMessage = parts.length === 0 ? '' : `unsupported data was not stored: ${parts.join('; ')}`;
-  const { written, refused, firstFault } = stored;
-  if (firstFault !== undefined) {
-    const counts = `samples stored: ${written}, refused: ${refused}${errorMessage && `; ${errorMessage}`}`;
+  const problems: string[] = [];
+  if (firstFault !== undefined)
+    problems.push(`${firstFault.detail} (samples stored: ${written}, refused: ${refused})`);
+  let rejected = countRefusedPoints();
+  for (const [kind, explanation] of EXPLANATIONS) {
+    const count = unsupported[kind] ?? 0;
+    if (count > 0) problems.push(`unsupported ${explanation}: ${count}`);
+    rejected += count;
+  }
+  if (problems.length === 0) return {};
+  const errorMessage = problems.join('; ');
+  if (firstFault !== undefined && written === 0) {
     // OTLP senders retry OUT_OF_RANGE, which an old timestamp causes.
     const code = firstFault.code === 'permission_denied' ? firstFault.code : 'invalid_argument';
-    throw new Fault(code, `${firstFault.detail} (${counts})`, { reason: firstFault.reason });
+    throw new Fault(code, errorMessage, { reason: firstFault.reason });
   }
-  if (parts.length === 0) return {};
-  const rejectedDataPoints = String((unsupported.native_histogram ?? 0) + (unsupported.delta ?? 0));
-  return { partialSuccess: { rejectedDataPoints, errorMessage } };
+  return { partialSuccess: { rejectedDataPoints: String(rejected), errorMessage } };
 }
 
 export function encodeResponse({ partialSuccess }: ExportResponse): Buffer {
@@ -56,5 +56,19 @@ export function encodeResponse({ partialSuccess }: ExportResponse): Buffer {
     writer.tag(2, WireType.LengthDelimited).string(partialSuccess.errorMessage);
     writer.join();
   }
+  return Buffer.from(writer.finish());
+}
+
+/** `google.rpc.Status`, the body of an HTTP error. */
+export interface Status {
+  /** A gRPC status code. */
+  readonly code: number;
+  readonly message: string;
+}
+
+export function encodeStatus({ code, message }: Status): Buffer {
+  const writer = new BinaryWriter();
+  writer.tag(1, WireType.Varint).int32(code);
+  writer.tag(2, WireType.LengthDelimited).string(message);
   return Buffer.from(writer.finish());
 }

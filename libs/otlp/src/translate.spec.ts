@@ -111,14 +111,26 @@ test('unsupported data is counted and reported, and the rest is kept', () => {
   expect(request.unsupported).toEqual({ native_histogram: 2, delta: 1, exemplar: 4 });
   expect(responseOf(request, STORED).partialSuccess).toEqual({
     rejectedDataPoints: '3',
-    errorMessage: expect.stringMatching(/exponential.*: 2; .*delta.*: 1; exemplars.*: 4$/) as unknown,
+    errorMessage: expect.stringMatching(/exponential.*: 2; .*delta.*: 1$/) as unknown,
   });
 });
 
-test('a refused sample is an error that senders do not retry', () => {
+test('exemplars cause no partial success', () => {
+  const request = { unsupported: { exemplar: 1 }, countRefusedPoints: () => 0 };
+  expect(responseOf(request, STORED)).toEqual({});
+});
+
+test('refused samples are a partial success, or a permanent error if nothing is stored', () => {
   const firstFault = new Fault('out_of_range', 'too old', { reason: 'timestamp_too_old' });
-  expect(() => responseOf({ unsupported: { delta: 3 } }, { written: 1, refused: 2, firstFault })).toThrow(
-    /^\[invalid_argument\] too old \(samples stored: 1, refused: 2; unsupported .*delta.*: 3\)$/,
+  const histogram = { name: 'h', histogram: cumulative({ count: 1n }) };
+  const request = translate(requestOf([histogram, gauge('g', { asInt: 1n })]));
+  request.onRefused?.('job:', 0, 2);
+  expect(responseOf(request, { written: 1, refused: 2, firstFault }).partialSuccess).toEqual({
+    rejectedDataPoints: '1',
+    errorMessage: 'too old (samples stored: 1, refused: 2)',
+  });
+  expect(() => responseOf(request, { written: 0, refused: 3, firstFault })).toThrow(
+    '[invalid_argument] too old',
   );
 });
 

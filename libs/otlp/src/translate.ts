@@ -22,6 +22,7 @@ import {
 } from './messages.ts';
 import { metricNameOf, unitNameOf } from './names.ts';
 import { hasValue, samplesOf } from './point-samples.ts';
+import { RefusedPoints } from './refused-points.ts';
 
 /** The flag of a data point that marks the end of its series. */
 const NO_RECORDED_VALUE = 1;
@@ -31,12 +32,24 @@ const TARGET_INFO_INTERVAL_MS = 150_000;
 const RESERVED_LABELS = ['', '__name__', '__proto__'];
 const NAME_PREVIEW_CHARS = 100;
 
+export interface TranslatedRequest extends SampleRequest {
+  /** Counts the invalid data points, and the data points that the write has refused. */
+  readonly countRefusedPoints: () => number;
+}
+
 /** @throws {Fault} `invalid_argument`, reason `too_many_samples`. */
-export function translate({ resourceMetrics = [] }: ExportRequest): SampleRequest {
+export function translate({ resourceMetrics = [] }: ExportRequest): TranslatedRequest {
   const translation = new Translation();
   for (const resource of resourceMetrics) translation.addResource(resource);
-  const { batch, metadata, invalid, unsupported } = translation;
-  return { batch, metadata: [...metadata.values()], invalid, unsupported };
+  const { batch, metadata, invalid, unsupported, refused } = translation;
+  return {
+    batch,
+    metadata: [...metadata.values()],
+    invalid,
+    unsupported,
+    onRefused: (hostId, position, count) => refused.refuse(hostId, position, count),
+    countRefusedPoints: () => refused.count + (invalid?.count ?? 0),
+  };
 }
 
 interface Resource extends ResourceLabels {
@@ -49,6 +62,7 @@ class Translation {
   readonly metadata = new Map<string, MetricMetadata>();
   readonly unsupported: Partial<Record<UnsupportedKind, number>> = {};
   invalid: { count: number; readonly first: Fault; readonly arrival: number } | undefined;
+  readonly refused = new RefusedPoints();
   readonly #budget = new RequestBudget();
 
   addResource({ resource: { attributes = [] } = {}, scopeMetrics = [] }: ResourceMetrics): void {
@@ -90,10 +104,12 @@ class Translation {
     this.#skip('exemplar', point.exemplars?.length ?? 0);
     const timeMs = Number((point.timeUnixNano ?? 0n) / 1_000_000n);
     const host = this.batch.of(hostOfSeries((label) => labels.get(label)));
+    const from = host.size;
     for (const { key, value } of samplesOf(name, labels, kind, point)) {
       this.#budget.charge(1, key.length);
       host.add(key, timeMs, value, isStale);
     }
+    this.refused.addPoint(host, from);
     resource.timesMs.add(timeMs);
   }
 

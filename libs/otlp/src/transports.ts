@@ -2,19 +2,25 @@
 import { Fault } from '@ringwatch/kernel';
 import { decodeJson } from './decode-json.ts';
 import { decodeProtobuf } from './decode-protobuf.ts';
+import { OTLP_LIMITS } from './limits.ts';
 import type { ExportRequest } from './messages.ts';
-import { encodeResponse, type ExportResponse } from './response.ts';
+import { encodeResponse, encodeStatus, type ExportResponse, type Status } from './response.ts';
 
 /** A response has the encoding of its request. */
 export interface Encoding {
   readonly mediaType: string;
   readonly decode: (bytes: Uint8Array) => ExportRequest;
   readonly encode: (response: ExportResponse) => Buffer;
+  readonly encodeStatus: (status: Status) => Buffer;
+}
+
+function encodeJson(message: object): Buffer {
+  return Buffer.from(JSON.stringify(message));
 }
 
 const ENCODINGS: readonly Encoding[] = [
-  { mediaType: 'application/x-protobuf', decode: decodeProtobuf, encode: encodeResponse },
-  { mediaType: 'application/json', decode: decodeJson, encode: (json) => Buffer.from(JSON.stringify(json)) },
+  { mediaType: 'application/x-protobuf', decode: decodeProtobuf, encode: encodeResponse, encodeStatus },
+  { mediaType: 'application/json', decode: decodeJson, encode: encodeJson, encodeStatus: encodeJson },
 ];
 
 /** @throws {Fault} `invalid_argument`, reason `unsupported_media_type`. */
@@ -33,11 +39,12 @@ function clientOnly(): never {
   throw new Fault('unimplemented', 'this definition of the OTLP service supports only servers');
 }
 
-/** The service in the format of `@grpc/proto-loader`. */
-export const otlpDefinition = {
+/** The service in the format of `@grpc/proto-loader`, with its own size limits. */
+export const otlpDefinition = (inflatedBytesMax: number) => ({
   [METRICS_SERVICE]: {
     Export: {
       path: `/${METRICS_SERVICE}/Export`,
+      receiveLimits: { bodyBytesMax: Math.min(OTLP_LIMITS.bodyBytesMax, inflatedBytesMax), inflatedBytesMax },
       requestStream: false,
       responseStream: false,
       requestDeserialize: decodeProtobuf,
@@ -46,4 +53,4 @@ export const otlpDefinition = {
       responseDeserialize: clientOnly,
     },
   },
-};
+});

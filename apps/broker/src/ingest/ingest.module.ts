@@ -17,7 +17,7 @@ import type { SettingsHolder } from '../settings.ts';
 import { BackfillController } from './backfill.controller.ts';
 import { IngestController } from './ingest.controller.ts';
 import { IngestMetrics } from './ingest-metrics.ts';
-import { OtlpController } from './otlp.controller.ts';
+import { OTLP_BYTES_MAX, OtlpController } from './otlp.controller.ts';
 import { RemoteWriteController } from './remote-write.controller.ts';
 import { ReportsController } from './reports.controller.ts';
 import { RoutingController } from './routing.controller.ts';
@@ -38,6 +38,7 @@ export interface IngestParts {
   readonly control: ControlGroup;
   readonly settings: SettingsHolder;
   readonly clock: Clock;
+  readonly otlpBytesMax: number;
 }
 
 /**
@@ -46,7 +47,7 @@ export interface IngestParts {
  */
 @Module({})
 export class IngestModule {
-  static of({ process, partitions, control, settings, clock }: IngestParts): DynamicModule {
+  static of({ process, partitions, control, settings, clock, otlpBytesMax }: IngestParts): DynamicModule {
     const metrics = new IngestMetrics(process.metrics);
     const { ingest, limits } = createIngest({
       partitions,
@@ -84,6 +85,7 @@ export class IngestModule {
       providers: [
         { provide: Partitions, useValue: partitions },
         { provide: FairIngest, useValue: ingest },
+        { provide: OTLP_BYTES_MAX, useValue: otlpBytesMax },
         { provide: HaFilter, useValue: haPairs },
         { provide: ReporterLimits, useValue: limits },
         { provide: SystemIngest, useValue: new SystemIngest({ partitions, settings, clock, isSupported }) },

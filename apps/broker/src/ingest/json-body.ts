@@ -85,7 +85,7 @@ export async function inflate(body: Buffer, encoding: string | undefined, maxByt
   }
 }
 
-function tooLarge(maxBytes: number): Fault {
+export function tooLarge(maxBytes: number): Fault {
   return invalid('body_too_large', `the body is larger than ${maxBytes} bytes`);
 }
 

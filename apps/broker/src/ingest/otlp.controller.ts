@@ -1,4 +1,4 @@
-import { Body, Controller, Req, Res } from '@nestjs/common';
+import { Body, Controller, Inject, Req, Res } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 import type { Metadata, ServerUnaryCall } from '@grpc/grpc-js';
 import { FairIngest, type Reporter } from '@ringwatch/ingest';
@@ -15,25 +15,34 @@ import { Route } from '@ringwatch/service/internal/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
 import { BinaryBody } from './binary-body.ts';
-import { inflate } from './json-body.ts';
+import { inflate, tooLarge } from './json-body.ts';
 import { Reporters } from './reporters.ts';
 
+export const OTLP_BYTES_MAX = Symbol('the value of --otlp-bytes-max');
+
+const CONTENT = { 'application/x-protobuf': {}, 'application/json': {} };
+const STATUS = { description: 'A google.rpc.Status in the encoding of the request', content: CONTENT };
+const EXPORT = {
+  right: 'report',
+  summary: 'Stores samples: OTLP metrics, optionally with gzip',
+  accepts: CONTENT,
+  response: z.looseObject({}),
+  validate: 'in-handler',
+} as const;
+
 /** Accepts OTLP metrics over HTTP and gRPC. */
-@Controller('otlp/v1/metrics')
+@Controller()
 export class OtlpController {
   constructor(
     private readonly ingest: FairIngest,
     private readonly reporters: Reporters,
+    @Inject(OTLP_BYTES_MAX) private readonly bytesMax: number,
   ) {}
 
-  @Route({
-    post: '',
-    right: 'report',
-    id: 'exportOtlp',
-    summary: 'Stores samples: OTLP metrics, optionally with gzip',
-    accepts: { 'application/x-protobuf': {}, 'application/json': {} },
-    response: z.looseObject({}),
-  })
+  @Route(
+    { ...EXPORT, post: 'otlp/v1/metrics', id: 'exportOtlp' },
+    { ...EXPORT, post: 'v1/metrics', id: 'exportOtlpAtDefaultPath', failure: STATUS },
+  )
   @BinaryBody(OTLP_LIMITS.bodyBytesMax)
   async post(
     @Body() body: Buffer,
@@ -41,7 +50,8 @@ export class OtlpController {
     @Res({ passthrough: true }) reply: FastifyReply,
   ): Promise<Buffer> {
     const { mediaType, decode, encode } = encodingOf(raw.headers['content-type']);
-    const bytes = await inflate(body, raw.headers['content-encoding'], OTLP_LIMITS.bodyBytesMax);
+    if (body.length > this.bytesMax) throw tooLarge(this.bytesMax);
+    const bytes = await inflate(body, raw.headers['content-encoding'], this.bytesMax);
     const response = await this.#store(decode(bytes), this.reporters.of(raw));
     void reply.type(mediaType);
     return encode(response);

@@ -57,11 +57,12 @@ function routesOf(controller: { readonly prototype: object }): string[] {
     const handler = Reflect.get(prototype, name) as object;
     const method = Reflect.getMetadata('method', handler) as number | undefined;
     if (method === undefined) return [];
-    const path = (Reflect.getMetadata('path', handler) as string[])[0];
-    const whole = `/${base}/${path}`
-      .replace(/\/+$/, '')
-      .replaceAll(/:(\w+)/g, '{$1}')
-      .replace('//', '/');
-    return [`${VERBS[method]} ${whole}`];
+    return (Reflect.getMetadata('path', handler) as string[]).map((path) => {
+      const whole = `/${base}/${path}`
+        .replace(/\/+$/, '')
+        .replaceAll(/:(\w+)/g, '{$1}')
+        .replaceAll(/\/+/g, '/');
+      return `${VERBS[method]} ${whole}`;
+    });
   });
 }

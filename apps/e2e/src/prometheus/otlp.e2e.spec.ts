@@ -16,6 +16,7 @@ import { stopAll, type ChildApp } from '@ringwatch/testing';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { appMain } from '../system.ts';
+import { encodeWriteRequest, remoteWrite } from './remote-write.ts';
 
 const PATIENCE = { timeout: 30_000, interval: 200 };
 /** `ValueType.INT` of the OpenTelemetry API. */
@@ -64,7 +65,7 @@ async function store({ http }: ChildApp, ...words: readonly string[]): Promise<s
 
 test.each([
   ['protobuf', () => new ProtobufExporter({ url: `${broker.http}/otlp/v1/metrics` })],
-  ['json', () => new JsonExporter({ url: `${broker.http}/otlp/v1/metrics` })],
+  ['json', () => new JsonExporter({ url: `${broker.http}/v1/metrics` })],
   ['grpc', () => new GrpcExporter({ url: `http://${broker.grpc}` })],
 ])('the SDK exports with its default settings, and PromQL returns the values: %s', async (via, create) => {
   const provider = new MeterProvider({
@@ -104,11 +105,46 @@ test('gzip is bounded, and unsupported or invalid data does not affect the rest 
   });
   const dataPoints = [{ ...point, timeUnixNano: '1' }, point];
   expect(await send({ name: 'kept.b', gauge: { dataPoints } })).toMatchObject({
-    status: 400,
-    body: { reason: 'timestamp_too_old', detail: expect.stringContaining('kept_b') as unknown },
+    status: 200,
+    body: {
+      partialSuccess: { rejectedDataPoints: '1', errorMessage: expect.stringContaining('kept_b') as unknown },
+    },
   });
   expect(await valuesOf('{__name__=~"kept.*|delta"}')).toEqual({ kept_a: '7', kept_b: '7' });
-  expect(await postGzip(Buffer.alloc(17 * 1024 * 1024))).toMatchObject({ status: 413 });
+  expect(await postGzip(Buffer.alloc(65 * 1024 * 1024))).toMatchObject({
+    status: 413,
+    body: { reason: 'body_too_large' },
+  });
+});
+
+test('an HTTP error is a Status in the encoding of the request', async () => {
+  const post = (path: string, type: string) =>
+    fetch(`${broker.http}${path}`, { method: 'POST', headers: { 'content-type': type }, body: '{' });
+  const json = await post('/v1/metrics', 'application/json');
+  expect(await json.json()).toEqual({ code: 3, message: expect.stringContaining('JSON') as unknown });
+  const protobuf = await post('/otlp/v1/metrics', 'application/x-protobuf');
+  expect([protobuf.status, protobuf.headers.get('content-type')]).toEqual([400, 'application/x-protobuf']);
+  expect(Buffer.from(await protobuf.arrayBuffer()).toString('hex')).toMatch(/^080312/);
+});
+
+// The test of backups restores these series.
+test.each([
+  ['wide', { note: 'n'.repeat(30_000) }],
+  ['probe', { instance: `https://login.example/?state=${'s'.repeat(990)}` }],
+  ['long_probe', { instance: `https://login.example/?state=${'s'.repeat(3_000)}` }],
+])('a series with long labels is stored: %s', async (name, labels) => {
+  const series = { labels: { __name__: name, ...labels }, timesMs: [Date.now()], values: [1] };
+  await remoteWrite(broker.http, encodeWriteRequest([series]));
+  const matchers = Object.entries(labels).map(([label, value]) => `${label}="${value}"`);
+  expect(await valuesOf(`{host_name="",${matchers.join()}}`)).toEqual({ [name]: '1' });
+});
+
+test('a second value for one timestamp is counted, and a repeat is not', async () => {
+  const series = { labels: { __name__: 'twice' }, timesMs: [Date.now()] };
+  for (const value of [1, 1, 2])
+    await remoteWrite(broker.http, encodeWriteRequest([{ ...series, values: [value] }]));
+  const metrics = await fetch(`${broker.http}/metrics`);
+  expect(await metrics.text()).toMatch(/^ringwatch_samples_conflicting_total\S* 1$/m);
 });
 
 test('import, backup, restore and export keep staleness markers, NaN and infinities', async () => {
@@ -147,4 +183,25 @@ test('a backup keeps the metadata of imported metrics', async () => {
 test.for(['csv', 'parquet'])('the result of an export to %s names the omitted series', async (format) => {
   const result = await store(broker, 'export', join(folder, `all.${format}`), '--json');
   expect(JSON.parse(result)).toMatchObject({ omitted: [expect.stringContaining('the imported series of')] });
+});
+
+test.each([
+  ['none', 8_192],
+  ['gzip', 25_000],
+])('gRPC with the compression %s accepts %i points with 12 attributes', async (compression, points) => {
+  const timeoutMillis = PATIENCE.timeout;
+  const exporter = new GrpcExporter({
+    url: `http://${broker.grpc}`,
+    compression: compression as never,
+    timeoutMillis,
+  });
+  const provider = new MeterProvider({
+    readers: [new PeriodicExportingMetricReader({ exporter })],
+    views: [{ instrumentName: '*', aggregationCardinalityLimit: 2 * points }],
+  });
+  const gauge = provider.getMeter('shop').createGauge(compression);
+  const attributes = Object.fromEntries(Array.from({ length: 11 }, (_, i) => [`a${i}`, 'v'.repeat(60)]));
+  for (let id = 0; id < points; id++) gauge.record(1, { ...attributes, id });
+  await provider.shutdown();
+  expect(await valuesOf(`count by (__name__) (${compression})`)).toEqual({ [compression]: String(points) });
 });

@@ -306,6 +306,9 @@ export interface BrokerResponses {
   readonly exportOtlp: {
     readonly [key: string]: unknown;
   };
+  readonly exportOtlpAtDefaultPath: {
+    readonly [key: string]: unknown;
+  };
   readonly postReports: {
     readonly accepted: number;
     /** Reports that were stored already, with equal content */

@@ -18,6 +18,7 @@ import { http2ServersOf, widenWindows } from '../widen-windows.ts';
 import { countCalls, type CountCall } from './count-calls.ts';
 import { logEncodingErrors } from './log-encoding-errors.ts';
 import { pipelineResponses } from './pipeline-responses.ts';
+import { applyReceiveLimits } from './receive-limits.ts';
 import { CALL, GuardedRoutes, type GuardedRoute, type RouteRights } from './route-rights.ts';
 import { decodeStrictly, refuseUndecodable, type PackageDefinition } from './decode-strictly.ts';
 
@@ -117,7 +118,12 @@ export class GrpcListener extends ServerGrpc {
       ...CHANNEL_OPTIONS,
       'grpc.max_receive_message_length': messageBytesMax,
       'grpc.max_send_message_length': messageBytesMax,
-      interceptors: [pipelineResponses, ...(countCall ? [countCalls(countCall)] : []), refuseUndecodable],
+      interceptors: [
+        pipelineResponses,
+        applyReceiveLimits(this.#options.packageDefinition),
+        ...(countCall ? [countCalls(countCall)] : []),
+        refuseUndecodable,
+      ],
     });
     this.#port = await new Promise<number>((resolve, reject) => {
       server.bindAsync(authority, credentials, (error, bound) => {
