@@ -30,10 +30,10 @@ function expositionOf(variant: number): Buffer {
   const described = new Set<string>();
   const lines = SERIES.map(({ labels: { __name__: given = '', job: _job, ...labels }, valueAt }) => {
     const name = given === 'up' ? 'node_up' : given;
-    const head = `# HELP ${name} A statistic of the kernel.\n# TYPE ${name} ${name.endsWith('_total') ? 'counter' : 'gauge'}\n`;
-    const line = `${described.has(name) ? '' : head}${formatSeriesKey(name, labels)} ${valueAt(Date.now(), variant)}\n`;
+    const type = name.endsWith('_total') ? 'counter' : 'gauge';
+    const head = described.has(name) ? '' : `# HELP ${name} A kernel statistic.\n# TYPE ${name} ${type}\n`;
     described.add(name);
-    return line;
+    return `${head}${formatSeriesKey(name, labels)} ${valueAt(Date.now(), variant)}\n`;
   });
   return gzipSync(lines.join(''));
 }

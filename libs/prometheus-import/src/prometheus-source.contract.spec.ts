@@ -89,7 +89,7 @@ async function readAll(options: Partial<SourceOptions> = {}, Source = Prometheus
   return found;
 }
 
-test('every sample is read once, without the external labels that a series does not have itself', async () => {
+test('every sample is read once, without the external labels that a series lacks itself', async () => {
   expect(await readAll({ url: `${url}/graph?g0.expr=up` })).toEqual(EXPECTED);
 });
 

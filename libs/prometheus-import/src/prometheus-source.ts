@@ -74,7 +74,7 @@ export class PrometheusSource {
     return this.client.url;
   }
 
-  /** The values of `instance` that may have samples in the range. The empty value selects all other series. */
+  /** The values of `instance` that may have samples in the range. The empty value selects the rest. */
   async instances({ startMs, endMs }: TimeRange): Promise<string[]> {
     const path = `label/instance/values?start=${startMs / 1_000}&end=${endMs / 1_000}`;
     return ['', ...((await this.client.get<string[] | null>(path)) ?? [])];

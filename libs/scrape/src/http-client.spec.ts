@@ -36,7 +36,11 @@ test('a pooled connection serves only requests with its TLS settings', { tags: [
     requestCert: true,
     rejectUnauthorized: false,
   });
-  const url = `https://${await serve(({ socket }, response) => response.end(String((socket as TLSSocket).authorized)), server)}`;
+  const address = await serve(
+    ({ socket }, response) => response.end(String((socket as TLSSocket).authorized)),
+    server,
+  );
+  const url = `https://${address}`;
   expect(await get(url, { tls: { ca: cert, serverName: 'exporter', cert, key } })).toBe('true');
   expect(await get(url, { tls: { ca: cert, serverName: 'exporter' } })).toBe('false');
   expect(await get(url, { tls: { skipsVerification: true } })).toBe('false');

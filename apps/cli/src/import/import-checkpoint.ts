@@ -1,4 +1,4 @@
-/** The position of an interrupted import: a file in the current folder, named after the import's arguments. */
+/** The position of an interrupted import: a file in the current folder, named after its arguments. */
 import { hash } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import type { ImportPosition, ImportWriter } from '@ringwatch/prometheus-import';

@@ -49,7 +49,9 @@ export async function encodeReport(full: TargetReport): Promise<Buffer> {
     .map((target) => ({ ...target, discoveredLabels: {} }))
     .sort((a, b) => Number(a.health === 'up') - Number(b.health === 'up'));
   for (let count = active.length; data === undefined; count = Math.floor(count / 2)) {
-    const problem = `${count} of ${active.length} targets are listed, without discovered labels; divide them among several agents`;
+    const problem =
+      `${count} of ${active.length} targets are listed, without discovered labels; ` +
+      'divide them among several agents';
     data = await compress(
       count === 0
         ? { active: [], dropped: [], problems: [problem] }
