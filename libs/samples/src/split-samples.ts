@@ -33,8 +33,12 @@ export function splitSamples(
     for (let from = 0, to = 0; from < host.size; from = to) {
       const portion = portionWithRoom();
       chars += OVERHEAD + host.hostId.length;
-      do chars += OVERHEAD + (host.keys[to++] as string).length;
-      while (to < host.size && chars < PORTION_CHARS_MAX);
+      do {
+        // Messages and log entries have the key of consecutive samples once.
+        const key = host.keys[to] as string;
+        chars += OVERHEAD + (to > from && key === host.keys[to - 1] ? 0 : key.length);
+        to++;
+      } while (to < host.size && chars < PORTION_CHARS_MAX);
       portion.hosts.push(to - from === host.size ? host : sliceOf(host, from, to));
     }
   }
