@@ -258,7 +258,7 @@ describe('REST', () => {
     );
     const registered = app.routes
       .map(({ url }) => url.replaceAll(/:(\w+)/g, '{$1}'))
-      .filter((url) => url.includes('/api/') && !url.endsWith('openapi.json'));
+      .filter((url) => /^\/(api|prometheus)\//.test(url) && !url.endsWith('openapi.json'));
     expect(new Set(Object.keys(paths))).toEqual(new Set(registered));
   });
 });
