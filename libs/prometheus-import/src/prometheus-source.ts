@@ -1,5 +1,5 @@
 /** Reads the series of a Prometheus server, with the labels that its own queries return. */
-import { Fault } from '@ringwatch/kernel';
+import { Fault, toFault } from '@ringwatch/kernel';
 import { formatSeriesKey } from '@ringwatch/metrics';
 import { parseSelector, type Matcher } from '@ringwatch/promql';
 import { hostOfSeries, mergeSeries, type MetricMetadata, type SampleSeries } from '@ringwatch/samples';
@@ -45,7 +45,7 @@ export class PrometheusSource {
   /** @throws {Fault} if an option is invalid, or the server does not respond as Prometheus does. */
   static async open({ url, token, match, keptLabels = [] }: SourceOptions): Promise<PrometheusSource> {
     const client = new SourceClient(url, token);
-    const matchers = match === undefined ? [] : parseSelector(match);
+    const matchers = match === undefined ? [] : matchersOf(match);
     const external = await externalLabelsOf(client);
     const unknown = keptLabels.find((name) => !external.has(name));
     if (unknown !== undefined) {
@@ -132,6 +132,14 @@ export function within(
     values: values.subarray(from, to),
     stale: stale?.subarray(from, to),
   };
+}
+
+function matchersOf(selector: string): readonly Matcher[] {
+  try {
+    return parseSelector(selector);
+  } catch (error) {
+    throw new Fault('invalid_argument', `--match is not a series selector: ${toFault(error).detail}`);
+  }
 }
 
 async function externalLabelsOf(client: SourceClient): Promise<Map<string, string>> {

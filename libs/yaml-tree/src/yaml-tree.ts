@@ -109,7 +109,13 @@ export class YamlTree {
   fields(entry: Entry | undefined, name: string, depth = 0): Fields {
     const [own, merged] = [new Map<string, Entry>(), new Map<string, Entry>()];
     if (entry?.node === undefined) return own;
-    if (!isMap(entry.node)) this.fail(entry.line, `${name} must be a mapping of names to values`);
+    if (!isMap(entry.node)) {
+      const cause = isScalar(entry.node) ? findPasteError(String(entry.node.value)) : undefined;
+      this.fail(
+        entry.line,
+        `${name} must be a mapping of names to values${cause ? `; ${cause.remedy}` : ''}`,
+      );
+    }
     for (const pair of isMap(entry.node) ? this.#counted(entry, entry.node.items) : []) {
       const key = this.text(this.#entry(pair.key, pair.key), `a key of ${name}`);
       const value = this.#entry(pair.key, pair.value);

@@ -12,6 +12,7 @@ import {
   type ImportTarget,
 } from '@ringwatch/prometheus-import';
 import { parseDuration } from '@ringwatch/promql';
+import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 import { BackupRoutes, retentionOf } from '../backup/backup-routes.ts';
 import { EXIT, Failure, readTokenFile, type BrokerApi } from '../broker-api.ts';
 import { throttleProgress } from '../progress.ts';
@@ -99,7 +100,10 @@ async function firstPosition(broker: BrokerApi, { since, until }: ImportFlags): 
   const endMs =
     until === undefined ? await defaultEndMs(broker, nowMs) : Math.min(nowMs, timeMsOf(until, nowMs));
   if (startMs < endMs) return { phase: 'samples', startMs, endMs, doneMs: endMs };
-  throw new Failure(`cannot import ${isoOf(startMs)} to ${isoOf(endMs)}: set an earlier --since`, EXIT.usage);
+  throw new Failure(
+    `cannot import ${isoOf(startMs)} to ${isoOf(endMs)}: set --since before the end, within the last 400 days`,
+    EXIT.usage,
+  );
 }
 
 async function defaultEndMs(broker: BrokerApi, nowMs: number): Promise<number> {
@@ -120,7 +124,14 @@ async function defaultEndMs(broker: BrokerApi, nowMs: number): Promise<number> {
 
 function timeMsOf(text: string, nowMs: number): number {
   const ageMs = /[a-z]$/.test(text) ? parseDuration(text) : undefined;
-  return Math.max(0, Math.round(ageMs === undefined ? unixSeconds(text, nowMs) * 1_000 : nowMs - ageMs));
+  // A small number is an age without its unit, not a time in 1970.
+  if (ageMs === undefined && /^\d{1,8}(\.\d+)? ?[a-z]*$/i.test(text))
+    throw new Failure(
+      `"${text}" is not a valid age: use a whole number and a unit, as in 12h or 90d`,
+      EXIT.usage,
+    );
+  const timeMs = ageMs === undefined ? unixSeconds(text, nowMs) * 1_000 : nowMs - ageMs;
+  return Math.max(nowMs - ROLLUP_RETENTION_MS, Math.round(timeMs));
 }
 
 function progressText({ share, timeMs }: ImportProgress, samples: number): string {

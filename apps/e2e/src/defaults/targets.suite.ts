@@ -114,7 +114,10 @@ test('an import ends where the own scrapes begin', { tags: ['prometheus'] }, asy
     source.url,
     encodeWriteRequest([{ labels: { __name__: 'before', instance: 'old' }, timesMs, values: [1, 2, 4] }]),
   );
-  await ringwatch('-b', system.broker, 'import', 'prometheus', source.url, '--since', '3d');
+  const importSince = (age: string) =>
+    ringwatch('-b', system.broker, 'import', 'prometheus', source.url, '--since', age);
+  await expect(importSince('3')).rejects.toThrow('not a valid age');
+  await importSince('3d');
   expect(await resultsOf('sum_over_time(before[3d])')).toEqual([
     { metric: { instance: 'old' }, value: [expect.any(Number), '3'] },
   ]);
