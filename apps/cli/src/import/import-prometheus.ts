@@ -101,7 +101,7 @@ async function firstPosition(broker: BrokerApi, { since, until }: ImportFlags): 
     until === undefined ? await defaultEndMs(broker, nowMs) : Math.min(nowMs, timeMsOf(until, nowMs));
   if (startMs < endMs) return { phase: 'samples', startMs, endMs, doneMs: endMs };
   throw new Failure(
-    `cannot import ${isoOf(startMs)} to ${isoOf(endMs)}: set --since before the end, within the last 400 days`,
+    `cannot import ${isoOf(startMs)} to ${isoOf(endMs)}: use a range within the last 400 days`,
     EXIT.usage,
   );
 }

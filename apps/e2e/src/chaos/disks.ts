@@ -155,6 +155,8 @@ export const eio: Scenario = {
 
 /** A trial continues until half of the requested rounds have lost data, up to this multiple of the rounds. */
 const POWER_LOSSES_MAX = 10;
+/** On a fast disk, hardly any kill falls between a write and its sync. */
+const SYNC_DELAY_MS = 30;
 
 export const powerLoss: Scenario = {
   rounds: 5,
@@ -163,11 +165,11 @@ export const powerLoss: Scenario = {
     await ensureProgram('strace');
     trial.flags = ['--log-bytes-max', String(64 * MIB)];
     let costly = 0;
-    // Most power losses fall between a sync and the next write, and lose nothing.
+    // Some power losses fall between a sync and the next write, and lose nothing.
     for (let round = 1; round <= rounds || costly < rounds / 2; round++) {
       if (round > rounds * POWER_LOSSES_MAX) throw new Error(`only ${costly} power losses lost any data`);
       const trace = join(trial.folder, `trace-${round}`);
-      const broker = await trial.startBroker({ under: recording(trace) });
+      const broker = await trial.startBroker({ under: recording(trace, SYNC_DELAY_MS) });
       const load = await trial.load(broker, 2_000, UNLIMITED);
       await broker.kill();
       await trial.unload(load);

@@ -9,8 +9,21 @@ const SEGMENTS = 100;
 export type DiskCall = 'pwrite64' | 'fdatasync';
 
 /** Returns a command prefix that records a broker's writes and syncs, for `readTrace`. */
-export function recording(trace: string): string[] {
-  return ['strace', '-f', '-y', '--seccomp-bpf', '-e', 'trace=pwrite64,fdatasync', '-s', '0', '-o', trace];
+export function recording(trace: string, syncDelayMs = 0): string[] {
+  const delay = syncDelayMs === 0 ? [] : ['-e', `inject=fdatasync:delay_enter=${1_000 * syncDelayMs}`];
+  return [
+    'strace',
+    '-f',
+    '-y',
+    '--seccomp-bpf',
+    '-e',
+    'trace=pwrite64,fdatasync',
+    ...delay,
+    '-s',
+    '0',
+    '-o',
+    trace,
+  ];
 }
 
 /**

@@ -5,7 +5,7 @@
 import { closeSync, existsSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
 
 const WRITE = /pwrite64\(\d+<([^>]+)>, .*, (\d+), (\d+)\)\s+=\s+(\d+)$/;
-const SYNC = /fdatasync\(\d+<([^>]+)>\)\s+=\s+0$/;
+const SYNC = /fdatasync\(\d+<([^>]+)>\)\s+=\s+0(?: \(DELAYED\))?$/;
 const UNFINISHED = /^(\d+)\s+(.*) <unfinished \.\.\.>$/;
 const RESUMED = /^(\d+)\s+<\.\.\. \w+ resumed>(.*)$/;
 
