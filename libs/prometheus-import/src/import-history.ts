@@ -104,7 +104,7 @@ async function withRetries<T>(read: () => Promise<T>, { clock, warn }: ImportOpt
       return await read();
     } catch (error) {
       if (!(error instanceof Fault) || error.code !== 'unavailable' || attempt === ATTEMPTS_MAX) throw error;
-      if (attempt === 1) warn(`${error.detail}; retrying`);
+      if (attempt === 1) warn(`${error.detail}; retrying ${ATTEMPTS_MAX - 1} times, ${RETRY_MS} ms apart`);
       await sleep(clock, RETRY_MS);
     }
   }

@@ -15,7 +15,10 @@ export class SourceClient {
   constructor(address: string, token: string | undefined) {
     const url = URL.parse(address.includes('://') ? address : `http://${address}`);
     if (url === null || !/^https?:$/.test(url.protocol))
-      throw new Fault('invalid_argument', `the source is not an HTTP URL; ${URL_REMEDY}`);
+      throw new Fault(
+        'invalid_argument',
+        `the source is not an HTTP URL; ${URL_REMEDY}, and percent-encode a password`,
+      );
     if (token !== undefined && !/^[!-~]+$/.test(token))
       throw new Fault('invalid_argument', 'the token of the source must be one word of ASCII characters');
     // A URL that was copied from a browser or from `remote_read` has one of these endings.
@@ -70,7 +73,9 @@ export class SourceClient {
     } catch (error) {
       if (error instanceof Fault) throw error;
       const { message, code } = ((error as Error).cause ?? error) as NodeJS.ErrnoException;
-      const remedy = /CERT|UNABLE_TO_VERIFY/.test(code ?? '') ? '; name its CA in NODE_EXTRA_CA_CERTS' : '';
+      const remedy = /CERT|UNABLE_TO_VERIFY/.test(code ?? '')
+        ? '; name its CA in NODE_EXTRA_CA_CERTS'
+        : '; check that Prometheus runs';
       throw this.#fault('unavailable', path, `${message || code}${remedy}`);
     }
   }

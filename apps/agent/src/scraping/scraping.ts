@@ -158,7 +158,9 @@ export class Scraping {
         report: () => {
           const report = this.#scraper.report();
           const problem = this.#reloader?.problem;
-          return problem === undefined ? report : { ...report, problems: [problem, ...report.problems] };
+          return problem === undefined
+            ? report
+            : { ...report, problems: [...problem.split('\n'), ...report.problems] };
         },
         send: (data) => client.report({ ...agent, data }, signal),
         clock,

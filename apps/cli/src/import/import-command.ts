@@ -31,6 +31,8 @@ export function addImportCommand(program: Command, { api, print }: CommandContex
 
 function textOf({ since, until, written, rolledUp, refused, nativeHistograms }: Imported): string {
   const lines = [`imported ${since} to ${until}`, `${plural(written, 'sample')} stored`];
+  if (written + rolledUp + refused === 0)
+    lines.push('the source has no such samples; check --match and --since');
   if (rolledUp > 0) lines.push(`${plural(rolledUp, 'sample')} stored as hourly rollups`);
   if (refused > 0)
     lines.push(`${plural(refused, 'sample')} refused; correct the cause and repeat the command`);

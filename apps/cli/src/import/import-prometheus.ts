@@ -73,6 +73,7 @@ export async function importPrometheus(
   Object.assign(totals, saved?.totals);
   const save = (position: ImportPosition): void => checkpoint.save({ position, totals });
   save(from);
+  log(`importing ${isoOf(from.startMs)} to ${isoOf(from.endMs)}; repeat the command to resume`);
   await writer.writeMetadata(await source.metadata());
   const report = throttleProgress(log);
   await importHistory(from, {
