@@ -25,6 +25,9 @@ const OFFERED_PER_SECOND = 1.2 * CLIENTS_PER_SECOND;
 const FAILOVER_MS_MAX = 10_000;
 const CHECK_EVERY = 10;
 const AGREED_WITHIN_MS = 30_000;
+/** These crashes come within a second of the start, and the others at the full rate. */
+const COLD_CRASH_EVERY = 4;
+const WARM_UP_REPORTS = 15_000;
 const FREEZE_EVERY = 4;
 const FROZEN_MS = 30_000;
 const OPERATIONS_MIN = 2_000;
@@ -75,6 +78,13 @@ export const clusterKill: Scenario = {
   },
 };
 
+/** Brokers that have just started share the cores with their compilers and their elections. */
+async function warmUp(trial: Trial, broker: ChildApp): Promise<void> {
+  const load = await trial.load(broker, 0, OFFERED_PER_SECOND);
+  await load.more(trial.scaled(WARM_UP_REPORTS));
+  await load.end();
+}
+
 export const clusterCrash: Scenario = {
   rounds: 20,
   stores: BOTH_STORES,
@@ -82,7 +92,9 @@ export const clusterCrash: Scenario = {
     const cluster = await startCluster(trial);
     const paces: number[] = [];
     for (let round = 1; round <= rounds; round++) {
-      const load = await trial.load(cluster.brokers[round % BROKERS] as ChildApp, 1_000, OFFERED_PER_SECOND);
+      const broker = cluster.brokers[round % BROKERS] as ChildApp;
+      if (round % COLD_CRASH_EVERY !== 0) await warmUp(trial, broker);
+      const load = await trial.load(broker, 1_000, OFFERED_PER_SECOND);
       paces.push(load.pace());
       await Promise.all(cluster.brokers.map((broker) => broker.kill()));
       await trial.unload(load);
