@@ -1,7 +1,7 @@
 /**
  * The throughput and the memory of `ringwatch import prometheus`, with 500 series per target every 15 s.
  *
- * usage: npm run bench -- import [targets, default 10] [hours, default 12] [brokers, default 3]
+ * usage: npm run bench -- import [targets: 10] [hours: 8] [rounds: 3] [brokers: 3]
  */
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -14,9 +14,8 @@ import { encodeWriteRequest, remoteWrite } from '../src/prometheus/remote-write.
 import { appMain } from '../src/system.ts';
 import { nodeSeries } from './imported-workload.ts';
 
-const [targets = 10, hours = 12, brokers = 3] = process.argv.slice(2).map(Number);
+const [targets = 10, hours = 8, rounds = 3, brokers = 3] = process.argv.slice(2).map(Number);
 const HOUR_MS = 3_600_000;
-const ROUNDS = 3;
 const TODAY_MS = Date.now() - (Date.now() % (24 * HOUR_MS));
 /** The end of each part of the history. The older part is beyond the retention. */
 const ENDS_MS = { rollups: TODAY_MS - 30 * 24 * HOUR_MS, samples: TODAY_MS };
@@ -52,7 +51,7 @@ async function measure(words: readonly string[]): Promise<{ seconds: number; pea
 const source = await startHistorySource();
 try {
   for (const endMs of Object.values(ENDS_MS)) await fill(source.url, endMs);
-  for (let round = 0; round < ROUNDS; round++) {
+  for (let round = 0; round < rounds; round++) {
     const system = await launch('--brokers', String(brokers));
     try {
       for (const [name, endMs] of Object.entries(ENDS_MS)) {
