@@ -6,7 +6,7 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Cluster } from '@ringwatch/contracts';
-import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { request } from '../json-request.ts';
 import type { Launched } from '../launcher.ts';
 import { send } from '../prometheus/api-client.ts';
@@ -21,6 +21,7 @@ const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.mi
 const WAIT = { timeout: 60_000, interval: 500 };
 const MARKUP = '<b>web</b>';
 let system: Launched;
+let stopAgent: (() => Promise<void>) | undefined;
 
 const api = (path: string, params = {}) => send(`${system.url}prometheus`, { path, params });
 const listed = async (...flags: string[]) =>
@@ -62,12 +63,15 @@ beforeAll(async () => {
     { stdio: 'ignore' },
   );
   const closed = once(agent, 'close');
-  return async () => {
+  stopAgent = async () => {
     agent.kill();
     await closed;
     rmSync(folder, { recursive: true });
   };
 });
+
+// A cleanup that `beforeAll` returns would run only after the deletion of the test hosts.
+afterAll(() => stopAgent?.());
 
 test('the API and the CLI list states, errors and labels, but no secret', async () => {
   await expect.poll(async () => JSON.stringify(await api('targets')), WAIT).toMatch(/"up".*"down"/);
