@@ -1,6 +1,5 @@
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { ExploreView } from './explore/explore-view.tsx';
 import { FleetView } from './fleet/fleet-view.tsx';
 import { HostView } from './host/host-view.tsx';
 import { live } from './live/live-state.ts';
@@ -15,6 +14,11 @@ import { ShortcutsDialog } from './shell/shortcuts-dialog.tsx';
 import { shownName } from './shell/shown-name.ts';
 
 const TopView = lazyView('Top', async () => (await import('./top/top-view.tsx')).TopView);
+const ExploreView = lazyView('Explore', async () => (await import('./explore/explore-view.tsx')).ExploreView);
+const DashboardsView = lazyView(
+  'Dashboards',
+  async () => (await import('./dashboards/dashboards-view.tsx')).DashboardsView,
+);
 const AlertsView = lazyView('Alerts', async () => (await import('./alerts/alerts-view.tsx')).AlertsView);
 const ClusterView = lazyView('Brokers', async () => (await import('./cluster/cluster-view.tsx')).ClusterView);
 const SystemView = lazyView('System', async () => (await import('./system/system-view.tsx')).SystemView);
@@ -63,6 +67,8 @@ function View({ route: here }: { readonly route: Route }): JSX.Element {
       return <TopView route={here} />;
     case 'explore':
       return <ExploreView route={here} />;
+    case 'dashboards':
+      return <DashboardsView route={here} />;
     case 'alerts':
       return <AlertsView route={here} />;
     case 'system':
@@ -88,6 +94,8 @@ function titleOf(here: Route): string {
       return 'Top hosts · ringwatch';
     case 'explore':
       return 'Explore · ringwatch';
+    case 'dashboards':
+      return `${shownName(here.key ?? 'Dashboards')} · ringwatch`;
     case 'alerts':
       return 'Alerts · ringwatch';
     case 'system':

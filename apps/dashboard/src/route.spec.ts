@@ -30,6 +30,8 @@ test.each([
   '/hosts/?id=%C3%BC%2F1',
   '/hosts/?id=..',
   '/cluster',
+  '/dashboards',
+  '/dashboards/node%20full?range=1h&var-job=a&var-job=b&var-__proto__=&from=1764398000&to=1764398060',
 ])('%s round-trips through parsing and formatting', (address) => {
   const url = new URL(address, 'http://x');
   expect(formatRoute(parseRoute(url.pathname, url.search))).toBe(address);

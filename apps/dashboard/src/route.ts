@@ -4,17 +4,22 @@
  * and the Back button undoes each change.
  */
 import { signal } from '@preact/signals';
-import { timeUnitFault } from '@ringwatch/metrics';
+import { addChartViews, addFrozen, chartsOf, type ChartsRoute, type TimeSpan } from './chart/chart-params.ts';
+import { RANGES, type Range } from './chart/ranges.ts';
 import {
   configurationQueryOf,
   parseConfigurationParams,
   type ConfigurationParams,
 } from './configuration/configuration-params.ts';
+import { addVariableParams, parseVariableParams, type VariableParams } from './dashboards/variable-params.ts';
 import { addExploreParams, parseExploreParams, type ExploreParams } from './explore/explore-params.ts';
 import { FLEET_ORDERS, type FleetOrder } from './fleet/fleet-orders.ts';
 import { HOST_STATUSES, type HostStatus } from './fleet/host-status.ts';
 import { withBase, withoutBase } from './live/base-path.ts';
 import { addTopParams, parseTopParams, type TopParams } from './top/top-params.ts';
+
+export type { TimeSpan } from './chart/chart-params.ts';
+export { rangeCovering, RANGES, type Range } from './chart/ranges.ts';
 
 export type Route =
   | FleetRoute
@@ -24,30 +29,10 @@ export type Route =
   | TargetsRoute
   | TopRoute
   | ExploreRoute
+  | DashboardsRoute
   | AlertsRoute
   | SystemRoute
   | ConfigurationRoute;
-
-/** Unix seconds. */
-export interface TimeSpan {
-  readonly start: number;
-  readonly end: number;
-}
-
-/** The chart state that all pages share. */
-interface ChartsRoute {
-  /**
-   * The paused range, or undefined while the charts follow live data. The fleet's map and table show the
-   * state at its end.
-   */
-  readonly frozen: TimeSpan | undefined;
-  /** Why the time range in the URL is invalid. Undefined if it is valid or absent. */
-  readonly refusedTime: string | undefined;
-  /** Ids of the charts that are shown as tables. */
-  readonly tables: readonly string[];
-  /** The id of the enlarged chart. */
-  readonly enlarged?: string | undefined;
-}
 
 export interface FleetRoute extends ChartsRoute {
   readonly page: 'fleet';
@@ -101,6 +86,15 @@ export interface ExploreRoute extends ChartsRoute, ExploreParams {
   readonly range: Range;
 }
 
+export interface DashboardsRoute extends ChartsRoute {
+  readonly page: 'dashboards';
+  /** The key of the open dashboard. Undefined shows the list. */
+  readonly key: string | undefined;
+  /** Undefined uses the dashboard's own range. */
+  readonly range: Range | undefined;
+  readonly variables: VariableParams;
+}
+
 export interface AlertsRoute extends ChartsRoute {
   readonly page: 'alerts';
   readonly range: Range;
@@ -118,20 +112,6 @@ export interface ConfigurationRoute extends ChartsRoute, ConfigurationParams {
   readonly page: 'configuration';
 }
 
-/** How far back the charts reach. */
-export type Range = keyof typeof RANGES;
-
-/** The length of each range in seconds. The longest equals the default history retention. */
-export const RANGES = {
-  '1m': 60,
-  '5m': 300,
-  '15m': 900,
-  '1h': 3_600,
-  '6h': 21_600,
-  '24h': 86_400,
-  '7d': 604_800,
-  '15d': 1_296_000,
-} as const;
 /** The route of the brokers' page. */
 export const CLUSTER: ClusterRoute = {
   page: 'cluster',
@@ -146,6 +126,7 @@ const CARDINALITY_PATH = '/cardinality';
 const TARGETS_PATH = '/targets';
 const TOP_PATH = '/top';
 const EXPLORE_PATH = '/explore';
+const DASHBOARDS_PATH = '/dashboards';
 const ALERTS_PATH = '/alerts';
 const SYSTEM_PATH = '/system';
 const CONFIGURATION_PATH = '/configuration';
@@ -159,9 +140,6 @@ const DEFAULT_ORDER: FleetOrder = 'name';
 /** Host ids that change in a path even when escaped: browsers resolve dots, and proxies decode slashes. */
 const UNSAFE_IN_PATH = /^\.{1,2}$|[/\\]/;
 const GROUPS_MAX = 2;
-const TABLES_MAX = 100;
-/** Maximum characters of an invalid parameter that its error message repeats. */
-const GIVEN_SHOWN = 40;
 
 /** Parses a URL into a route. Unknown paths lead to the fleet. */
 export function parseRoute(path: string, search: string): Route {
@@ -180,6 +158,15 @@ export function parseRoute(path: string, search: string): Route {
     const charts = { range: keyOf(RANGES, query.get('range')) ?? STATUS_RANGE, ...chartsOf(query) };
     if (path === SYSTEM_PATH) return { page: 'system', ...charts };
     return { page: 'alerts', find: query.get('find') ?? '', host: query.get('host') ?? undefined, ...charts };
+  }
+  if (path === DASHBOARDS_PATH || path.startsWith(`${DASHBOARDS_PATH}/`)) {
+    return {
+      page: 'dashboards',
+      key: decodeName(path.slice(DASHBOARDS_PATH.length + 1)),
+      range: keyOf(RANGES, query.get('range')),
+      variables: parseVariableParams(query),
+      ...chartsOf(query),
+    };
   }
   const hostId = hostIdOf(path, query);
   if (hostId !== undefined) {
@@ -230,6 +217,7 @@ function pathOf(route: Route): string {
     return withQuery(route.page === 'top' ? TOP_PATH : EXPLORE_PATH, query);
   }
   if (route.page === 'alerts' || route.page === 'system') return statusPathOf(route);
+  if (route.page === 'dashboards') return dashboardsPathOf(route);
   if (route.page === 'host') {
     if (route.range !== DEFAULT_RANGE) query.set('range', route.range);
     addFrozen(query, route.frozen);
@@ -265,6 +253,16 @@ function statusPathOf(route: AlertsRoute | SystemRoute): string {
   return withQuery(route.page === 'alerts' ? ALERTS_PATH : SYSTEM_PATH, query);
 }
 
+function dashboardsPathOf(route: DashboardsRoute): string {
+  const query = new URLSearchParams();
+  if (route.range !== undefined) query.set('range', route.range);
+  addVariableParams(query, route.variables);
+  addFrozen(query, route.frozen);
+  addChartViews(query, route);
+  if (route.key === undefined) return withQuery(DASHBOARDS_PATH, query);
+  return withQuery(`${DASHBOARDS_PATH}/${encodeURIComponent(route.key)}`, query);
+}
+
 /** The default route of the fleet page. */
 export const FLEET = parseRoute('/', '') as FleetRoute;
 
@@ -274,6 +272,9 @@ export const TOP = parseRoute(TOP_PATH, '') as TopRoute;
 /** The route of the Explore page without a query. */
 export const EXPLORE = parseRoute(EXPLORE_PATH, '') as ExploreRoute;
 
+/** The route of the list of saved dashboards. */
+export const DASHBOARDS = parseRoute(DASHBOARDS_PATH, '') as DashboardsRoute;
+
 /** The route of the Alerts view without a filter. */
 export const ALERTS = parseRoute(ALERTS_PATH, '') as AlertsRoute;
 
@@ -282,11 +283,6 @@ export const SYSTEM = parseRoute(SYSTEM_PATH, '') as SystemRoute;
 
 /** The default route of the Configuration view. */
 export const CONFIGURATION = parseRoute(CONFIGURATION_PATH, '');
-
-/** Returns the shortest preset range that covers `seconds`, or the longest. */
-export function rangeCovering(seconds: number): Range {
-  return (Object.keys(RANGES) as Range[]).find((range) => RANGES[range] >= Math.round(seconds)) ?? '15d';
-}
 
 /** The route of a host's page, whose charts show a span or follow the newest data. */
 export function hostRoute(hostId: string, frozen?: TimeSpan): HostRoute {
@@ -344,52 +340,20 @@ export function takeLeftHost(): string | undefined {
 function hostIdOf(path: string, query: URLSearchParams): string | undefined {
   if (!path.startsWith('/hosts/')) return undefined;
   if (path === '/hosts/') return query.get('id') ?? undefined;
+  return decodeName(path.slice('/hosts/'.length));
+}
+
+/** Returns undefined for an empty path segment or a malformed escape. */
+function decodeName(segment: string): string | undefined {
   try {
-    return decodeURIComponent(path.slice('/hosts/'.length)) || undefined;
+    return decodeURIComponent(segment) || undefined;
   } catch {
-    return undefined; // A malformed escape names no host.
+    return undefined;
   }
 }
 
 function keyOf<K extends string>(record: Readonly<Record<K, unknown>>, key: string | null): K | undefined {
   return key !== null && Object.hasOwn(record, key) ? (key as K) : undefined;
-}
-
-function timeOf(query: URLSearchParams): Pick<Route, 'frozen' | 'refusedTime'> {
-  const [from, to] = [query.get('from'), query.get('to')];
-  if (from === null && to === null) return { frozen: undefined, refusedTime: undefined };
-  const refusedTime = timeErrorOf('from', from) ?? timeErrorOf('to', to);
-  if (refusedTime !== undefined) return { frozen: undefined, refusedTime };
-  const [start, end] = [Number(from), Number(to)];
-  if (start < end) return { frozen: { start, end }, refusedTime: undefined };
-  return { frozen: undefined, refusedTime: 'from is not before to' };
-}
-
-/** Explains why a parameter is not a valid time. Handwritten URLs often use milliseconds by mistake. */
-function timeErrorOf(name: string, text: string | null): string | undefined {
-  if (text === null) return `${name} is missing`;
-  const seconds = text.trim() === '' ? Number.NaN : Number(text);
-  const unit = timeUnitFault(seconds);
-  if (unit !== undefined) return `${name}: ${unit.detail}`;
-  if (seconds >= 0 && Number.isFinite(seconds)) return undefined;
-  return `${name}: “${text.slice(0, GIVEN_SHOWN)}” is not a time in Unix seconds`;
-}
-
-function chartsOf(query: URLSearchParams): ChartsRoute {
-  const tables = query.getAll('table').slice(0, TABLES_MAX);
-  return { ...timeOf(query), tables, enlarged: query.get('enlarge') ?? undefined };
-}
-
-function addChartViews(query: URLSearchParams, { tables, enlarged }: ChartsRoute): void {
-  for (const table of tables) query.append('table', table);
-  if (enlarged !== undefined) query.set('enlarge', enlarged);
-}
-
-/** Writes the range with millisecond precision, which is finer than a pixel. */
-function addFrozen(query: URLSearchParams, frozen: TimeSpan | undefined): void {
-  if (frozen === undefined) return;
-  query.set('from', String(Number(frozen.start.toFixed(3))));
-  query.set('to', String(Number(frozen.end.toFixed(3))));
 }
 
 function withQuery(path: string, query: URLSearchParams): string {

@@ -35,6 +35,8 @@ const VIEWS = [
   '/cluster',
   '/top',
   '/explore',
+  '/dashboards',
+  '/dashboards/*',
   '/alerts',
   '/system',
   '/configuration',

@@ -6,7 +6,7 @@ import { lastSeconds } from '../chart/query-steps.ts';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
 import { usePolled } from '../chart/use-polled.ts';
-import { formatTime } from '../format/units.ts';
+import { formatTime } from '../format/instant.ts';
 import { navigate, RANGES, type AlertsRoute } from '../route.ts';
 import { FindField } from '../shell/find-field.tsx';
 import { shownName } from '../shell/shown-name.ts';

@@ -1,6 +1,7 @@
 import type { JSX } from 'preact';
 import { useRef } from 'preact/hooks';
-import { formatInstant } from '../format/instant.ts';
+import { formatInstant, parseInstant } from '../format/instant.ts';
+import { timeZone } from '../format/time-zone.ts';
 import type { TimeSpan } from '../route.ts';
 import { freeze } from './chart-time.ts';
 
@@ -26,7 +27,7 @@ export function CustomRange({ chosen, span }: CustomRangeProps): JSX.Element {
   };
   const show = (event: Event): void => {
     event.preventDefault();
-    const [start = 0, end = 0] = fields().map(({ value }) => new Date(value).getTime() / 1000);
+    const [start = 0, end = 0] = fields().map(({ value }) => parseInstant(value));
     dialog.current?.close();
     freeze({ start, end });
   };
@@ -37,6 +38,7 @@ export function CustomRange({ chosen, span }: CustomRangeProps): JSX.Element {
       </button>
       <dialog ref={dialog} class="card" aria-labelledby="range-title">
         <h2 id="range-title">Custom time range</h2>
+        <p class="muted">Times are in {timeZone.value === 'utc' ? 'UTC' : 'your local time zone'}.</p>
         <form ref={form} onInput={check} onSubmit={show}>
           <div class="dialog-fields">
             {['From', 'To'].map((name) => (
@@ -60,7 +62,7 @@ export function CustomRange({ chosen, span }: CustomRangeProps): JSX.Element {
   );
 }
 
-/** Formats a time for a datetime-local input (`2026-11-29T06:32:08`), in the viewer's time zone. */
+/** Formats a time for a datetime-local input (`2026-11-29T06:32:08`), in the chosen time zone. */
 function fieldText(seconds: number): string {
   return formatInstant(seconds).replace(' ', 'T');
 }

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatTime } from '../format/units.ts';
+import { formatTime } from '../format/instant.ts';
 import { isPartial, PARTIAL } from './prometheus-api.ts';
 import type { Polled } from './use-polled.ts';
 

@@ -5,7 +5,7 @@ import { isTyping } from '../shell/keys.ts';
 import { follow, togglePause } from './chart-time.ts';
 import { CustomRange } from './custom-range.tsx';
 
-type RangeRoute = Extract<Route, { readonly range: Range }>;
+type RangeRoute = Extract<Route, { readonly range: Range | undefined }> & { readonly range: Range };
 
 export interface RangeControlsProps {
   readonly route: RangeRoute;

@@ -2,7 +2,7 @@
 import type { Cluster } from '@ringwatch/contracts';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { formatTime } from '../format/units.ts';
+import { formatTime } from '../format/instant.ts';
 import { nowMs } from '../live/live-state.ts';
 import { useReports } from '../shell/use-reports.ts';
 import { Waiting } from '../shell/waiting.tsx';

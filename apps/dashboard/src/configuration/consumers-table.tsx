@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatTime } from '../format/units.ts';
+import { formatTime } from '../format/instant.ts';
 import { shownName } from '../shell/shown-name.ts';
 import type { Consumer } from './configuration-api.ts';
 

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import type { Polled } from '../chart/use-polled.ts';
-import { formatTime } from '../format/units.ts';
+import { formatTime } from '../format/instant.ts';
 
 const FORBIDDEN = 403;
 

@@ -18,14 +18,12 @@ import {
   type TimeSpan,
 } from '../route.ts';
 import { followLink } from '../shell/host-link.tsx';
-import { useReports } from '../shell/use-reports.ts';
 import { Examples } from './examples.tsx';
 import { ExploreResult, ResultOptions } from './explore-result.tsx';
 import { QueryList } from './query-list.tsx';
 import { RejectedQuery, runQueries } from './run-queries.ts';
 
 export function ExploreView({ route }: { readonly route: ExploreRoute }): JSX.Element {
-  useReports();
   const { queries, view, frozen, range } = route;
   const [runs, setRuns] = useState(0);
   const span = (): TimeSpan => frozen ?? lastSeconds(RANGES[range]);

@@ -1,7 +1,8 @@
 import type { JSX } from 'preact';
 import type { ActiveAlert } from '../alerts/active-alerts.ts';
 import { alertNames } from '../alerts/alert-marks.tsx';
-import { formatTime, formatValue } from '../format/units.ts';
+import { formatTime } from '../format/instant.ts';
+import { formatValue } from '../format/units.ts';
 import { shownName } from '../shell/shown-name.ts';
 import type { Box } from './fleet-grid.ts';
 import type { FleetHost, FleetStore } from './fleet-store.ts';

@@ -1,7 +1,7 @@
 /** The bar that indicates a historical view of the fleet and steps through time. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { formatInstant } from '../format/instant.ts';
+import { formatInstant, parseInstant } from '../format/instant.ts';
 import { formatAge } from '../format/units.ts';
 import type { PastState } from '../host/chart-data.ts';
 import { follow, freeze } from '../chart/chart-time.ts';
@@ -80,7 +80,7 @@ function Moment({ seconds }: { readonly seconds: number }): JSX.Element {
   useEffect(() => () => clearTimeout(timer.current), []);
   const show = (text: string): void => {
     clearTimeout(timer.current);
-    const entered = new Date(text).getTime() / 1_000;
+    const entered = parseInstant(text);
     if (text !== '' && Number.isFinite(entered)) freeze(spanUntil(Math.min(entered, Date.now() / 1_000)));
     setTyped(undefined);
   };

@@ -1,7 +1,8 @@
 /**
- * Formats Unix timestamps (such as `process_start_time_seconds`) in the viewer's time zone. A metric named
+ * Formats Unix timestamps (such as `process_start_time_seconds`) in the chosen time zone. A metric named
  * `*_time_seconds` may also be a duration, so values before 1973 are treated as durations.
  */
+import { timeZone } from './time-zone.ts';
 
 export const INSTANT_MIN_SECONDS = 1e8;
 /** The last second of the year 9999. */
@@ -14,17 +15,31 @@ export function isInstant(seconds: number): boolean {
 
 /** `2026-11-29 06:32:08` */
 export function formatInstant(seconds: number): string {
-  return `${dateOf(seconds)} ${clockOf(seconds)}`;
+  return `${dateOf(seconds)} ${formatTime(seconds)}`;
+}
+
+/** `06:32:08` */
+export function formatTime(seconds: number): string {
+  const date = new Date(seconds * 1000);
+  if (timeZone.value === 'local') return date.toTimeString().slice(0, '06:32:08'.length);
+  return `${pad(date.getUTCHours(), 2)}:${pad(date.getUTCMinutes(), 2)}:${pad(date.getUTCSeconds(), 2)}`;
+}
+
+/** Converts the value of a `datetime-local` input to Unix seconds. An invalid value yields `NaN`. */
+export function parseInstant(text: string): number {
+  return Date.parse(timeZone.value === 'utc' ? `${text}Z` : text) / 1000;
 }
 
 /** Formats `06:32:08`, or `11-29 06:32:08` if the `first` of the displayed times is not from today. */
 export function formatTimeAmong(seconds: number, first: number, nowSeconds: number): string {
-  return dateOf(first) === dateOf(nowSeconds) ? clockOf(seconds) : `${dayOf(seconds)} ${clockOf(seconds)}`;
+  return dateOf(first) === dateOf(nowSeconds)
+    ? formatTime(seconds)
+    : `${dayOf(seconds)} ${formatTime(seconds)}`;
 }
 
 /** Formats a time axis tick: `06:32`, `06:32:08` for steps below a minute, or `11-29` at midnight. */
 export function formatTimeTick(seconds: number, stepSeconds: number): string {
-  const clock = clockOf(seconds);
+  const clock = formatTime(seconds);
   if (clock === '00:00:00') return dayOf(seconds);
   return stepSeconds < 60 ? clock : clock.slice(0, '06:32'.length);
 }
@@ -32,9 +47,9 @@ export function formatTimeTick(seconds: number, stepSeconds: number): string {
 /** Label formats for a timestamp axis, from coarsest to finest. */
 const LEVELS: readonly ((seconds: number) => string)[] = [
   dateOf,
-  (seconds) => `${dayOf(seconds)} ${clockOf(seconds).slice(0, '06:32'.length)}`,
-  clockOf,
-  (seconds) => `${clockOf(seconds)}.${pad(new Date(seconds * 1000).getMilliseconds(), 3)}`,
+  (seconds) => `${dayOf(seconds)} ${formatTime(seconds).slice(0, '06:32'.length)}`,
+  formatTime,
+  (seconds) => `${formatTime(seconds)}.${pad(new Date(seconds * 1000).getMilliseconds(), 3)}`,
 ];
 
 /** Returns the shortest labels that distinguish `ticks`, or undefined if no date format does. */
@@ -50,16 +65,14 @@ export function instantTicks(ticks: readonly number[]): readonly string[] | unde
 
 function dateOf(seconds: number): string {
   const date = new Date(seconds * 1000);
+  if (timeZone.value === 'utc')
+    return `${date.getUTCFullYear()}-${pad(date.getUTCMonth() + 1, 2)}-${pad(date.getUTCDate(), 2)}`;
   return `${date.getFullYear()}-${pad(date.getMonth() + 1, 2)}-${pad(date.getDate(), 2)}`;
 }
 
 /** `11-29` */
 function dayOf(seconds: number): string {
   return dateOf(seconds).slice('2026-'.length);
-}
-
-function clockOf(seconds: number): string {
-  return new Date(seconds * 1000).toTimeString().slice(0, '06:32:08'.length);
 }
 
 function pad(number: number, digits: number): string {

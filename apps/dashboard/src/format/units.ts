@@ -143,11 +143,6 @@ export function formatAge(ms: number): string {
   return `${Math.floor(s / 86_400)} d`;
 }
 
-/** Formats a time of day in the viewer's time zone. */
-export function formatTime(unixSeconds: number): string {
-  return new Date(unixSeconds * 1000).toLocaleTimeString([], { hour12: false });
-}
-
 function ladder(base: number, names: readonly string[]): Ladder {
   const steps = names.map((name, i) => ({ name, size: base ** i, from: i === 0 ? 0 : base ** i }));
   return { steps, end: base ** names.length };

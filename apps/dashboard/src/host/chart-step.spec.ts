@@ -5,7 +5,7 @@ import { stepFor } from './chart-step.ts';
 
 test('short ranges are not downsampled, and long ranges are reduced to a drawable number of points', () => {
   const steps = Object.values(RANGES).map((end) => stepFor({ start: 0, end }));
-  expect(steps).toEqual([0, 0, 0, 5, 30, 120, 900, 1_800]);
+  expect(steps).toEqual([0, 0, 0, 2, 5, 30, 120, 900, 1_800, 10_800]);
 });
 
 test('any long range has between 350 and 901 points', () => {

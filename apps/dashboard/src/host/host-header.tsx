@@ -1,7 +1,8 @@
 import type { JSX } from 'preact';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { isDemo } from '../fleet/fleet-store.ts';
-import { formatAge, formatTime } from '../format/units.ts';
+import { formatTime } from '../format/instant.ts';
+import { formatAge } from '../format/units.ts';
 import { live, nowMs } from '../live/live-state.ts';
 import type { HostRoute, TimeSpan } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';

@@ -7,6 +7,7 @@ import {
   CARDINALITY,
   CLUSTER,
   CONFIGURATION,
+  DASHBOARDS,
   EXPLORE,
   FLEET,
   formatRoute,
@@ -52,6 +53,7 @@ export function Header(): JSX.Element {
         )}
         <ViewLink to={TOP} title="Top" />
         <ViewLink to={EXPLORE} title="Explore" />
+        <ViewLink to={DASHBOARDS} title="Dashboards" />
         <ViewLink to={ALERTS} title="Alerts">
           <AlertCount />
         </ViewLink>

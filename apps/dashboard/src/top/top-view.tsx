@@ -11,7 +11,7 @@ import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
 import { usePolled } from '../chart/use-polled.ts';
 import { QueryError } from '../explore/query-error.tsx';
-import { formatTime } from '../format/units.ts';
+import { formatTime } from '../format/instant.ts';
 import { RANGES, type TimeSpan, type TopRoute } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
 import { historyStep, loadHistories } from './histories.ts';
