@@ -1,0 +1,87 @@
+/** Resolves the style of each field, and the text and colour of a value. */
+import { patternReplacer } from '../pattern.ts';
+import type { Mapping, Panel, Style } from '../schema.ts';
+import type { Scope } from '../variables/interpolate.ts';
+import { fieldTest, renamed, type Cell, type Field, type Frame } from './frame.ts';
+import { fillName } from './query-frames.ts';
+
+export interface StyledField extends Field {
+  readonly style: Style;
+}
+
+export type StyledFrame = readonly StyledField[];
+
+export interface Bounds {
+  readonly min: number;
+  readonly max: number;
+}
+
+/** Applies the panel's style and then its overrides in order, and drops hidden fields. */
+export function styleFrames(frames: readonly Frame[], panel: Panel, scope: Scope): StyledFrame[] {
+  const overrides = (panel.overrides ?? []).map(({ match, style }) => ({ matches: fieldTest(match), style }));
+  const apply = (field: StyledField, style: Style): StyledField => {
+    const name = style.name && fillName(style.name, { ...field.labels, __field: field.name }, scope);
+    return { ...renamed(field, name || undefined), style: { ...field.style, ...style } };
+  };
+  const styleField = (field: Field): StyledField => {
+    // The panel's unit is that of its numbers: a label such as "500" must not become "500 B".
+    const { mappings, noValue } = panel.style ?? {};
+    const defaults = {
+      number: panel.style ?? {},
+      text: panel.type === 'table' ? { mappings, noValue } : (panel.style ?? {}),
+      time: {},
+    };
+    let styled = apply({ ...field, style: {} }, defaults[field.type]);
+    for (const { matches, style } of overrides)
+      if (matches(styled) || matches(field)) styled = apply(styled, style);
+    return styled;
+  };
+  const isShown = ({ style, type }: StyledField): boolean =>
+    !style.hidden || (type === 'time' && panel.type !== 'table');
+  return frames.map((frame) => frame.map(styleField).filter(isShown));
+}
+
+/** Returns the ends of a gauge or a bar. Ends that the style omits follow from the unit or the values. */
+export function boundsOf({ min, max, unit }: Style, cells: readonly Cell[]): Bounds {
+  const numbers = cells.filter((cell): cell is number => Number.isFinite(cell));
+  const full = unit === 'percent' ? 100 : Number(unit === 'percentunit');
+  return {
+    min: min ?? numbers.reduce((a, b) => Math.min(a, b), 0),
+    max: max ?? numbers.reduce((a, b) => Math.max(a, b), full),
+  };
+}
+
+/** Returns the thresholds as ascending absolute values. */
+export function thresholdsOf(
+  { thresholds = [], relative }: Style,
+  { min, max }: Bounds,
+): { from: number; colour: string | undefined }[] {
+  const absolute = (from: number): number => (relative ? min + ((max - min) * from) / 100 : from);
+  const steps = thresholds.map(({ from, colour }) => ({
+    from: from === undefined ? -Infinity : absolute(from),
+    colour,
+  }));
+  return steps.sort((a, b) => a.from - b.from);
+}
+
+/** Returns the text of the first mapping that applies, if any, and the value's colour. */
+export function appearanceOf(cell: Cell, style: Style, bounds: Bounds): Pick<Mapping, 'text' | 'colour'> {
+  const mapped = mapCell(cell, style.mappings ?? []);
+  if (cell === null) return { text: mapped?.text ?? style.noValue, colour: mapped?.colour };
+  const threshold = thresholdsOf(style, bounds).findLast(({ from }) => Number(cell) >= from);
+  return { text: mapped?.text, colour: mapped?.colour ?? style.colour ?? threshold?.colour };
+}
+
+function mapCell(cell: Cell, mappings: readonly Mapping[]): Mapping | undefined {
+  if (cell === null || Number.isNaN(cell)) return mappings.find(({ missing }) => missing);
+  for (const mapping of mappings) {
+    const { value, from, to, pattern } = mapping;
+    if (value === String(cell)) return mapping;
+    const isRange = cell !== '' && (from !== undefined || to !== undefined);
+    if (isRange && Number(cell) >= (from ?? -Infinity) && Number(cell) <= (to ?? Infinity)) return mapping;
+    const text =
+      pattern === undefined ? undefined : patternReplacer(pattern, mapping.text ?? '$0')(String(cell));
+    if (text !== undefined) return { ...mapping, text };
+  }
+  return undefined;
+}

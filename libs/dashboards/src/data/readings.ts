@@ -1,0 +1,31 @@
+/** The single values that stat, gauge, bar gauge and pie panels show. */
+import type { Panel } from '../schema.ts';
+import type { StyledField, StyledFrame } from './field-style.ts';
+import { fieldTest, type Cell } from './frame.ts';
+import { reduceCells } from './reduce.ts';
+
+export interface Reading {
+  readonly name: string;
+  readonly value: Cell;
+  readonly field: StyledField;
+}
+
+export function readingsOf(
+  frames: readonly StyledFrame[],
+  { reduce = 'lastNumber', fields }: Panel,
+): Reading[] {
+  const isShown = fieldTest(fields ?? { type: 'number' });
+  return frames.flatMap((frame) => {
+    const shown = frame.filter((field) => isShown(field) && field.values.length > 0);
+    if (reduce !== 'rows')
+      return shown.map((field) => ({ name: field.name, value: reduceCells(field.values, reduce), field }));
+    const texts = frame.filter((field) => field.type === 'text' && !shown.includes(field));
+    return shown.flatMap((field) =>
+      field.values.map((value, row) => {
+        const parts = texts.map(({ values }) => values[row]);
+        if (parts.length === 0 || shown.length > 1) parts.push(field.name);
+        return { name: parts.join(' '), value, field };
+      }),
+    );
+  });
+}

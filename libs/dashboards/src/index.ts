@@ -1,0 +1,35 @@
+export { readDashboardFile, type DashboardFile } from './dashboard-file.ts';
+export { mergeFrames } from './data/combine-frames.ts';
+export {
+  appearanceOf,
+  boundsOf,
+  styleFrames,
+  thresholdsOf,
+  type Bounds,
+  type StyledField,
+  type StyledFrame,
+} from './data/field-style.ts';
+export { findField, groupBy, rowsOf, sortedRows, type Cell } from './data/frame.ts';
+export { defaultQueryId, framesOf, seriesText, type QueryData } from './data/query-frames.ts';
+export { refreshRange, type LoadedRange } from './data/range-refresh.ts';
+export { readingsOf, type Reading } from './data/readings.ts';
+export { reduceCells } from './data/reduce.ts';
+export { transformFrames } from './data/transform.ts';
+export { unitScaleOf, type UnitScale } from './data/units.ts';
+export type { ImportNote } from './grafana/convert.ts';
+export { appendPanel, placePanels, repeatFor, type Box, type PlacedPanel } from './layout.ts';
+export {
+  DASHBOARD_BYTES_MAX,
+  FILE_BYTES_MAX,
+  GRID_COLUMNS,
+  OPTIONS_MAX,
+  PANEL_HEIGHT_MAX,
+  QUERIES_MAX,
+  QUERY_SERIES_MAX,
+  REPEATS_MAX,
+} from './limits.ts';
+export type { Dashboard, Panel, PanelQuery, Row, Style, Variable } from './schema.ts';
+export { interpolateQuery, interpolateText, referencesOf, type Scope } from './variables/interpolate.ts';
+export { DEFAULT_SCRAPE_SECONDS, secondsOf, withMacros, type Timing } from './variables/macros.ts';
+export { dependenciesOf, resolveVariables, scopeOf, type ResolvedVariable } from './variables/resolve.ts';
+export { ALL, COLOURS, keyOfTitle, PANEL_TYPES, REDUCERS, type Reducer } from './vocabulary.ts';

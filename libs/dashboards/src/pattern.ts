@@ -1,0 +1,32 @@
+/** A document's regular expressions run in every viewer's browser, so they use RE2, which is linear. */
+import { toFault } from '@ringwatch/kernel';
+import { compileRegex } from '@ringwatch/promql/internal/notation';
+
+/** Returns why `pattern` is invalid, or undefined. */
+export function patternError(pattern: string): string | undefined {
+  try {
+    compileRegex(pattern);
+    return undefined;
+  } catch (error) {
+    return toFault(error).detail;
+  }
+}
+
+/** Returns a test for a match anywhere in a text. */
+export function patternTest(pattern: string): (text: string) => boolean {
+  const regex = compileRegex(pattern);
+  return (text) => regex.matcher(text).find();
+}
+
+/** Returns a function that replaces the first match, or returns undefined if there is none. `$1` is a group. */
+export function patternReplacer(pattern: string, template: string): (text: string) => string | undefined {
+  const regex = compileRegex(pattern);
+  return (text) => {
+    const match = regex.matcher(text);
+    if (!match.find()) return undefined;
+    const replacement = template.replaceAll(/\$(\d)/g, (whole, group: string) =>
+      Number(group) <= match.groupCount() ? (match.group(Number(group)) ?? '') : whole,
+    );
+    return text.slice(0, match.start()) + replacement + text.slice(match.end());
+  };
+}

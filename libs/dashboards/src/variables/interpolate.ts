@@ -1,0 +1,117 @@
+/**
+ * Replaces `$name`, `${name}` and `[[name]]` with the values of variables.
+ *
+ * Values come from labels and from links, so a value never changes the structure of an expression:
+ * 1. In a string it is escaped, and after `=~` or `!~` it also matches literally.
+ * 2. Outside a string it must be a name, a number or a duration, unless the document itself lists it.
+ */
+import { literalPattern } from '@ringwatch/host-measures';
+import { Fault } from '@ringwatch/kernel';
+import { quote } from '@ringwatch/promql/internal/notation';
+
+export interface VariableOption {
+  readonly value: string;
+  readonly text?: string | undefined;
+}
+
+/** The current value of a variable. */
+export interface Selection {
+  readonly options: readonly VariableOption[];
+  readonly isAll?: boolean;
+  readonly allValue?: string | undefined;
+  readonly isRegex?: boolean | undefined;
+  /** The document lists the values, so they are as trusted as its expressions. */
+  readonly isAuthored?: boolean;
+}
+
+export type Scope = ReadonlyMap<string, Selection>;
+
+const REFERENCE = /\$(\w+)|\$\{(\w+)(?::([\w:-]+))?\}|\[\[(\w+)(?::(\w+))?\]\]/g;
+/** A comment, a string with the operator before it, or other text. An unclosed string ends the expression. */
+const TOKEN =
+  /#.*|(?:(=~|!~|!=|=)(?:\s|#.*\n)*)?("(?:[^"\\]|\\[^])*"?|'(?:[^'\\]|\\[^])*'?|`[^`]*`?)|[^#"'`=!]+|[=!]/g;
+const BARE_VALUE = /^(?:[\w:.]*|-[\d.]+)$/;
+const REGEX_OPERATORS: Readonly<Record<string, string>> = { '=': '=~', '!=': '!~' };
+
+/** Returns the names that `text` refers to. */
+export function referencesOf(text: string): string[] {
+  return Array.from(text.matchAll(REFERENCE), (match) => match[1] ?? match[2] ?? match[4] ?? '');
+}
+
+type Write = (selection: Selection, name: string, format: string | undefined) => string;
+
+/** An unknown name stays as it is, because `label_replace` also uses the dollar sign. */
+function replaceReferences(text: string, scope: Scope, write: Write): string {
+  return text.replaceAll(REFERENCE, (whole, ...groups: (string | undefined)[]) => {
+    const name = groups[0] ?? groups[1] ?? groups[3] ?? '';
+    const selection = scope.get(name);
+    return selection === undefined ? whole : write(selection, name, groups[2] ?? groups[4]);
+  });
+}
+
+/** Interpolates a title or another text that is only displayed. */
+export function interpolateText(text: string, scope: Scope): string {
+  return replaceReferences(text, scope, ({ isAll, options }) =>
+    isAll ? 'All' : options.map((option) => option.text ?? option.value).join(' + '),
+  );
+}
+
+export function interpolatePattern(pattern: string, scope: Scope): string {
+  return replaceReferences(pattern, scope, (selection) => allValueOf(selection) ?? alternativesOf(selection));
+}
+
+/** @throws {Fault} `invalid_argument` if a value is not allowed in its place. */
+export function interpolateQuery(expr: string, scope: Scope): string {
+  return expr.replaceAll(TOKEN, (token, operator: string | undefined, literal: string | undefined) => {
+    if (token.startsWith('#') || !referencesOf(token).some((name) => scope.has(name))) return token;
+    if (literal === undefined) return replaceReferences(token, scope, writeBare);
+    // A raw string cannot contain a backtick.
+    const escapable = literal.startsWith('`') ? quote(literal.slice(1, -1)) : literal;
+    return interpolateString(operator ?? '', escapable, scope);
+  });
+}
+
+function interpolateString(given: string, literal: string, scope: Scope): string {
+  // `label="$name"` could never match several values, so it becomes a regular expression.
+  const rest = replaceReferences(literal, scope, (selection) => (isPlural(selection) ? '' : '?'));
+  const operator = rest.length === 2 ? (REGEX_OPERATORS[given] ?? given) : given;
+  const write: Write = (selection, _name, format) => {
+    const isPattern =
+      operator.endsWith('~') || format === 'regex' || (isPlural(selection) && format !== 'csv');
+    const text = isPattern
+      ? alternativesOf(selection)
+      : selection.options.map(({ value }) => value).join(',');
+    const escaped = quote(text).slice(1, -1);
+    const fitting = literal.startsWith('"') ? escaped : escaped.replaceAll('\\"', '"').replaceAll("'", "\\'");
+    return allValueOf(selection) ?? fitting;
+  };
+  // A backslash before a reference must not combine with the value's first character.
+  const parts = literal.split(/(\\[^])/);
+  return operator + parts.map((part) => replaceReferences(part, scope, write)).join('');
+}
+
+function writeBare(selection: Selection, name: string): string {
+  const allValue = allValueOf(selection);
+  if (allValue !== undefined) return allValue;
+  const values = selection.options.map(({ value }) => value);
+  const refused = selection.isAuthored ? undefined : values.find((value) => !BARE_VALUE.test(value));
+  if (refused === undefined) return values.join(',');
+  const detail = `cannot insert ${quote(refused.slice(0, 100))} for $${name}`;
+  throw new Fault(
+    'invalid_argument',
+    `${detail}: outside quotes, a value must be a name, a number or a duration`,
+  );
+}
+
+function allValueOf({ isAll, allValue }: Selection): string | undefined {
+  return isAll ? allValue : undefined;
+}
+
+function isPlural({ isAll = false, options }: Selection): boolean {
+  return isAll || options.length > 1;
+}
+
+function alternativesOf({ options, isRegex }: Selection): string {
+  const patterns = options.map(({ value }) => (isRegex ? value : literalPattern(value)));
+  return patterns.length > 1 ? `(${patterns.join('|')})` : patterns.join('');
+}
