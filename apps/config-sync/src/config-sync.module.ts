@@ -7,6 +7,7 @@ import { Clients } from '@ringwatch/service';
 import { ConfigController } from './config.controller.ts';
 import { ConfigStatus } from './config-status.ts';
 import { ConsumersController } from './consumers.controller.ts';
+import { DashboardsController } from './dashboards.controller.ts';
 import { StoredAnswers, type AuthorityName } from './document-answer.ts';
 import { DocumentsController } from './documents.controller.ts';
 import { PlanController } from './plan.controller.ts';
@@ -29,6 +30,7 @@ export class ConfigSyncModule {
       imports: consul === undefined ? [] : [ConsulModule.register(consul)],
       controllers: [
         ConsumersController,
+        DashboardsController,
         DocumentsController,
         PlanController,
         ModeController,

@@ -9,4 +9,5 @@ export const ROUTE_RIGHTS: RouteRights = {
   'DELETE /v1/*': 'member or operate',
   'CALL /ringwatch.v1.ConfigService/*': 'configure',
   'CALL /ringwatch.v1.ConsumerService/*': 'member',
+  'CALL /ringwatch.v1.DashboardService/*': 'member',
 };

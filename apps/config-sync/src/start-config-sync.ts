@@ -27,6 +27,7 @@ import { ROUTE_RIGHTS } from './route-rights.ts';
 
 /** Returns the certificate roles that may call a gRPC method. */
 function rolesOf(path: string): readonly Role[] {
+  if (path.startsWith(`/${PACKAGE}.DashboardService/`)) return ['gateway'];
   return path === `/${PACKAGE}.ConsumerService/ReportVersions` ? ['broker', 'gateway'] : ['operator'];
 }
 

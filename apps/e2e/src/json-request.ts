@@ -11,3 +11,15 @@ export async function request(url: string, method = 'GET', body?: unknown): Prom
   if (!response.ok) throw new Error(`${method} ${url} failed with ${response.status}: ${text}`);
   return text === '' ? undefined : JSON.parse(text);
 }
+
+/** Like {@link request}, but returns an error response too. */
+export async function exchange(
+  url: string,
+  method = 'GET',
+  body?: unknown,
+  headers: Readonly<Record<string, string>> = {},
+): Promise<{ status: number; body: Record<string, unknown> }> {
+  const type = body === undefined ? {} : { 'content-type': 'application/json' };
+  const response = await fetch(url, { ...requestOf(method, body), headers: { ...type, ...headers } });
+  return { status: response.status, body: (await response.json()) as Record<string, unknown> };
+}

@@ -39,6 +39,7 @@ import { QueryCache } from './cache/query-cache.ts';
 import { compressResponses } from './compress-responses.ts';
 import { backendsOf, type GatewayConfig } from './config.ts';
 import { connectConfigSync } from './configuration/connect-config-sync.ts';
+import { useDocumentBodies } from './configuration/document-bodies.ts';
 import { FleetView } from './fleet-view.ts';
 import { FleetViews } from './fleet-views.ts';
 import { preferFramed } from './framed-connection.ts';
@@ -125,7 +126,7 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
       }),
       alerts,
       cache,
-      configSync: connectConfigSync(service, reader, consul, certificates),
+      ...connectConfigSync(service, reader, consul, certificates),
       streaming: new Streaming({ brokers, queryDeadlineMs, clock, logger, metrics, stopping }),
       consul: registrationOf('ringwatch-gateway', consul, config, readiness),
     }),
@@ -202,6 +203,7 @@ function httpOptions(
       fastify.setReplySerializer(jsonText);
       useFormBodies(fastify);
       useBatchBodies(fastify);
+      useDocumentBodies(fastify);
       useErrorEnvelope(fastify);
       compressResponses(fastify);
       return addPageRoutes(fastify, dashboardDir, () => quic.policySource);

@@ -9,8 +9,11 @@ import { BatchController } from './batch/batch.controller.ts';
 import { QueryCache } from './cache/query-cache.ts';
 import { TypedResults } from './cache/typed-results.ts';
 import { ClusterController } from './cluster.controller.ts';
+import { AlertRulesController } from './configuration/alert-rules.controller.ts';
 import { ConfigSyncApi } from './configuration/config-sync-api.ts';
 import { ConfigurationController } from './configuration/configuration.controller.ts';
+import { DashboardClient } from './dashboards/dashboard-client.ts';
+import { DashboardsController } from './dashboards/dashboards.controller.ts';
 import { HostsController } from './hosts.controller.ts';
 import { ProbesController } from './prometheus/probes.controller.ts';
 import { QueryAdmission } from './query-admission.ts';
@@ -45,6 +48,7 @@ export interface GatewayParts {
   readonly streaming: Streaming;
   readonly cache: QueryCache;
   readonly configSync: ConfigSyncApi;
+  readonly dashboards: DashboardClient;
   /** The gateway's registration in Consul; undefined without Consul. */
   readonly consul: ConsulModuleOptions | undefined;
 }
@@ -65,16 +69,19 @@ export class VisualizationGatewayModule {
     alerts,
     cache,
     configSync,
+    dashboards,
     consul,
   }: GatewayParts): DynamicModule {
     return {
       module: VisualizationGatewayModule,
       imports: consul === undefined ? [] : [ConsulModule.register(consul)],
       controllers: [
+        AlertRulesController,
         AlertsController,
         BatchController,
         ClusterController,
         ConfigurationController,
+        DashboardsController,
         HostsController,
         LimitsController,
         MetricsController,
@@ -94,6 +101,7 @@ export class VisualizationGatewayModule {
         TypedResults,
         { provide: QueryCache, useValue: cache },
         { provide: ConfigSyncApi, useValue: configSync },
+        { provide: DashboardClient, useValue: dashboards },
         { provide: Clients, useValue: clients },
         { provide: BrowserSessions, useValue: sessions },
         { provide: Admission, useValue: admission },

@@ -5,3 +5,4 @@ export { SampleClient, type PushedSamples } from './sample-client.ts';
 export { AlertClient } from './alert-client.ts';
 export { KnownBrokers } from './known-brokers.ts';
 export { TargetClient } from './target-client.ts';
+export { isTransportError, NO_CONNECTION } from './grpc-fault.ts';

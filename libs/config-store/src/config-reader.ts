@@ -36,7 +36,7 @@ export interface ConfigReaderOptions {
   readonly kv?: KvStore;
   /** The Redis copy. If absent, it is not followed. */
   readonly copy?: ConfigCopy;
-  /** The families to follow. Default: {@link FAMILIES}, which excludes the query families. */
+  /** The families to follow, except `dashboards`. Default: {@link FAMILIES}, without the query families. */
   readonly families?: readonly Family[] | undefined;
   /** Follows the source of truth in `redis-first` too. Default false. */
   readonly alwaysDual?: boolean;
@@ -87,7 +87,8 @@ export class ConfigReader {
   /** @throws {Fault} `not_found` for an unknown family. */
   constructor(options: ConfigReaderOptions) {
     this.#options = options;
-    this.#families = [...new Set((options.families ?? FAMILIES).map(checkFamily))];
+    const requested = new Set((options.families ?? FAMILIES).map(checkFamily));
+    this.#families = [...requested].filter((family) => family !== 'dashboards');
     this.#clock = options.clock ?? systemClock;
     this.#logger = options.logger ?? silentLogger;
     this.#standbyWakeup = new Wakeup(this.#clock);

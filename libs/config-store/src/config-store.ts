@@ -5,9 +5,10 @@
  * Otherwise they are served from memory, with their source and age.
  * 2. A document that is unreadable in the source of truth (after a manual edit) is served in its last known
  * version, and is marked as such.
+ * 3. Dashboards are not kept in memory, so their reads fail while the source of truth is unavailable.
  */
 import type { KvStore } from '@ringwatch/consul-client';
-import { Fault, type Clock, type Logger, type Random } from '@ringwatch/kernel';
+import { Fault, silentLogger, type Clock, type Logger, type Random } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { SourceOfTruth } from './source-of-truth.ts';
 import { ConfigReader } from './config-reader.ts';
@@ -19,10 +20,11 @@ import {
   type WriteOptions,
   type WriteResult,
 } from './config-writer.ts';
+import { purgeDashboards } from './dashboards/purge-dashboards.ts';
 import { idOf, type ConfigDocument } from './document.ts';
 import type { Source } from './document-table.ts';
 import { MemoryCopy, type ConfigCopy } from './config-copy.ts';
-import { ALL_FAMILIES, checkFamily, checkKey, type Family, type FamilyValue } from './families.ts';
+import { checkFamily, checkKey, FOLLOWED_FAMILIES, type Family, type FamilyValue } from './families.ts';
 import type { HistoryVersion } from './history/history.ts';
 import { ModeSwitch } from './mode/mode-switch.ts';
 import type { ApplyRequest, ApplyResult } from './plan/apply.ts';
@@ -42,6 +44,8 @@ export interface ConfigStoreOptions {
   readonly logger?: Logger;
   /** If absent, only the schema is checked, and the fields of cluster version 7 are refused. */
   readonly alertRules?: AlertRuleChecks | undefined;
+  /** Throws a `Fault` for an invalid dashboard. If absent, only its title, tags and size are checked. */
+  readonly checkDashboard?: ((value: unknown) => unknown) | undefined;
 }
 
 /** A document that is not deleted, with its source and age. */
@@ -76,18 +80,24 @@ export class ConfigStore {
   readonly #relay: ConfigRelay;
   readonly #copy: ConfigCopy | undefined;
   readonly #end = new AbortController();
+  readonly #clock: Clock;
+  readonly #logger: Logger;
   #relaying: Promise<void> = Promise.resolve();
+  #purging: Promise<void> = Promise.resolve();
 
   constructor(options: ConfigStoreOptions) {
-    const { kv, copy, clock = systemClock } = options;
+    const { kv, copy, clock = systemClock, logger = silentLogger } = options;
+    this.#clock = clock;
+    this.#logger = logger;
     this.#authority = new SourceOfTruth(kv);
     this.#writer = new ConfigWriter({
       authority: this.#authority,
       clock,
       alertRules: options.alertRules,
+      checkDashboard: options.checkDashboard,
       ...(copy === undefined ? {} : { copy }),
     });
-    this.#reader = new ConfigReader({ ...options, families: ALL_FAMILIES, alwaysDual: true });
+    this.#reader = new ConfigReader({ ...options, families: FOLLOWED_FAMILIES, alwaysDual: true });
     const seen = (): readonly ConfigDocument[] => this.#reader.documents;
     // Without a copy, the relay still detects a rollback by comparing with the reader's documents.
     this.#relay = new ConfigRelay({ ...options, copy: copy ?? new MemoryCopy(), seen });
@@ -99,6 +109,7 @@ export class ConfigStore {
   async start(): Promise<void> {
     await this.#reader.start();
     this.#relaying = this.#relay.run(this.#end.signal);
+    this.#purging = purgeDashboards(this.#authority, this.#clock, this.#logger, this.#end.signal);
   }
 
   /** As {@link ConfigWriter.put}. */
@@ -154,7 +165,7 @@ export class ConfigStore {
   async get(family: string, key: string): Promise<StoredDocument> {
     const known = checkFamily(family);
     checkKey(known, key);
-    const read = await this.#unlessUnavailable(() => this.#authority.read(known, key));
+    const read = await this.#unlessUnavailable(() => this.#authority.read(known, key), known);
     const lastKnown = (): StoredDocument | undefined =>
       this.#remembered(known).find((one) => one.key === key);
     if (read !== 'unavailable' && read.unreadable !== undefined) {
@@ -171,7 +182,7 @@ export class ConfigStore {
   /** @throws {Fault} `not_found` when there is no such family. */
   async list(family: string): Promise<FamilyListing> {
     const known = checkFamily(family);
-    const state = await this.#unlessUnavailable(() => this.#authority.list(known));
+    const state = await this.#unlessUnavailable(() => this.#authority.list(known), known);
     if (state === 'unavailable') return { documents: this.#remembered(known), unreadable: [] };
     const live = state.documents
       .filter((document) => document.family === known)
@@ -236,13 +247,14 @@ export class ConfigStore {
   /** Stops the reader and the relay. */
   async close(): Promise<void> {
     this.#end.abort();
-    await Promise.all([this.#reader.close(), this.#relaying]);
+    await Promise.all([this.#reader.close(), this.#relaying, this.#purging]);
   }
 
-  async #unlessUnavailable<T>(read: () => Promise<T>): Promise<T | 'unavailable'> {
+  async #unlessUnavailable<T>(read: () => Promise<T>, family?: Family): Promise<T | 'unavailable'> {
     try {
       return await read();
     } catch (error) {
+      if (family === 'dashboards') throw error;
       if (error instanceof Fault && error.code === 'unavailable') return 'unavailable';
       throw error;
     }

@@ -16,7 +16,7 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { SourceOfTruth, type Read } from './source-of-truth.ts';
 import type { ConfigDocument } from './document.ts';
 import type { ConfigCopy } from './config-copy.ts';
-import { checkFamily, checkKey, checkValue, type Family, type FamilyValue } from './families.ts';
+import { checkFamily, checkKey, checkValue, isCopied, type Family, type FamilyValue } from './families.ts';
 import { checkReason, HISTORY_VERSIONS_MAX, type HistoryVersion } from './history/history.ts';
 import { apply, type ApplyRequest, type ApplyResult } from './plan/apply.ts';
 import { plan, type Plan, type PlanRequest } from './plan/plan.ts';
@@ -24,7 +24,7 @@ import { compareVersions, formatVersion, NO_VERSION, type ConfigVersion } from '
 import { exists, type Change } from './write/change.ts';
 import { targetMissing, targetOf } from './write/references.ts';
 import { contended, documentOf } from './write/transaction.ts';
-import { checkChange, normalize, type AlertRuleChecks } from './write/write-checks.ts';
+import { checkChange, normalize, type AlertRuleChecks, type WriteChecks } from './write/write-checks.ts';
 
 export type { AlertRuleChecks };
 
@@ -69,6 +69,8 @@ export interface ConfigWriterOptions {
   readonly clock?: Clock;
   /** If absent, only the schema is checked, and the fields of cluster version 7 are refused. */
   readonly alertRules?: AlertRuleChecks | undefined;
+  /** Throws a `Fault` for an invalid dashboard. If absent, only its title, tags and size are checked. */
+  readonly checkDashboard?: ((value: unknown) => unknown) | undefined;
 }
 
 /** The only write path for configuration. */
@@ -76,10 +78,10 @@ export class ConfigWriter {
   readonly #authority: SourceOfTruth;
   readonly #copy: ConfigCopy | undefined;
   readonly #clock: Clock;
-  readonly #alertRules: AlertRuleChecks | undefined;
+  readonly #checks: WriteChecks;
 
-  constructor({ authority, copy, clock = systemClock, alertRules }: ConfigWriterOptions) {
-    this.#alertRules = alertRules;
+  constructor({ authority, copy, clock = systemClock, alertRules, checkDashboard }: ConfigWriterOptions) {
+    this.#checks = { alertRules, checkDashboard };
     this.#authority = authority;
     this.#copy = copy;
     this.#clock = clock;
@@ -168,7 +170,7 @@ export class ConfigWriter {
 
   /** Computes the changes that lead to the given documents, or all their errors. Writes nothing. */
   plan(request: PlanRequest): Promise<Plan> {
-    return plan(this.#authority, this.#alertRules, request);
+    return plan(this.#authority, this.#checks, request);
   }
 
   /**
@@ -181,11 +183,11 @@ export class ConfigWriter {
     // The relay repairs the copy, so one failure ends the attempts instead of delaying every batch.
     let isCopying = true;
     const onCommit = async (documents: readonly ConfigDocument[]): Promise<void> => {
-      const copied = documents.filter(({ family }) => isCopying && family !== 'access');
+      const copied = documents.filter(({ family }) => isCopying && isCopied(family));
       const results = await Promise.all(copied.map((document) => this.#copied(document)));
       isCopying &&= results.every((result) => result === COPY_APPLIED || result === COPY_LATER);
     };
-    return apply({ authority: this.#authority, checks: this.#alertRules, stamp, onCommit }, request);
+    return apply({ authority: this.#authority, checks: this.#checks, stamp, onCommit }, request);
   }
 
   async #write(
@@ -209,7 +211,7 @@ export class ConfigWriter {
       }
       const change = { family, key, text, read };
       await this.#checkCluster(change);
-      await checkChange(change, this.#alertRules, allowBroken);
+      await checkChange(change, this.#checks, allowBroken);
       const stamp = { atMs: this.#clock.nowMs(), ...author };
       if (dryRun) {
         await this.#authority.check([change]);
@@ -233,7 +235,7 @@ export class ConfigWriter {
 
   async #copied(document: ConfigDocument): Promise<string> {
     if (this.#copy === undefined) return 'there is no fast copy';
-    if (document.family === 'access') return 'this family is not copied';
+    if (!isCopied(document.family)) return 'this family is not copied';
     try {
       return (await this.#copy.apply(document)) === 'stale' ? COPY_LATER : COPY_APPLIED;
     } catch (error) {

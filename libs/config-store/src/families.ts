@@ -7,6 +7,7 @@ import { Fault, toFault } from '@ringwatch/kernel';
 import { DIGITS_MAX, LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
 import { z } from 'zod';
 import { canonicalJson } from './canonical-json.ts';
+import { dashboardOutline } from './dashboards/dashboard-outline.ts';
 import { credentialsName, queryRoute, queryStorage } from './query-schemas.ts';
 import { alertRule, plainLabels } from './rule-schema.ts';
 
@@ -21,6 +22,11 @@ const PORT_MAX = 65_535;
 export const DOCUMENT_BYTES_MAX = 64 * 1024;
 /** Enough for about 2,000 tokens, and within Consul's value size limit including the envelope. */
 const ACCESS_BYTES_MAX = 500 * 1024;
+const DASHBOARD_BYTES_MAX = 220 * 1024;
+const LARGER_DOCUMENTS: ReadonlyMap<string, number> = new Map([
+  ['access', ACCESS_BYTES_MAX],
+  ['dashboards', DASHBOARD_BYTES_MAX],
+]);
 const EXAMPLE_HASH = '9c56cc51b374c3ba189210d5b6d4bf57790d351c96c47c02190ecf1e430635ab';
 /** The maximum number of documents in a family, including those deleted within the last 24 h. */
 export const DOCUMENTS_MAX = 1_000;
@@ -250,6 +256,7 @@ const SCHEMAS = {
   access: accessRules,
   'query-storages': queryStorage,
   'query-routes': queryRoute,
+  dashboards: dashboardOutline,
 } as const;
 
 /** The name of a document family. */
@@ -284,14 +291,22 @@ export function isQueryFamily(family: string): family is QueryFamily {
   return QUERY_FAMILIES.some((one) => one === family);
 }
 
-/** {@link FAMILIES} and {@link QUERY_FAMILIES}. A family comes after the families that it refers to. */
+/** Every family. A family comes after the families that it refers to. */
 export const ALL_FAMILIES = Object.keys(SCHEMAS) as readonly Family[];
 
+/** The families that a reader can follow. Dashboards are read on demand from the source of truth. */
+export const FOLLOWED_FAMILIES: readonly Family[] = ALL_FAMILIES.filter((family) => family !== 'dashboards');
+
 /** The families of ringwatch's own configuration, which a reader follows by default. */
-export const FAMILIES: readonly Family[] = ALL_FAMILIES.filter((family) => !isQueryFamily(family));
+export const FAMILIES: readonly Family[] = FOLLOWED_FAMILIES.filter((family) => !isQueryFamily(family));
 
 /** The members of {@link FAMILIES} in the Redis copy. Access rules are stored only in the source of truth. */
 export const COPIED_FAMILIES: readonly Family[] = FAMILIES.filter((family) => family !== 'access');
+
+/** True if Redis holds a copy of the family. */
+export function isCopied(family: Family): boolean {
+  return COPIED_FAMILIES.includes(family) || isQueryFamily(family);
+}
 
 /** The schema of the documents of `family`, with descriptions and examples, for API documents. */
 export function familySchema(family: Family): z.ZodType {
@@ -329,7 +344,7 @@ export function checkKey(family: Family, key: string): void {
  */
 export function checkValue(family: Family, value: unknown): string {
   const text = canonicalJson(value);
-  const bytesMax = family === 'access' ? ACCESS_BYTES_MAX : DOCUMENT_BYTES_MAX;
+  const bytesMax = LARGER_DOCUMENTS.get(family) ?? DOCUMENT_BYTES_MAX;
   if (Buffer.byteLength(text) > bytesMax) {
     const detail = `a document of ${family} has at most ${bytesMax} bytes`;
     throw new Fault('invalid_argument', detail, { reason: 'document_too_large' });

@@ -1,6 +1,7 @@
 /**
  * The layout of configuration in Consul. Processes of earlier releases report any unknown key under
- * {@link CONFIG_PREFIX} as a fault, so the query families, their heads and the history have other prefixes.
+ * {@link CONFIG_PREFIX} as a fault, so the query families, their heads, the dashboards and the history have
+ * other prefixes.
  *
  * Tested by layout.spec.ts.
  */
@@ -15,6 +16,8 @@ export const CONFIG_PREFIX = 'ringwatch/config/';
 /** The prefix of the documents of the query families. */
 export const QUERY_PREFIX = 'ringwatch/query/';
 export const HEAD_PREFIX = 'ringwatch/query-head/';
+const ROOT_PREFIX = 'ringwatch/';
+export const DASHBOARD_PREFIX = `${ROOT_PREFIX}dashboards/`;
 export const HISTORY_PREFIX = 'ringwatch/history/';
 /** The key of the read mode. */
 export const MODE_KEY = 'ringwatch/mode';
@@ -26,11 +29,13 @@ const RECENT_KEYS_MAX = 60;
 
 /** The Consul key of a document. An empty `key` gives the prefix of the family. */
 export function kvKeyOf(family: Family, key: string): string {
+  if (family === 'dashboards') return `${DASHBOARD_PREFIX}${key}`;
   return `${isQueryFamily(family) ? QUERY_PREFIX : CONFIG_PREFIX}${family}/${key}`;
 }
 
 /** Returns `family/key` for the Consul key of a document. */
 export function idOfKvKey(kvKey: string): string {
+  if (kvKey.startsWith(DASHBOARD_PREFIX)) return kvKey.slice(ROOT_PREFIX.length);
   return kvKey.slice((kvKey.startsWith(QUERY_PREFIX) ? QUERY_PREFIX : CONFIG_PREFIX).length);
 }
 

@@ -18,16 +18,15 @@ import {
   type Stamp,
   encodeEpoch,
   EPOCH_UNREADABLE,
-  kvKeyOf,
   META_KEY,
   type AuthorityState,
   type ConfigDocument,
 } from './document.ts';
-import { isQueryFamily, type Family } from './families.ts';
+import { FAMILIES, type Family } from './families.ts';
 import { HISTORY_REMEDY, listRecords, versionsOf, type HistoryVersion } from './history/history.ts';
 import { ABSENT, type Change, type Read } from './write/change.ts';
 import { checkCount, guard } from './write/guards.ts';
-import { ensureEpoch, readDocuments, readFamily } from './write/read-documents.ts';
+import { ensureEpoch, listFamily, readDocuments, readFamily } from './write/read-documents.ts';
 import { Transactions, type Commit } from './write/transaction.ts';
 
 export type { Read };
@@ -60,13 +59,13 @@ export class SourceOfTruth {
   }
 
   /**
-   * Lists the documents of `FAMILIES`, or only those of `family` if that is a query family.
+   * Lists the documents of `FAMILIES`, or only those of `family` if that is another family.
    * @throws {Fault} `unavailable` while the store cannot be reached.
    */
   async list(family?: Family): Promise<AuthorityState> {
-    if (family === undefined || !isQueryFamily(family))
+    if (family === undefined || FAMILIES.includes(family))
       return decodeListing(await verifiedListing(this.#kv).list(CONFIG_PREFIX));
-    const { entries, index } = await this.#kv.list(kvKeyOf(family, ''));
+    const { entries, index } = await listFamily(this.#kv, family);
     const meta = await this.#kv.get(META_KEY);
     return decodeListing({ entries: meta === undefined ? entries : [meta, ...entries], index });
   }

@@ -1,5 +1,9 @@
 import type { ServiceDefinition, MethodDefinition } from '@grpc/grpc-js';
-import { ConfigServiceService, ConsumerServiceService } from './gen/ringwatch/v1/config.ts';
+import {
+  ConfigServiceService,
+  ConsumerServiceService,
+  DashboardServiceService,
+} from './gen/ringwatch/v1/config.ts';
 import {
   IngestServiceService,
   RoutingServiceService,
@@ -27,6 +31,7 @@ export const packageDefinition: Record<string, Record<string, AnyMethod>> = {
   [`${PACKAGE}.AlertService`]: definitionOf(AlertServiceService),
   [`${PACKAGE}.ConfigService`]: definitionOf(ConfigServiceService),
   [`${PACKAGE}.ConsumerService`]: definitionOf(ConsumerServiceService),
+  [`${PACKAGE}.DashboardService`]: definitionOf(DashboardServiceService),
   [`${PACKAGE}.PeerService`]: definitionOf(PeerServiceService),
   [`${PACKAGE}.RuleService`]: definitionOf(RuleServiceService),
   [`${PACKAGE}.SignOutService`]: definitionOf(SignOutServiceService),

@@ -17,6 +17,7 @@ import {
 } from './config-api.ts';
 import { diffLines, formatTable, formatTime, type Outcome } from './config-output.ts';
 import { FILE_BYTES_MAX, formatDocument, formatOf, parseDocument } from './document-file.ts';
+import { listFamilies } from './list-families.ts';
 import { describeFileError } from './document-folder.ts';
 
 type Print = CommandContext['print'];
@@ -34,10 +35,11 @@ export async function getDocument(api: ConfigApi, id: DocumentId, print: Print):
 /** Without `family`, lists every family except `access`. */
 export async function listDocuments(api: ConfigApi, family: string | undefined, print: Print): Promise<void> {
   if (family !== undefined && !isFamily(family)) throw new Failure(describeUnknownFamily(family), EXIT.usage);
-  const families = family === undefined ? ALL_FAMILIES.filter((name) => name !== 'access') : [family];
-  const listings = await Promise.all(families.map((name) => api.list(name)));
-  const documents = listings.flatMap((listing) => listing.documents);
-  const unreadable = listings.flatMap((listing) => listing.unreadable);
+  const families = ALL_FAMILIES.filter((name) => name !== 'access');
+  const listed =
+    family === undefined ? await listFamilies(api, families) : { ...(await api.list(family)), warnings: [] };
+  const { documents, unreadable, warnings } = listed;
+  for (const warning of warnings) process.stderr.write(asLines([`warning: ${warning}`]));
   const rows = documents.map((one) => [idOf(one), one.version, formatTime(one.atMs), one.by ?? '-']);
   const text = formatTable(['DOCUMENT', 'VERSION', 'TIME', 'AUTHOR'], rows);
   print({ documents, unreadable }, text + asLines(unreadable));

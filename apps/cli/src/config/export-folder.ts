@@ -28,6 +28,7 @@ import {
   scanFamily,
   type DocumentFile,
 } from './document-folder.ts';
+import { listFamilies } from './list-families.ts';
 
 export interface ExportFlags {
   readonly access?: boolean;
@@ -49,19 +50,18 @@ export async function exportFolder(
   print: CommandContext['print'],
 ): Promise<void> {
   const { dryRun = false } = flags;
-  const families = ALL_FAMILIES.filter((family) => family !== 'access' || flags.access === true);
-  const listings = await Promise.all(families.map((family) => api.list(family)));
+  const wanted = ALL_FAMILIES.filter((family) => family !== 'access' || flags.access === true);
+  const { families, documents, unreadable, warnings: denied } = await listFamilies(api, wanted);
   const { fault, held } = (await api.status()).authority;
   const gaps = [
     ...(fault === null ? [] : [`the source of truth is unavailable: ${fault}`]),
     ...held.map((family) => `the family ${family} is held`),
-    ...listings.flatMap(({ unreadable }) => unreadable),
+    ...unreadable,
   ];
   if (gaps.length > 0 && flags.force !== true)
     throw new Failure(`nothing was exported: ${gaps.join('; ')}; --force exports the readable documents`);
-  const documents = listings.flatMap((listing) => listing.documents);
   const result = writeFolder(folder, families, documents, flags);
-  const warnings = [...gaps, ...result.warnings];
+  const warnings = [...gaps, ...denied, ...result.warnings];
   const counts = `${result.written.length} written, ${result.unchanged} unchanged`;
   const lines = [
     ...(dryRun ? result.written.map((file) => `write ${file}`) : []),

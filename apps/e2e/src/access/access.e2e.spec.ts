@@ -39,6 +39,8 @@ const OPEN_PAGE = [
     '/cluster',
     '/top',
     '/explore',
+    '/dashboards',
+    '/dashboards/*',
     '/alerts',
     '/system',
     '/configuration',

@@ -76,6 +76,10 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'ConfigService/ListDocuments': ['operator'],
     'ConfigService/PutDocument': ['operator'],
     'ConsumerService/ReportVersions': ['broker', 'gateway'],
+    'DashboardService/GetDashboard': ['gateway'],
+    'DashboardService/GetDashboardHistory': ['gateway'],
+    'DashboardService/ListDashboards': ['gateway'],
+    'DashboardService/WriteDashboard': ['gateway'],
   },
 };
 /** Statuses that a handler returns for an empty message. Server and connection failures are excluded. */

@@ -1,5 +1,5 @@
 /**
- * Reads from config-sync on behalf of a viewer whose rights the gateway has already checked.
+ * Calls config-sync on behalf of a viewer whose rights the gateway has already checked.
  *
  * 1. A caller's own `Authorization` header is passed on. config-sync cannot open session cookies, so a
  *    signed-in viewer is served with the token of `--config-sync-token-file`.
@@ -9,13 +9,15 @@
 import { readFile } from 'node:fs/promises';
 import type { IncomingHttpHeaders } from 'node:http';
 import type { ConfigSyncFinder } from '@ringwatch/config-store/internal';
-import { Fault } from '@ringwatch/kernel';
-import type { z } from 'zod';
+import { Fault, FAULT_CODES } from '@ringwatch/kernel';
+import { z } from 'zod';
 import type { GatewayConfig } from '../config.ts';
 
 const TIMEOUT_MS = 15_000;
 /** Each request may hold the listing of a whole family in memory. */
 const IN_FLIGHT_MAX = 16;
+
+const problem = z.object({ code: z.enum(FAULT_CODES), reason: z.string(), detail: z.string() });
 
 type Config = Pick<GatewayConfig, 'configSyncUrl' | 'configSyncTokenFile' | 'access' | 'certificates'>;
 
@@ -37,7 +39,21 @@ export class ConfigSyncApi {
    * @throws {Fault} `failed_precondition` without an address or usable credentials, `not_found`,
    *   `resource_exhausted`, or `unavailable`.
    */
-  async get<S extends z.ZodType>(path: string, schema: S, caller: Caller): Promise<z.output<S>> {
+  get<S extends z.ZodType>(path: string, schema: S, caller: Caller): Promise<z.output<S>> {
+    return this.#request(path, schema, caller);
+  }
+
+  /** Creates a document. @throws {Fault} as {@link get}, `already_exists`, or a fault of its validation. */
+  create<S extends z.ZodType>(path: string, value: object, schema: S, caller: Caller): Promise<z.output<S>> {
+    return this.#request(path, schema, caller, value);
+  }
+
+  async #request<S extends z.ZodType>(
+    path: string,
+    schema: S,
+    caller: Caller,
+    created?: object,
+  ): Promise<z.output<S>> {
     if (this.#inFlight >= IN_FLIGHT_MAX) {
       const detail = `${IN_FLIGHT_MAX} configuration requests are in flight, which is the limit; retry`;
       throw new Fault('resource_exhausted', detail, { reason: 'too_many_queries', retryAfterMs: 1_000 });
@@ -47,8 +63,9 @@ export class ConfigSyncApi {
     const deadline = new AbortController();
     const timer = setTimeout(() => deadline.abort(), TIMEOUT_MS);
     try {
-      const response = await this.#fetch(path, caller, deadline.signal);
+      const response = await this.#fetch(path, caller, deadline.signal, created);
       const body: unknown = await response.json().catch(() => undefined);
+      if (!response.ok && created !== undefined) throw faultOfCreate(response.status, body);
       if (!response.ok) throw faultOfStatus(response.status);
       const { data } = schema.safeParse(body);
       if (data === undefined) throw unavailable('config-sync sent an incomplete or unexpected response');
@@ -59,12 +76,17 @@ export class ConfigSyncApi {
     }
   }
 
-  async #fetch(path: string, caller: Caller, deadline: AbortSignal): Promise<Response> {
+  async #fetch(path: string, caller: Caller, deadline: AbortSignal, created?: object): Promise<Response> {
     const url = `${(await this.#url()).replace(/\/+$/, '')}/api/v1/${path}`;
     const authorization = caller.headers.authorization ?? (await this.#ownAuthorization());
     const headers = authorization === undefined ? {} : { authorization };
     const signal = AbortSignal.any([caller.signal, deadline]);
-    return fetch(url, { headers, signal, redirect: 'error' }).catch((cause: unknown) => {
+    const write = created && {
+      method: 'PUT',
+      headers: { ...headers, 'content-type': 'application/json', 'if-none-match': '*' },
+      body: JSON.stringify(created),
+    };
+    return fetch(url, { headers, ...write, signal, redirect: 'error' }).catch((cause: unknown) => {
       throw unavailable('config-sync is not responding', cause);
     });
   }
@@ -99,6 +121,14 @@ function faultOfStatus(status: number): Fault {
   }
   if (status !== 404) return unavailable(`config-sync responded with HTTP ${status}`);
   return new Fault('not_found', 'config-sync has no such document, or is too old for this request');
+}
+
+function faultOfCreate(status: number, body: unknown): Fault {
+  const { data } = problem.safeParse(body);
+  if (data === undefined || status === 401 || status === 403) return faultOfStatus(status);
+  if (data.reason !== 'version_mismatch') return new Fault(data.code, data.detail, { reason: data.reason });
+  const detail = 'cannot create the document: its key already exists; choose another key';
+  return new Fault('already_exists', detail, { reason: 'document_exists' });
 }
 
 function unavailable(detail: string, cause?: unknown): Fault {

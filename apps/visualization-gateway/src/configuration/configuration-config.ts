@@ -8,12 +8,12 @@ export const configurationConfig = z.object({
     .url({ protocol: /^https?$/ })
     .optional()
     .meta({
-      description: "URL of config-sync, for the dashboard's Configuration view",
+      description: "URL of config-sync, for the dashboard's Configuration view and for creating alerts",
       defaultText: 'a config-sync in Consul',
     }),
   configSyncTokenFile: z
     .string()
     .min(1)
     .optional()
-    .describe('File with a token that reads configuration for viewers who have signed in to the dashboard'),
+    .describe('File with a token that reads configuration and creates alerts for signed-in viewers'),
 });

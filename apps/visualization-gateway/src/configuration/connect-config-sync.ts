@@ -8,18 +8,19 @@ import { UnaryClients } from '@ringwatch/service/nest';
 import type { Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import type { GatewayConfig } from '../config.ts';
+import { DashboardClient } from '../dashboards/dashboard-client.ts';
 import { ConfigSyncApi } from './config-sync-api.ts';
 
 /**
  * Reports this gateway's configuration versions to config-sync until the gateway stops.
- * @returns the client that serves the dashboard's Configuration view.
+ * @returns the clients that call config-sync for viewers.
  */
 export function connectConfigSync(
   { config, lifecycle, logger }: ServiceProcess<GatewayConfig>,
   reader: ConfigReader,
   consul: ConsulLogin | undefined,
   certificates: Certificates | undefined,
-): ConfigSyncApi {
+): { configSync: ConfigSyncApi; dashboards: DashboardClient } {
   const finder = new ConfigSyncFinder(consul);
   const credentials = channelCredentials(certificates, ['config-sync']);
   const service = { package: PACKAGE, packageDefinition, service: 'ConsumerService' };
@@ -38,5 +39,7 @@ export function connectConfigSync(
     logger,
     signal: lifecycle.signal,
   });
-  return new ConfigSyncApi(config, finder);
+  const dashboards = new DashboardClient(() => finder.grpcAddresses(config.configSyncGrpc), credentials);
+  lifecycle.on('close', 'dashboards', () => dashboards.close());
+  return { configSync: new ConfigSyncApi(config, finder), dashboards };
 }

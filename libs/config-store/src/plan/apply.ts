@@ -12,7 +12,7 @@ import { abbreviateList } from '../source-status.ts';
 import { compareVersions, formatVersion, type ConfigVersion } from '../version.ts';
 import { batchesOf, type Change, type Read } from '../write/change.ts';
 import { contended, type Commit } from '../write/transaction.ts';
-import type { AlertRuleChecks } from '../write/write-checks.ts';
+import type { WriteChecks } from '../write/write-checks.ts';
 import { Draft, plannedVersion, type PlanError } from './draft.ts';
 
 const RACES_MAX = 5;
@@ -42,7 +42,7 @@ export interface ApplyResult {
 
 export interface ApplyContext {
   readonly authority: SourceOfTruth;
-  readonly checks: AlertRuleChecks | undefined;
+  readonly checks: WriteChecks;
   readonly stamp: Stamp;
   /** Called after each batch. It must not reject. */
   readonly onCommit: (documents: readonly ConfigDocument[]) => Promise<void>;

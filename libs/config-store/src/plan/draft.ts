@@ -5,6 +5,7 @@
  * Tested by plan.suite.ts.
  */
 import { Fault, toFault } from '@ringwatch/kernel';
+import { checkDashboardBytes } from '../dashboards/dashboard-quota.ts';
 import { idOf } from '../document.ts';
 import { ALL_FAMILIES, checkFamily, checkKey, checkValue, schemaIssues, type Family } from '../families.ts';
 import type { SourceOfTruth } from '../source-of-truth.ts';
@@ -13,7 +14,7 @@ import { NO_VERSION, type ConfigVersion } from '../version.ts';
 import { ABSENT, exists, type Change, type Read } from '../write/change.ts';
 import { checkCount, createdBy } from '../write/guards.ts';
 import { REFERENCES, storageInUse, targetMissing, targetOf, type RouteFamily } from '../write/references.ts';
-import { checkChange, normalize, type AlertRuleChecks } from '../write/write-checks.ts';
+import { checkChange, normalize, type AlertRuleChecks, type WriteChecks } from '../write/write-checks.ts';
 
 const ISSUES_PER_DOCUMENT_MAX = 20;
 
@@ -88,7 +89,7 @@ export class Draft {
   }
 
   /** Runs the checks that need the complete set. @throws {Fault} if the cluster version is unknown. */
-  async check(checks: AlertRuleChecks | undefined, allowBroken: boolean): Promise<void> {
+  async check({ alertRules: checks, checkDashboard }: WriteChecks, allowBroken: boolean): Promise<void> {
     let isFinalised: Promise<boolean> | undefined;
     let hasRuleFiles: Promise<boolean> | undefined;
     const cached: AlertRuleChecks | undefined = checks && {
@@ -98,17 +99,26 @@ export class Draft {
     };
     let unavailable: Fault | undefined;
     for (const change of this.#changes) {
-      await checkChange(change, cached, allowBroken).catch((error: unknown) => {
-        if (toFault(error).code === 'unavailable') unavailable = toFault(error);
-        else this.refuse(change, error);
-      });
+      await checkChange(change, { alertRules: cached, checkDashboard }, allowBroken).catch(
+        (error: unknown) => {
+          if (toFault(error).code === 'unavailable') unavailable = toFault(error);
+          else this.refuse(change, error);
+        },
+      );
     }
     await this.#checkReferences('routes');
     await this.#checkReferences('query-routes');
     for (const [family, stored] of this.#stored) {
-      const created = createdBy(this.#changes.filter((change) => change.family === family));
+      const changes = this.#changes.filter((change) => change.family === family);
+      const created = createdBy(changes);
       const whole = { family, key: WHOLE_FAMILY };
       if (created > 0) this.attempt(whole, () => checkCount(family, stored.size + created));
+      if (family !== 'dashboards') continue;
+      let storedBytes = 0;
+      for (const { document } of stored.values()) storedBytes += Buffer.byteLength(document?.text ?? '');
+      // Deletions are written last, so they free no capacity for the other changes.
+      const writes = changes.filter(({ text }) => text !== undefined);
+      this.attempt(whole, () => checkDashboardBytes(storedBytes, writes));
     }
     if (unavailable !== undefined && this.errors.length === 0) throw unavailable;
   }

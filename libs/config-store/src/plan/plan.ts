@@ -4,7 +4,7 @@ import { checkFamily, checkKey, type Family } from '../families.ts';
 import type { SourceOfTruth } from '../source-of-truth.ts';
 import type { ConfigVersion } from '../version.ts';
 import { exists, type Change } from '../write/change.ts';
-import type { AlertRuleChecks } from '../write/write-checks.ts';
+import type { WriteChecks } from '../write/write-checks.ts';
 import { Draft, plannedVersion, WHOLE_FAMILY, type PlanError } from './draft.ts';
 
 const PRUNED_PERCENT_MAX = 30;
@@ -43,7 +43,7 @@ export interface Plan {
 /** @throws {Fault} `unavailable` if the source of truth, or a required cluster version, cannot be read. */
 export async function plan(
   authority: SourceOfTruth,
-  checks: AlertRuleChecks | undefined,
+  checks: WriteChecks,
   { documents, prune = [], force = false, allowBroken = false }: PlanRequest,
 ): Promise<Plan> {
   const draft = new Draft(authority);

@@ -9,6 +9,7 @@
  */
 import type { KvOperation, KvStore } from '@ringwatch/consul-client';
 import { Fault, SingleFlight } from '@ringwatch/kernel';
+import { checkDashboardBytes, documentBytesOf } from '../dashboards/dashboard-quota.ts';
 import { DOCUMENTS_MAX, QUERY_DOCUMENTS_MAX, RULE_DOCUMENTS_MAX, type Family } from '../families.ts';
 import {
   advanceHead,
@@ -22,7 +23,7 @@ import {
   type QueryFamily,
 } from '../layout.ts';
 import { exists, type Change } from './change.ts';
-import { readDocuments, readFamily } from './read-documents.ts';
+import { listFamily, readDocuments, readFamily } from './read-documents.ts';
 import { storageInUse, targetMissing, targetOf } from './references.ts';
 
 /** @throws {Fault} `resource_exhausted`, reason `family_full`, if `count` keys exceed the family's limit. */
@@ -49,7 +50,9 @@ export async function guard(kv: KvStore, changes: readonly Change[]): Promise<re
   if (deleted.length > 0) await checkUnused(kv, deleted, of('query-routes'));
   for (const family of new Set(changes.map((change) => change.family))) {
     const created = createdBy(of(family));
-    if (created > 0 && !isQueryFamily(family)) checkCount(family, (await countKeys(kv, family)) + created);
+    if (family === 'dashboards') await checkDashboardCapacity(kv, of(family));
+    else if (created > 0 && !isQueryFamily(family))
+      checkCount(family, (await countKeys(kv, family)) + created);
   }
   return heads.flat();
 }
@@ -87,6 +90,14 @@ async function headOperations(
   }
   const keys = changes.map((change) => change.key);
   return [{ kind: 'put', key, value: encodeHead(advanceHead(head, keys, created)), cas }];
+}
+
+async function checkDashboardCapacity(kv: KvStore, changes: readonly Change[]): Promise<void> {
+  const { entries } = await listFamily(kv, 'dashboards');
+  const created = createdBy(changes);
+  if (created > 0) checkCount('dashboards', entries.length + created);
+  const storedBytes = entries.reduce((sum, entry) => sum + documentBytesOf(entry), 0);
+  checkDashboardBytes(storedBytes, changes);
 }
 
 async function checkStorages(kv: KvStore, changes: readonly Change[]): Promise<void> {

@@ -1,10 +1,11 @@
 /** Reads documents from the source of truth, with the index and revision that a write needs. */
-import type { KvEntry, KvStore } from '@ringwatch/consul-client';
+import type { KvEntry, KvListing, KvStore } from '@ringwatch/consul-client';
 import { Fault, toFault } from '@ringwatch/kernel';
+import { LARGE_LISTING } from '../dashboards/dashboard-quota.ts';
 import { decodeEntry, decodeEpoch, encodeEpoch, META_KEY, type ConfigDocument } from '../document.ts';
 import { isQueryFamily, type Family } from '../families.ts';
 import { revisionOf } from '../history/history.ts';
-import { HEAD_PREFIX, kvKeyOf, QUERY_PREFIX } from '../layout.ts';
+import { DASHBOARD_PREFIX, HEAD_PREFIX, kvKeyOf, QUERY_PREFIX } from '../layout.ts';
 import { ABSENT, type Read } from './change.ts';
 
 /** Returns the epoch, and creates it if there is none. @throws {Fault} as {@link decodeEpoch}. */
@@ -33,14 +34,23 @@ export async function readDocuments<T extends Pick<ConfigDocument, 'family' | 'k
 /** Returns every stored key of a family, including tombstones and unreadable documents. */
 export async function readFamily(kv: KvStore, family: Family): Promise<ReadonlyMap<string, Read>> {
   const prefix = kvKeyOf(family, '');
-  const [meta, { entries }] = await Promise.all([kv.get(META_KEY), kv.list(prefix)]);
+  const [meta, { entries }] = await Promise.all([kv.get(META_KEY), listFamily(kv, family)]);
   const epoch = entries.length > 0 ? await epochOf(kv, meta) : 0;
   return new Map(entries.map((entry) => [entry.key.slice(prefix.length), readOf(entry, epoch)]));
 }
 
-/** A policy from an earlier release lacks the prefixes of the query families. Consul does not name them. */
+/** Lists the undecoded entries of a family. */
+export function listFamily(kv: KvStore, family: Family): Promise<KvListing> {
+  return kv.list(kvKeyOf(family, ''), family === 'dashboards' ? LARGE_LISTING : undefined);
+}
+
+/** A policy from an earlier release lacks the prefixes of newer families. Consul does not name them. */
 export function withRemedy(error: unknown, names: readonly { readonly family: Family }[]): unknown {
   const { code, reason } = toFault(error);
+  if (reason === 'consul_forbidden' && names.some(({ family }) => family === 'dashboards')) {
+    const remedy = `grant the token of config-sync write on key_prefix "${DASHBOARD_PREFIX}"`;
+    return new Fault(code, `Consul denies access to dashboards; ${remedy}`, { reason, cause: error });
+  }
   if (reason !== 'consul_forbidden' || !names.some(({ family }) => isQueryFamily(family))) return error;
   const detail =
     'Consul denies access to the query families; ' +

@@ -11,6 +11,7 @@
 import type { KvOperation, KvStore } from '@ringwatch/consul-client';
 import { Fault, Semaphore, toFault } from '@ringwatch/kernel';
 import { hashOf } from '../canonical-json.ts';
+import { trimDashboardHistory } from '../dashboards/dashboard-quota.ts';
 import { encodeEnvelope, type ConfigDocument, type Stamp } from '../document.ts';
 import { HISTORY_REMEDY, listRecords, putRecord, recordOf, type HistoryRecord } from '../history/history.ts';
 import { historyPrefixOf, isQueryFamily, kvKeyOf } from '../layout.ts';
@@ -22,6 +23,7 @@ import { ensureEpoch, withRemedy } from './read-documents.ts';
 /** Attempts while other processes change a head. Each conflict means that another write succeeded. */
 const ATTEMPTS_MAX = 50;
 const QUEUED_WRITES_MAX = 10_000;
+const QUEUED_DASHBOARDS_MAX = 100;
 
 type Put = KvOperation & { readonly kind: 'put' };
 
@@ -41,6 +43,8 @@ interface Recorded extends Change {
 export class Transactions {
   /** Writes to the query families would conflict on a head, so this process sends one at a time. */
   readonly #heads = new Semaphore(1);
+  /** Concurrent writes of dashboards would all pass the check of the family's size. */
+  readonly #dashboards = new Semaphore(1);
 
   constructor(private readonly kv: KvStore) {}
 
@@ -49,16 +53,18 @@ export class Transactions {
    * @throws {Fault} as {@link guard}; `aborted` for contention; `unavailable` (the write may have happened).
    */
   async commit(changes: readonly Change[], stamp: Stamp): Promise<Commit | undefined> {
+    if (!changes.some(({ family }) => family === 'dashboards')) return this.#commitInOrder(changes, stamp);
+    return enqueue(this.#dashboards, QUEUED_DASHBOARDS_MAX, changes, async () => {
+      const commit = await this.#commitInOrder(changes, stamp);
+      // History never fails a write (invariant 2), and the next write trims it again.
+      if (commit !== undefined) await trimDashboardHistory(this.kv).catch(() => undefined);
+      return commit;
+    });
+  }
+
+  #commitInOrder(changes: readonly Change[], stamp: Stamp): Promise<Commit | undefined> {
     if (!changes.some(({ family }) => isQueryFamily(family))) return this.#commit(changes, stamp);
-    if (this.#heads.waiting >= QUEUED_WRITES_MAX) {
-      const detail = `the write queue is full (limit ${QUEUED_WRITES_MAX}); retry later, or use apply`;
-      throw new Fault('resource_exhausted', detail, { reason: 'writes_queued', retryAfterMs: 1_000 });
-    }
-    return this.#heads
-      .run(() => this.#commit(changes, stamp))
-      .catch((error: unknown) => {
-        throw withRemedy(error, changes);
-      });
+    return enqueue(this.#heads, QUEUED_WRITES_MAX, changes, () => this.#commit(changes, stamp));
   }
 
   /** Removes a tombstone and its history, unless the document or its family's head has changed. */
@@ -152,6 +158,21 @@ export class Transactions {
     }
     throw new Fault('aborted', 'another writer replaced the document', { reason: 'document_superseded' });
   }
+}
+
+async function enqueue<T>(
+  queue: Semaphore,
+  waitingMax: number,
+  changes: readonly Change[],
+  write: () => Promise<T>,
+): Promise<T> {
+  if (queue.waiting >= waitingMax) {
+    const detail = `the write queue is full (limit ${waitingMax}); retry later, or use apply`;
+    throw new Fault('resource_exhausted', detail, { reason: 'writes_queued', retryAfterMs: 1_000 });
+  }
+  return queue.run(write).catch((error: unknown) => {
+    throw withRemedy(error, changes);
+  });
 }
 
 export function contended(attempts: number): Fault {

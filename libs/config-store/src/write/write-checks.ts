@@ -19,6 +19,12 @@ export interface AlertRuleChecks {
   hasRuleFiles?(): Promise<boolean>;
 }
 
+/** The checks that the owner of a writer supplies. */
+export interface WriteChecks {
+  readonly alertRules?: AlertRuleChecks | undefined;
+  readonly checkDashboard?: ((value: unknown) => unknown) | undefined;
+}
+
 /** Returns the form of `value` that is validated and stored. */
 export function normalize(family: Family, value: unknown): unknown {
   return family === 'access' ? normalizeAccess(value) : value;
@@ -27,10 +33,11 @@ export function normalize(family: Family, value: unknown): unknown {
 /** @throws {Fault} `invalid_argument`; `failed_precondition`, reason `old_cluster_version`. */
 export async function checkChange(
   { family, text, read }: Change,
-  checks: AlertRuleChecks | undefined,
+  { alertRules: checks, checkDashboard }: WriteChecks,
   allowBroken: boolean,
 ): Promise<void> {
   if (text === undefined) return;
+  if (family === 'dashboards') checkDashboard?.(valueOf(family, text));
   if (family === 'access') {
     const previous = read.document?.text;
     checkNewDates(readAccess(text), previous === undefined ? undefined : readAccess(previous));

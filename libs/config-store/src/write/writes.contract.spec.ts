@@ -1,6 +1,7 @@
 import { ConsulKv } from '@ringwatch/consul-client';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { startConsulWithAcls, testServer } from '../../../../tools/services/index.mjs';
+import { dashboardsContract } from '../dashboards/dashboards.suite.ts';
 import { historyContract } from '../history/history.suite.ts';
 import { planContract } from '../plan/plan.suite.ts';
 import { queryWritesContract } from './query-writes.suite.ts';
@@ -23,6 +24,7 @@ describe.skipIf(server.reason !== undefined)('writes to a real Consul', () => {
   queryWritesContract(open);
   historyContract(open);
   planContract(open);
+  dashboardsContract(open);
 
   test('a token that may write only ringwatch/config/ writes without history, and is told so', async () => {
     await open();
@@ -41,6 +43,9 @@ describe.skipIf(server.reason !== undefined)('writes to a real Consul', () => {
     });
     await expect(writer.history('feature-flags', 'a')).rejects.toMatchObject({ reason: 'history_denied' });
     await expect(writer.put('query-storages', 's', STORAGE)).rejects.toThrow('key_prefix "ringwatch/query/"');
+    await expect(writer.put('dashboards', 'a', { title: 'A', rows: [] })).rejects.toThrow(
+      'key_prefix "ringwatch/dashboards/"',
+    );
     await authority.forget((await writer.delete('feature-flags', 'a')).document);
     expect(await admin.get('ringwatch/config/feature-flags/a')).toBeUndefined();
   });

@@ -1,5 +1,6 @@
 import { EmbeddedConsul } from '@ringwatch/consul-client';
 import { expect, onTestFinished, test } from 'vitest';
+import { dashboardsContract } from '../dashboards/dashboards.suite.ts';
 import { historyContract } from '../history/history.suite.ts';
 import { ConfigWriter, SourceOfTruth } from '../index.ts';
 import { planContract } from '../plan/plan.suite.ts';
@@ -15,6 +16,7 @@ async function open(): Promise<EmbeddedConsul> {
 queryWritesContract(open);
 historyContract(open);
 planContract(open);
+dashboardsContract(open);
 
 test('a full embedded Consul drops old history, and then writes without history', async () => {
   const kv = await open();

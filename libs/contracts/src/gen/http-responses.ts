@@ -498,7 +498,7 @@ export interface ConfigSyncResponses {
   };
   readonly listStorageClusters: {
     readonly documents: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       /** masterName is required in mode sentinel, and not allowed in other modes */
@@ -548,7 +548,7 @@ export interface ConfigSyncResponses {
   };
   readonly listRoutes: {
     readonly documents: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       readonly value: {
@@ -586,7 +586,7 @@ export interface ConfigSyncResponses {
   };
   readonly listBrokers: {
     readonly documents: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       readonly value: {
@@ -643,7 +643,7 @@ export interface ConfigSyncResponses {
   };
   readonly listAlertRules: {
     readonly documents: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       readonly value: {
@@ -701,7 +701,7 @@ export interface ConfigSyncResponses {
   };
   readonly listFeatureFlags: {
     readonly documents: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       readonly value: {
@@ -731,7 +731,7 @@ export interface ConfigSyncResponses {
   };
   readonly listAccess: {
     readonly documents: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       readonly value: {
@@ -776,7 +776,7 @@ export interface ConfigSyncResponses {
   };
   readonly listQueryStorages: {
     readonly documents: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       readonly value: {
@@ -804,7 +804,7 @@ export interface ConfigSyncResponses {
   };
   readonly listQueryRoutes: {
     readonly documents: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       readonly value: {
@@ -836,8 +836,37 @@ export interface ConfigSyncResponses {
     }>;
     readonly unreadable: ReadonlyArray<string>;
   };
+  readonly listDashboards: {
+    readonly documents: ReadonlyArray<{
+      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+      readonly key: string;
+      readonly version: string;
+      readonly value: {
+        /** The name in the list of dashboards */
+        readonly title: string;
+        /** Keywords in the list of dashboards */
+        readonly tags?: ReadonlyArray<string>;
+        /** The rows of panels */
+        readonly rows: ReadonlyArray<unknown>;
+        readonly [key: string]: unknown;
+      };
+      /** SHA-256 of the canonical JSON, hex */
+      readonly hash: string;
+      /** The source that last confirmed the document */
+      readonly source: "consul" | "embedded" | "redis" | "snapshot";
+      /** Time since that source last responded, milliseconds */
+      readonly ageMs: number;
+      /** When it was written, Unix milliseconds */
+      readonly atMs?: number;
+      /** The name of the client that wrote it, if known */
+      readonly by?: string;
+      /** Why the document is unreadable in the source of truth; value is then the last good one */
+      readonly unreadable?: string;
+    }>;
+    readonly unreadable: ReadonlyArray<string>;
+  };
   readonly getStorageClusters: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** masterName is required in mode sentinel, and not allowed in other modes */
@@ -884,7 +913,7 @@ export interface ConfigSyncResponses {
     readonly unreadable?: string;
   };
   readonly putStorageClusters: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -928,7 +957,7 @@ export interface ConfigSyncResponses {
     readonly hash: string;
   };
   readonly deleteStorageClusters: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -942,7 +971,7 @@ export interface ConfigSyncResponses {
     readonly deleted: true;
   };
   readonly getRoutes: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     readonly value: {
@@ -977,7 +1006,7 @@ export interface ConfigSyncResponses {
     readonly unreadable?: string;
   };
   readonly putRoutes: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1009,7 +1038,7 @@ export interface ConfigSyncResponses {
     readonly hash: string;
   };
   readonly deleteRoutes: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1023,7 +1052,7 @@ export interface ConfigSyncResponses {
     readonly deleted: true;
   };
   readonly getBrokers: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     readonly value: {
@@ -1077,7 +1106,7 @@ export interface ConfigSyncResponses {
     readonly unreadable?: string;
   };
   readonly putBrokers: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1128,7 +1157,7 @@ export interface ConfigSyncResponses {
     readonly hash: string;
   };
   readonly deleteBrokers: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1142,7 +1171,7 @@ export interface ConfigSyncResponses {
     readonly deleted: true;
   };
   readonly getAlertRules: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     readonly value: {
@@ -1197,7 +1226,7 @@ export interface ConfigSyncResponses {
     readonly unreadable?: string;
   };
   readonly putAlertRules: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1249,7 +1278,7 @@ export interface ConfigSyncResponses {
     readonly hash: string;
   };
   readonly deleteAlertRules: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1263,7 +1292,7 @@ export interface ConfigSyncResponses {
     readonly deleted: true;
   };
   readonly getFeatureFlags: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     readonly value: {
@@ -1290,7 +1319,7 @@ export interface ConfigSyncResponses {
     readonly unreadable?: string;
   };
   readonly putFeatureFlags: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1314,7 +1343,7 @@ export interface ConfigSyncResponses {
     readonly hash: string;
   };
   readonly deleteFeatureFlags: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1328,7 +1357,7 @@ export interface ConfigSyncResponses {
     readonly deleted: true;
   };
   readonly getAccess: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     readonly value: {
@@ -1370,7 +1399,7 @@ export interface ConfigSyncResponses {
     readonly unreadable?: string;
   };
   readonly putAccess: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1409,7 +1438,7 @@ export interface ConfigSyncResponses {
     readonly hash: string;
   };
   readonly deleteAccess: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1423,7 +1452,7 @@ export interface ConfigSyncResponses {
     readonly deleted: true;
   };
   readonly getQueryStorages: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     readonly value: {
@@ -1448,7 +1477,7 @@ export interface ConfigSyncResponses {
     readonly unreadable?: string;
   };
   readonly putQueryStorages: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1470,7 +1499,7 @@ export interface ConfigSyncResponses {
     readonly hash: string;
   };
   readonly deleteQueryStorages: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1484,7 +1513,7 @@ export interface ConfigSyncResponses {
     readonly deleted: true;
   };
   readonly getQueryRoutes: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     readonly value: {
@@ -1515,7 +1544,7 @@ export interface ConfigSyncResponses {
     readonly unreadable?: string;
   };
   readonly putQueryRoutes: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1543,7 +1572,70 @@ export interface ConfigSyncResponses {
     readonly hash: string;
   };
   readonly deleteQueryRoutes: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly key: string;
+    readonly version: string;
+    /** False when the content was equal: nothing was written */
+    readonly changed: boolean;
+    /** applied, or why the copy in Redis does not have it yet */
+    readonly copy: string;
+    /** Why the history lacks the new version, if it does */
+    readonly history?: string;
+    /** Nothing was written. version is the current one; changed is what a write would report */
+    readonly dryRun?: true;
+    readonly deleted: true;
+  };
+  readonly getDashboards: {
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly key: string;
+    readonly version: string;
+    readonly value: {
+      /** The name in the list of dashboards */
+      readonly title: string;
+      /** Keywords in the list of dashboards */
+      readonly tags?: ReadonlyArray<string>;
+      /** The rows of panels */
+      readonly rows: ReadonlyArray<unknown>;
+      readonly [key: string]: unknown;
+    };
+    /** SHA-256 of the canonical JSON, hex */
+    readonly hash: string;
+    /** The source that last confirmed the document */
+    readonly source: "consul" | "embedded" | "redis" | "snapshot";
+    /** Time since that source last responded, milliseconds */
+    readonly ageMs: number;
+    /** When it was written, Unix milliseconds */
+    readonly atMs?: number;
+    /** The name of the client that wrote it, if known */
+    readonly by?: string;
+    /** Why the document is unreadable in the source of truth; value is then the last good one */
+    readonly unreadable?: string;
+  };
+  readonly putDashboards: {
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly key: string;
+    readonly version: string;
+    /** False when the content was equal: nothing was written */
+    readonly changed: boolean;
+    /** applied, or why the copy in Redis does not have it yet */
+    readonly copy: string;
+    /** Why the history lacks the new version, if it does */
+    readonly history?: string;
+    /** Nothing was written. version is the current one; changed is what a write would report */
+    readonly dryRun?: true;
+    readonly value: {
+      /** The name in the list of dashboards */
+      readonly title: string;
+      /** Keywords in the list of dashboards */
+      readonly tags?: ReadonlyArray<string>;
+      /** The rows of panels */
+      readonly rows: ReadonlyArray<unknown>;
+      readonly [key: string]: unknown;
+    };
+    readonly hash: string;
+  };
+  readonly deleteDashboards: {
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1569,7 +1661,7 @@ export interface ConfigSyncResponses {
     }>;
   };
   readonly rollback: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1583,7 +1675,7 @@ export interface ConfigSyncResponses {
     readonly value: unknown;
     readonly hash: string;
   } | {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1597,7 +1689,7 @@ export interface ConfigSyncResponses {
     readonly deleted: true;
   };
   readonly release: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     /** The missing documents that were deleted */
     readonly deleted: ReadonlyArray<string>;
   };
@@ -1617,7 +1709,7 @@ export interface ConfigSyncResponses {
   };
   readonly plan: {
     readonly changes: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       readonly action: "create" | "update" | "delete";
@@ -1637,7 +1729,7 @@ export interface ConfigSyncResponses {
   };
   readonly apply: {
     readonly applied: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes";
+      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
     }>;
@@ -1650,7 +1742,7 @@ export interface ConfigSyncResponses {
       /** null while the store responds */
       readonly fault: string | null;
       /** Families that lack too many documents */
-      readonly held: ReadonlyArray<"storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes">;
+      readonly held: ReadonlyArray<"storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards">;
       readonly unreadable: ReadonlyArray<string>;
       /** Query families that Consul ACLs deny */
       readonly denied?: ReadonlyArray<string>;
@@ -1660,7 +1752,7 @@ export interface ConfigSyncResponses {
       /** null while the store responds */
       readonly fault: string | null;
       /** Families that lack too many documents */
-      readonly held: ReadonlyArray<"storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes">;
+      readonly held: ReadonlyArray<"storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards">;
       readonly unreadable: ReadonlyArray<string>;
       /** family/key of documents that only the copy has */
       readonly orphans: ReadonlyArray<string>;
@@ -1780,6 +1872,10 @@ export interface GatewayResponses {
   readonly getCluster: {
     readonly [key: string]: unknown;
   };
+  readonly createAlertRule: {
+    readonly key: string;
+    readonly version: string;
+  };
   readonly getConfiguration: {
     /** The source of truth */
     readonly authority: {
@@ -1842,6 +1938,45 @@ export interface GatewayResponses {
       readonly value?: unknown;
       readonly deleted?: boolean;
       readonly reason?: string;
+    }>;
+  };
+  readonly listDashboards: {
+    readonly dashboards: ReadonlyArray<{
+      readonly key: string;
+      readonly title: string;
+      readonly tags: ReadonlyArray<string>;
+    }>;
+    /** Whether the caller has the right configure:dashboards */
+    readonly maySave: boolean;
+  };
+  readonly getDashboard: {
+    readonly key: string;
+    /** An opaque version */
+    readonly version: string;
+    readonly value: unknown;
+    /** Whether the caller has the right configure:dashboards */
+    readonly maySave: boolean;
+  };
+  readonly saveDashboard: {
+    readonly key: string;
+    /** An opaque version */
+    readonly version: string;
+  };
+  readonly deleteDashboard: {
+    readonly key: string;
+    /** An opaque version */
+    readonly version: string;
+  };
+  readonly getDashboardHistory: {
+    readonly versions: ReadonlyArray<{
+      /** An opaque version */
+      readonly version: string;
+      /** Unix milliseconds */
+      readonly atMs: number;
+      /** null if authentication was off */
+      readonly author: string | null;
+      /** null for a deletion */
+      readonly value: unknown;
     }>;
   };
   readonly listHosts: {

@@ -5,7 +5,7 @@ import { hostPortField } from './common-fields.ts';
 export function configSyncFields() {
   return {
     configSyncGrpc: z.array(hostPortField()).min(1).max(8).optional().meta({
-      description: 'gRPC addresses of config-sync, which receives the configuration versions, host:port',
+      description: "gRPC addresses of config-sync, for version reports and a gateway's dashboards, host:port",
       defaultText: 'the config-sync processes in Consul',
     }),
   };

@@ -16,6 +16,9 @@ export async function useNewFeatures(sync: ChildApp, consulUrl: string, redis: S
   const changes = keys.map((key) => ({ family: 'query-routes', key, version: '0-0', value: route }));
   await request(`${api}/apply`, 'POST', { changes, reason: 'trial' });
   await request(`${api}/config/query-routes/${keys[0]}`, 'DELETE');
+  for (const key of ['kept', 'deleted'])
+    await request(`${api}/config/dashboards/${key}`, 'PUT', { title: key, rows: [{ panels: [] }] });
+  await request(`${api}/config/dashboards/deleted`, 'DELETE');
   const flag = `${api}/config/feature-flags/trial`;
   for (const enabled of [true, false]) await request(`${flag}?reason=trial`, 'PUT', { enabled });
   const { versions } = (await request(`${flag}/history`)) as { versions: { version: string }[] };

@@ -111,6 +111,53 @@ export interface RejectedDocument {
 export interface ReportVersionsReply {
 }
 
+export interface ListDashboardsRequest {
+}
+
+export interface ListDashboardsReply {
+  readonly dashboards: readonly DashboardSummary[];
+}
+
+export interface DashboardSummary {
+  readonly key: string;
+  readonly title: string;
+  readonly tags: readonly string[];
+}
+
+export interface GetDashboardRequest {
+  readonly key: string;
+}
+
+export interface DashboardVersion {
+  readonly version: string;
+  /** JSON text; "null" for a deletion. */
+  readonly valueJson: string;
+  /** Unix milliseconds. */
+  readonly atMs: number;
+  readonly author?: string | undefined;
+}
+
+export interface GetDashboardHistoryReply {
+  /** Newest first. */
+  readonly versions: readonly DashboardVersion[];
+}
+
+export interface WriteDashboardRequest {
+  readonly key: string;
+  /** JSON text. If absent, the dashboard is deleted. */
+  readonly valueJson?:
+    | string
+    | undefined;
+  /** The version to replace. "0-0" requires that the dashboard does not exist. */
+  readonly ifVersion: string;
+  /** The viewer that the gateway authenticated. A config-sync with access rules requires it. */
+  readonly author?: string | undefined;
+}
+
+export interface WriteDashboardReply {
+  readonly version: string;
+}
+
 function createBaseVersion(): Version {
   return { epoch: 0, index: 0 };
 }
@@ -869,6 +916,451 @@ export const ReportVersionsReply: MessageFns<ReportVersionsReply> = {
   },
 };
 
+function createBaseListDashboardsRequest(): ListDashboardsRequest {
+  return {};
+}
+
+export const ListDashboardsRequest: MessageFns<ListDashboardsRequest> = {
+  encode(_: ListDashboardsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListDashboardsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListDashboardsRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseListDashboardsReply(): ListDashboardsReply {
+  return { dashboards: [] };
+}
+
+export const ListDashboardsReply: MessageFns<ListDashboardsReply> = {
+  encode(message: ListDashboardsReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.dashboards) {
+      DashboardSummary.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListDashboardsReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListDashboardsReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.dashboards.push(DashboardSummary.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseDashboardSummary(): DashboardSummary {
+  return { key: "", title: "", tags: [] };
+}
+
+export const DashboardSummary: MessageFns<DashboardSummary> = {
+  encode(message: DashboardSummary, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.title !== "") {
+      writer.uint32(18).string(message.title);
+    }
+    for (const v of message.tags) {
+      writer.uint32(26).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DashboardSummary {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDashboardSummary() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.title = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.tags.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseGetDashboardRequest(): GetDashboardRequest {
+  return { key: "" };
+}
+
+export const GetDashboardRequest: MessageFns<GetDashboardRequest> = {
+  encode(message: GetDashboardRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetDashboardRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetDashboardRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseDashboardVersion(): DashboardVersion {
+  return { version: "", valueJson: "", atMs: 0, author: undefined };
+}
+
+export const DashboardVersion: MessageFns<DashboardVersion> = {
+  encode(message: DashboardVersion, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.version !== "") {
+      writer.uint32(10).string(message.version);
+    }
+    if (message.valueJson !== "") {
+      writer.uint32(18).string(message.valueJson);
+    }
+    if (message.atMs !== 0) {
+      writer.uint32(25).double(message.atMs);
+    }
+    if (message.author !== undefined) {
+      writer.uint32(34).string(message.author);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DashboardVersion {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDashboardVersion() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.version = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.valueJson = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.atMs = reader.double();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.author = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseGetDashboardHistoryReply(): GetDashboardHistoryReply {
+  return { versions: [] };
+}
+
+export const GetDashboardHistoryReply: MessageFns<GetDashboardHistoryReply> = {
+  encode(message: GetDashboardHistoryReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.versions) {
+      DashboardVersion.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetDashboardHistoryReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetDashboardHistoryReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.versions.push(DashboardVersion.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseWriteDashboardRequest(): WriteDashboardRequest {
+  return { key: "", valueJson: undefined, ifVersion: "", author: undefined };
+}
+
+export const WriteDashboardRequest: MessageFns<WriteDashboardRequest> = {
+  encode(message: WriteDashboardRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.valueJson !== undefined) {
+      writer.uint32(18).string(message.valueJson);
+    }
+    if (message.ifVersion !== "") {
+      writer.uint32(26).string(message.ifVersion);
+    }
+    if (message.author !== undefined) {
+      writer.uint32(34).string(message.author);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): WriteDashboardRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWriteDashboardRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.valueJson = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.ifVersion = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.author = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseWriteDashboardReply(): WriteDashboardReply {
+  return { version: "" };
+}
+
+export const WriteDashboardReply: MessageFns<WriteDashboardReply> = {
+  encode(message: WriteDashboardReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.version !== "") {
+      writer.uint32(10).string(message.version);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): WriteDashboardReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWriteDashboardReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.version = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 /**
  * Manages configuration documents. A document has a family, a key, a JSON value and a version. Consul is the
  * source of truth, and Redis holds a copy for fast reads.
@@ -1036,6 +1528,132 @@ export const ConsumerServiceClient = makeGenericClientConstructor(
 ) as unknown as {
   new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): ConsumerServiceClient;
   service: typeof ConsumerServiceService;
+  serviceName: string;
+};
+
+/**
+ * Serves the family "dashboards" to gateways, which check the rights of their viewers. A version is
+ * "epoch-index".
+ */
+export type DashboardServiceService = typeof DashboardServiceService;
+export const DashboardServiceService = {
+  listDashboards: {
+    path: "/ringwatch.v1.DashboardService/ListDashboards" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ListDashboardsRequest): Buffer =>
+      Buffer.from(ListDashboardsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ListDashboardsRequest => ListDashboardsRequest.decode(value),
+    responseSerialize: (value: ListDashboardsReply): Buffer => Buffer.from(ListDashboardsReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ListDashboardsReply => ListDashboardsReply.decode(value),
+  },
+  getDashboard: {
+    path: "/ringwatch.v1.DashboardService/GetDashboard" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetDashboardRequest): Buffer => Buffer.from(GetDashboardRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetDashboardRequest => GetDashboardRequest.decode(value),
+    responseSerialize: (value: DashboardVersion): Buffer => Buffer.from(DashboardVersion.encode(value).finish()),
+    responseDeserialize: (value: Buffer): DashboardVersion => DashboardVersion.decode(value),
+  },
+  getDashboardHistory: {
+    path: "/ringwatch.v1.DashboardService/GetDashboardHistory" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetDashboardRequest): Buffer => Buffer.from(GetDashboardRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetDashboardRequest => GetDashboardRequest.decode(value),
+    responseSerialize: (value: GetDashboardHistoryReply): Buffer =>
+      Buffer.from(GetDashboardHistoryReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): GetDashboardHistoryReply => GetDashboardHistoryReply.decode(value),
+  },
+  writeDashboard: {
+    path: "/ringwatch.v1.DashboardService/WriteDashboard" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: WriteDashboardRequest): Buffer =>
+      Buffer.from(WriteDashboardRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): WriteDashboardRequest => WriteDashboardRequest.decode(value),
+    responseSerialize: (value: WriteDashboardReply): Buffer => Buffer.from(WriteDashboardReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): WriteDashboardReply => WriteDashboardReply.decode(value),
+  },
+} as const;
+
+export interface DashboardServiceServer extends UntypedServiceImplementation {
+  listDashboards: handleUnaryCall<ListDashboardsRequest, ListDashboardsReply>;
+  getDashboard: handleUnaryCall<GetDashboardRequest, DashboardVersion>;
+  getDashboardHistory: handleUnaryCall<GetDashboardRequest, GetDashboardHistoryReply>;
+  writeDashboard: handleUnaryCall<WriteDashboardRequest, WriteDashboardReply>;
+}
+
+export interface DashboardServiceClient extends Client {
+  listDashboards(
+    request: ListDashboardsRequest,
+    callback: (error: ServiceError | null, response: ListDashboardsReply) => void,
+  ): ClientUnaryCall;
+  listDashboards(
+    request: ListDashboardsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ListDashboardsReply) => void,
+  ): ClientUnaryCall;
+  listDashboards(
+    request: ListDashboardsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ListDashboardsReply) => void,
+  ): ClientUnaryCall;
+  getDashboard(
+    request: GetDashboardRequest,
+    callback: (error: ServiceError | null, response: DashboardVersion) => void,
+  ): ClientUnaryCall;
+  getDashboard(
+    request: GetDashboardRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: DashboardVersion) => void,
+  ): ClientUnaryCall;
+  getDashboard(
+    request: GetDashboardRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: DashboardVersion) => void,
+  ): ClientUnaryCall;
+  getDashboardHistory(
+    request: GetDashboardRequest,
+    callback: (error: ServiceError | null, response: GetDashboardHistoryReply) => void,
+  ): ClientUnaryCall;
+  getDashboardHistory(
+    request: GetDashboardRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: GetDashboardHistoryReply) => void,
+  ): ClientUnaryCall;
+  getDashboardHistory(
+    request: GetDashboardRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: GetDashboardHistoryReply) => void,
+  ): ClientUnaryCall;
+  writeDashboard(
+    request: WriteDashboardRequest,
+    callback: (error: ServiceError | null, response: WriteDashboardReply) => void,
+  ): ClientUnaryCall;
+  writeDashboard(
+    request: WriteDashboardRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: WriteDashboardReply) => void,
+  ): ClientUnaryCall;
+  writeDashboard(
+    request: WriteDashboardRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: WriteDashboardReply) => void,
+  ): ClientUnaryCall;
+}
+
+export const DashboardServiceClient = makeGenericClientConstructor(
+  DashboardServiceService,
+  "ringwatch.v1.DashboardService",
+) as unknown as {
+  new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): DashboardServiceClient;
+  service: typeof DashboardServiceService;
   serviceName: string;
 };
 

@@ -1,0 +1,39 @@
+import type { Family } from '@ringwatch/config-store';
+import { Failure } from '../broker-api.ts';
+import type { ConfigApi, Listing } from './config-api.ts';
+
+export interface FamilyListings extends Listing {
+  /** The families that were listed. */
+  readonly families: readonly Family[];
+  readonly warnings: readonly string[];
+}
+
+/** A role or a Consul policy that was written for an earlier release does not cover dashboards. */
+const DENIALS = ['right_missing', 'consul_filtered', 'consul_forbidden'];
+
+/** Lists several families. Dashboards that cannot be read do not prevent listing the other families. */
+export async function listFamilies(
+  api: Pick<ConfigApi, 'list'>,
+  wanted: readonly Family[],
+): Promise<FamilyListings> {
+  const warnings: string[] = [];
+  const gaps: string[] = [];
+  const list = async (family: Family): Promise<Listing | undefined> => {
+    try {
+      return await api.list(family);
+    } catch (error) {
+      if (family !== 'dashboards' || !(error instanceof Failure)) throw error;
+      const message = `cannot read the family dashboards: ${error.message}`;
+      if (DENIALS.includes(error.reason ?? '')) warnings.push(message);
+      else if (error.reason !== 'family_unknown') gaps.push(message);
+      return undefined;
+    }
+  };
+  const listings = await Promise.all(wanted.map(list));
+  return {
+    families: wanted.filter((_, at) => listings[at] !== undefined),
+    documents: listings.flatMap((listing) => listing?.documents ?? []),
+    unreadable: [...listings.flatMap((listing) => listing?.unreadable ?? []), ...gaps],
+    warnings,
+  };
+}
