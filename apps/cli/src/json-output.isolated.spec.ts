@@ -52,6 +52,8 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'rules preview': '--expr up --start now-1m',
   'rules sync': '@/prometheus.yml',
   'check-config': '@/prometheus.yml',
+  'dashboards import': '@/dashboard.json --replace',
+  'dashboards list': '',
   targets: '',
   'import prometheus': 'http://unused',
   'rules list': '',
@@ -111,6 +113,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-json-'));
 writeFileSync(join(folder, 'rules.yaml'), 'groups: [{ name: g, rules: [{ alert: A, expr: up }] }]');
 writeFileSync(join(folder, 'prometheus.yml'), 'rule_files: [rules.yaml]');
+writeFileSync(join(folder, 'dashboard.json'), '{"title":"A","panels":[{"type":"text"}]}');
 mkdirSync(join(folder, 'documents/brokers'), { recursive: true });
 writeFileSync(join(folder, 'documents/brokers/settings.json'), '{}');
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -139,6 +142,7 @@ function anyResponse({ pathname }: URL, address: string): object {
     versions: [RULE],
     results: [],
     silences: [],
+    dashboards: [],
     groups: [],
     start: 0,
     end: 0,

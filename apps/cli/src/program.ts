@@ -10,6 +10,7 @@ import { addCheckConfigCommand } from './check-config-command.ts';
 import { addClusterCommands } from './cluster-commands.ts';
 import type { CommandContext } from './command-context.ts';
 import { addConfigCommands } from './config/config-commands.ts';
+import { addDashboardsCommands } from './dashboards/dashboards-commands.ts';
 import { EXIT } from './exit-codes.ts';
 import { addHostsCommands } from './hosts/hosts-commands.ts';
 import { addImportCommand } from './import/import-command.ts';
@@ -68,6 +69,7 @@ export function createProgram(): Command {
   addAlertsCommand(program, context);
   addSilenceCommands(program, context);
   addRulesCommands(program, context);
+  addDashboardsCommands(program, context);
   addTargetsCommand(program, context);
   addCheckConfigCommand(program, context);
   addImportCommand(program, context);

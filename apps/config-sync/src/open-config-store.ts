@@ -4,6 +4,7 @@ import { ALERTING_VERSION } from '@ringwatch/cluster';
 import { RULE_FILES_VERSION } from '@ringwatch/cluster/internal';
 import { ConfigStore, RedisCopy } from '@ringwatch/config-store';
 import { ConsulKv, EmbeddedConsul, type KvStore } from '@ringwatch/consul-client';
+import { checkDashboard } from '@ringwatch/dashboards/schema';
 import type { Logger } from '@ringwatch/kernel';
 import type { ConsulLogin } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';
@@ -47,6 +48,7 @@ export async function openConfigStore(
     snapshotPath,
     logger,
     alertRules,
+    checkDashboard,
     ...(copy === undefined ? {} : { copy }),
   });
   return {

@@ -1,6 +1,6 @@
 /** The routes and commands of saved dashboards, on `npm start` with its defaults. */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -107,4 +107,47 @@ test('the config commands export, compare, apply and roll back a dashboard', asy
   expect(await read()).toEqual(titled('First'));
   ringwatch('config', 'rollback', 'dashboards/managed', String(second.body['version']));
   expect(await read()).toEqual(titled('Second'));
+});
+
+test('the gateway and config-sync both refuse an invalid panel', async () => {
+  const value = { title: 'Broken', rows: [{ panels: [{ type: 'unknown' }] }] };
+  expect(await exchange(`${api}/dashboards/broken`, 'PUT', { value, version: null })).toMatchObject({
+    status: 400,
+  });
+  expect(await exchange(`${system.configSync}/api/v1/config/dashboards/broken`, 'PUT', value)).toMatchObject({
+    status: 400,
+  });
+});
+
+test('an import prints its notes, is idempotent, and overwrites nothing silently', async () => {
+  const write = (name: string, expr: string): void => {
+    const panels = ['timeseries', 'some-plugin'].map((type) => ({ type, title: type, targets: [{ expr }] }));
+    writeFileSync(
+      join(folder, 'grafana', name),
+      JSON.stringify({ title: 'Load', schemaVersion: 39, panels }),
+    );
+  };
+  const run = (...args: string[]) => ringwatch('dashboards', 'import', ...args);
+  const stored = async () => JSON.stringify(await exchange(`${api}/dashboards/load`));
+  mkdirSync(join(folder, 'grafana'));
+  writeFileSync(join(folder, 'grafana/LICENSE'), 'Not a dashboard');
+  write('a', 'load1');
+  expect(run('grafana', '--dry-run')).toMatchObject({
+    status: 0,
+    stdout: expect.stringMatching(/note: .*some-plugin/),
+  });
+  expect(await stored()).toContain('document_missing');
+  expect(run('grafana').stdout).toContain(`open ${system.url}dashboards/load`);
+  expect(run('grafana').stdout).toContain('unchanged load');
+  write('b.json', 'load5');
+  expect(run('grafana/b.json')).toMatchObject({ status: 1, stdout: expect.stringContaining('--replace') });
+  expect(run('grafana', '--replace')).toMatchObject({
+    status: 1,
+    stdout: expect.stringContaining('same key'),
+  });
+  expect(await stored()).toContain('load1');
+  expect(run('missing.json', 'grafana/b.json', '--replace')).toMatchObject({ status: 1 });
+  expect(await stored()).toContain('load5');
+  expect(run('grafana/a', '--key', 'copy')).toMatchObject({ status: 0 });
+  expect(ringwatch('dashboards', 'list').stdout).toMatch(/^copy +Load/m);
 });

@@ -1,0 +1,95 @@
+/** `ringwatch dashboards`: imports and lists saved dashboards. */
+import { checkKey } from '@ringwatch/config-store/internal';
+import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
+import type { Command } from 'commander';
+import { EXIT, Failure } from '../broker-api.ts';
+import type { CommandContext } from '../command-context.ts';
+import { formatTable } from '../config/config-output.ts';
+import { plural } from '../plural.ts';
+import { showProgress } from '../progress.ts';
+import { gatewayOf, gatewayOption, requestGateway, type GatewayFlags } from '../query/gateway-flag.ts';
+import { asLines } from '../terminal.ts';
+import { findDashboardFiles } from './dashboard-files.ts';
+import {
+  DashboardImport,
+  dashboardUrl,
+  type ImportedDashboard,
+  type ImportFlags,
+} from './dashboard-import.ts';
+
+const DONE = { create: 'created', replace: 'replaced', unchanged: 'unchanged' };
+const PLANNED = { create: 'would create', replace: 'would replace', unchanged: 'unchanged' };
+
+export function addDashboardsCommands(program: Command, context: CommandContext): void {
+  const dashboards = program.command('dashboards').description('import and list saved dashboards');
+  dashboards
+    .command('import <files...>')
+    .description('save the Grafana or ringwatch dashboards in JSON files or folders')
+    .addOption(gatewayOption())
+    .option('--key <key>', 'the key in the URL, for a single file; default: derived from the dashboard')
+    .option('--replace', 'replace a different saved dashboard that has the same key')
+    .option('--dry-run', 'list the changes and the conversion notes, and write nothing')
+    .action((files: string[], _: unknown, command: Command) =>
+      importDashboards(files, command.optsWithGlobals<GatewayFlags & ImportFlags>(), context),
+    );
+  dashboards
+    .command('list')
+    .description('list the saved dashboards')
+    .addOption(gatewayOption())
+    .action((_: unknown, command: Command) =>
+      listDashboards(command.optsWithGlobals<GatewayFlags>(), context),
+    );
+}
+
+async function listDashboards(flags: GatewayFlags, { api, print }: CommandContext): Promise<void> {
+  const gateway = await gatewayOf(flags, api);
+  const listing = await requestGateway<GatewayResponses['listDashboards']>(gateway, 'GET', 'dashboards');
+  const dashboards = listing.dashboards.map((one) => ({ ...one, url: dashboardUrl(gateway, one.key) }));
+  const rows = dashboards.map(({ key, title, tags, url }) => [key, title, tags.join(',') || '-', url]);
+  print({ dashboards }, formatTable(['KEY', 'TITLE', 'TAGS', 'URL'], rows));
+}
+
+async function importDashboards(
+  args: readonly string[],
+  flags: GatewayFlags & ImportFlags,
+  { api, print }: CommandContext,
+): Promise<void> {
+  const { key, dryRun = false } = flags;
+  const files = await findDashboardFiles(args);
+  if (key !== undefined && files.length > 1)
+    throw new Failure(
+      `--key names one dashboard, but found ${files.length} files; name one file`,
+      EXIT.usage,
+    );
+  if (key !== undefined) checkKey('dashboards', key);
+  const run = new DashboardImport(await gatewayOf(flags, api), flags);
+  const { dashboards, errors } = run;
+  try {
+    for (const [at, file] of files.entries()) {
+      showProgress(`file ${at + 1} of ${files.length}`);
+      await run.add(file);
+    }
+  } finally {
+    // A run that fails midway still reports the dashboards that it saved.
+    const lines = [
+      ...dashboards.flatMap((dashboard) => describeImported(dashboard, dryRun)),
+      ...errors.map(({ file, detail }) => `error: ${detail.includes(file) ? detail : `${file}: ${detail}`}`),
+      ...(dryRun ? ['dry run: nothing was written'] : []),
+    ];
+    print({ dryRun, dashboards, errors }, asLines(lines));
+  }
+  if (errors.length > 0)
+    throw new Failure(`cannot import ${errors.length} of ${plural(files.length, 'file')}`);
+}
+
+function describeImported(
+  { file, key, action, url, panels, notes }: ImportedDashboard,
+  dryRun: boolean,
+): string[] {
+  const verb = (dryRun ? PLANNED : DONE)[action];
+  return [
+    `${verb} ${key} from ${file}: ${panels.converted} of ${plural(panels.total, 'panel')} converted`,
+    ...notes.map(({ place, message }) => `  note: ${place}: ${message}`),
+    ...(dryRun ? [] : [`  open ${url}`]),
+  ];
+}
