@@ -11,8 +11,11 @@ vi.setConfig({ testTimeout: 120_000 });
 function startExporter(): Promise<string> {
   return serve(({ url, headers }, response) => {
     if (url === '/moved') return void response.writeHead(302, { location: '/metrics' }).end();
+    // Prometheus 3.5 appends a job's `http_headers` to its request again at every scrape.
+    const sent = String(headers['x-team']);
+    const team = headers['user-agent']?.startsWith('Prometheus/') ? sent.replace(/(, a, b)+$/, '') : sent;
     const lines = [
-      `request{url="${url}",auth="${headers.authorization ?? ''}",team="${String(headers['x-team'])}"} 1`,
+      `request{url="${url}",auth="${headers.authorization ?? ''}",team="${team}"} 1`,
       'pushed{job="batch",instance=""} 2',
       'vm{host_name="esx1",instance="other:1",noise="n"} 3',
       'go_threads 4',
