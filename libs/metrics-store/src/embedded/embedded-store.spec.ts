@@ -6,7 +6,8 @@ import { FakeClock } from '@ringwatch/kernel/fake';
 import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import { madeUpReports } from '@ringwatch/metrics/fake';
 import { open } from 'lmdb';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { PackedWindow } from '../packed-reports.ts';
 import type { EmbeddedStoreOptions } from './embedded-store-options.ts';
 import { EmbeddedStore } from './embedded-store.ts';
 
@@ -89,20 +90,19 @@ test('two concurrent makeRoom calls drop no more than one does', async () => {
   expect(left[1]).toBe(left[0]);
 });
 
-test('a window that is written again is unpacked once, not for each of its reports', async () => {
+test('a window that is written again is unpacked for each batch, not for each of its reports', async () => {
   const [store] = await emptyStore();
   const schema = schemaOf(Array.from({ length: 50 }, (_, i) => `x${i}`));
   const reports = Array.from({ length: 4_000 }, (_, row) => {
     const values = packValues(schema.keys.map((_, i) => (row * (i + 7)) % 101));
     return { ...report(WINDOW + row / 10), schema, values };
   });
-  const took = async (): Promise<number> => {
-    const startMs = performance.now();
-    await store.write(reports, DAY);
-    return performance.now() - startMs;
-  };
-  const firstMs = await took();
-  expect(await took()).toBeLessThan(5 * firstMs);
+  await store.write(reports, DAY);
+  const unpack = vi.spyOn(PackedWindow.prototype, 'reports');
+  onTestFinished(() => unpack.mockRestore());
+  await store.write(reports, DAY);
+  // Each of the two batches probes one timestamp, and then unpacks the window.
+  expect(unpack).toHaveBeenCalledTimes(4);
   await store.close();
 });
 
