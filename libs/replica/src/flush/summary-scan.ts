@@ -32,13 +32,14 @@ export interface SummaryScan {
 export async function unsummarisedHours(scan: SummaryScan): Promise<number[]> {
   const { summaries, start, end } = scan;
   const { windowSeconds } = summaries;
+  const slices = new TimeSlices(scan.clock);
   const windows = sequence(Math.max(start, end - WINDOWS_MAX * windowSeconds), end, windowSeconds);
-  const missing = new Set(await inBatches(windows, (batch) => summaries.missing(batch)));
+  const missing = new Set(await inBatches(windows, slices, (batch) => summaries.missing(batch)));
   // Windows that do not divide an hour have no rollups.
   const hours = HOUR_SECONDS % windowSeconds === 0 ? completeHours(scan) : [];
   const lacking = new Set([
     ...Array.from(missing, (window) => hourOf(window, windowSeconds)),
-    ...(await inBatches(hours, (batch) => summaries.missingHours(batch))),
+    ...(await inBatches(hours, slices, (batch) => summaries.missingHours(batch))),
   ]);
   const summarised = windows.find((window) => !missing.has(window)) ?? Infinity;
   const followsSummary = (hour: number): boolean =>
@@ -66,6 +67,9 @@ class ReportProbe {
   /** By host: it has no report between the last hour checked and this time, Unix seconds. */
   readonly #silentUntil = new Map<string, number>();
   readonly #slices: TimeSlices;
+  #allSilentUntil = Number.NEGATIVE_INFINITY;
+  /** The last hour of the current run. It is found once, because a year's retention has 8,760 hours. */
+  #lastOfRun = Number.NEGATIVE_INFINITY;
 
   constructor(
     private readonly scan: SummaryScan,
@@ -78,8 +82,11 @@ class ReportProbe {
     const { target, hostIds, summaries } = this.scan;
     const lastWindow = windowsOf(hour, summaries.windowSeconds).at(-1) as number;
     const hourEnd = lastWindow + summaries.windowSeconds;
-    let runEnd = hourEnd;
-    for (let next = hour + HOUR_SECONDS; this.hours.has(next); next += HOUR_SECONDS) runEnd += HOUR_SECONDS;
+    if (hourEnd <= this.#allSilentUntil) return false;
+    this.#lastOfRun = Math.max(this.#lastOfRun, hour);
+    while (this.hours.has(this.#lastOfRun + HOUR_SECONDS)) this.#lastOfRun += HOUR_SECONDS;
+    const runEnd = hourEnd + this.#lastOfRun - hour;
+    let earliest = Infinity;
     for (const hostId of hostIds) {
       let until = this.#silentUntil.get(hostId) ?? Number.NEGATIVE_INFINITY;
       if (until <= hour) {
@@ -92,7 +99,9 @@ class ReportProbe {
         await this.#slices.pause();
       }
       if (until < hourEnd) return true;
+      earliest = Math.min(earliest, until);
     }
+    this.#allSilentUntil = earliest;
     return false;
   }
 }
@@ -107,10 +116,13 @@ function sequence(start: number, end: number, step: number): number[] {
 
 async function inBatches(
   starts: readonly number[],
+  slices: TimeSlices,
   request: (batch: readonly number[]) => Promise<number[]>,
 ): Promise<number[]> {
   const found: number[] = [];
-  for (let at = 0; at < starts.length; at += BATCH_MAX)
+  for (let at = 0; at < starts.length; at += BATCH_MAX) {
     found.push(...(await request(starts.slice(at, at + BATCH_MAX))));
+    await slices.pause();
+  }
   return found;
 }
