@@ -227,3 +227,21 @@ test('during an upgrade, PromQL finds the one broker that has the rpc', async ()
     expect(outcome instanceof Fault ? outcome : outcome.json()).toEqual([1]);
   }
 });
+
+describe('a replica that timed out while it caught up', () => {
+  const missing = [{ what: 'recent', why: 'linearizable read timed out', cause: 'behind' }];
+  const behind = { durationMs: 1_200, completeness: { ...COMPLETE, partial: true, missing } };
+  const point = { hostId: 'a', when: undefined, metrics: [], limit: 0 };
+
+  test('is retried although its response was slow and it is the only broker', async () => {
+    const { queries, run, clock, first } = clusterOf(1, behind);
+    clock.after(1_500, () => Object.assign(first, { completeness: COMPLETE }));
+    expect((await run(queries.getMetrics(point))).outcome).toMatchObject({ completeness: COMPLETE });
+  });
+
+  test('is retried only once', async () => {
+    const { queries, run, counts } = clusterOf(1, { ...behind, durationMs: 800 });
+    expect((await run(queries.getMetrics(point))).outcome).toMatchObject({ completeness: { partial: true } });
+    expect(counts()).toEqual([2]);
+  });
+});

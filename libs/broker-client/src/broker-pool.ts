@@ -8,6 +8,8 @@
  *    complete, the first partial response is returned.
  * 4. Retries spend the retry budget. Failover from a broker that is dead or frozen does not, because all the
  *    calls in flight there need it at the same moment.
+ * 5. A busy replica that timed out while it caught up is usually current a moment later. Its partial response
+ *    is retried although it was slow, on the same broker if there is no other.
  */
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { Completeness, Missing } from '@ringwatch/contracts';
@@ -40,6 +42,10 @@ const SILENCE_MS = 1_500;
 const LAST_BROKER_SILENCE_MS = 5_000;
 /** A partial response is retried only if it took less than this, or less than a tenth of the deadline. */
 const FAST_RESPONSE_MS = 1_000;
+/** A replica waits at least this long for Raft's read index before it reports that it may be behind. */
+const READ_INDEX_WAIT_MS = 600;
+/** Such a response is retried if it took less than this share of the deadline. */
+const BEHIND_RETRY_SHARE = 2 / 3;
 
 export class BrokerPool {
   readonly #options: BrokerPoolOptions;
@@ -79,7 +85,11 @@ export class BrokerPool {
       if (isFinal(outcome) || clock.monotonicMs() >= endMs) break;
       if (isSkipped) continue;
       if (++attempts === ATTEMPTS_MAX) break;
-      const isFast = clock.monotonicMs() - startMs < Math.max(FAST_RESPONSE_MS, deadlineMs / 10);
+      const tookMs = clock.monotonicMs() - startMs;
+      const isFast = tookMs < Math.max(FAST_RESPONSE_MS, deadlineMs / 10);
+      const hasWaited = tookMs >= READ_INDEX_WAIT_MS && isBehind(outcome);
+      if (hasWaited && isFirst && tookMs < deadlineMs * BEHIND_RETRY_SHARE && this.#budget.spend(false))
+        continue;
       if (!this.#mayRetry(outcome, { isFirst, isFast, tried })) break;
     }
     if (isAborted(signal)) throw cancelledFault(signal);
@@ -183,6 +193,11 @@ function isFinal(outcome: unknown): boolean {
   const { completeness } = outcome as { readonly completeness?: Completeness };
   if (completeness?.partial !== true) return true;
   return completeness.missing.length > 0 && completeness.missing.every(isExpired);
+}
+
+function isBehind(outcome: unknown): boolean {
+  const { completeness } = outcome as { readonly completeness?: Completeness };
+  return completeness?.missing.some((gap) => gap.what === 'recent' && causeOfGap(gap) === 'behind') ?? false;
 }
 
 /** Eviction does not count, because another broker's store may still have the data. */

@@ -7,7 +7,7 @@ const FIRST_SEGMENT_BYTES = 2 * 1024 * 1024;
 const SEGMENT_PART = 1 / 8;
 /** Replicas cache their applied entries, so this cache only serves entries in flight and slow followers. */
 const CACHE_BYTES = 16 * 1024 * 1024;
-/** Clients fail over after 1 s. A shorter timeout lets this broker respond with its local data first. */
+/** After this time a broker responds with its local data and a gap, which leaves the client time to retry. */
 const READ_TIMEOUT_MS = 700;
 /** Brokers that start together open their Raft ports at different times. */
 const START_GRACE_MS = 30_000;
