@@ -11,7 +11,7 @@ export {
 } from './data/field-style.ts';
 export { findField, groupBy, rowsOf, sortedRows, type Cell } from './data/frame.ts';
 export { defaultQueryId, framesOf, seriesText, type QueryData } from './data/query-frames.ts';
-export { refreshRange, type LoadedRange } from './data/range-refresh.ts';
+export { concatSeries, refreshRange, type LoadedRange } from './data/range-refresh.ts';
 export { readingsOf, type Reading } from './data/readings.ts';
 export { reduceCells } from './data/reduce.ts';
 export { transformFrames } from './data/transform.ts';

@@ -38,16 +38,11 @@ export async function refreshRange(
   const unsettled = Math.floor(UNSETTLED_SECONDS / request.step) * request.step;
   const start = Math.max(request.start, previous.request.end - unsettled);
   const tail = await query({ ...request, start });
-  const merged = new Map<string, QuerySeries>();
-  for (const { metric, values } of previous.series) {
-    const kept = values.filter(([time]) => time >= request.start && time < start);
-    merged.set(keyOf(metric), { metric, values: kept });
-  }
-  for (const { metric, values } of tail.series) {
-    const key = keyOf(metric);
-    merged.set(key, { metric, values: [...(merged.get(key)?.values ?? []), ...values] });
-  }
-  const series = [...merged.values()].filter(({ values }) => values.length > 0);
+  const kept = previous.series.map(({ metric, values }) => ({
+    metric,
+    values: values.filter(([time]) => time >= request.start && time < start),
+  }));
+  const series = concatSeries([...kept, ...tail.series]);
   const warnings = [...new Set([...previous.warnings, ...tail.warnings])];
   return { ...tail, series, warnings, request, reloadedAt: previous.reloadedAt };
 }
@@ -64,6 +59,12 @@ function canExtend(
   );
 }
 
-function keyOf(metric: QuerySeries['metric']): string {
-  return JSON.stringify(metric, Object.keys(metric).sort());
+/** Joins the parts of each series in the given order, and drops series without samples. */
+export function concatSeries(parts: readonly QuerySeries[]): QuerySeries[] {
+  const joined = new Map<string, QuerySeries>();
+  for (const { metric, values } of parts) {
+    const key = JSON.stringify(metric, Object.keys(metric).sort());
+    joined.set(key, { metric, values: [...(joined.get(key)?.values ?? []), ...values] });
+  }
+  return [...joined.values()].filter(({ values }) => values.length > 0);
 }

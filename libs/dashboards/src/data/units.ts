@@ -34,6 +34,8 @@ define('short sishort sci', 'number');
 define('none string locale', 'plain');
 define('percentunit', 'percent');
 define('percent humidity', 'percent', { factor: 0.01 });
+define('unixSeconds', 'instant');
+define('perSecond', 'number', { after: '/s' });
 define('celsius', 'celsius');
 defineMultiples('bytes kbytes mbytes gbytes tbytes pbytes', 1_024, 'bytes');
 defineMultiples('binBps KiBs MiBs GiBs TiBs', 1_024, 'bytes', { after: '/s' });
