@@ -73,10 +73,11 @@ async function importDashboards(
     // A run that fails midway still reports the dashboards that it saved.
     const lines = [
       ...dashboards.flatMap((dashboard) => describeImported(dashboard, dryRun)),
-      ...errors.map(({ file, detail }) => `error: ${detail.includes(file) ? detail : `${file}: ${detail}`}`),
       ...(dryRun ? ['dry run: nothing was written'] : []),
     ];
     print({ dryRun, dashboards, errors }, asLines(lines));
+    const causes = errors.map(({ file, detail }) => (detail.includes(file) ? detail : `${file}: ${detail}`));
+    for (const cause of causes) process.stderr.write(asLines([`error: ${cause}`]));
   }
   if (errors.length > 0)
     throw new Failure(`cannot import ${errors.length} of ${plural(files.length, 'file')}`);

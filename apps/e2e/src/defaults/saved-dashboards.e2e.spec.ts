@@ -140,10 +140,10 @@ test('an import prints its notes, is idempotent, and overwrites nothing silently
   expect(run('grafana').stdout).toContain(`open ${system.url}dashboards/load`);
   expect(run('grafana').stdout).toContain('unchanged load');
   write('b.json', 'load5');
-  expect(run('grafana/b.json')).toMatchObject({ status: 1, stdout: expect.stringContaining('--replace') });
+  expect(run('grafana/b.json')).toMatchObject({ status: 1, stderr: expect.stringContaining('--replace') });
   expect(run('grafana', '--replace')).toMatchObject({
     status: 1,
-    stdout: expect.stringContaining('same key'),
+    stderr: expect.stringContaining('same key'),
   });
   expect(await stored()).toContain('load1');
   expect(run('missing.json', 'grafana/b.json', '--replace')).toMatchObject({ status: 1 });

@@ -83,7 +83,8 @@ export class DashboardClient {
           isOld ? 'config-sync must be upgraded' : 'config-sync is not responding',
           fault,
         );
-        if (method === 'WriteDashboard' && !isOld && fault.reason !== NO_CONNECTION) break;
+        if (method === 'WriteDashboard' && !isOld && fault.reason !== NO_CONNECTION)
+          throw unavailable('config-sync did not confirm the write; check the history, then retry', fault);
       }
     }
     const detail = 'the gateway cannot find config-sync in Consul; start the gateway with --config-sync-grpc';

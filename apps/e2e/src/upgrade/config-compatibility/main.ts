@@ -1,7 +1,7 @@
 /**
  * Checks that a broker of an earlier release stays `ready` while the current config-sync uses the query
- * families, history, both read modes, discovery and the bk-monitor output. It runs on real Consul and on the
- * embedded Consul, each with a real Redis.
+ * families, dashboards, history, both read modes, discovery and the bk-monitor output. It runs on real Consul
+ * and on the embedded Consul, each with a real Redis.
  *
  * usage: node src/upgrade/config-compatibility/main.ts CHECKOUT
  *
