@@ -22,6 +22,8 @@ export default defineConfig({
     target: 'es2022',
     assetsInlineLimit: 0, // The page's Content Security Policy does not allow inlined data: URLs.
     modulePreload: { polyfill: false },
+    // One chunk compresses better than a chunk for each group of modules that the lazy views share.
+    rolldownOptions: { output: { codeSplitting: { groups: [{ name: 'initial', tags: ['$initial'] }] } } },
   },
   server: {
     proxy: {
