@@ -2,6 +2,7 @@ import { Module, type DynamicModule } from '@nestjs/common';
 import { ConsulModule, type ConsulModuleOptions } from '@ringwatch/consul-client/nest';
 import { Clients, Readiness } from '@ringwatch/service';
 import { AlertsController } from './alerts/alerts.controller.ts';
+import { PreviewController } from './alerts/preview.controller.ts';
 import { RulesApi } from './alerts/rules-api.ts';
 import { SilencesApi } from './alerts/silences-api.ts';
 import type { AlertParts } from './alerts/start-alerts.ts';
@@ -87,6 +88,7 @@ export class VisualizationGatewayModule {
         MetricsController,
         NamesController,
         OidcController,
+        PreviewController,
         ProbesController,
         PrometheusController,
         SessionController,

@@ -4,7 +4,7 @@ import { z } from 'zod';
 const SECONDS_MAX = 253_402_300_800;
 const TIME = 'Unix seconds, ISO 8601, or a relative time such as now+2h';
 
-const time = z
+export const time = z
   .number({ error: `expected ${TIME}` })
   .min(0)
   .max(SECONDS_MAX);

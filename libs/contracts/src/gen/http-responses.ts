@@ -1850,6 +1850,25 @@ export interface GatewayResponses {
       readonly problem?: string;
     }>;
   };
+  readonly previewAlert: {
+    readonly stepMs: number;
+    /** The number of firings */
+    readonly total: number;
+    /** The last 100 firings, oldest first */
+    readonly firings: ReadonlyArray<{
+      readonly labels: {
+        readonly [key: string]: string;
+      };
+      readonly value: string;
+      readonly activeAtMs: number;
+      readonly firedAtMs: number;
+      /** Absent if the alert still fires at the end */
+      readonly resolvedAtMs?: number;
+    }>;
+    readonly warnings: ReadonlyArray<string>;
+    /** Whether the caller has the right configure:alert-rules */
+    readonly mayCreate: boolean;
+  };
   readonly batchQuery: {
     readonly results: ReadonlyArray<{
       /** Any text, which the result repeats */

@@ -1,0 +1,59 @@
+import { Body, Controller, Res } from '@nestjs/common';
+import { HostScope } from '@ringwatch/access';
+import { assert } from '@ringwatch/kernel';
+import { Clients } from '@ringwatch/service';
+import type { FastifyReply } from 'fastify';
+import { disconnectSignal } from '../client-signal.ts';
+import { ENDPOINTS } from '../prometheus/endpoints.ts';
+import { Parameters } from '../prometheus/parameters.ts';
+import { PrometheusApi } from '../prometheus/prometheus-api.ts';
+import { QueryAdmission } from '../query-admission.ts';
+import { Route } from '../route.ts';
+import { previewAlert, type QueryRange } from './preview-alert.ts';
+import { previewBody, previewResponse, type PreviewBody, type PreviewResponse } from './preview-schemas.ts';
+
+/** The preview of an alerting rule that is not stored yet. */
+@Controller('api/v1')
+export class PreviewController {
+  constructor(
+    private readonly api: PrometheusApi,
+    private readonly clients: Clients,
+    private readonly admission: QueryAdmission,
+  ) {}
+
+  @Route({
+    post: 'alerts/preview',
+    right: 'read',
+    id: 'previewAlert',
+    summary: 'Returns when an alerting rule would have fired in a time range',
+    body: previewBody,
+    response: previewResponse,
+  })
+  async preview(
+    @Body() body: PreviewBody,
+    @Res({ passthrough: true }) reply: FastifyReply,
+  ): Promise<PreviewResponse> {
+    const { raw, headers } = reply.request;
+    const queryRange = this.#queryRangeFor(reply);
+    const preview = await this.admission.admit(raw, () => previewAlert(body, queryRange));
+    return { ...preview, mayCreate: this.clients.mayConfigure(headers, 'alert-rules') };
+  }
+
+  /** The queries have the caller's scope, and are cancelled when the caller disconnects. */
+  #queryRangeFor(reply: FastifyReply): QueryRange {
+    const endpoint = ENDPOINTS['query_range'];
+    assert(endpoint !== undefined, 'the Prometheus API has range queries');
+    const request = {
+      path: 'alerts/preview',
+      name: '',
+      cacheControl: undefined,
+      scope: this.clients.identify(reply.request.headers)?.reads ?? HostScope.ALL,
+      signal: disconnectSignal(reply.raw),
+    };
+    return async (form) => {
+      const parameters = new Parameters('', form.toString());
+      const pieces = await this.api.respond(endpoint, { ...request, parameters });
+      return JSON.parse(Buffer.concat(pieces).toString()) as Awaited<ReturnType<QueryRange>>;
+    };
+  }
+}
