@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { formatTime } from '../format/instant.ts';
+import { mergeGaps } from './gap-texts.ts';
 import { isPartial, PARTIAL } from './prometheus-api.ts';
 import type { Polled } from './use-polled.ts';
 
@@ -24,7 +25,7 @@ export function QueryNotes({ polled: { problem, value, atMs }, warnings }: Query
           {problem.status === 0 ? `${problem.title}.` : problem.detail}
         </p>
       )}
-      <Warnings title="Partial result." texts={gaps} />
+      <Warnings title="Partial result." texts={mergeGaps(gaps)} />
       <Warnings title="Warning." texts={distinct.filter((text) => !isPartial(text))} />
     </>
   );

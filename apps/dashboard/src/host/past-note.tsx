@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { isCutOff } from '@ringwatch/live-client';
+import { mergeGaps } from '../chart/gap-texts.ts';
 import { live } from '../live/live-state.ts';
 import type { PastState } from './chart-data.ts';
 
@@ -10,7 +11,7 @@ export function PastNote({ past }: { past: PastState }): JSX.Element | null {
       return null;
     case 'ready':
       if (past.missing.length === 0) return null;
-      return <p class="note note-warn">The history is incomplete: {past.missing.join('; ')}.</p>;
+      return <p class="note note-warn">The history is incomplete: {mergeGaps(past.missing).join('; ')}.</p>;
     case 'failed':
       if (isCutOff(live.state.value)) return null; // The connection banner explains it.
       return (

@@ -2,7 +2,8 @@ import type { JSX } from 'preact';
 import type { Phase } from '@ringwatch/live';
 import { useDegradation } from '../cluster/use-degradation.ts';
 import { live, nowMs, viewing } from '../live/live-state.ts';
-import { CLUSTER, formatRoute, navigate } from '../route.ts';
+import { CLUSTER, formatRoute, navigate, SYSTEM } from '../route.ts';
+import { useStoreFault } from '../system/use-store-fault.ts';
 import { followLink } from './host-link.tsx';
 import { useIsPolling } from './use-is-polling.ts';
 
@@ -15,7 +16,7 @@ const WORDS: Readonly<Record<Phase, string>> = {
   error: 'Disconnected',
 };
 
-/** The connection status indicator in the header. While data arrives, it also reports a degraded cluster. */
+/** The connection status in the header. While data arrives, it also reports a degraded cluster or store. */
 export function ConnectionPill(): JSX.Element {
   const { phase, retryAtMs, quietSinceMs } = live.state.value;
   const quiet = quietSinceMs !== undefined;
@@ -25,12 +26,15 @@ export function ConnectionPill(): JSX.Element {
   const word = isPolling ? 'Polling' : WORDS[phase];
   const shown = quiet ? 'reconnecting' : paused && current === 'live' ? 'paused' : current;
   const waitSeconds = retryAtMs === undefined ? undefined : Math.ceil((retryAtMs - nowMs.value) / 1000);
-  const degradation = useDegradation();
+  const clusterFault = useDegradation();
+  const storeFault = useStoreFault();
+  const degradation = clusterFault ?? storeFault;
   if (degradation !== undefined && !quiet && (phase === 'live' || phase === 'empty')) {
+    const details = clusterFault === undefined ? SYSTEM : CLUSTER;
     return (
       <span class="pill phase-degraded" role="status">
         <span class="dot" aria-hidden="true" />
-        <a href={formatRoute(CLUSTER)} onClick={(event) => followLink(event, () => navigate(CLUSTER))}>
+        <a href={formatRoute(details)} onClick={(event) => followLink(event, () => navigate(details))}>
           Degraded<span class="wide-only">: {degradation}</span>
         </a>
       </span>
