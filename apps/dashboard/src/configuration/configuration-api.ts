@@ -30,6 +30,18 @@ export function getDocuments(
   return getJson(`${ROOT}/${encodeURIComponent(family)}?${query.toString()}`, signal);
 }
 
+/** Returns the first of `families` that has documents, or else the first. @throws {Problem} */
+export async function findFamilyInUse(
+  families: readonly string[],
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  for (const family of families) {
+    const { total } = await getDocuments(family, '', 1, signal);
+    if (total > 0) return family;
+  }
+  return families[0];
+}
+
 /** Returns the versions of a document, newest first. @throws {Problem} */
 export async function getHistory(
   family: string,

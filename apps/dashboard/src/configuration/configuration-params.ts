@@ -1,7 +1,7 @@
 /** The URL parameters of the Configuration view. */
 
 export interface ConfigurationParams {
-  /** Empty selects the first family that the viewer may read. */
+  /** Empty selects the first family that has documents. */
   readonly family: string;
   readonly find: string;
   /** Starts at 1. */

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { usePolled } from '../chart/use-polled.ts';
 import { navigate, type ConfigurationRoute } from '../route.ts';
-import { getDocuments, type DocumentsPage } from './configuration-api.ts';
+import { findFamilyInUse, getDocuments, type DocumentsPage } from './configuration-api.ts';
 import { DocumentHistory, Written } from './document-history.tsx';
 import { LoadState, permittedValue } from './load-state.tsx';
 
@@ -21,7 +21,13 @@ export function Documents({
   families,
   route,
 }: RouteProps & { readonly families: readonly string[] }): JSX.Element {
-  const family = route.family || families[0];
+  const inUse = usePolled(
+    JSON.stringify([route.family, families]),
+    async (signal) => route.family || findFamilyInUse(families, signal),
+    undefined,
+  );
+  if (route.family === '' && inUse.loading) return <p class="muted">Loading the documents …</p>;
+  const family = route.family || inUse.value || families[0];
   if (family === undefined)
     return <p class="card config-empty">Your role covers no family that this page shows.</p>;
   return (
