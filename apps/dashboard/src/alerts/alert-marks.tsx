@@ -4,6 +4,7 @@ import { formatTimeAmong } from '../format/instant.ts';
 import { formatAge } from '../format/units.ts';
 import { nowMs } from '../live/live-state.ts';
 import { ALERTS, formatRoute, navigate } from '../route.ts';
+import { withCarriedTime } from '../shell/carried-time.ts';
 import { followLink } from '../shell/host-link.tsx';
 import { shownName } from '../shell/shown-name.ts';
 import { needsAttention, type ActiveAlert } from './active-alerts.ts';
@@ -72,7 +73,7 @@ export function AlertSince({ alert }: { readonly alert: ActiveAlert }): JSX.Elem
 export function HostAlerts({ hostId }: { readonly hostId: string }): JSX.Element | null {
   const own = alerts.value.filter((alert) => alert.hostId === hostId);
   if (own.length === 0) return null;
-  const to = { ...ALERTS, host: hostId };
+  const to = { ...withCarriedTime(ALERTS), host: hostId };
   const link = (text: string): JSX.Element => (
     <a href={formatRoute(to)} onClick={(event) => followLink(event, () => navigate(to))}>
       {text}

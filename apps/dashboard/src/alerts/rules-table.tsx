@@ -4,6 +4,7 @@ import { QueryNotes } from '../chart/query-notes.tsx';
 import { usePolled } from '../chart/use-polled.ts';
 import { formatAge, formatValue } from '../format/units.ts';
 import { EXPLORE, formatRoute, navigate } from '../route.ts';
+import { withCarriedTime } from '../shell/carried-time.ts';
 import { followLink } from '../shell/host-link.tsx';
 import { shownName } from '../shell/shown-name.ts';
 import { alertMatches, hasWords, labelPairs } from './active-alerts.ts';
@@ -125,7 +126,7 @@ function RuleRow({ group, rule, showsFile }: Row & { readonly showsFile: boolean
   });
   const { evaluationTime = 0 } = rule;
   const forSeconds = rule.type === 'recording' ? 0 : rule.duration;
-  const to = { ...EXPLORE, queries: [rule.query] };
+  const to = { ...withCarriedTime(EXPLORE), queries: [rule.query] };
   return (
     <tr>
       <th scope="row">

@@ -8,8 +8,10 @@ import type { ActiveAlert } from '../alerts/active-alerts.ts';
 import { alertNames } from '../alerts/alert-marks.tsx';
 import { hostAlerts } from '../alerts/alert-state.ts';
 import type { Ends } from '../format/axis.ts';
+import { timeZone } from '../format/time-zone.ts';
 import { formatValue } from '../format/units.ts';
 import { hostRoute, navigate, type TimeSpan } from '../route.ts';
+import { withCarriedTime } from '../shell/carried-time.ts';
 import { shownName } from '../shell/shown-name.ts';
 import { palette } from '../theme.ts';
 import { boxOfCell, cellAt, layoutFleet, stepCell, type FleetLayout, type Step } from './fleet-layout.ts';
@@ -70,7 +72,7 @@ export function FleetMap(props: FleetMapProps): JSX.Element {
 
   const open = (at: number | undefined): void => {
     const chosen = at === undefined ? undefined : hosts[at];
-    if (chosen) navigate(hostRoute(chosen.id, frozen));
+    if (chosen) navigate(withCarriedTime(hostRoute(chosen.id, frozen)));
   };
   const cellOf = (event: PointerEvent | MouseEvent): number | undefined =>
     cellAt(layout, event.offsetX, event.offsetY);
@@ -147,7 +149,8 @@ function usePainting(
 ): void {
   const { store, root, scale, thresholds, version } = props;
   const firing = firingOf(props);
-  const painter = useMemo(() => new FleetPainter(), []);
+  // A new painter draws every cell again, and a cell may show a timestamp.
+  const painter = useMemo(() => new FleetPainter(), [timeZone.value]);
   const colours = palette.value;
   const now = store.time.nowMs.value;
   const { hosts } = root;
@@ -175,6 +178,7 @@ function usePainting(
     });
     return () => cancelAnimationFrame(request);
   }, [
+    painter,
     store,
     layout,
     hosts,

@@ -1,36 +1,24 @@
-import type { ComponentChildren, JSX } from 'preact';
+import type { JSX } from 'preact';
 import { AlertCount } from '../alerts/alert-marks.tsx';
 import { live } from '../live/live-state.ts';
 import { viewer } from '../live/viewer.ts';
-import {
-  ALERTS,
-  CARDINALITY,
-  CLUSTER,
-  CONFIGURATION,
-  DASHBOARDS,
-  EXPLORE,
-  FLEET,
-  formatRoute,
-  navigate,
-  route,
-  SYSTEM,
-  TARGETS,
-  TOP,
-  type Route,
-} from '../route.ts';
+import { ALERTS, DASHBOARDS, EXPLORE, FLEET, formatRoute, navigate, route, TOP } from '../route.ts';
 import { ConnectionPill } from './connection-pill.tsx';
 import { followLink } from './host-link.tsx';
 import { HostName } from './host-name.tsx';
 import { RingMark } from './ring-mark.tsx';
 import { openShortcuts } from './shortcuts-dialog.tsx';
 import { SignOut } from './sign-out.tsx';
+import { StatusMenu } from './status-menu.tsx';
 import { ThemeSwitch } from './theme-switch.tsx';
+import { TimeZoneSwitch } from './time-zone-switch.tsx';
 import { TransportSwitch } from './transport-switch.tsx';
+import { ViewLink } from './view-link.tsx';
 
 /** The page header: navigation, connection status, and the transport and backends in use. */
 export function Header(): JSX.Element {
   const here = route.value;
-  const { client, rights } = viewer.value;
+  const { client } = viewer.value;
   return (
     <header class="top">
       <a
@@ -42,7 +30,7 @@ export function Header(): JSX.Element {
         <span>ringwatch</span>
       </a>
       <nav aria-label="Main" class="crumbs">
-        <ViewLink to={FLEET} title="Fleet" />
+        <ViewLink to={FLEET}>Fleet</ViewLink>
         {here.page === 'host' && (
           <>
             <span aria-hidden="true">/</span>
@@ -51,49 +39,30 @@ export function Header(): JSX.Element {
             </span>
           </>
         )}
-        <ViewLink to={TOP} title="Top" />
-        <ViewLink to={EXPLORE} title="Explore" />
-        <ViewLink to={DASHBOARDS} title="Dashboards" />
-        <ViewLink to={ALERTS} title="Alerts">
+        <ViewLink to={TOP}>Top</ViewLink>
+        <ViewLink to={EXPLORE}>Explore</ViewLink>
+        <ViewLink to={DASHBOARDS}>Dashboards</ViewLink>
+        <ViewLink to={ALERTS}>
+          Alerts
           <AlertCount />
         </ViewLink>
-        <ViewLink to={TARGETS} title="Targets" isOptional />
-        <ViewLink to={CARDINALITY} title="Series" isOptional />
-        {rights.includes('read:*') && <ViewLink to={SYSTEM} title="System" />}
-        {rights.includes('read:*') && <ViewLink to={CLUSTER} title="Brokers" />}
-        {rights.includes('configure') && <ViewLink to={CONFIGURATION} title="Config" />}
+        <StatusMenu />
       </nav>
       <Backends />
       <ConnectionPill />
       <TransportSwitch />
+      <TimeZoneSwitch />
       <ThemeSwitch />
       {client?.hasSession && <SignOut name={client.name} />}
-      <button type="button" class="icon-button" aria-label="Keyboard shortcuts" onClick={openShortcuts}>
+      <button
+        type="button"
+        class="icon-button shortcuts-button"
+        aria-label="Keyboard shortcuts"
+        onClick={openShortcuts}
+      >
         ?
       </button>
     </header>
-  );
-}
-
-interface ViewLinkProps {
-  readonly to: Route;
-  readonly title: string;
-  /** If true, a narrow header omits the link. */
-  readonly isOptional?: boolean;
-  readonly children?: ComponentChildren;
-}
-
-function ViewLink({ to, title, isOptional, children }: ViewLinkProps): JSX.Element {
-  return (
-    <a
-      class={isOptional ? 'optional' : undefined}
-      href={formatRoute(to)}
-      aria-current={route.value.page === to.page ? 'page' : undefined}
-      onClick={(event) => followLink(event, () => navigate(to))}
-    >
-      {title}
-      {children}
-    </a>
   );
 }
 

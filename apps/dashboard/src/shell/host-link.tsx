@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { formatRoute, hostRoute, navigate, type Range, type TimeSpan } from '../route.ts';
+import { withCarriedTime } from './carried-time.ts';
 import { HostName } from './host-name.tsx';
 import { shownName } from './shown-name.ts';
 
@@ -12,7 +13,7 @@ export interface HostLinkProps {
 
 /** A link to a host's page with client-side navigation. Opening it in a new tab works as usual. */
 export function HostLink({ hostId, frozen, range }: HostLinkProps): JSX.Element {
-  const route = { ...hostRoute(hostId, frozen), ...(range && { range }) };
+  const route = { ...withCarriedTime(hostRoute(hostId)), frozen, ...(range && { range }) };
   return (
     <a
       class="host-link"

@@ -1,7 +1,8 @@
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { CLUSTER, EXPLORE, FLEET, navigate, TOP } from '../route.ts';
+import { CLUSTER, DASHBOARDS, EXPLORE, FLEET, navigate, TOP } from '../route.ts';
+import { withCarriedTime } from './carried-time.ts';
 import { isTyping } from './keys.ts';
 
 interface Shortcuts {
@@ -16,6 +17,7 @@ const SHORTCUTS: readonly Shortcuts[] = [
       ['F', 'go to the fleet'],
       ['T', 'go to the top hosts'],
       ['E', 'go to Explore'],
+      ['D', 'go to the dashboards'],
       ['B', 'go to the brokers'],
       ['?', 'show this list'],
     ],
@@ -58,9 +60,10 @@ export function ShortcutsDialog(): JSX.Element {
     const onKeyDown = (event: KeyboardEvent): void => {
       if (isTyping(event)) return;
       if (event.key === '?') openShortcuts();
-      if (event.key === 'f' || event.key === 'F') navigate(FLEET);
-      if (event.key === 't' || event.key === 'T') navigate(TOP);
-      if (event.key === 'e' || event.key === 'E') navigate(EXPLORE);
+      if (event.key === 'f' || event.key === 'F') navigate(withCarriedTime(FLEET));
+      if (event.key === 't' || event.key === 'T') navigate(withCarriedTime(TOP));
+      if (event.key === 'e' || event.key === 'E') navigate(withCarriedTime(EXPLORE));
+      if (event.key === 'd' || event.key === 'D') navigate(withCarriedTime(DASHBOARDS));
       if (event.key === 'b' || event.key === 'B') navigate(CLUSTER);
     };
     addEventListener('keydown', onKeyDown);

@@ -76,6 +76,7 @@ test('links, reloads and the socket stay under the prefix', async () => {
   await page.waitForSelector('section.chart .u-over', WAIT);
   const links = await page.locator('a').evaluateAll((all) => all.map((each) => each.getAttribute('href')));
   expect(links.filter((link) => !link?.startsWith('/ops/ringwatch/'))).toEqual([]);
+  await page.getByRole('navigation').getByRole('button', { name: 'Status' }).click();
   await page.getByRole('link', { name: 'Brokers' }).click();
   await page.waitForSelector('.brokers', WAIT);
   await page.locator('.pill', { hasText: 'Live' }).waitFor(WAIT);

@@ -1,0 +1,43 @@
+/** Carries the time range from one view to the next, also across views that have no time range. */
+import { signal } from '@preact/signals';
+import {
+  ALERTS,
+  DASHBOARDS,
+  EXPLORE,
+  hostRoute,
+  route,
+  SYSTEM,
+  TOP,
+  type Range,
+  type Route,
+  type TimeSpan,
+} from '../route.ts';
+
+interface CarriedTime {
+  /** Undefined until the user chooses a range. Each view has its own default until then. */
+  readonly range: Range | undefined;
+  readonly frozen: TimeSpan | undefined;
+}
+
+const DEFAULT_ROUTES = [ALERTS, DASHBOARDS, EXPLORE, SYSTEM, TOP, hostRoute('')];
+
+const carried = signal<CarriedTime>({ range: undefined, frozen: undefined });
+
+route.subscribe((here) => {
+  carried.value = timeAfter(carried.peek(), here);
+});
+
+function timeAfter(before: CarriedTime, here: Route): CarriedTime {
+  if (here.page === 'fleet') return { range: before.range, frozen: here.frozen };
+  if (!('range' in here)) return before;
+  const isDefault = DEFAULT_ROUTES.some(({ page, range }) => page === here.page && range === here.range);
+  const isChosen = before.range !== undefined || !isDefault;
+  return { range: isChosen ? here.range : undefined, frozen: here.frozen };
+}
+
+/** Returns the target of a link to another view, with the current time range. */
+export function withCarriedTime<To extends Route>(to: To): To {
+  const { range, frozen } = carried.value;
+  if ('range' in to) return { ...to, range: range ?? to.range, frozen };
+  return to.page === 'fleet' ? { ...to, frozen } : to;
+}

@@ -1,0 +1,23 @@
+import type { ComponentChildren, JSX } from 'preact';
+import { formatRoute, navigate, route, type Route } from '../route.ts';
+import { withCarriedTime } from './carried-time.ts';
+import { followLink } from './host-link.tsx';
+
+export interface ViewLinkProps {
+  readonly to: Route;
+  readonly children: ComponentChildren;
+}
+
+/** A link to a view. It keeps the time range. */
+export function ViewLink({ to, children }: ViewLinkProps): JSX.Element {
+  const target = withCarriedTime(to);
+  return (
+    <a
+      href={formatRoute(target)}
+      aria-current={route.value.page === to.page ? 'page' : undefined}
+      onClick={(event) => followLink(event, () => navigate(target))}
+    >
+      {children}
+    </a>
+  );
+}
