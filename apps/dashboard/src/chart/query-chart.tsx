@@ -11,11 +11,14 @@ import { useMemo } from 'preact/hooks';
 import { ChartCard } from './chart-card.tsx';
 import { SERIES_MAX, type ChartShape } from './chart-shape.ts';
 import { frozen } from './chart-time.ts';
-import { queryRange } from './prometheus-api.ts';
+import { queryRange, type QueryResult } from './prometheus-api.ts';
 import { linesOf, type ChartQuery } from './query-lines.ts';
 import { QueryNotes } from './query-notes.tsx';
 import { lastSeconds, refreshMsFor, stepFor, stepsWithin } from './query-steps.ts';
 import { usePolled } from './use-polled.ts';
+
+/** The chart picks its highest lines from this many series per query. */
+const LOADED_SERIES_MAX = 100;
 
 export interface QueryChartProps extends Pick<
   ChartShape,
@@ -45,7 +48,7 @@ export function QueryChart(props: QueryChartProps): JSX.Element {
       const span = fixed ?? lastSeconds(rangeSeconds);
       const steps = stepsWithin(span, step);
       const results = await Promise.all(
-        expressions.map((expr) => queryRange(expr, steps, SERIES_MAX, signal)),
+        expressions.map((expr) => queryRange(expr, steps, LOADED_SERIES_MAX, signal)),
       );
       return { span, steps, queries, results };
     },
@@ -55,7 +58,7 @@ export function QueryChart(props: QueryChartProps): JSX.Element {
   const { series, points, truncated } = useMemo(() => linesOf(value, SERIES_MAX), [value]);
   return (
     <ChartCard
-      shape={{ ...shape, kind, series, ...(truncated && { note: `first ${series.length} series only` }) }}
+      shape={{ ...shape, kind, series, ...(truncated && { note: describeSelection(value?.results ?? []) }) }}
       points={points}
       span={value?.span ?? fixed ?? lastSeconds(rangeSeconds)}
       height={height}
@@ -66,4 +69,10 @@ export function QueryChart(props: QueryChartProps): JSX.Element {
       <QueryNotes polled={polled} warnings={value?.results.flatMap(({ warnings }) => warnings) ?? []} />
     </ChartCard>
   );
+}
+
+function describeSelection(results: readonly QueryResult[]): string {
+  const loaded = results.reduce((sum, { series }) => sum + series.length, 0);
+  const hasMore = results.some(({ truncated }) => truncated);
+  return `highest ${SERIES_MAX} of ${hasMore ? 'the first ' : ''}${loaded} series`;
 }

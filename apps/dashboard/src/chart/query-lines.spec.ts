@@ -46,3 +46,17 @@ test('a query with many series does not displace the other queries', () => {
   expect(lines.series.map(({ label }) => label)).toEqual(['a', 'b', 'median']);
   expect(lines.truncated).toBe(true);
 });
+
+test('the series with the highest peaks are drawn, in the order of the result', () => {
+  const peaks = { a: 'NaN', b: '-7', c: '-2', d: '+Inf', e: '9' };
+  const series = Object.entries(peaks).map(([instance, peak]) => ({
+    metric: { instance },
+    values: [
+      [10, peak],
+      [20, '-8'],
+    ] as const,
+  }));
+  const results = [{ series, truncated: false, warnings: [] }];
+  const lines = linesOf({ steps: STEPS, queries: [{ expr: 'x' }], results }, 2);
+  expect(lines.series.map(({ label }) => label)).toEqual(['c', 'e']);
+});

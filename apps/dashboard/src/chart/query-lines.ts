@@ -1,6 +1,6 @@
 /** Converts the results of range queries to the lines of a chart. */
 import type { ChartPoints, SeriesShape } from './chart-shape.ts';
-import type { Labels, QueryResult, Steps } from './prometheus-api.ts';
+import type { Labels, QueryResult, Sample, Steps } from './prometheus-api.ts';
 import { seriesNames } from './promql-text.ts';
 import { columnOf, timesOf } from './query-steps.ts';
 
@@ -36,7 +36,10 @@ const NO_LINES: QueryLines = {
   truncated: false,
 };
 
-/** Returns at most `seriesMax` lines. The queries share that limit evenly. */
+/**
+ * Returns the `seriesMax` lines with the highest peaks, in the order of the results.
+ * The queries share that limit evenly.
+ */
 export function linesOf(loaded: RangeResults | undefined, seriesMax: number): QueryLines {
   if (loaded === undefined) return NO_LINES;
   const { steps, queries, results } = loaded;
@@ -45,7 +48,13 @@ export function linesOf(loaded: RangeResults | undefined, seriesMax: number): Qu
       queries[q] as ChartQuery,
       series.map(({ metric }) => metric),
     );
-    return series.map(({ values }, rank) => ({ label: names[rank] as string, values, rank, q }));
+    const ranks = ranksOf(series.map(({ values }) => peakOf(values)));
+    return series.map(({ values }, i) => ({
+      label: names[i] as string,
+      values,
+      rank: ranks[i] as number,
+      q,
+    }));
   });
   const kept = new Set(all.toSorted((a, b) => a.rank - b.rank).slice(0, seriesMax));
   const lines = all.filter((line) => kept.has(line));
@@ -55,6 +64,20 @@ export function linesOf(loaded: RangeResults | undefined, seriesMax: number): Qu
     points: { times: timesOf(steps), columns, gapSeconds: Infinity },
     truncated: lines.length < all.length || results.some(({ truncated }) => truncated),
   };
+}
+
+/** Returns the highest value that can be drawn. A series without such a value ranks last. */
+function peakOf(samples: readonly Sample[]): number {
+  const values = samples.map(([, text]) => Number(text)).filter(Number.isFinite);
+  return values.reduce((peak, value) => Math.max(peak, value), -Number.MAX_VALUE);
+}
+
+/** Returns the position of each value in descending order. Equal values keep their order. */
+function ranksOf(values: readonly number[]): number[] {
+  const descending = [...values.entries()].toSorted(([, a], [, b]) => b - a);
+  const ranks = values.map(() => 0);
+  for (const [rank, [index]] of descending.entries()) ranks[index] = rank;
+  return ranks;
 }
 
 function namesOf({ expr, legend }: ChartQuery, all: readonly Labels[]): string[] {

@@ -7,7 +7,7 @@ const EXAMPLES: readonly (readonly [title: string, expr: string, unit: Unit])[] 
   ['CPU usage by role', '1 - avg by (role) (rate(cpu_seconds_total{mode="idle"}[5m]))', 'percent'],
   ['The 95th percentile of the load', 'quantile(0.95, load1)', 'number'],
   ['Received traffic of all hosts', 'sum(rate(network_receive_bytes_total[5m]))', 'bytes-per-second'],
-  ['The number of reporting hosts', 'sum(up)', 'number'],
+  ['The number of reporting hosts', 'sum(up{job="ringwatch"})', 'number'],
 ];
 
 /** Links to example queries, shown while the page has no query. */

@@ -9,6 +9,8 @@ export interface ExploreParams {
   readonly unit: Unit;
   /** The step in seconds, or undefined to derive it from the range. */
   readonly step: number | undefined;
+  /** Whether the chart draws all loaded series, instead of the highest. */
+  readonly drawsAll: boolean;
 }
 
 export const QUERIES_MAX = 8;
@@ -35,12 +37,15 @@ export function parseExploreParams(query: URLSearchParams): ExploreParams {
     view: query.get('view') === 'table' ? 'table' : 'chart',
     unit: Object.hasOwn(UNIT_TITLES, unit) ? (unit as Unit) : 'number',
     step: Number.isSafeInteger(step) && step > 0 ? step : undefined,
+    drawsAll: query.get('series') === 'all',
   };
 }
 
-export function addExploreParams(query: URLSearchParams, { queries, view, unit, step }: ExploreParams): void {
+export function addExploreParams(query: URLSearchParams, params: ExploreParams): void {
+  const { queries, view, unit, step, drawsAll } = params;
   for (const text of queries) query.append('query', text);
   if (view !== 'chart') query.set('view', view);
   if (unit !== 'number') query.set('unit', unit);
   if (step !== undefined) query.set('step', String(step));
+  if (drawsAll) query.set('series', 'all');
 }

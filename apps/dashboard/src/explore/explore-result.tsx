@@ -6,7 +6,9 @@ import { ChoiceField } from '../chart/choice-field.tsx';
 import { linesOf } from '../chart/query-lines.ts';
 import { formatInstant } from '../format/instant.ts';
 import { formatTick, type Unit } from '../format/units.ts';
-import { navigate, type ExploreRoute } from '../route.ts';
+import { navigate, type ExploreRoute, type TimeSpan } from '../route.ts';
+import { DialogButton } from '../shell/dialog-button.tsx';
+import { AlertForm } from './create-alert/alert-form.tsx';
 import { UNIT_TITLES } from './explore-params.ts';
 import { allSeries, csvFileOf, download } from './result-file.ts';
 import { ResultTable } from './result-table.tsx';
@@ -18,11 +20,12 @@ const CHART_HEIGHT = { min: 240, share: 0.46 };
 
 export interface ResultOptionsProps {
   readonly route: ExploreRoute;
+  readonly span: TimeSpan;
   /** Undefined while there is no current result. */
   readonly results: ExploreResults | undefined;
 }
 
-export function ResultOptions({ route, results }: ResultOptionsProps): JSX.Element {
+export function ResultOptions({ route, span, results }: ResultOptionsProps): JSX.Element {
   return (
     <div class="toolbar result-options">
       <div class="segments" role="group" aria-label="View">
@@ -51,37 +54,53 @@ export function ResultOptions({ route, results }: ResultOptionsProps): JSX.Eleme
           onChoose={(step) => navigate({ ...route, step: Number(step) || undefined })}
         />
       )}
-      <button
-        type="button"
-        class="button download"
-        disabled={results === undefined}
-        onClick={() => results && download(csvFileOf(results.results, results.span.end))}
-      >
-        Download CSV
-      </button>
+      <div class="result-actions">
+        <DialogButton title="Create alert">
+          {() => <AlertForm queries={route.queries} unit={route.unit} span={span} />}
+        </DialogButton>
+        <button
+          type="button"
+          class="button"
+          disabled={results === undefined}
+          onClick={() => results && download(csvFileOf(results.results, results.span.end))}
+        >
+          Download CSV
+        </button>
+      </div>
     </div>
   );
 }
 
 export interface ExploreResultProps {
   readonly results: ExploreResults;
-  readonly unit: Unit;
+  readonly route: ExploreRoute;
   readonly loading: boolean;
 }
 
-export function ExploreResult({ results, unit, loading }: ExploreResultProps): JSX.Element {
+export function ExploreResult({ results, route, loading }: ExploreResultProps): JSX.Element {
+  const { unit, drawsAll } = route;
+  const linesMax = drawsAll ? Infinity : DRAWN_SERIES_MAX;
   const isChart = results.view === 'chart';
   const series = useMemo(() => allSeries(results.results), [results]);
-  const lines = useMemo(() => linesOf(isChart ? results : undefined, DRAWN_SERIES_MAX), [results]);
+  const lines = useMemo(() => linesOf(isChart ? results : undefined, linesMax), [results, linesMax]);
   const truncated = results.results.some((result) => result.truncated);
   const count = `${truncated ? 'more than ' : ''}${series.length} series`;
   return (
     <>
-      {(truncated || lines.truncated) && (
+      {isChart && series.length > DRAWN_SERIES_MAX && (
+        <p class="note note-info series-note">
+          <span role="status">
+            The chart draws {lines.truncated ? `the highest ${lines.series.length} of` : 'all'} {count}.
+          </span>
+          <button type="button" class="button" onClick={() => navigate({ ...route, drawsAll: !drawsAll })}>
+            {drawsAll ? `Draw the highest ${DRAWN_SERIES_MAX}` : `Draw ${truncated ? series.length : 'all'}`}
+          </button>
+        </p>
+      )}
+      {truncated && (
         <p class="note note-info query-note" role="status">
-          {isChart && `The chart draws ${lines.series.length} of ${count}. `}
-          {truncated && `The table and the CSV file hold the first ${LOADED_SERIES_MAX} series of a query. `}
-          Narrow the selector, or aggregate with <code>sum by</code> or <code>topk</code>.
+          The page and the CSV file hold {LOADED_SERIES_MAX} series of a query. Narrow the selector, or
+          aggregate with <code>sum by</code> or <code>topk</code>.
         </p>
       )}
       {isChart ? (

@@ -1,6 +1,6 @@
 /** The page for ad hoc PromQL queries. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 import { zoomOut } from '../chart/chart-time.ts';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import { QueryNotes } from '../chart/query-notes.tsx';
@@ -8,18 +8,10 @@ import { lastSeconds, refreshMsFor, stepFor } from '../chart/query-steps.ts';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
 import { usePolled } from '../chart/use-polled.ts';
-import {
-  CARDINALITY,
-  formatRoute,
-  navigate,
-  RANGES,
-  TARGETS,
-  type ExploreRoute,
-  type TimeSpan,
-} from '../route.ts';
-import { followLink } from '../shell/host-link.tsx';
+import { navigate, RANGES, type ExploreRoute, type TimeSpan } from '../route.ts';
 import { Examples } from './examples.tsx';
 import { ExploreResult, ResultOptions } from './explore-result.tsx';
+import { recordQueries } from './query-history.ts';
 import { QueryList } from './query-list.tsx';
 import { RejectedQuery, runQueries } from './run-queries.ts';
 
@@ -36,6 +28,10 @@ export function ExploreView({ route }: { readonly route: ExploreRoute }): JSX.El
   const { value: results, problem, loading } = polled;
   // A rejected refresh leaves an outdated result, which QueryNotes explains.
   const rejected = problem instanceof RejectedQuery && results === undefined ? problem : undefined;
+  const hasSucceeded = !loading && results !== undefined;
+  useEffect(() => {
+    if (hasSucceeded) recordQueries(queries);
+  }, [hasSucceeded, queries]);
   const run = (next: readonly string[]): void => {
     navigate({ ...route, queries: next });
     setRuns(runs + 1);
@@ -43,18 +39,7 @@ export function ExploreView({ route }: { readonly route: ExploreRoute }): JSX.El
   return (
     <main class="page" aria-busy={loading}>
       <div class="page-head range-head">
-        <div class="host-title">
-          <h1>Explore</h1>
-          <a
-            href={formatRoute(CARDINALITY)}
-            onClick={(event) => followLink(event, () => navigate(CARDINALITY))}
-          >
-            Cardinality
-          </a>
-          <a href={formatRoute(TARGETS)} onClick={(event) => followLink(event, () => navigate(TARGETS))}>
-            Targets
-          </a>
-        </div>
+        <h1>Explore</h1>
         <RangeControls route={route} span={span}>
           <button type="button" class="button" onClick={() => zoomOut(span())}>
             Zoom out
@@ -62,20 +47,20 @@ export function ExploreView({ route }: { readonly route: ExploreRoute }): JSX.El
         </RangeControls>
       </div>
       <RefusedTime />
-      <QueryList queries={queries} rejected={rejected} onRun={run} />
+      <QueryList queries={queries} span={span()} rejected={rejected} onRun={run} />
       {queries.length === 0 ? (
         <Examples route={route} />
       ) : (
         <>
           <h2 class="visually-hidden">Results</h2>
-          <ResultOptions route={route} results={loading ? undefined : results} />
+          <ResultOptions route={route} span={span()} results={loading ? undefined : results} />
           {!rejected && (
             <QueryNotes
               polled={polled}
               warnings={results?.results.flatMap(({ warnings }) => warnings) ?? []}
             />
           )}
-          {results && <ExploreResult results={results} unit={route.unit} loading={loading} />}
+          {results && <ExploreResult results={results} route={route} loading={loading} />}
           {loading && !results && <p class="muted">Running the query …</p>}
         </>
       )}

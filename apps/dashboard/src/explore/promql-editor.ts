@@ -14,9 +14,10 @@ import { defaultKeymap, history, historyKeymap, insertNewlineAndIndent } from '@
 import { bracketMatching, HighlightStyle, syntaxHighlighting } from '@codemirror/language';
 import { EditorView, keymap, placeholder } from '@codemirror/view';
 import { tags } from '@lezer/highlight';
-import { PromQLExtension } from '@prometheus-io/codemirror-promql';
+import { newCompleteStrategy, PromQLExtension } from '@prometheus-io/codemirror-promql';
 import { PROMETHEUS_API } from '../chart/prometheus-api.ts';
 import { request } from '../live/rest.ts';
+import { onlySupported } from './supported-completions.ts';
 
 export interface EditorOptions {
   readonly text: string;
@@ -67,7 +68,7 @@ const THEME = EditorView.theme({
 /** Creates an editor inside `host`. Enter runs the query, and Shift+Enter starts a new line. */
 export function createEditor(host: HTMLElement, options: EditorOptions): Editor {
   const root = host.shadowRoot ?? host.attachShadow({ mode: 'open' });
-  const promql = new PromQLExtension().setComplete({
+  const completions = newCompleteStrategy({
     remote: {
       apiPrefix: PROMETHEUS_API,
       httpMethod: 'GET',
@@ -75,6 +76,7 @@ export function createEditor(host: HTMLElement, options: EditorOptions): Editor 
       fetchFn,
     },
   });
+  const promql = new PromQLExtension().setComplete({ completeStrategy: onlySupported(completions) });
   const run = (editor: EditorView): boolean => {
     closeCompletion(editor);
     options.onRun();

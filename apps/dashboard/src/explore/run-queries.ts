@@ -1,5 +1,5 @@
 /** Runs the queries of the Explore page. */
-import { queryInstant, queryRange, type QueryResult } from '../chart/prometheus-api.ts';
+import { queryInstant, queryRange, type QueryResult, type Steps } from '../chart/prometheus-api.ts';
 import type { RangeResults } from '../chart/query-lines.ts';
 import { stepsWithin } from '../chart/query-steps.ts';
 import { Problem } from '../live/rest.ts';
@@ -9,7 +9,7 @@ import type { ExploreParams } from './explore-params.ts';
 
 /** The number of series that the page loads per query, for the table and the CSV file. */
 export const LOADED_SERIES_MAX = 500;
-/** The number of series that the chart draws, from all queries. More would repeat a line style. */
+/** The number of series that the chart draws at first, from all queries. More would repeat a line style. */
 export const DRAWN_SERIES_MAX = 20;
 
 export interface ExploreResults extends RangeResults {
@@ -42,7 +42,7 @@ export async function runQueries(
   const steps = stepsWithin(span, step);
   const run = (expr: string): Promise<QueryResult> =>
     view === 'chart'
-      ? queryRange(expr, steps, LOADED_SERIES_MAX, signal)
+      ? queryHighest(expr, steps, signal)
       : queryInstant(expr, span.end, LOADED_SERIES_MAX, signal);
   const results = (await Promise.allSettled(queries.map(run))).map((outcome, index) => {
     if (outcome.status === 'fulfilled') return outcome.value;
@@ -55,6 +55,24 @@ export async function runQueries(
     queries.length > 1 ? { expr, legend: legendOf(i, results[i]) } : { expr },
   );
   return { view, span, steps, queries: named, results };
+}
+
+/** The API truncates a result by label order, so a second query selects the series with the highest peaks. */
+async function queryHighest(expr: string, steps: Steps, signal: AbortSignal): Promise<QueryResult> {
+  const first = await queryRange(expr, steps, LOADED_SERIES_MAX, signal);
+  if (!first.truncated) return first;
+  const { start, end, step } = steps;
+  const operand = `(${expr}\n)`; // The line break ends a comment.
+  const peaks = `max_over_time(${operand}[${end - start + step}s:${step}s] @ ${end})`;
+  const highest = `${operand} and topk(${LOADED_SERIES_MAX}, ${peaks})`;
+  try {
+    const result = await queryRange(highest, steps, LOADED_SERIES_MAX, signal);
+    return { ...result, truncated: true };
+  } catch (error) {
+    if (!(error instanceof Problem)) throw error;
+    const warning = `Only the first ${LOADED_SERIES_MAX} series by label were ranked: ${error.detail}`;
+    return { ...first, warnings: [...first.warnings, warning] };
+  }
 }
 
 /** With several queries, a line's name starts with the query's letter. */

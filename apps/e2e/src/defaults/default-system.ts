@@ -1,6 +1,6 @@
 /** The system and the Chromium that the suites of this folder share. Each starts at its first use. */
 import { hostname } from 'node:os';
-import type { Browser, BrowserContext } from 'playwright-core';
+import type { Browser, BrowserContext, BrowserContextOptions } from 'playwright-core';
 import { launchChromium, VIEWPORT } from '../browser.ts';
 import { request } from '../json-request.ts';
 import { launch, stopLaunchers, type Launched } from '../launcher.ts';
@@ -16,9 +16,9 @@ export function sharedSystem(): Promise<Launched> {
 }
 
 /** Opens a browser context with empty cookies, storage and cache. */
-export async function openContext(): Promise<BrowserContext> {
+export async function openContext(options: BrowserContextOptions = {}): Promise<BrowserContext> {
   chromium ??= launchChromium();
-  return (await chromium).newContext({ viewport: VIEWPORT });
+  return (await chromium).newContext({ viewport: VIEWPORT, ...options });
 }
 
 /** Deletes every host except the agent's, so that the next suite does not see it. */

@@ -208,7 +208,7 @@ test(
     expect(await page.locator('.query').nth(1).locator('mark').textContent()).toBe('oops');
     await expectAccessible();
     await page.getByRole('button', { name: 'Remove query B' }).click();
-    await page.getByText(/The chart draws 20 of 3\d series/).waitFor(WAIT);
+    await page.getByText(/The chart draws the highest 20 of 3\d series/).waitFor(WAIT);
     expect(await legend()).toHaveLength(20);
     await open(`explore?query=load1&from=${NOW - 40 * 86_400}&to=${NOW}`);
     await page.getByText('Partial result.').waitFor(WAIT);

@@ -1,0 +1,36 @@
+import type { ComponentChildren, JSX } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import './dialog-button.css';
+
+export interface DialogButtonProps {
+  /** The text of the button, and the heading of the dialog. */
+  readonly title: string;
+  /** Renders the content, which is mounted only while the dialog is open. */
+  readonly children: (close: () => void) => ComponentChildren;
+}
+
+/** A button that opens a wide modal dialog. */
+export function DialogButton({ title, children }: DialogButtonProps): JSX.Element {
+  const dialog = useRef<HTMLDialogElement>(null);
+  const [isOpen, setOpen] = useState(false);
+  useLayoutEffect(() => dialog.current?.showModal(), [isOpen]);
+  const close = (): void => dialog.current?.close();
+  return (
+    <>
+      <button type="button" class="button" aria-haspopup="dialog" onClick={() => setOpen(true)}>
+        {title}
+      </button>
+      {isOpen && (
+        <dialog ref={dialog} class="card wide-dialog" aria-label={title} onClose={() => setOpen(false)}>
+          <div class="dialog-head">
+            <h2>{title}</h2>
+            <button type="button" class="icon-button" aria-label="Close" onClick={close}>
+              ×
+            </button>
+          </div>
+          {children(close)}
+        </dialog>
+      )}
+    </>
+  );
+}
