@@ -19,7 +19,7 @@ export async function exchange(
   body?: unknown,
   headers: Readonly<Record<string, string>> = {},
 ): Promise<{ status: number; body: Record<string, unknown> }> {
-  const type = body === undefined ? {} : { 'content-type': 'application/json' };
+  const type: Record<string, string> = body === undefined ? {} : { 'content-type': 'application/json' };
   const response = await fetch(url, { ...requestOf(method, body), headers: { ...type, ...headers } });
   return { status: response.status, body: (await response.json()) as Record<string, unknown> };
 }
