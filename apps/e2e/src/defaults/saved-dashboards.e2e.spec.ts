@@ -63,7 +63,7 @@ test('300 viewers open a dashboard at once', async () => {
     expect(await (await fetch(system.url + path)).text()).toContain('<html');
 });
 
-test.each([
+test.each<Record<string, string>>([
   { 'sec-fetch-site': 'cross-site' },
   { 'sec-fetch-site': 'same-site' },
   { origin: 'http://other.example' },
