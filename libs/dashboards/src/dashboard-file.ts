@@ -20,7 +20,7 @@ const JSON_LIMITS = { ...DEFAULT_JSON_LIMITS, itemsMax: 500_000, containersMax: 
 /** @throws {Fault} `invalid_argument`, which names `source` and the cause. */
 export function readDashboardFile(bytes: Uint8Array, source: string): DashboardFile {
   if (bytes.length > FILE_BYTES_MAX) {
-    const detail = `cannot import ${source}: the file is larger than ${FILE_BYTES_MAX} bytes; split the dashboard`;
+    const detail = `cannot import ${source}: the file is larger than ${FILE_BYTES_MAX} bytes; split it`;
     throw new Fault('invalid_argument', detail, { reason: 'document_too_large' });
   }
   const file = object(parseJson(decodeText(bytes, { source }), { source, limits: JSON_LIMITS }));

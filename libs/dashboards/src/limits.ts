@@ -1,4 +1,4 @@
-/** A write puts the document and its history entry into one Consul transaction of at most 512 KiB. */
+/** With its envelope and in base64, a document fits Consul's limit of 512 KiB per transaction. */
 export const DASHBOARD_BYTES_MAX = 220 * 1024;
 /** Indented Grafana JSON is about seven times as large as its converted document. */
 export const FILE_BYTES_MAX = 8 * 1024 * 1024;

@@ -18,7 +18,7 @@ export function patternTest(pattern: string): (text: string) => boolean {
   return (text) => regex.matcher(text).find();
 }
 
-/** Returns a function that replaces the first match, or returns undefined if there is none. `$1` is a group. */
+/** Returns a function that replaces the first match, or returns undefined without one. `$1` is a group. */
 export function patternReplacer(pattern: string, template: string): (text: string) => string | undefined {
   const regex = compileRegex(pattern);
   return (text) => {

@@ -67,6 +67,8 @@ const style = z
     noValue: name,
     draw: z.enum(['lines', 'steps', 'bars', 'points']),
     stack: z.enum(['none', 'normal', 'percent']),
+    /** Only the series of one group are stacked on each other. The default is `A`. */
+    stackGroup: name,
     fill: z.boolean(),
     dashed: z.boolean(),
     /** The series is drawn below the axis. */

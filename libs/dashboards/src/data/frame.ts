@@ -75,7 +75,7 @@ export function groupBy<Item, Key>(items: readonly Item[], keyOf: (item: Item) =
 /** @throws {Fault} `resource_exhausted` if a table of this size is above the limit. */
 export function checkSize(rows: number, columns: number): void {
   if (rows * columns <= CELLS_MAX) return;
-  const detail = `cannot build a table of ${rows} rows and ${columns} columns: the limit is ${CELLS_MAX} cells`;
+  const detail = `cannot build a table of ${rows} × ${columns} cells: the limit is ${CELLS_MAX}`;
   throw new Fault('resource_exhausted', `${detail}; select fewer series, or use an instant query`);
 }
 

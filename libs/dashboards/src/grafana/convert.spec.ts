@@ -300,3 +300,14 @@ test('a file with values of any type imports or is refused, and never crashes th
     { numRuns: 1_000 },
   );
 });
+
+test('a series outside the stack is not added to it, and an uncoloured stat has no thresholds', () => {
+  const styleOf = (group: unknown) =>
+    panelOf({ fieldConfig: { defaults: { custom: { stacking: { mode: 'normal', group } } } } }).style;
+  expect(['A', 'B', false].map(styleOf)).toEqual([
+    { stack: 'normal' },
+    { stack: 'normal', stackGroup: 'B' },
+    undefined,
+  ]);
+  expect(panelOf({ ...STYLED, options: { colorMode: 'none' } }).style).not.toHaveProperty('thresholds');
+});

@@ -79,6 +79,7 @@ function convertSeries(series: Json, rightAxis: Json | undefined, note: Note): O
   const style: Style = {
     colour: convertColour(series.color),
     mirrored: flag(series.transform === 'negative-Y'),
+    stackGroup: text(series.stack),
     dashed: flag(series.dashes),
     ...(series.yaxis === 2 && { ...axisStyle(rightAxis), rightAxis: true }),
     ...(series.stack !== undefined && { stack: series.stack ? 'normal' : 'none' }),

@@ -97,6 +97,11 @@ function convertContent(given: Json, context: PanelContext, note: Note): Omit<Pa
   const overrides = objects(at(given, 'fieldConfig.overrides')).flatMap((each) =>
     convertOverride(each, note),
   );
+  const style = { ...options.style, ...convertDefaults(object(defaults), type, note) };
+  if (type === 'stat' && at(given, 'options.colorMode') === 'none') {
+    delete style.thresholds;
+    delete style.colour;
+  }
   const [minStep] = texts([...objects(given.targets).map(({ interval }) => interval), given.interval]);
   return {
     ...common,
@@ -106,7 +111,7 @@ function convertContent(given: Json, context: PanelContext, note: Note): Omit<Pa
     points: integer(given.maxDataPoints, 1, 2_000),
     range: text(given.timeFrom)?.replace(/^now-/, ''),
     shift: text(given.timeShift),
-    style: nonEmpty({ ...options.style, ...convertDefaults(object(defaults), type, note) }),
+    style: nonEmpty(style),
     overrides: nonEmpty([...(options.overrides ?? []), ...overrides]),
     transforms: nonEmpty([
       ...objects(given.transformations).flatMap(convertTransformation),

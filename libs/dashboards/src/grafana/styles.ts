@@ -22,8 +22,11 @@ import {
 export type Override = NonNullable<Panel['overrides']>[number];
 
 /** ringwatch's theme decides these properties. */
-const COSMETIC =
-  /^(description|fieldMinMax|unitScale|filterable|custom\.(align|axis|bar|filterable|gradient|inspect|insertNulls|lineWidth|minWidth|point|show|spanNulls|width|wrap))/;
+const COSMETIC = [
+  /^(description|fieldMinMax|unitScale|filterable)$/,
+  /^custom\.(align|filterable|inspect|minWidth|width|wrap)/,
+  /^custom\.(axis|bar|gradient|insertNulls|lineWidth|point|show|spanNulls)/,
+];
 
 export function convertColour(value: unknown): string | undefined {
   const given = text(value)?.toLowerCase() ?? '';
@@ -109,7 +112,10 @@ const PROPERTIES: Readonly<Record<string, (value: unknown, note: Note) => Style>
   'custom.lineStyle': (value) => ({ dashed: (at(value, 'fill') ?? 'solid') !== 'solid' }),
   'custom.stacking': (value) => {
     const mode = at(value, 'mode');
-    return { stack: mode === 'normal' || mode === 'percent' ? mode : 'none' };
+    const group = at(value, 'group');
+    // Grafana migrates a graph's `stack: false` to the group `false`.
+    if (group === false || (mode !== 'normal' && mode !== 'percent')) return { stack: 'none' };
+    return { stack: mode, stackGroup: text(group) ?? 'A' };
   },
   'custom.transform': (value) => {
     if (value === 'constant') throw new Unsupported('the series transform "constant" is not supported');
@@ -133,7 +139,8 @@ function convertProperties(properties: readonly (readonly [string, unknown])[], 
   for (const [id, value] of properties) {
     const convert = lookUp(PROPERTIES, id);
     if (convert !== undefined) Object.assign(style, convert(value, note));
-    else if (value && !COSMETIC.test(id)) note(`the field option "${id}" is left out`);
+    else if (value && !COSMETIC.some((pattern) => pattern.test(id)))
+      note(`the field option "${id}" is left out`);
   }
   return style;
 }
@@ -141,6 +148,7 @@ function convertProperties(properties: readonly (readonly [string, unknown])[], 
 const DEFAULT_STYLE: Readonly<Record<string, string>> = {
   draw: 'lines',
   stack: 'none',
+  stackGroup: 'A',
   cell: 'plain',
   unit: 'short',
 };
