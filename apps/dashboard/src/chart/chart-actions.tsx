@@ -12,7 +12,7 @@ export interface ChartActionsProps {
   readonly enlarged: boolean;
 }
 
-const ICONS = {
+export const ICONS = {
   explore: 'M7 2.5a4.5 4.5 0 1 0 0 9 4.5 4.5 0 0 0 0-9M10.5 10.5 14 14',
   enlarge: 'M9.5 2.5h4v4M13.5 2.5 9.5 6.5M6.5 13.5h-4v-4M2.5 13.5l4-4',
   close: 'M3.5 3.5l9 9M12.5 3.5l-9 9',
@@ -59,7 +59,7 @@ export function ChartActions({ shape, span, queries, enlarged }: ChartActionsPro
   );
 }
 
-function Icon({ path }: { readonly path: string }): JSX.Element {
+export function Icon({ path }: { readonly path: string }): JSX.Element {
   return (
     <svg width="14" height="14" viewBox="0 0 16 16" aria-hidden="true">
       <path class="icon-line" d={path} />

@@ -1,14 +1,16 @@
 /**
  * uPlot's options for one chart. All canvas colours come from the palette, so a new theme means new options.
  */
-import type uPlot from 'uplot';
+import uPlot from 'uplot';
 import { axisEnds, ticksOf } from '../format/axis.ts';
 import { formatTimeTick } from '../format/instant.ts';
+import { timeZone } from '../format/time-zone.ts';
 import { formatTicks } from '../format/units.ts';
 import type { TimeSpan } from '../route.ts';
 import type { Palette } from '../theme.ts';
-import type { ChartShape, SeriesShape } from './chart-shape.ts';
+import type { ChartShape, SeriesShape, ValueAxis } from './chart-shape.ts';
 import { lonePoints } from './columns.ts';
+import { stackOf } from './drawn-data.ts';
 
 /** Minimum chart height. Very wide charts are taller. */
 const HEIGHT_MIN = 190;
@@ -25,7 +27,7 @@ const DASH = [6, 4];
 const STACK_ALPHA = 0.8;
 /** Tick steps of the time axis: these numbers of seconds or minutes, then hours. */
 const ROUND = [1, 2, 5, 10, 15, 30];
-const HOURS = [1, 2, 3, 6, 12, 24, 48, 120];
+const HOURS = [1, 2, 3, 6, 12, 24, 48, 120, 240, 720, 2_160, 8_760];
 const STEPS_SECONDS = [...ROUND, ...ROUND.map((n) => n * 60), ...HOURS.map((n) => n * 3_600)];
 /** Widths of the labels `14:05` and `14:05:30`, in pixels. */
 const MINUTES_WIDTH = 46;
@@ -42,6 +44,7 @@ export interface ChartHooks {
   /** The factor by which drawn values were scaled down; see `drawn-data.ts`. */
   magnitude(): number;
   onCursor(time: number | undefined): void;
+  onDraw(chart: uPlot): void;
   onSelect(span: TimeSpan): void;
   onDoubleClick(): void;
 }
@@ -58,9 +61,15 @@ export function chartOptions(
     ticks: { show: false },
     grid: { stroke: colours.grid, width: 1 },
   };
+  const { axes = [{ unit: shape.unit }] } = shape;
+  const scales = axes.map((each, index): [string, uPlot.Scale] => [
+    scaleOf(index),
+    { range: (_chart, min, max) => valueRange(each, shape.full, hooks.magnitude(), min, max) },
+  ]);
   return {
     ...size,
-    padding: [8, 20, 0, 0],
+    ...(timeZone.value === 'utc' && { tzDate: (seconds) => uPlot.tzDate(new Date(seconds * 1_000), 'UTC') }),
+    padding: [8, axes.length > 1 ? 0 : 20, 0, 0],
     legend: { show: false },
     cursor: {
       y: false,
@@ -71,7 +80,7 @@ export function chartOptions(
     },
     scales: {
       x: { time: true, range: () => [hooks.span().start, hooks.span().end] },
-      y: { range: (_chart, min, max) => valueRange(shape, hooks.magnitude(), min, max) },
+      ...Object.fromEntries(scales),
     },
     axes: [
       {
@@ -82,14 +91,17 @@ export function chartOptions(
         space: (_chart, _axis, min, max, pixels) => timeSpace((max - min) / pixels),
         values: (_chart, splits, _axis, _space, step) => splits.map((at) => formatTimeTick(at, step)),
       },
-      { ...axis, ...valueAxis(shape, hooks) },
+      ...axes.map((each, index) => ({
+        ...axis,
+        ...valueAxis(each, hooks),
+        scale: scaleOf(index),
+        ...(index > 0 && { side: 1, grid: { show: false } }),
+      })),
     ],
-    series: [
-      {},
-      ...shape.series.map((series) => seriesOptions(shape, series, colourOf(colours, series.colour))),
-    ],
-    ...(shape.kind === 'stack' && { bands: stackBands(shape, colours) }),
+    series: [{}, ...shape.series.map((series) => seriesOptions(shape, series, strokeOf(colours, series)))],
+    bands: stackBands(shape, colours),
     hooks: {
+      draw: [hooks.onDraw],
       setCursor: [(chart) => chart.cursor.event && hooks.onCursor(timeUnderCursor(chart))],
       setSelect: [(chart) => select(chart, hooks)],
     },
@@ -111,34 +123,48 @@ export function isDashed({ kind }: ChartShape, colour: number): boolean {
   return kind === 'lines' && colour >= SOLID_LINES_MAX;
 }
 
-function seriesOptions(
-  shape: ChartShape,
-  { label, area, colour: index }: SeriesShape,
-  colour: string,
-): uPlot.Series {
-  const stack = shape.kind === 'stack';
-  const filled = stack || (shape.series.length === 1 && !isDashed(shape, index)) || area === true;
+function strokeOf(colours: Palette, { stroke, colour }: SeriesShape): string {
+  return stroke ?? colourOf(colours, colour);
+}
+
+function scaleOf(axis = 0): string {
+  return axis === 0 ? 'y' : `y${axis}`;
+}
+
+function seriesOptions(shape: ChartShape, series: SeriesShape, colour: string): uPlot.Series {
+  const { label, area, draw, dashed = isDashed(shape, series.colour) } = series;
+  const solid = stackOf(shape.kind, series) !== undefined || draw === 'bars';
+  const filled = solid || (shape.series.length === 1 && !dashed) || area === true;
   return {
     label,
+    scale: scaleOf(series.axis),
     stroke: colour,
-    width: stack ? 0 : 1.5,
-    ...(isDashed(shape, index) && { dash: DASH.map((length) => length * devicePixelRatio) }),
+    width: solid ? 0 : 1.5,
+    ...(dashed && { dash: DASH.map((length) => length * devicePixelRatio) }),
+    ...(draw === 'bars' && { paths: uPlot.paths.bars?.({ size: [0.8] }) }),
+    ...(draw === 'steps' && { paths: uPlot.paths.stepped?.({ align: 1 }) }),
     points: {
       show: false,
       size: DOT_SIZE,
       fill: colour,
       filter: (chart, index) => lonePoints(chart.data[index] ?? []),
     },
-    ...(filled && { fill: withAlpha(colour, stack ? STACK_ALPHA : 0.14) }),
+    ...(draw === 'points' && { paths: () => null, points: { show: true, size: 4, fill: colour } }),
+    ...(filled && { fill: withAlpha(colour, solid ? STACK_ALPHA : 0.14) }),
   };
 }
 
 /** Each layer is filled down to the one below it, not to zero. */
-function stackBands(shape: ChartShape, colours: Palette): uPlot.Band[] {
-  return shape.series.slice(1).map(({ colour }, i) => ({
-    series: [i + 2, i + 1],
-    fill: withAlpha(colourOf(colours, colour), STACK_ALPHA),
-  }));
+function stackBands({ kind, series }: ChartShape, colours: Palette): uPlot.Band[] {
+  const tops = new Map<string | undefined, number>();
+  return series.flatMap((layer, index): uPlot.Band[] => {
+    const stack = stackOf(kind, layer);
+    const below = tops.get(stack);
+    tops.set(stack, index);
+    if (stack === undefined || below === undefined) return [];
+    const fill = withAlpha(strokeOf(colours, layer), STACK_ALPHA);
+    return [{ series: [index + 1, below + 1], fill, dir: layer.mirrored ? 1 : -1 }];
+  });
 }
 
 /** Returns the space per time label. Steps below a minute need the wider format with seconds. */
@@ -148,18 +174,21 @@ function timeSpace(secondsPerPixel: number): number {
 
 /** Returns the axis range in scaled units, given the scaled minimum and maximum that uPlot found. */
 function valueRange(
-  shape: ChartShape,
+  axis: ValueAxis,
+  full: number | undefined,
   magnitude: number,
   min: number | null,
   max: number | null,
 ): [number, number] {
   const real = (drawn: number | null): number | null => (drawn === null ? null : drawn * magnitude);
-  const { low, high } = axisEnds(real(min), real(max), shape.unit, shape.full);
+  const fitted = axisEnds(real(min), real(max), axis.unit, full);
+  const fixed = { low: axis.min ?? fitted.low, high: axis.max ?? fitted.high };
+  const { low, high } = fixed.low < fixed.high ? fixed : fitted;
   return [low / magnitude, high / magnitude];
 }
 
 /** Computes ticks and labels here, because uPlot's steps do not cover the full range of doubles. */
-function valueAxis(shape: ChartShape, { magnitude }: ChartHooks): Partial<uPlot.Axis> {
+function valueAxis({ unit, ticks, labels }: ValueAxis, { magnitude }: ChartHooks): Partial<uPlot.Axis> {
   return {
     gap: 6,
     space: 0,
@@ -168,14 +197,12 @@ function valueAxis(shape: ChartShape, { magnitude }: ChartHooks): Partial<uPlot.
     splits: (chart, _axis, min, max) => {
       const ends = { low: min * magnitude(), high: max * magnitude() };
       const room = chart.bbox.height / devicePixelRatio / TICK_PIXELS;
-      return ticksOf(ends, shape.unit, room).map((tick) => tick / magnitude());
+      return (ticks?.(room) ?? ticksOf(ends, unit, room)).map((tick) => tick / magnitude());
     },
-    values: (_chart, splits) => [
-      ...formatTicks(
-        splits.map((at) => at * magnitude()),
-        shape.unit,
-      ),
-    ],
+    values: (_chart, splits) => {
+      const values = splits.map((at) => at * magnitude());
+      return [...(labels?.(values) ?? formatTicks(values, unit))];
+    },
   };
 }
 

@@ -1,3 +1,4 @@
+import type uPlot from 'uplot';
 import type { Unit } from '../format/units.ts';
 import type { Column } from './columns.ts';
 
@@ -8,6 +9,27 @@ export interface SeriesShape {
   readonly colour: number;
   /** Filled down to zero. */
   readonly area?: boolean;
+  /** Replaces the palette's colour: `#rrggbb`. */
+  readonly stroke?: string;
+  readonly dashed?: boolean;
+  readonly draw?: 'lines' | 'steps' | 'bars' | 'points';
+  /** Series with the same value are stacked on each other. */
+  readonly stack?: string | undefined;
+  /** Drawn below the time axis. */
+  readonly mirrored?: boolean;
+  /** Index into the chart's `axes`. */
+  readonly axis?: number;
+}
+
+/** A value axis. The plot is rebuilt when its JSON changes, so `id` must identify the functions. */
+export interface ValueAxis {
+  readonly id?: string;
+  readonly unit: Unit;
+  readonly min?: number | undefined;
+  readonly max?: number | undefined;
+  /** Chooses at most `room` ticks. */
+  ticks?(room: number): number[];
+  labels?(ticks: readonly number[]): readonly string[];
 }
 
 /** The appearance of a chart, independent of its data source. */
@@ -25,6 +47,12 @@ export interface ChartShape {
   /** A fixed maximum for the axis. If absent, the data determines it. */
   readonly full?: number | undefined;
   readonly series: readonly SeriesShape[];
+  /** The first axis is on the left, and all others are on the right. The default is one axis of `unit`. */
+  readonly axes?: readonly ValueAxis[];
+  /** Replaces the generated description for screen readers. */
+  readonly summary?: string;
+  /** Draws on top of the series. `yOf` gives the canvas position of a value on the first axis. */
+  paint?(chart: uPlot, yOf: (value: number) => number): void;
 }
 
 /** The points of a chart. A new object triggers a redraw. */

@@ -5,7 +5,7 @@
  */
 import type uPlot from 'uplot';
 import { withGaps, type Column } from './columns.ts';
-import type { ChartShape } from './chart-shape.ts';
+import type { ChartShape, SeriesShape } from './chart-shape.ts';
 
 export interface DrawnData {
   readonly data: uPlot.AlignedData;
@@ -21,8 +21,9 @@ export function drawnData(
   columns: readonly Column[],
   kind: ChartShape['kind'],
   gapSeconds: number,
+  series: readonly SeriesShape[] = [],
 ): DrawnData {
-  const gapped = withGaps(times, kind === 'stack' ? stacked(columns) : columns, gapSeconds);
+  const gapped = withGaps(times, layered(columns, kind, series), gapSeconds);
   const magnitude = magnitudeOf(gapped.columns);
   const drawn =
     magnitude === 1
@@ -31,16 +32,30 @@ export function drawnData(
   return { data: [gapped.times, ...drawn], magnitude };
 }
 
-function stacked(columns: readonly Column[]): Column[] {
-  const below: number[] = [];
-  return columns.map((column) =>
-    column.map((value, i) => {
+/** Returns the name of the stack that a series belongs to, if any. */
+export function stackOf(kind: ChartShape['kind'], series: SeriesShape | undefined): string | undefined {
+  return kind === 'stack' ? 'all' : series?.stack;
+}
+
+function layered(
+  columns: readonly Column[],
+  kind: ChartShape['kind'],
+  series: readonly SeriesShape[],
+): Column[] {
+  const tops = new Map<string | undefined, number[]>();
+  return columns.map((column, index) => {
+    const stack = stackOf(kind, series[index]);
+    const sign = series[index]?.mirrored ? -1 : 1;
+    if (stack === undefined && sign === 1) return column;
+    const below = tops.get(stack) ?? [];
+    if (stack !== undefined) tops.set(stack, below);
+    return column.map((value, i) => {
       if (value === null) return null;
-      const sum = (below[i] ?? 0) + value;
+      const sum = (below[i] ?? 0) + sign * value;
       below[i] = sum;
       return sum;
-    }),
-  );
+    });
+  });
 }
 
 /** A power of two near the largest value. */

@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import { useSize } from '../fleet/use-size.ts';
+import { timeZone } from '../format/time-zone.ts';
 import { formatValue } from '../format/units.ts';
 import { nowMs } from '../live/live-state.ts';
 import type { TimeSpan } from '../route.ts';
@@ -14,6 +15,7 @@ import type { Column } from './columns.ts';
 import { drawnData } from './drawn-data.ts';
 
 const SUMMARY_EVERY_MS = 5_000;
+const SERIES_KEYS = ['label', 'colour', 'area', 'stroke', 'dashed', 'draw', 'stack', 'mirrored', 'axis'];
 
 export interface PlotProps {
   readonly shape: ChartShape;
@@ -27,16 +29,22 @@ export function Plot({ shape, points, span, height: fixed }: PlotProps): JSX.Ele
   const [element, { width }] = useSize<HTMLDivElement>();
   const height = fixed ?? chartHeight(width);
   const colours = palette.value;
-  const drawing = useRef({ span, magnitude: 1, chart: undefined as uPlot | undefined }).current;
+  const drawing = useRef({ span, shape, magnitude: 1, chart: undefined as uPlot | undefined }).current;
   drawing.span = span;
-  const lines = shape.series.map(({ label, colour }) => `${colour} ${label}`).join('\n');
-  const options = [width, height, colours, lines, shape.unit, shape.kind, shape.full];
+  drawing.shape = shape;
+  const lines = JSON.stringify([
+    shape.series.map((series) => JSON.stringify(series, SERIES_KEYS)),
+    shape.axes,
+  ]);
+  const options = [width, height, colours, lines, shape.unit, shape.kind, shape.full, timeZone.value];
   useLayoutEffect(() => {
     if (element.current === null || width === 0) return undefined;
     const hooks = {
       span: () => drawing.span,
       magnitude: () => drawing.magnitude,
       onCursor: (time: number | undefined) => void (cursorTime.value = time),
+      onDraw: (chart: uPlot) =>
+        drawing.shape.paint?.(chart, (value) => chart.valToPos(value / drawing.magnitude, 'y', true)),
       onSelect: freeze,
       onDoubleClick: follow,
     };
@@ -48,13 +56,22 @@ export function Plot({ shape, points, span, height: fixed }: PlotProps): JSX.Ele
     };
   }, options);
   useLayoutEffect(() => {
-    const { data, magnitude } = drawnData(points.times, points.columns, shape.kind, points.gapSeconds);
+    const { data, magnitude } = drawnData(
+      points.times,
+      points.columns,
+      shape.kind,
+      points.gapSeconds,
+      shape.series,
+    );
     drawing.magnitude = magnitude;
     drawing.chart?.setData(data);
   }, [...options, points, span.start, span.end]);
   // The summary for screen readers is throttled, so that it is not announced every second.
   const turn = Math.floor(nowMs.value / SUMMARY_EVERY_MS);
-  const summary = useMemo(() => summaryOf(shape, points.columns), [lines, turn, points.times.length > 1]);
+  const summary = useMemo(
+    () => shape.summary ?? summaryOf(shape, points.columns),
+    [lines, turn, points.times.length > 1],
+  );
   return (
     <div ref={element} class="plot" role="img" aria-label={summary} style={{ minHeight: `${height}px` }} />
   );

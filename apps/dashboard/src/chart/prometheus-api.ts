@@ -69,14 +69,24 @@ async function run(
   signal: AbortSignal,
 ): Promise<QueryResult> {
   const form = new URLSearchParams(Object.entries(parameters).map(([name, value]) => [name, String(value)]));
-  const [path, text] = [`${PROMETHEUS_API}/${endpoint}`, form.toString()];
-  const response = await (text.length <= URL_PARAMETERS_MAX
-    ? request(`${path}?${text}`, { signal })
-    : request(path, { method: 'POST', body: form, signal }));
-  const { data, warnings = [], infos = [] } = (await response.json()) as QueryResponse;
+  const { data, warnings = [], infos = [] } = await callApi<QueryResponse>(endpoint, form, signal);
   return {
     series: seriesOfResult(data),
     truncated: warnings.includes(TRUNCATED),
     warnings: [...warnings, ...infos].filter((warning) => warning !== TRUNCATED),
   };
+}
+
+/** @throws {Problem} */
+export async function callApi<Body>(
+  endpoint: string,
+  form: URLSearchParams,
+  signal: AbortSignal,
+): Promise<Body> {
+  const path = `${PROMETHEUS_API}/${endpoint}`;
+  const text = form.toString();
+  const response = await (text.length <= URL_PARAMETERS_MAX
+    ? request(`${path}?${text}`, { signal })
+    : request(path, { method: 'POST', body: form, signal }));
+  return (await response.json()) as Body;
 }

@@ -5,7 +5,7 @@ import { isTyping } from '../shell/keys.ts';
 import { follow, togglePause } from './chart-time.ts';
 import { CustomRange } from './custom-range.tsx';
 
-type RangeRoute = Extract<Route, { readonly range: Range | undefined }> & { readonly range: Range };
+type RangeRoute = Extract<Route, { readonly range: Range | undefined }>;
 
 export interface RangeControlsProps {
   readonly route: RangeRoute;
@@ -50,6 +50,7 @@ export function RangeControls({ route, span, children }: RangeControlsProps): JS
 
 /** Returns true for a custom range. A pause keeps the length of its preset range, so it does not count. */
 function isCustomRange({ range, frozen }: RangeRoute): boolean {
+  if (range === undefined) return true;
   return frozen !== undefined && Math.round(frozen.end - frozen.start) !== RANGES[range];
 }
 

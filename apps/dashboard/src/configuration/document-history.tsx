@@ -72,7 +72,7 @@ export function Written({
   );
 }
 
-function Changes(values: { readonly before: unknown; readonly after: unknown }): JSX.Element {
+export function Changes(values: { readonly before: unknown; readonly after: unknown }): JSX.Element {
   const changes = jsonDiff(values.before, values.after);
   return (
     <div class="config-diff">

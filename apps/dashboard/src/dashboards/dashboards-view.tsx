@@ -1,10 +1,76 @@
+/** The list of saved dashboards, or one of them. */
 import type { JSX } from 'preact';
+import { useEffect, useMemo, useState } from 'preact/hooks';
+import { usePolled } from '../chart/use-polled.ts';
 import type { DashboardsRoute } from '../route.ts';
+import { DialogButton } from '../shell/dialog-button.tsx';
+import { lazyPart } from '../shell/lazy-view.tsx';
+import { Waiting } from '../shell/waiting.tsx';
+import { Board } from './board.tsx';
+import { DashboardLink } from './dashboard-link.tsx';
+import { DashboardList } from './dashboard-list.tsx';
+import { getDashboard } from './dashboards-api.ts';
+import { useDraft } from './editing/draft.ts';
+import { ShareLink } from './share-link.tsx';
+import { ErrorNote } from './use-action.tsx';
+import './dashboards.css';
+
+/** A wall display picks up an edit after this long. */
+const DOCUMENT_REFRESH_MS = 60_000;
+
+const DashboardEditor = lazyPart(
+  async () => (await import('./editing/dashboard-editor.tsx')).DashboardEditor,
+);
+const VersionList = lazyPart(async () => (await import('./editing/version-list.tsx')).VersionList);
 
 export function DashboardsView({ route }: { readonly route: DashboardsRoute }): JSX.Element {
+  if (route.key === undefined) return <DashboardList route={route} />;
+  return <DashboardPage key={route.key} id={route.key} route={route} />;
+}
+
+function DashboardPage({ id, route }: { readonly id: string; readonly route: DashboardsRoute }): JSX.Element {
+  const [saves, setSaves] = useState(0);
+  const [draft, setDraft] = useDraft(id);
+  const { value, problem, loading } = usePolled(
+    String(saves),
+    (signal) => getDashboard(id, signal),
+    DOCUMENT_REFRESH_MS,
+  );
+  const saved = useMemo(() => value, [value?.version, value?.maySave]);
+  useEffect(() => {
+    if (saved) document.title = `${saved.value.title} · ringwatch`;
+  }, [saved]);
+  const reload = (): void => {
+    setDraft(undefined);
+    setSaves(saves + 1);
+  };
+  if (draft)
+    return <DashboardEditor id={id} route={route} draft={draft} onChange={setDraft} onDone={reload} />;
+  if (loading) return <Waiting what="the dashboard" />;
+  if (saved === undefined || problem?.status === 404) {
+    return (
+      <main class="page">
+        <h1>The dashboard could not be opened</h1>
+        <ErrorNote error={problem} />
+        <DashboardLink>All dashboards</DashboardLink>
+      </main>
+    );
+  }
   return (
-    <main class="page">
-      <h1>{route.key ?? 'Dashboards'}</h1>
-    </main>
+    <Board dashboard={saved.value} route={route}>
+      <DialogButton title="Share">{() => <ShareLink saved={saved} />}</DialogButton>
+      {saved.maySave && (
+        <>
+          <DialogButton title="History">{() => <VersionList id={id} onRestore={reload} />}</DialogButton>
+          <button
+            type="button"
+            class="button"
+            onClick={() => setDraft({ version: saved.version, value: saved.value })}
+          >
+            Edit
+          </button>
+        </>
+      )}
+    </Board>
   );
 }

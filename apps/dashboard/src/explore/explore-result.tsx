@@ -8,6 +8,7 @@ import { formatInstant } from '../format/instant.ts';
 import { formatTick, type Unit } from '../format/units.ts';
 import { navigate, type ExploreRoute, type TimeSpan } from '../route.ts';
 import { DialogButton } from '../shell/dialog-button.tsx';
+import { lazyPart } from '../shell/lazy-view.tsx';
 import { AlertForm } from './create-alert/alert-form.tsx';
 import { UNIT_TITLES } from './explore-params.ts';
 import { allSeries, csvFileOf, download } from './result-file.ts';
@@ -17,6 +18,10 @@ import { DRAWN_SERIES_MAX, LOADED_SERIES_MAX, type ExploreResults } from './run-
 const STEPS_SECONDS = [1, 5, 15, 60, 300, 3_600];
 const STEP_CHOICES = STEPS_SECONDS.map((step) => [String(step), formatTick(step, 'seconds')] as const);
 const CHART_HEIGHT = { min: 240, share: 0.46 };
+
+const AddToDashboard = lazyPart(
+  async () => (await import('../dashboards/editing/add-to-dashboard.tsx')).AddToDashboard,
+);
 
 export interface ResultOptionsProps {
   readonly route: ExploreRoute;
@@ -55,6 +60,7 @@ export function ResultOptions({ route, span, results }: ResultOptionsProps): JSX
         />
       )}
       <div class="result-actions">
+        <DialogButton title="Add to dashboard">{() => <AddToDashboard route={route} />}</DialogButton>
         <DialogButton title="Create alert">
           {() => <AlertForm queries={route.queries} unit={route.unit} span={span} />}
         </DialogButton>

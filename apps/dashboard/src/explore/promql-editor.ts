@@ -9,6 +9,7 @@ import {
   closeBrackets,
   closeBracketsKeymap,
   closeCompletion,
+  completionStatus,
 } from '@codemirror/autocomplete';
 import { defaultKeymap, history, historyKeymap, insertNewlineAndIndent } from '@codemirror/commands';
 import { bracketMatching, HighlightStyle, syntaxHighlighting } from '@codemirror/language';
@@ -24,6 +25,8 @@ export interface EditorOptions {
   /** The accessible name. */
   readonly label: string;
   readonly hint: string;
+  /** Turns the linter off, which would mark a dashboard's variables as errors. */
+  readonly hasVariables?: boolean;
   onChange(text: string): void;
   onRun(): void;
 }
@@ -77,6 +80,7 @@ export function createEditor(host: HTMLElement, options: EditorOptions): Editor 
     },
   });
   const promql = new PromQLExtension().setComplete({ completeStrategy: onlySupported(completions) });
+  promql.activateLinter(!options.hasVariables);
   const run = (editor: EditorView): boolean => {
     closeCompletion(editor);
     options.onRun();
@@ -103,7 +107,7 @@ export function createEditor(host: HTMLElement, options: EditorOptions): Editor 
       syntaxHighlighting(HIGHLIGHTS),
       promql.asExtension(),
       THEME,
-      EditorView.domEventHandlers({ beforeinput: replaceSelection }),
+      EditorView.domEventHandlers({ beforeinput: replaceSelection, blur: cancelCompletion }),
       EditorView.lineWrapping,
       EditorView.contentAttributes.of({ 'aria-label': options.label }),
       EditorView.updateListener.of(({ docChanged, state }) => {
@@ -123,6 +127,11 @@ export function createEditor(host: HTMLElement, options: EditorOptions): Editor 
     },
     destroy: () => view.destroy(),
   };
+}
+
+/** A list that arrives after the focus has left would stay open over the other fields. */
+function cancelCompletion(_event: FocusEvent, view: EditorView): void {
+  if (completionStatus(view.state) === 'pending') closeCompletion(view);
 }
 
 /** Chromium would copy the style of the replaced text into a `style` attribute, which the policy blocks. */

@@ -62,6 +62,8 @@ interface Style {
   readonly steady: boolean;
   /** Additional significant digits. */
   readonly extra: number;
+  /** Replaces the significant digits with a fixed number of decimals. */
+  readonly decimals?: number | undefined;
 }
 
 const READING: Style = { steady: true, extra: 0 };
@@ -73,6 +75,12 @@ const READING: Style = { steady: true, extra: 0 };
  */
 export function formatValue(value: number | null | undefined, unit: Unit): string {
   return format(value, unit, READING);
+}
+
+/** Formats `value` with fixed decimals, or with three significant digits. */
+export function formatExact(value: number, unit: Unit | 'plain', decimals: number | undefined): string {
+  const style = { steady: decimals !== undefined, extra: unit === 'percent' ? 1 : 0, decimals };
+  return unit === 'plain' ? plain(value, 3, style) : format(value, unit, style);
 }
 
 /** Formats `value` for a scale, without trailing zeros. */
@@ -182,7 +190,7 @@ function percent(ratio: number, style: Style): string {
 function plain(value: number, digits: number, style: Style): string {
   const size = Math.abs(value);
   if (size === 0) return '0';
-  if (size < PLAIN_MIN) return exponent(value, style);
+  if (size < PLAIN_MIN && style.decimals === undefined) return exponent(value, style);
   const text = rounded(value, digits, style).toFixed(decimalsOf(value, digits, style));
   return style.steady ? text : String(Number(text));
 }
@@ -192,7 +200,8 @@ function rounded(value: number, digits: number, style: Style): number {
 }
 
 /** Returns the decimals for `digits` significant digits after rounding: 9.996 becomes 10.0, so it has one. */
-function decimalsOf(value: number, digits: number, { extra }: Style): number {
+function decimalsOf(value: number, digits: number, { extra, decimals }: Style): number {
+  if (decimals !== undefined) return decimals;
   const size = Math.abs(value);
   const wanted = Math.min(DIGITS_MAX, Math.max(1, (size < 1 ? Math.min(digits, 2) : digits) + extra));
   const power = Math.floor(Math.log10(Number(size.toPrecision(wanted)) || 1));

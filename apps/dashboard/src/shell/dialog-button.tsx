@@ -5,20 +5,29 @@ import './dialog-button.css';
 export interface DialogButtonProps {
   /** The text of the button, and the heading of the dialog. */
   readonly title: string;
+  /** Replaces the button's text. */
+  readonly icon?: JSX.Element;
   /** Renders the content, which is mounted only while the dialog is open. */
   readonly children: (close: () => void) => ComponentChildren;
 }
 
 /** A button that opens a wide modal dialog. */
-export function DialogButton({ title, children }: DialogButtonProps): JSX.Element {
+export function DialogButton({ title, icon, children }: DialogButtonProps): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   const [isOpen, setOpen] = useState(false);
   useLayoutEffect(() => dialog.current?.showModal(), [isOpen]);
   const close = (): void => dialog.current?.close();
   return (
     <>
-      <button type="button" class="button" aria-haspopup="dialog" onClick={() => setOpen(true)}>
-        {title}
+      <button
+        type="button"
+        class={icon ? 'quiet' : 'button'}
+        title={icon && title}
+        aria-label={icon && title}
+        aria-haspopup="dialog"
+        onClick={() => setOpen(true)}
+      >
+        {icon ?? title}
       </button>
       {isOpen && (
         <dialog ref={dialog} class="card wide-dialog" aria-label={title} onClose={() => setOpen(false)}>

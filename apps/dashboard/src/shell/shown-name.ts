@@ -32,3 +32,13 @@ export function charactersOf(text: string): readonly string[] {
   segmenter ??= new Intl.Segmenter('en', { granularity: 'grapheme' });
   return Array.from(segmenter.segment(text), ({ segment }) => segment);
 }
+
+/** Like {@link shownName}, for a title or a legend, in which white space has no meaning. */
+export function shownText(text: string): string {
+  return shownName(
+    text
+      .replaceAll(/\s+/g, ' ')
+      .replaceAll(/\p{Variation_Selector}/gu, '')
+      .trim(),
+  );
+}

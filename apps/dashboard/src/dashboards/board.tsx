@@ -1,0 +1,139 @@
+/** A dashboard: its controls, variables and rows. */
+import {
+  interpolateText,
+  placePanels,
+  repeatFor,
+  REPEATS_MAX,
+  type Dashboard,
+  type Row,
+  type Scope,
+} from '@ringwatch/dashboards';
+import type { ComponentChildren, JSX } from 'preact';
+import { useMemo, useState } from 'preact/hooks';
+import { PausedBar } from '../chart/paused-bar.tsx';
+import { RangeControls } from '../chart/range-controls.tsx';
+import { RefusedTime } from '../chart/refused-time.tsx';
+import { rangeCovering, RANGES, type DashboardsRoute } from '../route.ts';
+import { shownText } from '../shell/shown-name.ts';
+import { BoardContext, boardTimeOf, spanOf, useBoard, useBoardState } from './board-state.ts';
+import { PanelCard } from './panels/panel-card.tsx';
+import { useIsVisible } from './use-is-visible.ts';
+import { VariableBar } from './variable-bar.tsx';
+
+export interface BoardProps {
+  readonly dashboard: Dashboard;
+  readonly route: DashboardsRoute;
+  /** The buttons beside the title. */
+  readonly children?: ComponentChildren;
+  /** Replaces the rows while the dashboard is edited. */
+  readonly editor?: JSX.Element;
+}
+
+/** The height of a grid row with its gap, as in dashboards.css. */
+export const GRID_ROW_PIXELS = 38;
+
+export function Board({ dashboard, route, children, editor }: BoardProps): JSX.Element {
+  const [reloads, setReloads] = useState(0);
+  const time = boardTimeOf(dashboard, route, reloads);
+  const { state, loading } = useBoardState(dashboard, route.variables, time);
+  const preset = rangeCovering(time.rangeSeconds);
+  const range = RANGES[preset] === time.rangeSeconds ? preset : undefined;
+  return (
+    <main class="page board" aria-busy={loading}>
+      <div class="page-head range-head">
+        <div class="toolbar board-title">
+          <h1 title={dashboard.description}>{shownText(dashboard.title)}</h1>
+          {children}
+        </div>
+        <RangeControls route={{ ...route, range }} span={() => spanOf(time)}>
+          <button type="button" class="button" onClick={() => setReloads(reloads + 1)}>
+            Refresh
+          </button>
+        </RangeControls>
+      </div>
+      <RefusedTime />
+      {state === undefined && <p class="muted">Loading the variables …</p>}
+      {state && (
+        <BoardContext.Provider value={state}>
+          <VariableBar route={route} />
+          <h2 class="visually-hidden">Panels</h2>
+          {editor ??
+            dashboard.rows.map((row, index) => <RepeatedRow key={index} id={String(index)} row={row} />)}
+          {dashboard.rows.every(({ panels }) => panels.length === 0) && (
+            <p class="note note-info">
+              This dashboard has no panels. Choose “{editor ? 'Add panel' : 'Edit'}” to add one.
+            </p>
+          )}
+        </BoardContext.Provider>
+      )}
+      <PausedBar counts={false} />
+    </main>
+  );
+}
+
+interface RowProps {
+  readonly id: string;
+  readonly row: Row;
+}
+
+function RepeatedRow({ id, row }: RowProps): JSX.Element {
+  const { scope } = useBoard();
+  const { copies, omitted } = useMemo(() => repeatFor(row.repeat, scope), [row, scope]);
+  return (
+    <>
+      {copies.map((copy) => (
+        <RowSection key={copy.key} id={`${id} ${copy.key}`} row={row} scope={copy.scope} />
+      ))}
+      <Omitted count={omitted} />
+    </>
+  );
+}
+
+function RowSection({ id, row, scope }: RowProps & { readonly scope: Scope }): JSX.Element {
+  const [isOpen, setOpen] = useState(!row.collapsed);
+  return (
+    <div class="board-row">
+      {(row.title || row.collapsed) && (
+        <h2>
+          <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+            {shownText(interpolateText(row.title ?? '', scope)) || 'Row'}{' '}
+            {!isOpen && (
+              <span class="muted">
+                {row.panels.length} {row.panels.length === 1 ? 'panel' : 'panels'}
+              </span>
+            )}
+          </button>
+        </h2>
+      )}
+      {isOpen && <PanelGrid id={id} row={row} scope={scope} />}
+    </div>
+  );
+}
+
+function PanelGrid({ id, row, scope }: RowProps & { readonly scope: Scope }): JSX.Element {
+  const { placed, omitted } = useMemo(() => placePanels(row.panels, scope), [row, scope]);
+  // Repeated rows can have 25,000 panels, so they get their elements when they are scrolled to.
+  const [element, wasVisible] = useIsVisible<HTMLDivElement>({ once: true });
+  const isMounted = wasVisible || row.repeat === undefined;
+  const height = Math.max(0, ...placed.map(({ y, h }) => y + h)) * GRID_ROW_PIXELS;
+  return (
+    <>
+      <div ref={element} class="panel-grid" style={{ minHeight: `${isMounted ? 0 : height}px` }}>
+        {isMounted &&
+          placed.map((each) => (
+            <PanelCard key={each.key} id={`${id} ${each.key}`.trim().replaceAll(/ +/g, '-')} placed={each} />
+          ))}
+      </div>
+      <Omitted count={omitted} />
+    </>
+  );
+}
+
+function Omitted({ count }: { readonly count: number }): JSX.Element | null {
+  if (count === 0) return null;
+  return (
+    <p class="note note-warn">
+      {count} more copies are not shown: a repeat has at most {REPEATS_MAX}. Select fewer values.
+    </p>
+  );
+}

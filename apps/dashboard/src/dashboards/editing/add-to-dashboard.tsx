@@ -1,0 +1,92 @@
+/** Saves the queries of Explore as a panel. */
+import type { Dashboard, Panel } from '@ringwatch/dashboards';
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { ChoiceField } from '../../chart/choice-field.tsx';
+import { usePolled } from '../../chart/use-polled.ts';
+import type { Unit } from '../../format/units.ts';
+import type { ExploreRoute } from '../../route.ts';
+import { shownText } from '../../shell/shown-name.ts';
+import { DashboardLink } from '../dashboard-link.tsx';
+import { createDashboard, getDashboard, listDashboards, saveDashboard } from '../dashboards-api.ts';
+import { ErrorNote } from '../use-action.tsx';
+import { addPanel, NEW_PANEL, withType } from './document-edits.ts';
+import { readDraft, storeDraft } from './draft.ts';
+import { Form, TextField } from './form.tsx';
+
+const UNIT_IDS: Readonly<Record<Unit, string>> = {
+  number: 'short',
+  percent: 'percentunit',
+  bytes: 'bytes',
+  'bytes-per-second': 'binBps',
+  'per-second': 'perSecond',
+  seconds: 's',
+  instant: 'unixSeconds',
+  celsius: 'celsius',
+};
+const NEW = '';
+let lastKey = NEW;
+
+export function AddToDashboard({ route }: { readonly route: ExploreRoute }): JSX.Element {
+  const { value: listing, problem } = usePolled('', listDashboards, undefined);
+  const [chosen, setChosen] = useState(lastKey);
+  const [name, setName] = useState('');
+  const [title, setTitle] = useState(route.queries[0]?.slice(0, 80));
+  const [outcome, setOutcome] = useState<string>();
+  if (listing === undefined) return <ErrorNote error={problem} />;
+  if (!listing.maySave)
+    return <p class="dialog-text">Saving a dashboard needs the right configure:dashboards.</p>;
+  if (outcome)
+    return (
+      <p class="dialog-text" role="status">
+        {outcome} <DashboardLink to={lastKey}>Open the dashboard</DashboardLink>
+      </p>
+    );
+  const key = listing.dashboards.some((each) => each.key === chosen) ? chosen : NEW;
+  const add = async (): Promise<void> => {
+    const panel = panelOf(route, title);
+    const draft = readDraft(key);
+    lastKey = key;
+    if (draft?.isChanged) {
+      storeDraft(key, { ...draft, value: addPanel(draft.value, panel) });
+      return setOutcome('The panel was added to your unsaved changes.');
+    }
+    const empty: Dashboard = { title: name.trim(), range: route.range, rows: [] };
+    if (key === NEW) lastKey = await createDashboard(addPanel(empty, panel));
+    else await addToSaved(key, panel);
+    setOutcome('The panel is saved.');
+  };
+  const choices = listing.dashboards.map((each) => [each.key, shownText(each.title)] as const);
+  return (
+    <Form submit="Add" onSubmit={add}>
+      <TextField title="Panel title" value={title} onChange={setTitle} />
+      <ChoiceField
+        title="Dashboard"
+        value={key}
+        choices={[[NEW, 'New dashboard'], ...choices]}
+        onChoose={setChosen}
+      />
+      {key === NEW && (
+        <TextField title="Title of the new dashboard" required value={name} onChange={setName} />
+      )}
+    </Form>
+  );
+}
+
+function panelOf({ queries, unit, step, view }: ExploreRoute, title: string | undefined): Panel {
+  const minStep = step === undefined ? undefined : `${step}s`;
+  const panel = {
+    ...NEW_PANEL,
+    title,
+    minStep,
+    queries: queries.map((expr) => ({ expr })),
+    style: { unit: UNIT_IDS[unit] },
+  };
+  return view === 'table' ? withType(panel, 'table') : panel;
+}
+
+async function addToSaved(key: string, panel: Panel): Promise<void> {
+  const { value, version } = await getDashboard(key);
+  await saveDashboard(key, addPanel(value, panel), version);
+  storeDraft(key, undefined);
+}

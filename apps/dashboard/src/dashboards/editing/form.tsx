@@ -1,0 +1,137 @@
+/** The parts of the editor's forms. */
+import type { ComponentChildren, JSX } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import { ErrorNote, useAction } from '../use-action.tsx';
+import './editing.css';
+
+export interface FormProps {
+  /** The text of the submit button. */
+  readonly submit: string;
+  readonly children: ComponentChildren;
+  /** The form shows an error that this function throws. */
+  onSubmit(): Promise<void> | void;
+}
+
+export function Form({ submit, children, onSubmit }: FormProps): JSX.Element {
+  const action = useAction();
+  return (
+    <form class="dialog-fields board-form" onSubmit={action.handler(onSubmit)}>
+      {children}
+      <ErrorNote error={action.error} />
+      <div class="form-buttons">
+        <button type="submit" class="button primary" disabled={action.isBusy}>
+          {submit}
+        </button>
+      </div>
+    </form>
+  );
+}
+
+interface FieldProps<T> {
+  readonly title: string;
+  readonly value: T | undefined;
+  onChange(value: T): void;
+}
+
+interface TextProps extends FieldProps<string> {
+  readonly placeholder?: string;
+  readonly required?: boolean;
+  readonly autofocus?: boolean;
+  /** Makes the field a text area. */
+  readonly rows?: number;
+}
+
+export function TextField({ title, value = '', onChange, ...rest }: TextProps): JSX.Element {
+  const onInput = ({ currentTarget }: { currentTarget: { value: string } }): void =>
+    onChange(currentTarget.value);
+  return (
+    <label class="field">
+      <span>{title}</span>
+      {rest.rows ? (
+        <textarea {...rest} spellcheck={false} value={value} onInput={onInput} />
+      ) : (
+        <input {...rest} value={value} onInput={onInput} />
+      )}
+    </label>
+  );
+}
+
+export function NumberField({ title, value, onChange }: FieldProps<number | undefined>): JSX.Element {
+  // Writing the value back while the user types would turn "0.0" into "0".
+  const input = useRef<HTMLInputElement>(null);
+  useLayoutEffect(() => {
+    if (input.current && input.current !== document.activeElement) input.current.value = String(value ?? '');
+  }, [value]);
+  return (
+    <label class="field">
+      <span>{title}</span>
+      <input
+        ref={input}
+        type="number"
+        step="any"
+        onInput={({ currentTarget }) =>
+          onChange(currentTarget.value === '' ? undefined : currentTarget.valueAsNumber)
+        }
+      />
+    </label>
+  );
+}
+
+/** A flag that is off is undefined, so that the document omits it. */
+export function FlagField({ title, value = false, onChange }: FieldProps<boolean | undefined>): JSX.Element {
+  return (
+    <label class="flag-field">
+      <input
+        type="checkbox"
+        checked={value}
+        onChange={(event) => onChange(event.currentTarget.checked || undefined)}
+      />
+      {title}
+    </label>
+  );
+}
+
+interface ListProps<T> {
+  /** The name of one item, such as "query". */
+  readonly noun: string;
+  readonly items: readonly T[] | undefined;
+  readonly fresh: T;
+  children(item: T, change: (fields: Partial<T>) => void, index: number): ComponentChildren;
+  onChange(items: T[]): void;
+}
+
+export function ListField<T extends object>({
+  noun,
+  items = [],
+  fresh,
+  children,
+  onChange,
+}: ListProps<T>): JSX.Element {
+  return (
+    <>
+      {items.map((item, index) => (
+        <div
+          key={index}
+          class="form-line form-item"
+          role="group"
+          aria-label={`Settings of ${noun} ${index + 1}`}
+        >
+          {children(item, (fields) => onChange(items.with(index, { ...item, ...fields })), index)}
+          <button
+            type="button"
+            class="button"
+            aria-label={`Remove ${noun} ${index + 1}`}
+            onClick={() => onChange(items.toSpliced(index, 1))}
+          >
+            Remove
+          </button>
+        </div>
+      ))}
+      <div>
+        <button type="button" class="button" onClick={() => onChange([...items, fresh])}>
+          Add {noun}
+        </button>
+      </div>
+    </>
+  );
+}

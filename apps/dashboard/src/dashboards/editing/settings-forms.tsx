@@ -1,0 +1,99 @@
+/** The forms for a dashboard's own fields, and for its whole document. */
+import type { Dashboard, Variable } from '@ringwatch/dashboards';
+import { parseJson } from '@ringwatch/kernel/internal/text';
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { FlagField, Form, ListField, TextField } from './form.tsx';
+
+export interface SettingsProps {
+  readonly dashboard: Dashboard;
+  /** @throws {Fault} if the document is invalid. */
+  onApply(dashboard: unknown): void;
+}
+
+const NEW_VARIABLE: Variable = {
+  name: 'instance',
+  type: 'label',
+  labelName: 'instance',
+  multiple: true,
+  all: true,
+};
+
+export function SettingsForm({ dashboard, onApply }: SettingsProps): JSX.Element {
+  const [value, setValue] = useState(dashboard);
+  const change = (fields: Partial<Dashboard>): void => setValue({ ...value, ...fields });
+  const duration = (
+    name: 'range' | 'refresh' | 'scrapeInterval',
+    title: string,
+    placeholder: string,
+  ): JSX.Element => (
+    <TextField
+      title={title}
+      placeholder={placeholder}
+      value={value[name]}
+      onChange={(text) => change({ [name]: text.trim() || undefined })}
+    />
+  );
+  return (
+    <Form submit="Apply" onSubmit={() => onApply(value)}>
+      <TextField title="Title" required value={value.title} onChange={(title) => change({ title })} />
+      <div class="form-line">
+        {duration('range', 'Default range', '1h')}
+        {duration('refresh', 'Refresh interval', 'automatic')}
+        {duration('scrapeInterval', 'Scrape interval of the data', '15s')}
+      </div>
+      <p class="muted">
+        A variable is a menu of a label's values. Queries use it as{' '}
+        <code>{'load1{instance=~"$instance"}'}</code>.
+      </p>
+      <ListField
+        noun="variable"
+        items={value.variables}
+        fresh={NEW_VARIABLE}
+        onChange={(variables) => change({ variables })}
+      >
+        {(variable, changeVariable) => (
+          <>
+            <TextField
+              title="Name"
+              required
+              value={variable.name}
+              onChange={(name) => changeVariable({ name })}
+            />
+            {variable.type === 'label' && (
+              <>
+                <TextField
+                  title="Label"
+                  required
+                  value={variable.labelName}
+                  onChange={(labelName) => changeVariable({ labelName })}
+                />
+                <TextField
+                  title="Of the series"
+                  placeholder="all"
+                  value={variable.expr}
+                  onChange={(expr) => changeVariable({ expr: expr || undefined })}
+                />
+              </>
+            )}
+            <FlagField
+              title="Several"
+              value={variable.multiple}
+              onChange={(multiple) => changeVariable({ multiple })}
+            />
+            <FlagField title="All" value={variable.all} onChange={(all) => changeVariable({ all })} />
+          </>
+        )}
+      </ListField>
+    </Form>
+  );
+}
+
+export function JsonForm({ dashboard, onApply }: SettingsProps): JSX.Element {
+  const [text, setText] = useState(() => JSON.stringify(dashboard, undefined, 2));
+  return (
+    <Form submit="Apply" onSubmit={() => onApply(parseJson(text, { source: 'the document' }))}>
+      <TextField title="Document" rows={24} value={text} onChange={setText} />
+    </Form>
+  );
+}

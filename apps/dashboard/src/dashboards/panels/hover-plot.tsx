@@ -1,0 +1,66 @@
+/** A plot that fills its panel, with a tooltip for the step under the pointer. */
+import { useSignal, type Signal } from '@preact/signals';
+import type { JSX } from 'preact';
+import { cursorTime } from '../../chart/chart-time.ts';
+import { Plot, type PlotProps } from '../../chart/plot.tsx';
+import { useSize } from '../../fleet/use-size.ts';
+import { formatInstant } from '../../format/instant.ts';
+
+export interface TooltipLine {
+  readonly name: string;
+  readonly colour: string;
+  readonly value: number;
+  readonly text: string;
+}
+
+interface HoverPlotProps extends PlotProps {
+  linesAt(step: number): readonly TooltipLine[];
+}
+
+type Pointer = { readonly x: number; readonly y: number } | undefined;
+
+const LINES_MAX = 15;
+const OFFSET_PIXELS = 14;
+
+export function HoverPlot(props: HoverPlotProps): JSX.Element {
+  const [element, { height }] = useSize<HTMLDivElement>();
+  const pointer = useSignal<Pointer>(undefined);
+  const follow = ({ type, clientX, clientY }: MouseEvent): void => {
+    pointer.value = type === 'mouseleave' ? undefined : { x: clientX, y: clientY };
+  };
+  return (
+    <div ref={element} class="panel-plot" onMouseMove={follow} onMouseLeave={follow}>
+      {height > 0 && <Plot shape={props.shape} points={props.points} span={props.span} height={height} />}
+      <Tooltip {...props} pointer={pointer} />
+    </div>
+  );
+}
+
+function Tooltip({
+  pointer,
+  points,
+  linesAt,
+}: HoverPlotProps & { readonly pointer: Signal<Pointer> }): JSX.Element | null {
+  if (pointer.value === undefined || cursorTime.value === undefined) return null;
+  const { x, y } = pointer.value;
+  const lines = linesAt(points.times.indexOf(cursorTime.value));
+  const position = {
+    ...(x < innerWidth / 2
+      ? { left: `${x + OFFSET_PIXELS}px` }
+      : { right: `${innerWidth - x + OFFSET_PIXELS}px` }),
+    ...(y < innerHeight / 2 ? { top: `${y}px` } : { bottom: `${innerHeight - y}px` }),
+  };
+  return (
+    <div class="card panel-tooltip" role="tooltip" style={position}>
+      <time>{formatInstant(cursorTime.value)}</time>
+      {lines.slice(0, LINES_MAX).map(({ name, colour, value, text }, index) => (
+        <div key={index}>
+          <i style={{ background: colour }} />
+          <span>{name}</span>
+          <data value={String(value)}>{text}</data>
+        </div>
+      ))}
+      {lines.length > LINES_MAX && <p class="muted">and {lines.length - LINES_MAX} more</p>}
+    </div>
+  );
+}

@@ -1,0 +1,95 @@
+/** Turns the results of a panel's queries into the view of its type. */
+import {
+  appearanceOf,
+  framesOf,
+  mergeFrames,
+  readingsOf,
+  styleFrames,
+  transformFrames,
+  type Panel,
+  type Scope,
+} from '@ringwatch/dashboards';
+import type { JSX } from 'preact';
+import { useMemo } from 'preact/hooks';
+import { QueryNotes } from '../../chart/query-notes.tsx';
+import { lazyPart } from '../../shell/lazy-view.tsx';
+import { ErrorNote } from '../use-action.tsx';
+import { Heatmap } from './heatmap.tsx';
+import { isChart, usePanelData, type PanelCache, type PanelData } from './panel-data.ts';
+import { PanelTable } from './panel-table.tsx';
+import { Pie } from './pie.tsx';
+import { Readings } from './readings.tsx';
+import { seriesOf } from './series.ts';
+import { TimeSeries } from './time-series.tsx';
+import './panels.css';
+
+export const Markdown = lazyPart(async () => (await import('./markdown.tsx')).Markdown);
+
+export interface PanelBodyProps {
+  readonly panel: Panel;
+  readonly scope: Scope;
+  readonly cache: PanelCache;
+}
+
+/** Prometheus' hints about metric names concern the author of a query, and would cover small panels. */
+const HINT = /^PromQL info:/;
+
+export function PanelBody(props: PanelBodyProps): JSX.Element {
+  const { type, text = '', unsupported } = props.panel;
+  if (type !== 'text' && unsupported === undefined) return <DataPanel {...props} />;
+  return (
+    <div class="panel-body scrolls" tabIndex={0}>
+      {unsupported === undefined ? (
+        <Markdown text={text} scope={props.scope} />
+      ) : (
+        <p class="panel-empty">Not imported: {unsupported}.</p>
+      )}
+    </div>
+  );
+}
+
+function DataPanel({ panel, scope, cache }: PanelBodyProps): JSX.Element {
+  const polled = usePanelData(panel, scope, cache);
+  const { value: data, loading, problem } = polled;
+  const view = useMemo(() => {
+    try {
+      return data && viewOf(panel, scope, data);
+    } catch (error) {
+      return <ErrorNote error={error} />;
+    }
+  }, [panel, scope, data]);
+  const warnings = data?.warnings.filter((warning) => !HINT.test(warning)) ?? [];
+  return (
+    <div class="panel-body" aria-busy={loading}>
+      {view ?? (loading && <p class="panel-empty">Loading …</p>)}
+      {(problem || warnings.length > 0) && (
+        <div class="panel-notes" tabIndex={0}>
+          <QueryNotes polled={polled} warnings={warnings} />
+        </div>
+      )}
+    </div>
+  );
+}
+
+function viewOf(panel: Panel, scope: Scope, data: PanelData): JSX.Element {
+  const transformed = transformFrames(framesOf(data.results, scope), panel.transforms);
+  const needsMerge = panel.type === 'table' && transformed.length > 1;
+  const frames = styleFrames(needsMerge ? [mergeFrames(transformed)] : transformed, panel, scope);
+  const empty = (
+    <p class="panel-empty">{appearanceOf(null, panel.style ?? {}, { min: 0, max: 0 }).text ?? 'No data'}</p>
+  );
+  if (panel.type === 'table')
+    return frames[0]?.[0]?.values.length ? <PanelTable panel={panel} frame={frames[0]} /> : empty;
+  if (isChart(panel)) {
+    const series = seriesOf(frames, data.steps);
+    const Chart = panel.type === 'heatmap' ? Heatmap : TimeSeries;
+    return series.length === 0 ? (
+      empty
+    ) : (
+      <Chart panel={panel} series={series} span={data.span} steps={data.steps} />
+    );
+  }
+  const readings = readingsOf(frames, panel);
+  if (readings.length === 0) return empty;
+  return panel.type === 'pie' ? <Pie readings={readings} /> : <Readings panel={panel} readings={readings} />;
+}

@@ -1,0 +1,110 @@
+/** The frame of a panel on the grid. Its content exists, and queries, only while it is visible. */
+import { interpolateText, type PlacedPanel } from '@ringwatch/dashboards';
+import type { ComponentChildren, JSX } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import { Icon, ICONS } from '../../chart/chart-actions.tsx';
+import { enlarge } from '../../chart/chart-time.ts';
+import { QUERIES_MAX } from '../../explore/explore-params.ts';
+import { EXPLORE, navigate, rangeCovering, route } from '../../route.ts';
+import { shownText } from '../../shell/shown-name.ts';
+import { useBoard } from '../board-state.ts';
+import { ErrorNote, useAction } from '../use-action.tsx';
+import { useIsVisible } from '../use-is-visible.ts';
+import { Markdown, PanelBody } from './panel-body.tsx';
+import { planPanel, type PanelCache } from './panel-data.ts';
+
+export interface PanelCardProps {
+  /** Identifies the enlarged panel in the URL. */
+  readonly id: string;
+  readonly placed: PlacedPanel;
+  /** The editor's controls, which replace the viewer's. */
+  readonly children?: ComponentChildren;
+}
+
+export function titleOf({ panel, scope }: Pick<PlacedPanel, 'panel' | 'scope'>): string {
+  return shownText(interpolateText(panel.title ?? '', scope)).trim();
+}
+
+export function PanelCard({ id, placed, children }: PanelCardProps): JSX.Element {
+  const { panel, scope, x, y, w, h } = placed;
+  const [element, isVisible] = useIsVisible<HTMLElement>();
+  const cache = useRef<PanelCache>({}).current;
+  const title = titleOf(placed);
+  const ownRange = panel.range && !route.value.frozen && `last ${panel.range}`;
+  const ownTime = [ownRange, panel.shift && `${panel.shift} earlier`].filter(Boolean).join(', ');
+  const position = { '--x': String(x + 1), '--y': String(y + 1), '--w': String(w), '--h': String(h) };
+  return (
+    <article
+      ref={element}
+      class={`card panel panel-${panel.type}`}
+      aria-label={title || 'Panel'}
+      style={position}
+    >
+      <header>
+        {title && <h3 title={[title, panel.description].filter(Boolean).join('\n\n')}>{title}</h3>}
+        {ownTime && <span class="muted">{ownTime}</span>}
+        {children ?? (
+          <button
+            type="button"
+            class="quiet panel-enlarge"
+            title="Enlarge"
+            aria-label={`Enlarge ${title}`}
+            onClick={() => enlarge(id)}
+          >
+            <Icon path={ICONS.enlarge} />
+          </button>
+        )}
+      </header>
+      {isVisible && <PanelBody panel={panel} scope={scope} cache={cache} />}
+      {route.value.enlarged === id && <EnlargedPanel placed={placed} cache={cache} />}
+    </article>
+  );
+}
+
+function EnlargedPanel({
+  placed,
+  cache,
+}: {
+  readonly placed: PlacedPanel;
+  readonly cache: PanelCache;
+}): JSX.Element {
+  const { panel, scope } = placed;
+  const { time } = useBoard();
+  const action = useAction();
+  const dialog = useRef<HTMLDialogElement>(null);
+  useLayoutEffect(() => {
+    const element = dialog.current;
+    element?.showModal();
+    return () => element?.close();
+  }, []);
+  const explore = (): void => {
+    const queries = planPanel(panel, scope, time)
+      .queries.slice(0, QUERIES_MAX)
+      .map(({ expr }) => expr);
+    navigate({ ...EXPLORE, queries, frozen: time.frozen, range: rangeCovering(time.rangeSeconds) });
+  };
+  const title = titleOf(placed) || 'Panel';
+  return (
+    <dialog
+      ref={dialog}
+      class="card enlarged enlarged-panel"
+      aria-label={`${title}, enlarged`}
+      onCancel={() => enlarge(undefined)}
+    >
+      <div class="form-buttons">
+        <h2>{title}</h2>
+        {panel.queries && (
+          <button type="button" class="button" onClick={action.handler(explore)}>
+            Open in Explore
+          </button>
+        )}
+        <button type="button" class="button" autofocus onClick={() => enlarge(undefined)}>
+          Close
+        </button>
+      </div>
+      <ErrorNote error={action.error} />
+      {panel.description && <Markdown text={panel.description} scope={scope} />}
+      <PanelBody panel={panel} scope={scope} cache={cache} />
+    </dialog>
+  );
+}

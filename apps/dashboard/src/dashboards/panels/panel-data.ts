@@ -1,0 +1,189 @@
+/** Runs the queries of a panel. */
+import {
+  concatSeries,
+  interpolateQuery,
+  interpolateText,
+  QUERY_SERIES_MAX,
+  referencesOf,
+  refreshRange,
+  secondsOf,
+  withMacros,
+  type LoadedRange,
+  type Panel,
+  type PanelQuery,
+  type QueryData,
+  type Scope,
+} from '@ringwatch/dashboards';
+import {
+  isPartial,
+  queryInstant,
+  queryRange,
+  type QueryResult,
+  type Steps,
+} from '../../chart/prometheus-api.ts';
+import { lastSeconds, refreshMsFor, stepFor, stepsWithin } from '../../chart/query-steps.ts';
+import { usePolled, type Polled } from '../../chart/use-polled.ts';
+import { Problem } from '../../live/rest.ts';
+import type { TimeSpan } from '../../route.ts';
+import { useBoard, type BoardState, type BoardTime } from '../board-state.ts';
+import { messageOf } from '../use-action.tsx';
+
+export interface PanelData {
+  readonly span: TimeSpan;
+  readonly steps: Steps;
+  readonly results: readonly QueryData[];
+  readonly warnings: readonly string[];
+}
+
+/** It outlives the panel's chart, which exists only while the panel is visible. */
+export interface PanelCache {
+  key?: string;
+  data?: PanelData | undefined;
+  ranges?: Map<string, LoadedRange>;
+}
+
+export interface PanelPlan {
+  readonly span: TimeSpan;
+  readonly steps: Steps;
+  readonly queries: readonly PanelQuery[];
+}
+
+const POINTS = 720;
+const HEATMAP_POINTS = 120;
+const REFRESH_MIN_SECONDS = 5;
+const TRUNCATED = `a query returned more than ${QUERY_SERIES_MAX} series, and the others are left out`;
+
+export function isChart({ type }: Panel): boolean {
+  return type === 'timeseries' || type === 'heatmap';
+}
+
+function timingOf(
+  panel: Panel,
+  scope: Scope,
+  time: BoardTime,
+): TimeSpan & { step: number; scrapeInterval: number } {
+  const { start, end } = time.frozen ?? lastSeconds(secondsOf(panel.range) ?? time.rangeSeconds);
+  const shift = secondsOf(panel.shift) ?? 0;
+  const minStep = secondsOf(interpolateText(panel.minStep ?? '', scope)) ?? time.scrapeInterval;
+  const points = panel.points ?? (panel.type === 'heatmap' ? HEATMAP_POINTS : POINTS);
+  const step = Math.max(minStep, stepFor(end - start, points));
+  return {
+    start: start - shift,
+    end: end - shift,
+    step,
+    scrapeInterval: Math.max(minStep, time.scrapeInterval),
+  };
+}
+
+/** @throws {Fault} if a variable's value is not allowed in a query. */
+export function planPanel(panel: Panel, scope: Scope, time: BoardTime): PanelPlan {
+  const timing = timingOf(panel, scope, time);
+  const extended = withMacros(scope, timing);
+  const queries = (panel.queries ?? []).map((query) => ({
+    ...query,
+    expr: interpolateQuery(query.expr, extended),
+  }));
+  return { span: { start: timing.start, end: timing.end }, steps: stepsWithin(timing, timing.step), queries };
+}
+
+export function usePanelData(panel: Panel, scope: Scope, cache: PanelCache): Polled<PanelData> {
+  const { time, variables } = useBoard();
+  const { step } = timingOf(panel, scope, time);
+  const names = new Set(panel.queries?.flatMap(({ expr }) => referencesOf(expr)));
+  const failed = variables.find(({ variable, error }) => error !== undefined && names.has(variable.name));
+  const values = [...names].map((name) => scope.get(name));
+  const key = JSON.stringify([
+    panel.queries,
+    panel.range,
+    panel.shift,
+    panel.minStep,
+    needsLatest(panel),
+    step,
+    time,
+    values,
+    failed?.error,
+  ]);
+  if (cache.key !== key) Object.assign(cache, { key, data: undefined, ranges: new Map() });
+  const refreshMs = time.refreshSeconds
+    ? Math.max(REFRESH_MIN_SECONDS, time.refreshSeconds) * 1_000
+    : refreshMsFor(step);
+  const polled = usePolled(
+    key,
+    async (signal) => {
+      if (time.frozen && cache.data) return cache.data;
+      const { data, ranges } = await loadPanel(
+        checkedPlan(panel, scope, time, failed),
+        needsLatest(panel),
+        cache,
+        signal,
+      );
+      if (cache.key === key) Object.assign(cache, { data, ranges });
+      return data;
+    },
+    time.frozen ? undefined : refreshMs,
+  );
+  return polled.loading ? { ...polled, value: cache.data ?? polled.value } : polled;
+}
+
+function checkedPlan(
+  panel: Panel,
+  scope: Scope,
+  time: BoardTime,
+  failed: BoardState['variables'][number] | undefined,
+): PanelPlan {
+  if (failed)
+    throw new Problem(
+      400,
+      'Invalid variable',
+      `The values of $${failed.variable.name} are unknown.`,
+      undefined,
+    );
+  try {
+    return planPanel(panel, scope, time);
+  } catch (error) {
+    throw new Problem(400, 'Invalid variable', messageOf(error), undefined);
+  }
+}
+
+/** The last step of a long range is minutes old, so a panel of current values also queries its end. */
+function needsLatest(panel: Panel): boolean {
+  const { type, reduce = 'lastNumber', transforms } = panel;
+  return !isChart(panel) && type !== 'table' && transforms === undefined && reduce.startsWith('last');
+}
+
+async function loadPanel(
+  { span, steps, queries }: PanelPlan,
+  withLatest: boolean,
+  cache: PanelCache,
+  signal: AbortSignal,
+): Promise<{ data: PanelData; ranges: Map<string, LoadedRange> }> {
+  const ranges = new Map<string, LoadedRange>();
+  const instant = (expr: string): Promise<QueryResult> =>
+    queryInstant(expr, span.end, QUERY_SERIES_MAX, signal);
+  const range = async (expr: string): Promise<QueryResult> => {
+    const loaded = await refreshRange({ expr, ...steps }, cache.ranges?.get(expr), async (request) => {
+      const result = await queryRange(expr, request, QUERY_SERIES_MAX, signal);
+      return { ...result, isPartial: result.warnings.some(isPartial) };
+    });
+    ranges.set(expr, loaded);
+    return loaded;
+  };
+  const run = async (query: PanelQuery): Promise<QueryResult> => {
+    if (query.instant) return instant(query.expr);
+    if (!withLatest || steps.end === span.end) return range(query.expr);
+    return concatResults(await Promise.all([range(query.expr), instant(query.expr)]));
+  };
+  const results = await Promise.all(queries.map(async (query) => ({ query, ...(await run(query)) })));
+  const warnings = results.flatMap((result) =>
+    result.truncated ? [TRUNCATED, ...result.warnings] : result.warnings,
+  );
+  return { data: { span, steps, results, warnings }, ranges };
+}
+
+function concatResults(results: readonly QueryResult[]): QueryResult {
+  return {
+    series: concatSeries(results.flatMap(({ series }) => series)),
+    truncated: results.some(({ truncated }) => truncated),
+    warnings: results.flatMap(({ warnings }) => warnings),
+  };
+}

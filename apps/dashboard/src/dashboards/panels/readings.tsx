@@ -1,0 +1,156 @@
+/** The stat, gauge and bar gauge panels. */
+import {
+  appearanceOf,
+  boundsOf,
+  reduceCells,
+  thresholdsOf,
+  type Bounds,
+  type Cell,
+  type Panel,
+  type Reading,
+} from '@ringwatch/dashboards';
+import type { JSX } from 'preact';
+import { shownText } from '../../shell/shown-name.ts';
+import { formatCell } from './cell-format.ts';
+import { markColour, textColour } from './colours.ts';
+
+const READINGS_MAX = 200;
+/** The share of a full circle that a gauge covers. */
+const SWEEP = 0.7;
+
+/** Returns the position of a value between the bounds, from 0 to 1. */
+export function shareOf(value: Cell, { min, max }: Bounds): number {
+  return value === null ? 0 : Math.min(1, Math.max(0, (Number(value) - min) / (max - min) || 0));
+}
+
+interface ReadingProps extends Reading {
+  readonly text: string;
+  readonly bounds: Bounds;
+  readonly colour: string | undefined;
+}
+
+export function Readings({
+  panel,
+  readings,
+}: {
+  readonly panel: Panel;
+  readonly readings: readonly Reading[];
+}): JSX.Element {
+  const { type, show = readings.length > 1 || readings[0]?.field.style.name ? 'both' : 'value' } = panel;
+  const samples = [...new Set(readings.map(({ field }) => field))].flatMap(({ values }) => values);
+  const cells = [...samples, ...readings.map(({ value }) => value)];
+  const extremes = [reduceCells(cells, 'min'), reduceCells(cells, 'max')];
+  return (
+    <ul class={`readings readings-${type}`} tabIndex={0}>
+      {readings.slice(0, READINGS_MAX).map((reading, index) => {
+        const { field, value } = reading;
+        const name = shownText(reading.name);
+        const bounds = boundsOf(field.style, extremes);
+        const { colour } = appearanceOf(value, field.style, bounds);
+        const text = show === 'name' ? name : formatCell(value, field);
+        const props = { ...reading, text, bounds, colour };
+        return (
+          <li key={index} style={{ '--characters': String(Math.max(4, text.length)) }}>
+            {show === 'both' && <span title={name}>{name}</span>}
+            {type === 'gauge' ? (
+              <Gauge {...props} />
+            ) : (
+              <data value={String(value)} title={text} style={{ color: textColour(colour) }}>
+                {text}
+              </data>
+            )}
+            {type === 'bargauge' && <Bar share={shareOf(value, bounds)} colour={colour} />}
+            {type === 'stat' && panel.sparkline && panel.reduce !== 'rows' && <Trend {...props} />}
+          </li>
+        );
+      })}
+      {readings.length > READINGS_MAX && <li class="muted">and {readings.length - READINGS_MAX} more</li>}
+    </ul>
+  );
+}
+
+export function Bar({
+  share,
+  colour,
+}: {
+  readonly share: number;
+  readonly colour: string | undefined;
+}): JSX.Element {
+  return (
+    <div class="value-bar">
+      <div style={{ width: `${share * 100}%`, background: markColour(colour) }} />
+    </div>
+  );
+}
+
+interface ArcProps {
+  /** Shares of a full circle, clockwise from the top. */
+  readonly from: number;
+  readonly to: number;
+  readonly radius: number;
+  readonly width: number;
+  readonly colour: string;
+}
+
+/** An arc around the origin. */
+export function Arc({ from, to, radius, width, colour }: ArcProps): JSX.Element {
+  return (
+    <circle
+      r={radius}
+      fill="none"
+      stroke={colour}
+      stroke-width={width}
+      pathLength={1}
+      stroke-dasharray={`${to - from} 2`}
+      transform={`rotate(${from * 360 - 90})`}
+    />
+  );
+}
+
+function Gauge({ value, text, bounds, colour, field }: ReadingProps): JSX.Element {
+  const turnOf = (cell: Cell): number => (shareOf(cell, bounds) - 0.5) * SWEEP;
+  const thresholds = thresholdsOf(field.style, bounds);
+  return (
+    <data value={String(value)}>
+      <svg viewBox="-50 -50 100 82" role="img" aria-label={text}>
+        <Arc from={-SWEEP / 2} to={SWEEP / 2} radius={39} width={11} colour="var(--no-value)" />
+        <Arc from={-SWEEP / 2} to={turnOf(value)} radius={39} width={11} colour={markColour(colour)} />
+        {thresholds.map((step, index) => (
+          <Arc
+            key={index}
+            from={turnOf(step.from)}
+            to={turnOf(thresholds[index + 1]?.from ?? Infinity)}
+            radius={47.5}
+            width={3}
+            colour={markColour(step.colour ?? 'grey')}
+          />
+        ))}
+        <text
+          y={7}
+          text-anchor="middle"
+          font-size={Math.min(18, 95 / text.length)}
+          fill={textColour(colour) ?? 'currentColor'}
+        >
+          {text}
+        </text>
+      </svg>
+    </data>
+  );
+}
+
+function Trend({ field, colour }: ReadingProps): JSX.Element | null {
+  const values = field.values.filter((value) => Number.isFinite(value));
+  const bounds = { min: Number(reduceCells(values, 'min')), max: Number(reduceCells(values, 'max')) };
+  if (values.length < 3 || bounds.min === bounds.max) return null;
+  const points = values.map((value, at) => `${at},${(1 - shareOf(value, bounds)).toFixed(3)}`).join(' ');
+  return (
+    <svg
+      class="reading-trend"
+      viewBox={`0 0 ${values.length - 1} 1`}
+      preserveAspectRatio="none"
+      aria-hidden="true"
+    >
+      <polyline points={points} fill="none" stroke={markColour(colour)} vector-effect="non-scaling-stroke" />
+    </svg>
+  );
+}

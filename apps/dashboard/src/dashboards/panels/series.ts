@@ -1,0 +1,38 @@
+import type { Panel, StyledField, StyledFrame } from '@ringwatch/dashboards';
+import type { Column } from '../../chart/columns.ts';
+import type { Steps } from '../../chart/prometheus-api.ts';
+import { timesOf } from '../../chart/query-steps.ts';
+import type { TimeSpan } from '../../route.ts';
+
+export interface Series extends StyledField {
+  /** One value per step. */
+  readonly column: Column;
+}
+
+export interface ChartProps {
+  readonly panel: Panel;
+  readonly series: readonly Series[];
+  readonly span: TimeSpan;
+  readonly steps: Steps;
+}
+
+/** Aligns the numeric fields with the steps. The result of an instant query falls on the last step. */
+export function seriesOf(frames: readonly StyledFrame[], steps: Steps): Series[] {
+  const { length } = timesOf(steps);
+  return frames.flatMap((frame) => {
+    const times = frame.find(({ type }) => type === 'time')?.values ?? [];
+    if (times.length === 0) return [];
+    if (new Set(times).size < times.length)
+      throw new Error('A chart cannot draw a table with several rows per time. Remove the format "table".');
+    return frame
+      .filter(({ type }) => type === 'number')
+      .map((field) => {
+        const column = new Array<number | null>(length).fill(null);
+        for (const [row, value] of field.values.entries()) {
+          const at = Math.floor((Number(times[row]) / 1_000 - steps.start) / steps.step);
+          if (at >= 0 && at < length && Number.isFinite(value)) column[at] = Number(value);
+        }
+        return { ...field, column };
+      });
+  });
+}
