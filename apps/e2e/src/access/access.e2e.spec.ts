@@ -248,6 +248,12 @@ test('a token restricted to some hosts sees no other host in any response', asyn
   expect(await answers()).toEqual(before);
   expect(frames.slice(seen).join()).toBe('');
   expect(frames.join() + before.join()).not.toMatch(/hidden|db-2/);
+  const preview = await fetch(`${http}/api/v1/alerts/preview`, {
+    method: 'POST',
+    headers: { ...bearer('fleet'), 'content-type': 'application/json' },
+    body: JSON.stringify({ expression: 'load1', start, end }),
+  });
+  expect(await preview.json()).toMatchObject({ total: 2, mayCreate: false });
   // A change of rights closes the socket, so that the client reconnects to a different view.
   const closed = new Promise((resolve) => socket.once('close', resolve));
   addToken('fleet', 'read');
