@@ -210,7 +210,7 @@ test(
     await page.getByRole('button', { name: 'Remove query B' }).click();
     await page.getByText(/The chart draws the highest 20 of 3\d series/).waitFor(WAIT);
     expect(await legend()).toHaveLength(20);
-    await open(`explore?query=load1&from=${NOW - 40 * 86_400}&to=${NOW}`);
+    await open(`explore?query=load1&from=${NOW - 500 * 86_400}&to=${NOW}`);
     await page.getByText('Partial result.').waitFor(WAIT);
   },
 );
