@@ -1,8 +1,7 @@
 /**
  * Group commit for samples: concurrent writes share log entries, and a large write is split over several.
  *
- * 1. With nothing in flight, samples are proposed at the end of the event-loop tick. Otherwise they wait
- *    until the entries in flight are applied, or until they fill an entry.
+ * 1. An entry is full at {@link ENTRY_SAMPLES}.
  * 2. A write resolves when all its entries are applied. If one fails, the others may still be stored, which
  *    is safe because the sender's retry is idempotent.
  * 3. The queue is bounded. Writes beyond the limit are refused immediately.
@@ -10,6 +9,7 @@
 import { Fault } from '@ringwatch/kernel';
 import type { SampleSlice } from '@ringwatch/partition/internal';
 import type { HostSamples, MetricMetadata } from '@ringwatch/samples';
+import { GroupCommit } from './group-commit.ts';
 
 export interface SampleWrite {
   /** The samples must not be modified until the write has settled. */
@@ -68,33 +68,41 @@ class Batch {
   readonly slices: TalliedSlice[] = [];
   readonly metadata: MetricMetadata[] = [];
   size = 0;
-  settle: (stored: Promise<number>) => void = () => undefined;
-  readonly stored = new Promise<number>((resolve) => (this.settle = resolve));
+  resolve: (index: number) => void = () => undefined;
+  reject: (error: unknown) => void = () => undefined;
+  readonly stored = new Promise<number>((resolve, reject) => {
+    this.resolve = resolve;
+    this.reject = reject;
+  });
 }
 
 export class SampleSubmissions {
-  #staged: Batch | undefined;
-  #inFlightSamples = 0;
-  #isDeferred = false;
-  #stopFault: Fault | undefined;
+  readonly #commits: GroupCommit<Batch>;
 
-  constructor(private readonly options: SampleSubmissionsOptions) {}
+  constructor({ store, defer }: SampleSubmissionsOptions) {
+    this.#commits = new GroupCommit({
+      batchSize: ENTRY_SAMPLES,
+      open: () => new Batch(),
+      commit: (batch) => store(batch.slices, batch.metadata).then(batch.resolve, batch.reject),
+      reject: (batch, why) => batch.reject(why),
+      defer,
+    });
+  }
 
   /** Resolves when the write is durable and applied. @throws {Fault} if a part of it may not be stored. */
   async submit({ hosts, metadata, isDerived = false }: SampleWrite): Promise<SampleOutcome> {
-    if (this.#stopFault !== undefined) throw this.#stopFault;
-    const waiting = this.#inFlightSamples + (this.#staged?.size ?? 0);
+    const { stopFault, waitingSize: waiting } = this.#commits;
+    if (stopFault !== undefined) throw stopFault;
     const size = hosts.reduce((sum, samples) => sum + samples.size, metadata.length);
     if (waiting > 0 && waiting + size > WAITING_SAMPLES_MAX) throw queueFull();
     const tally = new SampleTally();
-    const first = (this.#staged ??= new Batch());
+    const first = this.#commits.stage();
     const stored = new Set([first.stored]);
     for (const family of metadata) first.metadata.push(family);
     first.size += metadata.length;
     for (const samples of hosts) {
       for (let from = 0; from < samples.size;) {
-        if ((this.#staged?.size ?? 0) >= ENTRY_SAMPLES) this.#flush();
-        const batch = (this.#staged ??= new Batch());
+        const batch = this.#commits.stage();
         const to = Math.min(samples.size, from + ENTRY_SAMPLES - batch.size);
         batch.slices.push({ samples, from, to, isDerived, tally });
         batch.size += to - from;
@@ -102,38 +110,14 @@ export class SampleSubmissions {
         from = to;
       }
     }
-    if ((this.#staged?.size ?? 0) >= ENTRY_SAMPLES) this.#flush();
-    else if (this.#inFlightSamples === 0) this.#flushLater();
+    this.#commits.schedule();
     const index = Math.max(...(await Promise.all(stored)));
     return { index, accepted: tally.accepted, refusals: [...tally.refusals.values()] };
   }
 
   /** Stops accepting writes. Staged ones are rejected with `why`, and those in flight complete. */
   stop(why: Fault): void {
-    this.#stopFault = why;
-    this.#staged?.settle(Promise.reject(why));
-    this.#staged = undefined;
-  }
-
-  #flushLater(): void {
-    if (this.#isDeferred) return;
-    this.#isDeferred = true;
-    this.options.defer(() => {
-      this.#isDeferred = false;
-      this.#flush();
-    });
-  }
-
-  #flush(): void {
-    const batch = this.#staged;
-    if (batch === undefined) return;
-    this.#staged = undefined;
-    this.#inFlightSamples += batch.size;
-    const stored = this.options.store(batch.slices, batch.metadata).finally(() => {
-      this.#inFlightSamples -= batch.size;
-      if (this.#inFlightSamples === 0) this.#flush();
-    });
-    batch.settle(stored);
+    this.#commits.stop(why);
   }
 }
 

@@ -2,14 +2,14 @@
  * Group commit: combines the reports of concurrent requests, so that they share one log entry and its fsync,
  * or one request to the leader.
  *
- * 1. With nothing in flight, reports are sent at the end of the event-loop tick. Otherwise they are batched
- * until the writes in flight finish or the batch reaches {@link ENTRY_BYTES}.
+ * 1. A batch is full at {@link ENTRY_BYTES}.
  * 2. Each submission receives the statuses of its own reports, in order.
  * 3. Submissions that are too large together are stored one by one.
  * 4. The queue is bounded. Submissions beyond the limit are refused immediately.
  */
 import { Fault } from '@ringwatch/kernel';
 import { selectedBytes, type Selection } from '@ringwatch/metrics';
+import { GroupCommit } from './group-commit.ts';
 
 /** A batch is sent as soon as it reaches this size. */
 export const ENTRY_BYTES = 256 * 1024;
@@ -26,7 +26,6 @@ export interface Outcome {
 
 interface Submission {
   readonly selection: Selection;
-  readonly bytes: number;
   readonly resolve: (outcome: Outcome) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -38,57 +37,42 @@ export interface SubmissionsOptions {
   readonly defer: (run: () => void) => void;
 }
 
-export class Submissions {
-  #staged: Submission[] = [];
-  #stagedBytes = 0;
-  #inFlightBytes = 0;
-  #inFlight = 0;
-  #isDeferred = false;
-  #stopFault: Fault | undefined;
+interface Batch {
+  readonly submissions: Submission[];
+  /** In bytes. */
+  size: number;
+}
 
-  constructor(private readonly options: SubmissionsOptions) {}
+export class Submissions {
+  readonly #commits: GroupCommit<Batch>;
+
+  constructor(private readonly options: SubmissionsOptions) {
+    this.#commits = new GroupCommit<Batch>({
+      batchSize: ENTRY_BYTES,
+      open: () => ({ submissions: [], size: 0 }),
+      commit: ({ submissions }) => this.#store(submissions),
+      reject: ({ submissions }, why) => submissions.forEach(({ reject }) => reject(why)),
+      defer: (run) => options.defer(run),
+    });
+  }
 
   /** Resolves when the selected reports are durable and applied. @throws {Fault} if they were not stored. */
   submit(selection: Selection): Promise<Outcome> {
-    if (this.#stopFault !== undefined) return Promise.reject(this.#stopFault);
+    const { stopFault, waitingSize } = this.#commits;
+    if (stopFault !== undefined) return Promise.reject(stopFault);
     const bytes = selectedBytes(selection);
-    if (this.#stagedBytes + this.#inFlightBytes + bytes > WAITING_BYTES_MAX)
-      return Promise.reject(queueFull());
+    if (waitingSize + bytes > WAITING_BYTES_MAX) return Promise.reject(queueFull());
     return new Promise((resolve, reject) => {
-      this.#staged.push({ selection, bytes, resolve, reject });
-      this.#stagedBytes += bytes;
-      if (this.#stagedBytes >= ENTRY_BYTES) this.#flush();
-      else if (this.#inFlight === 0) this.#flushLater();
+      const batch = this.#commits.stage();
+      batch.submissions.push({ selection, resolve, reject });
+      batch.size += bytes;
+      this.#commits.schedule();
     });
   }
 
   /** Stops accepting submissions. Staged ones are rejected with `why`, and those in flight complete. */
   stop(why: Fault): void {
-    this.#stopFault = why;
-    for (const { reject } of this.#staged.splice(0)) reject(why);
-  }
-
-  #flushLater(): void {
-    if (this.#isDeferred) return;
-    this.#isDeferred = true;
-    this.options.defer(() => {
-      this.#isDeferred = false;
-      this.#flush();
-    });
-  }
-
-  #flush(): void {
-    const staged = this.#staged;
-    if (staged.length === 0) return;
-    const bytes = this.#stagedBytes;
-    this.#staged = [];
-    this.#stagedBytes = 0;
-    this.#inFlight++;
-    this.#inFlightBytes += bytes;
-    void this.#store(staged).finally(() => {
-      this.#inFlightBytes -= bytes;
-      if (--this.#inFlight === 0) this.#flush();
-    });
+    this.#commits.stop(why);
   }
 
   async #store(staged: readonly Submission[]): Promise<void> {
@@ -96,7 +80,9 @@ export class Submissions {
       const { index, statuses } = await this.options.store(staged.map(({ selection }) => selection));
       let from = 0;
       for (const { selection, resolve } of staged) {
-        resolve({ index, statuses: statuses.subarray(from, (from += selection.records.length)) });
+        const to = from + selection.records.length;
+        resolve({ index, statuses: statuses.subarray(from, to) });
+        from = to;
       }
     } catch (error) {
       const isTooLarge = error instanceof Fault && error.reason === 'entry_too_large';
