@@ -1,1 +1,2 @@
-export { YamlTree, type Entry, type Fields, type LineError } from './yaml-tree.ts';
+export { parseYamlValues, type LineError } from './parse-yaml.ts';
+export { YamlTree, type Entry, type Fields } from './yaml-tree.ts';

@@ -1,23 +1,7 @@
 /** Reads YAML as Prometheus does: every scalar is text, and aliases and merge keys are resolved. */
 import { findPasteError } from '@ringwatch/kernel/internal/text';
-import {
-  isAlias,
-  isMap,
-  isScalar,
-  isSeq,
-  Lexer,
-  LineCounter,
-  parseAllDocuments,
-  Parser,
-  visit,
-  type Document,
-  type Node,
-} from 'yaml';
-
-export interface LineError {
-  readonly line: number;
-  readonly message: string;
-}
+import { isAlias, isMap, isScalar, isSeq, LineCounter, visit, type Document, type Node } from 'yaml';
+import { parseDocuments, type LineError } from './parse-yaml.ts';
 
 /** A value, with the line of its key or list item. `node` is undefined for null. */
 export interface Entry {
@@ -29,13 +13,11 @@ export type Fields = ReadonlyMap<string, Entry>;
 
 /** Bounds the work for aliases, with which a small file can describe a huge tree. */
 const ENTRIES_MAX = 250_000;
-/** The library recurses, and would otherwise overflow the stack. */
-const DEPTH_MAX = 100;
 const MERGE_DEPTH_MAX = 16;
 
 /** Each accessor records a value of the wrong type in `errors`, and returns an empty value for it. */
 export class YamlTree {
-  readonly errors: LineError[] = [];
+  readonly errors: LineError[];
   /** The documents that are not empty. There is none after a syntax error. */
   readonly roots: Entry[] = [];
   readonly #lines = new LineCounter();
@@ -43,21 +25,9 @@ export class YamlTree {
   #entriesLeft = ENTRIES_MAX;
 
   constructor(text: string) {
-    const source = text.replaceAll(/\r\n?/g, '\n');
-    const deepLine = lineBeyondDepth(source);
-    if (deepLine !== undefined) {
-      this.fail(deepLine, `invalid YAML: the nesting exceeds the limit of ${DEPTH_MAX} levels`);
-      return;
-    }
     // The library's check for duplicate keys takes quadratic time.
-    const options = { lineCounter: this.#lines, prettyErrors: false, uniqueKeys: false };
-    const documents = parseAllDocuments(source, options);
-    const errors = documents.flatMap((document) => document.errors);
-    const cause = errors.length === 0 ? undefined : findPasteError(source);
-    if (cause !== undefined) this.fail(cause.line, `invalid YAML: ${cause.remedy}`);
-    for (const { pos, message } of errors)
-      this.fail(this.#lines.linePos(pos[0]).line, `invalid YAML: ${message}`);
-    if (errors.length > 0) return;
+    const { documents, errors } = parseDocuments(text, { lineCounter: this.#lines, uniqueKeys: false });
+    this.errors = errors;
     for (const document of documents) this.#addDocument(document);
   }
 
@@ -107,7 +77,8 @@ export class YamlTree {
   }
 
   fields(entry: Entry | undefined, name: string, depth = 0): Fields {
-    const [own, merged] = [new Map<string, Entry>(), new Map<string, Entry>()];
+    const own = new Map<string, Entry>();
+    const merged = new Map<string, Entry>();
     if (entry?.node === undefined) return own;
     if (!isMap(entry.node)) {
       const cause = isScalar(entry.node) ? findPasteError(String(entry.node.value)) : undefined;
@@ -147,14 +118,4 @@ export class YamlTree {
     const isNull = node === null || (isScalar(node) && node.value === null);
     return { line: this.#lineOf(at), node: isNull ? undefined : node };
   }
-}
-
-function lineBeyondDepth(source: string): number | undefined {
-  let line = 1;
-  const parser = new Parser(() => line++);
-  for (const token of new Lexer().lex(source)) {
-    Array.from(parser.next(token));
-    if (parser.stack.length > DEPTH_MAX) return line;
-  }
-  return undefined;
 }

@@ -2,7 +2,7 @@
 import { canonicalJson } from '@ringwatch/config-store';
 import { Fault } from '@ringwatch/kernel';
 import { decodeText } from '@ringwatch/kernel/internal/text';
-import { parseAllDocuments } from 'yaml';
+import { parseYamlValues } from '@ringwatch/yaml-tree';
 import { Failure } from '../broker-api.ts';
 
 export type DocumentFormat = 'json' | 'yaml';
@@ -13,16 +13,12 @@ export const FILE_BYTES_MAX = 4 * 1024 * 1024;
 const YAML_CHARS_MAX = 1024 * 1024;
 /** A string with the colon that makes it a key, or a brace. */
 const JSON_TOKEN = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|[{}]/g;
-type Hints = readonly (readonly [RegExp, string])[];
 
 /** Remedies for common causes of syntax errors. */
-const HINTS: Hints = [
+const JSON_HINTS: readonly (readonly [RegExp, string])[] = [
   [/^<{7} /m, 'resolve the merge conflict'],
   [/^```/m, 'remove the Markdown fence'],
   [/[^\S \t\r\n]|\p{Cf}/u, 'remove the non-breaking or zero-width space'],
-];
-const JSON_HINTS: Hints = [
-  ...HINTS,
   [/\/[/*]|#/, 'remove the comments, or use YAML'],
   [/[\u2018\u2019\u201C\u201D']/, 'use straight double quotes'],
   [/,\s*[}\]]/, 'remove the trailing comma'],
@@ -66,7 +62,7 @@ function parseJson(text: string): unknown {
     value = JSON.parse(text);
   } catch (error) {
     const cause = (error as Error).message.replaceAll(/\s+/g, ' ');
-    throw new Failure(`invalid JSON: ${cause}${hintFor(text, JSON_HINTS)}`);
+    throw new Failure(`invalid JSON: ${cause}${hintFor(text)}`);
   }
   checkUniqueKeys(text);
   return value;
@@ -89,32 +85,17 @@ function checkUniqueKeys(text: string): void {
 function parseYaml(text: string): unknown {
   if (text.length > YAML_CHARS_MAX)
     throw new Failure(`the YAML has ${text.length} characters (limit ${YAML_CHARS_MAX}); use JSON`);
-  const options = { prettyErrors: false, stringKeys: true, merge: true, resolveKnownTags: false };
-  const documents = parseAllDocuments(text, options);
-  const [problem] = documents.flatMap(({ errors, warnings }) => [...errors, ...warnings]);
-  if (problem !== undefined) {
-    const cause = `${problem.message}${hintFor(text, HINTS)}`;
-    throw new Failure(`line ${lineAt(text, problem.pos[0])}: invalid YAML: ${cause}`);
-  }
-  let values: unknown[];
-  try {
-    values = documents.map((document): unknown => document.toJS()).filter((value) => value !== null);
-  } catch (error) {
-    const { message } = error as Error;
-    const hint = message.startsWith('Unresolved alias')
-      ? '; put quotes around a value that starts with *'
-      : '';
-    throw new Failure(`invalid YAML: ${message}${hint}`);
-  }
+  const { values, error } = parseYamlValues(text, 'typed');
+  if (error !== undefined) throw new Failure(error);
   if (values.length > 1)
     throw new Failure(`the file has ${values.length} YAML documents; put each in a file of its own`);
   return values[0];
 }
 
 /** Returns the first remedy whose pattern matches outside quoted strings, as a suffix for a message. */
-function hintFor(text: string, hints: Hints): string {
+function hintFor(text: string): string {
   const syntax = text.replaceAll(/"[^"\n]*"/g, '""');
-  const hint = hints.find(([pattern]) => pattern.test(syntax));
+  const hint = JSON_HINTS.find(([pattern]) => pattern.test(syntax));
   return hint === undefined ? '' : `; ${hint[1]}`;
 }
 

@@ -61,22 +61,13 @@ export function readTargetGroups<T>(groups: unknown, path: string, targetOf: Tar
   return { targets, problems };
 }
 
-/** Scalars other than null stay text, so that the label `version: 1.10` keeps its zero. */
 async function parseYaml(text: string, path: string): Promise<unknown> {
-  const { parseAllDocuments } = await import('yaml');
-  const options = { schema: 'failsafe', customTags: ['null' as const], merge: true };
-  try {
-    const values = parseAllDocuments(text.replaceAll(/\r\n?/g, '\n'), options).map((document): unknown => {
-      const [problem] = [...document.errors, ...document.warnings];
-      if (problem !== undefined) throw problem;
-      return document.toJS();
-    });
-    const [first = null, second] = values.filter((value) => value !== null);
-    if (second !== undefined) throw new Error('it has several documents; merge them into one list');
-    return first;
-  } catch (error) {
-    throw invalid(path, `invalid YAML: ${(error as Error).message.replace(/:?\n.*/s, '')}`);
-  }
+  const { parseYamlValues } = await import('@ringwatch/yaml-tree');
+  const { values, error } = parseYamlValues(text, 'text');
+  if (error !== undefined) throw invalid(path, error);
+  if (values.length > 1)
+    throw invalid(path, 'invalid YAML: it has several documents; merge them into one list');
+  return values[0] ?? null;
 }
 
 function readGroup(group: unknown, where: string): { addresses: readonly string[]; labels: Labels } {
