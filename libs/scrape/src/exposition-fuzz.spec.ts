@@ -1,11 +1,11 @@
 /** Writes random samples in random spellings of both formats, and parses them intact and corrupted. */
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
+import { importWithBug } from '../../../tools/services/planted-bug.mjs';
 import { Fault, randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { canonicalSeriesKey, formatSeriesKey, parseSeriesKey } from '@ringwatch/metrics';
 import { parseExposition, parseSeries, type ExpositionFormat } from './exposition.ts';
-import { loadWithBug, type PlantedBug } from './planted-bug.suite.ts';
 
 const PARSER = { parseExposition, parseSeries };
 type Parser = typeof PARSER;
@@ -99,13 +99,18 @@ test('the parser returns what was written, and corrupt input yields a fault or v
   expect(fuzz(PARSER)).toBeUndefined();
 }, 60_000);
 
-test.each<PlantedBug>([
+test.each([
   ['timestamps are truncated', 'Math.round(', 'Math.trunc('],
   ['the sign of infinity is lost', "text[0] === '-'", "text[0] === '_'"],
   ['an escaped quote ends a value', String.raw`[^"\\]*(?:\\.[^"\\]*)*"`, '[^"]*"'],
   ['an unknown escape is not kept', 'includes(char) ? pair :', 'includes(char) ? pair : char ||'],
   ['a missing "# EOF" is accepted', "format === 'openmetrics' && !isEnded", 'false'],
   ['a value is not checked', 'if (value === undefined)', 'if (false)'],
-])('the fuzzer finds a planted bug: %s', { tags: ['full'] }, (...bug) => {
-  expect(fuzz(loadWithBug('exposition.ts', bug, { Fault, parseSeriesKey }) as Parser)).toMatch(/^seed/);
+])('the fuzzer finds a planted bug: %s', { tags: ['full'] }, async (_, from, to) => {
+  const planted = await importWithBug<typeof import('./exposition.ts')>(
+    new URL('.', import.meta.url),
+    ['exposition.ts', from, to],
+    'exposition.ts',
+  );
+  expect(fuzz(planted)).toMatch(/^seed/);
 });

@@ -1,8 +1,8 @@
 import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
+import { importWithBug } from '../../../tools/services/planted-bug.mjs';
 import { parseExposition, parseNumber } from './exposition.ts';
-import { loadWithBug, type PlantedBug } from './planted-bug.suite.ts';
 import { ResponseLayout } from './response-layout.ts';
 
 const TEXT = '# TYPE a gauge\na 12\nb{c="1 2"} -3e2\n\nd{} 45\n';
@@ -51,13 +51,15 @@ test('a layout agrees with the parser on mutated responses', () => {
   expect(equal).toBeGreaterThan(300);
 });
 
-test.each<PlantedBug>([
+test.each([
   ['a changed series is missed', 'text.slice(at, start) !== prefix', 'false'],
   ['an added series is missed', 'text.slice(at) === this.suffix', 'true'],
   ['a value without a space before it is cut', '!isPlain ||', ''],
-])('the fuzzer finds a planted bug: %s', { tags: ['full'] }, (...bug) => {
-  const planted = loadWithBug('response-layout.ts', bug, { parseNumber }) as {
-    ResponseLayout: typeof ResponseLayout;
-  };
+])('the fuzzer finds a planted bug: %s', { tags: ['full'] }, async (_, from, to) => {
+  const planted = await importWithBug<typeof import('./response-layout.ts')>(
+    new URL('.', import.meta.url),
+    ['response-layout.ts', from, to],
+    'response-layout.ts',
+  );
   expect(fuzz(planted.ResponseLayout).wrong).toBeGreaterThan(0);
 });

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
+import { importWithBug } from '../../../tools/services/planted-bug.mjs';
 import { Fault, randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { formatSeriesKey } from '@ringwatch/metrics';
 import { SampleBatch } from '@ringwatch/samples';
 import { parseExposition } from './exposition.ts';
-import { loadWithBug, type PlantedBug } from './planted-bug.suite.ts';
 import { ResponseLayout } from './response-layout.ts';
 import { storedSeriesOf } from './series-labels.ts';
 import { METADATA_INTERVAL_MS, TargetSeries, type Scrape } from './target-series.ts';
@@ -101,13 +101,16 @@ test('a series gets one marker when it disappears, its scrape fails or its targe
   expect(await findWrongStaleness(TargetSeries)).toBeUndefined();
 });
 
-test.each<PlantedBug>([
+test.each([
   ['a failed scrape marks nothing', 'reading?.live ?? new Map()', 'reading?.live ?? this.#live'],
   ['markers are repeated', 'this.#live = live;', 'this.#live = new Map([...this.#live, ...live]);'],
   ['a sample with a timestamp gets a marker', 'policy?.tracksTimestampsStaleness === true', 'true'],
   ['the last markers collide with the last scrape', 'this.#lastMs + 1', 'this.#lastMs'],
-])('the model finds a planted bug: %s', { tags: ['full'] }, async (...bug) => {
-  const imports = { Fault, formatSeriesKey, SampleBatch, parseExposition, storedSeriesOf, ResponseLayout };
-  const planted = loadWithBug('target-series.ts', bug, imports) as { TargetSeries: typeof TargetSeries };
+])('the model finds a planted bug: %s', { tags: ['full'] }, async (_, from, to) => {
+  const planted = await importWithBug<typeof import('./target-series.ts')>(
+    new URL('.', import.meta.url),
+    ['target-series.ts', from, to],
+    'target-series.ts',
+  );
   expect(await findWrongStaleness(planted.TargetSeries)).toBeDefined();
 });

@@ -6,7 +6,7 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { compileMatcher } from '@ringwatch/promql';
 import { compileRegex, expandTemplate } from '@ringwatch/promql/internal';
 import { expect, test, vi } from 'vitest';
-import { loadWithBug, type PlantedBug } from '../planted-bug.suite.ts';
+import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
 import { storedLabelsOf } from '../target.ts';
 import { loadPrometheusConfig } from './prometheus-config.ts';
 import { compileRelabel, RELABEL_ACTIONS } from './relabel.ts';
@@ -41,7 +41,7 @@ const TEMPLATES = [
   '',
   'k',
 ];
-const BUGS: PlantedBug[] = [
+const BUGS: [title: string, from: string, to: string][] = [
   ['the hash uses its first half', 'BE(8)', 'BE(0)'],
   ['a pattern is not anchored', '!match.matches()', '!match.find()'],
   ['an empty value deletes nothing', "'') labels.delete(name)", "'') void 0"],
@@ -90,17 +90,12 @@ test("random rules give Prometheus' labels, and planted bugs do not", { timeout:
     const theirs = new Map((await prometheus.targets()).map(({ labels }) => [labels['job'], labels]));
     expect(ours).toEqual(jobs.map(({ name }) => theirs.get(name)));
   }, WAIT);
-  for (const bug of BUGS) {
-    const planted = loadWithBug('prometheus/relabel.ts', bug, {
-      createHash,
-      Fault,
-      compileMatcher,
-      compileRegex,
-      expandTemplate,
-    });
-    expect(
-      resultsOf((planted as typeof import('./relabel.ts')).compileRelabel),
-      `bug: ${bug[0]}`,
-    ).not.toEqual(ours);
+  for (const [title, from, to] of BUGS) {
+    const planted = await importWithBug<typeof import('./relabel.ts')>(
+      new URL('..', import.meta.url),
+      ['prometheus/relabel.ts', from, to],
+      'prometheus/relabel.ts',
+    );
+    expect(resultsOf(planted.compileRelabel), `bug: ${title}`).not.toEqual(ours);
   }
 });
