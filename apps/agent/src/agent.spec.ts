@@ -1,11 +1,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DiskBuffer } from '@ringwatch/shipping';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
 import { Metrics, parseConfig, Readiness } from '@ringwatch/service';
 import { Agent } from './agent.ts';
-import { DiskBuffer } from './buffer/disk-buffer.ts';
 import { agentConfig, type AgentConfig } from './config.ts';
 
 let dataDir: string;

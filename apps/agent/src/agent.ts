@@ -2,18 +2,16 @@
 import { arch, platform } from 'node:os';
 import { join } from 'node:path';
 import { BrokerQueries, IngestStream, type IngestStreamOptions } from '@ringwatch/broker-client';
+import { HostCollector, ReportBuilder } from '@ringwatch/host-collector';
 import { sleep, type Clock, type Logger } from '@ringwatch/kernel';
 import type { Labels, Report } from '@ringwatch/metrics';
+import { DiskBuffer, Shipper } from '@ringwatch/shipping';
 import type { Metrics, Readiness } from '@ringwatch/service';
 import { publishConnection } from '@ringwatch/service/internal';
-import { DiskBuffer } from './buffer/disk-buffer.ts';
 import { labelsOf, type AgentConfig } from './config.ts';
 import { fillDemoHistory } from './demo/fill-history.ts';
 import { DemoHost } from './demo/demo-host.ts';
-import { HostCollector } from './host-collector.ts';
-import { ReportBuilder } from './report-builder.ts';
 import { sampleEvery } from './sampler.ts';
-import { Shipper } from './shipper.ts';
 
 /** The brokers' addresses and credentials. */
 type Link = Pick<IngestStreamOptions, 'brokers' | 'credentials'>;

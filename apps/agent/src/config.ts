@@ -1,9 +1,9 @@
 import { hostname } from 'node:os';
+import { OPTIONAL_SOURCES } from '@ringwatch/host-collector';
 import { checkHostId, checkLabels, DEFAULT_LIMITS } from '@ringwatch/metrics';
 import { commonFields, consulTokenFields, durationMsField, urlsField } from '@ringwatch/service';
 import { configFileFields } from '@ringwatch/service/internal';
 import { z } from 'zod';
-import { OPTIONAL_SOURCES } from './extra/slow-sources.ts';
 import { scrapeFields } from './scraping/scrape-fields.ts';
 
 const MIB = 1024 * 1024;

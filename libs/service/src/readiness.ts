@@ -2,13 +2,9 @@
  * Tracks whether a process can accept work. It is ready unless a check has failed or it is draining. A
  * degraded check is reported but keeps the process ready: for example, brokers accept reports without Redis.
  */
-export type CheckState = 'ok' | 'degraded' | 'failed';
+import type { Check, CheckState } from '@ringwatch/kernel/internal/check';
 
-export interface Check {
-  readonly state: CheckState;
-  /** A human-readable explanation. Optional when the state is `ok`. */
-  readonly detail?: string;
-}
+export type { Check, CheckState };
 
 /** The body of a `/readyz` response. */
 export interface ReadinessReport {

@@ -24,7 +24,7 @@ import {
   type JWTVerifyGetKey,
   type JWTVerifyOptions,
 } from 'jose';
-import { FifoMap } from 'toad-cache';
+import { LRUCache } from 'lru-cache';
 import { fetchKeySet } from './key-set-fetch.ts';
 
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA'];
@@ -45,8 +45,8 @@ interface Outcome {
 export class SignedTokens {
   readonly #clock: Clock;
   /** Keyed by token hash. */
-  readonly #valid = new FifoMap<Outcome>(CACHED_MAX);
-  readonly #refused = new FifoMap<Outcome>(CACHED_MAX);
+  readonly #valid = new LRUCache<string, Outcome>({ max: CACHED_MAX });
+  readonly #refused = new LRUCache<string, Outcome>({ max: CACHED_MAX });
   /** Verifications in flight under the current rules. A rule change replaces the map. */
   #pending = new Map<string, Promise<void>>();
   /** Key sets by issuer and URL. */

@@ -13,7 +13,7 @@ import { readFileSync } from 'node:fs';
 import { SourceMap, type SourceMapPayload } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import type { Clock } from '@ringwatch/kernel';
-import { FifoMap } from 'toad-cache';
+import { LRUCache } from 'lru-cache';
 
 const MAPS_EVERY_MS = 10_000;
 const POSITIONS_MAX = 2_000;
@@ -21,7 +21,7 @@ const POSITION = /(file:\/\/[^\s()]+\.js):(\d+):(\d+)/g;
 
 export class SourceStacks {
   /** Source positions by bundle position. */
-  readonly #positions = new FifoMap<string>(POSITIONS_MAX);
+  readonly #positions = new LRUCache<string, string>({ max: POSITIONS_MAX });
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   #nextReadMs = Number.NEGATIVE_INFINITY;
 

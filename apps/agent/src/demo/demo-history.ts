@@ -6,10 +6,10 @@
  * 3. A host that has a report in the range gets no history. Two runs would interleave their counters.
  * 4. Counters reset where the history ends and the live reports begin. Gauges continue.
  */
+import { ReportBuilder } from '@ringwatch/host-collector';
 import { sleep, type Clock } from '@ringwatch/kernel';
 import { isCounter, metricName, type Report } from '@ringwatch/metrics';
-import { ReportBuilder } from '../report-builder.ts';
-import type { ReportSink } from '../shipper.ts';
+import type { ReportSink } from '@ringwatch/shipping';
 import { DemoHost } from './demo-host.ts';
 
 /** The seconds between reports by age. Each interval gives unbroken lines in a chart of that range. */

@@ -5,6 +5,7 @@ import type { IngestStreamOptions } from '@ringwatch/broker-client';
 import { SampleClient, TargetClient } from '@ringwatch/broker-client/internal';
 import { ConsulWatches, type ConsulOptions } from '@ringwatch/consul-client';
 import { Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { SampleBuffer, SampleShipper } from '@ringwatch/shipping';
 import {
   discoverConsul,
   discoverFiles,
@@ -19,8 +20,6 @@ import type { ConfigReloader } from '@ringwatch/scrape/internal/prometheus';
 import type { Metrics, Readiness } from '@ringwatch/service';
 import { podVariables } from '@ringwatch/service/internal';
 import type { AgentConfig } from '../config.ts';
-import { SampleBuffer } from './sample-buffer.ts';
-import { SampleShipper } from './sample-shipper.ts';
 import { sampleFolderOf, scrapesConsul } from './scrape-fields.ts';
 
 export interface ScrapingOptions extends Pick<IngestStreamOptions, 'brokers' | 'credentials'> {

@@ -7,7 +7,7 @@ import {
   timeUnitFault,
   type PlainReport,
 } from '@ringwatch/metrics';
-import { FifoMap } from 'toad-cache';
+import { LRUCache } from 'lru-cache';
 import { Failure } from '../broker-api.ts';
 import { ExternalSort } from './external-sort.ts';
 
@@ -80,7 +80,7 @@ async function addFragments(
   sort: ExternalSort<Fragment>,
   file: RowSource,
 ): Promise<void> {
-  const keys = new FifoMap<string>(CACHED_KEYS_MAX);
+  const keys = new LRUCache<string, string>({ max: CACHED_KEYS_MAX });
   let open: Fragment | undefined;
   for await (const rows of pages) {
     for (const row of rows) {
@@ -104,7 +104,7 @@ async function addFragments(
   if (open !== undefined) sort.add(open);
 }
 
-function cacheKey(keys: FifoMap<string>, { metric, position }: MetricRow, file: RowSource): string {
+function cacheKey(keys: LRUCache<string, string>, { metric, position }: MetricRow, file: RowSource): string {
   try {
     const key = canonicalSeriesKey(metric);
     if (key.length <= LIMITS_CEILING.seriesKeyBytesMax) keys.set(metric, key);

@@ -1,5 +1,5 @@
 /** Writes an agent's disk buffers with a release's own classes. A running agent would measure the machine. */
-import { appendFileSync, readdirSync } from 'node:fs';
+import { appendFileSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { packValues, schemaOf, type PlainReport, type Report } from '@ringwatch/metrics';
@@ -47,7 +47,9 @@ export async function writeSampleBuffer(
 }
 
 async function load<T>({ checkout }: BufferOptions, path: string, name: string): Promise<T> {
-  const exports = (await import(pathToFileURL(join(checkout, path)).href)) as Record<string, T>;
+  // Up to release 0eb16cb, the buffers were a part of the agent.
+  const found = existsSync(join(checkout, path)) ? path : 'libs/shipping/dist/index.js';
+  const exports = (await import(pathToFileURL(join(checkout, found)).href)) as Record<string, T>;
   return exports[name] as T;
 }
 

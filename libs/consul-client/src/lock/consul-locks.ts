@@ -14,7 +14,7 @@
  * Tested by consul-locks.spec.ts and libs/consul-client/src/lock/locks.suite.ts.
  */
 import { checkIntegers, Fault, sleep, toFault, type Clock } from '@ringwatch/kernel';
-import { FifoMap } from 'toad-cache';
+import { LRUCache } from 'lru-cache';
 import { CLOSED, closedFault, linkOf, type ConsulLink, type LinkOptions } from '../link/consul-link.ts';
 import { ConsulSession } from './consul-session.ts';
 
@@ -68,7 +68,7 @@ export class ConsulLocks {
   /** Live sessions, each with a function that releases its lock and ends it. */
   readonly #sessions = new Map<ConsulSession, () => Promise<void>>();
   /** The most recently ended sessions, by ID. */
-  readonly #ended = new FifoMap<ConsulSession>(ENDED_MAX);
+  readonly #ended = new LRUCache<string, ConsulSession>({ max: ENDED_MAX });
   readonly #end = new AbortController();
 
   /** @throws {Fault} `invalid_argument` for an invalid URL or timeout. */

@@ -8,7 +8,7 @@
  *
  * Tested by libs/metrics-store/src/redis/redis-history.contract.spec.ts.
  */
-import { LruMap } from 'toad-cache';
+import { LRUCache } from 'lru-cache';
 import { Fault } from '@ringwatch/kernel';
 import { chunkSchemaHash, encodeColumns, splitChunks, type Report, type Schema } from '@ringwatch/metrics';
 import {
@@ -83,7 +83,7 @@ type Outcome = Exclude<WriteChunksOutcome, 'other windows'>;
 
 export class RedisWindows {
   /** The newest window of each recently written host. */
-  readonly #known = new LruMap<KnownWindow>(KNOWN_MAX);
+  readonly #known = new LRUCache<string, KnownWindow>({ maxSize: KNOWN_MAX, sizeCalculation: () => 1 });
   /** The windows to merge, by Redis key. */
   readonly #unmerged = new Map<string, Batch>();
 

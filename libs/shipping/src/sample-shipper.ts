@@ -10,8 +10,8 @@
 import type { PushedSamples, SampleClient } from '@ringwatch/broker-client/internal';
 import { backoffMs, sleep, toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
 import { systemRandom } from '@ringwatch/kernel/system';
-import type { TakenRecords } from '../buffer/segment-queue.ts';
-import type { SampleBuffer } from './sample-buffer.ts';
+import type { TakenRecords } from './buffer/segment-queue.ts';
+import type { SampleBuffer } from './buffer/sample-buffer.ts';
 
 const LOG_INTERVAL_MS = 60_000;
 const RETRY_BASE_MS = 250;

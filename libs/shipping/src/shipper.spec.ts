@@ -3,11 +3,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { BatchResult } from '@ringwatch/broker-client';
+import { ReportBuilder } from '@ringwatch/host-collector';
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock, MemoryLogger, settle } from '@ringwatch/kernel/fake';
 import { valueAt, type Report } from '@ringwatch/metrics';
 import { DiskBuffer } from './buffer/disk-buffer.ts';
-import { ReportBuilder } from './report-builder.ts';
 import { Shipper } from './shipper.ts';
 
 let folder: string;

@@ -2,8 +2,8 @@
 import { constants, deflateRawSync, inflateRawSync } from 'node:zlib';
 import { decodeSampleBatch, encodeSampleBatch, splitSamples } from '@ringwatch/samples';
 import type { Scrape } from '@ringwatch/scrape';
-import { SegmentQueue, type SegmentFormat, type SegmentQueueOptions } from '../buffer/segment-queue.ts';
-import type { TakenRecords } from '../buffer/segment-queue.ts';
+import { SegmentQueue, type SegmentFormat, type SegmentQueueOptions } from './segment-queue.ts';
+import type { TakenRecords } from './segment-queue.ts';
 
 /** Small records are sent together, up to these limits. The bytes are counted after compression. */
 const TAKE_SAMPLES_MAX = 5_000;

@@ -10,11 +10,11 @@
  *
  * Tested by shipper.spec.ts.
  */
+import { isBaseSeries } from '@ringwatch/host-collector';
 import type { Clock, Fault } from '@ringwatch/kernel';
 import { packValues, schemaOf, valueAt, type Report, type Schema } from '@ringwatch/metrics';
-import type { Check } from '@ringwatch/service';
-import { FifoMap } from 'toad-cache';
-import { isBaseSeries } from './extra/base-metrics.ts';
+import type { Check } from '@ringwatch/kernel/internal/check';
+import { LRUCache } from 'lru-cache';
 
 const RETRY_MS = 60_000;
 /** Maximum entries in each cache. A demo has thousands of hosts, but few schemas. */
@@ -38,9 +38,9 @@ interface RefusedSchema {
 export class NameQuota {
   readonly #clock: Clock;
   /** The last accepted schema, by host id. */
-  readonly #accepted = new FifoMap<Schema>(CACHED_MAX);
+  readonly #accepted = new LRUCache<string, Schema>({ maxSize: CACHED_MAX, sizeCalculation: () => 1 });
   /** By schema hash. */
-  readonly #refused = new FifoMap<RefusedSchema>(CACHED_MAX);
+  readonly #refused = new LRUCache<string, RefusedSchema>({ maxSize: CACHED_MAX, sizeCalculation: () => 1 });
   #untilMs = Number.NEGATIVE_INFINITY;
   #detail = '';
 

@@ -6,7 +6,7 @@ import { Fault } from '@ringwatch/kernel';
 import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
 import { decodeSampleBatch, HostSamples } from '@ringwatch/samples';
 import type { Scrape } from '@ringwatch/scrape';
-import { SampleBuffer } from './sample-buffer.ts';
+import { SampleBuffer } from './buffer/sample-buffer.ts';
 import { REFUSAL_SHOWN_MS, RETRY_MAX_MS, SampleShipper } from './sample-shipper.ts';
 
 const AGE_MAX_MS = 600_000;

@@ -6,8 +6,8 @@
  */
 import type { Clock, Fault, Logger } from '@ringwatch/kernel';
 import type { Labels, Report } from '@ringwatch/metrics';
-import type { Check } from '@ringwatch/service';
-import { FifoMap } from 'toad-cache';
+import type { Check } from '@ringwatch/kernel/internal/check';
+import { LRUCache } from 'lru-cache';
 
 export const SUMMARY_MS = 60_000;
 /** Two conflicts within this many intervals, or within SUMMARY_MS if longer, indicate a shared host id. */
@@ -32,7 +32,7 @@ interface Conflict {
 export class RefusalLog {
   /** By reason: the refusals since the last log line, and when the next line is due. */
   readonly #kinds = new Map<string, { reports: number; nextLineMs: number }>();
-  readonly #conflicts = new FifoMap<Conflict>(HOSTS_MAX);
+  readonly #conflicts = new LRUCache<string, Conflict>({ max: HOSTS_MAX });
 
   constructor(
     private readonly clock: Clock,
@@ -54,8 +54,8 @@ export class RefusalLog {
   /** The readiness check, which is degraded while another machine uses the same host id. */
   check(): Check {
     const nowMs = this.clock.monotonicMs();
-    for (const hostId of this.#conflicts.keys() as Iterable<string>) {
-      const conflict = this.#conflicts.get(hostId) as Conflict;
+    for (const hostId of this.#conflicts.rkeys()) {
+      const conflict = this.#conflicts.peek(hostId) as Conflict;
       if (nowMs - conflict.previousMs >= conflict.windowMs) continue;
       const labels = conflict.other === undefined ? '' : `, labelled ${textOf(conflict.other)}`;
       return { state: 'degraded', detail: `another machine reports as ${hostId} too${labels}` };
