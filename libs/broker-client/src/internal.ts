@@ -6,3 +6,4 @@ export { AlertClient } from './alert-client.ts';
 export { KnownBrokers } from './known-brokers.ts';
 export { TargetClient } from './target-client.ts';
 export { isTransportError, NO_CONNECTION } from './grpc-fault.ts';
+export { peerStream } from './peer-stream.ts';

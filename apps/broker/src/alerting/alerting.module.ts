@@ -1,11 +1,9 @@
 import { Module, type DynamicModule } from '@nestjs/common';
+import { LeaderClient, PeerQueries, RuleListing } from '@ringwatch/alerting-node';
 import { Notifier } from '@ringwatch/alerting';
 import { SilenceAdmin } from '@ringwatch/alerting/internal';
 import type { RouteRights } from '@ringwatch/service/nest';
-import { LeaderClient } from './leader-client.ts';
 import { NotificationsController } from './notifications.controller.ts';
-import { PeerQueries } from './peer-queries.ts';
-import { RuleListing } from './rule-listing.ts';
 import { RulesController } from './rules.controller.ts';
 
 /** Only gateways and brokers may call these methods, because the requests name a client and its scope. */

@@ -1,7 +1,7 @@
+import type { PeerQueries } from '@ringwatch/alerting-node';
 import type { RuleEvaluator } from '@ringwatch/alerting';
 import { countFailingRules } from '@ringwatch/alerting/internal';
 import type { ServiceProcess } from '@ringwatch/service';
-import type { PeerQueries } from './peer-queries.ts';
 
 export function publishEvaluation(
   { metrics }: ServiceProcess,

@@ -1,6 +1,7 @@
 import type { Metadata, ServerUnaryCall } from '@grpc/grpc-js';
 import { Controller, Inject, UseGuards } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
+import { LeaderClient } from '@ringwatch/alerting-node';
 import { HostScope } from '@ringwatch/access';
 import { Notifier } from '@ringwatch/alerting';
 import { SilenceAdmin } from '@ringwatch/alerting/internal';
@@ -14,7 +15,6 @@ import type {
 import { Fault } from '@ringwatch/kernel';
 import { MemberGuard } from '../cluster/member-guard.ts';
 import { cancellationOf } from '../query/server-stream.ts';
-import { LeaderClient } from './leader-client.ts';
 
 type Call = ServerUnaryCall<unknown, unknown>;
 

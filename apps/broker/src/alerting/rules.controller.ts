@@ -1,12 +1,11 @@
 import type { Metadata, ServerUnaryCall, ServerWritableStream } from '@grpc/grpc-js';
 import { Controller, Inject, UseGuards } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
+import { PeerQueries, RuleListing, type RunQueryRequest } from '@ringwatch/alerting-node';
 import type { GetRulesReply, GetRulesRequest, ReadFrame } from '@ringwatch/contracts';
 import type { Observable } from 'rxjs';
 import { MemberGuard } from '../cluster/member-guard.ts';
 import { cancellationOf, serverStream } from '../query/server-stream.ts';
-import { PeerQueries, type RunQueryRequest } from './peer-queries.ts';
-import { RuleListing } from './rule-listing.ts';
 
 @Controller()
 @UseGuards(MemberGuard)

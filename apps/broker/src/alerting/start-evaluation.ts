@@ -1,6 +1,13 @@
 /** Wires the rule evaluator to the control group, the configuration, queries, writes and the notifier. */
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import {
+  ConfiguredRules,
+  LeaderClient,
+  PeerQueries,
+  RuleListing,
+  ruleWriteOf,
+} from '@ringwatch/alerting-node';
+import {
   Notifier,
   RuleEvaluator,
   type AlertLog,
@@ -24,13 +31,8 @@ import type { ServiceProcess } from '@ringwatch/service';
 import { externalOf, publishNotifier } from '@ringwatch/service/internal';
 import type { ReadPath } from '../query/read-path.ts';
 import type { AlertingParts } from './alerting.module.ts';
-import { ConfiguredRules } from './configured-rules.ts';
 import type { EvaluationConfig } from './evaluation-config.ts';
 import { publishEvaluation } from './evaluation-metrics.ts';
-import { LeaderClient } from './leader-client.ts';
-import { PeerQueries } from './peer-queries.ts';
-import { RuleListing } from './rule-listing.ts';
-import { ruleWriteOf } from './rule-write.ts';
 
 export interface EvaluationParts {
   readonly process: ServiceProcess<EvaluationConfig>;

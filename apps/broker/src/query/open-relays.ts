@@ -1,8 +1,8 @@
 import type { ChannelCredentials } from '@grpc/grpc-js';
+import { peerStream } from '@ringwatch/broker-client/internal';
 import { PeerChannels } from '@ringwatch/cluster-node';
 import type { SubscriptionSource } from '@ringwatch/query';
 import type { Lifecycle } from '@ringwatch/service';
-import { peerStream } from './peer-stream.ts';
 
 const OWN_CONNECTIONS = { 'grpc.use_local_subchannel_pool': 1 };
 

@@ -22,7 +22,6 @@ import {
 import type { ServiceProcess } from '@ringwatch/service';
 import { durationHistogram, publishCacheUsage } from '@ringwatch/service/internal';
 import { openRelays } from './open-relays.ts';
-import { peerStream } from './peer-stream.ts';
 import { queryLimitsOf, type QueryConfig } from './query-config.ts';
 
 /** The worker lies beside the broker's bundle. */

@@ -1,6 +1,6 @@
 /** Calls the streaming rpcs of other brokers. */
 import type { ClientReadableStream } from '@grpc/grpc-js';
-import { faultOfGrpc } from '@ringwatch/broker-client';
+import { faultOfGrpc } from './grpc-fault.ts';
 
 /**
  * Yields the messages of a call. Aborting the signal, or leaving the iteration, cancels the call.

@@ -2,12 +2,12 @@
 import type { MethodDefinition } from '@grpc/grpc-js';
 import type { RunRuleQuery } from '@ringwatch/alerting';
 import type { RulePeers, RuleQuery, RuleQueryResult } from '@ringwatch/alerting/internal';
+import { peerStream } from '@ringwatch/broker-client/internal';
 import type { ControlGroup, PeerChannels } from '@ringwatch/cluster-node';
 import { rulePeersOf } from '@ringwatch/cluster/internal';
 import { PACKAGE, packageDefinition, type ReadFrame } from '@ringwatch/contracts';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { callRuleQuery, serveRuleQuery } from '@ringwatch/query';
-import { peerStream } from '../query/peer-stream.ts';
 
 export interface RunQueryRequest {
   readonly memberId: string;
