@@ -187,6 +187,12 @@ interface StoredChunk {
   readonly schema: Schema;
 }
 
+/** Counts the chunks at the start of both lists that are equal byte for byte. */
+export function commonChunks(a: readonly Uint8Array[], b: readonly Uint8Array[]): number {
+  const differs = a.findIndex((bytes, i) => b[i] === undefined || Buffer.compare(bytes, b[i]) !== 0);
+  return differs < 0 ? a.length : differs;
+}
+
 /** The stored chunks of one host in one window. */
 export class PackedWindow {
   /** One message per unreadable chunk. */
@@ -247,7 +253,27 @@ export class PackedWindow {
   /** Repacks the reports into fewer chunks. Returns undefined if the gain would be small. */
   merged(nowMs: number): PackedChunk[] | undefined {
     if (this.unreadable.length > 0 || this.#isCompact()) return undefined;
+    return this.#repack(new Set(), nowMs);
+  }
+
+  /** Repacks the reports whose timestamps `other` lacks. Returns undefined if a chunk is unreadable. */
+  without(other: PackedWindow, nowMs: number): PackedChunk[] | undefined {
+    if (this.unreadable.length > 0) return undefined;
     const taken = new Set<number>();
+    for (const { chunk } of other.#chunks) {
+      const expiredUntil = nowMs / 1_000 - chunk.lifetimeSeconds;
+      for (const timestamp of chunk.timestamps()) if (timestamp > expiredUntil) taken.add(timestamp);
+    }
+    return this.#repack(taken, nowMs);
+  }
+
+  /** The oldest timestamp of the chunks from the position `from` on, or Infinity if there are none. */
+  oldestFrom(from: number): number {
+    const firsts = this.#chunks.slice(from).map(({ chunk }) => chunk.timestamps()[0] as number);
+    return firsts.reduce((a, b) => Math.min(a, b), Infinity);
+  }
+
+  #repack(taken: Set<number>, nowMs: number): PackedChunk[] {
     const byLifetime = new Map<number, Report[]>();
     for (const stored of this.#chunks) {
       for (const report of this.#livingOf(stored, nowMs)) {

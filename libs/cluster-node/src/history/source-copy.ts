@@ -155,12 +155,12 @@ export class SourceCopy {
     return key.isRollups || key.start >= store.keptSince || isMove();
   }
 
-  /** Filters in time slices, because the test reads the store. */
+  /** Filters in time slices, because the test reads the store. The slices only yield: `pace` adds the rest. */
   async #filter(
     pieces: readonly HistoryPiece[],
     test: (piece: HistoryPiece) => boolean | Promise<boolean>,
   ): Promise<HistoryPiece[]> {
-    const slices = new TimeSlices(this.target.clock);
+    const slices = new TimeSlices(this.target.clock, () => true);
     const passed: HistoryPiece[] = [];
     for (const piece of pieces) {
       if (await test(piece)) passed.push(piece);

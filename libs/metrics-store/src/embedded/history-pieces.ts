@@ -8,6 +8,7 @@ import {
   openChunk,
   sameReport,
   type Hours,
+  type Report,
   type Schema,
 } from '@ringwatch/metrics';
 import { chunkWindowStart } from '@ringwatch/redis-keyspace';
@@ -19,7 +20,7 @@ import {
   type EncodedPage,
 } from '@ringwatch/samples';
 import { RollupPage } from '@ringwatch/samples/internal';
-import { expirySecondsOf, PackedWindow } from '../packed-reports.ts';
+import { commonChunks, expirySecondsOf, PackedWindow } from '../packed-reports.ts';
 import type { EmbeddedTables } from './embedded-tables.ts';
 import type { PageTree } from './page-tree.ts';
 
@@ -179,7 +180,9 @@ export class HistoryPieces {
     const { hostId, values } = piece;
     const { chunks, clock, windowSeconds } = this.tables;
     const stored = this.valuesOf(piece);
-    if (digestOf(stored).equals(digestOf(values))) return true;
+    // The first chunk with a timestamp wins, so only the chunks after the common ones need decoding.
+    const common = commonChunks(values, stored);
+    if (common === values.length) return true;
     if (piece.isRollups) {
       const own = this.readableHoursIn(stored[0]);
       const hours = hoursOf(decodeDay(values[0] as Buffer), schemaLookup(schemas));
@@ -188,12 +191,17 @@ export class HistoryPieces {
     const nowMs = clock.nowMs();
     const source = new PackedWindow(hostId, values, schemaLookup(schemas));
     if (source.unreadable[0] !== undefined) throw new Fault('data_loss', source.unreadable[0]);
-    const finders = new Map<number, ReturnType<PackedWindow['finder']>>();
-    return source.reports(Number.NEGATIVE_INFINITY, Infinity, nowMs).every((report) => {
+    const start = common === 0 ? Number.NEGATIVE_INFINITY : source.oldestFrom(common);
+    const windows = new Map<number, ReadonlyMap<number, Report>>();
+    const readWindow = (window: number): ReadonlyMap<number, Report> => {
+      const reports = chunks.read(hostId, window).reports(start, Infinity, nowMs);
+      return new Map(reports.map((report) => [report.timestamp, report]));
+    };
+    return source.reports(start, Infinity, nowMs).every((report) => {
       const window = chunkWindowStart(report.timestamp, windowSeconds);
-      const find = finders.get(window) ?? chunks.read(hostId, window).finder(nowMs);
-      finders.set(window, find);
-      const own = find(report.timestamp);
+      const reports = windows.get(window) ?? readWindow(window);
+      windows.set(window, reports);
+      const own = reports.get(report.timestamp);
       return own !== undefined && sameReport(own, report);
     });
   }

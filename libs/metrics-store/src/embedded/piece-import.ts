@@ -1,7 +1,7 @@
 /**
  * Writes pieces of history that another broker sent.
  *
- * 1. A piece that the store lacks is stored byte for byte. Otherwise the source's reports take precedence,
+ * 1. A piece is stored byte for byte, before the store's own chunks. The source's reports take precedence,
  *    because the source applied the log entries that this store missed, and the first write wins.
  * 2. The transaction that writes a window also invalidates its summary, so no crash leaves a stale one.
  * 3. Importing a piece again changes no query result.
@@ -9,7 +9,13 @@
 import { Fault } from '@ringwatch/kernel';
 import { encodeDay, openChunk, unpackReports, type Chunk } from '@ringwatch/metrics';
 import { chunkWindowStart } from '@ringwatch/redis-keyspace';
-import { expirySecondsOf, PackedWindow, packReports, type PackedChunk } from '../packed-reports.ts';
+import {
+  commonChunks,
+  expirySecondsOf,
+  PackedWindow,
+  packReports,
+  type PackedChunk,
+} from '../packed-reports.ts';
 import { lifeOf } from './chunk-tree.ts';
 import type { EmbeddedTables } from './embedded-tables.ts';
 import { HistoryPieces, pieceBytes, schemaLookup, type Piece, type PieceBatch } from './history-pieces.ts';
@@ -128,19 +134,25 @@ class ImportStep {
   }
 
   #write(hostId: string, window: number, copied: readonly PackedChunk[]): void {
-    const { chunks, schemas, summaries, clock } = this.tables;
-    const own = chunks
-      .stored(hostId, window)
-      .map((bytes) => ({ bytes, expirySeconds: lifeOf(bytes).expiryMs / 1_000 }));
-    let all: readonly PackedChunk[] = [...copied, ...own];
-    if (own.length > 0) {
-      const values = all.map(({ bytes }) => bytes);
-      all = new PackedWindow(hostId, values, (hash) => schemas.get(hash)).merged(clock.nowMs()) ?? all;
-      chunks.remove(hostId, window);
-    }
+    const { chunks, summaries } = this.tables;
+    const stored = chunks.stored(hostId, window);
+    const all = [...copied, ...this.#ownBeside(hostId, copied, stored)];
+    if (stored.length > 0) chunks.remove(hostId, window);
     chunks.add(hostId, window, all);
     if (all.length > 1) chunks.markUnmerged(hostId, window);
     summaries.invalidate(this.options.partition, window, this.tables.windowSeconds);
+  }
+
+  /** Packs the stored reports that the copy lacks. The copy keeps its bytes, which are quick to verify. */
+  #ownBeside(hostId: string, copied: readonly PackedChunk[], stored: readonly Buffer[]): PackedChunk[] {
+    const { schemas, clock } = this.tables;
+    const source = copied.map(({ bytes }) => bytes);
+    const own = stored.slice(commonChunks(source, stored));
+    if (own.length === 0) return [];
+    const windowOf = (values: readonly Uint8Array[]): PackedWindow =>
+      new PackedWindow(hostId, values, (hash) => schemas.get(hash));
+    const rest = windowOf(own).without(windowOf(source), clock.nowMs());
+    return rest ?? own.map((bytes) => ({ bytes, expirySeconds: lifeOf(bytes).expiryMs / 1_000 }));
   }
 
   #extend(hostId: string, extent: Extent): void {
