@@ -29,7 +29,13 @@ export {
   REPEATS_MAX,
 } from './limits.ts';
 export type { Dashboard, Panel, PanelQuery, Row, Style, Variable } from './schema.ts';
-export { interpolateQuery, interpolateText, referencesOf, type Scope } from './variables/interpolate.ts';
+export {
+  interpolateQuery,
+  interpolateText,
+  referencesOf,
+  undefinedVariable,
+  type Scope,
+} from './variables/interpolate.ts';
 export { DEFAULT_SCRAPE_SECONDS, secondsOf, withMacros, type Timing } from './variables/macros.ts';
 export { dependenciesOf, resolveVariables, scopeOf, type ResolvedVariable } from './variables/resolve.ts';
 export { ALL, COLOURS, keyOfTitle, PANEL_TYPES, REDUCERS, type Reducer } from './vocabulary.ts';

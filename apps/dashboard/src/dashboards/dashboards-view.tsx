@@ -56,17 +56,15 @@ function DashboardPage({ id, route }: { readonly id: string; readonly route: Das
       </main>
     );
   }
+  // The displayed version may be a minute old, and an edit of it would end in a conflict.
+  const edit = async (): Promise<void> => setDraft(await getDashboard(id).catch(() => saved));
   return (
     <Board dashboard={saved.value} route={route}>
       <DialogButton title="Share">{() => <ShareLink saved={saved} />}</DialogButton>
       {saved.maySave && (
         <>
           <DialogButton title="History">{() => <VersionList id={id} onRestore={reload} />}</DialogButton>
-          <button
-            type="button"
-            class="button"
-            onClick={() => setDraft({ version: saved.version, value: saved.value })}
-          >
+          <button type="button" class="button" onClick={() => void edit()}>
             Edit
           </button>
         </>

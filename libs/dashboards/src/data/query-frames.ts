@@ -37,14 +37,20 @@ export function fillName(template: string, labels: Labels | undefined, scope: Sc
   return parts.map((part, at) => (at % 2 === 0 ? part : (labelOf(labels, part.trim()) ?? ''))).join('');
 }
 
-export function framesOf(results: readonly QueryData[], scope: Scope): Frame[] {
+/** @param names replace the label sets as the names of series without a legend. */
+export function framesOf(
+  results: readonly QueryData[],
+  scope: Scope,
+  names?: ReadonlyMap<Labels, string | undefined>,
+): Frame[] {
   const tables = results.filter(({ query }) => query.format === 'table').length;
   return results.flatMap(({ query, series }, index) => {
     const id = query.id ?? defaultQueryId(index);
     if (query.format === 'table') return [tableOf(series, tables > 1 ? `${VALUE} #${id}` : VALUE, id)];
     const shown = query.format === 'buckets' ? subtractBuckets(series) : series;
     return shown.map(({ metric, values }): Frame => {
-      const name = fillName(query.legend ?? '', metric, scope) || defaultName(metric, query);
+      const name =
+        fillName(query.legend ?? '', metric, scope) || names?.get(metric) || defaultName(metric, query);
       const origin = metric['__name__'] ?? VALUE;
       return [
         timeField(values),

@@ -69,7 +69,7 @@ function rangeOf({ time }: Json): string | undefined {
 
 function omissionsOf(source: Json): string[] {
   const omissions: string[] = [];
-  if (objects(source.links).length > 0) omissions.push('dashboard links are left out');
+  if (objects(source.links).length > 0) omissions.push('links are left out');
   if (objects(at(source, 'annotations.list')).some(({ builtIn }) => !builtIn))
     omissions.push('annotations are left out');
   if (source.time && rangeOf(source) === undefined)

@@ -3,7 +3,7 @@ import { defaultQueryId } from '../data/query-frames.ts';
 import type { Box } from '../layout.ts';
 import { GRID_COLUMNS } from '../limits.ts';
 import { panelSchema, schemaError, type Panel, type PanelQuery } from '../schema.ts';
-import { referencesOf } from '../variables/interpolate.ts';
+import { undefinedVariable } from '../variables/interpolate.ts';
 import type { ForeignSource } from './data-sources.ts';
 import {
   at,
@@ -152,11 +152,7 @@ function convertQueries(given: Json, context: PanelContext): PanelQuery[] {
 function checkReferences(expr: string, variables: ReadonlySet<string>): void {
   if (/\$\{__(from|to):|\$\{\w+\./.test(expr))
     throw new Unsupported('date formats and properties of variables are not supported');
-  // `label_replace` refers to its groups in the same notation.
-  const groups = new Set(expr.match(/(?<=<)\w+(?=>)/g));
-  const unknown = referencesOf(expr.replaceAll(/^[ \t]*#.*/gm, '')).find(
-    (name) => !variables.has(name) && !/^\d/.test(name) && !groups.has(name),
-  );
+  const unknown = undefinedVariable(expr, variables);
   if (unknown !== undefined)
     throw new Unsupported(`the variable $${unknown} is not defined, or was not converted`);
 }

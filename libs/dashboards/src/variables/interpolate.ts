@@ -115,3 +115,12 @@ function alternativesOf({ options, isRegex }: Selection): string {
   const patterns = options.map(({ value }) => (isRegex ? value : literalPattern(value)));
   return patterns.length > 1 ? `(${patterns.join('|')})` : patterns.join('');
 }
+
+/** Returns the first name in `expr` that is neither a variable nor a group of a pattern. */
+export function undefinedVariable(expr: string, variables: Pick<Scope, 'has'>): string | undefined {
+  // `label_replace` refers to its groups in the same notation.
+  const groups = new Set(expr.match(/(?<=<)\w+(?=>)/g));
+  return referencesOf(expr.replaceAll(/^[ \t]*#.*/gm, '')).find(
+    (name) => !variables.has(name) && !/^\d/.test(name) && !groups.has(name),
+  );
+}

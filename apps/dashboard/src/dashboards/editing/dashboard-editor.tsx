@@ -24,6 +24,7 @@ import { EditableGrid } from './editable-grid.tsx';
 import { FlagField, Form, TextField } from './form.tsx';
 import { PanelForm } from './panel-form.tsx';
 import { JsonForm, SettingsForm } from './settings-forms.tsx';
+import { OtherChanges } from './version-list.tsx';
 
 export interface EditorProps {
   readonly id: string;
@@ -143,6 +144,7 @@ function Editor({ id, draft, onChange, onDone }: EditorProps): JSX.Element {
               <b>Not saved.</b> The dashboard was changed or deleted while you edited it. If you replace that
               version, it stays in the history.
             </span>
+            <OtherChanges id={id} since={version} />
             <button type="button" class="button" onClick={action.handler(saveCopy)}>
               Save mine as a copy
             </button>

@@ -14,8 +14,18 @@ export interface FormProps {
 
 export function Form({ submit, children, onSubmit }: FormProps): JSX.Element {
   const action = useAction();
+  const form = useRef<HTMLFormElement>(null);
+  useLayoutEffect(() => {
+    // Escape also closes a completion list, so it is easily pressed once too often.
+    const dialog = form.current?.closest('dialog');
+    const ask = (event: Event): void => {
+      if (event.target === dialog && !confirm('Discard what you entered?')) event.preventDefault();
+    };
+    form.current?.addEventListener('input', () => dialog?.addEventListener('cancel', ask), { once: true });
+    return () => dialog?.removeEventListener('cancel', ask);
+  }, []);
   return (
-    <form class="dialog-fields board-form" onSubmit={action.handler(onSubmit)}>
+    <form ref={form} class="dialog-fields board-form" onSubmit={action.handler(onSubmit)}>
       {children}
       <ErrorNote error={action.error} />
       <div class="form-buttons">

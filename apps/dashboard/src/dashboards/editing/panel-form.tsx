@@ -132,7 +132,7 @@ export function PanelForm({ initial, rows, row: initialRow, onApply }: PanelForm
               {query.format !== 'table' && (
                 <TextField
                   title="Legend"
-                  placeholder="{{instance}}"
+                  placeholder="automatic, or a text such as {{instance}}"
                   value={query.legend}
                   onChange={(legend) => changeQuery({ legend: legend || undefined })}
                 />
@@ -148,6 +148,7 @@ export function PanelForm({ initial, rows, row: initialRow, onApply }: PanelForm
           )}
         </ListField>
       )}
+      {scope.size > 0 && <p class="muted">Variables: ${[...scope.keys()].join(', $')}</p>}
       <div class="card panel-preview" role="group" aria-label="Preview">
         <PanelBody panel={preview} scope={scope} cache={cache} />
       </div>
@@ -199,13 +200,13 @@ function StyleFields({
         <ListField
           noun="threshold"
           items={style.thresholds}
-          fresh={{ colour: 'red' }}
+          fresh={{ from: style.unit === 'percentunit' ? 0.8 : 80, colour: 'red' }}
           onChange={(thresholds) => change({ thresholds, ...visible })}
         >
           {({ from, colour = 'grey' }, changeStep) => (
             <>
               <NumberField
-                title="From this query value (empty: any)"
+                title="At or above (empty: base colour)"
                 value={from}
                 onChange={(next) => changeStep({ from: next })}
               />

@@ -3,6 +3,7 @@ import type { Dashboard, Variable } from '@ringwatch/dashboards';
 import { parseJson } from '@ringwatch/kernel/internal/text';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { SYSTEM_JOB } from '../../system/system-job.ts';
 import { FlagField, Form, ListField, TextField } from './form.tsx';
 
 export interface SettingsProps {
@@ -15,6 +16,7 @@ const NEW_VARIABLE: Variable = {
   name: 'instance',
   type: 'label',
   labelName: 'instance',
+  expr: `up{job!="${SYSTEM_JOB}"}`,
   multiple: true,
   all: true,
 };
@@ -22,6 +24,7 @@ const NEW_VARIABLE: Variable = {
 export function SettingsForm({ dashboard, onApply }: SettingsProps): JSX.Element {
   const [value, setValue] = useState(dashboard);
   const change = (fields: Partial<Dashboard>): void => setValue({ ...value, ...fields });
+  const { name, labelName = 'instance' } = value.variables?.at(-1) ?? NEW_VARIABLE;
   const duration = (
     name: 'range' | 'refresh' | 'scrapeInterval',
     title: string,
@@ -44,7 +47,7 @@ export function SettingsForm({ dashboard, onApply }: SettingsProps): JSX.Element
       </div>
       <p class="muted">
         A variable is a menu of a label's values. Queries use it as{' '}
-        <code>{'load1{instance=~"$instance"}'}</code>.
+        <code>{`load1{${labelName}=~"$${name}"}`}</code>.
       </p>
       <ListField
         noun="variable"
@@ -63,25 +66,25 @@ export function SettingsForm({ dashboard, onApply }: SettingsProps): JSX.Element
             {variable.type === 'label' && (
               <>
                 <TextField
-                  title="Label"
+                  title="Values of the label"
                   required
                   value={variable.labelName}
                   onChange={(labelName) => changeVariable({ labelName })}
                 />
                 <TextField
-                  title="Of the series"
-                  placeholder="all"
+                  title="In series that match"
+                  placeholder="any series"
                   value={variable.expr}
                   onChange={(expr) => changeVariable({ expr: expr || undefined })}
                 />
               </>
             )}
             <FlagField
-              title="Several"
+              title="Multiple choice"
               value={variable.multiple}
               onChange={(multiple) => changeVariable({ multiple })}
             />
-            <FlagField title="All" value={variable.all} onChange={(all) => changeVariable({ all })} />
+            <FlagField title="Offer “All”" value={variable.all} onChange={(all) => changeVariable({ all })} />
           </>
         )}
       </ListField>

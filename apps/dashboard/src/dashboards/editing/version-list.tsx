@@ -1,5 +1,5 @@
 /** The saved versions of a dashboard. Restoring one saves it as a new version, so it can be undone too. */
-import type { Dashboard, Panel } from '@ringwatch/dashboards';
+import type { Dashboard } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
 import { usePolled } from '../../chart/use-polled.ts';
 import { Changes } from '../../configuration/document-history.tsx';
@@ -7,9 +7,8 @@ import { formatInstant } from '../../format/instant.ts';
 import { shownText } from '../../shell/shown-name.ts';
 import { getVersions, saveDashboard } from '../dashboards-api.ts';
 import { ErrorNote, useAction } from '../use-action.tsx';
+import { describeChange } from './describe-change.ts';
 import '../../configuration/configuration.css';
-
-const NAMED_MAX = 4;
 
 export function VersionList({ id, onRestore }: { readonly id: string; onRestore(): void }): JSX.Element {
   const {
@@ -17,6 +16,7 @@ export function VersionList({ id, onRestore }: { readonly id: string; onRestore(
     problem,
     loading,
   } = usePolled(id, (signal) => getVersions(id, signal), undefined);
+  const texts = versions.map(({ value }) => JSON.stringify(value));
   const action = useAction();
   const restore = async (value: Dashboard): Promise<void> => {
     await saveDashboard(id, value, versions[0]?.value ? versions[0].version : null);
@@ -28,13 +28,17 @@ export function VersionList({ id, onRestore }: { readonly id: string; onRestore(
       <ul class="version-list">
         {versions.map(({ version, atMs, author, value }, index) => {
           const before = versions[index + 1]?.value ?? undefined;
+          const isRestored = texts.includes(texts[index] ?? '', index + 1);
           return (
             <li key={version}>
               <details>
                 <summary>
                   <b>{atMs ? formatInstant(atMs / 1_000) : version}</b>{' '}
                   <span class="muted">{shownText(author ?? '')}</span>
-                  <div>{value ? describeChange(before, value) : 'Deleted.'}</div>
+                  <div>
+                    {value && isRestored && 'Restored an earlier version. '}
+                    {value ? describeChange(before, value) : 'Deleted.'}
+                  </div>
                 </summary>
                 <Changes before={before} after={value ?? undefined} />
               </details>
@@ -52,36 +56,22 @@ export function VersionList({ id, onRestore }: { readonly id: string; onRestore(
   );
 }
 
-function panelsOf({ rows }: Dashboard): Panel[] {
-  return rows.flatMap(({ panels }) => panels);
-}
-
-function describeChange(before: Dashboard | undefined, after: Dashboard): string {
-  const panels = panelsOf(after);
-  if (before === undefined) return `${panels.length} ${panels.length === 1 ? 'panel' : 'panels'}.`;
-  const old = panelsOf(before);
-  const contentOf = (panel: Panel): string => JSON.stringify({ ...panel, x: 0, y: 0, w: 0, h: 0 });
-  const contents = new Set(old.map(contentOf));
-  const isIn = (others: Panel[], { title }: Panel): boolean => others.some((other) => other.title === title);
-  const sentences = [
-    listPanels(
-      'Added',
-      panels.filter((panel) => !isIn(old, panel)),
-    ),
-    listPanels(
-      'Changed',
-      panels.filter((panel) => isIn(old, panel) && !contents.has(contentOf(panel))),
-    ),
-    listPanels(
-      'Removed',
-      old.filter((panel) => !isIn(panels, panel)),
-    ),
-  ];
-  return sentences.join('') || 'Changed the layout or the settings.';
-}
-
-function listPanels(verb: string, panels: readonly Panel[]): string {
-  if (panels.length === 0) return '';
-  if (panels.length > NAMED_MAX) return `${verb} ${panels.length} panels. `;
-  return `${verb} ${panels.map(({ title }) => (title ? `“${shownText(title)}”` : 'a panel')).join(', ')}. `;
+/** Says what others have saved since the version `since`. */
+export function OtherChanges({
+  id,
+  since,
+}: {
+  readonly id: string;
+  readonly since: string;
+}): JSX.Element | null {
+  const { value: versions = [] } = usePolled(id, (signal) => getVersions(id, signal), undefined);
+  const [latest] = versions;
+  const base = versions.find(({ version }) => version === since)?.value;
+  if (!latest || !base) return null;
+  return (
+    <p>
+      {shownText(latest.author ?? 'The other edit')}:{' '}
+      {latest.value ? describeChange(base, latest.value) : 'Deleted it.'}
+    </p>
+  );
 }

@@ -11,6 +11,8 @@ import {
 } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
+import type { Labels } from '../../chart/prometheus-api.ts';
+import { seriesNames } from '../../chart/promql-text.ts';
 import { QueryNotes } from '../../chart/query-notes.tsx';
 import { lazyPart } from '../../shell/lazy-view.tsx';
 import { ErrorNote } from '../use-action.tsx';
@@ -71,8 +73,23 @@ function DataPanel({ panel, scope, cache }: PanelBodyProps): JSX.Element {
   );
 }
 
+/** Series are named as in Explore, unless the panel may refer to their full names. */
+function shortNamesOf(
+  { overrides, transforms, fields }: Panel,
+  { results }: PanelData,
+): Map<Labels, string | undefined> | undefined {
+  if (overrides || transforms || fields) return undefined;
+  const unnamed = results.filter(({ query }) => !query.legend && !query.format);
+  const all = unnamed.flatMap(({ series }) => series.map(({ metric }) => metric));
+  const names = seriesNames(all);
+  return new Map(all.map((labels, at) => [labels, names[at]]));
+}
+
 function viewOf(panel: Panel, scope: Scope, data: PanelData): JSX.Element {
-  const transformed = transformFrames(framesOf(data.results, scope), panel.transforms);
+  const transformed = transformFrames(
+    framesOf(data.results, scope, shortNamesOf(panel, data)),
+    panel.transforms,
+  );
   const needsMerge = panel.type === 'table' && transformed.length > 1;
   const frames = styleFrames(needsMerge ? [mergeFrames(transformed)] : transformed, panel, scope);
   const empty = (

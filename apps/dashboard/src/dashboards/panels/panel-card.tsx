@@ -3,7 +3,7 @@ import { interpolateText, type PlacedPanel } from '@ringwatch/dashboards';
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { Icon, ICONS } from '../../chart/chart-actions.tsx';
-import { enlarge } from '../../chart/chart-time.ts';
+import { enlarge, follow } from '../../chart/chart-time.ts';
 import { QUERIES_MAX } from '../../explore/explore-params.ts';
 import { EXPLORE, navigate, rangeCovering, route } from '../../route.ts';
 import { shownText } from '../../shell/shown-name.ts';
@@ -93,6 +93,11 @@ function EnlargedPanel({
     >
       <div class="form-buttons">
         <h2>{title}</h2>
+        {time.frozen && (
+          <button type="button" class="button" onClick={follow}>
+            Back to live
+          </button>
+        )}
         {panel.queries && (
           <button type="button" class="button" onClick={action.handler(explore)}>
             Open in Explore

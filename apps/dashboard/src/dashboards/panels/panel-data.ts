@@ -7,6 +7,7 @@ import {
   referencesOf,
   refreshRange,
   secondsOf,
+  undefinedVariable,
   withMacros,
   type LoadedRange,
   type Panel,
@@ -46,10 +47,12 @@ export interface PanelPlan {
   readonly span: TimeSpan;
   readonly steps: Steps;
   readonly queries: readonly PanelQuery[];
+  readonly undefinedNames: readonly string[];
 }
 
 const POINTS = 720;
 const HEATMAP_POINTS = 120;
+const LONG_STEP_SECONDS = 60;
 const REFRESH_MIN_SECONDS = 5;
 const TRUNCATED = `a query returned more than ${QUERY_SERIES_MAX} series, and the others are left out`;
 
@@ -79,11 +82,17 @@ function timingOf(
 export function planPanel(panel: Panel, scope: Scope, time: BoardTime): PanelPlan {
   const timing = timingOf(panel, scope, time);
   const extended = withMacros(scope, timing);
+  const undefinedNames = (panel.queries ?? []).flatMap(({ expr }) => undefinedVariable(expr, extended) ?? []);
   const queries = (panel.queries ?? []).map((query) => ({
     ...query,
     expr: interpolateQuery(query.expr, extended),
   }));
-  return { span: { start: timing.start, end: timing.end }, steps: stepsWithin(timing, timing.step), queries };
+  return {
+    span: { start: timing.start, end: timing.end },
+    steps: stepsWithin(timing, timing.step),
+    queries,
+    undefinedNames,
+  };
 }
 
 export function usePanelData(panel: Panel, scope: Scope, cache: PanelCache): Polled<PanelData> {
@@ -111,12 +120,7 @@ export function usePanelData(panel: Panel, scope: Scope, cache: PanelCache): Pol
     key,
     async (signal) => {
       if (time.frozen && cache.data) return cache.data;
-      const { data, ranges } = await loadPanel(
-        checkedPlan(panel, scope, time, failed),
-        needsLatest(panel),
-        cache,
-        signal,
-      );
+      const { data, ranges } = await loadPanel(checkedPlan(panel, scope, time, failed), panel, cache, signal);
       if (cache.key === key) Object.assign(cache, { data, ranges });
       return data;
     },
@@ -152,8 +156,8 @@ function needsLatest(panel: Panel): boolean {
 }
 
 async function loadPanel(
-  { span, steps, queries }: PanelPlan,
-  withLatest: boolean,
+  { span, steps, queries, undefinedNames }: PanelPlan,
+  panel: Panel,
   cache: PanelCache,
   signal: AbortSignal,
 ): Promise<{ data: PanelData; ranges: Map<string, LoadedRange> }> {
@@ -170,13 +174,18 @@ async function loadPanel(
   };
   const run = async (query: PanelQuery): Promise<QueryResult> => {
     if (query.instant) return instant(query.expr);
-    if (!withLatest || steps.end === span.end) return range(query.expr);
-    return concatResults(await Promise.all([range(query.expr), instant(query.expr)]));
+    if (steps.end === span.end) return range(query.expr);
+    if (needsLatest(panel)) return concatResults(await Promise.all([range(query.expr), instant(query.expr)]));
+    const result = await range(query.expr);
+    // A new host would have empty charts until the next step of a long range.
+    const mayBeNew = isChart(panel) && result.series.length === 0 && steps.step > LONG_STEP_SECONDS;
+    return mayBeNew ? concatResults([result, await instant(query.expr)]) : result;
   };
   const results = await Promise.all(queries.map(async (query) => ({ query, ...(await run(query)) })));
   const warnings = results.flatMap((result) =>
     result.truncated ? [TRUNCATED, ...result.warnings] : result.warnings,
   );
+  warnings.push(...undefinedNames.map((name) => `the dashboard has no variable $${name}`));
   return { data: { span, steps, results, warnings }, ranges };
 }
 

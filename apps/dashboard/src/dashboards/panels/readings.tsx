@@ -11,7 +11,7 @@ import {
 } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
 import { shownText } from '../../shell/shown-name.ts';
-import { formatCell } from './cell-format.ts';
+import { formatCell, formatNumber } from './cell-format.ts';
 import { markColour, textColour } from './colours.ts';
 
 const READINGS_MAX = 200;
@@ -109,6 +109,7 @@ export function Arc({ from, to, radius, width, colour }: ArcProps): JSX.Element 
 
 function Gauge({ value, text, bounds, colour, field }: ReadingProps): JSX.Element {
   const turnOf = (cell: Cell): number => (shareOf(cell, bounds) - 0.5) * SWEEP;
+  const { unit } = field.style;
   const thresholds = thresholdsOf(field.style, bounds);
   return (
     <data value={String(value)}>
@@ -132,6 +133,10 @@ function Gauge({ value, text, bounds, colour, field }: ReadingProps): JSX.Elemen
           fill={textColour(colour) ?? 'currentColor'}
         >
           {text}
+        </text>
+        <text y={29} text-anchor="middle" font-size={7} fill="var(--muted)">
+          {bounds.min === 0 ? 'of' : `${formatNumber(bounds.min, { unit })} to`}{' '}
+          {formatNumber(bounds.max, { unit })}
         </text>
       </svg>
     </data>
