@@ -34,7 +34,7 @@ test.each([
   ['a.yml', '- target: [a:1]', /unknown key "target"/],
   ['a.yml', '- targets: a:1', /must be a list of strings/],
   ['a.yml', '- labels: [a]', /must be a mapping/],
-  ['a.yml', '- labels: {a: b, a: c}', /invalid YAML.*unique.*line 1/],
+  ['a.yml', '- labels: {a: b, a: c}', /line 1: invalid YAML.*unique/],
   ['a.yml', '- targets: []\n---\n- targets: []', /several documents/],
 ])('%s with %j is refused', async (path, text, message) => {
   await expect(parse(path, text)).rejects.toThrow(message);
