@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { importWithBug } from '../../../tools/services/planted-bug.mjs';
 import { Fault, randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import { canonicalSeriesKey, formatSeriesKey, parseSeriesKey } from '@ringwatch/metrics';
+import { canonicalSeriesKey, formatSeriesKey } from '@ringwatch/metrics';
 import { parseExposition, parseSeries, type ExpositionFormat } from './exposition.ts';
 
 const PARSER = { parseExposition, parseSeries };

@@ -2,7 +2,7 @@ import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
 import { importWithBug } from '../../../tools/services/planted-bug.mjs';
-import { parseExposition, parseNumber } from './exposition.ts';
+import { parseExposition } from './exposition.ts';
 import { ResponseLayout } from './response-layout.ts';
 
 const TEXT = '# TYPE a gauge\na 12\nb{c="1 2"} -3e2\n\nd{} 45\n';

@@ -1,12 +1,7 @@
 import { expect, test } from 'vitest';
 import { importWithBug } from '../../../tools/services/planted-bug.mjs';
-import { Fault, randomBelow } from '@ringwatch/kernel';
+import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import { formatSeriesKey } from '@ringwatch/metrics';
-import { SampleBatch } from '@ringwatch/samples';
-import { parseExposition } from './exposition.ts';
-import { ResponseLayout } from './response-layout.ts';
-import { storedSeriesOf } from './series-labels.ts';
 import { METADATA_INTERVAL_MS, TargetSeries, type Scrape } from './target-series.ts';
 
 const TARGET = { hostId: 'job:j', labels: { job: 'j' } };

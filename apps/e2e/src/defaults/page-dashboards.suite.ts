@@ -67,10 +67,12 @@ const problems: string[] = [];
 const queries: URLSearchParams[] = [];
 
 const click = (name: string | RegExp) => page.getByRole('button', { name, exact: true }).click();
-const expectValues = (name: string, values: number[]) =>
-  expect.poll(() => valuesOf(page, name), WAIT).toEqual(values);
-const expectTitles = (titles: string[]) =>
-  expect.poll(() => page.locator('.panel h3').allTextContents(), WAIT).toEqual(titles);
+const expectValues = async (name: string, values: number[]) => {
+  await expect.poll(() => valuesOf(page, name), WAIT).toEqual(values);
+};
+const expectTitles = async (titles: string[]) => {
+  await expect.poll(() => page.locator('.panel h3').allTextContents(), WAIT).toEqual(titles);
+};
 const saved = (key: string) =>
   request(`${system.url}api/v1/dashboards/${key}`) as Promise<{ version: string; value: object }>;
 

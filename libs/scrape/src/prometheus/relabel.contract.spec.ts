@@ -1,10 +1,7 @@
 /** Seeded random rules must give the labels that a real Prometheus gives. */
 // @module-tag prometheus
-import { createHash } from 'node:crypto';
-import { Fault, randomBelow } from '@ringwatch/kernel';
+import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import { compileMatcher } from '@ringwatch/promql';
-import { compileRegex, expandTemplate } from '@ringwatch/promql/internal';
 import { expect, test, vi } from 'vitest';
 import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
 import { storedLabelsOf } from '../target.ts';
