@@ -9,6 +9,7 @@ import { Client, credentials, Metadata, status, type ChannelCredentials } from '
 import { hashOf, partsOf, RIGHTS, tokenOf, TOKEN_BYTES, type TokenRule } from '@ringwatch/access';
 import { BrokerQueries } from '@ringwatch/broker-client';
 import { IngestServiceClient, type Batch, type BatchAck, type UploadReply } from '@ringwatch/contracts';
+import { TargetServiceClient } from '@ringwatch/contracts/internal/targets';
 import { systemClock } from '@ringwatch/kernel/system';
 import { reportOf, toWire } from '@ringwatch/metrics';
 import { ChildApp, newAuthority, stopAll } from '@ringwatch/testing';
@@ -275,9 +276,19 @@ test('a certificate with a host limit reports and reads only its own hosts', asy
   onTestFinished(() => client.close());
   onTestFinished(() => queries.close());
   for (const method of Object.keys(CALLERS.broker)) {
-    const wanted = /\b(Ingest|Routing|Metrics)Service\//.test(method) ? 'let in' : 'PERMISSION_DENIED';
+    const isForSenders = /\b(Ingest|Routing|Metrics)Service\/|\/ReportTargets$/.test(method);
+    const wanted = isForSenders ? 'let in' : 'PERMISSION_DENIED';
     expect([method, await call(client, pathOf(method))]).toEqual([method, wanted]);
   }
+  const targets = new TargetServiceClient(address, limited);
+  onTestFinished(() => targets.close());
+  const reportTargets = (hostId: string): Promise<status> =>
+    new Promise((resolve) => {
+      const request = { hostId, instance: 0, data: Buffer.from('targets') };
+      targets.reportTargets(request, (error) => resolve(error?.code ?? status.OK));
+    });
+  expect(await reportTargets('edge-1')).toBe(status.OK);
+  expect(await reportTargets('web-1')).toBe(status.PERMISSION_DENIED);
   const timestamp = Date.now() / 1_000;
   const reports = ['edge-1', 'db-9'].map((hostId) => reportOf({ hostId, timestamp, metrics: { load1: 1 } }));
   const batch = { sequence: 1, ...toWire(reports) } as Batch;
