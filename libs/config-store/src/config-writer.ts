@@ -24,7 +24,8 @@ import { compareVersions, formatVersion, NO_VERSION, type ConfigVersion } from '
 import { exists, type Change } from './write/change.ts';
 import { targetMissing, targetOf } from './write/references.ts';
 import { contended, documentOf } from './write/transaction.ts';
-import { checkChange, normalize, type AlertRuleChecks, type WriteChecks } from './write/write-checks.ts';
+import { normalizeDocument } from './write/normalize.ts';
+import { checkChange, type AlertRuleChecks, type WriteChecks } from './write/write-checks.ts';
 
 export type { AlertRuleChecks };
 
@@ -111,7 +112,7 @@ export class ConfigWriter {
   ): Promise<WriteResult> {
     const known = checkFamily(family);
     checkKey(known, key);
-    return this.#write(known, key, checkValue(known, normalize(known, value)), options);
+    return this.#write(known, key, checkValue(known, normalizeDocument(known, key, value)), options);
   }
 
   /** Deletes a document. @throws {Fault} as {@link put}, and `not_found` if it does not exist. */

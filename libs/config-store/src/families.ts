@@ -4,6 +4,7 @@
  */
 import { readAccess } from '@ringwatch/access';
 import { Fault, toFault } from '@ringwatch/kernel';
+import { parseDuration } from '@ringwatch/kernel/internal/duration';
 import { DIGITS_MAX, LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
 import { z } from 'zod';
 import { canonicalJson } from './canonical-json.ts';
@@ -357,9 +358,19 @@ export function checkValue(family: Family, value: unknown): string {
 
 /** Returns the violations of the schema of `family`. */
 export function schemaIssues(family: Family, value: unknown): readonly z.core.$ZodIssue[] {
-  const error: z.core.$ZodErrorMap = ({ input }) =>
-    input === undefined ? 'required field is missing' : undefined;
-  return SCHEMAS[family].safeParse(value, { error }).error?.issues ?? [];
+  return SCHEMAS[family].safeParse(value, { error: describeIssue }).error?.issues ?? [];
+}
+
+/** Returns undefined to keep Zod's message. */
+function describeIssue(issue: z.core.$ZodRawIssue): string | undefined {
+  const { input, path = [] } = issue;
+  if (input === undefined) return 'required field is missing';
+  const expectsNumber = issue.code === 'invalid_type' && issue.expected === 'number';
+  if (!expectsNumber || !String(path.at(-1)).endsWith('Ms')) return undefined;
+  // A valid duration reaches the schema only in a document that bypassed the writer.
+  if (typeof input !== 'string' || parseDuration(input) !== undefined) return undefined;
+  const given = JSON.stringify(input.slice(0, 32));
+  return `expected a number of milliseconds or a duration such as "30d" or "1h30m", got ${given}`;
 }
 
 /** Formats the errors of several families as one message. */

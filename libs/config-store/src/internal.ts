@@ -15,3 +15,4 @@ export { credentialsCheck } from './storages/credentials-check.ts';
 export { followDocuments, type FollowedDocuments } from './storages/followed-documents.ts';
 export { StorageDiscovery } from './storages/storage-discovery.ts';
 export { STORAGE_FAMILIES } from './storages/storage-services.ts';
+export { normalizeDocument } from './write/normalize.ts';

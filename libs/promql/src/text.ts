@@ -1,16 +1,8 @@
 /** Numbers, durations and strings in the notation of Prometheus. */
+import { UNITS } from '@ringwatch/kernel/internal/duration';
 
-/** The duration units in descending order, in milliseconds. */
-export const UNITS = {
-  y: 31_536_000_000,
-  w: 604_800_000,
-  d: 86_400_000,
-  h: 3_600_000,
-  m: 60_000,
-  s: 1_000,
-  ms: 1,
-};
-const DURATION = /^(?:(\d+)y)?(?:(\d+)w)?(?:(\d+)d)?(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?(?:(\d+)ms)?$/;
+export { parseDuration } from '@ringwatch/kernel/internal/duration';
+
 const FLOAT = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
 const SURROGATE = /[\ud800-\udfff]/;
 const ESCAPES: Readonly<Record<string, string>> = {
@@ -26,12 +18,6 @@ const ESCAPES: Readonly<Record<string, string>> = {
 };
 /** A byte that is not valid UTF-8 is kept in a string as the lone surrogate at this offset. */
 export const RAW_BYTE = 0xdc00;
-
-/** Parses a duration such as `1h30m`. @returns milliseconds, or undefined for any other text. */
-export function parseDuration(text: string): number | undefined {
-  const counts = text === '' ? undefined : DURATION.exec(text)?.slice(1);
-  return counts && Object.values(UNITS).reduce((sum, unitMs, i) => sum + unitMs * Number(counts[i] ?? 0), 0);
-}
 
 export function formatDuration(durationMs: number): string {
   let [left, text] = [Math.round(Math.abs(durationMs)), ''];

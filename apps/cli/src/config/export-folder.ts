@@ -14,6 +14,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { ALL_FAMILIES, familySchema, type Family } from '@ringwatch/config-store';
+import { normalizeDocument } from '@ringwatch/config-store/internal';
+import { Fault } from '@ringwatch/kernel';
 import { Failure } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
 import { plural } from '../plural.ts';
@@ -115,7 +117,7 @@ function planExport(
       const isExportName = found.file === fileOf(folder, found);
       if (document !== undefined && isExportName) {
         if (readFileSync(found.file, 'utf8') === formatDocument(document.value)) pending.delete(id);
-      } else if (document !== undefined && !exported.has(id) && holdsValue(found, document.value)) {
+      } else if (document !== undefined && !exported.has(id) && holdsValue(found, family, document.value)) {
         pending.delete(id);
       } else if (isForced || (isExportName && isEarlierExport(found, family))) removed.push(found.file);
       else conflicts.push(found.file);
@@ -135,8 +137,15 @@ function tryRead({ file }: DocumentFile): object | undefined {
   }
 }
 
-function holdsValue(found: DocumentFile, value: unknown): boolean {
-  return formatDocument(tryRead(found) ?? null) === formatDocument(value);
+function holdsValue(found: DocumentFile, family: Family, value: unknown): boolean {
+  const written = tryRead(found) ?? null;
+  if (formatDocument(written) === formatDocument(value)) return true;
+  try {
+    return formatDocument(normalizeDocument(family, found.key, written)) === formatDocument(value);
+  } catch (error) {
+    if (error instanceof Fault) return false;
+    throw error;
+  }
 }
 
 /** Git may have converted the line endings. */

@@ -98,3 +98,9 @@ test('apply prunes families with a folder, except access, and only if all files 
   await expect(apply({ 'routes/a.json': '{' })).rejects.toThrow('1 error; nothing was written');
   expect(plan.mock.calls.map(([, pruned]) => pruned)).toEqual([['routes'], []]);
 });
+
+test('an export keeps a YAML file that gives the stored milliseconds as a duration', () => {
+  const folder = folderWith({ 'brokers/settings.yaml': 'rawRetentionMs: 15m' });
+  const stored = { family: 'brokers', key: 'settings', value: { rawRetentionMs: 900_000 } };
+  expect(writeFolder(folder, ['brokers'], [stored], {})).toMatchObject({ written: [], unchanged: 1 });
+});

@@ -14,7 +14,8 @@ import { NO_VERSION, type ConfigVersion } from '../version.ts';
 import { ABSENT, exists, type Change, type Read } from '../write/change.ts';
 import { checkCount, createdBy } from '../write/guards.ts';
 import { REFERENCES, storageInUse, targetMissing, targetOf, type RouteFamily } from '../write/references.ts';
-import { checkChange, normalize, type AlertRuleChecks, type WriteChecks } from '../write/write-checks.ts';
+import { normalizeDocument } from '../write/normalize.ts';
+import { checkChange, type AlertRuleChecks, type WriteChecks } from '../write/write-checks.ts';
 
 const ISSUES_PER_DOCUMENT_MAX = 20;
 
@@ -148,11 +149,14 @@ export class Draft {
   }
 
   #textOf(family: Family, key: string, value: unknown): string | undefined {
+    let normalized: unknown;
     try {
-      return checkValue(family, normalize(family, value));
+      normalized = normalizeDocument(family, key, value);
+      return checkValue(family, normalized);
     } catch (error) {
       const { reason } = toFault(error);
-      const issues = reason === 'document_invalid' ? issuesOf(family, normalize(family, value)) : [];
+      const violatesSchema = reason === 'document_invalid' && normalized !== undefined;
+      const issues = violatesSchema ? issuesOf(family, normalized) : [];
       for (const issue of issues) this.errors.push({ family, key, ...issue, reason });
       if (issues.length === 0) this.refuse({ family, key }, error);
       return undefined;

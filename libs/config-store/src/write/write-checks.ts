@@ -1,8 +1,8 @@
 /** The checks of a changed value that go beyond its schema. Readers never apply them. */
 import { readAccess } from '@ringwatch/access';
-import { checkNewDates, hasRoleList, normalizeAccess } from '@ringwatch/access/internal';
+import { checkNewDates, hasRoleList } from '@ringwatch/access/internal';
 import { Fault } from '@ringwatch/kernel';
-import { valueOf, type Family, type FamilyValue } from '../families.ts';
+import { valueOf, type FamilyValue } from '../families.ts';
 import { extendedFieldsOf, version8FieldsOf } from '../rule-schema.ts';
 import type { Change } from './change.ts';
 
@@ -23,11 +23,6 @@ export interface AlertRuleChecks {
 export interface WriteChecks {
   readonly alertRules?: AlertRuleChecks | undefined;
   readonly checkDashboard?: ((value: unknown) => unknown) | undefined;
-}
-
-/** Returns the form of `value` that is validated and stored. */
-export function normalize(family: Family, value: unknown): unknown {
-  return family === 'access' ? normalizeAccess(value) : value;
 }
 
 /** @throws {Fault} `invalid_argument`; `failed_precondition`, reason `old_cluster_version`. */

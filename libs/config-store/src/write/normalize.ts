@@ -1,0 +1,47 @@
+/** Converts the notations that a write accepts to the stored form, which earlier releases also read. */
+import { normalizeAccess } from '@ringwatch/access/internal';
+import { Fault } from '@ringwatch/kernel';
+import { parseDuration } from '@ringwatch/kernel/internal/duration';
+import { z } from 'zod';
+import { familySchema, type Family } from '../families.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/**
+ * Returns the form of `value` that is validated and stored.
+ * @throws {Fault} `invalid_argument` if a route's `table_id` differs from its key.
+ */
+export function normalizeDocument(family: Family, key: string, value: unknown): unknown {
+  if (family === 'query-routes') return withoutTableId(key, value);
+  return convertDurations(familySchema(family), family === 'access' ? normalizeAccess(value) : value, '');
+}
+
+function withoutTableId(key: string, value: unknown): unknown {
+  if (!isPlainObject(value) || value['table_id'] === undefined) return value;
+  const { table_id: tableId, ...route } = value;
+  if (tableId === key) return route;
+  const given = typeof tableId === 'string' ? JSON.stringify(tableId.slice(0, 128)) : `a ${typeof tableId}`;
+  const detail = `table_id: ${given} differs from the key "${key}"; use the key, or omit the field`;
+  throw new Fault('invalid_argument', detail, { reason: 'document_invalid' });
+}
+
+/** Follows the schema, so that a label whose name ends in `Ms` keeps its text. */
+function convertDurations(schema: unknown, value: unknown, name: string): unknown {
+  if (schema instanceof z.ZodOptional) return convertDurations(schema.unwrap(), value, name);
+  if (schema instanceof z.ZodNumber && name.endsWith('Ms') && typeof value === 'string')
+    return parseDuration(value) ?? value;
+  if (!isPlainObject(value) || !(schema instanceof z.ZodObject || schema instanceof z.ZodRecord))
+    return value;
+  const fields = Object.entries(value).map(([field, given]) => {
+    const inner: unknown = schema instanceof z.ZodObject ? schema.shape[field] : schema.valueType;
+    return [field, convertDurations(inner, given, field)];
+  });
+  return Object.fromEntries(fields);
+}
+
+/** A copy of any other object would hide from validation that it is not JSON. */
+function isPlainObject(value: unknown): value is Fields {
+  if (typeof value !== 'object' || value === null) return false;
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return prototype === Object.prototype || prototype === null;
+}

@@ -1,0 +1,19 @@
+/** Durations in the notation of Prometheus. */
+
+/** The duration units in descending order, in milliseconds. */
+export const UNITS = {
+  y: 31_536_000_000,
+  w: 604_800_000,
+  d: 86_400_000,
+  h: 3_600_000,
+  m: 60_000,
+  s: 1_000,
+  ms: 1,
+};
+const DURATION = /^(?:(\d+)y)?(?:(\d+)w)?(?:(\d+)d)?(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?(?:(\d+)ms)?$/;
+
+/** Parses a duration such as `1h30m`. @returns milliseconds, or undefined for any other text. */
+export function parseDuration(text: string): number | undefined {
+  const counts = text === '' ? undefined : DURATION.exec(text)?.slice(1);
+  return counts && Object.values(UNITS).reduce((sum, unitMs, i) => sum + unitMs * Number(counts[i] ?? 0), 0);
+}
