@@ -47,6 +47,9 @@ export function allowedOriginsOf({ allowedOrigins, publicUrl }: GatewayConfig): 
 
 function oidcFlags(config: GatewayConfig) {
   const { oidcIssuer: issuer, oidcClientId: clientId, oidcClientSecretFile: secretFile, publicUrl } = config;
+  const { oidcAuthMethod: authMethod } = config;
+  if (authMethod !== undefined && secretFile === undefined)
+    throw needs(`--oidc-client-secret-file for --oidc-auth-method ${authMethod}`);
   if ((issuer ?? clientId ?? secretFile ?? config.oidcScopes) === undefined) return undefined;
   if (issuer === undefined) throw needs('--oidc-issuer');
   if (clientId === undefined) throw needs('--oidc-client-id');
@@ -55,7 +58,7 @@ function oidcFlags(config: GatewayConfig) {
   if (!isSecureUrl(publicUrl)) throw needs('an https --public-url, because the session cookie is Secure');
   const { origin, pathname } = new URL(publicUrl);
   const root = `${origin}${pathname.replace(/\/?$/, '/')}`;
-  return { issuer, clientId, secretFile, scopes: config.oidcScopes, publicUrl: root };
+  return { issuer, clientId, secretFile, authMethod, scopes: config.oidcScopes, publicUrl: root };
 }
 
 function needs(flag: string): Fault {

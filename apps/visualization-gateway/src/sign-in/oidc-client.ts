@@ -5,11 +5,14 @@ import { Fault, type Clock } from '@ringwatch/kernel';
 import { decodeText } from '@ringwatch/kernel/internal/text';
 import type { OidcGrant } from '@ringwatch/service/internal';
 import * as oidc from 'openid-client';
+import { AUTH_METHODS, type AuthMethod } from './sign-in-config.ts';
 
 export interface OidcClientOptions {
   readonly issuer: string;
   readonly clientId: string;
   readonly secretFile: string | undefined;
+  /** If undefined, the client tries the methods that the issuer lists. */
+  readonly authMethod: AuthMethod | undefined;
   readonly scopes: readonly string[] | undefined;
   readonly redirectUri: string;
   readonly clock: Clock;
@@ -29,9 +32,16 @@ const RETRY_MS = 1_000;
 const SKEW_SECONDS = 60;
 
 export class OidcClient {
-  #cached: { readonly configuration: Promise<oidc.Configuration>; untilMs: number } | undefined;
+  readonly #cached = new Map<
+    AuthMethod,
+    { readonly configuration: Promise<oidc.Configuration>; untilMs: number }
+  >();
+  /** The method to try first. */
+  #method: AuthMethod;
 
-  constructor(private readonly options: OidcClientOptions) {}
+  constructor(private readonly options: OidcClientOptions) {
+    this.#method = options.authMethod ?? AUTH_METHODS[0];
+  }
 
   /** @param claim the role claim. Dex and Okta send `groups` only for the scope of that name. */
   async authorize(claim: string): Promise<{ readonly url: URL; readonly challenge: Challenge }> {
@@ -58,7 +68,7 @@ export class OidcClient {
     const configuration = await this.#configuration();
     const url = new URL(`${redirectUri}?${query.toString()}`);
     const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier };
-    const tokens = await oidc.authorizationCodeGrant(configuration, url, checks);
+    const tokens = await this.#requestTokens(configuration.serverMetadata(), url, checks);
     const hasUserInfo = configuration.serverMetadata().userinfo_endpoint !== undefined;
     return {
       clientId,
@@ -69,17 +79,46 @@ export class OidcClient {
     };
   }
 
+  /** Discovery lists the issuer's methods, but not the method that this client is registered for. */
+  async #requestTokens(
+    server: oidc.ServerMetadata,
+    url: URL,
+    checks: oidc.AuthorizationCodeGrantChecks,
+  ): Promise<oidc.TokenEndpointResponse> {
+    let rejection: unknown;
+    for (const method of this.#methodsFor(server)) {
+      // The choice outlasts a failure, because an issuer may invalidate the code at the first attempt.
+      this.#method = method;
+      const configuration = await this.#configuration();
+      try {
+        return await oidc.authorizationCodeGrant(configuration, url, checks);
+      } catch (error) {
+        if (!mayRejectMethod(error)) throw error;
+        rejection = error;
+      }
+    }
+    throw rejection;
+  }
+
+  #methodsFor(server: oidc.ServerMetadata): readonly AuthMethod[] {
+    const { authMethod, secretFile } = this.options;
+    if (authMethod !== undefined || secretFile === undefined) return [this.#method];
+    const ordered = [...new Set([this.#method, ...AUTH_METHODS])];
+    const listed = ordered.filter((method) => server.token_endpoint_auth_methods_supported?.includes(method));
+    return listed.length > 0 ? listed : ordered;
+  }
+
   #configuration(): Promise<oidc.Configuration> {
     const { clock } = this.options;
-    if (this.#cached !== undefined && clock.monotonicMs() < this.#cached.untilMs)
-      return this.#cached.configuration;
-    const cached = { configuration: this.#discover(), untilMs: clock.monotonicMs() + CACHED_MS };
+    const known = this.#cached.get(this.#method);
+    if (known !== undefined && clock.monotonicMs() < known.untilMs) return known.configuration;
+    const cached = { configuration: this.#discover(this.#method), untilMs: clock.monotonicMs() + CACHED_MS };
     cached.configuration.catch(() => (cached.untilMs = clock.monotonicMs() + RETRY_MS));
-    this.#cached = cached;
+    this.#cached.set(this.#method, cached);
     return cached.configuration;
   }
 
-  async #discover(): Promise<oidc.Configuration> {
+  async #discover(method: AuthMethod): Promise<oidc.Configuration> {
     const { issuer, clientId, secretFile } = this.options;
     const secret = secretFile === undefined ? undefined : await readSecret(secretFile);
     // With the document's own URL, the library leaves the comparison of the issuer's name to the caller.
@@ -88,7 +127,7 @@ export class OidcClient {
       url,
       clientId,
       { [oidc.clockTolerance]: SKEW_SECONDS },
-      secret === undefined ? oidc.None() : secretAuthentication(secret),
+      secret === undefined ? oidc.None() : secretAuthentication(method, secret),
       // The flag allows http only on loopback.
       { timeout: TIMEOUT_SECONDS, execute: url.protocol === 'http:' ? [oidc.allowInsecureRequests] : [] },
     );
@@ -108,10 +147,13 @@ export async function readSecret(path: string): Promise<string> {
   throw new Fault('failed_precondition', detail, { reason: 'sign_in_failed' });
 }
 
-/** Prefers the request body, because issuers disagree on how a secret is escaped in HTTP Basic. */
-function secretAuthentication(secret: string): oidc.ClientAuth {
-  return (server, ...rest) => {
-    const hasPost = server.token_endpoint_auth_methods_supported?.includes('client_secret_post') === true;
-    return (hasPost ? oidc.ClientSecretPost : oidc.ClientSecretBasic)(secret)(server, ...rest);
-  };
+function secretAuthentication(method: AuthMethod, secret: string): oidc.ClientAuth {
+  return method === 'client_secret_post' ? oidc.ClientSecretPost(secret) : oidc.ClientSecretBasic(secret);
+}
+
+/** Issuers differ in how they reject a method, and in how they unescape a secret in HTTP Basic. */
+function mayRejectMethod(error: unknown): boolean {
+  if (error instanceof oidc.ResponseBodyError) return error.error !== 'invalid_grant';
+  if (error instanceof oidc.ClientError) return error.cause instanceof Response && !error.cause.ok;
+  return error instanceof oidc.WWWAuthenticateChallengeError;
 }

@@ -1,6 +1,10 @@
 import { isLoopback } from '@ringwatch/service';
 import { z } from 'zod';
 
+/** The ways to send the client secret. The first is the default of OIDC Core. */
+export const AUTH_METHODS = ['client_secret_basic', 'client_secret_post'] as const;
+export type AuthMethod = (typeof AUTH_METHODS)[number];
+
 /** The flags of sign-in through an OIDC issuer. */
 export const signInConfig = z.object({
   oidcIssuer: z
@@ -14,6 +18,10 @@ export const signInConfig = z.object({
     .min(1)
     .optional()
     .describe('File with the OIDC client secret; omit it for a public client'),
+  oidcAuthMethod: z.enum(AUTH_METHODS).optional().meta({
+    description: 'Authentication method that the OIDC client is registered for',
+    defaultText: 'client_secret_basic, then client_secret_post if the issuer rejects it',
+  }),
   oidcScopes: z.array(z.string().min(1)).max(32).optional().meta({
     description: 'Scopes to request at sign-in, besides openid',
     defaultText: "profile, email and the role claim's name, if the issuer lists them",

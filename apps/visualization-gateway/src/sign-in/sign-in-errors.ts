@@ -9,7 +9,8 @@ import {
 
 const SEE_LOG = "An operator can find the cause in the gateway's log.";
 const BAD_CLIENT =
-  'The identity provider rejected the gateway. Ask an operator to check the client id and secret.';
+  'The identity provider rejected the gateway. ' +
+  'Ask an operator to check the client id, the secret and --oidc-auth-method.';
 /** By OAuth error code (RFC 6749). */
 const EXPLANATIONS = new Map([
   ['access_denied', 'Sign-in was cancelled, or the identity provider denied access.'],
