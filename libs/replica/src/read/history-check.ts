@@ -57,15 +57,16 @@ export class HistoryCheck {
     const { target, mark } = this.history;
     const { server, data } = await target.identity(true);
     const { identity, flushed = 0, carried = 0, lostUntil = Number.NEGATIVE_INFINITY } = mark() ?? {};
-    // A trim that was in flight when the store was replaced drops entries that are not rewritten yet.
+    // The log can pass a store: a replica installs a snapshot, or a trim overtakes a slow or rewound flusher.
     const isBehind = Math.max(flushed, carried) + 1 < this.state.firstIndex;
     const isSame = [identity, this.#identity].every(
       (known) => known?.server === server && known.data === data,
     );
     if (identity === undefined || this.#identity === undefined)
-      this.#addGap(start, end, 'behind', 'the store is only just being read');
-    else if (!isSame || isBehind)
-      this.#addGap(start, end, 'behind', 'the store was replaced, and is written again');
+      this.#addGap(start, end, 'behind', "the store's identity is not verified yet; retry in a few seconds");
+    else if (!isSame) this.#addGap(start, end, 'behind', 'the store was replaced, and is written again');
+    else if (isBehind)
+      this.#addGap(start, end, 'behind', 'the store is behind the retained log, and is catching up');
     else if (start <= lostUntil)
       this.gaps.push({
         what: 'history',

@@ -113,7 +113,7 @@ describe('queries', () => {
     expect(missing).toMatchObject([{ why: 'the store was replaced, and is written again' }]);
   });
 
-  test('return a gap for reports that were trimmed while the store was being replaced', async () => {
+  test('return a gap for reports that were trimmed before the store received them', async () => {
     const bench = newBench();
     const old = bench.now;
     await bench.submit(report('a', old));
@@ -129,7 +129,9 @@ describe('queries', () => {
       ],
     });
     const { missing } = await query.range('a', old, old + 1, 10);
-    expect(missing).toMatchObject([{ what: 'history', why: 'the store was replaced, and is written again' }]);
+    expect(missing).toMatchObject([
+      { what: 'history', cause: 'behind', why: 'the store is behind the retained log, and is catching up' },
+    ]);
   });
 
   test('list the first unreadable reports of the store, and count the rest', async () => {
