@@ -11,7 +11,7 @@ function newLog() {
     log.logFailure(new Fault(code, 'refused'), {}, 'broker lost');
     return logger.lines.at(-1)?.level;
   };
-  return { clock, log, levelOf };
+  return { clock, log, logger, levelOf };
 }
 
 test('an unavailable broker causes a warning only after the grace period', async () => {
@@ -24,10 +24,23 @@ test('an unavailable broker causes a warning only after the grace period', async
 
 test('the first response ends the grace period', () => {
   const { log, levelOf } = newLog();
-  log.recordResponse();
+  log.recordResponse('a', 'broker connected');
   expect(levelOf('unavailable')).toBe('warn');
 });
 
 test('rejected credentials cause a warning at once', () => {
   expect(newLog().levelOf('unauthenticated')).toBe('warn');
+});
+
+test('each outage logs each cause once, and its recovery', () => {
+  const { log, logger } = newLog();
+  log.recordResponse('a', 'connected');
+  for (let outage = 0; outage < 2; outage++) {
+    for (const detail of ['10.0.0.1 refused', '10.0.0.2 refused', 'certificate expired', '10.0.0.1 refused'])
+      log.logFailure(new Fault('unavailable', detail), {}, 'lost');
+    log.recordResponse('a', 'connected');
+    log.recordResponse('a', 'connected');
+  }
+  const messages = logger.lines.filter(({ level }) => level !== 'debug').map(({ message }) => message);
+  expect(messages).toEqual(['lost', 'lost', 'connected', 'lost', 'lost', 'connected']);
 });

@@ -204,7 +204,7 @@ export class PushLane {
     const broker = this.#connection?.broker ?? '';
     this.#state = { kind: 'connected', broker };
     this.#failures = 0;
-    this.#log.recordResponse();
+    this.#log.recordResponse(broker, 'broker connected');
     const { state, retryAfterMs, forgotten } = acknowledge(pending.state, ack);
     for (const hash of forgotten) this.#connection?.forgetSchema(hash);
     pending.state = state;

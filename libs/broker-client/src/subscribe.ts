@@ -133,7 +133,7 @@ export async function* subscribe(options: SubscribeOptions): AsyncGenerator<Subs
     try {
       for await (const event of connection.events()) {
         failures = 0;
-        log.recordResponse();
+        log.recordResponse(broker, 'subscription established');
         yield event;
       }
     } catch (error) {

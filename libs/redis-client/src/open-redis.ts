@@ -11,6 +11,7 @@ import { decodeText } from '@ringwatch/kernel/internal/text';
 import { Cluster, type Redis, type RedisOptions } from 'ioredis';
 import { readCredentials } from './credentials-file.ts';
 import { createRedis } from './guard-connection.ts';
+import { logOutages } from './outage-log.ts';
 import { isClosed, isReconnectReply, isReply } from './redis-fault.ts';
 import { tlsOptionsOf } from './redis-tls.ts';
 import { formatRedisUrl, parseRedisUrl, type RedisAddress } from './redis-url.ts';
@@ -110,13 +111,11 @@ export function parsePrimaryUrl(url: string): RedisAddress {
 
 /** Logs the connection errors of a client, and returns its `reasonOf` function. */
 export function reasonsOf(client: Redis | Cluster, logger: Logger): RedisConnection['reasonOf'] {
+  logOutages(client, logger);
   let lastError: Error | undefined;
   let lastAtMs = 0;
   const recordError = (error: Error): void => {
     lastAtMs = performance.now();
-    // Repeated attempts fail with the same message, which is logged once.
-    if (lastError?.message !== error.message)
-      logger.warn({ detail: error.message }, 'no connection to redis');
     lastError = error;
   };
   client.on('error', recordError);

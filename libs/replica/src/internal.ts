@@ -11,3 +11,4 @@ export { acceptedGroups } from './log/sample-index.ts';
 export { sampleRollupsOf } from './flush/rollup-maker.ts';
 
 export { causeOfFailure } from './read/missing.ts';
+export { StoreOutages } from './flush/store-outages.ts';

@@ -1,6 +1,7 @@
 /** The dependencies and settings of a replica. */
 import type { Clock, Logger, Random } from '@ringwatch/kernel';
 import type { PartitionSettings, PartitionState } from '@ringwatch/partition';
+import type { StoreOutages } from './flush/store-outages.ts';
 import type { EntryCache } from './log/entry-cache.ts';
 import type { OnConflict } from './log/conflict-detector.ts';
 import type { SeriesLimits } from './log/series-quota.ts';
@@ -10,6 +11,8 @@ export interface ReplicaOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  /** Shared by the replicas of a process, so that they log a store's outage once. */
+  readonly outages?: StoreOutages;
   /** The state restored from a snapshot, or a new state. */
   readonly state: PartitionState;
   readonly log: ReplicaLog;

@@ -89,6 +89,7 @@ export class Replica {
       clock,
       random,
       logger,
+      outages: options.outages,
       state,
       logId: log.logId,
       main: target,

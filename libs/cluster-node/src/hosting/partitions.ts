@@ -23,6 +23,7 @@ import {
   type ReplicaOptions,
   type StorageTarget,
 } from '@ringwatch/replica';
+import { StoreOutages } from '@ringwatch/replica/internal';
 import { HostedPartition } from './hosted-partition.ts';
 import { bootstrapMembers, groupIdOf, initialPartitions } from './initial-replicas.ts';
 import { retainedShare, snapshotEveryBytes } from './log-share.ts';
@@ -78,6 +79,7 @@ export class Partitions implements ReplicaHost {
   readonly #options: PartitionsOptions;
   readonly #raft: RaftThread;
   readonly #cache: EntryCache;
+  readonly #outages: StoreOutages;
   /** Replaced on each change, so that callers may iterate across an await. */
   #local: ReadonlyMap<number, HostedPartition> = new Map();
   /** The replicas that were removed from {@link local}, until they have stopped. */
@@ -96,6 +98,7 @@ export class Partitions implements ReplicaHost {
     this.#options = options;
     this.#raft = options.raft;
     this.#cache = new EntryCache(options.cacheBytesMax);
+    this.#outages = new StoreOutages(options.logger);
     this.clusterId = options.founding.clusterId;
     this.count = options.founding.partitions;
     ({
@@ -328,6 +331,7 @@ export class Partitions implements ReplicaHost {
           state,
           log,
           cache: this.#cache,
+          outages: this.#outages,
           target: target(partition),
           ...(otherTarget && { otherTarget: (cluster) => otherTarget(partition, cluster) }),
           defer: (run) => this.#defer(run),

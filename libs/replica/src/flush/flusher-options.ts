@@ -5,12 +5,14 @@ import type { HostRecord, PartitionState } from '@ringwatch/partition';
 import type { OwnReports } from './carry.ts';
 import type { FlushMark, StorageTarget } from '../ports.ts';
 import type { RefusedReports } from './refused-reports.ts';
+import type { StoreOutages } from './store-outages.ts';
 import type { RetainedLog, TakesHost } from '../log/retained-log.ts';
 
 export interface FlusherOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  readonly outages?: StoreOutages | undefined;
   readonly retained: RetainedLog;
   readonly target: StorageTarget;
   readonly state: Pick<PartitionState, 'appliedIndex' | 'forgottenUntil' | 'forgotten'>;

@@ -5,6 +5,7 @@ import { EntryCache } from '../log/entry-cache.ts';
 import { loadReport as report, MemoryTarget, ReplicaBench } from '../fake.ts';
 import type { FlusherOptions } from './flusher-options.ts';
 import { Flusher } from './flusher.ts';
+import { StoreOutages } from './store-outages.ts';
 import type { FlushMark, StorageTarget } from '../ports.ts';
 import type { ReplicaOptions } from '../replica-options.ts';
 
@@ -245,6 +246,25 @@ describe('flush', () => {
       ({ message }) => message === 'cannot write reports to the store; retrying',
     );
     expect(said).toHaveLength(1);
+  });
+
+  test('logs an outage and its end once for all partitions, even if a leader steps down', async () => {
+    const logger = new MemoryLogger();
+    const outages = new StoreOutages(logger);
+    const benches = Array.from({ length: 3 }, () => newBench({ outages }));
+    for (const bench of benches) {
+      await bench.clock.advance(10);
+      bench.target.isFailing = true;
+      await bench.submit(report('a', bench.now));
+      await bench.clock.advance(5_000);
+    }
+    await benches[0]?.replica.follow();
+    for (const bench of benches) {
+      expect(logger.lines).toHaveLength(1);
+      bench.target.isFailing = false;
+      await bench.clock.advance(5_000);
+    }
+    expect(logger.lines.map(({ level }) => level)).toEqual(['warn', 'info']);
   });
 
   test('rewrites everything that a server restored from an old copy lacks', async () => {

@@ -29,6 +29,7 @@ import { WriteBatcher, WRITE_BYTES } from './batching.ts';
 import type { StoreIdentity } from '@ringwatch/partition';
 import { logNameOf, type FlushMark, type LogPosition, type StoreOutcome } from '../ports.ts';
 import { deletionsAfter, lossOf, resumptionOf } from './resumption.ts';
+import { StoreOutages } from './store-outages.ts';
 import { deletedHosts, reportsOf, type RetainedEntry } from '../log/retained-log.ts';
 
 const BACKOFF_BASE_MS = 100;
@@ -60,12 +61,14 @@ export class Flusher {
   #wake: (() => void) | undefined;
   #running: Promise<void> | undefined;
   readonly #batcher: WriteBatcher;
+  readonly #outages: StoreOutages;
   /** Aborted when shutdown begins, which disables batching. */
   readonly #drain = new AbortController();
   readonly #stop = new AbortController();
 
   constructor(private readonly options: FlusherOptions) {
     this.#batcher = new WriteBatcher(options);
+    this.#outages = options.outages ?? new StoreOutages(options.logger);
   }
 
   /** The target's current flush progress. Undefined until its identity has been checked. */
@@ -158,6 +161,7 @@ export class Flusher {
         if (!this.#needsResync) await this.#persist(() => this.#flushNext());
       } else await this.#awaitWork();
     }
+    this.#outages.release(this.options.target.id, this);
   }
 
   /** Determines the index from which the target must be written (invariant 3). */
@@ -387,11 +391,9 @@ export class Flusher {
 
   #setState(state: FlusherState, detail = ''): void {
     this.#detail = detail;
-    if (state === this.#state) return;
     this.#state = state;
-    const { logger, target } = this.options;
-    if (state === 'failing')
-      logger.warn({ target: target.id, error: detail }, 'cannot write reports to the store; retrying');
-    else logger.info({ target: target.id }, 'the store accepts reports again');
+    const { target } = this.options;
+    if (state === 'failing') this.#outages.recordFailure(target.id, this, detail);
+    else this.#outages.recordSuccess(target.id, this);
   }
 }

@@ -6,11 +6,13 @@ import type { RetainedLog } from '../log/retained-log.ts';
 import type { StorageTarget } from '../ports.ts';
 import type { CarrierOptions } from './carry.ts';
 import type { RefusedReports } from './refused-reports.ts';
+import type { StoreOutages } from './store-outages.ts';
 
 export interface TargetsOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  readonly outages?: StoreOutages | undefined;
   readonly state: PartitionState;
   readonly logId: string;
   readonly main: StorageTarget;
