@@ -16,7 +16,7 @@ export interface AppProcessOptions {
   readonly env: NodeJS.ProcessEnv;
   /** Called when the app cannot start because another process holds its data folder. */
   readonly onLocked: (detail: string) => void;
-  /** Called every two seconds while a broker replays a long log. */
+  /** Called every two seconds while a broker opens its store and replays its log. */
   readonly onReading: () => void;
 }
 
@@ -28,6 +28,8 @@ export interface AppProcess {
   readonly ended: Promise<number | string | null>;
   /** Resolves with true when the app's listeners are open, and with false if it exits first. */
   readonly listening: Promise<boolean>;
+  /** Whether the app is a broker that has logged its removal from the cluster. */
+  readonly isRemoved: () => boolean;
 }
 
 interface LogLine {
@@ -50,6 +52,7 @@ export function startApp({ name, data, command, env, onLocked, onReading }: AppP
   const ended = new Promise<number | string | null>((resolve) => {
     child.on('close', (code, signal) => resolve(code ?? signal));
   });
+  let isRemoved = false;
   const listening = new Promise<boolean>((resolve) => {
     for (const stream of [child.stdout, child.stderr]) {
       createInterface({ input: stream }).on('line', (line) => {
@@ -57,6 +60,7 @@ export function startApp({ name, data, command, env, onLocked, onReading }: AppP
         const { level, msg, reason, error, detail = error?.message ?? '' } = parseLine(line);
         if (msg === 'listening') resolve(true);
         if (msg === 'reading the log') onReading();
+        if (reason === 'forgotten_member') isRemoved = true;
         if (reason === 'store_locked') onLocked(detail);
         else if (level === 'error') console.error(`${name}: ${msg}${detail === '' ? '' : `: ${detail}`}`);
         else if (level === undefined) console.error(`${name}: ${line}`);
@@ -64,7 +68,7 @@ export function startApp({ name, data, command, env, onLocked, onReading }: AppP
     }
     void ended.then(() => resolve(false));
   });
-  return { name, child, log, ended, listening };
+  return { name, child, log, ended, listening, isRemoved: () => isRemoved };
 }
 
 /** A line that is not JSON has no level. */

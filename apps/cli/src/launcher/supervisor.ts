@@ -17,7 +17,7 @@ const STOP_MS = 15_000;
 export class Supervisor {
   readonly #data: string;
   readonly #apps: readonly AppProcess[];
-  readonly #brokers: readonly AppProcess[];
+  #brokers: readonly AppProcess[];
   readonly #deadline = new StartDeadline(START_MS);
   #stopping: Promise<never> | undefined;
   #hasReportedReading = false;
@@ -78,6 +78,11 @@ export class Supervisor {
   #onExit(app: AppProcess, how: number | string | null): void {
     if (this.#stopping !== undefined) return;
     app.log.flush();
+    if (how === 0 && app.isRemoved()) {
+      console.error(`ringwatch: ${app.name} has left the cluster and stopped`);
+      this.#brokers = this.#brokers.filter((broker) => broker !== app);
+      return;
+    }
     console.error(
       `ringwatch: ${app.name} exited unexpectedly (${how}); see ${join(this.#data, app.name)}.log`,
     );
@@ -87,7 +92,7 @@ export class Supervisor {
   }
 
   #onReading(): void {
-    if (!this.#hasReportedReading) console.log('ringwatch: a broker is replaying its log …');
+    if (!this.#hasReportedReading) console.log('ringwatch: the brokers are still starting …');
     this.#hasReportedReading = true;
     this.#deadline.renew();
   }

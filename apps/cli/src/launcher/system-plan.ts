@@ -140,6 +140,7 @@ export function describeSystem(
   });
   const store = (server: string | undefined): string =>
     server === undefined ? `embedded store in ${data}` : withoutSecrets(server);
+  const brokerUrls = brokerNames(brokers).map(url).join(',');
   return `
   ringwatch is running. Ctrl-C stops it.
 
@@ -151,6 +152,9 @@ ${brokerLines.join('\n')}
     gateway        ${url('gateway')}   REST under /api/v1, live under /live
     QUIC           ${quic}
     agent          ${url('agent')}   this machine${demo > 0 ? ` and ${demo} synthetic hosts` : ''}
+
+  For the ringwatch command in another terminal:
+    export RINGWATCH_BROKER=${brokerUrls} RINGWATCH_GATEWAY=${url('gateway')}
 
   Open ${url('gateway')}/
 `;
