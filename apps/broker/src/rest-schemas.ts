@@ -197,6 +197,7 @@ const move = z.object({
   bytesDone: bytes,
   bytesTotal: bytes.meta({ description: 'Estimated size of the history; 0 while unknown' }),
   problem: z.string().optional().meta({ description: 'Why the move has stopped' }),
+  waitReason: z.string().optional().meta({ description: 'Why a waiting move has not started' }),
 });
 
 const brokerLoad = z.object({

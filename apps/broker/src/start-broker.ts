@@ -186,6 +186,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   membership.advertise(running);
   startEvaluation(running.app.get(FairIngest));
   reportSelf(service, running.app.get(SystemIngest), certificates);
+  exitOnRemoval(service, others.forgotten);
   return running;
 }
 
@@ -206,6 +207,17 @@ function publishStatus(
 /** Reports a rollback to the other brokers before the exit, so that `ringwatch members` can name it. */
 function exitOnRollback({ guard, others }: Membership, exit: (fault: Fault) => void): void {
   guard.start(() => void others.greetAll().finally(() => exit(guard.fault)));
+}
+
+/** The exit code is 0, so that a supervisor does not restart a broker that cannot rejoin. */
+function exitOnRemoval({ logger, lifecycle }: ServiceProcess, removed: AbortSignal): void {
+  const exit = (): void => {
+    const detail = 'to join again, start it with an empty data directory';
+    logger.warn({ reason: 'forgotten_member', detail }, 'the cluster has removed this broker; exiting');
+    void lifecycle.shutdown('removed from the cluster');
+  };
+  if (removed.aborted) exit();
+  else removed.addEventListener('abort', exit, { once: true });
 }
 
 function reportSelf(

@@ -114,3 +114,28 @@ describe('a list option leaves the arguments of its command', () => {
     });
   }, 60_000);
 });
+
+test.each(['--brokers a,b', '--brokers a,b members', 'members --brokers=a,b'])(
+  '"%s" names the right flag',
+  async (line) => {
+    const { stderr } = await ringwatch(...line.split(' '));
+    expect(stderr).toContain("use --broker with the brokers' HTTP addresses");
+  },
+);
+
+test('the help does not promise a replica of every partition', async () => {
+  const { stdout } = await ringwatch('weight', '--help');
+  expect(stdout).toContain('with 0 it votes in none');
+});
+
+test('leave finishes through a port forward, where the advertised addresses are unreachable', async () => {
+  const closed = await serve(() => ({}));
+  await closed.close();
+  const addresses = [closed.address, closed.address];
+  const forward = await serve(({ pathname }) => {
+    if (pathname.endsWith('/leave')) addresses.pop();
+    return clusterAt(addresses);
+  });
+  const { stdout } = await ringwatch('-b', forward.address, 'leave', 'bbbbbbbb-1');
+  expect(stdout).toContain('has left');
+});

@@ -102,6 +102,11 @@ export class BrokerApi {
     return new BrokerApi(`${new URL(this.#addresses.current).protocol}//${address}`, this.#credentials);
   }
 
+  /** As {@link at}, but falls back to this server: behind a port forward, no other is reachable. */
+  preferring(address: string | undefined): BrokerApi {
+    return new BrokerApi([this.at(address).#addresses.current, this.#addresses.current], this.#credentials);
+  }
+
   /** A member of the cluster. One that listens on all addresses is reached at this broker's host name. */
   member({ addresses }: Cluster['members'][number]): BrokerApi {
     return this.at(addresses['http']?.replace(/^(0\.0\.0\.0|\[::\]):/, `${this.hostname}:`));

@@ -23,7 +23,7 @@ export function addClusterCommands(program: Command, context: CommandContext): v
 function addPlacementCommands(program: Command, { api, print }: CommandContext): void {
   program
     .command('weight <broker> <weight>')
-    .description("set a broker's share of partitions; with 0 it replicates all but votes in none")
+    .description("set a broker's share of partitions; with 0 it votes in none")
     .action(async (given: string, weight: string) => {
       const { id } = await findMember(api(), await api().cluster(), given);
       await api().change(id, `weight/${weight}`);
@@ -77,7 +77,7 @@ function addMovesCommand(program: Command, { api, print }: CommandContext): void
 function addLifecycleCommands(program: Command, { api, print }: CommandContext): void {
   program
     .command('leave <broker>')
-    .description('remove a broker from the cluster; it can be stopped when the command returns')
+    .description('remove a broker from the cluster; it exits when its partitions have moved')
     .option('--force', 'do not wait for brokers that are still copying history, which may then be lost')
     .action(async (given: string, { force = false }: { readonly force?: boolean }) => {
       const cluster = await api().cluster();
@@ -85,7 +85,7 @@ function addLifecycleCommands(program: Command, { api, print }: CommandContext):
       await leave(api(), id, force);
       // Poll another broker, because the leaving broker stops receiving cluster updates.
       const other = cluster.members.find((member) => member.id !== id && member.state === 'active');
-      const staying = other === undefined ? api() : api().at(other.addresses['http']);
+      const staying = other === undefined ? api() : api().preferring(other.addresses['http']);
       await untilMoved(staying, ({ members, partitions }) => {
         const isThere = members.some((member) => member.id === id);
         return isThere ? partitions.filter(({ replicas }) => replicas.includes(id)) : undefined;

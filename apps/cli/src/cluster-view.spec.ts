@@ -96,6 +96,13 @@ test('the load adds replicas, moves and the reason for a stopped move', () => {
   ]);
 });
 
+test('a waiting move shows its reason, and is not a problem', () => {
+  const progress = { phase: 'waiting', bytesDone: 0, bytesTotal: 0, waitReason: 'moves are paused' };
+  const cluster = { ...whole, load: { brokers: [], moves: [{ partition: 0, target: 'dddd', ...progress }] } };
+  expect(movesText(cluster)).toMatch(/waiting +- +moves are paused$/m);
+  expect(listProblems(cluster, [])).toEqual([]);
+});
+
 test('a broker may stop if the others form a quorum', () => {
   expect(listProblems(whole, [])).toEqual([]);
   expect(listProblems(whole, [member('aaaa')])).toEqual([]);

@@ -118,13 +118,13 @@ export function planText({ changes, limits, bytes, unmeasured = [] }: Plan, memb
 /** Lists the moves with their progress, after an empty line. Returns '' if there are none. */
 export function movesText({ members, load }: Cluster): string {
   const rows = (load?.moves ?? []).map(
-    ({ partition, source, target, phase, bytesDone, bytesTotal, problem }) => [
+    ({ partition, source, target, phase, bytesDone, bytesTotal, problem, waitReason }) => [
       String(partition),
       nameOf(members, source),
       nameOf(members, target),
       phase,
       bytesTotal === 0 ? '-' : `${formatBytes(bytesDone)} of ${formatBytes(bytesTotal)}`,
-      tableCell(problem ?? ''),
+      tableCell(problem ?? waitReason ?? ''),
     ],
   );
   return rows.length === 0 ? '' : `\n${table([['partition', 'from', 'to', 'phase', 'copied', ''], ...rows])}`;

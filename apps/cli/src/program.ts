@@ -52,6 +52,7 @@ export function createProgram(): Command {
       ),
     )
     .option('--json', 'print the response as JSON')
+    .configureOutput({ outputError: (text, write) => write(withRemedy(text)) })
     .exitOverride();
   let api: BrokerApi | undefined;
   const context: CommandContext = {
@@ -89,6 +90,15 @@ export function createProgram(): Command {
     });
 
   return program;
+}
+
+/** Other programs have `--brokers`, but its value is a count or a list of gRPC addresses. */
+function withRemedy(error: string): string {
+  if (!/unknown option '--brokers\b/.test(error)) return error;
+  return (
+    "error: unknown option '--brokers'; use --broker with the brokers' HTTP addresses, such as " +
+    '--broker http://a:7101,http://b:7101, or put --brokers after start, agent, gateway or config-sync\n'
+  );
 }
 
 /** These commands parse their own flags, so `main.ts` runs them. They are declared here for the help text. */

@@ -25,6 +25,7 @@ const OFFERED_PER_SECOND = 1.2 * CLIENTS_PER_SECOND;
 const FAILOVER_MS_MAX = 10_000;
 const CHECK_EVERY = 10;
 const AGREED_WITHIN_MS = 30_000;
+const EXIT_WITHIN_MS = 30_000;
 /** These crashes come within a second of the start, and the others at the full rate. */
 const COLD_CRASH_EVERY = 4;
 const WARM_UP_REPORTS = 15_000;
@@ -208,7 +209,7 @@ async function leaveAsPlanned(leaving: ChildApp, staying: readonly ChildApp[]): 
   const { changes } = (await plan.json()) as ClusterPlan;
   await leave(other, member);
   const after = await settled(other, staying.length);
-  const code = await leaving.stop();
+  const code = await within(EXIT_WITHIN_MS, 'the exit of the broker that left', leaving.ended);
   if (code !== 0) throw new Error(`the broker that left exited with ${code}`);
   for (const [partition, { replicas }] of before.partitions.entries()) {
     const { add = [], remove = [] } = changes.find((change) => change.partition === partition) ?? {};

@@ -32,6 +32,12 @@ async function mayStop(broker: ChildApp, address: string): Promise<void> {
   await expect.poll(health, { timeout: 60_000, interval: 250 }).toBe('all is well\n');
 }
 
+/** A removed broker logs the cause and exits without a signal. */
+async function expectExit(broker: ChildApp): Promise<void> {
+  expect(await broker.ended).toBe(0);
+  expect(broker.lines.join('\n')).toContain('the cluster has removed this broker');
+}
+
 test('a broker joins under load, another leaves, and the remaining ones have all data', async () => {
   const cluster = await BrokerCluster.start(3, undefined, FLAGS);
   const [first, ...others] = cluster.brokers as [ChildApp, ChildApp, ChildApp];
@@ -50,10 +56,7 @@ test('a broker joins under load, another leaves, and the remaining ones have all
   expect(await ringwatch(first, 'leave', address)).toBe(leftMessage(address));
   const after = await settled(joined, 3);
   expect(after.members.map(known)).toEqual(members.filter((member) => member !== leaving).map(known));
-  // The broker knows that it has left, and sends its clients to the others.
-  const readiness = async (): Promise<string> => (await fetch(`${first.http}/readyz`)).text();
-  await expect.poll(readiness, { timeout: 60_000 }).toContain('this broker has left the cluster');
-  expect(await first.stop()).toBe(0);
+  await expectExit(first);
   await load.more(1_000);
   expect(load.isOver).toBe(false);
   await load.end();
@@ -151,9 +154,7 @@ describe('a sequence of operator actions on one cluster', { tags: ['full'] }, ()
   test('a broker that has left reports it and exits', async () => {
     const address = memberAt(await clusterAt(broker(0)), broker(2)).addresses['http'] as string;
     expect(await ringwatch(broker(0), 'leave', address)).toBe(leftMessage(address));
-    const readiness = async (): Promise<string> => (await fetch(`${broker(2).http}/readyz`)).text();
-    await expect.poll(readiness, { timeout: 60_000 }).toContain('this broker has left the cluster');
-    expect(await broker(2).stop()).toBe(0);
+    await expectExit(broker(2));
   });
 });
 

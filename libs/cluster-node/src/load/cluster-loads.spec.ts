@@ -50,7 +50,7 @@ test('each assigned replica is a move with the phase that its target reports, st
   const { placements } = clusterOf([member('a'), member('b'), member('c')]);
   const map = { epoch: 1, replicas: ['abd', 'bcd', 'cad', 'abe'].map((ids) => ids.split('')) };
   const copiesOf = (partition: number) => new Map(partition === 1 ? [['d', 'complete' as const]] : []);
-  const state = { map, placements, copiesOf };
+  const state = { map, placements, copiesOf, arePaused: false, copyBytesPerSecond: 0 };
   const stopped = {
     partition: 2,
     target: 'd',
@@ -69,6 +69,21 @@ test('each assigned replica is a move with the phase that its target reports, st
   ]);
   const [first] = listMoves(state, [{ ...loadOf('e', []), problem: 'no space' }]);
   expect(first).toMatchObject({ target: 'e', phase: 'stopped', problem: 'no space' });
+});
+
+test.each([
+  ['moves are paused', { arePaused: true }, 0],
+  ['receiving 4 partitions (limit 4)', {}, 4],
+  ['limited to 100 bytes/s', { copyBytesPerSecond: 100 }, 1],
+  ['opening the replica', { arePaused: true }, 5],
+  ['has not committed', {}, 0],
+])('a waiting move states its reason: %s', (reason, settings, started) => {
+  const founded = clusterOf([member('a'), member('b'), member('c')]).placements;
+  const placements = [...founded, ...founded].slice(0, 5);
+  const map = { epoch: 1, replicas: placements.map(() => ['a', 'b', 'd']) };
+  const copiesOf = (partition: number) => new Map(partition < started ? [['d', 'copying' as const]] : []);
+  const state = { map, placements, copiesOf, arePaused: false, copyBytesPerSecond: 0, ...settings };
+  expect(listMoves(state, [loadOf('d', [])]).at(-1)?.waitReason).toContain(reason);
 });
 
 test.each([

@@ -13,7 +13,10 @@ import { listMoves } from './partition-moves.ts';
 export interface ClusterLoadsOptions {
   /** This broker's member id. */
   readonly self: string;
-  readonly state: () => Pick<ControlState, 'members' | 'map' | 'placements' | 'copiesOf'>;
+  readonly state: () => Pick<
+    ControlState,
+    'members' | 'map' | 'placements' | 'copiesOf' | 'arePaused' | 'copyBytesPerSecond'
+  >;
   readonly readOwn: () => BrokerLoad;
   /** Must reject after `timeoutMs`. */
   readonly readPeer: (member: ClusterMember, timeoutMs: number) => Promise<BrokerLoad>;

@@ -2,14 +2,14 @@
 import { PARTIAL_PLACEMENT_VERSION, type ClusterPlan, type ControlState } from '@ringwatch/cluster';
 import { FULL_COPY_MEMBERS_MAX } from '@ringwatch/cluster/internal';
 import type { BrokerLoad, PartitionMove } from '@ringwatch/contracts';
+import { MOVES_MAX } from '../hosting/replica-reconciler.ts';
+
+type MoveState = Pick<ControlState, 'map' | 'placements' | 'copiesOf' | 'arePaused' | 'copyBytesPerSecond'>;
 
 /**
  * Returns each replica that is assigned but not yet a voter, or that fills a gap. Stopped moves are first.
  */
-export function listMoves(
-  state: Pick<ControlState, 'map' | 'placements' | 'copiesOf'>,
-  brokers: readonly BrokerLoad[],
-): PartitionMove[] {
+export function listMoves(state: MoveState, brokers: readonly BrokerLoad[]): PartitionMove[] {
   const moves = state.map.replicas.flatMap((wanted, partition) => {
     const voters = state.placements[partition]?.replicas ?? [];
     const sources = voters.filter((id) => !wanted.includes(id));
@@ -35,7 +35,22 @@ export function listMoves(
     });
   });
   const rank = ({ phase }: PartitionMove): number => (phase === 'stopped' ? 0 : phase === 'waiting' ? 2 : 1);
-  return moves.sort((a, b) => rank(a) - rank(b));
+  const explained = moves.map((move) =>
+    move.phase === 'waiting' ? { ...move, waitReason: waitReasonOf(move, state) } : move,
+  );
+  return explained.sort((a, b) => rank(a) - rank(b));
+}
+
+/** Follows the conditions under which `ReplicaReconciler` starts a move. */
+function waitReasonOf({ partition, target }: PartitionMove, state: MoveState): string {
+  if (state.copiesOf(partition).has(target)) return 'the target is opening the replica';
+  if (state.arePaused) return 'moves are paused; run ringwatch moves resume';
+  const running = state.placements.filter((_, other) => state.copiesOf(other).get(target) === 'copying');
+  if (running.length >= MOVES_MAX)
+    return `the target is receiving ${running.length} partitions (limit ${MOVES_MAX})`;
+  if (state.copyBytesPerSecond > 0)
+    return `moves are limited to ${state.copyBytesPerSecond} bytes/s; see ringwatch moves rate`;
+  return 'the control group has not committed the start of the move yet';
 }
 
 /** The phase of an incomplete copy whose target reports no progress. */

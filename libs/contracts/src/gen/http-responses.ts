@@ -143,6 +143,8 @@ export interface BrokerResponses {
           readonly bytesTotal: number;
           /** Why the move has stopped */
           readonly problem?: string;
+          /** Why a waiting move has not started */
+          readonly waitReason?: string;
         }>;
         /** Why every move onto the broker has stopped */
         readonly problem?: string;
@@ -162,6 +164,8 @@ export interface BrokerResponses {
         readonly bytesTotal: number;
         /** Why the move has stopped */
         readonly problem?: string;
+        /** Why a waiting move has not started */
+        readonly waitReason?: string;
       }>;
     };
     /** Voters of the control group */

@@ -723,7 +723,11 @@ export interface PartitionMove {
   readonly bytesDone: number;
   readonly bytesTotal: number;
   /** Why the move has stopped. It is retried automatically. */
-  readonly problem?: string | undefined;
+  readonly problem?:
+    | string
+    | undefined;
+  /** Why a move in the phase "waiting" has not started. */
+  readonly waitReason?: string | undefined;
 }
 
 export interface ClusterMember {
@@ -5145,7 +5149,16 @@ export const ReplicaLoad: MessageFns<ReplicaLoad> = {
 };
 
 function createBasePartitionMove(): PartitionMove {
-  return { partition: 0, target: "", source: undefined, phase: "", bytesDone: 0, bytesTotal: 0, problem: undefined };
+  return {
+    partition: 0,
+    target: "",
+    source: undefined,
+    phase: "",
+    bytesDone: 0,
+    bytesTotal: 0,
+    problem: undefined,
+    waitReason: undefined,
+  };
 }
 
 export const PartitionMove: MessageFns<PartitionMove> = {
@@ -5170,6 +5183,9 @@ export const PartitionMove: MessageFns<PartitionMove> = {
     }
     if (message.problem !== undefined) {
       writer.uint32(58).string(message.problem);
+    }
+    if (message.waitReason !== undefined) {
+      writer.uint32(66).string(message.waitReason);
     }
     return writer;
   },
@@ -5241,6 +5257,14 @@ export const PartitionMove: MessageFns<PartitionMove> = {
             }
 
             message.problem = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.waitReason = reader.string();
             continue;
           }
         }
