@@ -13,6 +13,17 @@ spec:
     - { name: cluster, port: 7103 }
     - { name: raft, port: 7104 }
 ---
+# For senders such as Prometheus and collectors. It routes only to ready brokers.
+apiVersion: v1
+kind: Service
+metadata:
+  name: ringwatch-ingest
+spec:
+  selector: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: broker }
+  ports:
+    - { name: http, port: 7101 }
+    - { name: grpc, port: 7102 }
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -31,6 +42,7 @@ spec:
   serviceName: ringwatch-broker
   replicas: 3
   # No broker is ready until the cluster has formed, so an ordered start would never finish.
+  # A scale-down is parallel too, so scale-down-policy.yaml limits it to one broker.
   podManagementPolicy: Parallel
   minReadySeconds: 15
   selector:

@@ -5,6 +5,7 @@ kind: Kustomization
 namespace: ringwatch
 resources:
   - broker.yaml
+  - scale-down-policy.yaml
   - config-sync.yaml
   - gateway.yaml
   - agent.yaml

@@ -22,25 +22,24 @@ test('systemd-analyze verify accepts every unit without a warning', { tags: ['sy
   expect(stderr).not.toContain('ringwatch');
 });
 
-test(
-  'kubectl kustomize renders the workloads, services and disruption budget',
-  { tags: ['kubectl'] },
-  async () => {
-    if (kubectl.reason !== undefined) throw new Error(kubectl.reason);
-    // Some kubectl wrappers query the current cluster's version, so the current cluster is a closed port.
-    const KUBECONFIG = join(mkdtempSync(join(tmpdir(), 'ringwatch-kube-')), 'config');
-    const clusters = [{ name: 'none', cluster: { server: `http://127.0.0.1:${await freePort()}` } }];
-    const contexts = [{ name: 'none', context: { cluster: 'none' } }];
-    writeFileSync(KUBECONFIG, JSON.stringify({ clusters, contexts, 'current-context': 'none' }));
-    const env = { ...process.env, KUBECONFIG };
-    const { stdout } = await run(kubectl.path, ['kustomize', join(DOCKER, 'kubernetes')], { env });
-    expect(
-      Array.from(stdout.matchAll(/^kind: (.*)/gm), ([, kind = '']) => kind)
-        .toSorted()
-        .join(' '),
-    ).toBe('DaemonSet Deployment PodDisruptionBudget Service Service Service StatefulSet StatefulSet');
-  },
-);
+test('kubectl kustomize renders the workloads, services and policies', { tags: ['kubectl'] }, async () => {
+  if (kubectl.reason !== undefined) throw new Error(kubectl.reason);
+  // Some kubectl wrappers query the current cluster's version, so the current cluster is a closed port.
+  const KUBECONFIG = join(mkdtempSync(join(tmpdir(), 'ringwatch-kube-')), 'config');
+  const clusters = [{ name: 'none', cluster: { server: `http://127.0.0.1:${await freePort()}` } }];
+  const contexts = [{ name: 'none', context: { cluster: 'none' } }];
+  writeFileSync(KUBECONFIG, JSON.stringify({ clusters, contexts, 'current-context': 'none' }));
+  const env = { ...process.env, KUBECONFIG };
+  const { stdout } = await run(kubectl.path, ['kustomize', join(DOCKER, 'kubernetes')], { env });
+  expect(
+    Array.from(stdout.matchAll(/^kind: (.*)/gm), ([, kind = '']) => kind)
+      .toSorted()
+      .join(' '),
+  ).toBe(
+    'DaemonSet Deployment PodDisruptionBudget Service Service Service Service StatefulSet StatefulSet ' +
+      'ValidatingAdmissionPolicy ValidatingAdmissionPolicyBinding',
+  );
+});
 
 test('docker-compose config accepts the file, which has three brokers', { tags: ['compose'] }, async () => {
   if (compose.reason !== undefined) throw new Error(compose.reason);

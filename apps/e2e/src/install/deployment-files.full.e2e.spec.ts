@@ -142,8 +142,10 @@ async function createSecrets(localise: (text: string) => string): Promise<void> 
       for flag in "\${@:7}"; do find "\${flag#--from-file=}" -type f -exec cp {} "secrets/$6" ';'; done
     }
     ${/^```sh\n([^]*?)^```/m.exec(page)?.[1] ?? 'false'}`;
-  const loop = script.replace('ringwatch-broker-$n.ringwatch-broker', `${network}1$n`);
-  await run('bash', ['-c', loop.replaceAll(/--address .*/g, localise)], { cwd: folder, env: { PATH } });
+  const local = script
+    .replace('b$n --address', (flag) => `${flag} ${network}1$n`)
+    .replaceAll(/--address.* \$\(names (\S+)\)/g, (flag, name: string) => `${flag} ${localise(name)}`);
+  await run('bash', ['-c', local], { cwd: folder, env: { PATH } });
 }
 
 function mountSecrets({ name, spec }: Pod): void {
@@ -186,6 +188,20 @@ test(
     await expectOnline(`https://${network}3:7301`, NODE_NAME, ...flags);
     expect(checks).toHaveLength(22);
     for (const check of checks) await eventually(check);
+    for (const [service, host, port] of [
+      ['ringwatch-ingest', 10, 7101],
+      ['ringwatch-broker', 11, 7101],
+      ['ringwatch-broker-2.ringwatch-broker', 12, 7101],
+      ['ringwatch-config-sync', 2, 7201],
+      ['ringwatch-gateway', 3, 7301],
+    ] as const) {
+      for (const suffix of ['', '.ringwatch', '.ringwatch.svc', '.ringwatch.svc.cluster.local']) {
+        const name = `${service}${suffix}:${port}`;
+        // A loopback listener accepts only a loopback name in the Host header.
+        const route = ['--resolve', `${name}:${network}${host}`, '-H', 'host: localhost'];
+        await get(`https://${name}/livez`, ...route, ...flags);
+      }
+    }
     // The health check also passes when a flag or a file, which it cannot see, has turned HTTPS on.
     const env = { RINGWATCH_LISTEN: `${network}3`, RINGWATCH_HTTP_PORT: '7301' };
     await eventually(() => run(process.execPath, [join(ROOT, 'docker/healthcheck.mjs')], { env }));

@@ -170,7 +170,9 @@ test("the server accepts ringwatch's manifests", async () => {
   expect(objects.length).toBeGreaterThan(4);
   for (const object of objects) {
     const api = object.apiVersion === 'v1' ? 'api' : 'apis';
-    const path = `/${api}/${object.apiVersion}/namespaces/default/${object.kind.toLowerCase()}s`;
+    const scope = object.kind.startsWith('ValidatingAdmission') ? '' : '/namespaces/default';
+    const resource = `${object.kind.toLowerCase().replace(/y$/, 'ie')}s`;
+    const path = `/${api}/${object.apiVersion}${scope}/${resource}`;
     await cluster.call('POST', `${path}?dryRun=All&fieldValidation=Strict`, object);
   }
 });
