@@ -8,9 +8,9 @@ import { randomBytes } from 'node:crypto';
 import {
   AccessRules,
   checkRight,
-  hashOf,
-  partsOf,
-  tokenOf,
+  hashSecret,
+  parseToken,
+  formatToken,
   TOKEN_BYTES,
   type TokenRule,
 } from '@ringwatch/access';
@@ -59,10 +59,10 @@ async function rateOf(start: () => Promise<TargetServer>): Promise<number> {
 
 /** Returns access rules with many tokens and roles, and one of the tokens. */
 function manyRules(): { readonly rules: AccessRules; readonly token: string } {
-  const given = Array.from({ length: TOKENS }, () => tokenOf(randomBytes(TOKEN_BYTES)));
+  const given = Array.from({ length: TOKENS }, () => formatToken(randomBytes(TOKEN_BYTES)));
   const tokens = given.map((token, i): [string, TokenRule] => {
-    const { id = '', secret = '' } = partsOf(token) ?? {};
-    return [id, { name: `token ${i}`, role: `role-${i % ROLES}`, hash: hashOf(secret).toString('hex') }];
+    const { id = '', secret = '' } = parseToken(token) ?? {};
+    return [id, { name: `token ${i}`, role: `role-${i % ROLES}`, hash: hashSecret(secret).toString('hex') }];
   });
   const roles = Array.from({ length: ROLES }, (_, i) => [`role-${i}`, ['read', 'report']] as const);
   const document = { version: 1, roles: Object.fromEntries(roles), tokens: Object.fromEntries(tokens) };

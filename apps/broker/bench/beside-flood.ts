@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { systemClock } from '@ringwatch/kernel/system';
-import { guestCredentials } from '@ringwatch/tls/grpc';
+import { tokenCredentials } from '@ringwatch/tls/grpc';
 import { connectPush } from './connections.ts';
 import type { Connection } from './offer-load.ts';
 import { pushRequests, REPORTS_PER_REQUEST, type ReportRequest } from './samples.ts';
@@ -33,7 +33,7 @@ export async function besideFlood(rounds: number): Promise<Waits> {
   const requests = pushRequests(CLIENTS * REPORTS_PER_REQUEST, 'calm');
   const options = { clock: systemClock, readsOnce: true };
   const connections = requests.map((_, client) =>
-    connectPush(broker.address, guestCredentials({ ...broker.keysOf(client), ...options })),
+    connectPush(broker.address, tokenCredentials({ ...broker.keysOf(client), ...options })),
   );
   try {
     await waitsMs(connections, requests);

@@ -1,5 +1,5 @@
 /** Measures aggregations over all hosts, which are served from window summaries. */
-import { joinTotals, MetricSelection, togetherOf, type Report, type StepTotal } from '@ringwatch/metrics';
+import { mergeTotals, MetricSelection, combineSeries, type Report, type StepTotal } from '@ringwatch/metrics';
 import { madeUpReports, madeUpSchema } from '@ringwatch/metrics/fake';
 import type { RedisHistory } from '@ringwatch/metrics-store';
 import type { HostRecord } from '@ringwatch/partition';
@@ -122,9 +122,9 @@ async function timeOfAverage(
   const answers = await Promise.all(fleets.map(({ fleet, hosts }) => fleet.totals({ ...range, hosts })));
   const total = answers
     .map(({ totals }) => totals.get(start))
-    .reduce((a, b) => joinTotals(a, b)) as StepTotal;
+    .reduce((a, b) => mergeTotals(a, b)) as StepTotal;
   const tookMs = performance.now() - begunMs;
-  if (total.series !== hostIds.length || !(togetherOf(total, 'avg') > 0))
+  if (total.series !== hostIds.length || !(combineSeries(total, 'avg') > 0))
     throw new Error(`${total.series} series`);
   return tookMs;
 }

@@ -5,7 +5,7 @@
  */
 import { setInterval } from 'node:timers';
 import { systemClock } from '@ringwatch/kernel/system';
-import { guestCredentials } from '@ringwatch/tls/grpc';
+import { tokenCredentials } from '@ringwatch/tls/grpc';
 import { connectPush } from './connections.ts';
 import { pushRequests } from './samples.ts';
 
@@ -13,7 +13,7 @@ const EVERY_MS = 10;
 /** Each host has at most one report in flight. */
 const HOSTS = 2_000;
 const [address = '', tokenFile = '', authority = '', perSecond = ''] = process.argv.slice(2);
-const connection = connectPush(address, guestCredentials({ tokenFile, authority, clock: systemClock }));
+const connection = connectPush(address, tokenCredentials({ tokenFile, authority, clock: systemClock }));
 const free = pushRequests(HOSTS, 'flood');
 
 setInterval(() => {

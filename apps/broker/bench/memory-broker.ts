@@ -4,7 +4,7 @@
  *
  * ingest.ts bundles it and starts it with the log directory as its argument.
  */
-import { ControlState, Founder, type Founding } from '@ringwatch/cluster';
+import { ControlState, Bootstrapper, type InitialCluster } from '@ringwatch/cluster';
 import { openRaft, Partitions, PeerChannels, Peers } from '@ringwatch/cluster-node';
 import { ConfigReader } from '@ringwatch/config-store';
 import { IngestServiceService } from '@ringwatch/contracts';
@@ -40,7 +40,7 @@ const target: StorageTarget = {
 };
 const addresses = { cluster: '', raft: '', grpc: '', http: '' };
 const member = { id: 'bench', addresses, zone: '', weight: 1, version: 1 };
-const founding = new Founder(member, { expect: 1, partitions: 16 }).heard(new Map()) as Founding;
+const founding = new Bootstrapper(member, { expect: 1, partitions: 16 }).heard(new Map()) as InitialCluster;
 const raft = await openRaft({
   nodeId: 1,
   clusterId: founding.clusterId,

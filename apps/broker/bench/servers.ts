@@ -10,13 +10,13 @@ import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { ChannelCredentials } from '@grpc/grpc-js';
-import { hashOf, partsOf, tokenOf, TOKEN_BYTES, type TokenRule } from '@ringwatch/access';
+import { hashSecret, parseToken, formatToken, TOKEN_BYTES, type TokenRule } from '@ringwatch/access';
 import type { Cluster } from '@ringwatch/contracts';
 import { partitionOf } from '@ringwatch/hash-ring';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Certificates } from '@ringwatch/tls';
 import { CertificateAuthority, writeCertificates } from '@ringwatch/tls/authority';
-import { channelCredentials, guestCredentials } from '@ringwatch/tls/grpc';
+import { channelCredentials, tokenCredentials } from '@ringwatch/tls/grpc';
 import * as services from '../../../tools/services/index.mjs';
 import { balanced, connectPush, connectRemoteWrite } from './connections.ts';
 import type { Connection } from './offer-load.ts';
@@ -94,10 +94,10 @@ export interface GuardedBroker extends OurServer {
 export async function startGuardedBroker(clients: number, reportsPerSecond: number): Promise<GuardedBroker> {
   const { folder, args } = await certified();
   const tokens = Array.from({ length: clients }, (_, client): [string, TokenRule] => {
-    const token = tokenOf(randomBytes(TOKEN_BYTES));
-    const { id = '', secret = '' } = partsOf(token) ?? {};
+    const token = formatToken(randomBytes(TOKEN_BYTES));
+    const { id = '', secret = '' } = parseToken(token) ?? {};
     writeFileSync(join(folder, `token-${client}`), token);
-    return [id, { name: `client ${client}`, role: 'sender', hash: hashOf(secret).toString('hex') }];
+    return [id, { name: `client ${client}`, role: 'sender', hash: hashSecret(secret).toString('hex') }];
   });
   const limits = { sender: { reportsPerSecond } };
   const rules = { version: 1, roles: { sender: ['report'] }, limits, tokens: Object.fromEntries(tokens) };
@@ -112,7 +112,7 @@ export async function startGuardedBroker(clients: number, reportsPerSecond: numb
 /** Starts a broker whose client presents a token over TLS and has a rate limit that it never reaches. */
 export async function startBrokerForToken(): Promise<TargetServer> {
   const broker = await startGuardedBroker(1, UNREACHED_REPORTS_PER_SECOND);
-  const credentials = guestCredentials({ ...broker.keysOf(0), clock: systemClock, readsOnce: true });
+  const credentials = tokenCredentials({ ...broker.keysOf(0), clock: systemClock, readsOnce: true });
   return { ...broker, connect: () => connectPush(broker.address, credentials) };
 }
 

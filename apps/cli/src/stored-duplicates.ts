@@ -4,7 +4,7 @@
  */
 import type { BrokerQueries } from '@ringwatch/broker-client';
 import type { GetMetricsReply, GetMetricsRequest } from '@ringwatch/contracts';
-import { toPlain, unpackAnswer, type Report } from '@ringwatch/metrics';
+import { toPlain, unpackResponse, type Report } from '@ringwatch/metrics';
 
 type Queries = Pick<BrokerQueries, 'getMetrics'>;
 
@@ -44,7 +44,7 @@ async function readStored(
       limit: 0,
       packed: true,
     });
-    for (const report of unpackAnswer(hostId, reply))
+    for (const report of unpackResponse(hostId, reply))
       if (wanted.has(report.timestamp)) stored.set(report.timestamp, report);
     start = reply.nextStart;
   }

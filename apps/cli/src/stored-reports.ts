@@ -17,7 +17,7 @@ import {
 } from '@ringwatch/contracts';
 import { backoffMs, compileGlob, toFault } from '@ringwatch/kernel';
 import { systemRandom } from '@ringwatch/kernel/system';
-import { unpackAnswer, type Report } from '@ringwatch/metrics';
+import { unpackResponse, type Report } from '@ringwatch/metrics';
 import { throttleProgress } from './progress.ts';
 import { plural } from './plural.ts';
 
@@ -110,7 +110,7 @@ export class StoredReports {
       if (reply === undefined) return;
       this.gaps.add(hostId, reply.completeness);
       // The `late` flag describes delivery to these brokers, so it is not exported.
-      const reports = unpackAnswer(hostId, reply).map((report) => ({ ...report, late: false }));
+      const reports = unpackResponse(hostId, reply).map((report) => ({ ...report, late: false }));
       yield metrics.length === 0 ? reports : reports.filter(({ schema }) => schema.keys.length > 0);
       start = reply.nextStart;
     }

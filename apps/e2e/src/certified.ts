@@ -6,7 +6,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { hashOf, partsOf, RIGHTS, tokenOf, TOKEN_BYTES, type RoleLimits } from '@ringwatch/access';
+import { hashSecret, parseToken, RIGHTS, formatToken, TOKEN_BYTES, type RoleLimits } from '@ringwatch/access';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { newAuthority } from '@ringwatch/testing';
 import { CERTIFICATE_FILES, type Role } from '@ringwatch/tls';
@@ -56,9 +56,9 @@ export function uncertifyAll(): void {
  */
 export async function guardAll(): Promise<void> {
   const { certificate } = await certifyAll();
-  const token = tokenOf(randomBytes(TOKEN_BYTES));
-  const { id = '', secret = '' } = partsOf(token) ?? {};
-  const tokens = { [id]: { name: 'test', role: 'all', hash: hashOf(secret).toString('hex') } };
+  const token = formatToken(randomBytes(TOKEN_BYTES));
+  const { id = '', secret = '' } = parseToken(token) ?? {};
+  const tokens = { [id]: { name: 'test', role: 'all', hash: hashSecret(secret).toString('hex') } };
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-access-'));
   const write = (name: string, text: string): string => {
     writeFileSync(join(folder, name), text);

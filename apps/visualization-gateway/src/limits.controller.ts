@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Controller, Headers } from '@nestjs/common';
-import { Clients, nearestFirst } from '@ringwatch/service';
+import { Clients, sortByUtilization } from '@ringwatch/service';
 import type { z } from 'zod';
 import { brokerFault } from './broker-fault.ts';
 import { QueryAdmission } from './query-admission.ts';
@@ -32,6 +32,6 @@ export class LimitsController {
     const identity = this.clients.identify(headers);
     const seesAll = identity === undefined || identity.rights.has('operate');
     const shown = seesAll ? all : all.filter(({ client }) => client === identity.id);
-    return { uses: nearestFirst(shown), missing: missing.map((fault) => brokerFault(fault).detail) };
+    return { uses: sortByUtilization(shown), missing: missing.map((fault) => brokerFault(fault).detail) };
   }
 }

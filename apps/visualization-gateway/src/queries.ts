@@ -22,7 +22,7 @@ import {
 } from '@ringwatch/contracts';
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { LatestTable, LiveReport } from '@ringwatch/live';
-import { answeredReports, askedSeriesKey, MetricSelection, toPlain } from '@ringwatch/metrics';
+import { reportsOfResponse, queriedSeriesKey, MetricSelection, toPlain } from '@ringwatch/metrics';
 import type { z } from 'zod';
 import type { ReportFeed } from '@ringwatch/live/internal';
 import { brokerFault } from './broker-fault.ts';
@@ -163,7 +163,7 @@ export class Queries {
   ): Promise<z.output<typeof aggregateResponse>> {
     const { metric, start, end, step, label, by } = query;
     const request = {
-      metric: askedSeriesKey(metric),
+      metric: queriedSeriesKey(metric),
       range: { start, end },
       stepSeconds: step,
       function: query.function ?? '',
@@ -315,7 +315,7 @@ function metricsResponseOf(hostId: string, reply: GetMetricsReply): z.output<typ
   const { nextStart, completeness, tier, stepSamples } = reply;
   return {
     host: hostId,
-    reports: answeredReports(reply).map((report) => {
+    reports: reportsOfResponse(reply).map((report) => {
       const { timestamp, metrics, late } = toPlain(report);
       return { timestamp, metrics, ...(late === true && { late }) };
     }),
@@ -338,7 +338,7 @@ function groupsOf(by: string, { groups }: AggregateHostsReply): z.output<typeof 
 function latestResponseOf(reply: GetLatestReply, clocks: Clocks): z.output<typeof latestResponse> {
   const { nextAfter, completeness } = reply;
   return {
-    reports: answeredReports(reply).map((report) => ({
+    reports: reportsOfResponse(reply).map((report) => ({
       ...toPlain(report),
       ...clockOf(report.hostId, clocks),
     })),
@@ -387,7 +387,7 @@ function statusName(status: HostStatus): HostResponse['status'] {
 /** Parses `metric=function`, or a bare function that applies to all metrics. */
 export function splitAggregate(text: string): Aggregation {
   const end = text.lastIndexOf('=');
-  return { metric: end < 0 ? '' : askedSeriesKey(text.slice(0, end)), function: text.slice(end + 1) };
+  return { metric: end < 0 ? '' : queriedSeriesKey(text.slice(0, end)), function: text.slice(end + 1) };
 }
 
 export function splitLabel(label: string): [name: string, value: string] {

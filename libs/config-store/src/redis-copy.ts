@@ -25,8 +25,8 @@ import {
   encodeName,
   FENCE_CONFIG,
   fenceConfigCall,
-  FORGET_CONFIG,
-  forgetConfigCall,
+  PURGE_TOMBSTONE,
+  purgeTombstoneCall,
   Keyspace,
   readFenceConfig,
   type ConfigMessage,
@@ -142,8 +142,8 @@ export class RedisCopy implements ConfigCopy {
   }
 
   async forget({ family, key, version }: ConfigDocument): Promise<void> {
-    const { keys, args } = forgetConfigCall(this.#keys, family, key, version);
-    await this.#ask((redis) => redis.eval(FORGET_CONFIG.lua, keys.length, ...keys, ...args));
+    const { keys, args } = purgeTombstoneCall(this.#keys, family, key, version);
+    await this.#ask((redis) => redis.eval(PURGE_TOMBSTONE.lua, keys.length, ...keys, ...args));
   }
 
   subscribe({ onMessage, onSubscribed, onDisconnected }: CopyListener): () => void {

@@ -5,9 +5,9 @@
  *
  * Tested by reporter-limits.spec.ts.
  */
-import { HostScope, Meter, type RoleLimits } from '@ringwatch/access';
+import { HostScope, type RoleLimits } from '@ringwatch/access';
 import type { ClientUse } from '@ringwatch/contracts';
-import { Fault, type Clock } from '@ringwatch/kernel';
+import { Fault, TokenBucket, type Clock } from '@ringwatch/kernel';
 import { QUOTA_RETRY_MS } from '@ringwatch/partition';
 import { LRUCache } from 'lru-cache';
 
@@ -36,8 +36,8 @@ export interface ReporterLimitsOptions {
 interface Usage {
   /** The client with its current limits. */
   reporter: Reporter;
-  readonly reports: Meter | undefined;
-  readonly samples: Meter | undefined;
+  readonly reports: TokenBucket | undefined;
+  readonly samples: TokenBucket | undefined;
   readonly newHosts: Set<string>;
   readonly hourEndsMs: number;
 }
@@ -129,10 +129,10 @@ export class ReporterLimits {
     return used;
   }
 
-  #meter(limit: number | undefined, known: Meter | undefined, nowMs: number): Meter | undefined {
+  #meter(limit: number | undefined, known: TokenBucket | undefined, nowMs: number): TokenBucket | undefined {
     if (limit === undefined) return undefined;
     const perSecond = this.#shareOf(limit);
-    return known?.perSecond === perSecond ? known : new Meter(perSecond, nowMs);
+    return known?.perSecond === perSecond ? known : new TokenBucket(perSecond, nowMs);
   }
 
   /** Returns this broker's share of a cluster-wide limit. */

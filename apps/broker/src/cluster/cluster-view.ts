@@ -55,7 +55,7 @@ export class ClusterView {
 
   /** It waits for no other broker. The partitions of other brokers have their last known status. */
   read(): Cluster {
-    const { clusterId, clusterVersion, members, map, places, arePaused, settings } = this.control.state;
+    const { clusterId, clusterVersion, members, map, placements, arePaused, settings } = this.control.state;
     const { silentMs, lacksUntil } = this.others;
     const idOf = (node: NodeId): string | undefined =>
       Array.from(members.values()).find(({ nodeId }) => nodeId === node)?.id;
@@ -81,7 +81,7 @@ export class ClusterView {
       partitions: this.#partitions.map((partition) => {
         const { leader, hosts } = this.#summaryOf(partition);
         const [replicas, wanted] = [
-          [...(places[partition]?.replicas ?? [])],
+          [...(placements[partition]?.replicas ?? [])],
           [...(map.replicas[partition] ?? [])],
         ];
         return { leader: idOf(leader), replicas, wanted, hosts };

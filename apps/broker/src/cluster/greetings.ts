@@ -39,7 +39,7 @@ import {
   guardServer,
   memberIn,
   serverOptions,
-  strangerAt,
+  peerRefusal,
   type Certificates,
 } from '@ringwatch/tls';
 import { firstValueFrom, timeout } from 'rxjs';
@@ -103,7 +103,7 @@ function checkSender(context: TcpContext, { certificates }: GreetingOptions, mem
   if (certificates === undefined) return;
   const name = member === undefined ? undefined : nameIn(member.id);
   const { netSocket } = context.getSocketRef();
-  const why = strangerAt(netSocket, certificates, { ...BROKERS, name });
+  const why = peerRefusal(netSocket, certificates, { ...BROKERS, name });
   if (why === undefined) return;
   certificates.refused(why, { address: netSocket.remoteAddress });
   throw new RpcException(why);

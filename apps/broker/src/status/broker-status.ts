@@ -1,14 +1,14 @@
 import type { Partitions } from '@ringwatch/cluster-node';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { MetricsStore } from '@ringwatch/metrics-store';
-import { MAIN_CLUSTER, packedPlaceOf, statusOf } from '@ringwatch/partition';
+import { MAIN_CLUSTER, packedTierOf, statusOf } from '@ringwatch/partition';
 import type { Replica } from '@ringwatch/replica';
 import type { Check, Metrics, Readiness } from '@ringwatch/service';
 import { BUILD } from '@ringwatch/service/internal';
 import type { StatusAnswer } from '../rest-schemas.ts';
 import type { SettingsHolder } from '../settings.ts';
 
-const PACKED = packedPlaceOf(MAIN_CLUSTER);
+const PACKED = packedTierOf(MAIN_CLUSTER);
 
 /** Exposes the broker's state as a status document, metrics and readiness checks. */
 export class BrokerStatus {

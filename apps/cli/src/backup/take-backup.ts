@@ -2,7 +2,7 @@
 import { BrokerQueries } from '@ringwatch/broker-client';
 import type { GetLatestReply } from '@ringwatch/contracts';
 import { compileGlob } from '@ringwatch/kernel';
-import { answeredReports, encodeJsonReport, type Report } from '@ringwatch/metrics';
+import { reportsOfResponse, encodeJsonReport, type Report } from '@ringwatch/metrics';
 import { Failure, type BrokerApi } from '../broker-api.ts';
 import { retryQuery, StoredReports, type GapList } from '../stored-reports.ts';
 import { StoredSamples } from '../stored-samples.ts';
@@ -131,7 +131,7 @@ class BackupSource {
       const request = { after, hostIds: [], metrics: [], limit: 0, includeUnlisted: true };
       const reply: GetLatestReply = await retryQuery(() => this.#queries.getLatest(request));
       for (const { why } of reply.completeness?.missing ?? []) this.#addGap(`some hosts: ${why}`);
-      const reports = answeredReports(reply).filter(({ hostId }) => isWanted(hostId));
+      const reports = reportsOfResponse(reply).filter(({ hostId }) => isWanted(hostId));
       this.#hostIds.push(...reports.map(({ hostId }) => hostId));
       yield reports.map(lineOf);
       after = reply.nextAfter || undefined;

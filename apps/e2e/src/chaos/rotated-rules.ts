@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { hashOf, partsOf, tokenOf, TOKEN_BYTES, type TokenRule } from '@ringwatch/access';
+import { hashSecret, parseToken, formatToken, TOKEN_BYTES, type TokenRule } from '@ringwatch/access';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { GENEROUS_LIMITS, TAKEN_MS } from '../certified.ts';
 
@@ -25,11 +25,11 @@ export class RotatedRules {
    */
   async rotate(): Promise<void> {
     const before = this.token;
-    const token = tokenOf(randomBytes(TOKEN_BYTES));
-    const { id = '', secret = '' } = partsOf(token) ?? {};
-    this.#tokens[id] = { name: 'client', role: 'client', hash: hashOf(secret).toString('hex') };
+    const token = formatToken(randomBytes(TOKEN_BYTES));
+    const { id = '', secret = '' } = parseToken(token) ?? {};
+    this.#tokens[id] = { name: 'client', role: 'client', hash: hashSecret(secret).toString('hex') };
     await this.#write();
-    const beforeId = partsOf(before)?.id;
+    const beforeId = parseToken(before)?.id;
     // No process is running yet when the first token is created.
     if (beforeId !== undefined) await delay(TAKEN_MS);
     this.token = token;

@@ -1,6 +1,6 @@
 /** A rollup that is older than any report can be, and the query that reads it back. */
 import { BrokerQueries, reportOf, toPlain, type PlainReport } from '@ringwatch/broker-client';
-import { answeredReports, summaryOf, type Summary } from '@ringwatch/metrics';
+import { reportsOfResponse, summaryOf, type Summary } from '@ringwatch/metrics';
 import { encodeRollupRecord, rollupRecordToJson } from '@ringwatch/metrics/internal';
 import type { ChildApp } from '@ringwatch/testing';
 
@@ -33,7 +33,7 @@ export async function hourlySteps(
     const when = { $case: 'range', value: { start, end } } as const;
     const steps = { seconds: HOUR, aggregations: [] };
     const reply = await queries.getMetrics({ hostId, when, metrics: [], limit: 0, steps });
-    const plain = answeredReports(reply).map(toPlain);
+    const plain = reportsOfResponse(reply).map(toPlain);
     return {
       tier: reply.tier,
       steps: plain.map(({ timestamp, metrics }) => ({ hostId, timestamp, metrics })),

@@ -1,7 +1,7 @@
 /** Assertions that a running system holds what a fixture recorded. */
 import { rmSync } from 'node:fs';
 import { BrokerQueries } from '@ringwatch/broker-client';
-import { answeredReports, toPlain, type PlainReport } from '@ringwatch/metrics';
+import { reportsOfResponse, toPlain, type PlainReport } from '@ringwatch/metrics';
 import { expect, onTestFinished, vi } from 'vitest';
 import { startRedis, type Server } from '../../../../tools/services/index.mjs';
 import { shiftedClockEnv, unpackFixture, type Fixture, type FixtureId } from './fixture.ts';
@@ -45,7 +45,7 @@ export function connect(grpc: string): BrokerQueries {
 async function historyOf(broker: BrokerQueries, hostId: string): Promise<PlainReport[] | undefined> {
   const when = { $case: 'range', value: { start: HISTORY_START, end: NOW + HOUR } } as const;
   const reply = await broker.getMetrics({ hostId, when, metrics: [], limit: 0 });
-  return reply.completeness?.partial === true ? undefined : answeredReports(reply).map(toPlain);
+  return reply.completeness?.partial === true ? undefined : reportsOfResponse(reply).map(toPlain);
 }
 
 function byHost(reports: readonly PlainReport[]): [string, PlainReport[]][] {
@@ -92,7 +92,7 @@ export async function expectSummaries(broker: BrokerQueries, fixture: Fixture, t
     const steps = { seconds: HOUR, aggregations: [{ metric: 'load1', function: 'max' }] };
     const when = { $case: 'range', value: range } as const;
     const reply = await broker.getMetrics({ hostId, when, metrics: ['load1'], limit: 0, steps });
-    expect(answeredReports(reply).map((step) => toPlain(step).metrics.load1)).toEqual(maxima(hostId));
+    expect(reportsOfResponse(reply).map((step) => toPlain(step).metrics.load1)).toEqual(maxima(hostId));
     if (tier !== undefined) expect(reply.tier).toBe(tier);
   }
   const request = { metric: 'load1', range, stepSeconds: HOUR, function: 'max', together: 'sum', labels: {} };

@@ -27,7 +27,7 @@ import {
   type GetRollupsReply,
   type GetRollupsRequest,
 } from '@ringwatch/contracts';
-import { encodeBlock, unpackAnswer, type Report } from '@ringwatch/metrics';
+import { encodeBlock, unpackResponse, type Report } from '@ringwatch/metrics';
 import { causeOfGap } from '@ringwatch/metrics/internal';
 import type { HostRecord } from '@ringwatch/partition';
 import type { Replica } from '@ringwatch/replica';
@@ -311,7 +311,7 @@ function reportsIn(
   reply: GetMetricsReply,
 ): { readonly reports: Report[]; readonly bytes: number } {
   const { chunks, checksum } = reply;
-  const reports = unpackAnswer(hostId, reply);
+  const reports = unpackResponse(hostId, reply);
   if (chunks.length > 0) return { reports, bytes: chunks.reduce((sum, chunk) => sum + chunk.length, 0) };
   const block = encodeBlock(reports);
   if (checksum !== undefined && checksum !== crc32(block))

@@ -155,7 +155,7 @@ export class SourceCopy {
     return key.isRollups || key.start >= store.keptSince || isMove();
   }
 
-  /** Filters in time slices, because the test reads the store. The slices only yield: `pace` adds the rest. */
+  /** Filters in time slices, because the test reads the store. They only yield, since `pace` rests. */
   async #filter(
     pieces: readonly HistoryPiece[],
     test: (piece: HistoryPiece) => boolean | Promise<boolean>,

@@ -7,7 +7,7 @@
  * 2. The hosted replicas share the log limit. Those that retain more than an equal share are truncated first.
  * 3. A partition whose log is unreadable stops without affecting the others, and `/readyz` names it.
  */
-import type { ControlState, Founding } from '@ringwatch/cluster';
+import type { ControlState, InitialCluster } from '@ringwatch/cluster';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
 import { systemRandom } from '@ringwatch/kernel/system';
 import { xxh32, xxh32Bytes } from '@ringwatch/hash-ring';
@@ -34,7 +34,7 @@ import { createRouting, type Routing, type RoutingOptions } from '../routing/rou
 export interface PartitionsOptions {
   /** Closed with the partitions. */
   readonly raft: RaftThread;
-  readonly founding: Founding;
+  readonly founding: InitialCluster;
   /** This broker's member id. */
   readonly self: string;
   /** This broker's Raft node id. */

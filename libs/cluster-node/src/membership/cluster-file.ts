@@ -3,7 +3,7 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Founding } from '@ringwatch/cluster';
+import type { InitialCluster } from '@ringwatch/cluster';
 import { Fault } from '@ringwatch/kernel';
 import { replaceFile } from '@ringwatch/kernel/system';
 import type { FormerCluster } from '@ringwatch/metrics-store/internal';
@@ -13,7 +13,7 @@ export interface ClusterFile {
   /** With certificates, the id starts with the certificate's name: see {@link nameIn}. */
   readonly brokerId: string;
   /** The cluster's bootstrap record. Absent until the broker has bootstrapped or joined a cluster. */
-  readonly founding?: Founding;
+  readonly founding?: InitialCluster;
   /** The broker's Raft node id. Absent for bootstrap members of older versions. */
   readonly nodeId?: number;
   /** True once a log was created. If the log is then missing, the directory gets a new broker id. */
@@ -83,7 +83,7 @@ function parseClusterFile(path: string, text: string): ClusterFile {
   }
   const { version, brokerId, founding } = file;
   if (version !== 1) throw otherVersion(`${path} has version ${String(version)}; this broker supports 1`);
-  const isFounded = founding === undefined || Array.isArray((founding as Founding | null)?.replicas);
+  const isFounded = founding === undefined || Array.isArray((founding as InitialCluster | null)?.replicas);
   if (typeof brokerId !== 'string' || !isFounded) throw corruptFault(`${path} is corrupt`);
   return file as ClusterFile;
 }

@@ -10,7 +10,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { BROKER_SERVICE } from '@ringwatch/broker-client';
-import type { Founding, MemberProfile } from '@ringwatch/cluster';
+import type { InitialCluster, MemberProfile } from '@ringwatch/cluster';
 import { BOOTSTRAP_KEY } from '@ringwatch/config-store';
 import { CONFIG_SYNC_SERVICE } from '@ringwatch/config-store/internal';
 import {
@@ -111,7 +111,7 @@ export class ConsulDirectory {
    * Returns the bootstrap record, or undefined if there is none.
    * @throws {Fault} `unavailable`, or `failed_precondition` if the key's value is invalid.
    */
-  async founding(): Promise<Founding | undefined> {
+  async founding(): Promise<InitialCluster | undefined> {
     const entry = await this.#consul.kv.get(BOOTSTRAP_KEY, this.#end.signal);
     return entry && foundingIn(entry);
   }
@@ -120,7 +120,7 @@ export class ConsulDirectory {
    * Writes the bootstrap record unless one exists.
    * @throws {Fault} `unavailable`: the outcome is unknown.
    */
-  async found(founding: Founding): Promise<void> {
+  async found(founding: InitialCluster): Promise<void> {
     await this.#consul.kv.put(BOOTSTRAP_KEY, JSON.stringify(founding), { cas: 0 });
   }
 
@@ -128,7 +128,7 @@ export class ConsulDirectory {
    * Keeps this cluster's bootstrap record in Consul, and rewrites it if it is lost. While the key names a
    * different cluster, this broker is deregistered.
    */
-  async keep(founding: Founding): Promise<void> {
+  async keep(founding: InitialCluster): Promise<void> {
     const states = this.#watch('bootstrap', (options) => this.#consul.watches.key(BOOTSTRAP_KEY, options));
     for await (const { value } of states) {
       if (value === undefined) await this.#restore(founding);
@@ -157,7 +157,7 @@ export class ConsulDirectory {
   }
 
   /** Retries until the key exists. Another broker may write it first. */
-  async #restore(founding: Founding): Promise<void> {
+  async #restore(founding: InitialCluster): Promise<void> {
     const { signal } = this.#end;
     while (!signal.aborted) {
       try {
@@ -168,7 +168,7 @@ export class ConsulDirectory {
     }
   }
 
-  async #leave({ clusterId }: Founding): Promise<void> {
+  async #leave({ clusterId }: InitialCluster): Promise<void> {
     const detail = `Consul key ${BOOTSTRAP_KEY} names another cluster, so this broker is not registered`;
     this.options.logger.warn({ clusterId }, `${detail}; delete the key if that cluster no longer exists`);
     const registered = await this.#registered?.catch(() => undefined);
@@ -205,7 +205,7 @@ export class ConsulDirectory {
 }
 
 /** @throws {Fault} `failed_precondition` if the value is not a bootstrap record. */
-function foundingIn({ value }: KvEntry): Founding {
+function foundingIn({ value }: KvEntry): InitialCluster {
   const damaged = new Fault(
     'failed_precondition',
     `Consul key ${BOOTSTRAP_KEY} is not a valid bootstrap record: delete it`,
@@ -213,7 +213,7 @@ function foundingIn({ value }: KvEntry): Founding {
       reason: 'founding_damaged',
     },
   );
-  let founding: Partial<Founding> | null;
+  let founding: Partial<InitialCluster> | null;
   try {
     founding = JSON.parse(value.toString()) as typeof founding;
   } catch {
@@ -221,11 +221,11 @@ function foundingIn({ value }: KvEntry): Founding {
   }
   const { clusterId, partitions, members, replicas } = founding ?? {};
   const isWhole = typeof clusterId === 'string' && Number.isSafeInteger(partitions);
-  if (isWhole && Array.isArray(members) && Array.isArray(replicas)) return founding as Founding;
+  if (isWhole && Array.isArray(members) && Array.isArray(replicas)) return founding as InitialCluster;
   throw damaged;
 }
 
-function isOf({ clusterId }: Founding, entry: KvEntry): boolean {
+function isOf({ clusterId }: InitialCluster, entry: KvEntry): boolean {
   try {
     return foundingIn(entry).clusterId === clusterId;
   } catch {

@@ -10,10 +10,10 @@
  * Tested by membership.spec.ts.
  */
 import {
-  Founder,
-  proposedFounding,
-  type Founding,
-  type FoundingOptions,
+  Bootstrapper,
+  proposeInitialCluster,
+  type InitialCluster,
+  type BootstrapOptions,
   type Greeting,
   type MemberProfile,
 } from '@ringwatch/cluster';
@@ -41,7 +41,7 @@ export interface Control {
 export type FoundBy = 'consul' | 'peers' | '';
 
 export interface Membership {
-  readonly founding: Founding;
+  readonly founding: InitialCluster;
   /** This broker's Raft node id. */
   readonly nodeId: NodeId;
   /** This broker's profile, with its current addresses. */
@@ -107,7 +107,7 @@ export async function openMembership(options: MembershipOptions): Promise<Member
   directory?.enter(member, bootstrapExpect !== undefined);
   const size = bootstrapExpect ?? peers.length + 1;
   const addresses = addressesFor(options, file);
-  const founder = new Founder(member, {
+  const founder = new Bootstrapper(member, {
     expect: size,
     partitions,
     replicas: Math.min(size, REPLICAS_MAX),
@@ -164,7 +164,7 @@ export async function openMembership(options: MembershipOptions): Promise<Member
 async function saveIdentity(
   dataDir: string,
   file: ClusterFile,
-  founding: Founding,
+  founding: InitialCluster,
   nodeId: NodeId,
 ): Promise<Pick<Membership, 'recordLogExists' | 'before' | 'clearFormerCluster'>> {
   const saved: ClusterFile = { ...file, founding, nodeId };
@@ -180,7 +180,7 @@ async function saveIdentity(
 async function greetMembers(
   { config: { dataDir }, certificateName, clock, logger, greeter, addresses: peers }: Entering,
   file: ClusterFile,
-  founding: Founding,
+  founding: InitialCluster,
   self: OtherBrokersOptions['self'],
 ): Promise<Pick<Membership, 'others' | 'guard'>> {
   const { clusterId } = founding;
@@ -208,7 +208,7 @@ function addressesFor(
 }
 
 interface Entering extends MembershipOptions {
-  readonly founder: Founder;
+  readonly founder: Bootstrapper;
   readonly member: MemberProfile;
   /** Returns the currently known cluster port addresses of other brokers. */
   readonly addresses: () => readonly string[];
@@ -218,7 +218,7 @@ interface Entering extends MembershipOptions {
 async function enter(
   entering: Entering,
   file: ClusterFile,
-): Promise<{ readonly founding: Founding; readonly nodeId: NodeId }> {
+): Promise<{ readonly founding: InitialCluster; readonly nodeId: NodeId }> {
   const { config, founder, directory } = entering;
   const isInConsul = config.bootstrapExpect !== undefined;
   if (file.founding !== undefined && isInConsul) {
@@ -242,10 +242,10 @@ async function enter(
 }
 
 /** Resolves when Consul has a bootstrap record, written by this broker or by another. */
-async function bootstrapInConsul(entering: Entering): Promise<Founding> {
+async function bootstrapInConsul(entering: Entering): Promise<InitialCluster> {
   const { clock, logger, founder, greeter, member, addresses } = entering;
   const directory = entering.directory as ConsulDirectory;
-  const options = founder.greeting.options as FoundingOptions;
+  const options = founder.greeting.options as BootstrapOptions;
   // Log the first warning early.
   let loggedMs = clock.monotonicMs() - LOG_EVERY_MS + LOG_FIRST_MS;
   for (;;) {
@@ -257,7 +257,7 @@ async function bootstrapInConsul(entering: Entering): Promise<Founding> {
       const greetings = answers.filter((answer) => answer !== undefined);
       // Consul may have lost the record of a running cluster.
       const existing = greetings.find(({ founding }) => founding !== undefined)?.founding;
-      const founding = existing ?? proposedFounding([founder.greeting, ...greetings], options);
+      const founding = existing ?? proposeInitialCluster([founder.greeting, ...greetings], options);
       if (founding !== undefined) {
         await directory.found(founding);
         continue;
@@ -287,7 +287,7 @@ async function bootstrapWithPeers({
   founder,
   greeter,
   member,
-}: Entering): Promise<Founding> {
+}: Entering): Promise<InitialCluster> {
   let loggedMs = clock.monotonicMs();
   for (;;) {
     const answers = await greeter.ask({ member }, config.peers);
@@ -311,7 +311,7 @@ async function bootstrapWithPeers({
  */
 async function join(
   { clock, logger, config, directory, addresses, greeter, member }: Entering,
-  founding: Founding,
+  founding: InitialCluster,
 ): Promise<NodeId | undefined> {
   const { clusterId } = founding;
   logger.info({ clusterId }, 'joining a cluster');
@@ -342,14 +342,14 @@ async function join(
 }
 
 /** @throws {Fault} if `--partitions` differs from the cluster's partition count, which is fixed. */
-function checkPartitions({ partitions: asked }: MembershipConfig, { partitions }: Founding): void {
+function checkPartitions({ partitions: asked }: MembershipConfig, { partitions }: InitialCluster): void {
   if (asked === undefined || asked === partitions) return;
   const detail = `--partitions is ${asked}, but the cluster has ${partitions}; omit the flag`;
   throw new Fault('failed_precondition', detail, { reason: 'other_partitions' });
 }
 
 /** @throws {Fault} if all responding peers are in another cluster, or this broker was removed. */
-function checkOthers(answers: Iterable<Greeting | undefined>, { clusterId }: Founding): void {
+function checkOthers(answers: Iterable<Greeting | undefined>, { clusterId }: InitialCluster): void {
   const others = [...answers].filter((one) => one?.founding !== undefined);
   const ours = others.filter((one) => one?.founding?.clusterId === clusterId);
   const whose = `the data directory belongs to cluster ${clusterId}`;

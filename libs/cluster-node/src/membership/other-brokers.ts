@@ -6,7 +6,7 @@
  * 2. The control log assigns node ids. A member cannot claim another member's id.
  * 3. A removed member no longer receives the control log, so it learns of its removal from a greeting.
  */
-import type { ClusterMember, MemberAddresses, MemberProfile, Sight } from '@ringwatch/cluster';
+import type { ClusterMember, MemberAddresses, MemberProfile, LivenessReport } from '@ringwatch/cluster';
 import type { Clock } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import { nameIn } from './cluster-file.ts';
@@ -40,7 +40,7 @@ const HEARTBEAT_EVERY_MS = 1_000;
 
 export class OtherBrokers {
   readonly #others = new Map<NodeId, OtherBroker>();
-  readonly #sights = new Map<string, Sight>();
+  readonly #sights = new Map<string, LivenessReport>();
   /** The highest generation that each member has reported, by id. */
   readonly #generations = new Map<string, number>();
   readonly #rolledBack = new Set<string>();
@@ -118,7 +118,7 @@ export class OtherBrokers {
   }
 
   /** Each member's latest liveness report about the others, by id, including this broker's. */
-  get sights(): ReadonlyMap<string, Sight> {
+  get sights(): ReadonlyMap<string, LivenessReport> {
     const nowMs = this.options.clock.monotonicMs();
     const own = new Map(Object.entries(this.silentMs));
     return new Map([...this.#sights, [this.options.self.member.id, { atMs: nowMs, silentMs: own }]]);

@@ -19,7 +19,7 @@ import {
   checkIntegers,
   Fault,
   sleep,
-  Slots,
+  Semaphore,
   TIMER_MAX_MS,
   type Clock,
   type Random,
@@ -91,7 +91,7 @@ export class ConsulLink {
   readonly #options: ConsulOptions & Required<Pick<ConsulOptions, 'timeoutMs' | 'clock' | 'random'>>;
   readonly #addresses: readonly Address[];
   readonly #tokenFile: TokenFile | undefined;
-  readonly #waits = new Slots(BLOCKING_SOCKETS_MAX);
+  readonly #waits = new Semaphore(BLOCKING_SOCKETS_MAX);
   /** Index of the address that last responded. */
   #current = 0;
   readonly #running = new Set<RequestContext>();

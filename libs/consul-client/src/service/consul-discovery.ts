@@ -6,7 +6,7 @@
  *
  * Tested by libs/consul-client/src/service/services.suite.ts.
  */
-import { Fault, SharedReads, toFault } from '@ringwatch/kernel';
+import { Fault, SingleFlight, toFault } from '@ringwatch/kernel';
 import type { BalancerOptions } from '../balance/balancer.ts';
 import { readServiceListing } from '../link/acl-filter.ts';
 import { linkOf, type ConsulLink, type LinkOptions } from '../link/consul-link.ts';
@@ -33,7 +33,7 @@ export class ConsulDiscovery {
   readonly #link: ConsulLink;
   readonly #close: () => void;
   readonly #watches: ConsulWatches;
-  readonly #reads = new SharedReads<FoundInstances>();
+  readonly #reads = new SingleFlight<FoundInstances>();
   readonly #groups = new Set<ServiceGroup>();
 
   /** @throws {Fault} `invalid_argument` for an invalid URL or timeout. */

@@ -5,7 +5,7 @@
  */
 import { Fault, toFault, type Logger } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
-import { MAIN_CLUSTER, packedPlaceOf } from '@ringwatch/partition';
+import { MAIN_CLUSTER, packedTierOf } from '@ringwatch/partition';
 import { formatRedisUrl, parseRedisUrl, withCredentials, type ServerInfo } from '@ringwatch/redis-client';
 import type { RollupStore } from '@ringwatch/samples/internal';
 import {
@@ -73,7 +73,7 @@ export class ConfiguredStore implements MetricsStore {
   get name(): string {
     const { cluster, isPacked } = this.#options;
     const name = cluster === MAIN_CLUSTER ? this.kind : cluster;
-    return isPacked ? packedPlaceOf(name) : name;
+    return isPacked ? packedTierOf(name) : name;
   }
 
   write(reports: readonly Report[], options: WriteOptions): Promise<readonly WriteOutcome[]> {

@@ -19,8 +19,8 @@ import {
   lifetimeMsOf,
   DEFAULT_RETENTION,
   HOST_FIELDS,
-  MEND_INDEX,
-  mendIndexCall,
+  REPAIR_INDEX,
+  repairIndexCall,
   REPORTS_PER_CALL_MAX,
   type KeyKind,
   type KeyRef,
@@ -251,8 +251,8 @@ class Audit {
   async #repair(hostId: string, timestamps: readonly number[]): Promise<number> {
     const { client, keyspace, isRepairing = false, retentionMs = DEFAULT_RETENTION.rawMs } = this.#options;
     if (!isRepairing || timestamps.length === 0) return 0;
-    const call = mendIndexCall(keyspace, { ...DEFAULT_RETENTION, rawMs: retentionMs }, hostId, timestamps);
-    const mended = Number(await client.call(scriptCommand(MEND_INDEX, call)));
+    const call = repairIndexCall(keyspace, { ...DEFAULT_RETENTION, rawMs: retentionMs }, hostId, timestamps);
+    const mended = Number(await client.call(scriptCommand(REPAIR_INDEX, call)));
     this.#mended += mended;
     return mended;
   }

@@ -7,7 +7,7 @@
  *
  * Tested by libs/metrics-store/src/metrics-store.contract.spec.ts.
  */
-import { Fault, SharedReads } from '@ringwatch/kernel';
+import { Fault, SingleFlight } from '@ringwatch/kernel';
 import { justAfter, splitChunks, type MetricSelection, type Report } from '@ringwatch/metrics';
 import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
 import { redisFault, scriptCommand } from '@ringwatch/redis-client';
@@ -15,8 +15,8 @@ import {
   CHUNK_WINDOW_SECONDS,
   chunkWindowStart,
   DEFAULT_RETENTION,
-  FORGET_CHUNKS,
-  forgetChunksCall,
+  DELETE_CHUNKS,
+  deleteChunksCall,
   HOST_FIELDS,
   REPORTS_PER_CALL_MAX,
   type LogPosition,
@@ -77,7 +77,7 @@ export class RedisHistory implements MetricsStore {
   readonly #hosts: RedisHosts;
   readonly #windows: RedisWindows;
   readonly #pages: RedisPages;
-  readonly #ranges = new SharedReads<StoredRange>();
+  readonly #ranges = new SingleFlight<StoredRange>();
 
   /** Access to the encoded summaries and rollups. */
   readonly summaryValues: SummaryValues;
@@ -196,9 +196,9 @@ export class RedisHistory implements MetricsStore {
     for (const hostId of hostIds) {
       const unlink = async (some: readonly number[], isLast: boolean, more: readonly string[] = []) => {
         this.#link.state.check(to);
-        const call = forgetChunksCall(this.#link.keys, DEFAULT_RETENTION, hostId, some, isLast, deleted);
+        const call = deleteChunksCall(this.#link.keys, DEFAULT_RETENTION, hostId, some, isLast, deleted);
         return this.#link.client.call(
-          scriptCommand(FORGET_CHUNKS, { ...call, keys: [...call.keys, ...more] }),
+          scriptCommand(DELETE_CHUNKS, { ...call, keys: [...call.keys, ...more] }),
         );
       };
       // After this call, no earlier write can create a window. A reply of -1 means that newer data exists.

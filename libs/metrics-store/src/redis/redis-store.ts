@@ -7,7 +7,7 @@
  * the reports that need them.
  * 2. A key that holds a value of the wrong type affects only that key.
  */
-import { Fault, SharedReads } from '@ringwatch/kernel';
+import { Fault, SingleFlight } from '@ringwatch/kernel';
 import { sameReport, type Report } from '@ringwatch/metrics';
 import {
   redisFault,
@@ -18,8 +18,8 @@ import {
 } from '@ringwatch/redis-client';
 import {
   DEFAULT_RETENTION,
-  FORGET_HOST,
-  forgetHostCall,
+  DELETE_HOST,
+  deleteHostCall,
   readWriteReports,
   REPORTS_PER_CALL_MAX,
   WRITE_REPORTS,
@@ -70,7 +70,7 @@ export class RedisStore implements MetricsStore {
   readonly #hosts: RedisHosts;
   readonly #codec: ReportCodec;
   readonly #reader: ReportReader;
-  readonly #ranges = new SharedReads<StoredRange>();
+  readonly #ranges = new SingleFlight<StoredRange>();
 
   /** Connects automatically. @throws {Fault} `invalid_argument` for an invalid URL. */
   constructor({ codec = 'json', ...options }: RedisStoreOptions) {
@@ -184,8 +184,8 @@ export class RedisStore implements MetricsStore {
       do {
         const reports = await this.#indexed(hostId);
         this.#link.state.check(to);
-        const call = forgetHostCall(this.#link.keys, DEFAULT_RETENTION, hostId, reports, deleted);
-        reply = await this.#link.client.call(scriptCommand(FORGET_HOST, call));
+        const call = deleteHostCall(this.#link.keys, DEFAULT_RETENTION, hostId, reports, deleted);
+        reply = await this.#link.client.call(scriptCommand(DELETE_HOST, call));
       } while (reply === 1);
       // A negative reply means that the host has reported again since its deletion.
       if (reply === 0) await this.#hosts.unlist([hostId]);

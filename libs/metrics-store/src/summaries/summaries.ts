@@ -34,7 +34,7 @@ import {
   type MetricSelection,
   type Report,
   type Schema,
-  type SeriesPlace,
+  type SeriesLocation,
   type SummarisedHosts,
   type SummarisedHour,
   type Summary,
@@ -381,7 +381,7 @@ function decoded(bytes: Uint8Array, like: Directory | undefined): Directory | un
 function readSeries(
   { hostIds, head }: HostTable,
   schema: Schema,
-  places: readonly SeriesPlace[],
+  places: readonly SeriesLocation[],
   bytes: Uint8Array | undefined,
   at: number,
 ): Omit<SummarisedHosts, 'index'> {

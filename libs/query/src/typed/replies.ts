@@ -1,7 +1,7 @@
 /** Builds the parts that the replies of typed queries share. */
 import { crc32 } from 'node:zlib';
 import type { Completeness, GetMetricsReply, GetMetricsRequest, Warnings } from '@ringwatch/contracts';
-import { encodeBlock, metricName, packAnswer, toWire, wirePages, type Report } from '@ringwatch/metrics';
+import { encodeBlock, metricName, packResponse, toWire, wirePages, type Report } from '@ringwatch/metrics';
 import { SeriesSelector, upgradeReport } from '@ringwatch/metrics/internal';
 import type { QueryContext } from '../query-context.ts';
 
@@ -54,7 +54,7 @@ export function metricsReply(
 ): GetMetricsReply {
   const page = firstPage(reports);
   return {
-    ...(packed === true ? { reports: [], ...packAnswer(page) } : { chunks: [], ...toWire(page) }),
+    ...(packed === true ? { reports: [], ...packResponse(page) } : { chunks: [], ...toWire(page) }),
     nextStart: reports[page.length]?.timestamp ?? nextStart,
     completeness: completenessOf(context),
     // Each chunk has its own checksum.

@@ -15,7 +15,7 @@ import {
   type Selection,
 } from '@ringwatch/metrics';
 import {
-  ForgetStatus,
+  DeleteStatus,
   readEntry,
   ReportStatus,
   type AppliedEntry,
@@ -233,7 +233,7 @@ export function reportsOf({ entry, index, statuses, schemas }: RetainedEntry, ta
 /** Returns the hosts that an entry deleted. */
 export function deletedHosts({ entry, statuses }: AppliedEntry): string[] {
   if (entry.kind !== 'forget') return [];
-  return entry.body.hostIds.filter((_, i) => statuses[i] !== ForgetStatus.kept);
+  return entry.body.hostIds.filter((_, i) => statuses[i] !== DeleteStatus.kept);
 }
 
 /** @deprecated Use {@link deletedHosts}. */

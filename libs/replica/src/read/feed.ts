@@ -14,7 +14,7 @@
 import { Fault, isSystemHost, sleep, SYSTEM_HOST_PREFIX, type Clock } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import { latestOf, ReportStatus, type PartitionState } from '@ringwatch/partition';
-import { forgottenHosts, hasReports, type RetainedEntry, type RetainedLog } from '../log/retained-log.ts';
+import { deletedHosts, hasReports, type RetainedEntry, type RetainedLog } from '../log/retained-log.ts';
 import { SampleReader, type SampleSelection, type SelectedSeries } from './sample-reader.ts';
 
 export type FeedEvent =
@@ -226,7 +226,7 @@ export class Feed {
 function* eventsOf(entry: RetainedEntry): Generator<FeedEvent> {
   const visible = withoutSystemReports(entry);
   if (hasReports(visible)) yield { kind: 'applied', index: entry.index, entry: visible };
-  const hostIds = forgottenHosts(entry).filter((hostId) => !isSystemHost(hostId));
+  const hostIds = deletedHosts(entry).filter((hostId) => !isSystemHost(hostId));
   if (hostIds.length > 0) yield { kind: 'forgotten', index: entry.index, hostIds };
 }
 

@@ -4,7 +4,7 @@ import {
   type ClusterMember,
   type ControlState,
   type MemberChange,
-  type WorkOptions,
+  type ReconcilerOptions,
 } from '@ringwatch/cluster';
 import { xxh32, type PartitionMap } from '@ringwatch/hash-ring';
 import type { NodeId } from '@ringwatch/raft';
@@ -13,7 +13,9 @@ import type { CopyInvariants } from './copy-invariants.ts';
 import { Violation, type RaftInvariants } from '../raft-simulation/raft-invariants.ts';
 import type { SimulatedBroker } from './simulated-broker.ts';
 
-export type ClusterSettings = Required<Pick<WorkOptions, 'offlineMs' | 'holdDownMs' | 'forgetMs' | 'lagMax'>>;
+export type ClusterSettings = Required<
+  Pick<ReconcilerOptions, 'offlineMs' | 'holdDownMs' | 'forgetMs' | 'lagMax'>
+>;
 
 export interface InvariantsWorld {
   readonly settings: ClusterSettings;
@@ -141,7 +143,7 @@ export class ClusterInvariants {
   pendingReason(): string | undefined {
     const { brokers, partitions, settings, nowMs } = this.world;
     const state = this.world.state();
-    const { members, map, places } = state;
+    const { members, map, placements: places } = state;
     for (const { id, nodeId, state: present } of members.values()) {
       const isUp = brokers.get(nodeId)?.node.isUp === true;
       if (this.destroyed.has(nodeId) && present === 'down') continue;

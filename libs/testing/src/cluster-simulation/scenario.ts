@@ -1,5 +1,5 @@
 /** The shape of a simulated cluster, and of the operations on it. */
-import { PARTIAL_PLACEMENT_VERSION, type Founding, type MemberProfile } from '@ringwatch/cluster';
+import { PARTIAL_PLACEMENT_VERSION, type InitialCluster, type MemberProfile } from '@ringwatch/cluster';
 import { profileOf } from '@ringwatch/cluster/fake';
 import { emptyMap, nextMap } from '@ringwatch/hash-ring';
 import { randomBelow, type Random } from '@ringwatch/kernel';
@@ -63,7 +63,7 @@ export function profileFor(nodeId: number, { zones }: Scenario): MemberProfile {
 }
 
 /** Returns the bootstrap record. The brokers of an old cluster have been upgraded since they wrote it. */
-export function foundingOf(scenario: Scenario): Founding {
+export function foundingOf(scenario: Scenario): InitialCluster {
   const { founders, partitions, isOld } = scenario;
   const current = Array.from({ length: founders }, (_, i) => profileFor(i + 1, scenario));
   const members = isOld

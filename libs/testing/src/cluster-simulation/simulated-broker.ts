@@ -1,7 +1,7 @@
 /**
  * One broker of a simulated cluster: its machine, which outlives processes, and its calls to other brokers.
  */
-import type { ControlState, Founding, MemberProfile } from '@ringwatch/cluster';
+import type { ControlState, InitialCluster, MemberProfile } from '@ringwatch/cluster';
 import { Fault, type Random } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import type { GroupId } from '@ringwatch/raft-node';
@@ -16,7 +16,7 @@ import type { HistoryCopy } from './simulated-history.ts';
 
 /** State shared by all brokers of a run. */
 export interface BrokerWorld {
-  readonly founding: Founding;
+  readonly founding: InitialCluster;
   readonly settings: ClusterSettings;
   readonly time: VirtualTime;
   readonly random: Random;

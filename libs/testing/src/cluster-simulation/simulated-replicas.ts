@@ -1,5 +1,5 @@
 /** The replicas of one simulated process: the ports that hosting, routing and reads need. */
-import type { ControlState, Founding } from '@ringwatch/cluster';
+import type { ControlState, InitialCluster } from '@ringwatch/cluster';
 import {
   bootstrapMembers,
   groupIdOf,
@@ -25,7 +25,7 @@ export interface SimulatedReplica {
 
 export interface ReplicasOptions {
   readonly broker: SimulatedBroker;
-  readonly founding: Founding;
+  readonly founding: InitialCluster;
   readonly thread: SimulatedThread;
   readonly state: () => ControlState;
   readonly clock: Clock;

@@ -4,7 +4,7 @@
  */
 import { splitChunks, openChunk } from '@ringwatch/metrics';
 import type { KeyedCommand, RedisReply } from '@ringwatch/redis-client';
-import { FORGET_CHUNKS, Keyspace, WRITE_CHUNKS, WRITE_SCHEMA } from '@ringwatch/redis-keyspace';
+import { DELETE_CHUNKS, Keyspace, WRITE_CHUNKS, WRITE_SCHEMA } from '@ringwatch/redis-keyspace';
 
 type Hash = Readonly<Record<string, string>>;
 type Value = Buffer | Hash;
@@ -104,9 +104,9 @@ export class SimulatedRedis {
     return 1;
   }
 
-  /** See `FORGET_CHUNKS`. */
+  /** See `DELETE_CHUNKS`. */
   #forget([host, ...chunks]: readonly string[], args: readonly (string | Buffer)[], lua?: string): unknown {
-    if (lua !== FORGET_CHUNKS.lua) throw new Error('the simulated Redis does not implement this Lua script');
+    if (lua !== DELETE_CHUNKS.lua) throw new Error('the simulated Redis does not implement this Lua script');
     const [, log, index, isLast] = args;
     const seen = this.#hash(host as string);
     const last = Math.max(Number(seen['packed_deleted'] || -1), Number(seen['packed_written'] || -1));

@@ -3,11 +3,11 @@
  * survives all restarts. Entries that a restarted replica replays must have their original outcomes.
  */
 import {
-  ForgetStatus,
+  DeleteStatus,
   ReportStatus,
   type AppliedEntry,
   type Entry,
-  type ForgetHosts,
+  type DeleteHosts,
   type PartitionSettings,
 } from '@ringwatch/partition';
 import type { Block } from '@ringwatch/metrics';
@@ -107,12 +107,12 @@ export class ExpectedPartition {
     }
   }
 
-  #forget(hostId: string, { silentBeforeMs = Infinity }: ForgetHosts): number {
+  #forget(hostId: string, { silentBeforeMs = Infinity }: DeleteHosts): number {
     const host = this.hosts.get(hostId);
-    if (host === undefined || host.lastSeenMs >= silentBeforeMs) return ForgetStatus.kept;
+    if (host === undefined || host.lastSeenMs >= silentBeforeMs) return DeleteStatus.kept;
     this.hosts.delete(hostId);
     this.deletedHosts++;
-    return ForgetStatus.forgotten;
+    return DeleteStatus.forgotten;
   }
 
   #applyReports(index: number, block: Block): number[] {
