@@ -1,5 +1,6 @@
 /** Wires the broker's read path: the read port, the feeds of subscriptions and the query thread. */
 import type { ChannelCredentials } from '@grpc/grpc-js';
+import { peerStream } from '@ringwatch/broker-client/internal';
 import {
   ServedPartitions,
   type ControlGroup,
