@@ -54,7 +54,7 @@ export function MovesTable({ moves, cluster }: MovesTableProps): JSX.Element {
 }
 
 function Row({ move, cluster }: { readonly move: PartitionMove; readonly cluster: Cluster }): JSX.Element {
-  const { partition, target, source, phase, bytesDone, bytesTotal, problem } = move;
+  const { partition, target, source, phase, bytesDone, bytesTotal, problem, waitReason } = move;
   // The total is an estimate, which a copy can exceed.
   const percent = Math.min(100, Math.floor((100 * bytesDone) / bytesTotal));
   return (
@@ -66,6 +66,7 @@ function Row({ move, cluster }: { readonly move: PartitionMove; readonly cluster
       </td>
       <td class="move-progress">
         <span class={phase === 'stopped' ? 'move-stopped' : undefined}>{PHASES[phase] ?? phase}</span>
+        {waitReason && <small>{waitReason}</small>}
         {bytesTotal > 0 && (
           <>
             <span class="muted">
