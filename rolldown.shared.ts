@@ -146,8 +146,8 @@ function completeFolder(
 ): Plugin {
   return {
     name: 'complete-folder',
-    writeBundle: () => {
-      const bundle = join(folder, 'bundle');
+    writeBundle: ({ dir }) => {
+      const bundle = dir as string;
       // With this manifest the folder can also be packed and installed. npm then installs lmdb for the
       // target's platform, because it leaves the copy in `node_modules` out of the tarball.
       const manifest = {

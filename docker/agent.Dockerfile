@@ -6,11 +6,12 @@
 # To measure the machine instead of the container, mount the machine's root and set --host-root:
 #   docker run --init -v /:/host:ro,rslave -e RINGWATCH_HOST_ROOT=/host … ringwatch-agent
 
-# The stage is identical in all four Dockerfiles, so the build cache runs it once.
 FROM node:24.21.0-trixie-slim AS build
 WORKDIR /src
 COPY . .
-RUN node tools/run.mjs nx run-many -t bundle -p agent,broker,config-sync,visualization-gateway
+# Installs the dependencies, in a layer that all four images share.
+RUN node tools/run.mjs true
+RUN node tools/run.mjs nx build agent
 
 FROM node:24.21.0-trixie-slim
 

@@ -6,11 +6,12 @@
 # Run it with an init as PID 1 (`docker run --init`, `init: true`): after a failed sync the broker kills itself with
 # SIGKILL, which Linux does not deliver to PID 1 from inside its container.
 
-# The stage is identical in all four Dockerfiles, so the build cache runs it once.
 FROM node:24.21.0-trixie-slim AS build
 WORKDIR /src
 COPY . .
-RUN node tools/run.mjs nx run-many -t bundle -p agent,broker,config-sync,visualization-gateway
+# Installs the dependencies, in a layer that all four images share.
+RUN node tools/run.mjs true
+RUN node tools/run.mjs nx build broker
 
 FROM node:24.21.0-trixie-slim
 

@@ -3,11 +3,12 @@
 # Build from the root of a clone:
 #   docker build -f docker/visualization-gateway.Dockerfile -t ringwatch-visualization-gateway .
 
-# The stage is identical in all four Dockerfiles, so the build cache runs it once.
 FROM node:24.21.0-trixie-slim AS build
 WORKDIR /src
 COPY . .
-RUN node tools/run.mjs nx run-many -t bundle -p agent,broker,config-sync,visualization-gateway
+# Installs the dependencies, in a layer that all four images share.
+RUN node tools/run.mjs true
+RUN node tools/run.mjs nx build visualization-gateway
 
 FROM node:24.21.0-trixie-slim
 

@@ -5,6 +5,6 @@ import { dirname } from 'node:path';
 import { APPS, updateBundles } from './launch/bundles.mjs';
 
 const root = dirname(import.meta.dirname);
-const args = ['run-many', '-t', 'build', 'bundle', '--output-style=static'];
+const args = ['run-many', '-t', 'build', '--output-style=static'];
 execFileSync('nx', args, { cwd: root, stdio: 'inherit' });
 await updateBundles(root, APPS, () => undefined);

@@ -110,7 +110,7 @@ describe.each(apps)('docker/%s.Dockerfile', (app) => {
     expect(argumentsOf(app, 'FROM')).toEqual([`${image} AS build`, image]);
   });
 
-  test('builds its bundle from the sources, and copies only the bundle and the health check', async () => {
+  test('builds only its own bundle, and copies only the bundle and the health check', async () => {
     const manifest = json(`apps/${app}/package.json`) as { nx: { targets: Record<string, unknown> } };
     expect(manifest.nx.targets).toHaveProperty('bundle');
     const nx = json('nx.json') as { targetDefaults: { bundle: { outputs: string[] } } };
@@ -126,7 +126,8 @@ describe.each(apps)('docker/%s.Dockerfile', (app) => {
     });
     const sources = argumentsOf(app, 'COPY').map((text) => text.split(/\s+/).at(-2));
     expect(sources).toEqual(['.', `/src/apps/${app}/bundle/`, 'docker/healthcheck.mjs']);
-    expect(argumentsOf(app, 'RUN')[0]).toBe(`node tools/run.mjs nx run-many -t bundle -p ${apps.join(',')}`);
+    const buildSteps = argumentsOf(app, 'RUN').filter((command) => command.includes('tools/run.mjs'));
+    expect(buildSteps).toEqual(['node tools/run.mjs true', `node tools/run.mjs nx build ${app}`]);
     expect(argumentsOf(app, 'CMD')).toEqual(['["node", "main.js"]']);
   });
 

@@ -8,6 +8,9 @@ const SHARED = ['apps/e2e/', 'libs/testing/', 'tools/'];
 /** These subjects run the examples of the manual. */
 const MANUAL_SUBJECTS = new Set(['defaults', 'manual']);
 
+/** Every subject builds these projects first. `^build` would also bundle the apps that it does not run. */
+const ALL_LIBRARIES = 'libs/*';
+
 /** The projects of each subject, by the subject's name. */
 export function e2eSubjects() {
   const { nx } = JSON.parse(readFileSync(new URL('../apps/e2e/package.json', import.meta.url), 'utf8'));
@@ -15,7 +18,7 @@ export function e2eSubjects() {
   return new Map(
     targets.map(([name, { dependsOn }]) => [
       name.slice('e2e-'.length),
-      dependsOn.flatMap((task) => task.projects ?? []),
+      dependsOn.flatMap((task) => task.projects).filter((project) => project !== ALL_LIBRARIES),
     ]),
   );
 }
