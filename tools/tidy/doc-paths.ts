@@ -6,6 +6,11 @@ const TICKED = /`((?:apps|libs|tools|docs|docker)\/[\w./-]*[\w/])`/g;
 const TESTED_BY = /Tested by([^]*?)\*\//;
 const LINK = /\]\((?!https?:|#|mailto:)([^)#\s]+)(?:#[^)]*)?\)/g;
 
+/** Returns the files that the page at `path` links to, relative to the root. */
+export function listLinks(path: string, text: string): string[] {
+  return Array.from(text.matchAll(LINK), ([, target]) => posix.join(posix.dirname(path), target));
+}
+
 export function* docPaths(workspace: Workspace): Generator<Finding> {
   const known = new Set<string>(workspace.files.keys());
   for (const path of workspace.files.keys()) {
@@ -13,10 +18,7 @@ export function* docPaths(workspace: Workspace): Generator<Finding> {
   }
   for (const [path, text] of workspace.files) {
     if (!path.endsWith('.md')) continue;
-    const named = [
-      ...Array.from(text.matchAll(TICKED), ([, target]) => target),
-      ...Array.from(text.matchAll(LINK), ([, target]) => posix.join(posix.dirname(path), target)),
-    ];
+    const named = [...Array.from(text.matchAll(TICKED), ([, target]) => target), ...listLinks(path, text)];
     for (const target of named) {
       if (known.has(target.replace(/\/$/, ''))) continue;
       yield { rule: 'doc-path', path, line: 0, message: `${target} does not exist` };

@@ -4,6 +4,7 @@ import { leftovers } from './leftovers.ts';
 import { length } from './length.ts';
 import { names } from './names.ts';
 import { ownFolder } from './own-folder.ts';
+import { packedLinks } from './packed-links.ts';
 import { purity } from './purity.ts';
 import type { Finding, Workspace } from './workspace.ts';
 
@@ -15,5 +16,6 @@ export const RULES: readonly ((workspace: Workspace) => Iterable<Finding>)[] = [
   ownFolder,
   deadFiles,
   docPaths,
+  packedLinks,
   leftovers,
 ];

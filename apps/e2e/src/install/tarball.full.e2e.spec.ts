@@ -1,12 +1,13 @@
-import { existsSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ROOT } from '../system.ts';
 import { awaitQuic, readLatest, sendReport, UserFolder, type RunningSystem } from './installed-package.ts';
 
 const INSTALL_MS = 300_000;
 const VERSION = /^\S+ \d+\.\d+\.\d+ \(commit ([0-9a-f]{7,}(?:-dirty)?)\)\n$/;
+const RELATIVE_LINK = /(?<=\]\()(?!https?:|mailto:)[^)#\s]+(?=[)#])/g;
 const newFolder = (): UserFolder => new UserFolder(mkdtempSync(join(tmpdir(), 'ringwatch-user-')));
 
 describe("the ringwatch package, on the machine's own Node", () => {
@@ -41,6 +42,16 @@ describe("the ringwatch package, on the machine's own Node", () => {
     const logs = readdirSync(data).filter((name) => name.endsWith('.log'));
     expect(logs).toHaveLength(6);
     for (const name of logs) expect(readFileSync(join(data, name), 'utf8')).not.toContain('"level":"error"');
+  });
+
+  test('contains every file that its pages link to', () => {
+    const pages = globSync(join(user.path, 'node_modules/ringwatch/**/*.md'));
+    const targets = pages.flatMap((page) => {
+      const links = readFileSync(page, 'utf8').match(RELATIVE_LINK) ?? [];
+      return links.map((link) => join(dirname(page), link));
+    });
+    expect(targets).not.toEqual([]);
+    expect(targets.filter((target) => !existsSync(target))).toEqual([]);
   });
 
   test('installs no build tool and no second Node', () => {
