@@ -1,4 +1,4 @@
-/** Keeps a history copy within the operator's rate limit, and idle for at least half of the time. */
+/** Keeps a history copy within the operator's rate limit, and to about half of a broker's time. */
 import { sleep, type Clock } from '@ringwatch/kernel';
 
 export interface CopyPace {
@@ -9,6 +9,9 @@ export interface CopyPace {
 
 /** The longest sleep before the rate limit is read again. */
 const PAUSE_MS_MAX = 1_000;
+/** A step that took longer mostly waited behind a busy broker's other work, which is no reason to rest. */
+const REST_MS_MAX = 250;
+const SLICE_MS = { min: 5, max: 50 };
 
 /** Pauses for as long as a step took since `begunMs`, or longer if the rate limit requires it. */
 export async function pace(
@@ -18,11 +21,33 @@ export async function pace(
   signal: AbortSignal,
 ): Promise<void> {
   const doneMs = clock.monotonicMs();
+  const restedMs = doneMs + Math.min(doneMs - begunMs, REST_MS_MAX);
   for (;;) {
     const rate = bytesPerSecond();
-    const dueMs = Math.max(2 * doneMs - begunMs, rate === 0 ? 0 : begunMs + (bytes / rate) * 1_000);
+    const dueMs = Math.max(restedMs, rate === 0 ? 0 : begunMs + (bytes / rate) * 1_000);
     const leftMs = dueMs - clock.monotonicMs();
     if (leftMs <= 0 || signal.aborted) return;
     await sleep(clock, Math.min(leftMs, PAUSE_MS_MAX), signal);
+  }
+}
+
+/**
+ * Time slices that last as long as the other work between them. With a fixed slice, a copy would get only a
+ * few percent of a saturated broker, and history could grow faster than it moves.
+ */
+export class CopySlices {
+  #endMs: number;
+
+  constructor(private readonly clock: Clock) {
+    this.#endMs = clock.monotonicMs() + SLICE_MS.min;
+  }
+
+  /** Call this between steps. It resolves immediately until the current slice is used up. */
+  async pause(): Promise<void> {
+    const pausedMs = this.clock.monotonicMs();
+    if (pausedMs < this.#endMs) return;
+    await sleep(this.clock, 0);
+    const nowMs = this.clock.monotonicMs();
+    this.#endMs = nowMs + Math.min(SLICE_MS.max, Math.max(SLICE_MS.min, nowMs - pausedMs));
   }
 }

@@ -13,8 +13,8 @@ export interface HistorySource {
 
 /** The most pieces in a listing, and in a request for their values. */
 export const PIECES_MAX = 1_000;
-/** A listing ends when it has held the event loop this long. */
-const LIST_MS_MAX = 5;
+/** A listing ends when it has held the event loop this long. A busy source needs 100 ms per round trip. */
+const LIST_MS_MAX = 20;
 
 /**
  * @throws {Fault} `unavailable` / `source_behind` if the store may lack entries that the caller's log lacks.

@@ -9,7 +9,7 @@
  *    reports and deletions, reach the target through its own log.
  */
 import type { HistoryKey, HistoryPage, HistoryPiece, HistoryRequest } from '@ringwatch/contracts';
-import { Fault, TimeSlices } from '@ringwatch/kernel';
+import { Fault } from '@ringwatch/kernel';
 import { schemaOf } from '@ringwatch/metrics';
 import {
   digestOf,
@@ -17,8 +17,9 @@ import {
   type Piece,
   type PieceBatch,
 } from '@ringwatch/metrics-store/internal';
-import { pace, type CopyPace } from './copy-pace.ts';
+import { CopySlices, pace, type CopyPace } from './copy-pace.ts';
 import type { HistoryCall } from './history-rpc.ts';
+import { PIECES_MAX } from './history-source.ts';
 import { storedIncarnation, type MovedReplica } from './moved-replica.ts';
 
 export interface CopyTarget extends CopyPace {
@@ -36,6 +37,7 @@ export interface CopyTarget extends CopyPace {
 const FETCH_BYTES = { min: 4 * 1024, max: 512 * 1024 };
 /** The size of a listed piece on the wire, without its host id. */
 const LISTED_BYTES = 36;
+const COMBINED_LISTINGS_MAX = 16;
 
 export class SourceCopy {
   phase: 'history' | 'verifying' | 'done' = 'history';
@@ -63,7 +65,7 @@ export class SourceCopy {
     const { store, clock, signal } = this.target;
     while (this.phase !== 'done') {
       const begunMs = clock.monotonicMs();
-      const { pieces, next } = await this.#request({ from: this.#from, wanted: [] });
+      const { pieces, next } = await this.#list();
       const different = await this.#filter(pieces, (piece) => {
         const key = piece.key as HistoryKey;
         return this.#wants(piece) && !digestOf(store.pieces.valuesOf(key)).equals(piece.digest);
@@ -78,6 +80,22 @@ export class SourceCopy {
       if (next === undefined) this.phase = this.phase === 'history' ? 'verifying' : 'done';
       if (this.phase !== 'history') this.bytesTotal = this.bytesDone;
     }
+  }
+
+  /**
+   * A busy source lists only a few pieces in its time slice. Such listings are combined, because each fetch
+   * costs a round trip and a transaction.
+   */
+  async #list(): Promise<Pick<HistoryPage, 'pieces' | 'next'>> {
+    const pieces: HistoryPiece[] = [];
+    let next = this.#from;
+    for (let requests = 0; requests < COMBINED_LISTINGS_MAX && pieces.length < PIECES_MAX; requests++) {
+      const page = await this.#request({ from: next, wanted: [] });
+      pieces.push(...page.pieces);
+      next = page.next;
+      if (next === undefined) break;
+    }
+    return { pieces, next };
   }
 
   /** Whether the source now reports a smaller gap than it did during the copy. */
@@ -101,7 +119,7 @@ export class SourceCopy {
     const rate = this.target.bytesPerSecond() || Infinity;
     let leftBytes = Math.min(Math.max(rate / 4, FETCH_BYTES.min), FETCH_BYTES.max);
     const tooMany = pieces.findIndex(({ bytes }) => (leftBytes -= bytes) < 0);
-    return tooMany < 0 ? pieces.length : Math.max(1, tooMany);
+    return Math.min(PIECES_MAX, tooMany < 0 ? pieces.length : Math.max(1, tooMany));
   }
 
   async #fetch(listed: readonly HistoryPiece[]): Promise<void> {
@@ -155,12 +173,12 @@ export class SourceCopy {
     return key.isRollups || key.start >= store.keptSince || isMove();
   }
 
-  /** Filters in time slices, because the test reads the store. They only yield, since `pace` rests. */
+  /** Filters in time slices, because the test reads the store. */
   async #filter(
     pieces: readonly HistoryPiece[],
     test: (piece: HistoryPiece) => boolean | Promise<boolean>,
   ): Promise<HistoryPiece[]> {
-    const slices = new TimeSlices(this.target.clock, () => true);
+    const slices = new CopySlices(this.target.clock);
     const passed: HistoryPiece[] = [];
     for (const piece of pieces) {
       if (await test(piece)) passed.push(piece);
