@@ -1,9 +1,22 @@
 // Packs every library and app into dist/packages. `npm run package` builds them first.
 //
+// Each library also gets a folder with the tarballs of itself and of its ringwatch dependencies. npm installs
+// these side by side, so several libraries share one copy of each class. Bundled dependencies would be nested
+// copies, which break `instanceof`.
+//
 // usage: node tools/package.mjs [FOLDER]
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
-import { join, relative, resolve } from 'node:path';
+import {
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { APPS } from './launch/bundles.mjs';
 
@@ -12,12 +25,84 @@ const destination = resolve(process.argv[2] ?? join(root, 'dist', 'packages'));
 
 const libraries = readdirSync(join(root, 'libs'))
   .map((name) => join(root, 'libs', name))
-  .filter((folder) => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')).private !== true);
+  .filter((folder) => readManifest(folder).private !== true);
+const manifests = new Map(libraries.map(readManifest).map((manifest) => [manifest.name, manifest]));
 // The CLI's package is the root package, `ringwatch`, which also contains the other apps.
 const apps = APPS.map((app) => (app === 'cli' ? root : join(root, 'apps', app, 'bundle')));
 
 mkdirSync(destination, { recursive: true });
-const args = ['pack', '--json', '--ignore-scripts', '--pack-destination', destination, ...apps, ...libraries];
-const output = execFileSync('npm', args, { cwd: root, encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 });
-for (const { filename, size } of Object.values(JSON.parse(output)))
+const tarballs = new Map();
+for (const { name, filename, size } of pack([...apps, ...libraries], destination)) {
+  tarballs.set(name, filename);
   console.log(`${(size / 1e6).toFixed(1).padStart(5)} MB  ${relative('.', join(destination, filename))}`);
+}
+const staging = mkdtempSync(join(tmpdir(), 'ringwatch-package-'));
+try {
+  pack([...manifests.keys()].map(stageWithPeers), staging);
+  for (const library of manifests.keys()) writeLibraryFolder(library);
+} finally {
+  rmSync(staging, { recursive: true });
+}
+console.log(`\nInstall a library with: npm install --no-audit ${destination}/LIBRARY/*.tgz`);
+
+function readManifest(folder) {
+  return JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+}
+
+function pack(folders, target) {
+  const args = ['pack', '--json', '--ignore-scripts', '--pack-destination', target, ...folders];
+  const output = execFileSync('npm', args, { cwd: root, encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 });
+  return Object.values(JSON.parse(output));
+}
+
+/**
+ * Unpacks a library, turns its ringwatch dependencies into optional peers, and returns its folder. npm
+ * prefetches a regular dependency from the registry even if the same command installs its tarball.
+ */
+function stageWithPeers(library) {
+  const folder = join(staging, basename(library));
+  mkdirSync(folder);
+  execFileSync('tar', [
+    '-xzf',
+    join(destination, tarballs.get(library)),
+    '-C',
+    folder,
+    '--strip-components=1',
+  ]);
+  const manifest = readManifest(folder);
+  for (const [name, version] of Object.entries(manifest.dependencies ?? {})) {
+    if (!manifests.has(name)) continue;
+    delete manifest.dependencies[name];
+    manifest.peerDependencies = { ...manifest.peerDependencies, [name]: version };
+    manifest.peerDependenciesMeta = { ...manifest.peerDependenciesMeta, [name]: { optional: true } };
+  }
+  writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
+  return folder;
+}
+
+function writeLibraryFolder(library) {
+  const folder = join(destination, basename(library));
+  mkdirSync(folder, { recursive: true });
+  // `*.tgz` must not match the tarballs of an earlier version.
+  const stale = readdirSync(folder).filter((file) => /^ringwatch-.*\.tgz$/.test(file));
+  for (const file of stale) rmSync(join(folder, file));
+  for (const name of listRequiredPackages(library)) {
+    const file = tarballs.get(name);
+    copyFileSync(join(staging, file), join(folder, file));
+  }
+}
+
+/** Returns the names of `library` and of its transitive ringwatch dependencies. */
+function listRequiredPackages(library) {
+  const names = new Set([library]);
+  for (const name of names) {
+    const manifest = manifests.get(name);
+    if (manifest === undefined)
+      throw new Error(
+        `cannot pack ${library}: ${name} is private; remove the dependency or its "private" field`,
+      );
+    for (const dependency of Object.keys(manifest.dependencies ?? {}))
+      if (dependency.startsWith('@ringwatch/')) names.add(dependency);
+  }
+  return names;
+}

@@ -5,6 +5,7 @@ import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
+import { APPS } from './launch/bundles.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 // Drop the settings of the Nx that runs this spec, and avoid the cache that other tasks write concurrently.
@@ -21,6 +22,7 @@ interface Manifest {
   readonly devDependencies?: Readonly<Record<string, string>>;
   readonly nx: {
     readonly name: string;
+    readonly tags: readonly string[];
     readonly implicitDependencies?: readonly string[];
     readonly targets: Readonly<Record<string, { readonly configurations?: object }>>;
   };
@@ -71,6 +73,42 @@ describe('affected', () => {
   test('by a change of the lint rules is not a product project', async () => {
     expect(await affectedBy('tools/tidy/main.ts')).toEqual(['tools']);
   });
+});
+
+/** Returns the direct dependencies of each task that `nx run-many` would run for `targets`. */
+async function readTaskGraph(...targets: string[]): Promise<Record<string, string[]>> {
+  const file = join(env.NX_WORKSPACE_DATA_DIRECTORY, 'task-graph.json');
+  await run('nx', ['run-many', '-t', ...targets, `--graph=${file}`], { cwd: root, env });
+  const graph = JSON.parse(readFileSync(file, 'utf8')) as {
+    tasks: { dependencies: Record<string, string[]> };
+  };
+  return graph.tasks.dependencies;
+}
+
+describe('the task graph', { tags: ['full'] }, () => {
+  test('of the build of an app has only the bundle of that app', async () => {
+    const graph = await readTaskGraph('build');
+    for (const app of [...APPS, 'dashboard']) {
+      expect(graph[`${app}:build`]).toEqual([`${app}:bundle`]);
+      expect(graph[`${app}:bundle`]).toEqual(app === 'visualization-gateway' ? ['dashboard:bundle'] : []);
+    }
+  });
+
+  test('of type checks, unit tests and system tests without an app has no bundle', async () => {
+    const tasks = Object.keys(await readTaskGraph('typecheck', 'test', 'e2e-raft'));
+    expect(tasks.filter((task) => task.endsWith(':bundle'))).toEqual([]);
+  });
+});
+
+test('the README lists the public libraries, and every other library is labelled internal', () => {
+  const readme = readFileSync(join(root, 'README.md'), 'utf8');
+  const libraries = projects.filter(({ path }) => path.startsWith('libs/'));
+  for (const { path, name, nx } of libraries) {
+    const isListed = readme.includes(`| [\`${name}\`]`);
+    const isLabelled = readFileSync(join(root, path, 'README.md'), 'utf8').includes('**Internal package.**');
+    expect(nx.tags, `tags of ${path}`).toContain(isListed ? 'scope:public' : 'scope:internal');
+    expect(isLabelled, `"**Internal package.**" in ${path}/README.md`).toBe(!isListed);
+  }
 });
 
 test('every project has the name of its directory, by which `npm test -- --affected` selects it', () => {

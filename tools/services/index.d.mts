@@ -191,3 +191,6 @@ export interface ReadmeOptions {
  * @returns the number of claims that were checked.
  */
 export function runReadmeExamples(readme: URL, options?: ReadmeOptions): Promise<number>;
+
+/** Returns the `ts` code blocks of a README, with each claim rewritten to `checkClaim(EXPRESSION, VALUE)`. */
+export function readReadmeExamples(readme: URL | string, replace?: ReadmeOptions['replace']): string[];

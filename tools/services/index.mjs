@@ -22,7 +22,7 @@ export { startNodeExporter } from './node-exporter.mjs';
 export { startPrometheus } from './prometheus.mjs';
 export { ask as askRedis, startRedisCluster, startRedisSentinel, startSentinel } from './redis-groups.mjs';
 export { redisTlsSettings, startRedis } from './redis.mjs';
-export { runReadmeExamples } from './readme-examples.mjs';
+export { readReadmeExamples, runReadmeExamples } from './readme-examples.mjs';
 export { freePort } from './server-process.mjs';
 export { testServer } from './test-server.mjs';
 export { startVictoriaMetrics } from './victoria-metrics.mjs';

@@ -7,9 +7,18 @@ const EXAMPLE = /^```ts\n([^]*?)^```$/gm;
 /** `EXPRESSION; // => VALUE`, optionally followed by `// remark`. */
 const CLAIM = /^(\s*)(\S.*); \/\/ => (.+?)(?: +\/\/ .*)?$/gm;
 
+export function readReadmeExamples(readme, replace = {}) {
+  return Array.from(readFileSync(readme, 'utf8').matchAll(EXAMPLE), ([, example]) => {
+    let code = example.replace(CLAIM, '$1checkClaim($2, $3);');
+    for (const [text, replacement] of Object.entries(replace))
+      code = code.replaceAll(text, () => replacement);
+    return code;
+  });
+}
+
 export async function runReadmeExamples(readme, { replace = {}, only } = {}) {
   const path = fileURLToPath(readme);
-  const examples = Array.from(readFileSync(path, 'utf8').matchAll(EXAMPLE), ([, code]) => code);
+  const examples = readReadmeExamples(readme, replace);
   // Inside the package, so that its own name and its dependencies resolve.
   mkdirSync(join(dirname(path), 'test-results'), { recursive: true });
   const folder = mkdtempSync(join(dirname(path), 'test-results', 'readme-'));
@@ -18,7 +27,7 @@ export async function runReadmeExamples(readme, { replace = {}, only } = {}) {
     for (const [i, example] of examples.entries()) {
       if (only !== undefined && !only.includes(i)) continue;
       const file = join(folder, `example-${i}.ts`);
-      writeFileSync(file, instrument(example, replace));
+      writeFileSync(file, instrument(example));
       claims += (await import(file)).checkedClaims;
     }
   } finally {
@@ -28,13 +37,11 @@ export async function runReadmeExamples(readme, { replace = {}, only } = {}) {
 }
 
 /** The header stays on the first line, so that a stack trace has the line numbers of the example. */
-function instrument(example, replace) {
-  let code = example.replace(CLAIM, '$1checkClaim($2, $3);');
-  for (const [text, replacement] of Object.entries(replace)) code = code.replaceAll(text, () => replacement);
+function instrument(example) {
   const header = [
     "import { expect as expectClaim } from 'vitest';",
     'export let checkedClaims = 0;',
     'const checkClaim = (actual, claimed) => (checkedClaims++, expectClaim(actual).toEqual(claimed));',
   ];
-  return header.join(' ') + code;
+  return header.join(' ') + example;
 }
