@@ -137,6 +137,7 @@ export class BenchBroker {
   start(): void {
     const { state, flusher, firstIndex, forgotten } = this;
     const lostUntil = (): number | undefined => this.lostUntil;
+    const isTargetBehind = (): boolean => flusher.flushed + 1 < this.firstIndex;
     const replica: MovedReplica = {
       state: { hosts: state.hosts, forgotten, firstIndex },
       flusher,
@@ -144,6 +145,9 @@ export class BenchBroker {
       revisions: { backfilled: () => undefined },
       retentionMsOf: () => RETENTION_MS,
       filled: async (_, stillUntil) => void (this.lostUntil = stillUntil),
+      get isTargetBehind() {
+        return isTargetBehind();
+      },
       get lostUntil() {
         return lostUntil();
       },

@@ -250,3 +250,10 @@ test('with Redis, a replica is complete at once', async () => {
   await mover.drop(PARTITION);
   expect([mover.isComplete(PARTITION), mover.progress, mover.historyBytes(PARTITION)]).toEqual([true, [], 0]);
 });
+
+test('a store that a trim has passed is incomplete before its gap is recorded', async () => {
+  const source = await addSource('source');
+  expect(source.isComplete).toBe(true);
+  source.firstIndex = source.flusher.flushed + 2;
+  expect(source.isComplete).toBe(false);
+});

@@ -125,7 +125,8 @@ export class HistoryMover implements PartitionHistory {
   }
 
   #isComplete(partition: number, replica: MovedReplica): boolean {
-    if (!replica.knowsTarget) return false;
+    // A trim that has passed the store leaves a gap, which the flusher has yet to record.
+    if (!replica.knowsTarget || replica.isTargetBehind) return false;
     return !this.#needsCopy(partition, replica) || this.#copyOf(partition, replica)?.isComplete === true;
   }
 

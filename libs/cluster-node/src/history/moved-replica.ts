@@ -4,7 +4,7 @@ import type { Replica } from '@ringwatch/replica';
 
 export interface MovedReplica extends Pick<
   Replica,
-  'lostUntil' | 'knowsTarget' | 'filled' | 'retentionMsOf'
+  'lostUntil' | 'knowsTarget' | 'isTargetBehind' | 'filled' | 'retentionMsOf'
 > {
   readonly state: Pick<PartitionState, 'hosts' | 'forgotten' | 'firstIndex'>;
   readonly flusher: Pick<Replica['flusher'], 'flushed' | 'losses'>;

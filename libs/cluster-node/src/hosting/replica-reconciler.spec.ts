@@ -187,3 +187,13 @@ test('after an import, the history of partitions without a replica is deleted on
   await turn();
   expect(calls).toEqual(['history 4', 'history 5', 'history 6', 'history 7']);
 });
+
+test('a cluster that shrinks to three brokers moves its partitions, and none serves with a gap', async () => {
+  const { state, propose, local, turn } = brokerOf('d');
+  await propose({ kind: 'state', id: 'a', state: 'leaving' });
+  await turn();
+  expect(state.copies?.isFullyReplicated).toBe(true);
+  expect([...local.keys()].map((partition) => isServing(state, partition, 'd', true))).toEqual(
+    Array(MOVES_MAX).fill(false),
+  );
+});

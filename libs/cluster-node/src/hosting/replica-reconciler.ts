@@ -206,7 +206,8 @@ export class ReplicaReconciler {
       const replica = host.local.get(partition);
       if (copy === undefined) {
         if (!copies.isAssigned(partition, self)) continue;
-        (replica !== undefined || copies.isFullyReplicated ? unverified : assigned).push(partition);
+        const servesAtOnce = copies.isFullyReplicated && !hasLeavingHolder(state, partition);
+        (replica !== undefined || servesAtOnce ? unverified : assigned).push(partition);
       } else if (copy === 'complete') {
         if (replica?.hasGap === true && !history.isComplete(partition)) unverified.push(partition);
       } else if (replica?.hasCaughtUp === true && !host.isDiskFull && history.isComplete(partition)) {
@@ -237,6 +238,12 @@ export class ReplicaReconciler {
     const urgentFirst = assigned.toSorted((a, b) => votersUp(a) - votersUp(b));
     return urgentFirst.slice(0, Math.max(0, MOVES_MAX - running.length));
   }
+}
+
+/** A cluster that shrinks to three brokers moves its partitions, so that no replica serves with a gap. */
+function hasLeavingHolder(state: ControlState, partition: number): boolean {
+  const holders = Array.from(state.copiesOf(partition).keys(), (id) => state.members.get(id));
+  return holders.some((member) => member?.state === 'leaving' && member.isForcedOut !== true);
 }
 
 /** Whether a broker must have a replica open. Below cluster version 7 it has all, even before it joins. */
