@@ -42,13 +42,13 @@ async function close() {
   process.exit(0);
 }
 
-/** @type {import('rolldown').RolldownOptions & { output: import('rolldown').OutputOptions }} */
+/** @type {import('rolldown').RolldownOptions} */
 const config = await loadConfig(resolve('rolldown.config.ts'));
 const watcher = watch({
   ...config,
   // The server stops after the sources have compiled, and before its files are replaced.
-  plugins: [...config.plugins, { name: 'stop-server', renderStart: stopServer }],
-  output: { ...config.output, dir: folder },
+  plugins: [config.plugins, { name: 'stop-server', renderStart: stopServer }],
+  output: [config.output].flat().map((output) => ({ ...output, dir: folder })),
   watch: { buildDelay: BUILD_DELAY_MS },
 });
 watcher.on('event', async (event) => {
