@@ -30,4 +30,6 @@ function run([command, ...args]) {
 }
 
 const results = await Promise.all(PARTS.map(run));
-process.exit(results.every(Boolean) ? 0 : 1);
+const failed = PARTS.filter((_, at) => !results[at]);
+for (const part of failed) console.error(`lint: ${part.join(' ')} failed`);
+process.exit(failed.length === 0 ? 0 : 1);
