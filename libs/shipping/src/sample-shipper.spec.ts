@@ -74,6 +74,19 @@ test('a scrape that exceeds one message arrives whole', async () => {
   expect(shipper.counts).toEqual({ stored: 30_000, refused: 0 });
 });
 
+test('a retry resumes at the failed request, and precedes later samples', async () => {
+  const { clock, broker, add } = setUp();
+  add(scrapeAt(1, 30_000));
+  broker.failure = new Fault('unavailable', 'cannot connect', { retryAfterMs: 1_000 });
+  await clock.advance(0);
+  broker.failure = undefined;
+  add(scrapeAt(2));
+  await clock.advance(999);
+  expect(broker.stored).toHaveLength(1);
+  await clock.advance(1);
+  expect(broker.stored.flatMap(({ timesMs }) => timesMs)).toEqual([...Array<number>(30_000).fill(1), 2]);
+});
+
 test.each([
   [
     new Fault('unavailable', 'run ringwatch finalise', { reason: 'old_cluster_version' }),

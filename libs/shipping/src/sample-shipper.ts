@@ -8,10 +8,11 @@
  * 3. Each cause is logged at once, and then at most once a minute.
  */
 import type { PushedSamples, SampleClient } from '@ringwatch/broker-client/internal';
-import { backoffMs, sleep, toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
+import { backoffMs, toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
 import { systemRandom } from '@ringwatch/kernel/system';
 import type { TakenRecords } from './buffer/segment-queue.ts';
 import type { SampleBuffer } from './buffer/sample-buffer.ts';
+import { SendLoop } from './send-loop.ts';
 
 const LOG_INTERVAL_MS = 60_000;
 const RETRY_BASE_MS = 250;
@@ -19,12 +20,19 @@ export const RETRY_MAX_MS = 10_000;
 /** A refusal stays in {@link SampleShipper.problem} for this long, which spans several scrapes. */
 export const REFUSAL_SHOWN_MS = 300_000;
 
+interface Batch {
+  readonly taken: TakenRecords<Buffer>;
+  /** The number of requests in `taken` whose outcome is known. */
+  sent: number;
+  /** The failed attempts of the next request. */
+  failures: number;
+}
+
 export class SampleShipper {
   readonly counts = { stored: 0, refused: 0 };
-  readonly #stop = new AbortController();
+  readonly #loop: SendLoop<Batch>;
   /** The time of the last log line, by fault reason. */
   readonly #loggedMs = new Map<string, number>();
-  #sending: Promise<void> | undefined;
   #failure: string | undefined;
   #refusal: { readonly detail: string; readonly atMs: number } | undefined;
 
@@ -33,7 +41,16 @@ export class SampleShipper {
     private readonly client: Pick<SampleClient, 'send'>,
     private readonly clock: Clock,
     private readonly logger: Logger,
-  ) {}
+  ) {
+    this.#loop = new SendLoop({
+      clock,
+      inFlightMax: 1,
+      pausesForRetry: true,
+      take: () => this.#take(),
+      onUnreadable: (error) => logger.error({ error }, 'buffered samples cannot be read and are lost'),
+      send: (batch, signal) => this.#send(batch, signal),
+    });
+  }
 
   /** Why samples are not being stored, if they are not. */
   get problem(): string | undefined {
@@ -43,27 +60,39 @@ export class SampleShipper {
 
   /** Sends waiting samples. Call it after every append. */
   pump(): void {
-    if (this.#sending !== undefined || this.#stop.signal.aborted) return;
-    try {
-      const taken = this.buffer.take();
-      if (taken === undefined) return;
-      this.#sending = this.#deliver(taken).then(() => {
-        this.#sending = undefined;
-        this.pump();
-      });
-    } catch (error) {
-      this.logger.error({ error }, 'buffered samples cannot be read and are lost');
-    }
+    this.#loop.pump();
   }
 
   /** Cancels the request in flight. Its samples stay on disk for the next process. */
   async close(): Promise<void> {
-    this.#stop.abort();
-    await this.#sending;
+    this.#loop.close();
+    await this.#loop.settled();
   }
 
-  async #deliver(taken: TakenRecords<Buffer>): Promise<void> {
-    for (const batch of taken.contents) if (!(await this.#send(batch, taken))) return;
+  #take(): Batch | undefined {
+    const taken = this.buffer.take();
+    return taken && { taken, sent: 0, failures: 0 };
+  }
+
+  async #send(batch: Batch, signal: AbortSignal): Promise<void> {
+    const { taken } = batch;
+    for (const request of taken.contents.slice(batch.sent)) {
+      if (signal.aborted || taken.isDropped()) return;
+      try {
+        this.#count(await this.client.send(request, signal));
+      } catch (error) {
+        if (signal.aborted) return;
+        const fault = toFault(error);
+        if (fault.code !== 'invalid_argument') {
+          this.#retry(batch, fault);
+          return;
+        }
+        const refused = Math.ceil(taken.items / taken.contents.length);
+        this.#count({ written: 0, refused, firstFault: fault });
+      }
+      batch.sent++;
+      batch.failures = 0;
+    }
     try {
       taken.done();
     } catch (error) {
@@ -71,28 +100,13 @@ export class SampleShipper {
     }
   }
 
-  /** @returns false if the batch was abandoned before its outcome was known. */
-  async #send(batch: Buffer, taken: TakenRecords<Buffer>): Promise<boolean> {
-    const { signal } = this.#stop;
-    for (let attempt = 0; !signal.aborted && !taken.isDropped(); attempt++) {
-      try {
-        this.#count(await this.client.send(batch, signal));
-        return true;
-      } catch (error) {
-        if (signal.aborted) break;
-        const fault = toFault(error);
-        if (fault.code === 'invalid_argument') {
-          const refused = Math.ceil(taken.items / taken.contents.length);
-          this.#count({ written: 0, refused, firstFault: fault });
-          return true;
-        }
-        this.#failure = describeFailure(fault);
-        this.#warn(fault, { detail: this.#failure }, 'cannot send samples; they stay in the disk buffer');
-        const delayMs = backoffMs(systemRandom, attempt, RETRY_BASE_MS, RETRY_MAX_MS);
-        await sleep(this.clock, Math.max(delayMs, Math.min(fault.retryAfterMs ?? 0, RETRY_MAX_MS)), signal);
-      }
-    }
-    return false;
+  #retry(batch: Batch, fault: Fault): void {
+    this.#failure = describeFailure(fault);
+    this.#warn(fault, { detail: this.#failure }, 'cannot send samples; they stay in the disk buffer');
+    const delayMs = backoffMs(systemRandom, batch.failures, RETRY_BASE_MS, RETRY_MAX_MS);
+    const requestedMs = Math.min(fault.retryAfterMs ?? 0, RETRY_MAX_MS);
+    batch.failures++;
+    this.#loop.retry(batch, Math.max(delayMs, requestedMs));
   }
 
   #count({ written, refused, firstFault }: PushedSamples): void {

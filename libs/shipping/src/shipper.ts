@@ -13,6 +13,7 @@ import { schemaOf, type Report } from '@ringwatch/metrics';
 import type { DiskBuffer } from './buffer/disk-buffer.ts';
 import { isInvalidSchema, NameQuota, REDUCTIONS_MAX } from './name-quota.ts';
 import { RefusalLog, type LabelsOfStored } from './refusal-log.ts';
+import { SendLoop } from './send-loop.ts';
 
 /** The destination of reports, such as an `IngestStream`. */
 export interface ReportSink {
@@ -59,60 +60,45 @@ export class Shipper {
   readonly #buffer: DiskBuffer;
   readonly #sink: ReportSink;
   readonly #logger: Logger;
-  readonly #clock: Clock;
   readonly #keysOfLatest: KeysOfLatest;
-  readonly #timers = new Set<() => void>();
-  /** Parked batches that are due for a retry. */
-  readonly #due: Batch[] = [];
-  #parked = 0;
-  #sending = 0;
-  #closed = false;
-  #idle: (() => void)[] = [];
+  readonly #loop: SendLoop<Batch>;
 
   constructor(buffer: DiskBuffer, sink: ReportSink, logger: Logger, options: ShipperOptions = {}) {
     this.#buffer = buffer;
     this.#sink = sink;
     this.#logger = logger;
-    this.#clock = options.clock ?? systemClock;
+    const clock = options.clock ?? systemClock;
     this.#keysOfLatest = options.keysOfLatest ?? (async () => undefined);
-    this.quota = new NameQuota(this.#clock);
-    this.refusals = new RefusalLog(this.#clock, logger, options.labelsOfStored);
+    this.quota = new NameQuota(clock);
+    this.refusals = new RefusalLog(clock, logger, options.labelsOfStored);
+    this.#loop = new SendLoop({
+      clock,
+      inFlightMax: SENDING_MAX,
+      pausesForRetry: false,
+      take: () => this.#take(),
+      onUnreadable: (error) => logger.error({ error }, 'buffered reports cannot be read and are lost'),
+      send: (batch) => this.#send(batch),
+    });
   }
 
   /** Sends waiting reports. Call it after every append. */
   pump(): void {
-    while (!this.#closed && this.#sending < SENDING_MAX) {
-      const batch = this.#due.shift() ?? this.#take();
-      if (batch === undefined) break;
-      this.#sending++;
-      void this.#send(batch).finally(() => {
-        this.#sending--;
-        this.pump();
-      });
-    }
-    if (this.#sending === 0) for (const wake of this.#idle.splice(0)) wake();
+    this.#loop.pump();
   }
 
   /** Resolves when no batch is in flight. Parked batches do not count. */
   settled(): Promise<void> {
-    return this.#sending === 0 ? Promise.resolve() : new Promise((resolve) => this.#idle.push(resolve));
+    return this.#loop.settled();
   }
 
   /** Stops reading from the buffer. Parked reports stay on disk. */
   close(): void {
-    this.#closed = true;
-    for (const cancel of this.#timers) cancel();
-    this.#timers.clear();
+    this.#loop.close();
   }
 
   #take(): Batch | undefined {
-    try {
-      const taken = this.#buffer.take(BATCH_REPORTS);
-      return taken && { reports: taken.reports, attempt: 1, done: () => taken.done() };
-    } catch (error) {
-      this.#logger.error({ error }, 'buffered reports cannot be read and are lost');
-      return undefined;
-    }
+    const taken = this.#buffer.take(BATCH_REPORTS);
+    return taken && { reports: taken.reports, attempt: 1, done: () => taken.done() };
   }
 
   async #send({ reports, attempt, done }: Batch): Promise<void> {
@@ -128,7 +114,7 @@ export class Shipper {
       else this.#park(later, attempt, done);
     } catch (error) {
       // The stream was closed. Reports in flight stay on disk for the next process.
-      this.#closed = true;
+      this.#loop.close();
       const fault = toFault(error);
       if (fault.code !== 'cancelled') this.#logger.error({ error: fault }, 'cannot send until restarted');
     }
@@ -174,21 +160,15 @@ export class Shipper {
   }
 
   #park(refusals: readonly { report: Report; fault: Fault }[], attempt: number, done: () => void): void {
-    if (attempt >= ATTEMPTS_MAX || this.#parked + refusals.length > PARKED_MAX) {
+    const parked = this.#loop.parked.reduce((sum, { reports }) => sum + reports.length, 0);
+    if (attempt >= ATTEMPTS_MAX || parked + refusals.length > PARKED_MAX) {
       this.#refuse(refusals);
       done();
       return;
     }
-    if (this.#closed) return;
-    this.#parked += refusals.length;
     const delayMs = Math.max(...refusals.map(({ fault }) => fault.retryAfterMs || PARKED_MS));
-    const cancel = this.#clock.after(delayMs, () => {
-      this.#timers.delete(cancel);
-      this.#parked -= refusals.length;
-      this.#due.push({ reports: refusals.map(({ report }) => report), attempt: attempt + 1, done });
-      this.pump();
-    });
-    this.#timers.add(cancel);
+    const reports = refusals.map(({ report }) => report);
+    this.#loop.retry({ reports, attempt: attempt + 1, done }, delayMs);
   }
 
   #refuse(refusals: readonly { report: Report; fault: Fault }[]): void {
