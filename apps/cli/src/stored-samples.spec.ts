@@ -3,7 +3,7 @@ import type { QueryRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import type { SampleLine } from '@ringwatch/samples';
 import { expect, test } from 'vitest';
-import type { ReportSelection } from './stored-reports.ts';
+import type { ExportSelection } from './host-export.ts';
 import { StoredSamples } from './stored-samples.ts';
 
 const DAY_MS = 86_400_000;
@@ -20,7 +20,7 @@ function respond({ kind, startMs = 0, endMs = 0 }: Partial<QueryRequest>): unkno
   return KEYS.map((series) => ({ version: 1, series, timestampsMs, values: timestampsMs }));
 }
 
-async function read(wanted: Partial<ReportSelection>, data = respond, why?: string) {
+async function read(wanted: Partial<ExportSelection>, data = respond, why?: string) {
   const requests: Partial<QueryRequest>[] = [];
   const query = async (request: Partial<QueryRequest>): Promise<QueryResult> => {
     requests.push(request);

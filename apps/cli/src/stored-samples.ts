@@ -11,9 +11,7 @@ import { compileGlob, toFault } from '@ringwatch/kernel';
 import { metricName } from '@ringwatch/metrics';
 import { SeriesSelector } from '@ringwatch/metrics/internal';
 import type { SampleLine } from '@ringwatch/samples';
-import { plural } from './plural.ts';
-import { throttleProgress } from './progress.ts';
-import { GapList, retryQuery, type ReportSelection } from './stored-reports.ts';
+import { HostExport, type ExportSelection } from './host-export.ts';
 
 /** An element of the query `sample_hosts`. */
 interface SampleHost {
@@ -26,23 +24,22 @@ interface SampleHost {
 const SLICE_MS = { first: 600_000, min: 1_000, max: 6 * 3_600_000 };
 const SLICE_SAMPLES = 500_000;
 
-export class StoredSamples {
-  samples = 0;
+export class StoredSamples extends HostExport {
   /** The metric names of the series that were read. */
   readonly names = new Set<string>();
-  readonly gaps: GapList;
-  readonly #progress: (line: () => string) => void;
   readonly #selectors: readonly SeriesSelector[];
 
-  /** @param log receives gaps, and a progress line every second. */
   constructor(
     private readonly queries: Pick<BrokerQueries, 'query'>,
-    private readonly wanted: ReportSelection,
+    private readonly wanted: ExportSelection,
     log: (line: string) => void,
   ) {
-    this.gaps = new GapList(log);
-    this.#progress = throttleProgress(log);
+    super('sample', log);
     this.#selectors = wanted.metrics.map((metric) => new SeriesSelector(metric));
+  }
+
+  get samples(): number {
+    return this.count;
   }
 
   /** The selected hosts that have samples in the range, with their timestamps clamped to it. */
@@ -69,14 +66,15 @@ export class StoredSamples {
   /** Yields JSON texts without line ends. @throws {Fault} the last attempt's error, if a query fails. */
   async *lines(): AsyncGenerator<string[]> {
     const hosts = await this.hosts();
-    for (const [done, host] of hosts.entries())
-      for await (const slice of this.#slicesOf(host)) {
-        const lines = slice.filter(({ series }) => this.#isSelected(series));
-        this.samples += countSamples(lines);
-        for (const { series } of lines) this.names.add(metricName(series));
-        this.#progress(() => `${done} of ${plural(hosts.length, 'host')}, ${plural(this.samples, 'sample')}`);
-        if (lines.length > 0) yield lines.map((line) => JSON.stringify(line));
-      }
+    const slices = this.readHosts(hosts, {
+      pagesOf: (host) => this.#slicesOf(host),
+      sizeOf: countSamples,
+      prefetchHosts: 0,
+    });
+    for await (const lines of slices) {
+      for (const { series } of lines) this.names.add(metricName(series));
+      if (lines.length > 0) yield lines.map((line) => JSON.stringify(line));
+    }
   }
 
   async *#slicesOf({ hostId, firstMs, lastMs }: SampleHost): AsyncGenerator<readonly SampleLine[]> {
@@ -84,7 +82,9 @@ export class StoredSamples {
       .map(({ name }) => name.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&'))
       .join('|');
     const selectors = pattern === '' ? [] : [`{__name__=~${JSON.stringify(pattern)}}`];
-    for (let [startMs, widthMs] = [firstMs, SLICE_MS.first]; startMs <= lastMs;) {
+    let startMs = firstMs;
+    let widthMs = SLICE_MS.first;
+    while (startMs <= lastMs) {
       const endMs = Math.min(lastMs, startMs + widthMs - 1);
       let lines: SampleLine[];
       try {
@@ -94,7 +94,7 @@ export class StoredSamples {
         widthMs = clampSlice((endMs - startMs) / 4);
         continue;
       }
-      yield lines;
+      yield lines.filter(({ series }) => this.#isSelected(series));
       startMs = endMs + 1;
       widthMs = clampSlice(widthMs * Math.min(4, SLICE_SAMPLES / countSamples(lines)));
     }
@@ -107,8 +107,7 @@ export class StoredSamples {
   }
 
   async #query<Item>(request: Partial<QueryRequest>, subject: string): Promise<Item[]> {
-    const result = await retryQuery(() => this.queries.query(request));
-    this.gaps.add(subject, result.completeness);
+    const result = await this.runQuery(subject, () => this.queries.query(request));
     return result.json() as Item[];
   }
 }

@@ -4,7 +4,7 @@ import { SampleClient } from '@ringwatch/broker-client/internal';
 import { encodeSampleBatch, splitSamples, type MetricMetadata } from '@ringwatch/samples';
 import type { BrokerApi } from '../broker-api.ts';
 import { pushSamples } from '../report-transfer.ts';
-import { retryQuery } from '../stored-reports.ts';
+import { retryQuery } from '../retry-query.ts';
 import type { StoredSamples } from '../stored-samples.ts';
 
 /** The name of a series is the name of its metric family, with or without one of these suffixes. */

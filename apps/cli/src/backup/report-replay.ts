@@ -21,6 +21,7 @@ import {
 } from '@ringwatch/metrics';
 import { encodeRollupRecord, rollupRecordToJson } from '@ringwatch/metrics/internal';
 import type { HostRollups } from './backup-routes.ts';
+import { Replay, type Cutoffs, type Retentions } from './replay.ts';
 
 const HOUR_SECONDS = 3_600;
 const DAY_SECONDS = 86_400;
@@ -29,21 +30,14 @@ const EXPIRING_SECONDS = 2 * HOUR_SECONDS;
 /** Hosts without reports in one page. */
 const PAGE_HOSTS = 1_000;
 
-export interface ReplayOptions {
+export interface ReplayOptions extends Retentions {
   /** By host id: its latest report with its current labels. Entries are removed as hosts are replayed. */
   readonly hosts: Map<string, PlainReport>;
-  /** The retention of a host in this system and in the original, milliseconds. */
-  readonly keptMs: (hostId: string) => number;
-  readonly originalKeptMs: (hostId: string) => number;
-  readonly nowMs: () => number;
   readonly mergeRollups: (rollups: HostRollups) => Promise<void>;
 }
 
 /** The progress through one host. Times are Unix seconds. */
-interface HostReplay {
-  /** Reports before these times have expired in this system, and in the original. */
-  readonly keptSince: number;
-  readonly originalKeptSince: number;
+interface HostReplay extends Cutoffs {
   /** The newest report, which is held back until the next one shows that it is not the last. */
   last: PlainReport;
   /** The labels that the host should have, and those that the reports sent so far give it. */
@@ -55,11 +49,7 @@ interface HostReplay {
   hour: Report[];
 }
 
-export class ReportReplay {
-  /** Reports that were not sent because they have expired. */
-  expired = 0;
-  /** The expired reports that the original system's retention would still keep. */
-  cutShort = 0;
+export class ReportReplay extends Replay {
   readonly #options: ReplayOptions;
   readonly #decoder = new JsonReportDecoder(new SchemaTable(), () => LIMITS_CEILING);
   #host: HostReplay | undefined;
@@ -67,6 +57,7 @@ export class ReportReplay {
   #rollups: HostRollups[] = [];
 
   constructor(options: ReplayOptions) {
+    super(options);
     this.#options = options;
   }
 
@@ -77,15 +68,18 @@ export class ReportReplay {
       yield await this.#endPage();
     }
     this.#endHost();
-    for (const latest of this.#options.hosts.values())
-      if (this.#page.push(latest) >= PAGE_HOSTS) yield await this.#endPage();
+    for (const latest of this.#options.hosts.values()) {
+      this.#page.push(latest);
+      if (this.#page.length >= PAGE_HOSTS) yield await this.#endPage();
+    }
     yield await this.#endPage();
   }
 
   #add(report: PlainReport): void {
     if (report.hostId !== this.#host?.last.hostId) this.#endHost();
     else this.#release(this.#host);
-    const host = (this.#host ??= this.#beginHost(report));
+    this.#host ??= this.#beginHost(report);
+    const host = this.#host;
     host.last = report;
     if (report.timestamp > host.recordedAt) host.labels = report.labels ?? host.labels;
     const hour = hourOf(report.timestamp);
@@ -94,13 +88,12 @@ export class ReportReplay {
   }
 
   #beginHost(first: PlainReport): HostReplay {
-    const { hosts, keptMs, originalKeptMs, nowMs } = this.#options;
+    const { hosts } = this.#options;
     const { hostId } = first;
     const recorded = hosts.get(hostId);
     hosts.delete(hostId);
     return {
-      keptSince: (nowMs() - keptMs(hostId)) / 1_000,
-      originalKeptSince: (nowMs() - originalKeptMs(hostId)) / 1_000,
+      ...this.cutoffsOf(hostId),
       last: first,
       labels: recorded?.labels,
       sentLabels: undefined,
@@ -117,8 +110,7 @@ export class ReportReplay {
       host.sentLabels = last.labels ?? host.sentLabels;
       return;
     }
-    this.expired++;
-    if (last.timestamp >= host.originalKeptSince) this.cutShort++;
+    this.countExpired(last.timestamp, host);
   }
 
   /** Invariants 2 and 3. */
@@ -147,8 +139,10 @@ export class ReportReplay {
   }
 
   async #endPage(): Promise<readonly PlainReport[]> {
-    const [page, rollups] = [this.#page, this.#rollups];
-    [this.#page, this.#rollups] = [[], []];
+    const page = this.#page;
+    const rollups = this.#rollups;
+    this.#page = [];
+    this.#rollups = [];
     for (const one of rollups) await this.#options.mergeRollups(one);
     return page;
   }

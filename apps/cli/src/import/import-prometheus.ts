@@ -16,7 +16,7 @@ import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 import { BackupRoutes, retentionOf } from '../backup/backup-routes.ts';
 import { EXIT, Failure, readTokenFile, type BrokerApi } from '../broker-api.ts';
 import { throttleProgress } from '../progress.ts';
-import { retryQuery } from '../stored-reports.ts';
+import { retryQuery } from '../retry-query.ts';
 import { unixSeconds } from '../unix-seconds.ts';
 import { ImportCheckpoint } from './import-checkpoint.ts';
 
