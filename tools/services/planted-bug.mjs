@@ -1,6 +1,4 @@
-/**
- * Loads a library with a bug planted in its source, so that a spec can prove that its fuzzer finds the bug.
- */
+/** Plants a bug in source code, to prove that a fuzzer or a simulation finds the bug. */
 import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -14,13 +12,34 @@ export async function importWithBug(sources, [file, from, to], entry = 'index.ts
   try {
     await cp(sources, folder, { recursive: true, filter: (path) => !path.endsWith('.spec.ts') });
     const text = await readFile(join(folder, file), 'utf8');
-    if (!text.includes(from)) throw new Error(`cannot plant a bug: ${file} does not contain ${from}`);
-    await writeFile(
-      join(folder, file),
-      text.replace(from, () => to),
-    );
+    await writeFile(join(folder, file), applyEdit(text, { file, find: from, replace: to }));
     return await import(join(folder, entry));
   } finally {
     await rm(folder, { recursive: true });
   }
+}
+
+/**
+ * Applies an edit to `text`.
+ * @throws unless `find` occurs exactly once, which means that the code has changed.
+ */
+export function applyEdit(text, { file, find, replace }) {
+  const pattern = new RegExp(
+    find
+      .trim()
+      .split(/\s+/)
+      .map(escaped)
+      .join(String.raw`\s+`),
+    'g',
+  );
+  const found = [...text.matchAll(pattern)];
+  const [match] = found;
+  if (match === undefined || found.length > 1) {
+    throw new Error(`${file} has ${found.length} matches, expected 1, for: ${find.trim()}`);
+  }
+  return text.slice(0, match.index) + replace + text.slice(match.index + match[0].length);
+}
+
+function escaped(word) {
+  return word.replaceAll(/[\\^$.*+?()[\]{}|]/g, String.raw`\$&`);
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { edited } from './planted-bug.ts';
+import { applyEdit } from '../../../../tools/services/planted-bug.mjs';
 import { workspaceText } from './scratch-copy.ts';
 import { SUBJECTS } from './subjects.ts';
 
@@ -11,7 +11,7 @@ test.each(bugs)('$subject: every edit of the planted bug $id applies', ({ bug })
   const texts = new Map<string, string>();
   for (const edit of bug.edits) {
     const before = texts.get(edit.file) ?? workspaceText(edit.file);
-    const after = edited(before, edit);
+    const after = applyEdit(before, edit);
     expect(after).not.toBe(before);
     texts.set(edit.file, after);
   }

@@ -1,5 +1,6 @@
 /** Bugs planted in a partition's state, replica and flushers. */
-import type { Edit, PlantedBug } from './planted-bug.ts';
+import type { Edit } from '../../../../tools/services/planted-bug.mjs';
+import type { PlantedBug } from './planted-bug.ts';
 
 const FLUSHER = 'libs/replica/src/flush/flusher.ts';
 const REPLICA = 'libs/replica/src/replica.ts';

@@ -13,7 +13,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
-import { edited, type PlantedBug } from './planted-bug.ts';
+import { applyEdit } from '../../../../tools/services/planted-bug.mjs';
+import type { PlantedBug } from './planted-bug.ts';
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
 /** The paths that are copied from each package. */
@@ -38,7 +39,7 @@ export class ScratchCopy {
     for (const name of packages) this.#copy(name);
     for (const edit of bug?.edits ?? []) {
       const path = join(this.folder, edit.file);
-      writeFileSync(path, edited(readFileSync(path, 'utf8'), edit));
+      writeFileSync(path, applyEdit(readFileSync(path, 'utf8'), edit));
     }
   }
 
