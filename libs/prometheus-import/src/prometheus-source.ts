@@ -3,7 +3,7 @@ import { Fault, toFault } from '@ringwatch/kernel';
 import { formatSeriesKey } from '@ringwatch/metrics';
 import { parseSelector, type Matcher } from '@ringwatch/promql';
 import { hostOfSeries, mergeSeries, type MetricMetadata, type SampleSeries } from '@ringwatch/samples';
-import { parse } from 'yaml';
+import { YamlTree } from '@ringwatch/yaml-tree';
 import { encodeReadRequest, readSeries, type ChunkedSeries, type TimeRange } from './remote-read.ts';
 import { SourceClient } from './source-client.ts';
 import { decodeXorChunk } from './xor-chunk.ts';
@@ -144,10 +144,16 @@ function matchersOf(selector: string): readonly Matcher[] {
 
 async function externalLabelsOf(client: SourceClient): Promise<Map<string, string>> {
   const { yaml = '' } = await client.get<{ readonly yaml?: string }>('status/config');
-  const config = parse(yaml, { schema: 'failsafe' }) as {
-    global?: { external_labels?: Record<string, string> };
-  } | null;
-  return new Map(Object.entries(config?.global?.external_labels ?? {}));
+  const tree = new YamlTree(yaml);
+  const [error] = tree.errors;
+  if (error !== undefined) {
+    const problem = `cannot read the configuration of ${client.url}: line ${error.line}: ${error.message}`;
+    throw new Fault('failed_precondition', `${problem}; check that the server is Prometheus`);
+  }
+  const config = tree.fields(tree.roots[0], 'the configuration');
+  const global = tree.fields(config.get('global'), 'global');
+  const labels = tree.fields(global.get('external_labels'), 'external_labels');
+  return new Map(Array.from(labels, ([name, value]) => [name, tree.text(value, name)]));
 }
 
 /** A series that has an external label of its own keeps it, so such series are read separately. */
