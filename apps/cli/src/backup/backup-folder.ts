@@ -1,5 +1,5 @@
 /**
- * The folder of a backup, described in docs/operations/backup-and-restore.md.
+ * The folder of a backup, described in docs/internals/formats/backup.md.
  *
  * 1. Each part is a sequence of gzipped NDJSON files of bounded size.
  * 2. `backup.json` lists every file with its checksum. It is written last, so an interrupted backup has none.
