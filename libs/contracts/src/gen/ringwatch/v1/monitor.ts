@@ -991,7 +991,7 @@ export interface Idle {
     | undefined;
   /**
    * A partition that has no reachable replica, repeated about every second. It is reachable again from its next
-   * event or cursor on. Never set in a merged stream.
+   * event or cursor on. Also set in a merged stream.
    */
   readonly unreachablePartition?:
     | number
