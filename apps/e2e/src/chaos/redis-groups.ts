@@ -222,9 +222,12 @@ export const redisServers: Scenario = {
   rounds: 1,
   stores: ['embedded'],
   async run() {
-    const cwd = join(ROOT, 'libs', 'testing');
+    const cwd = join(ROOT, 'libs', 'metrics-store');
     const vitest = join(ROOT, 'node_modules', '.bin', 'vitest');
-    const run = spawn(vitest, ['run', '--mode', 'servers'], { cwd, stdio: 'inherit' });
+    const run = spawn(vitest, ['run', '--mode', 'servers', '--passWithNoTests=false'], {
+      cwd,
+      stdio: 'inherit',
+    });
     const [code] = (await once(run, 'close')) as [number | null];
     if (code !== 0) throw new Error('the store contract failed on at least one server');
   },
