@@ -197,7 +197,11 @@ export class Flusher {
       logger.warn(from, 'the store has changed; rewriting reports from the log');
     this.#identity = identity;
     this.#lostUntil = mark.lostUntil;
-    if (hasLost) this.losses++;
+    if (hasLost) {
+      this.losses++;
+      // The target resumes at the oldest entry, which the next trim removes.
+      this.#batcher.end();
+    }
     this.#carried = mark.carried ?? 0;
     this.#progress = new FlushProgress(mark.flushed, mark.believed);
     this.#watermark = undefined;
@@ -322,12 +326,13 @@ export class Flusher {
     // The write slot may be granted after the stop, if it was queued behind writes that hung.
     if (this.#stop.signal.aborted) return;
     const { retained, target, nowMs } = this.options;
-    const from = this.flushed + 1;
-    if (from < retained.firstIndex) {
-      // The log was trimmed past this local target.
+    while (this.flushed + 1 < retained.firstIndex) {
+      // A trim has passed this target. It keeps its slot, or the next trim would pass it in the queue again.
       this.#needsResync = true;
-      return;
+      if (target.scope === 'shared') return;
+      await this.#begin();
     }
+    const from = this.flushed + 1;
     if (!(await this.#isSameTarget())) return;
     const entries = await retained.read(from, target.writeBytes ?? WRITE_BYTES).catch((error: unknown) => {
       const { code, detail } = toFault(error);

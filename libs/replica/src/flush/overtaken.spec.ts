@@ -1,0 +1,54 @@
+import { sleep } from '@ringwatch/kernel';
+import { controlEntry } from '@ringwatch/partition';
+import { expect, onTestFinished, test } from 'vitest';
+import { loadReport, MemoryTarget, ReplicaBench } from '../fake.ts';
+import type { FlushMark } from '../ports.ts';
+
+/** A local store whose log is trimmed regardless of its progress, as on a follower. */
+function follower(settings: object) {
+  let kept: FlushMark | undefined;
+  const target = Object.assign(new MemoryTarget(), settings);
+  Object.assign(target, {
+    scope: 'local',
+    recall: async () => kept,
+    remember: (_: string, mark: FlushMark) => void (kept = mark),
+  });
+  const bench = new ReplicaBench({ target });
+  onTestFinished(() => bench.close());
+  const indexes: number[] = [];
+  /** Appends a report per second, and retains the last 20. */
+  const run = async (seconds: number) => {
+    for (let second = 0; second < seconds; second++) {
+      await bench.submit(loadReport('a', bench.now));
+      indexes.push(bench.replica.state.appliedIndex);
+      const before = indexes.at(-20);
+      if (before !== undefined)
+        await bench.log.propose(controlEntry('trim', { before }, bench.clock.nowMs()));
+      await bench.clock.advance(1_000);
+    }
+  };
+  return { bench, target, run };
+}
+
+test('a store that a trim has passed catches up, although trims are more frequent than its write slots', async () => {
+  let queueMs = 25_000;
+  const turn = (work: () => Promise<void>) => sleep(bench.clock, queueMs).then(work);
+  const { bench, target, run } = follower({ turn });
+  await run(10);
+  queueMs = 3_000;
+  await run(50);
+  expect(bench.replica.flusher.losses).toBe(1);
+  expect(target.written.length).toBeGreaterThan(45);
+  queueMs = 0;
+  await bench.clock.advance(3_000);
+});
+
+test('a store that begins at a trimmed log is written at once, and not at the end of its batch', async () => {
+  const { bench, target, run } = follower({ gatherMs: 600_000, isFailing: true });
+  await run(30);
+  target.isFailing = false;
+  await bench.clock.advance(3_000);
+  expect(target.written).toHaveLength(20);
+  await run(5);
+  expect(bench.replica.flusher.losses).toBe(1);
+});
