@@ -2,5 +2,6 @@
 export { checkNewDates } from './access-dates.ts';
 export { normalizeAccess } from './normalize-access.ts';
 export { claimValues, DEFAULT_CLAIM, findIssuer, isSameIssuer } from './claims.ts';
+export type { OidcGrant } from './oidc-grant.ts';
 export { hasRoleList } from './role-order.ts';
 export { SESSION_LIFETIME_MS, SignOuts, type SignOut } from './sign-outs.ts';

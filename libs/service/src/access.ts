@@ -23,11 +23,11 @@ import {
   type IssuerRule,
   type Need,
 } from '@ringwatch/access';
-import { findIssuer } from '@ringwatch/access/internal';
+import { findIssuer, type OidcGrant } from '@ringwatch/access/internal';
 import { assert, Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { FollowedFiles } from '@ringwatch/kernel/system';
 import { AccessLog, type LoggedClient } from './access-log.ts';
-import { readAccount, type OidcGrant } from './account-sign-in.ts';
+import { readAccount } from './account-sign-in.ts';
 import { ConfiguredRules, type RulesSource } from './configured-rules.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import type { Metrics } from './metrics.ts';

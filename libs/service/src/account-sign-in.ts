@@ -1,16 +1,7 @@
 /** Turns the tokens of an OIDC sign-in into the account that a session records. */
 import type { Account, Claims, IssuerRule } from '@ringwatch/access';
-import { claimValues, DEFAULT_CLAIM } from '@ringwatch/access/internal';
+import { claimValues, DEFAULT_CLAIM, type OidcGrant } from '@ringwatch/access/internal';
 import { Fault } from '@ringwatch/kernel';
-
-/** The result of an authorization code grant whose state and nonce have been checked. */
-export interface OidcGrant {
-  readonly clientId: string;
-  readonly idToken: string;
-  readonly accessToken: string;
-  /** Fetches the issuer's UserInfo for the subject. */
-  readonly userInfo: (sub: string) => Promise<object>;
-}
 
 /** Verifies a JWT against the access rules. Without an audience, any is accepted. */
 type Verify = (token: string, audience?: string) => Promise<Claims>;

@@ -11,7 +11,7 @@ export { configSyncFields } from './config/config-sync-fields.ts';
 export { processNameOf, startSelfReports } from './self-reports/self-reporter.ts';
 export { observeConsul, publishConfigCopy, publishConnection } from './connection-metrics.ts';
 export { durationHistogram, publishDurations } from './duration-metrics.ts';
-export type { OidcGrant } from './account-sign-in.ts';
+export type { OidcGrant } from '@ringwatch/access/internal';
 export { respondToExchange, SignOutExchange, type SignOutMessage } from './sign-out-exchange.ts';
 export { governHeaps } from './heap-governor.ts';
 export { watchShrinking } from './shrink-watch.ts';

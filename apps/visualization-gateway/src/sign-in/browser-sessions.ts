@@ -3,9 +3,8 @@ import { join } from 'node:path';
 import { Fault } from '@ringwatch/kernel';
 import { systemClock as clock } from '@ringwatch/kernel/system';
 import { Sessions, type ServiceProcess } from '@ringwatch/service';
+import { OIDC_PATH, OidcClient, OidcSignIn, readSecret } from '@ringwatch/sign-in';
 import type { GatewayConfig } from '../config.ts';
-import { OidcClient, readSecret } from './oidc-client.ts';
-import { OIDC_PATH, OidcSignIn } from './oidc-sign-in.ts';
 import { shareSignOuts, type BrokerLink } from './shared-sign-outs.ts';
 import { isSecureUrl } from './sign-in-config.ts';
 

@@ -1,10 +1,10 @@
 import { Controller, Header, Headers, Res } from '@nestjs/common';
 import { Clients } from '@ringwatch/service';
+import { OIDC_PATH, type Redirect } from '@ringwatch/sign-in';
 import type { FastifyReply } from 'fastify';
 import { z } from 'zod';
 import { Route } from '../route.ts';
 import { BrowserSessions } from './browser-sessions.ts';
-import { OIDC_PATH, type Redirect } from './oidc-sign-in.ts';
 import { oidcResponse, returnPath } from './oidc-schemas.ts';
 
 const SEE_OTHER = 303;

@@ -1,9 +1,6 @@
 import { isLoopback } from '@ringwatch/service';
+import { AUTH_METHODS } from '@ringwatch/sign-in';
 import { z } from 'zod';
-
-/** The ways to send the client secret. The first is the default of OIDC Core. */
-export const AUTH_METHODS = ['client_secret_basic', 'client_secret_post'] as const;
-export type AuthMethod = (typeof AUTH_METHODS)[number];
 
 /** The flags of sign-in through an OIDC issuer. */
 export const signInConfig = z.object({

@@ -1,11 +1,10 @@
 /** The requests to an OIDC issuer: discovery, and the authorization code flow with PKCE. */
 import { readFile } from 'node:fs/promises';
-import { isSameIssuer } from '@ringwatch/access/internal';
+import { isSameIssuer, type OidcGrant } from '@ringwatch/access/internal';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { decodeText } from '@ringwatch/kernel/internal/text';
-import type { OidcGrant } from '@ringwatch/service/internal';
 import * as oidc from 'openid-client';
-import { AUTH_METHODS, type AuthMethod } from './sign-in-config.ts';
+import { AUTH_METHODS, type AuthMethod } from './auth-methods.ts';
 
 export interface OidcClientOptions {
   readonly issuer: string;

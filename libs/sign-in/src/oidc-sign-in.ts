@@ -7,9 +7,9 @@
  *
  * Tested by apps/e2e/src/access/sign-in.e2e.spec.ts.
  */
-import { DEFAULT_CLAIM } from '@ringwatch/access/internal';
+import type { IssuerRule } from '@ringwatch/access';
+import { DEFAULT_CLAIM, type OidcGrant } from '@ringwatch/access/internal';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
-import type { Access, Sessions } from '@ringwatch/service';
 import type { Challenge, OidcClient } from './oidc-client.ts';
 import { causeOf, explainFailure } from './sign-in-errors.ts';
 
@@ -18,8 +18,16 @@ export interface OidcSignInOptions {
   /** Ends with a slash. */
   readonly publicUrl: string;
   readonly client: OidcClient;
-  readonly access: Access;
-  readonly sessions: Sessions;
+  readonly access: {
+    issuer(name: string): readonly [string, IssuerRule];
+    /** Verifies the grant, and returns the session's `Set-Cookie` value. */
+    signInAccount(issuer: string, grant: OidcGrant, address?: string): Promise<string>;
+  };
+  /** Seals and opens the sign-in cookie. */
+  readonly sessions: {
+    signInCookie(state: object, seconds: number): string;
+    signInState(cookies: string | undefined): object | undefined;
+  };
   readonly clock: Clock;
   readonly logger: Logger;
 }

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, onTestFinished, test } from 'vitest';
 import { OidcClient } from './oidc-client.ts';
-import { AUTH_METHODS, type AuthMethod } from './sign-in-config.ts';
+import { AUTH_METHODS, type AuthMethod } from './auth-methods.ts';
 import { explainFailure } from './sign-in-errors.ts';
 
 const [BASIC, POST] = AUTH_METHODS;
