@@ -1,8 +1,8 @@
 import { Controller, Query } from '@nestjs/common';
 import type { Cluster } from '@ringwatch/contracts';
+import { FleetViews } from '@ringwatch/query-frontend';
+import { clusterResponse } from '@ringwatch/query-frontend/response-schemas';
 import { z } from 'zod';
-import { FleetViews } from './fleet-views.ts';
-import { clusterResponse } from './response-schemas.ts';
 import { Route } from './route.ts';
 
 /** The members and partitions of the broker cluster. */

@@ -1,9 +1,9 @@
 import type { CallHandler, ExecutionContext } from '@nestjs/common';
+import { QueryAdmission } from '@ringwatch/query-frontend';
 import { Clients } from '@ringwatch/service';
 import { from, lastValueFrom } from 'rxjs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { FairTurns } from './fair-turns.ts';
-import { QueryAdmission } from './query-admission.ts';
 
 const contextOf = (ip: string, host = ip): ExecutionContext => {
   const raw = { headers: { host }, socket: { remoteAddress: ip } };

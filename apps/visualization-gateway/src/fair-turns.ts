@@ -1,7 +1,7 @@
 import { Injectable, type CallHandler, type ExecutionContext, type NestInterceptor } from '@nestjs/common';
+import { QueryAdmission } from '@ringwatch/query-frontend';
 import type { FastifyRequest } from 'fastify';
 import { defer, firstValueFrom, type Observable } from 'rxjs';
-import { QueryAdmission } from './query-admission.ts';
 
 /**
  * Admits each request of a controller as one query. It holds no state, because Nest gives an interceptor an

@@ -1,10 +1,8 @@
+import type { FleetView, FleetViews, QueryBrokers } from '@ringwatch/query-frontend';
+import type { statusResponse } from '@ringwatch/query-frontend/response-schemas';
 import type { Metrics, Readiness } from '@ringwatch/service';
 import type { z } from 'zod';
 import type { GatewaySettings } from './gateway-settings.ts';
-import type { FleetView } from './fleet-view.ts';
-import type { FleetViews } from './fleet-views.ts';
-import type { QueryBrokers } from './queries.ts';
-import type { statusResponse } from './response-schemas.ts';
 
 export interface GatewayStatusParts {
   readonly views: FleetViews;

@@ -1,14 +1,13 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Controller, Headers, Param, Query, Req, UseInterceptors } from '@nestjs/common';
+import { FleetViews, QueryCache } from '@ringwatch/query-frontend';
+import { host, hostsResponse } from '@ringwatch/query-frontend/response-schemas';
+import { hostPath, hostQuery, hostsQuery } from '@ringwatch/query-frontend/rest-schemas';
 import { Clients } from '@ringwatch/service';
 import type { FastifyRequest } from 'fastify';
 import type { z } from 'zod';
-import { QueryCache } from './cache/query-cache.ts';
 import { ClientSignal } from './client-signal.ts';
 import { FairTurns } from './fair-turns.ts';
-import { FleetViews } from './fleet-views.ts';
-import { host, hostsResponse } from './response-schemas.ts';
-import { hostPath, hostQuery, hostsQuery } from './rest-schemas.ts';
 import { Route } from './route.ts';
 
 /** Lists, returns and deletes hosts. */

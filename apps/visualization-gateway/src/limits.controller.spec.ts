@@ -2,11 +2,9 @@ import { Metadata } from '@grpc/grpc-js';
 import { HostScope, type Identity, type Right } from '@ringwatch/access';
 import type { ClientUse } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
+import { ClientCounts, type FleetViews, type QueryAdmission } from '@ringwatch/query-frontend';
 import type { Clients } from '@ringwatch/service';
 import { expect, test } from 'vitest';
-import { ClientCounts } from './client-counts.ts';
-import type { QueryAdmission } from './query-admission.ts';
-import type { FleetViews } from './fleet-views.ts';
 import { LimitsController } from './limits.controller.ts';
 import type { Admission } from './live-adapter.ts';
 

@@ -1,12 +1,10 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Controller, Headers } from '@nestjs/common';
+import { brokerFault, FleetViews, QueryAdmission } from '@ringwatch/query-frontend';
+import { limitsResponse } from '@ringwatch/query-frontend/response-schemas';
 import { Clients, sortByUtilization } from '@ringwatch/service';
 import type { z } from 'zod';
-import { brokerFault } from './broker-fault.ts';
-import { QueryAdmission } from './query-admission.ts';
-import { FleetViews } from './fleet-views.ts';
 import { Admission } from './live-adapter.ts';
-import { limitsResponse } from './response-schemas.ts';
 import { Route } from './route.ts';
 
 /** Clients' usage of their limits. A client sees its own usage, and an operator sees that of all clients. */

@@ -8,6 +8,8 @@ import { WsAdapter } from '@nestjs/platform-ws';
 import { RIGHTS, type Need } from '@ringwatch/access';
 import { assert, type Fault } from '@ringwatch/kernel';
 import { CLIENT_FRAME_TYPES, type FrameGuard } from '@ringwatch/live';
+import { ClientCounts, countIn } from '@ringwatch/query-frontend';
+import type { statusResponse } from '@ringwatch/query-frontend/response-schemas';
 import {
   hostRefusal,
   httpStatusOf,
@@ -18,9 +20,6 @@ import {
 import { FRAME, GuardedRoutes, UPGRADE, type GuardedRoute, type RouteRights } from '@ringwatch/service/nest';
 import type { ServerOptions } from 'ws';
 import type { z } from 'zod';
-import { ClientCounts } from './client-counts.ts';
-import { countIn } from './count-in.ts';
-import type { statusResponse } from './response-schemas.ts';
 
 export interface AdmissionOptions {
   /** The address that the gateway listens on. */

@@ -3,9 +3,9 @@ import type { Socket } from 'node:net';
 import { WebSocketGateway, type OnGatewayConnection } from '@nestjs/websockets';
 import { FRAME_SIZE_MAX } from '@ringwatch/live';
 import type { Viewer } from '@ringwatch/live/internal';
+import { FleetViews } from '@ringwatch/query-frontend';
 import type { RawData, WebSocket } from 'ws';
 import * as ws from 'ws';
-import { FleetViews } from './fleet-views.ts';
 import { Admission, LIVE_PATH } from './live-adapter.ts';
 import { enterViewer } from './viewer-entry.ts';
 

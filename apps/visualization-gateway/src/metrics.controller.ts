@@ -1,12 +1,17 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Controller, Headers, Query, Req, UseInterceptors } from '@nestjs/common';
+import { FleetViews } from '@ringwatch/query-frontend';
+import {
+  aggregateResponse,
+  latestResponse,
+  metricsResponse,
+  topResponse,
+} from '@ringwatch/query-frontend/response-schemas';
+import { aggregateQuery, latestQuery, metricsQuery, topQuery } from '@ringwatch/query-frontend/rest-schemas';
 import type { z } from 'zod';
-import { TypedResults, type TypedRequest } from './cache/typed-results.ts';
+import { TypedResults, type TypedRequest } from './typed-results.ts';
 import { ClientSignal } from './client-signal.ts';
 import { FairTurns } from './fair-turns.ts';
-import { FleetViews } from './fleet-views.ts';
-import { aggregateResponse, latestResponse, metricsResponse, topResponse } from './response-schemas.ts';
-import { aggregateQuery, latestQuery, metricsQuery, topQuery } from './rest-schemas.ts';
 import { Route } from './route.ts';
 
 /** The typed queries over reports. */

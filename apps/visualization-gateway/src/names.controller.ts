@@ -1,9 +1,9 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Controller, Headers, Query } from '@nestjs/common';
+import { FleetViews } from '@ringwatch/query-frontend';
+import { labelsResponse, metricNamesResponse } from '@ringwatch/query-frontend/response-schemas';
+import { labelsQuery, metricNamesQuery } from '@ringwatch/query-frontend/rest-schemas';
 import type { z } from 'zod';
-import { FleetViews } from './fleet-views.ts';
-import { labelsResponse, metricNamesResponse } from './response-schemas.ts';
-import { labelsQuery, metricNamesQuery } from './rest-schemas.ts';
 import { Route } from './route.ts';
 
 /** Lists metric names and host labels. */

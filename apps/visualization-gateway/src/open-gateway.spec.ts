@@ -4,12 +4,13 @@ import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { HostStatus } from '@ringwatch/contracts';
 import { parseServerFrame, SchemaBook, type ServerFrame } from '@ringwatch/live';
+import { report } from '@ringwatch/query-frontend/fake';
 import { createLogger, Lifecycle, Metrics, Readiness } from '@ringwatch/service';
 import type { RunningApp } from '@ringwatch/service/nest';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { gatewayConfig } from './config.ts';
-import { FakeBroker, report } from './fake-broker.ts';
+import { FakeBroker } from './fake-broker.ts';
 import { openGateway } from './open-gateway.ts';
 
 /** A viewer that decodes frames as the dashboard does. */

@@ -10,6 +10,14 @@ import { ServiceAddresses } from '@ringwatch/consul-client';
 import { systemClock } from '@ringwatch/kernel/system';
 import { jsonText, type LiveFeature } from '@ringwatch/live';
 import {
+  FleetView,
+  FleetViews,
+  PROMETHEUS_ROOT,
+  PrometheusApi,
+  QueryCache,
+  StatusApi,
+} from '@ringwatch/query-frontend';
+import {
   Clients,
   consulLoginOf,
   registrationOf,
@@ -18,6 +26,7 @@ import {
   type ServiceProcess,
 } from '@ringwatch/service';
 import {
+  BUILD,
   observeConsul,
   publishCacheUsage,
   publishConfigCopy,
@@ -35,13 +44,10 @@ import { channelCredentials } from '@ringwatch/tls/grpc';
 import { startAlerts } from './alerts/start-alerts.ts';
 import { useBatchBodies } from './batch/batch-schemas.ts';
 import { BrokerConnectionMetrics } from './broker-connection-metrics.ts';
-import { QueryCache } from './cache/query-cache.ts';
 import { compressResponses } from './compress-responses.ts';
 import { backendsOf, type GatewayConfig } from './config.ts';
 import { connectConfigSync } from './configuration/connect-config-sync.ts';
 import { useDocumentBodies } from './configuration/document-bodies.ts';
-import { FleetView } from './fleet-view.ts';
-import { FleetViews } from './fleet-views.ts';
 import { preferFramed } from './framed-connection.ts';
 import { GatewaySettings } from './gateway-settings.ts';
 import { GatewayStatus } from './gateway-status.ts';
@@ -49,11 +55,8 @@ import { Admission, LiveAdapter } from './live-adapter.ts';
 import { connectNest, createSubscriptionClient } from './nest-connection.ts';
 import { openReplay } from './open-replay.ts';
 import { addPageRoutes, hasPage } from './page-routes.ts';
-import { PROMETHEUS_ROOT } from './prometheus/endpoints.ts';
 import { useErrorEnvelope } from './prometheus/error-envelope.ts';
 import { useFormBodies } from './prometheus/form-bodies.ts';
-import { PrometheusApi } from './prometheus/prometheus-api.ts';
-import { StatusApi } from './prometheus/status-api.ts';
 import { QuicTransport } from './quic/quic-transport.ts';
 import { ROUTE_RIGHTS } from './route-rights.ts';
 import { openSampleSources } from './sample-sources.ts';
@@ -122,7 +125,7 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
       readiness,
       prometheus: new PrometheusApi(brokers, queryDeadlineMs, cache, {
         rules: alerts.rules,
-        status: new StatusApi({ brokers: alerts.client, settings, queryDeadlineMs }),
+        status: new StatusApi({ brokers: alerts.client, settings, build: BUILD, queryDeadlineMs }),
       }),
       alerts,
       cache,

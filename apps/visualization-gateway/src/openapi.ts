@@ -1,6 +1,6 @@
+import { problem } from '@ringwatch/query-frontend/response-schemas';
 import { openApiPaths, type DeclaredRoute } from '@ringwatch/service/internal/nest';
 import { createDocument } from 'zod-openapi';
-import { problem } from './response-schemas.ts';
 
 /** Builds the OpenAPI 3.1 document from the route declarations. */
 export function openApiDocument(routes: readonly DeclaredRoute[]): object {

@@ -1,5 +1,5 @@
+import { API_PREFIX } from '@ringwatch/query-frontend';
 import type { RouteRights } from '@ringwatch/service/nest';
-import { API_PREFIX } from './prometheus/endpoints.ts';
 
 /** The rights of the routes that have no controller: the dashboard's files and the WebSocket. */
 export const ROUTE_RIGHTS: RouteRights = {

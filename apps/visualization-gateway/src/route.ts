@@ -1,8 +1,7 @@
 import { assert } from '@ringwatch/kernel';
+import { checkQuery, typedKind, type Batchable, type TypedQuery } from '@ringwatch/query-frontend';
 import { Route as ServiceRoute, type RouteDeclaration } from '@ringwatch/service/internal/nest';
 import type { z } from 'zod';
-import { typedKind, type Batchable, type TypedQuery } from './batch/batch-query.ts';
-import { checkQuery } from './check-query.ts';
 
 type GatewayRoute<Query extends z.ZodObject> = RouteDeclaration & {
   readonly query?: Query;

@@ -3,8 +3,8 @@ import type { HostScope } from '@ringwatch/access';
 import { subscribe, type SubscribeOptions } from '@ringwatch/broker-client';
 import type { SampleFilter } from '@ringwatch/contracts';
 import { SampleSlots, type SampleRequest, type SampleSource } from '@ringwatch/live/internal';
+import { brokerTrouble } from '@ringwatch/query-frontend';
 import type { Metrics } from '@ringwatch/service';
-import { brokerTrouble } from './broker-fault.ts';
 
 /** Returns a function that creates the source of each host scope. All sources share one limit. */
 export function openSampleSources(

@@ -1,10 +1,10 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Body, Controller, Headers, Res } from '@nestjs/common';
 import { Fault } from '@ringwatch/kernel';
+import { signInBody } from '@ringwatch/query-frontend/rest-schemas';
 import { Clients, type Access } from '@ringwatch/service';
 import type { FastifyReply } from 'fastify';
 import type { z } from 'zod';
-import { signInBody } from './rest-schemas.ts';
 import { Route } from './route.ts';
 import { BrowserSessions } from './sign-in/browser-sessions.ts';
 import { isSecureUrl } from './sign-in/sign-in-config.ts';

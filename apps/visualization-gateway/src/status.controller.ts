@@ -1,13 +1,13 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Controller, Headers } from '@nestjs/common';
 import { ModulesContainer } from '@nestjs/core';
+import { FleetViews } from '@ringwatch/query-frontend';
+import { statusResponse } from '@ringwatch/query-frontend/response-schemas';
 import { OPENAPI_ROUTE, routesOfApp } from '@ringwatch/service/internal/nest';
 import type { z } from 'zod';
-import { FleetViews } from './fleet-views.ts';
 import { GatewayStatus } from './gateway-status.ts';
 import { Admission } from './live-adapter.ts';
 import { openApiDocument } from './openapi.ts';
-import { statusResponse } from './response-schemas.ts';
 import { Route } from './route.ts';
 
 /** The gateway's status and its OpenAPI document. */

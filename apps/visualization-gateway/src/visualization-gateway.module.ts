@@ -1,14 +1,19 @@
 import { Module, type DynamicModule } from '@nestjs/common';
 import { ConsulModule, type ConsulModuleOptions } from '@ringwatch/consul-client/nest';
+import {
+  FleetViews,
+  PrometheusApi,
+  QueryAdmission,
+  QueryCache,
+  RulesApi,
+  SilencesApi,
+} from '@ringwatch/query-frontend';
 import { Clients, Readiness } from '@ringwatch/service';
 import { AlertsController } from './alerts/alerts.controller.ts';
 import { PreviewController } from './alerts/preview.controller.ts';
-import { RulesApi } from './alerts/rules-api.ts';
-import { SilencesApi } from './alerts/silences-api.ts';
 import type { AlertParts } from './alerts/start-alerts.ts';
 import { BatchController } from './batch/batch.controller.ts';
-import { QueryCache } from './cache/query-cache.ts';
-import { TypedResults } from './cache/typed-results.ts';
+import { TypedResults } from './typed-results.ts';
 import { ClusterController } from './cluster.controller.ts';
 import { AlertRulesController } from './configuration/alert-rules.controller.ts';
 import { ConfigSyncApi } from './configuration/config-sync-api.ts';
@@ -17,15 +22,12 @@ import { DashboardClient } from './dashboards/dashboard-client.ts';
 import { DashboardsController } from './dashboards/dashboards.controller.ts';
 import { HostsController } from './hosts.controller.ts';
 import { ProbesController } from './prometheus/probes.controller.ts';
-import { QueryAdmission } from './query-admission.ts';
-import { FleetViews } from './fleet-views.ts';
 import { GatewayStatus } from './gateway-status.ts';
 import { LimitsController } from './limits.controller.ts';
 import { Admission } from './live-adapter.ts';
 import { LiveGateway } from './live.gateway.ts';
 import { MetricsController } from './metrics.controller.ts';
 import { NamesController } from './names.controller.ts';
-import { PrometheusApi } from './prometheus/prometheus-api.ts';
 import { PrometheusController } from './prometheus/prometheus.controller.ts';
 import { QuicTransport } from './quic/quic-transport.ts';
 import { TransportsController } from './quic/transports.controller.ts';
@@ -99,7 +101,7 @@ export class VisualizationGatewayModule {
       providers: [
         LiveGateway,
         { provide: FleetViews, useValue: views },
-        QueryAdmission,
+        { provide: QueryAdmission, useValue: new QueryAdmission(clients) },
         TypedResults,
         { provide: QueryCache, useValue: cache },
         { provide: ConfigSyncApi, useValue: configSync },

@@ -6,7 +6,7 @@ import { Fault, FAULT_CODES, toFault, type FaultCode } from '@ringwatch/kernel';
 
 /** The fault reason when no connection was established, so no broker has processed the request. */
 export const NO_CONNECTION = 'no_connection';
-const REASON = 'ringwatch-reason';
+export const REASON_METADATA = 'ringwatch-reason';
 const RETRY_AFTER_MS = 'ringwatch-retry-after-ms';
 
 /** @param broker the `host:port` that was called, for the message of a connection failure. */
@@ -14,7 +14,8 @@ export function faultOfGrpc(error: unknown, broker?: string): Fault {
   if (!isServiceError(error)) return toFault(error, 'unavailable');
   const code = codeOf(error.code);
   const unconnected = connectionDetail(error.details, broker);
-  const reason = textOf(error.metadata, REASON) ?? (unconnected === undefined ? undefined : NO_CONNECTION);
+  const reason =
+    textOf(error.metadata, REASON_METADATA) ?? (unconnected === undefined ? undefined : NO_CONNECTION);
   const retryAfterMs = Number(textOf(error.metadata, RETRY_AFTER_MS) ?? Number.NaN);
   return new Fault(code, unconnected ?? error.details, {
     cause: error,
@@ -59,7 +60,9 @@ const TRANSPORT_CODES: ReadonlySet<GrpcStatus> = new Set([
 /** True for an error that gRPC raised on this side. A broker's errors always carry a reason. */
 export function isTransportError(error: unknown): boolean {
   return (
-    isServiceError(error) && TRANSPORT_CODES.has(error.code) && textOf(error.metadata, REASON) === undefined
+    isServiceError(error) &&
+    TRANSPORT_CODES.has(error.code) &&
+    textOf(error.metadata, REASON_METADATA) === undefined
   );
 }
 

@@ -5,5 +5,5 @@ export { SampleClient, type PushedSamples } from './sample-client.ts';
 export { AlertClient } from './alert-client.ts';
 export { KnownBrokers } from './known-brokers.ts';
 export { TargetClient } from './target-client.ts';
-export { isTransportError, NO_CONNECTION } from './grpc-fault.ts';
+export { isTransportError, NO_CONNECTION, REASON_METADATA } from './grpc-fault.ts';
 export { peerStream } from './peer-stream.ts';

@@ -1,22 +1,23 @@
 import { Body, Controller, Param, Res } from '@nestjs/common';
 import { HostScope } from '@ringwatch/access';
+import {
+  overviewResponse,
+  RulesApi,
+  silenceBody,
+  silenceResponse,
+  SilencesApi,
+  silencesResponse,
+  testBody,
+  testResponse,
+  type NamedCaller,
+  type SilenceBody,
+  type SilenceResponse,
+} from '@ringwatch/query-frontend';
 import { Clients } from '@ringwatch/service';
 import type { FastifyReply } from 'fastify';
 import type { z } from 'zod';
 import { disconnectSignal } from '../client-signal.ts';
 import { Route } from '../route.ts';
-import {
-  overviewResponse,
-  silenceBody,
-  silenceResponse,
-  silencesResponse,
-  testBody,
-  testResponse,
-  type SilenceBody,
-  type SilenceResponse,
-} from './alert-schemas.ts';
-import { RulesApi } from './rules-api.ts';
-import { SilencesApi, type NamedCaller } from './silences-api.ts';
 
 /** Alerts, silences and the test of receivers. */
 @Controller('api/v1')

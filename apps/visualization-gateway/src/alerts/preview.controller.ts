@@ -1,16 +1,22 @@
 import { Body, Controller, Res } from '@nestjs/common';
 import { HostScope } from '@ringwatch/access';
 import { assert } from '@ringwatch/kernel';
+import {
+  ENDPOINTS,
+  Parameters,
+  previewAlert,
+  previewBody,
+  previewResponse,
+  PrometheusApi,
+  QueryAdmission,
+  type PreviewBody,
+  type PreviewResponse,
+  type QueryRange,
+} from '@ringwatch/query-frontend';
 import { Clients } from '@ringwatch/service';
 import type { FastifyReply } from 'fastify';
 import { disconnectSignal } from '../client-signal.ts';
-import { ENDPOINTS } from '../prometheus/endpoints.ts';
-import { Parameters } from '../prometheus/parameters.ts';
-import { PrometheusApi } from '../prometheus/prometheus-api.ts';
-import { QueryAdmission } from '../query-admission.ts';
 import { Route } from '../route.ts';
-import { previewAlert, type QueryRange } from './preview-alert.ts';
-import { previewBody, previewResponse, type PreviewBody, type PreviewResponse } from './preview-schemas.ts';
 
 /** The preview of an alerting rule that is not stored yet. */
 @Controller('api/v1')

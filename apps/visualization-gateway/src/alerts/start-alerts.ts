@@ -5,13 +5,12 @@ import { SilenceIndex } from '@ringwatch/alerting/internal';
 import type { BrokerQueries } from '@ringwatch/broker-client';
 import { AlertClient } from '@ringwatch/broker-client/internal';
 import { systemClock as clock, systemRandom as random } from '@ringwatch/kernel/system';
+import { RulesApi, SilencesApi } from '@ringwatch/query-frontend';
 import { openReceivers, postJson } from '@ringwatch/receivers';
 import type { ServiceProcess } from '@ringwatch/service';
 import { externalOf, publishNotifier } from '@ringwatch/service/internal';
 import { connectAlerts } from '../nest-connection.ts';
 import type { AlertsConfig } from './alerts-config.ts';
-import { RulesApi } from './rules-api.ts';
-import { SilencesApi } from './silences-api.ts';
 
 export interface AlertParts {
   readonly rules: RulesApi;

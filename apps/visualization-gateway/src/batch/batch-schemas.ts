@@ -1,9 +1,9 @@
 /** The request and the response of `POST /api/v1/batch`. */
 import { BATCH_QUERIES_MAX, checkBatchSize } from '@ringwatch/broker-client/internal';
+import { checkQuery } from '@ringwatch/query-frontend';
+import { problem } from '@ringwatch/query-frontend/response-schemas';
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
-import { checkQuery } from '../check-query.ts';
-import { problem } from '../response-schemas.ts';
 
 export const BATCH_PATH = '/api/v1/batch';
 const BODY_BYTES_MAX = 1024 * 1024;

@@ -4,18 +4,23 @@ import { ModulesContainer } from '@nestjs/core';
 import { HostScope } from '@ringwatch/access';
 import { BATCH_CONCURRENCY, runBatch, type Sized } from '@ringwatch/broker-client/internal';
 import { assert, Fault, toFault } from '@ringwatch/kernel';
+import {
+  batchKindsOf,
+  checkQuery,
+  FleetViews,
+  prepareQuery,
+  PrometheusApi,
+  QueryAdmission,
+  type Prepare,
+  type ResponseWriter,
+  type RunQuery,
+} from '@ringwatch/query-frontend';
 import { Clients } from '@ringwatch/service';
 import { routesOfApp } from '@ringwatch/service/internal/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { checkQuery } from '../check-query.ts';
 import { ClientSignal } from '../client-signal.ts';
-import { QueryAdmission } from '../query-admission.ts';
-import { FleetViews } from '../fleet-views.ts';
-import { PrometheusApi } from '../prometheus/prometheus-api.ts';
 import { Route } from '../route.ts';
-import type { ResponseWriter } from '../stream/response-writer.ts';
 import { Streaming } from '../stream/streaming.ts';
-import { batchKindsOf, prepareQuery, type Prepare, type RunQuery } from './batch-query.ts';
 import { BATCH_PATH, batchBodyOf, batchedQueryOf, batchResponse, idOf, queriesOf } from './batch-schemas.ts';
 
 interface Result extends Sized {
@@ -61,7 +66,7 @@ export class BatchController {
     // A batch must not exceed the role's limit through its own concurrency.
     const roleLimit = this.clients.identify(raw.headers)?.limits.queries ?? Infinity;
     const concurrency = Math.max(1, Math.min(BATCH_CONCURRENCY, roleLimit));
-    await this.streaming.hold('batches', this.clients.keyOf(raw), async () => {
+    await this.streaming.slots.hold('batches', this.clients.keyOf(raw), async () => {
       const deadline = new AbortController();
       const stopTimer = clock.after(queryDeadlineMs, () => deadline.abort(timedOut(queryDeadlineMs)));
       const options = { signal: AbortSignal.any([disconnected, deadline.signal]), concurrency };

@@ -1,9 +1,15 @@
 /** Converts the endpoints of the Prometheus API to route declarations. */
+import {
+  cacheParameters,
+  ENDPOINTS,
+  explain,
+  promqlKind,
+  type Batchable,
+  type Endpoint,
+  type ParameterName,
+} from '@ringwatch/query-frontend';
 import type { RouteDeclaration } from '@ringwatch/service/internal/nest';
 import { z } from 'zod';
-import { promqlKind, type Batchable } from '../batch/batch-query.ts';
-import { cacheParameters, explain } from '../cache/cache-parameters.ts';
-import { ENDPOINTS, type Endpoint, type ParameterName } from './endpoints.ts';
 import { JSON_TYPE } from './error-envelope.ts';
 import { FORM_TYPE } from './form-bodies.ts';
 

@@ -3,9 +3,9 @@
  * response hook, it also covers the errors that precede a handler, such as failed authentication.
  */
 import type { FaultCode } from '@ringwatch/kernel';
+import { PROMETHEUS_ROOT } from '@ringwatch/query-frontend';
 import type { Problem } from '@ringwatch/service';
 import type { FastifyInstance } from 'fastify';
-import { PROMETHEUS_ROOT } from './endpoints.ts';
 
 export const JSON_TYPE = 'application/json';
 

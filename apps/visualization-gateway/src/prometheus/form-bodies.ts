@@ -1,7 +1,7 @@
 /** The request bodies of the Prometheus API: a URL-encoded form, or nothing. */
 import { Fault } from '@ringwatch/kernel';
+import { API_PREFIX } from '@ringwatch/query-frontend';
 import type { FastifyInstance, onRequestHookHandler } from 'fastify';
-import { API_PREFIX } from './endpoints.ts';
 
 export const FORM_TYPE = 'application/x-www-form-urlencoded';
 /** The longest expression, 256 Ki characters, fits even if every ASCII character is percent-encoded. */

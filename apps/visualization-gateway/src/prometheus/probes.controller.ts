@@ -1,8 +1,8 @@
 import { Controller, Res } from '@nestjs/common';
+import { PROMETHEUS_ROOT } from '@ringwatch/query-frontend';
 import { Readiness } from '@ringwatch/service';
 import { Route } from '@ringwatch/service/internal/nest';
 import type { FastifyReply } from 'fastify';
-import { PROMETHEUS_ROOT } from './endpoints.ts';
 
 const PROBE = {
   right: 'open',

@@ -2,16 +2,13 @@ import { Readable } from 'node:stream';
 import { Controller, Req, Res } from '@nestjs/common';
 import { HostScope } from '@ringwatch/access';
 import { assert } from '@ringwatch/kernel';
+import { API_PREFIX, ENDPOINTS, Parameters, PrometheusApi, QueryAdmission } from '@ringwatch/query-frontend';
 import { Clients } from '@ringwatch/service';
 import { Route } from '@ringwatch/service/internal/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { disconnectSignal } from '../client-signal.ts';
-import { QueryAdmission } from '../query-admission.ts';
 import { endpointRoutes } from './endpoint-routes.ts';
-import { API_PREFIX, ENDPOINTS } from './endpoints.ts';
 import { JSON_TYPE } from './error-envelope.ts';
-import { Parameters } from './parameters.ts';
-import { PrometheusApi } from './prometheus-api.ts';
 
 type Request = FastifyRequest<{ Params: { readonly name?: string }; Body: string | undefined }>;
 

@@ -4,8 +4,8 @@
  */
 import type { Clock } from '@ringwatch/kernel';
 import { DatagramSender } from '@ringwatch/live/internal';
+import type { FleetViews } from '@ringwatch/query-frontend';
 import type { WebTransportSession } from '@ringwatch/webtransport';
-import type { FleetViews } from '../fleet-views.ts';
 import type { Admission, ViewerRequest } from '../live-adapter.ts';
 import { enterViewer } from '../viewer-entry.ts';
 

@@ -1,15 +1,21 @@
 import { Controller, Query, Req, Res, UseInterceptors } from '@nestjs/common';
 import { HostScope } from '@ringwatch/access';
 import { Fault, toFault } from '@ringwatch/kernel';
+import {
+  brokerFault,
+  NDJSON_TYPE,
+  streamedReport,
+  streamEnd,
+  streamQuery,
+  streamRequestOf,
+  writeLines,
+} from '@ringwatch/query-frontend';
 import { Clients } from '@ringwatch/service';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { z } from 'zod';
-import { brokerFault } from '../broker-fault.ts';
 import { ClientSignal } from '../client-signal.ts';
 import { FairTurns } from '../fair-turns.ts';
 import { Route } from '../route.ts';
-import { NDJSON_TYPE, writeLines } from './report-lines.ts';
-import { streamedReport, streamEnd, streamQuery, streamRequestOf } from './stream-schemas.ts';
 import { Streaming } from './streaming.ts';
 
 /** Streams the reports of many hosts as NDJSON. A stream counts as one query until it ends. */
@@ -59,7 +65,7 @@ export class StreamController {
       await writeLines(writer, first, events, (error) => this.streaming.problemOf(explain(error)));
     };
     try {
-      await this.streaming.hold('streams', this.clients.keyOf(raw), respond);
+      await this.streaming.slots.hold('streams', this.clients.keyOf(raw), respond);
     } finally {
       stopWatching?.();
       await events.return(undefined);

@@ -1,7 +1,7 @@
 import { jsonText } from '@ringwatch/live';
 import { toPlain } from '@ringwatch/metrics';
 import { expect, test } from 'vitest';
-import { report } from '../fake-broker.ts';
+import { report } from '../fake.ts';
 import { LineEncoder } from './line-encoder.ts';
 
 test('a line has the same content as a report of the other routes', () => {

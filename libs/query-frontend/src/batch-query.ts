@@ -3,13 +3,12 @@ import type { HostScope } from '@ringwatch/access';
 import { assert } from '@ringwatch/kernel';
 import { parseTime } from '@ringwatch/kernel/internal/text';
 import { jsonText } from '@ringwatch/live';
-import type { DeclaredRoute } from '@ringwatch/service/internal/nest';
 import type { z } from 'zod';
-import { checkQuery } from '../check-query.ts';
-import type { Endpoint } from '../prometheus/endpoints.ts';
-import { invalidParameter, Parameters } from '../prometheus/parameters.ts';
-import type { PrometheusApi } from '../prometheus/prometheus-api.ts';
-import type { Queries } from '../queries.ts';
+import { checkQuery } from './typed/check-query.ts';
+import type { Endpoint } from './prometheus/endpoints.ts';
+import { invalidParameter, Parameters } from './parameters.ts';
+import type { PrometheusApi } from './prometheus/prometheus-api.ts';
+import type { Queries } from './typed/queries.ts';
 
 export interface BatchContext {
   /** Returns the typed queries of the caller's host scope. */
@@ -32,10 +31,15 @@ export interface Batchable {
   readonly prepareBatched?: Prepare;
 }
 
+interface BatchRoute extends Batchable {
+  readonly path: string;
+  readonly right: string;
+}
+
 const PROMQL_TIMES = new Set(['time', 'start', 'end']);
 
 /** Returns the kinds of query by name, which is the last segment of the route's path. */
-export function batchKindsOf(routes: readonly (DeclaredRoute & Batchable)[]): ReadonlyMap<string, Prepare> {
+export function batchKindsOf(routes: readonly BatchRoute[]): ReadonlyMap<string, Prepare> {
   const kinds = new Map<string, Prepare>();
   for (const { path, right, prepareBatched } of routes) {
     if (prepareBatched === undefined) continue;

@@ -6,13 +6,12 @@
  *    queries do not block small ones. The brokers limit how many of them make progress at once.
  * 3. Slow queries are limited per client and in total. Past the total, a slow query keeps its slot.
  *
- * Tested by fair-turns.spec.ts.
+ * Tested by apps/visualization-gateway/src/fair-turns.spec.ts.
  */
-import type { IncomingMessage } from 'node:http';
-import { Injectable } from '@nestjs/common';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import type { Identity } from '@ringwatch/access';
 import { FairQueue, Fault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
-import { Clients } from '@ringwatch/service';
 import { ClientCounts } from './client-counts.ts';
 import { countIn } from './count-in.ts';
 
@@ -22,7 +21,13 @@ const SLOW_PER_CLIENT_MAX = 256;
 /** With the slots, this stays below the 1,000 concurrent streams of a connection to a broker. */
 const SLOW_MAX = 900;
 
-@Injectable()
+interface Clients {
+  /** Returns the key under which a client's queries are queued. */
+  keyOf(request: IncomingMessage): string;
+  /** Returns undefined if authentication is off. */
+  identify(headers: IncomingHttpHeaders): Identity | undefined;
+}
+
 export class QueryAdmission {
   readonly #queue = new FairQueue(QUEUE);
   readonly #slowByClient = new Map<string, number>();
@@ -37,7 +42,8 @@ export class QueryAdmission {
    * @throws {Fault} `resource_exhausted`, with the reason `too_many_queries` or `client_queue_full`.
    */
   async admit<T>(request: IncomingMessage, query: () => Promise<T>): Promise<T> {
-    const [client, identity] = [this.clients.keyOf(request), this.clients.identify(request.headers)];
+    const client = this.clients.keyOf(request);
+    const identity = this.clients.identify(request.headers);
     if (identity === undefined) return this.#run(client, query);
     if (this.inFlight.isFull(identity))
       throw tooMany(`the client's role allows ${identity.limits.queries} concurrent queries`);

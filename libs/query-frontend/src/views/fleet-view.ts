@@ -6,16 +6,15 @@ import { subscribe, type SubscribeOptions } from '@ringwatch/broker-client';
 import type { HostScope } from '@ringwatch/access';
 import { sleep } from '@ringwatch/kernel';
 import { LiveView, type LiveViewOptions } from '@ringwatch/live/internal';
-import { brokerTrouble } from './broker-fault.ts';
-import type { GatewaySettings } from './gateway-settings.ts';
-import { KnownNames } from './known-names.ts';
-import { Queries, type QueryBrokers } from './queries.ts';
+import { brokerTrouble } from '../broker-fault.ts';
+import { KnownNames } from '../typed/known-names.ts';
+import { Queries, type QueryBrokers } from '../typed/queries.ts';
 
 export interface FleetViewOptions extends Omit<LiveViewOptions, 'intervalMs' | 'inScope' | 'describeFault'> {
   /** The subscription to the brokers. Its signal closes the view. */
   readonly stream: SubscribeOptions;
   readonly brokers: QueryBrokers;
-  readonly settings: Pick<GatewaySettings, 'intervalMs'>;
+  readonly settings: { readonly intervalMs: number };
 }
 
 /** How long the first request waits for the brokers' snapshot. */

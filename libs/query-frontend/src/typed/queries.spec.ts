@@ -10,7 +10,7 @@ import { Fault } from '@ringwatch/kernel';
 import { LatestTable } from '@ringwatch/live';
 import { DEFAULT_LIMITS, toWire } from '@ringwatch/metrics';
 import { describe, expect, test } from 'vitest';
-import { report } from './fake-broker.ts';
+import { report } from '../fake.ts';
 import { Queries, type QueryBrokers } from './queries.ts';
 
 function queriesOf(brokers: QueryBrokers, latest = new LatestTable(), scope = HostScope.ALL): Queries {

@@ -2,8 +2,8 @@
  * Rewrites gRPC's connection errors for clients. gRPC's own text is for logs only. A fault that a broker
  * returned is passed on unchanged.
  */
+import { REASON_METADATA } from '@ringwatch/broker-client/internal';
 import { Fault, type FaultCode } from '@ringwatch/kernel';
-import { REASON_METADATA } from '@ringwatch/service';
 
 /** Causes of connection failures, by a substring of gRPC's message. */
 const CAUSES: readonly (readonly [text: string, words: string])[] = [

@@ -3,7 +3,7 @@ import { RIGHTS } from '@ringwatch/access';
 import { FAULT_CODES } from '@ringwatch/kernel';
 import { GAP_CAUSES } from '@ringwatch/metrics/internal';
 import { z } from 'zod';
-import { explain } from './cache/cache-parameters.ts';
+import { explain } from '../cache/cache-parameters.ts';
 import { hostId, hostKind, hostSource, status } from './rest-schemas.ts';
 
 const gap = z.object({

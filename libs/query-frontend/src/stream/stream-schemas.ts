@@ -2,9 +2,9 @@
 import type { HostScope } from '@ringwatch/access';
 import type { StreamMetricsRequest } from '@ringwatch/contracts';
 import { z } from 'zod';
-import { splitAggregate, splitLabel } from '../queries.ts';
-import { latestResponse, problem } from '../response-schemas.ts';
-import { aggregateQuery, hostId, hostsQuery, latestQuery, metricsQuery } from '../rest-schemas.ts';
+import { splitAggregate, splitLabel } from '../typed/queries.ts';
+import { latestResponse, problem } from '../typed/response-schemas.ts';
+import { aggregateQuery, hostId, hostsQuery, latestQuery, metricsQuery } from '../typed/rest-schemas.ts';
 
 export const streamQuery = z
   .strictObject({

@@ -12,7 +12,7 @@ import {
   type RunOptions,
 } from '../cache/query-cache.ts';
 import type { Endpoint } from './endpoints.ts';
-import { invalidParameter } from './parameters.ts';
+import { invalidParameter } from '../parameters.ts';
 import type { StatusApi } from './status-api.ts';
 
 export interface ApiRequest extends CachedRequest {
@@ -31,7 +31,7 @@ export class PrometheusApi {
     private readonly listings: { readonly rules: RulesApi; readonly status: StatusApi },
   ) {}
 
-  /** @returns the pieces of the response body. @throws {Fault} see error-envelope.ts for the statuses. */
+  /** @returns the pieces of the response body. @throws {Fault} if the request is invalid or fails. */
   async respond(endpoint: Endpoint, given: ApiRequest): Promise<Buffer[]> {
     if ('data' in endpoint) return [SUCCESS_START, Buffer.from(JSON.stringify(endpoint.data)), END];
     if ('listing' in endpoint)

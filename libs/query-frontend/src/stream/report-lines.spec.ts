@@ -1,8 +1,7 @@
 import type { MetricsStreamEvent } from '@ringwatch/broker-client';
 import { Fault, toFault } from '@ringwatch/kernel';
-import { faultToProblem } from '@ringwatch/service';
 import { expect, test } from 'vitest';
-import { report } from '../fake-broker.ts';
+import { report } from '../fake.ts';
 import { writeLines } from './report-lines.ts';
 import type { ResponseWriter } from './response-writer.ts';
 
@@ -21,7 +20,10 @@ test.each([undefined, new Fault('unavailable', 'no broker')])(
     const none = async (): Promise<void> => undefined;
     const writer = { write: (line: string) => void lines.push(JSON.parse(line)), flush: none, end: none };
     const events = stream();
-    const problemOf = (error: unknown) => faultToProblem(toFault(error)).body;
+    const problemOf = (error: unknown) => {
+      const { code, reason, detail } = toFault(error);
+      return { type: 'about:blank', title: code, status: 503, code, reason, detail };
+    };
     await writeLines(writer as unknown as ResponseWriter, await events.next(), events, problemOf);
     const end = {
       complete: false,

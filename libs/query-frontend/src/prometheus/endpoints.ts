@@ -1,14 +1,10 @@
 /** The endpoints of the Prometheus API. The routes and the OpenAPI document come from this table. */
 import type { QueryRequest } from '@ringwatch/contracts';
-import { BUILD } from '@ringwatch/service/internal';
-import { invalidParameter, unescapeName, type Parameters } from './parameters.ts';
+import { invalidParameter, unescapeName, type Parameters } from '../parameters.ts';
 import type { StatusName } from './status-api.ts';
 
 export const PROMETHEUS_ROOT = '/prometheus/';
 export const API_PREFIX = `${PROMETHEUS_ROOT}api/v1/`;
-
-/** Grafana and other clients enable features by this version. */
-const PROMETHEUS_VERSION = '3.5.0';
 
 export type ParameterName =
   | 'query'
@@ -156,15 +152,7 @@ export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
   'status/buildinfo': {
     operationId: 'BuildInfo',
     summary: 'Returns the Prometheus version whose API the gateway implements',
-    // Grafana treats a server whose response has `features` as Mimir.
-    data: {
-      version: PROMETHEUS_VERSION,
-      revision: BUILD.commit,
-      branch: `ringwatch-${BUILD.version}`,
-      buildUser: '',
-      buildDate: '',
-      goVersion: '',
-    },
+    status: 'buildinfo',
   },
 };
 

@@ -5,7 +5,7 @@
 import { TIME_FORMS } from '@ringwatch/kernel/internal/text';
 import { LIMITS_CEILING, timeUnitFault } from '@ringwatch/metrics';
 import { z } from 'zod';
-import { cacheParameters } from './cache/cache-parameters.ts';
+import { cacheParameters } from '../cache/cache-parameters.ts';
 
 const HOSTS_LIMIT_MAX = 1_000;
 const HOSTS_LIMIT_DEFAULT = 100;

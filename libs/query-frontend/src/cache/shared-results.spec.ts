@@ -1,7 +1,7 @@
 import { HostScope } from '@ringwatch/access';
 import { FakeClock, SeededRandom, settle } from '@ringwatch/kernel/fake';
 import { afterEach, expect, test, vi } from 'vitest';
-import { Parameters } from '../prometheus/parameters.ts';
+import { Parameters } from '../parameters.ts';
 import { parseCacheControl, QueryCache, type BrokerResult } from './query-cache.ts';
 import { AGE_MS_MAX, type SharedQuery, type SharedResults } from './shared-results.ts';
 

@@ -3,7 +3,7 @@ import { ClusterWatch } from '@ringwatch/alerting';
 import { SilenceIndex } from '@ringwatch/alerting/internal';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test, vi } from 'vitest';
-import { Parameters } from '../prometheus/parameters.ts';
+import { Parameters } from '../parameters.ts';
 import { RulesApi } from './rules-api.ts';
 
 const rule = (name: string) => ({ name, alerts: [{ labels: { alertname: name } }] });

@@ -9,7 +9,7 @@ import type { GetRulesRequest } from '@ringwatch/contracts';
 import { toFault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { brokerFault } from '../broker-fault.ts';
-import { invalidParameter, type Parameters } from '../prometheus/parameters.ts';
+import { invalidParameter, type Parameters } from '../parameters.ts';
 
 interface Group {
   readonly name: string;

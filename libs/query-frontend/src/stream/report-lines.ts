@@ -1,9 +1,8 @@
 /** The body of a stream: one line per report, and a final line with `end`. */
 import type { MetricsStreamEvent } from '@ringwatch/broker-client';
 import { jsonText } from '@ringwatch/live';
-import type { Problem } from '@ringwatch/service';
 import type { z } from 'zod';
-import { encodeGaps } from '../gap-fields.ts';
+import { encodeGaps } from '../typed/gap-fields.ts';
 import { LineEncoder } from './line-encoder.ts';
 import type { ResponseWriter } from './response-writer.ts';
 import type { streamEnd } from './stream-schemas.ts';
@@ -11,6 +10,7 @@ import type { streamEnd } from './stream-schemas.ts';
 export const NDJSON_TYPE = 'application/x-ndjson';
 
 type End = z.output<typeof streamEnd>['end'];
+type Problem = NonNullable<End['error']>;
 
 /** Writes `first` and the remaining `events`, and ends the response. A fault goes into the final line. */
 export async function writeLines(

@@ -5,14 +5,14 @@ import { formatDuration } from '@ringwatch/promql/internal';
 import { TargetListing } from '@ringwatch/scrape/internal/listing';
 import type { RulesRequest } from '../alerts/rules-api.ts';
 import { brokerFault } from '../broker-fault.ts';
-import type { GatewaySettings } from '../gateway-settings.ts';
-import { invalidParameter } from './parameters.ts';
+import { invalidParameter } from '../parameters.ts';
 
-export type StatusName = 'targets' | 'alertmanagers' | 'flags' | 'config' | 'runtimeinfo';
+export type StatusName = 'targets' | 'alertmanagers' | 'flags' | 'config' | 'runtimeinfo' | 'buildinfo';
 
 interface StatusOptions {
   readonly brokers: Pick<AlertClient, 'listTargets' | 'listAlertmanagers'>;
-  readonly settings: Pick<GatewaySettings, 'historyRetentionMs' | 'check'>;
+  readonly settings: { readonly historyRetentionMs: number; check(): { readonly state: string } };
+  readonly build: { readonly version: string; readonly commit: string };
   readonly queryDeadlineMs: number;
 }
 
@@ -24,6 +24,9 @@ interface StatusResult {
 /** Clients read `external_labels` from this text, and no such label applies to stored series. */
 const CONFIG_YAML = '# Each agent has its own scrape jobs: see /prometheus/api/v1/targets.\nglobal: {}\n';
 
+/** Grafana and other clients enable features by this version. */
+const PROMETHEUS_VERSION = '3.5.0';
+
 export class StatusApi {
   readonly #targets: TargetListing;
 
@@ -32,7 +35,7 @@ export class StatusApi {
   }
 
   async respond(name: StatusName, request: RulesRequest): Promise<StatusResult> {
-    const { settings, queryDeadlineMs } = this.options;
+    const { settings, build, queryDeadlineMs } = this.options;
     const retention = formatDuration(settings.historyRetentionMs);
     switch (name) {
       case 'targets':
@@ -46,6 +49,18 @@ export class StatusApi {
           data: {
             'query.timeout': formatDuration(queryDeadlineMs),
             'storage.tsdb.retention.time': retention,
+          },
+        };
+      case 'buildinfo':
+        return {
+          // Grafana treats a server whose response has `features` as Mimir.
+          data: {
+            version: PROMETHEUS_VERSION,
+            revision: build.commit,
+            branch: `ringwatch-${build.version}`,
+            buildUser: '',
+            buildDate: '',
+            goVersion: '',
           },
         };
       case 'runtimeinfo':

@@ -25,9 +25,9 @@ import type { LatestTable, LiveReport } from '@ringwatch/live';
 import { reportsOfResponse, queriedSeriesKey, MetricSelection, toPlain } from '@ringwatch/metrics';
 import type { z } from 'zod';
 import type { ReportFeed } from '@ringwatch/live/internal';
-import { brokerFault } from './broker-fault.ts';
-import { explainOf } from './cache/cache-parameters.ts';
-import { brokerExplanation } from './cache/query-cache.ts';
+import { brokerFault } from '../broker-fault.ts';
+import { explainOf } from '../cache/cache-parameters.ts';
+import { brokerExplanation } from '../cache/query-cache.ts';
 import { encodeGaps, type GapFields } from './gap-fields.ts';
 import type {
   aggregateResponse,

@@ -1,6 +1,6 @@
 import { Metadata, status, type ServiceError } from '@grpc/grpc-js';
+import { REASON_METADATA } from '@ringwatch/broker-client/internal';
 import { Fault, type FaultCode } from '@ringwatch/kernel';
-import { REASON_METADATA } from '@ringwatch/service';
 import { expect, test } from 'vitest';
 import { brokerFault, brokerTrouble } from './broker-fault.ts';
 

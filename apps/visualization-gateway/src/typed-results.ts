@@ -1,10 +1,9 @@
 /** Serves the typed REST queries through the query cache. */
 import { Injectable } from '@nestjs/common';
 import { HostScope } from '@ringwatch/access';
+import { Parameters, QueryCache } from '@ringwatch/query-frontend';
 import { Clients } from '@ringwatch/service';
 import type { FastifyRequest } from 'fastify';
-import { Parameters } from '../prometheus/parameters.ts';
-import { QueryCache } from './query-cache.ts';
 
 interface TypedResponse {
   readonly partial: boolean;

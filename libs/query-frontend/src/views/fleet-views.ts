@@ -7,9 +7,8 @@
  * Tested by fleet-views.spec.ts.
  */
 import type { IncomingHttpHeaders } from 'node:http';
-import { HostScope } from '@ringwatch/access';
+import { HostScope, type Identity } from '@ringwatch/access';
 import { Fault, type Clock } from '@ringwatch/kernel';
-import type { Access } from '@ringwatch/service';
 import type { LiveCounts } from '@ringwatch/live/internal';
 import type { FleetView } from './fleet-view.ts';
 
@@ -17,7 +16,7 @@ export interface FleetViewsOptions {
   readonly open: (scope: HostScope, signal: AbortSignal) => FleetView;
   readonly clock: Clock;
   /** Default: every client may read all hosts. */
-  readonly access?: Pick<Access, 'identify'> | undefined;
+  readonly access?: { identify(headers: IncomingHttpHeaders): Identity } | undefined;
 }
 
 export const VIEWS_MAX = 16;
@@ -62,7 +61,7 @@ export class FleetViews {
 
   /**
    * The view of an authenticated client.
-   * @throws {Fault} `resource_exhausted` with the reason `too_many_views`, and as {@link Access.identify}.
+   * @throws {Fault} `resource_exhausted` with the reason `too_many_views`, and as `access.identify`.
    */
   of(headers: IncomingHttpHeaders): FleetView {
     const scope = this.#options.access?.identify(headers).reads ?? HostScope.ALL;

@@ -4,7 +4,7 @@
  */
 import type { HostScope } from '@ringwatch/access';
 import type { Clock } from '@ringwatch/kernel';
-import type { Parameters } from '../prometheus/parameters.ts';
+import type { Parameters } from '../parameters.ts';
 import { SharedResults, type SharedResult } from './shared-results.ts';
 
 /** These parameters do not change the result. */
