@@ -27,3 +27,24 @@ test.each([
   await settle();
   expect(paused).toEqual(pausesMs);
 });
+
+test.each([
+  [0, 5],
+  [30, 30],
+  [400, 50],
+])('beside turns of %i ms, urgent work runs in slices of %i ms', async (turnMs, sliceMs) => {
+  let nowMs = 0;
+  let turns = 0;
+  const after: Clock['after'] = (_, run) => {
+    nowMs += turnMs;
+    turns++;
+    queueMicrotask(run);
+    return () => undefined;
+  };
+  const slices = new TimeSlices({ nowMs: () => nowMs, monotonicMs: () => nowMs, after }, () => true, 50);
+  for (let step = 0; step < 100 * sliceMs; step++) {
+    nowMs++;
+    await slices.pause();
+  }
+  expect(turns).toBe(100);
+});

@@ -11,10 +11,17 @@ const SLICE_MS = 5;
 export class TimeSlices {
   readonly #clock: Clock;
   readonly #isUrgent: () => boolean;
+  readonly #urgentMsMax: number;
+  #sliceMs = SLICE_MS;
   #begunMs: number;
 
-  /** @param isUrgent returns true while a caller is waiting for the task, which minimizes the pauses. */
-  constructor(clock: Clock, isUrgent = (): boolean => false) {
+  /**
+   * @param isUrgent returns true while a caller is waiting for the task, which minimizes the pauses.
+   * @param urgentMsMax an urgent slice lasts as long as the other work before it, up to this limit. With the
+   * default, a task gets only a few percent of a saturated event loop.
+   */
+  constructor(clock: Clock, isUrgent = (): boolean => false, urgentMsMax: number = SLICE_MS) {
+    this.#urgentMsMax = urgentMsMax;
     this.#clock = clock;
     this.#isUrgent = isUrgent;
     this.#begunMs = clock.monotonicMs();
@@ -22,9 +29,13 @@ export class TimeSlices {
 
   /** Call this between steps. It resolves immediately until the current slice is used up. */
   async pause(): Promise<void> {
-    const tookMs = this.#clock.monotonicMs() - this.#begunMs;
-    if (tookMs < SLICE_MS) return;
-    await sleep(this.#clock, this.#isUrgent() ? 0 : tookMs);
+    const pausedMs = this.#clock.monotonicMs();
+    const tookMs = pausedMs - this.#begunMs;
+    if (tookMs < this.#sliceMs) return;
+    const isUrgent = this.#isUrgent();
+    await sleep(this.#clock, isUrgent ? 0 : tookMs);
     this.#begunMs = this.#clock.monotonicMs();
+    const earnedMs = isUrgent ? Math.min(this.#urgentMsMax, this.#begunMs - pausedMs) : 0;
+    this.#sliceMs = Math.max(SLICE_MS, earnedMs);
   }
 }

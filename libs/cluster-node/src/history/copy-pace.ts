@@ -11,7 +11,6 @@ export interface CopyPace {
 const PAUSE_MS_MAX = 1_000;
 /** A step that took longer mostly waited behind a busy broker's other work, which is no reason to rest. */
 const REST_MS_MAX = 250;
-const SLICE_MS = { min: 5, max: 50 };
 
 /** Pauses for as long as a step took since `begunMs`, or longer if the rate limit requires it. */
 export async function pace(
@@ -28,26 +27,5 @@ export async function pace(
     const leftMs = dueMs - clock.monotonicMs();
     if (leftMs <= 0 || signal.aborted) return;
     await sleep(clock, Math.min(leftMs, PAUSE_MS_MAX), signal);
-  }
-}
-
-/**
- * Time slices that last as long as the other work between them. With a fixed slice, a copy would get only a
- * few percent of a saturated broker, and history could grow faster than it moves.
- */
-export class CopySlices {
-  #endMs: number;
-
-  constructor(private readonly clock: Clock) {
-    this.#endMs = clock.monotonicMs() + SLICE_MS.min;
-  }
-
-  /** Call this between steps. It resolves immediately until the current slice is used up. */
-  async pause(): Promise<void> {
-    const pausedMs = this.clock.monotonicMs();
-    if (pausedMs < this.#endMs) return;
-    await sleep(this.clock, 0);
-    const nowMs = this.clock.monotonicMs();
-    this.#endMs = nowMs + Math.min(SLICE_MS.max, Math.max(SLICE_MS.min, nowMs - pausedMs));
   }
 }

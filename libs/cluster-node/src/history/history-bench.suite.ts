@@ -98,7 +98,8 @@ export class HistoryBench {
 export class BenchBroker {
   readonly logger = new MemoryLogger();
   readonly state = new PartitionState({ newHostsPerHourMax: 1, newSchemasPerHostHourMax: 1 });
-  readonly flusher = { flushed: 0, losses: 0 };
+  readonly flusher = { flushed: 0, losses: 0, state: 'ok' as const };
+  isFull = false;
   applied = 0;
   firstIndex = 1;
   lostUntil: number | undefined;
@@ -138,6 +139,7 @@ export class BenchBroker {
     const { state, flusher, firstIndex, forgotten } = this;
     const lostUntil = (): number | undefined => this.lostUntil;
     const isTargetBehind = (): boolean => flusher.flushed + 1 < this.firstIndex;
+    const isFull = (): boolean => this.isFull;
     const replica: MovedReplica = {
       state: { hosts: state.hosts, forgotten, firstIndex },
       flusher,
@@ -147,6 +149,9 @@ export class BenchBroker {
       filled: async (_, stillUntil) => void (this.lostUntil = stillUntil),
       get isTargetBehind() {
         return isTargetBehind();
+      },
+      get isFull() {
+        return isFull();
       },
       get lostUntil() {
         return lostUntil();

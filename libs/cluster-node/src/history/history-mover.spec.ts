@@ -69,6 +69,21 @@ test('a restarted target fetches only what it lacks, within the rate limit', asy
   expect(target.mover.historyBytes(PARTITION)).toBeGreaterThanOrEqual(bench.sentBytes);
 });
 
+test('a copy waits while a trim is about to pass the store of its target', async () => {
+  bench.log.push({ reports: reportsOf('a', 1) });
+  await addSource('source');
+  const target = await addTarget();
+  const onRequest = vi.spyOn(bench, 'onRequest');
+  target.isFull = true;
+  target.start();
+  const endMs = bench.clock.monotonicMs() + 2_000;
+  await until(() => bench.clock.monotonicMs() > endMs);
+  expect(onRequest).not.toHaveBeenCalled();
+  target.isFull = false;
+  await until(() => target.isComplete);
+  expect(onRequest).toHaveBeenCalled();
+});
+
 test('verification repairs history that the target lost after it was copied', async () => {
   bench.log.push({ reports: reportsOf('a', 2) });
   await addSource('source');

@@ -162,6 +162,8 @@ export class HistoryMover implements PartitionHistory {
       const copy = replica.knowsTarget ? this.#copyTo(partition, replica) : undefined;
       isWaiting ||= copy?.isComplete !== true;
       if (copy === undefined || (copy.isComplete && replica.lostUntil === undefined)) continue;
+      // A trim is about to pass this store, which would outdate the copy. The flusher goes first.
+      if (replica.isFull && replica.flusher.state === 'ok') continue;
       if (copy.dueAtMs <= clock.monotonicMs()) due.push([partition, copy]);
     }
     const [next] = due.sort(([, a], [, b]) => a.dueAtMs - b.dueAtMs);

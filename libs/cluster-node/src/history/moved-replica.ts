@@ -4,10 +4,10 @@ import type { Replica } from '@ringwatch/replica';
 
 export interface MovedReplica extends Pick<
   Replica,
-  'lostUntil' | 'knowsTarget' | 'isTargetBehind' | 'filled' | 'retentionMsOf'
+  'lostUntil' | 'knowsTarget' | 'isTargetBehind' | 'isFull' | 'filled' | 'retentionMsOf'
 > {
   readonly state: Pick<PartitionState, 'hosts' | 'forgotten' | 'firstIndex'>;
-  readonly flusher: Pick<Replica['flusher'], 'flushed' | 'losses'>;
+  readonly flusher: Pick<Replica['flusher'], 'flushed' | 'losses' | 'state'>;
   readonly revisions: Pick<Replica['revisions'], 'backfilled'>;
 }
 

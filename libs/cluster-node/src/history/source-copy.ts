@@ -9,7 +9,7 @@
  *    reports and deletions, reach the target through its own log.
  */
 import type { HistoryKey, HistoryPage, HistoryPiece, HistoryRequest } from '@ringwatch/contracts';
-import { Fault } from '@ringwatch/kernel';
+import { Fault, TimeSlices } from '@ringwatch/kernel';
 import { schemaOf } from '@ringwatch/metrics';
 import {
   digestOf,
@@ -17,7 +17,7 @@ import {
   type Piece,
   type PieceBatch,
 } from '@ringwatch/metrics-store/internal';
-import { CopySlices, pace, type CopyPace } from './copy-pace.ts';
+import { pace, type CopyPace } from './copy-pace.ts';
 import type { HistoryCall } from './history-rpc.ts';
 import { PIECES_MAX } from './history-source.ts';
 import { storedIncarnation, type MovedReplica } from './moved-replica.ts';
@@ -38,6 +38,8 @@ const FETCH_BYTES = { min: 4 * 1024, max: 512 * 1024 };
 /** The size of a listed piece on the wire, without its host id. */
 const LISTED_BYTES = 36;
 const COMBINED_LISTINGS_MAX = 16;
+/** With short slices, the history of a saturated broker could grow faster than it moves. */
+const SLICE_MS_MAX = 50;
 
 export class SourceCopy {
   phase: 'history' | 'verifying' | 'done' = 'history';
@@ -178,7 +180,7 @@ export class SourceCopy {
     pieces: readonly HistoryPiece[],
     test: (piece: HistoryPiece) => boolean | Promise<boolean>,
   ): Promise<HistoryPiece[]> {
-    const slices = new CopySlices(this.target.clock);
+    const slices = new TimeSlices(this.target.clock, () => true, SLICE_MS_MAX);
     const passed: HistoryPiece[] = [];
     for (const piece of pieces) {
       if (await test(piece)) passed.push(piece);

@@ -45,12 +45,19 @@ test('a full disk does not break the database, even after space is freed', async
 test.each([
   { isUrgent: false, sliceMs: 5, restMs: 5 },
   { isUrgent: true, sliceMs: 20, restMs: 0 },
+  { isUrgent: true, waitMs: 50, sliceMs: 50, restMs: 0 },
+  { isUrgent: true, waitMs: 500, sliceMs: 80, restMs: 0 },
 ])('work whose urgency is $isUrgent ends after $sliceMs ms, and rests $restMs ms', async (expected) => {
-  const { isUrgent, sliceMs, restMs } = expected;
+  const { isUrgent, sliceMs, restMs, waitMs = 0 } = expected;
   const clock = new FakeClock();
   let passedMs = 0;
   const transactions = new LmdbTransactions({
-    root: { transaction: async <T>(work: () => T) => work() },
+    root: {
+      transaction: async <T>(work: () => T) => {
+        passedMs += waitMs;
+        return work();
+      },
+    },
     isFull: async () => false,
     clock: {
       nowMs: () => clock.nowMs(),
@@ -64,7 +71,7 @@ test.each([
   };
   const urgency = (): boolean => isUrgent;
   await transactions.run(busy, urgency);
-  expect(passedMs).toBe(sliceMs);
+  expect(passedMs).toBe(waitMs + sliceMs);
   let isNextDone = false;
   const next = transactions.run(() => undefined, urgency).then(() => (isNextDone = true));
   await clock.advance(Math.max(0, restMs - 1));

@@ -9,8 +9,11 @@ import { Fault, sleep, startWatchdog, toFault, type Clock } from '@ringwatch/ker
 import type { RootDatabase } from 'lmdb';
 import { isDiskError, isLost, reasonOf } from './lmdb-failure.ts';
 
-/** The time slice of an urgent transaction. Halving it cost a broker a tenth of its ingest throughput. */
-const URGENT_SLICE_MS = 20;
+/**
+ * An urgent transaction lasts as long as it waited for the event loop, within these limits. Halving the
+ * minimum cost a broker a tenth of its ingest throughput.
+ */
+const URGENT_SLICE_MS = { min: 20, max: 80 };
 /** The time slice of other transactions. It is short because a new request may wait for several of them. */
 const SLICE_MS = 5;
 /** A transaction that takes longer is considered hung. A pause of the whole process does not count. */
@@ -49,9 +52,11 @@ export class LmdbTransactions {
     const { clock } = this.options;
     let tookMs = 0;
     const done = this.#last.then(() => {
-      const sliceMs = isUrgent() ? URGENT_SLICE_MS : SLICE_MS;
+      const queuedMs = clock.monotonicMs();
       return this.#run(() => {
         const begunMs = clock.monotonicMs();
+        const fairMs = Math.min(URGENT_SLICE_MS.max, Math.max(URGENT_SLICE_MS.min, begunMs - queuedMs));
+        const sliceMs = isUrgent() ? fairMs : SLICE_MS;
         const result = work(() => clock.monotonicMs() - begunMs >= sliceMs);
         tookMs = clock.monotonicMs() - begunMs;
         return result;

@@ -39,6 +39,8 @@ const DRAIN_POLL_MS = 20;
 const BATCH_CHECK_MS = 250;
 /** How often an idle target is probed. */
 const PROBE_EVERY_MS = 2_000;
+/** A follower cannot slow its leader down, so its flusher needs a fair part of a saturated event loop. */
+const URGENT_SLICE_MS_MAX = 30;
 
 export type FlusherState = 'ok' | 'failing';
 
@@ -322,6 +324,10 @@ export class Flusher {
     return this.#drain.signal.aborted || this.options.isUrgent();
   }
 
+  #newSlices(): TimeSlices {
+    return new TimeSlices(this.options.clock, () => this.#isUrgent(), URGENT_SLICE_MS_MAX);
+  }
+
   async #writeNext(): Promise<void> {
     // The write slot may be granted after the stop, if it was queued behind writes that hung.
     if (this.#stop.signal.aborted) return;
@@ -355,7 +361,7 @@ export class Flusher {
       this.#countRefused(outcomes, reports);
       this.options.onWritten(reports.filter((_, i) => outcomes[i] !== 'expired'));
     }
-    await flushSamples(written, this.options, options, new TimeSlices(this.options.clock, isUrgent));
+    await flushSamples(written, this.options, options, this.#newSlices());
     this.#setState('ok');
     this.#progress.acknowledged(index);
     if (this.mark !== undefined) this.options.onFlushed(this.mark);
@@ -363,9 +369,9 @@ export class Flusher {
 
   /** Decodes the reports in time slices, so that a large write does not block the event loop. */
   async #reportsIn(entries: readonly RetainedEntry[]): Promise<readonly Report[]> {
-    const { clock, own } = this.options;
+    const { own } = this.options;
     const reports: Report[] = [];
-    const slices = new TimeSlices(clock, () => this.#isUrgent());
+    const slices = this.#newSlices();
     for (const entry of entries) {
       for (const report of reportsOf(entry, own()?.takes)) reports.push(report);
       await slices.pause();

@@ -30,7 +30,7 @@ function follower(settings: object) {
   return { bench, target, run };
 }
 
-test('a store that a trim has passed catches up, although trims are more frequent than its write slots', async () => {
+test('a store that a trim has passed catches up, although it must queue for each write', async () => {
   let queueMs = 25_000;
   const turn = (work: () => Promise<void>) => sleep(bench.clock, queueMs).then(work);
   const { bench, target, run } = follower({ turn });
