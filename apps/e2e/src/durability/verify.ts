@@ -26,6 +26,7 @@ type ReadPage = (hostId: string, start: number, end: number) => Promise<Page>;
 
 const COMPLETE_WITHIN_MS = 60_000;
 const ASK_AGAIN_MS = 500;
+const QUERIES_IN_FLIGHT = 4;
 
 const [address, start] = process.argv.slice(2) as [string, string];
 const readPage = address.startsWith('http') ? overRest(address) : overGrpc(address);
@@ -108,12 +109,18 @@ for (const sequence of sequences) {
 }
 let checked = 0;
 let missing = 0;
-for (const [hostId, timestamps] of expected) {
-  const found = await readAll(hostId);
-  for (const timestamp of timestamps) {
-    checked++;
-    if (found.get(timestamp)?.equals(valuesOf({ hostId, timestamp })) !== true) missing++;
+const unchecked = expected.entries();
+
+async function checkHosts(): Promise<void> {
+  for (const [hostId, timestamps] of unchecked) {
+    const found = await readAll(hostId);
+    for (const timestamp of timestamps) {
+      checked++;
+      if (found.get(timestamp)?.equals(valuesOf({ hostId, timestamp })) !== true) missing++;
+    }
   }
 }
+
+await Promise.all(Array.from({ length: QUERIES_IN_FLIGHT }, checkHosts));
 console.log(JSON.stringify({ checked, missing }));
 process.exit(0);
