@@ -24,7 +24,7 @@ export interface AttemptLimits {
   /** A broker that is silent for this long counts as frozen. */
   readonly silenceMs: number;
   /** The call is cancelled after this much silence. At least `silenceMs`. */
-  readonly abandonMs: number;
+  readonly abandonMs: () => number;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -81,7 +81,7 @@ export class BrokerLink {
       const tick = (): void => {
         silentMs = received === this.#received ? silentMs + tickMs : 0;
         received = this.#received;
-        if (silentMs >= abandonMs) return abandon(this.#silentFault(silentMs));
+        if (silentMs >= abandonMs()) return abandon(this.#silentFault(silentMs));
         if (silentMs > 0) this.#probe();
         stopTimer = this.clock.after(tickMs, tick);
       };

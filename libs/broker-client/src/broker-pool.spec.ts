@@ -22,6 +22,7 @@ class SimulatedBroker implements MonitorConnection {
   probes = 0;
   durationMs = 10;
   isFrozen = false;
+  pausedUntilMs = 0;
   error: Error | undefined;
   completeness = COMPLETE;
 
@@ -55,11 +56,12 @@ class SimulatedBroker implements MonitorConnection {
       });
       observer.complete();
     };
+    const pauseMs = Math.max(0, this.pausedUntilMs - this.clock.monotonicMs());
     const timers = [
       this.clock.after(Number(deadline) - this.clock.nowMs(), () =>
         fail(grpcError(status.DEADLINE_EXCEEDED)),
       ),
-      this.clock.after(isProbe ? 1 : this.durationMs, respond),
+      this.clock.after(pauseMs + (isProbe ? 1 : this.durationMs), respond),
     ];
     if (!isProbe) this.running.add(observer);
     return end;
@@ -170,6 +172,28 @@ describe.each([
     expect(counts().reduce((sum, count) => sum + count)).toBe(attempts);
   });
 });
+
+test.each([0, 1, 2])(
+  'a pause of all brokers for 3 s fails no query while %i of three are dead',
+  async (dead) => {
+    const { queries, run, brokers, clock } = clusterOf(3);
+    for (const broker of brokers.slice(0, dead)) broker.error = grpcError(status.UNAVAILABLE);
+    const calls: Promise<unknown>[] = [];
+    for (let timeMs = 0; timeMs < 8_000; timeMs += 20) {
+      if (timeMs === 3_000)
+        for (const broker of brokers.slice(dead)) broker.pausedUntilMs = clock.monotonicMs() + 3_000;
+      calls.push(
+        queries.query({}).then(
+          () => [],
+          (fault: Fault) => fault.message,
+        ),
+      );
+      await clock.advance(20);
+    }
+    const { outcome } = await run(Promise.all(calls).then((faults) => faults.flat()));
+    expect(outcome).toEqual([]);
+  },
+);
 
 test('a frozen broker is not tried again after keepalive has closed its connection', async () => {
   const { queries, run, first, clock } = clusterOf(1, { isFrozen: true });

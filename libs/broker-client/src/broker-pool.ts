@@ -10,6 +10,8 @@
  *    calls in flight there need it at the same moment.
  * 5. A busy replica that timed out while it caught up is usually current a moment later. Its partial response
  *    is retried although it was slow, on the same broker if there is no other.
+ * 6. A silent broker is abandoned early only while another one's breaker is closed, so a pause of all
+ *    brokers does not open every breaker.
  */
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { Completeness, Missing } from '@ringwatch/contracts';
@@ -77,7 +79,8 @@ export class BrokerPool {
       const isFirst = !tried.has(link);
       tried.add(link);
       const startMs = clock.monotonicMs();
-      const hasFallback = attempts + 1 < ATTEMPTS_MAX && this.#hasUntried(tried);
+      const isLast = attempts + 1 === ATTEMPTS_MAX;
+      const hasFallback = (): boolean => !isLast && this.#hasHealthyUntried(tried);
       const limits = attemptLimits({ deadlineMs, signal }, endMs - startMs, hasFallback);
       const outcome = await link.attempt(rpc, limits);
       const isSkipped = isFirst && outcome instanceof Fault && didNotRun(outcome);
@@ -102,7 +105,7 @@ export class BrokerPool {
   async callAll<R>(rpc: Rpc<R>, limits: CallLimits): Promise<readonly (R | Fault)[]> {
     if (isAborted(limits.signal)) throw cancelledFault(limits.signal);
     this.#refresh();
-    const each = attemptLimits(limits, limits.deadlineMs, false);
+    const each = attemptLimits(limits, limits.deadlineMs, () => false);
     return Promise.all(this.#links.map((link) => link.attempt(rpc, each)));
   }
 
@@ -124,6 +127,10 @@ export class BrokerPool {
     const isLost = outcome.reason === BROKER_SILENT || isTransportError(outcome.cause);
     if (isLost && isFirst && this.#hasUntried(tried)) return true;
     return outcome.reason !== BROKER_SILENT && this.#budget.spend();
+  }
+
+  #hasHealthyUntried(tried: ReadonlySet<BrokerLink>): boolean {
+    return this.#links.some((link) => !tried.has(link) && link.breaker.state === 'closed');
   }
 
   #hasUntried(tried: ReadonlySet<BrokerLink>): boolean {
@@ -171,10 +178,10 @@ export class BrokerPool {
 function attemptLimits(
   { deadlineMs, signal }: CallLimits,
   leftMs: number,
-  hasFallback: boolean,
+  hasFallback: () => boolean,
 ): AttemptLimits {
   const silenceMs = Math.max(1, Math.min(SILENCE_MS, deadlineMs / ATTEMPTS_MAX));
-  const abandonMs = hasFallback ? silenceMs : LAST_BROKER_SILENCE_MS;
+  const abandonMs = (): number => (hasFallback() ? silenceMs : LAST_BROKER_SILENCE_MS);
   return { timeoutMs: Math.max(1, leftMs), silenceMs, abandonMs, signal };
 }
 
