@@ -80,8 +80,7 @@ class ReportProbe {
 
   async hasReports(hour: number): Promise<boolean> {
     const { target, hostIds, summaries } = this.scan;
-    const lastWindow = windowsOf(hour, summaries.windowSeconds).at(-1) as number;
-    const hourEnd = lastWindow + summaries.windowSeconds;
+    const hourEnd = Math.ceil((hour + HOUR_SECONDS) / summaries.windowSeconds) * summaries.windowSeconds;
     if (hourEnd <= this.#allSilentUntil) return false;
     this.#lastOfRun = Math.max(this.#lastOfRun, hour);
     while (this.hours.has(this.#lastOfRun + HOUR_SECONDS)) this.#lastOfRun += HOUR_SECONDS;
