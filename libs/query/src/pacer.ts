@@ -5,6 +5,8 @@
  * 2. The waiting task that has done the least work goes next, so a small query overtakes large queries.
  * 3. Every fourth slice goes to the task that has waited longest instead, so no task starves.
  * 4. After a long tick, a slice may grow to a fifth of the thread's time, so other work starves no task.
+ * 5. A task that ends or waits for I/O leaves the rest of its slice to the next one. Otherwise a saturated
+ *    thread would serve only a few tasks per second.
  */
 import type { Clock } from '@ringwatch/kernel';
 
@@ -18,6 +20,7 @@ export interface PacerOptions {
 }
 
 const OLDEST_EVERY_SLICES = 4;
+const HAND_OVERS_PER_SLICE_MAX = 32;
 const SLICE_PER_OTHER_WORK = 1 / 4;
 
 interface WaitingTask {
@@ -31,6 +34,8 @@ export class Pacer {
   /** Oldest first. */
   readonly #waiting: WaitingTask[] = [];
   #resumed = 0;
+  /** The hand-overs that follow the beginning of the next slice. */
+  #handOvers = 0;
 
   constructor(private readonly options: PacerOptions) {}
 
@@ -38,7 +43,17 @@ export class Pacer {
   pause(work: number): Promise<void> | undefined {
     if (this.#sliceEndMs === undefined) this.#beginSlice();
     if (this.options.clock.monotonicMs() < (this.#sliceEndMs as number)) return undefined;
+    if (this.#waiting.length > 0) this.#deferHandOver();
     return new Promise((resume) => void this.#waiting.push({ work, resume }));
+  }
+
+  /** Functions that are deferred together run in one tick, each after the microtasks of the previous one. */
+  #deferHandOver(): void {
+    if (this.#handOvers === HAND_OVERS_PER_SLICE_MAX) return;
+    this.#handOvers++;
+    this.options.defer(() => {
+      if (this.options.clock.monotonicMs() < (this.#sliceEndMs ?? -Infinity)) this.#takeNext()?.resume();
+    });
   }
 
   #takeNext(): WaitingTask | undefined {
@@ -63,5 +78,8 @@ export class Pacer {
       this.#beginSlice(clock.monotonicMs() - endMs);
       next.resume();
     });
+    this.#handOvers = 0;
+    const count = Math.min(this.#waiting.length - 1, HAND_OVERS_PER_SLICE_MAX);
+    for (let i = 0; i < count; i++) this.#deferHandOver();
   }
 }

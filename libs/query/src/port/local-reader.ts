@@ -90,7 +90,7 @@ const UNKNOWN_HOSTING: ReplicaHosting = { leader: 0, term: 0, historyBytes: 0 };
 
 /** An acknowledgement needs several event-loop ticks, and each tick may contain one slice. */
 const SLICE_MS = 1;
-const SLICE_MS_MAX = 8;
+const SLICE_MS_MAX = 25;
 
 export function isReadKind(kind: string): kind is ReadKind {
   return Object.hasOwn(READS, kind);
