@@ -315,8 +315,13 @@ export class Flusher {
   }
 
   async #flushNext(): Promise<void> {
-    const { turn = (work) => work() } = this.options.target;
-    await turn(() => this.#writeNext());
+    const { turn = (work) => work(), scope, writeBytes = WRITE_BYTES } = this.options.target;
+    await turn(async () => {
+      await this.#writeNext();
+      // With equal turns, a follower's busiest partition would fall behind until a trim passes it.
+      const hasFullBatch = this.options.retained.ledger.bytesAfter(this.flushed) >= writeBytes;
+      if (scope === 'local' && hasFullBatch) await this.#writeNext();
+    });
   }
 
   /** A shutdown also waits for the write, which makes it urgent. */

@@ -52,3 +52,16 @@ test('a store that begins at a trimmed log is written at once, and not at the en
   await run(5);
   expect(bench.replica.flusher.losses).toBe(1);
 });
+
+test('a store keeps up although more than one batch arrives between its turns', async () => {
+  let queueMs = 6_000;
+  const turn = (work: () => Promise<void>) => sleep(bench.clock, queueMs).then(work);
+  const { bench, target, run } = follower({ turn });
+  await run(30);
+  const bytesPerSecond = bench.replica.retainedBytes / 20;
+  Object.assign(target, { writeBytes: 4 * bytesPerSecond });
+  await run(200);
+  expect(bench.replica.flusher.losses).toBe(0);
+  queueMs = 0;
+  await bench.clock.advance(6_000);
+});
