@@ -195,6 +195,13 @@ test.each([0, 1, 2])(
   },
 );
 
+test('failover from a leaving broker does not spend the retry budget', async () => {
+  const { queries, run, first } = clusterOf(3);
+  first.error = grpcError(status.UNAVAILABLE, 'leaving_cluster');
+  const { outcome } = await run(Promise.all(Array.from({ length: 600 }, () => queries.query({}))));
+  expect(outcome).toHaveLength(600);
+});
+
 test('a frozen broker is not tried again after keepalive has closed its connection', async () => {
   const { queries, run, first, clock } = clusterOf(1, { isFrozen: true });
   clock.after(4_000, () => first.running.forEach(({ error }) => error(grpcError(status.UNAVAILABLE))));

@@ -189,9 +189,9 @@ function isAborted(signal: AbortSignal | undefined): boolean {
   return signal?.aborted === true;
 }
 
-/** The broker was unreachable, or is too old for the rpc. Such an attempt is not counted. */
+/** The broker was unreachable, is leaving, or is too old for the rpc. Such an attempt is not counted. */
 function didNotRun({ code, reason }: Fault): boolean {
-  return reason === NO_CONNECTION || code === 'unimplemented';
+  return reason === NO_CONNECTION || reason === 'leaving_cluster' || code === 'unimplemented';
 }
 
 /** True for a response that no other broker can improve: it is complete, or lacks only expired data. */
