@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { seedList } from '../../../tools/services/seeds.mjs';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import type { RingMember } from './hash-ring.ts';
 import { changesBetween, emptyMap, nextMap, type PartitionMap } from './partition-map.ts';
@@ -98,7 +99,7 @@ describe('a membership change', () => {
 });
 
 test('random joins and leaves keep every set full and balanced', () => {
-  for (let seed = 1; seed <= 60; seed++) {
+  for (const seed of seedList('PARTITION_MAP_SEEDS', { quick: 12, full: 60 })) {
     const random = new SeededRandom(seed);
     const pick = (count: number): number => Math.floor(random.next() * count);
     const zones = 1 + pick(4);

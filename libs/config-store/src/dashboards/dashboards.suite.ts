@@ -84,7 +84,7 @@ function capacityContract(open: OpenKv): void {
 
   test(
     'a full family of dashboards stays editable, and its history stays within its limit',
-    SLOW,
+    { ...SLOW, tags: ['full'] },
     async () => {
       const kv = await open();
       const { writer } = observedWriter(kv);

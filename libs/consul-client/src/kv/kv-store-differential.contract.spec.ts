@@ -10,6 +10,7 @@ import { EmbeddedConsul, serveConsul } from '../index.ts';
 import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { describe, expect, test } from 'vitest';
+import { seedList } from '../../../../tools/services/seeds.mjs';
 import { testServer } from '../../../../tools/services/index.mjs';
 
 const server = testServer('consul');
@@ -175,7 +176,8 @@ function randomRequest(random: SeededRandom): Request {
 describe.skipIf(!server.available)(
   `embedded store and Consul ${server.available ? '' : server.reason}`,
   () => {
-    test.each([1, 2, 3, 4])('respond identically to the requests of seed %i', async (seed) => {
+    const seeds = seedList('KV_SEEDS', { quick: 1, full: 4 });
+    test.each(seeds)('respond identically to the requests of seed %i', async (seed) => {
       const folder = await mkdtemp(join(tmpdir(), 'ringwatch-kv-'));
       const kv = await EmbeddedConsul.open({ path: join(folder, 'kv') });
       const embedded = await serveConsul(kv);

@@ -10,7 +10,7 @@ import { QueryBench, reportOf } from '../query-bench.suite.ts';
 import type { QueryThread } from '../thread/query-thread.ts';
 import { PushingCluster, type ClusterOptions } from './pushing-cluster.suite.ts';
 
-const SEEDS = seedList('PUSH_DOWN_SEEDS', { quick: 3, full: 50 });
+const SEEDS = seedList('PUSH_DOWN_SEEDS', { quick: 1, full: 50 });
 const TIMEOUT = { timeout: 60_000 };
 const HOSTS = 10;
 const SCRAPES = 10;

@@ -167,7 +167,7 @@ const BUGS: Record<string, (bench: RollupBench) => unknown> = {
   },
 };
 
-test.each(Object.entries(BUGS))('the trial finds a planted bug: %s', async (_, plant) => {
+test.each(Object.entries(BUGS))('the trial finds a planted bug: %s', { tags: ['full'] }, async (_, plant) => {
   const bench = await RollupBench.open(undefined);
   plant(bench);
   await expect(new Trial(bench, 1).run()).rejects.toThrow(/seed 1, /);
