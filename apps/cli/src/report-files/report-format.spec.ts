@@ -106,7 +106,7 @@ test.each(['csv', 'parquet'])('%s keeps every value with its host, time and seri
   );
 });
 
-test('a Parquet file of several row groups is read in order', async () => {
+test('a Parquet file of several row groups is read in order', { tags: ['full'] }, async () => {
   const wide = schemaOf(Array.from({ length: 1_000 }, (_, i) => `m${i}`));
   const values = packValues(wide.keys.map((_, i) => i % 7));
   const reports = Array.from({ length: 120 }, (_, i): Report => {

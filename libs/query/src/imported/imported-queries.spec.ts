@@ -167,7 +167,7 @@ test('a target of 30,000 series is within the default limits', { timeout: 120_00
   expect(warnings).toEqual([]);
 });
 
-test('two copies of 120,000 series of one host are stored and counted', { timeout: 120_000 }, async () => {
+test('two copies of 120,000 series of one host are stored and counted', { tags: ['full'] }, async () => {
   const bench = new QueryBench();
   const endMs = bench.now * 1_000;
   for (const replica of ['a', 'b']) {

@@ -190,25 +190,29 @@ test('a log beyond its limit is not filled further for an unreachable cluster', 
   expect(bytes()).toBeLessThan(3 * before);
 });
 
-test('an unreachable cluster receives all deletions, however many there were', async () => {
-  bench = new RoutedBench();
-  await bench.route(TO_SECOND);
-  await bench.submit(report('db-1', bench.now));
-  await bench.clock.advance(3_000);
-  bench.second.isFailing = true;
-  const others = Array.from({ length: 10_001 }, (_, i) => `web-${i}`);
-  await bench.submit(...others.map((hostId) => report(hostId, bench.now)));
-  for (const hostId of ['db-1', ...others]) await bench.replica.deleteHost(hostId);
-  bench.shareBytes = 100_000;
-  for (let i = 0; i < 30; i++) {
-    await bench.submit(...Array.from({ length: 100 }, (_, n) => report('web-x', bench.now + n / 1_000)));
-    await bench.clock.advance(1_000);
-  }
-  expect(bench.replica.state.firstIndex).toBeGreaterThan(10_000);
-  bench.second.isFailing = false;
-  await bench.clock.advance(20_000);
-  expect(hostsIn(bench.second)).toEqual([]);
-});
+test(
+  'an unreachable cluster receives all deletions, however many there were',
+  { tags: ['full'] },
+  async () => {
+    bench = new RoutedBench();
+    await bench.route(TO_SECOND);
+    await bench.submit(report('db-1', bench.now));
+    await bench.clock.advance(3_000);
+    bench.second.isFailing = true;
+    const others = Array.from({ length: 10_001 }, (_, i) => `web-${i}`);
+    await bench.submit(...others.map((hostId) => report(hostId, bench.now)));
+    for (const hostId of ['db-1', ...others]) await bench.replica.deleteHost(hostId);
+    bench.shareBytes = 100_000;
+    for (let i = 0; i < 30; i++) {
+      await bench.submit(...Array.from({ length: 100 }, (_, n) => report('web-x', bench.now + n / 1_000)));
+      await bench.clock.advance(1_000);
+    }
+    expect(bench.replica.state.firstIndex).toBeGreaterThan(10_000);
+    bench.second.isFailing = false;
+    await bench.clock.advance(20_000);
+    expect(hostsIn(bench.second)).toEqual([]);
+  },
+);
 
 test('a permanently lost cluster without routes is abandoned', async () => {
   bench = new RoutedBench(60_000);

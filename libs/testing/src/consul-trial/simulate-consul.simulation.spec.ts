@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
+import { seedList } from '../../../../tools/services/seeds.mjs';
 import { simulateConsul } from './simulate-consul.ts';
 
-test.concurrent.each([1, 2, 3, 4])(
+test.concurrent.each(seedList('CONSUL_SEEDS', { quick: 2, full: 4 }))(
   'the client invariants hold under Consul faults, seed %i',
   async (seed) => {
     const { violation, counters } = await simulateConsul({ seed });
