@@ -41,6 +41,11 @@ const BATCH_CHECK_MS = 250;
 const PROBE_EVERY_MS = 2_000;
 /** A follower cannot slow its leader down, so its flusher needs a fair part of a saturated event loop. */
 const URGENT_SLICE_MS_MAX = 30;
+/**
+ * A local write becomes urgent this long after it was due, whatever its backlog. It holds a slot that lagging
+ * partitions need, and the leader may trim by a smaller share of the log than this broker's.
+ */
+const OVERDUE_MS = 5_000;
 
 export type FlusherState = 'ok' | 'failing';
 
@@ -60,6 +65,7 @@ export class Flusher {
   #watermark: number | undefined;
   #state: FlusherState = 'ok';
   #detail = '';
+  #overdueAtMs = Number.POSITIVE_INFINITY;
   #wake: (() => void) | undefined;
   #running: Promise<void> | undefined;
   readonly #batcher: WriteBatcher;
@@ -316,6 +322,7 @@ export class Flusher {
 
   async #flushNext(): Promise<void> {
     const { turn = (work) => work(), scope, writeBytes = WRITE_BYTES } = this.options.target;
+    if (scope === 'local') this.#overdueAtMs = this.options.clock.monotonicMs() + OVERDUE_MS;
     await turn(async () => {
       await this.#writeNext();
       // With equal turns, a follower's busiest partition would fall behind until a trim passes it.
@@ -326,7 +333,8 @@ export class Flusher {
 
   /** A shutdown also waits for the write, which makes it urgent. */
   #isUrgent(): boolean {
-    return this.#drain.signal.aborted || this.options.isUrgent();
+    const { clock, isUrgent } = this.options;
+    return this.#drain.signal.aborted || isUrgent() || clock.monotonicMs() >= this.#overdueAtMs;
   }
 
   #newSlices(): TimeSlices {

@@ -65,3 +65,18 @@ test('a store keeps up although more than one batch arrives between its turns', 
   queueMs = 0;
   await bench.clock.advance(6_000);
 });
+
+test('a slow write becomes urgent although its own backlog is small', async () => {
+  const urgencies: boolean[] = [];
+  const write = async (_: unknown, { isUrgent }: { isUrgent: () => boolean }) => {
+    for (let step = 0; step < 3; step++) {
+      await sleep(bench.clock, 2_000);
+      urgencies.push(isUrgent());
+    }
+    return ['written'];
+  };
+  const { bench, run } = follower({ write });
+  await run(1);
+  await bench.clock.advance(10_000);
+  expect(urgencies).toEqual([false, false, true]);
+});
