@@ -272,3 +272,25 @@ test('a store that a trim has passed is incomplete before its gap is recorded', 
   source.firstIndex = source.flusher.flushed + 2;
   expect(source.isComplete).toBe(false);
 });
+
+test('a copy of several listings fetches each piece once, although a listing fails', async () => {
+  const hosts = Array.from({ length: 25 }, (_, i) => `host-${i}`);
+  for (const hostId of hosts)
+    bench.log.push({ reports: Array.from({ length: 90 }, (_, i) => loadReport(hostId, DAY + i * 600)) });
+  await addSource('source');
+  const target = await addTarget();
+  const fetched: number[] = [];
+  let hasFailed = false;
+  bench.onRequest = async (request) => {
+    if (request.wanted.length > 0) fetched.push(request.wanted.length);
+    else if (fetched.length > 0 && !hasFailed) {
+      hasFailed = true;
+      throw new Fault('unavailable', 'reset');
+    }
+    return request;
+  };
+  target.start();
+  await until(() => target.isComplete);
+  expect([hasFailed, fetched.reduce((sum, count) => sum + count)]).toEqual([true, 2_250]);
+  for (const hostId of hosts) expect(await target.reportsOf(hostId)).toHaveLength(90);
+});

@@ -33,6 +33,8 @@ export interface CopyTarget extends CopyPace {
   readonly signal: AbortSignal;
 }
 
+type Listing = Pick<HistoryPage, 'pieces' | 'next'>;
+
 /** The bytes in one response, unless a single piece is larger. A low rate limit makes responses smaller. */
 const FETCH_BYTES = { min: 4 * 1024, max: 512 * 1024 };
 /** The size of a listed piece on the wire, without its host id. */
@@ -65,9 +67,13 @@ export class SourceCopy {
   /** Runs both passes. After a failure, the next call continues at the listing that failed. */
   async run(): Promise<void> {
     const { store, clock, signal } = this.target;
+    let ahead: Promise<Listing> | undefined;
     while (this.phase !== 'done') {
       const begunMs = clock.monotonicMs();
-      const { pieces, next } = await this.#list();
+      const { pieces, next } = await (ahead ?? this.#list(this.#from));
+      // The next listing arrives while this one is fetched. Its failure is thrown when it is awaited.
+      ahead = next && this.#list(next);
+      ahead?.catch(() => undefined);
       const different = await this.#filter(pieces, (piece) => {
         const key = piece.key as HistoryKey;
         return this.#wants(piece) && !digestOf(store.pieces.valuesOf(key)).equals(piece.digest);
@@ -88,16 +94,17 @@ export class SourceCopy {
    * A busy source lists only a few pieces in its time slice. Such listings are combined, because each fetch
    * costs a round trip and a transaction.
    */
-  async #list(): Promise<Pick<HistoryPage, 'pieces' | 'next'>> {
+  async #list(from: HistoryKey | undefined): Promise<Listing> {
     const pieces: HistoryPiece[] = [];
-    let next = this.#from;
+    let next = from;
     for (let requests = 0; requests < COMBINED_LISTINGS_MAX && pieces.length < PIECES_MAX; requests++) {
       const page = await this.#request({ from: next, wanted: [] });
       pieces.push(...page.pieces);
       next = page.next;
       if (next === undefined) break;
     }
-    return { pieces, next };
+    const [surplus] = pieces.splice(PIECES_MAX);
+    return { pieces, next: surplus?.key ?? next };
   }
 
   /** Whether the source now reports a smaller gap than it did during the copy. */

@@ -10,8 +10,8 @@ import type { RootDatabase } from 'lmdb';
 import { isDiskError, isLost, reasonOf } from './lmdb-failure.ts';
 
 /**
- * An urgent transaction lasts as long as it waited for the event loop, within these limits. Halving the
- * minimum cost a broker a tenth of its ingest throughput.
+ * An urgent transaction lasts as long as it waited for work that is not urgent, within these limits. Halving
+ * the minimum cost a broker a tenth of its ingest throughput.
  */
 const URGENT_SLICE_MS = { min: 20, max: 80 };
 /** The time slice of other transactions. It is short because a new request may wait for several of them. */
@@ -34,6 +34,7 @@ export interface LmdbTransactionsOptions {
 export class LmdbTransactions {
   #last: Promise<unknown> = Promise.resolve();
   #broken: Fault | undefined;
+  #urgentEndMs = Number.NEGATIVE_INFINITY;
   /** The monotonic time at which the disk was last seen full. */
   #fullAtMs = Number.NEGATIVE_INFINITY;
 
@@ -50,15 +51,17 @@ export class LmdbTransactions {
    */
   run<T>(work: (isOver: () => boolean) => T, isUrgent = (): boolean => false): Promise<T> {
     const { clock } = this.options;
+    const queuedMs = clock.monotonicMs();
     let tookMs = 0;
     const done = this.#last.then(() => {
-      const queuedMs = clock.monotonicMs();
       return this.#run(() => {
         const begunMs = clock.monotonicMs();
-        const fairMs = Math.min(URGENT_SLICE_MS.max, Math.max(URGENT_SLICE_MS.min, begunMs - queuedMs));
+        const waitedMs = begunMs - Math.max(queuedMs, this.#urgentEndMs);
+        const fairMs = Math.min(URGENT_SLICE_MS.max, Math.max(URGENT_SLICE_MS.min, waitedMs));
         const sliceMs = isUrgent() ? fairMs : SLICE_MS;
         const result = work(() => clock.monotonicMs() - begunMs >= sliceMs);
         tookMs = clock.monotonicMs() - begunMs;
+        if (sliceMs > SLICE_MS) this.#urgentEndMs = begunMs + tookMs;
         return result;
       });
     });
