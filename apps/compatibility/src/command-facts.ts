@@ -34,8 +34,7 @@ export async function readCommandFacts(checkout: string, recorded?: readonly str
 }
 
 async function readHelp(program: string, words: readonly string[] = []): Promise<string> {
-  const { NODE_COMPILE_CACHE } = process.env;
-  const options = { env: { NODE_COMPILE_CACHE }, timeout: HELP_TIMEOUT_MS };
+  const options = { env: {}, timeout: HELP_TIMEOUT_MS };
   return (await promisify(execFile)(process.execPath, [program, ...words, '--help'], options)).stdout;
 }
 
