@@ -14,10 +14,11 @@ import { MissingParts } from '@ringwatch/replica';
 import type { Read, ReadContext, ReadKind, Reads } from '../port/partition-reader.ts';
 import type { ScanBatch } from '../port/scan-batch.ts';
 import type { ReadProgress, Remainder } from './read-progress.ts';
-import { ReplicaChoice, type Choice, type ReplicaAddress } from './replica-choice.ts';
+import { ReplicaChoice, type Choice, type ReplicaAddress, type ReplicaDirectory } from './replica-choice.ts';
 import type { Refusal, ReplicaSource, SourceMessage } from './replica-source.ts';
 import { RequestSplitter } from './request-splitter.ts';
 import { ROUTED_KINDS, type RoutedKind } from './routed-kinds.ts';
+import { isSilence } from './silence.ts';
 import { unreachableGap } from './unreachable.ts';
 
 /** The concurrent calls of one read. A scan may exceed it for the partition that its consumer waits for. */
@@ -29,10 +30,9 @@ const DROP_RETRIES_MAX = 8;
 /** Faults of the request itself, which every replica would repeat. */
 const REQUEST_FAULTS = new Set<FaultCode>(['invalid_argument', 'resource_exhausted']);
 
-export interface FanOutOptions {
+export interface FanOutOptions extends ReplicaDirectory {
   readonly clock: Clock;
   readonly partitionOf: (hostId: string) => number;
-  readonly replicasOf: (partition: number) => readonly ReplicaAddress[];
   readonly sourceOf: (replica: ReplicaAddress) => ReplicaSource;
 }
 
@@ -73,7 +73,7 @@ export class FanOut<K extends ReadKind> {
     private readonly options: FanOutOptions,
   ) {
     this.#kind = ROUTED_KINDS[read.kind];
-    this.#choice = new ReplicaChoice(options.replicasOf, this.#kind.reusesBrokers);
+    this.#choice = new ReplicaChoice(options, this.#kind.reusesBrokers);
     this.#splitter = new RequestSplitter(options.partitionOf);
     this.#order = new Set(read.kind === 'scan' ? read.partitions : []);
     this.#positions = new Map(read.partitions.map((partition, position) => [partition, position]));
@@ -202,7 +202,10 @@ export class FanOut<K extends ReadKind> {
     const wasDelivering = this.#head !== undefined && call.partitions[0] === this.#head;
     // The broker still serves its other partitions, and will refuse the partition that it has dropped.
     const isRetried = error.reason === 'partition_not_hosted' && this.#dropRetries++ < DROP_RETRIES_MAX;
-    if (!isRetried) for (const partition of call.partitions) this.#choice.reject(partition, call.replica);
+    for (const partition of call.partitions) {
+      if (isSilence(error)) this.#choice.recordTimeout(partition, call.replica);
+      else if (!isRetried) this.#choice.reject(partition, call.replica);
+    }
     for (const remainder of call.progress?.remainders() ?? [call]) this.#enqueue(remainder);
     if (wasDelivering && call.progress !== undefined) yield { ...this.#emptyBatch(), discardsOpenHost: true };
   }

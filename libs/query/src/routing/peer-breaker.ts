@@ -1,13 +1,14 @@
 /**
  * A circuit breaker per peer. A hung peer costs each call a timeout, and a query makes many calls. So after
- * one timeout, reads skip the peer until it responds to a probe in the background.
+ * one timeout, reads prefer other replicas, and a probe runs in the background. If the probe times out too,
+ * reads skip the peer until it responds.
  */
-import { Fault, type Clock } from '@ringwatch/kernel';
+import type { Clock } from '@ringwatch/kernel';
 import type { ReadContext, ReadKind } from '../port/partition-reader.ts';
 import type { ReplicaSource, RoutedRead, SourceMessage } from './replica-source.ts';
-import { PEER_SILENT } from './silence.ts';
+import { isSilence } from './silence.ts';
 
-/** A peer is skipped for this long after a timeout. Each probe that times out extends the period. */
+/** A peer is skipped for this long after each probe that times out. */
 const SKIP_MS = 10_000;
 const PROBE: RoutedRead = { kind: 'partitions', partitions: [], request: {} };
 
@@ -31,6 +32,11 @@ export class PeerBreaker {
     return false;
   }
 
+  /** Whether a call to the peer has timed out, and its probe is still running. */
+  suspects(address: string): boolean {
+    return this.#probing.has(address);
+  }
+
   sourceOf(address: string): ReplicaSource {
     return { serve: (read, context) => this.#serve(address, read, context) };
   }
@@ -43,11 +49,7 @@ export class PeerBreaker {
     try {
       yield* this.sourceAt(address).serve(read, context);
     } catch (error) {
-      if (isSilence(error)) {
-        this.#skippedUntil.set(address, this.clock.monotonicMs() + SKIP_MS);
-        // A peer that was only slow is back before the next read.
-        if (!this.#probing.has(address)) void this.#probe(address);
-      }
+      if (isSilence(error) && !this.#probing.has(address)) void this.#probe(address);
       throw error;
     }
   }
@@ -59,13 +61,10 @@ export class PeerBreaker {
       const messages = this.#serve(address, PROBE, { signal: new AbortController().signal });
       while ((await messages.next()).done !== true) this.#skippedUntil.delete(address);
     } catch (error) {
-      if (!isSilence(error)) this.#skippedUntil.delete(address);
+      if (isSilence(error)) this.#skippedUntil.set(address, this.clock.monotonicMs() + SKIP_MS);
+      else this.#skippedUntil.delete(address);
     } finally {
       this.#probing.delete(address);
     }
   }
-}
-
-function isSilence(error: unknown): boolean {
-  return error instanceof Fault && error.reason === PEER_SILENT;
 }

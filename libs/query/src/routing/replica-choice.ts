@@ -1,6 +1,6 @@
 /**
  * Chooses the replica that serves a partition in one read: the local replica, then the others in the order of
- * the directory, and last the degraded replica that lacks the least.
+ * the directory, then those that have timed out, and last the degraded replica that lacks the least.
  */
 import type { Degradation } from './replica-source.ts';
 
@@ -10,6 +10,13 @@ export interface ReplicaAddress {
   /** The gRPC `host:port`. */
   readonly address: string;
   readonly isLocal: boolean;
+}
+
+export interface ReplicaDirectory {
+  /** It is called for each choice, because a partition may move during a read. */
+  readonly replicasOf: (partition: number) => readonly ReplicaAddress[];
+  /** Whether a recent call to the replica has timed out. */
+  readonly isSuspect: (replica: ReplicaAddress) => boolean;
 }
 
 export interface Choice {
@@ -23,23 +30,35 @@ export class ReplicaChoice {
   readonly #tried = new Map<number, Map<string, Required<Choice> | undefined>>();
   /** The members that are preferred because they serve another partition of this read. */
   readonly #reused = new Set<string>();
+  /** The `partition:member` pairs that have timed out in this read. */
+  readonly #timedOut = new Set<string>();
 
-  /** @param replicasOf is called for each choice, because a partition may move during a read. */
   constructor(
-    private readonly replicasOf: (partition: number) => readonly ReplicaAddress[],
+    private readonly directory: ReplicaDirectory,
     private readonly reusesBrokers = false,
   ) {}
 
   /** Returns undefined if no replica is left. */
   choose(partition: number): Choice | undefined {
     const tried = this.#tried.get(partition);
-    const untried = this.replicasOf(partition).filter(({ id }) => tried?.has(id) !== true);
+    const untried = this.directory.replicasOf(partition).filter(({ id }) => tried?.has(id) !== true);
+    const responsive = untried.filter((one) => !this.directory.isSuspect(one));
     const replica =
-      untried.find(({ isLocal }) => isLocal) ?? untried.find(({ id }) => this.#reused.has(id)) ?? untried[0];
+      untried.find(({ isLocal }) => isLocal) ??
+      responsive.find(({ id }) => this.#reused.has(id)) ??
+      responsive[0] ??
+      untried[0];
     if (replica !== undefined && this.reusesBrokers) this.#reused.add(replica.id);
     if (replica !== undefined) return { replica };
     const degraded = [...(tried?.values() ?? [])].filter((choice) => choice !== undefined);
     return degraded.sort((a, b) => compareDegradations(a.degraded, b.degraded))[0];
+  }
+
+  /** A replica that may only have paused gets one more call. */
+  recordTimeout(partition: number, replica: ReplicaAddress): void {
+    const key = `${partition}:${replica.id}`;
+    if (this.#timedOut.has(key)) this.reject(partition, replica);
+    this.#timedOut.add(key);
   }
 
   /** Records a refusal or a failure. With `degraded`, the replica remains as a last resort. */

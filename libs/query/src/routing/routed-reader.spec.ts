@@ -281,6 +281,19 @@ describe('a routed reader', () => {
     expect(await scannersOf(bench.origin)).toEqual(['b']);
   });
 
+  test('retries the last replica after a pause, and skips it once it is known to hang', async () => {
+    const { bench, cluster, scannersOf } = await start();
+    for (const holders of cluster.tenures) holders.delete('self');
+    cluster.failures.set('b', 'crashed').set('c', 'hung');
+    cluster.clock.after(2_000, () => cluster.failures.delete('c'));
+    expect(await scannersOf(bench.origin)).toEqual(['c']);
+    cluster.failures.set('c', 'hung');
+    expect(await scannersOf(bench.origin)).toEqual([]);
+    const startMs = cluster.clock.monotonicMs();
+    expect(await scannersOf(bench.origin)).toEqual([]);
+    expect(cluster.clock.monotonicMs() - startMs).toBeLessThan(3_000);
+  });
+
   test('fails a query of one host of an unreachable partition, and a stream names the gap', async () => {
     const { bench, cluster } = await start();
     cluster.tenures[1]?.clear();

@@ -38,6 +38,7 @@ export class RoutedReader implements PartitionReader {
       partitionOf: (hostId) => xxh32(hostId) % partitionCount,
       replicasOf: (partition) =>
         replicasOf(partition).filter(({ isLocal, address }) => isLocal || peers.admits(address)),
+      isSuspect: ({ address }) => peers.suspects(address),
       sourceOf: ({ isLocal, address }) => (isLocal ? local : peers.sourceOf(address)),
     };
   }
