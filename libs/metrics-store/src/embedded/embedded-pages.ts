@@ -31,6 +31,8 @@ export interface EmbeddedPagesOptions {
 }
 
 export interface CommitOptions {
+  /** Whether the transactions overtake those of the flushers. */
+  readonly isExpress?: boolean;
   readonly isUrgent?: (() => boolean) | undefined;
   /** Whether a change is still wanted. It is called inside the transaction. */
   readonly accepts?: (change: WindowChange) => boolean;
@@ -82,7 +84,10 @@ export class EmbeddedPages {
         outcomes.push(options.accepts?.(change) === false ? 'deleted' : tree.apply(change, clock.nowMs()));
       } while (outcomes.length < changes.length && !isOver());
     };
-    while (outcomes.length < changes.length) await transactions.run(step, options.isUrgent);
+    while (outcomes.length < changes.length)
+      await (options.isExpress === true
+        ? transactions.runExpress(step)
+        : transactions.run(step, options.isUrgent));
     return outcomes;
   }
 

@@ -139,7 +139,8 @@ export class EmbeddedTables {
   async sync(): Promise<void> {
     // A transaction that succeeds makes `flushed` forget one that failed earlier.
     this.notes.set('synced', String(this.clock.nowMs()));
-    await this.saveNotes();
+    const notesSaved = await this.transactions.runExpress(() => this.notes.save());
+    notesSaved();
     await this.root.flushed;
   }
 }

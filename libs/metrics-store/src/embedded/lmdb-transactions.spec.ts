@@ -108,3 +108,24 @@ test.each([
   await clock.advance(15_000);
   expect([await outcome, broken.length]).toEqual(finishes ? ['committed', 0] : ['failed', 1]);
 });
+
+test('express transactions get every second turn, and none during a pause', async () => {
+  const clock = new FakeClock();
+  const transactions = new LmdbTransactions({
+    root: { transaction: async <T>(work: () => T) => work() },
+    isFull: async () => false,
+    clock,
+    onBroken: () => undefined,
+  });
+  const order: string[] = [];
+  const all = Promise.all([
+    transactions.pause(() => new Promise((resume) => clock.after(10, resume))),
+    ...['a', 'b', 'c', 'd'].map((name) => transactions.run(() => order.push(name))),
+    ...['X', 'Y'].map((name) => transactions.runExpress(() => order.push(name))),
+  ]);
+  await clock.advance(9);
+  expect(order).toEqual([]);
+  await clock.advance(1);
+  await all;
+  expect(order.join('')).toBe('XaYbcd');
+});

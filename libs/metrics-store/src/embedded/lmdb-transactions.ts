@@ -8,6 +8,7 @@
 import { Fault, sleep, startWatchdog, toFault, type Clock } from '@ringwatch/kernel';
 import type { RootDatabase } from 'lmdb';
 import { isDiskError, isLost, reasonOf } from './lmdb-failure.ts';
+import { TurnQueue } from './turn-queue.ts';
 
 /**
  * An urgent transaction lasts as long as it waited for work that is not urgent, within these limits. Halving
@@ -32,7 +33,7 @@ export interface LmdbTransactionsOptions {
 }
 
 export class LmdbTransactions {
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #turns = new TurnQueue();
   #broken: Fault | undefined;
   #urgentEndMs = Number.NEGATIVE_INFINITY;
   /** The monotonic time at which the disk was last seen full. */
@@ -50,10 +51,19 @@ export class LmdbTransactions {
    * @throws {Fault} `unavailable`
    */
   run<T>(work: (isOver: () => boolean) => T, isUrgent = (): boolean => false): Promise<T> {
+    return this.#runAfter(this.#turns.take(), work, isUrgent);
+  }
+
+  /** Like an urgent {@link run}, but it overtakes queued transactions. The caller must pace itself. */
+  runExpress<T>(work: (isOver: () => boolean) => T): Promise<T> {
+    return this.#runAfter(this.#turns.take(true), work, () => true);
+  }
+
+  #runAfter<T>(turn: Promise<void>, work: (isOver: () => boolean) => T, isUrgent: () => boolean): Promise<T> {
     const { clock } = this.options;
     const queuedMs = clock.monotonicMs();
     let tookMs = 0;
-    const done = this.#last.then(() => {
+    const done = turn.then(() => {
       return this.#run(() => {
         const begunMs = clock.monotonicMs();
         const waitedMs = begunMs - Math.max(queuedMs, this.#urgentEndMs);
@@ -65,17 +75,18 @@ export class LmdbTransactions {
         return result;
       });
     });
-    this.#last = done
+    void done
       .then(noop, noop)
-      .then(() => (tookMs > 0 && !isUrgent() ? sleep(clock, tookMs) : undefined));
+      .then(() => (tookMs > 0 && !isUrgent() ? sleep(clock, tookMs) : undefined))
+      .finally(() => this.#turns.release());
     return done;
   }
 
   /** Runs `work` after all earlier transactions, and holds back later ones until it has finished. */
   pause(work: () => Promise<void>): Promise<void> {
-    const done = this.#last.then(() => (this.#broken === undefined ? work() : Promise.reject(this.#broken)));
-    this.#last = done.then(noop, noop);
-    return done;
+    const turn = this.#turns.take();
+    const done = turn.then(() => (this.#broken === undefined ? work() : Promise.reject(this.#broken)));
+    return done.finally(() => this.#turns.release());
   }
 
   /** Marks the database as broken if `error` indicates corruption or a disk failure. */

@@ -39,7 +39,7 @@ export async function importPages(
   const fitting = wanted.filter((piece) => (spareBytes -= PAGE_OVERHEAD * pieceBytes(piece)) >= 0);
   const copies = fitting.map((piece) => ({ hostId: piece.hostId, pages: pagesOf(piece, schemas) }));
   await samples.store.import(copies, (changes) =>
-    samples.commit(changes, { accepts: ({ hostId }) => accepts(hostId) }),
+    samples.commit(changes, { isExpress: true, accepts: ({ hostId }) => accepts(hostId) }),
   );
   const timesMs = copies.flatMap(({ pages }) => pages.flatMap(({ firstMs, lastMs }) => [firstMs, lastMs]));
   if (timesMs.length > 0) onWritten(timesMs.map((timeMs) => ({ timestamp: timeMs / 1_000 })));

@@ -54,10 +54,8 @@ export async function importPieces(
   for (let from = 0; from < batch.pieces.length;) {
     const step = new ImportStep(tables, batch, options);
     const start = from;
-    // Each transaction queues behind all flushers, so it takes the long slice. The caller paces the copy.
-    const { until, hosts, notesSaved } = await tables.transactions.run(
-      (isOver) => step.run(start, isOver),
-      () => true,
+    const { until, hosts, notesSaved } = await tables.transactions.runExpress((isOver) =>
+      step.run(start, isOver),
     );
     notesSaved();
     for (const [hostId, known] of hosts) tables.inMemory.of(hostId).known = known;
