@@ -8,6 +8,9 @@ import './host/host.css';
 import './top/top.css';
 import './explore/explore.css';
 import './alerts/alert-marks.css';
+// Several lazy views share these modules, which are too small for requests of their own.
+import './chart/choice-field.tsx';
+import './shell/dialog-button.tsx';
 import { App } from './app.tsx';
 import { startLive } from './live/live-state.ts';
 import { followAddress } from './route.ts';

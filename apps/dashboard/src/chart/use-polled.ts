@@ -1,4 +1,4 @@
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { Problem } from '../live/rest.ts';
 
 export interface Polled<T> {
@@ -30,7 +30,8 @@ export function usePolled<T>(
   refreshMs: number | ((value: T) => number) | undefined,
 ): Polled<T> {
   const [last, setLast] = useState<Omit<Polled<T>, 'loading'> & { key: string | undefined }>(NOTHING);
-  useEffect(() => {
+  // A passive effect would delay each request of a chain until after the next frame.
+  useLayoutEffect(() => {
     const left = new AbortController();
     let timer: ReturnType<typeof setTimeout> | undefined;
     let intervalMs = typeof refreshMs === 'function' ? RETRY_MS : refreshMs;

@@ -1,5 +1,5 @@
 import type { ComponentType } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 
 /** Returns a hook that fetches a component's code on first use. It returns undefined until then. */
 export function lazyHook<Props>(
@@ -8,7 +8,7 @@ export function lazyHook<Props>(
   let component: ComponentType<Props> | undefined;
   return function useLazy() {
     const [outcome, setOutcome] = useState<'loaded' | 'failed'>();
-    useEffect(() => {
+    useLayoutEffect(() => {
       const show = (loaded: ComponentType<Props>): void => {
         component = loaded;
         setOutcome('loaded');
