@@ -1,5 +1,6 @@
 import { defaultClientConditions, defineConfig, type Plugin } from 'vite';
 import { initialJsGate } from './initial-js-gate.ts';
+import { precompress } from './precompress.ts';
 
 /** Size limit for the gzipped JavaScript that a browser must load before the first paint. */
 const INITIAL_JS_BYTES_MAX = 100 * 1024;
@@ -32,5 +33,5 @@ export default defineConfig({
       '/live': { target: 'ws://127.0.0.1:7301', ws: true },
     },
   },
-  plugins: [productionBuild, initialJsGate(INITIAL_JS_BYTES_MAX)],
+  plugins: [productionBuild, initialJsGate(INITIAL_JS_BYTES_MAX), precompress],
 });

@@ -2,6 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { HostStatus } from '@ringwatch/contracts';
 import { parseServerFrame, SchemaBook, type ServerFrame } from '@ringwatch/live';
 import { report } from '@ringwatch/query-frontend/fake';
@@ -61,6 +62,7 @@ beforeAll(async () => {
   await mkdir(join(folder, 'page/assets'), { recursive: true });
   await writeFile(join(folder, 'page/index.html'), '<!doctype html><title>page</title>');
   await writeFile(join(folder, 'page/assets/app-Ab12.js'), 'export {};');
+  await writeFile(join(folder, 'page/assets/app-Ab12.js.gz'), gzipSync('export {};'));
   broker = await new FakeBroker().start();
   broker.reports.push(report('web-1', 10, { load1: 0.5, 'cpu_seconds_total{cpu="0",mode="user"}': 3 }));
   const logger = createLogger({ name: 'spec', level: 'silent' });
@@ -382,6 +384,19 @@ describe('page', () => {
     const response = await fetch(`${app.http}/assets/app-Ab12.js`);
     expect(response.headers.get('cache-control')).toContain('immutable');
     expect(response.headers.get('content-type')).toContain('javascript');
+  });
+
+  test.each([
+    ['gzip, deflate, br, zstd', 'gzip'],
+    ['br', null],
+    ['identity', null],
+  ])('a client that accepts %s gets a script with the encoding %s', async (accepted, encoding) => {
+    const response = await fetch(`${app.http}/assets/app-Ab12.js`, {
+      headers: { 'accept-encoding': accepted },
+    });
+    expect(response.headers.get('content-encoding')).toBe(encoding);
+    expect(response.headers.get('vary')).toContain('accept-encoding');
+    expect(await response.text()).toBe('export {};');
   });
 
   test.each(['/assets/missing.js', '/../package.json', '/%2e%2e/data', '/nowhere'])(

@@ -69,6 +69,8 @@ export async function addPageRoutes(
     root: dashboardDir,
     wildcard: false,
     index: false,
+    preCompressed: true,
+    globIgnore: ['assets/*.gz'],
     cacheControl: false,
     setHeaders: (reply, path) => void reply.header('cache-control', cacheOf(path)),
   });
