@@ -1,4 +1,5 @@
 /** A listener must respond within a second while other clients try to exhaust its connections. */
+import { once } from 'node:events';
 import { createServer, get, type Server } from 'node:http';
 import { connect, type AddressInfo, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
@@ -76,8 +77,9 @@ describe('a listener answers within a second while there are', () => {
     ['half-sent chunks', `${HEADERS}Transfer-Encoding: chunked\r\n\r\n5\r\nab`],
     ['idle connections that were answered', 'GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n'],
   ])('600 %s', async (_title, text) => {
-    const { port, connections } = await listening();
-    await Promise.all(Array.from({ length: 600 }, () => dial(port, text)));
+    const { port, connections, server } = await listening();
+    // A burst would overflow the accept queue of 511, and the kernel retries a dropped SYN after a second.
+    for (let i = 0; i < 600; i++) await Promise.all([once(server, 'connection'), dial(port, text)]);
     for (let i = 0; i < 5; i++) expect(await livez(port)).toBe(200);
     expect(connections.size).toBeLessThanOrEqual(512);
   });
