@@ -10,7 +10,7 @@ import { describe, expect, test } from 'vitest';
 import { describeMetricsStore, FOR_A_MINUTE, lasting } from './metrics-store.suite.ts';
 import { checkAgainstModel } from './metrics-store-model.suite.ts';
 import { reportOf } from '@ringwatch/metrics/internal';
-import { testServer } from '../../../tools/services/index.mjs';
+import { startRedis, testServer } from '../../../tools/services/index.mjs';
 
 const redis = testServer('redis');
 const prefix = `store-${process.pid}`;
@@ -212,20 +212,19 @@ describe.runIf(redis.available)(`redis${why}`, () => {
     await Promise.all([writer.close(), reader.close()]);
   });
 
-  test('an eviction policy produces a warning', async () => {
-    const client = new Redis(url);
+  test('an eviction policy produces a warning', async ({ onTestFinished }) => {
+    const own = await startRedis();
+    if (own.reason !== undefined) throw new Error(own.reason);
+    onTestFinished(() => own.stop());
+    const client = new Redis(own.url);
     const clock = new FakeClock();
-    const store = new RedisStore({ url, clock });
+    const store = new RedisStore({ url: own.url, clock });
     await expect.poll(() => store.identity().catch(() => undefined)).toBeDefined();
     expect(store.caveat).toBeUndefined();
     await client.config('SET', 'maxmemory-policy', 'allkeys-lru');
-    try {
-      await clock.advance(1_001);
-      await store.identity();
-      expect(store.caveat).toContain('allkeys-lru');
-    } finally {
-      await client.config('SET', 'maxmemory-policy', 'noeviction');
-    }
+    await clock.advance(1_001);
+    await store.identity();
+    expect(store.caveat).toContain('allkeys-lru');
     await client.quit();
     await store.close();
   });

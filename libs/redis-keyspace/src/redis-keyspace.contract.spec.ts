@@ -189,13 +189,19 @@ describe.skipIf(!server.available)(`scripts on Redis ${server.available ? '' : s
     const isRedis6 = (await redis.info('server')).includes('redis_version:6.');
     skip(isRedis6, 'Redis 6 does not apply min-replicas-to-write to scripts');
     await write({ reports: [report(98)] });
+    const stored = await redis.zrange(keys.reportIndex('a'), '0', '1');
+    // Other specs share the server, so the setting lasts for one transaction.
+    await redis.multi({ pipeline: false });
     await redis.config('SET', 'min-replicas-to-write', '1');
-    try {
-      await expect(write({ reports: [report(99)] })).rejects.toThrow('NOREPLICAS');
-      await expect(deleteHost(at(9))).rejects.toThrow('NOREPLICAS');
-    } finally {
-      await redis.config('SET', 'min-replicas-to-write', '0');
-    }
+    await call(
+      WRITE_REPORTS,
+      writeReportsCall(keys, retention, { hostId: 'a', reports: [report(99)], nowMs: 100_000 }),
+    );
+    await deleteHost(at(9), stored);
+    await redis.config('SET', 'min-replicas-to-write', '0');
+    const errors = (await redis.exec())?.map(([error]) => error?.message);
+    const refused = expect.stringContaining('NOREPLICAS');
+    expect(errors).toEqual([undefined, refused, refused, undefined]);
     expect(await redis.exists(keys.report('a', 98))).toBe(1);
   });
 
