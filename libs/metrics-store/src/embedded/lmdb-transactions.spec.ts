@@ -127,5 +127,5 @@ test('express transactions get every second turn, and none during a pause', asyn
   expect(order).toEqual([]);
   await clock.advance(1);
   await all;
-  expect(order.join('')).toBe('XaYbcd');
+  expect(order.join('')).toBe('aXbYcd');
 });

@@ -5,10 +5,9 @@
  * A timeout or a disk failure marks the database as permanently broken, because lmdb may then hang or write
  * anywhere. `onBroken` is called once, and the process should exit without closing the database.
  */
-import { Fault, sleep, startWatchdog, toFault, type Clock } from '@ringwatch/kernel';
+import { FairQueue, Fault, sleep, startWatchdog, toFault, type Clock } from '@ringwatch/kernel';
 import type { RootDatabase } from 'lmdb';
 import { isDiskError, isLost, reasonOf } from './lmdb-failure.ts';
-import { TurnQueue } from './turn-queue.ts';
 
 /**
  * An urgent transaction lasts as long as it waited for work that is not urgent, within these limits. Halving
@@ -22,7 +21,11 @@ const TRANSACTION_MAX_MS = 15_000;
 /** An error caused by a full disk may be reported up to this long after space was freed. */
 const FULL_SINCE_MS = 10_000;
 
-const noop = (): void => undefined;
+/**
+ * Express transactions get every second turn, so that one task does not queue behind the flushers of all
+ * partitions, and cannot starve them either.
+ */
+type Lane = 'regular' | 'express';
 
 export interface LmdbTransactionsOptions {
   readonly root: Pick<RootDatabase<string, string>, 'transaction'>;
@@ -33,7 +36,8 @@ export interface LmdbTransactionsOptions {
 }
 
 export class LmdbTransactions {
-  readonly #turns = new TurnQueue();
+  /** Callers await their transactions, which bounds the queue. */
+  readonly #turns = new FairQueue({ capacity: 1, turn: 1, waitingMax: Number.MAX_SAFE_INTEGER });
   #broken: Fault | undefined;
   #urgentEndMs = Number.NEGATIVE_INFINITY;
   /** The monotonic time at which the disk was last seen full. */
@@ -46,47 +50,48 @@ export class LmdbTransactions {
   }
 
   /**
-   * Runs `work` as one transaction, after all earlier ones. `isOver` tells `work` to leave the rest to a
-   * later transaction. Work that is not urgent is followed by an equally long pause for the event loop.
+   * Runs `work` as one transaction, after all earlier regular transactions. `isOver` tells `work` to leave the
+   * rest to a later transaction. Work that is not urgent is followed by an equally long pause for the event
+   * loop.
    * @throws {Fault} `unavailable`
    */
   run<T>(work: (isOver: () => boolean) => T, isUrgent = (): boolean => false): Promise<T> {
-    return this.#runAfter(this.#turns.take(), work, isUrgent);
+    return this.#enqueue('regular', work, isUrgent);
   }
 
   /** Like an urgent {@link run}, but it overtakes queued transactions. The caller must pace itself. */
   runExpress<T>(work: (isOver: () => boolean) => T): Promise<T> {
-    return this.#runAfter(this.#turns.take(true), work, () => true);
+    return this.#enqueue('express', work, () => true);
   }
 
-  #runAfter<T>(turn: Promise<void>, work: (isOver: () => boolean) => T, isUrgent: () => boolean): Promise<T> {
+  #enqueue<T>(lane: Lane, work: (isOver: () => boolean) => T, isUrgent: () => boolean): Promise<T> {
     const { clock } = this.options;
     const queuedMs = clock.monotonicMs();
     let tookMs = 0;
-    const done = turn.then(() => {
-      return this.#run(() => {
-        const begunMs = clock.monotonicMs();
-        const waitedMs = begunMs - Math.max(queuedMs, this.#urgentEndMs);
-        const fairMs = Math.min(URGENT_SLICE_MS.max, Math.max(URGENT_SLICE_MS.min, waitedMs));
-        const sliceMs = isUrgent() ? fairMs : SLICE_MS;
-        const result = work(() => clock.monotonicMs() - begunMs >= sliceMs);
-        tookMs = clock.monotonicMs() - begunMs;
-        if (sliceMs > SLICE_MS) this.#urgentEndMs = begunMs + tookMs;
-        return result;
+    const runSlice = (): T => {
+      const begunMs = clock.monotonicMs();
+      const waitedMs = begunMs - Math.max(queuedMs, this.#urgentEndMs);
+      const fairMs = Math.min(URGENT_SLICE_MS.max, Math.max(URGENT_SLICE_MS.min, waitedMs));
+      const sliceMs = isUrgent() ? fairMs : SLICE_MS;
+      const result = work(() => clock.monotonicMs() - begunMs >= sliceMs);
+      tookMs = clock.monotonicMs() - begunMs;
+      if (sliceMs > SLICE_MS) this.#urgentEndMs = begunMs + tookMs;
+      return result;
+    };
+    // The caller gets its result before the turn ends.
+    return new Promise((resolve, reject) => {
+      void this.#turns.run(lane, 1, async () => {
+        await this.#run(runSlice).then(resolve, reject);
+        if (tookMs > 0 && !isUrgent()) await sleep(clock, tookMs);
       });
     });
-    void done
-      .then(noop, noop)
-      .then(() => (tookMs > 0 && !isUrgent() ? sleep(clock, tookMs) : undefined))
-      .finally(() => this.#turns.release());
-    return done;
   }
 
-  /** Runs `work` after all earlier transactions, and holds back later ones until it has finished. */
+  /** Runs `work` after all earlier regular transactions. No transaction runs until it has finished. */
   pause(work: () => Promise<void>): Promise<void> {
-    const turn = this.#turns.take();
-    const done = turn.then(() => (this.#broken === undefined ? work() : Promise.reject(this.#broken)));
-    return done.finally(() => this.#turns.release());
+    return this.#turns.run('regular', 1, () => {
+      return this.#broken === undefined ? work() : Promise.reject(this.#broken);
+    });
   }
 
   /** Marks the database as broken if `error` indicates corruption or a disk failure. */
@@ -120,6 +125,8 @@ export class LmdbTransactions {
   }
 
   markBroken(fault: Fault): void {
-    if (this.#broken === undefined) this.options.onBroken((this.#broken = fault));
+    if (this.#broken !== undefined) return;
+    this.#broken = fault;
+    this.options.onBroken(fault);
   }
 }
