@@ -30,7 +30,7 @@ const PARAMETERS: Readonly<Record<ParameterName, z.ZodType>> = {
   type: z.enum(['alert', 'record']).describe('Only rules of this type'),
   'rule_name[]': z.array(z.string()).describe('Only rules with one of these names'),
   'rule_group[]': z.array(z.string()).describe('Only rules in one of these groups'),
-  'file[]': z.array(z.string()).describe('Only groups of these origins: built-in or alert-rules'),
+  'file[]': z.array(z.string()).describe('Only groups of these rule files, or of built-in or alert-rules'),
   exclude_alerts: z.boolean().describe('Omits the alerts of each rule'),
   state: z.enum(['active', 'dropped', 'any']).describe('Only targets in this state'),
   scrapePool: z.string().describe('Only the targets of this job'),
