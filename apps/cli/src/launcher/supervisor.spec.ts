@@ -1,4 +1,4 @@
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -20,4 +20,37 @@ test('a slow start is not called a replay, and a removed broker is not a failure
       'ringwatch: the brokers are still starting …',
       'ringwatch: broker-2 has left the cluster and stopped',
     ]);
+});
+
+test('the brokers stop together, after the apps that started later', async () => {
+  const exit = vi.spyOn(process, 'exit').mockReturnValue(undefined as never);
+  onTestFinished(() => exit.mockRestore());
+  const data = mkdtempSync(join(tmpdir(), 'ringwatch-supervisor-'));
+  const events = join(data, 'events');
+  // A broker exits only after both brokers have received the signal.
+  const script = `
+    stop() {
+      echo "$0 signalled" >> "$1"
+      while [ "$0" = broker ] && [ "$(grep -c 'broker signalled' "$1")" -lt 2 ]; do sleep 0.05; done
+      echo "$0 exited" >> "$1"
+      exit
+    }
+    trap 'stop "$1"' TERM
+    echo '{"level":"info","msg":"listening"}'
+    while true; do sleep 0.05; done`;
+  const apps = ['config-sync', 'broker', 'broker', 'agent'] as const;
+  const plan = apps.map((app, i) => ({ app, name: `${app}-${i}`, args: [], env: process.env }));
+  const supervisor = new Supervisor(plan, data, ({ app }) => ['sh', '-c', script, app, events]);
+  await supervisor.started();
+  await supervisor.stop(0);
+  expect(readFileSync(events, 'utf8').trimEnd().split('\n')).toEqual([
+    'agent signalled',
+    'agent exited',
+    'broker signalled',
+    'broker signalled',
+    'broker exited',
+    'broker exited',
+    'config-sync signalled',
+    'config-sync exited',
+  ]);
 });

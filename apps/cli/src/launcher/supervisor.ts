@@ -1,7 +1,8 @@
 /**
  * Starts the apps of a system and stops them together.
  *
- * 1. Apps stop in reverse start order, each by its process id.
+ * 1. Apps stop in reverse start order, each by its process id. The brokers stop together, because the last
+ *    broker would otherwise accept writes without a quorum, and wait for their timeout.
  * 2. When an app exits by itself, the whole system stops, unless it is a broker and a quorum remains.
  * 3. When the launcher is killed, the apps stop by themselves (`launcher-watch.ts`).
  */
@@ -63,14 +64,9 @@ export class Supervisor {
   }
 
   async #stopApps(): Promise<void> {
-    for (const { name, child, ended } of this.#apps.toReversed()) {
-      child.kill('SIGTERM');
-      const killer = setTimeout(() => {
-        console.error(`ringwatch: ${name} did not stop within ${STOP_MS / 1_000} s; killing it`);
-        child.kill('SIGKILL');
-      }, STOP_MS);
-      await ended;
-      clearTimeout(killer);
+    for (const app of this.#apps.toReversed()) {
+      const group = this.#brokers.includes(app) ? this.#brokers : [app];
+      await Promise.all(group.map(stopApp));
     }
     for (const { log } of this.#apps) log.flush();
   }
@@ -105,4 +101,15 @@ export class Supervisor {
     console.error(`ringwatch: ${this.#data} is in use by ${holder}. ${remedy}`);
     void this.stop(EXIT.unavailable);
   }
+}
+
+/** Resolves at once if the app has already exited. */
+async function stopApp({ name, child, ended }: AppProcess): Promise<void> {
+  child.kill('SIGTERM');
+  const killer = setTimeout(() => {
+    console.error(`ringwatch: ${name} did not stop within ${STOP_MS / 1_000} s; killing it`);
+    child.kill('SIGKILL');
+  }, STOP_MS);
+  await ended;
+  clearTimeout(killer);
 }
