@@ -2,11 +2,13 @@
  * No unexpected alert appears, and the watchdog fires without interruption. The machine may really be short
  * of disk space or memory, so an alert about it is expected if Prometheus confirms its condition.
  */
+import { hostname } from 'node:os';
 import { send } from '../../prometheus/api-client.ts';
 import { resultOf } from '../../prometheus/compare-responses.ts';
 import type { Check } from '../check.ts';
 import { WATCHDOG_ALERT } from '../host-rules.ts';
 import type { ReferenceSystem } from '../reference-system.ts';
+import { withReplayedSamples } from '../replayed-samples.ts';
 import type { Trial } from '../trial.ts';
 import { PROVOKED_ALERTS } from './exporter-hosts.ts';
 import { pollRules } from './rules.ts';
@@ -45,7 +47,7 @@ interface Sighting {
   readonly name: string;
   readonly query: string;
   readonly state: string;
-  readonly labels: object;
+  readonly labels: Readonly<Record<string, string>>;
   readonly activeAtMs: number;
   readonly isAfterKill: boolean;
 }
@@ -79,6 +81,10 @@ export function checkAlerts(trial: Trial, system: ReferenceSystem): Check {
     if (AFTER_KILL.has(name) && isAfterKill) return 'the kill';
     const followsElection = isAfterKill || activeAtMs < startedAtMs + START_MS;
     if (AFTER_ELECTION.has(name) && state === 'pending' && followsElection) return 'an election';
+    if (isTrendOfAgent(sighting))
+      return (await isConfirmedByReplay(system.api, sighting))
+        ? "confirmed on the agent's samples"
+        : undefined;
     return (await isConfirmed(system.prometheus.url, sighting)) ? 'confirmed by Prometheus' : undefined;
   };
 
@@ -103,6 +109,22 @@ export function checkAlerts(trial: Trial, system: ReferenceSystem): Check {
       for (const line of expected) trial.print(`  ${line}`);
     },
   };
+}
+
+/** A published rule that extrapolates the agent's series. */
+function isTrendOfAgent({ name, query, labels }: Sighting): boolean {
+  return (
+    labels['instance'] === hostname() && query.includes('predict_linear') && !(name in MACHINE_CONDITIONS)
+  );
+}
+
+/**
+ * A trend depends on the times of the samples. The agent sees the disk use of the start, which may be over
+ * before a target's first scrape.
+ */
+function isConfirmedByReplay(api: string, sighting: Sighting): Promise<boolean> {
+  const metrics = [...new Set(sighting.query.match(/\bnode_\w+/g))];
+  return withReplayedSamples({ api, instance: hostname(), metrics }, (url) => isConfirmed(url, sighting));
 }
 
 /** All targets are the same machine, so any of them can confirm a condition. */
