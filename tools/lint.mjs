@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { GO_TOOL_ENV } from './go-tools.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const PARTS = [
@@ -16,7 +17,7 @@ const PARTS = [
 /** Resolves with whether the command succeeded; its output is printed in one piece. */
 function run([command, ...args]) {
   return new Promise((resolve) => {
-    const child = spawn(command, args, { cwd: root });
+    const child = spawn(command, args, { cwd: root, env: { ...process.env, ...GO_TOOL_ENV } });
     let output = '';
     child.stdout.on('data', (chunk) => (output += chunk));
     child.stderr.on('data', (chunk) => (output += chunk));

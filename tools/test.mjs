@@ -53,18 +53,19 @@ function refuse(message) {
 }
 
 /** Runs a command and resolves to its exit code or signal. */
-function run([command, ...args]) {
+function run([command, ...args], variables) {
   console.log(`\n> ${command} ${args.join(' ')}`);
   return new Promise((resolve) => {
-    const child = spawn(command, args, { stdio: ['ignore', 'inherit', 'inherit'] });
+    const env = { ...process.env, ...variables };
+    const child = spawn(command, args, { env, stdio: ['ignore', 'inherit', 'inherit'] });
     child.on('error', () => resolve(127));
     child.on('close', (code, signal) => resolve(code ?? signal));
   });
 }
 
-async function runStep({ command, report }) {
+async function runStep({ command, env, report }) {
   if (report !== undefined) rmSync(report, { force: true });
-  const exit = await run(command);
+  const exit = await run(command, env);
   const result = report === undefined ? { passed: exit === 0 ? 1 : 0, failures: [] } : readReport(report);
   if (exit !== 0 && result.failures.length === 0)
     result.failures.push(`${command.join(' ')} exited with ${exit}`);

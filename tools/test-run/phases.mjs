@@ -1,7 +1,8 @@
 // The phases of `npm test`. A phase has a `name` and `steps`, and is skipped if its `program` is unavailable.
-// A step has a `command`. A Vitest step also has a `suite`, the `folders` of its specs, and the path of its
-// `report`.
+// A step has a `command`, and may add variables in `env`. A Vitest step also has a `suite`, the `folders` of
+// its specs, and the path of its `report`.
 import { availableParallelism } from 'node:os';
+import { GO_TOOL_ENV } from '../go-tools.mjs';
 import { CATALOG } from '../services/catalog.mjs';
 
 /** Only the first stage writes build outputs. Nx would otherwise restore them while specs run them. */
@@ -45,7 +46,7 @@ export function planStages({ nxScope, folders, e2eFolders }, isFull) {
     commandPhase('chaos', ['nx', 'run', 'e2e:chaos', '--excludeTaskDependencies']),
   ];
   return [
-    [[commandPhase('static', ['nx', 'run', 'tools:lint'], nx('typecheck'))]],
+    [[{ name: 'static', steps: [{ command: ['nx', 'run', 'tools:lint'] }, ...typeCheckSteps(folders)] }]],
     // Both phases of the second lane use the same keys of the shared Redis.
     [
       [unit, simulation],
@@ -58,6 +59,12 @@ export function planStages({ nxScope, folders, e2eFolders }, isFull) {
 
 function commandPhase(name, ...commands) {
   return { name, steps: commands.map((command) => ({ command })) };
+}
+
+/** All projects share one compiler. The folder `tools` is no TypeScript project. */
+function typeCheckSteps(folders) {
+  const projects = folders.filter((folder) => folder !== 'tools');
+  return projects.length === 0 ? [] : [{ command: ['tsc', '-b', ...projects], env: GO_TOOL_ENV }];
 }
 
 function oldestNodePhase(folders) {
