@@ -6,8 +6,8 @@ const STEP_MS = 1_000;
 /**
  * Calls `fire` once after the process has run for `delayMs`; the returned function cancels it.
  *
- * Use it for deadlines whose expiry is fatal or blames a peer. Monotonic time keeps running while a process is
- * stopped or its VM is suspended, so a plain timer expires on resume, before the awaited work can finish.
+ * Use it for deadlines whose expiry is fatal or blames a peer. Monotonic time keeps running while a process
+ * is stopped or its VM is suspended, so a plain timer expires on resume, before the awaited work can finish.
  */
 export function startWatchdog(clock: Clock, delayMs: number, fire: () => void): () => void {
   let cancel: () => void;

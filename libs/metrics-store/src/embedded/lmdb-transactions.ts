@@ -50,9 +50,9 @@ export class LmdbTransactions {
   }
 
   /**
-   * Runs `work` as one transaction, after all earlier regular transactions. `isOver` tells `work` to leave the
-   * rest to a later transaction. Work that is not urgent is followed by an equally long pause for the event
-   * loop.
+   * Runs `work` as one transaction, after all earlier regular transactions. `isOver` tells `work` to leave
+   * the rest to a later transaction. Work that is not urgent is followed by an equally long pause for the
+   * event loop.
    * @throws {Fault} `unavailable`
    */
   run<T>(work: (isOver: () => boolean) => T, isUrgent = (): boolean => false): Promise<T> {
