@@ -55,7 +55,7 @@ function withDependents(name: string): string[] {
   return [...found].toSorted();
 }
 
-describe('affected', () => {
+describe('affected', { tags: ['full'] }, () => {
   test.each(['CHANGELOG.md', 'docs/benchmarks.md'])(
     'by a change of %s is only the project that checks the docs',
     async (file) => {

@@ -17,17 +17,21 @@ function joined(members: readonly RingMember[], id: string, weight = 1): RingMem
   return [...members, { id, weight, tokens: spreadTokens(members, weight) }];
 }
 
-test('up to a hundred members own their share within 1 %', () => {
-  let members: RingMember[] = [];
-  for (let i = 1; i <= 100; i++) {
-    const before = members;
-    members = joined(before, `broker-${i}`);
-    if (i > 10 && i % 10 !== 0) continue;
-    expect(Math.max(...loadsOf(members))).toBeLessThanOrEqual(1.01);
-    const moves = movesBetween(HashRing.of(before), HashRing.of(members));
-    expect(moves.every(({ to }) => to?.id === `broker-${i}`)).toBe(true);
-  }
-});
+for (const { count, tags } of [
+  { count: 30, tags: [] },
+  { count: 100, tags: ['full'] },
+])
+  test(`up to ${count} members own their share within 1 %`, { tags }, () => {
+    let members: RingMember[] = [];
+    for (let i = 1; i <= count; i++) {
+      const before = members;
+      members = joined(before, `broker-${i}`);
+      if (i > 10 && i % 10 !== 0) continue;
+      expect(Math.max(...loadsOf(members))).toBeLessThanOrEqual(1.01);
+      const moves = movesBetween(HashRing.of(before), HashRing.of(members));
+      expect(moves.every(({ to }) => to?.id === `broker-${i}`)).toBe(true);
+    }
+  });
 
 test('ownership is proportional to weight within 1 %', () => {
   let members: RingMember[] = [];

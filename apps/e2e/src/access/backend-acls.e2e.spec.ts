@@ -92,6 +92,7 @@ test('config-sync finds the brokers with its documented policy', async () => {
 
 test.each(['service "ringwatch-broker"', 'node_prefix ""'])(
   'config-sync names the missing rule %s, and recovers',
+  { tags: ['full'] },
   async (rule) => {
     const policy = policyOf('config-sync');
     const { token, setRules } = await consul.createToken(policy.replace(`${rule} { policy = "read" }`, ''));
@@ -116,7 +117,7 @@ test('a broker started with port 0 advertises its bound ports in Consul and to c
     .toMatchObject([{ ServicePort: Number(broker.grpc?.split(':')[1]), ServiceMeta: addresses }]);
 });
 
-test('processes that lose their Redis channels report it, and recover', async () => {
+test('processes that lose their Redis channels report it, and recover', { tags: ['full'] }, async () => {
   const setChannels = async (rule: string): Promise<void> => {
     for (const user of ['config', 'broker'])
       await askRedis(redis.port, 'acl', 'setuser', `ringwatch-${user}`, rule);
@@ -128,13 +129,17 @@ test('processes that lose their Redis channels report it, and recover', async ()
   await expect.poll(() => askRedis(redis.port, 'client', 'list', 'type', 'pubsub'), SOON).toContain('broker');
 });
 
-test('a broker whose Consul policy loses the configuration reports it, and recovers', async () => {
-  await setRulesOf.get('broker')?.(policyOf('broker').replace(/^key_prefix.*/, ''));
-  await putInterval(2_000);
-  await expect.poll(readyz(broker), SOON).toMatch(/"degraded".*Consul ACLs hide .*ringwatch\/config\//);
-  await setRulesOf.get('broker')?.(policyOf('broker'));
-  await expectReady(broker);
-});
+test(
+  'a broker whose Consul policy loses the configuration reports it, and recovers',
+  { tags: ['full'] },
+  async () => {
+    await setRulesOf.get('broker')?.(policyOf('broker').replace(/^key_prefix.*/, ''));
+    await putInterval(2_000);
+    await expect.poll(readyz(broker), SOON).toMatch(/"degraded".*Consul ACLs hide .*ringwatch\/config\//);
+    await setRulesOf.get('broker')?.(policyOf('broker'));
+    await expectReady(broker);
+  },
+);
 
 test(
   'a broker without a Consul token, on a database that Redis lacks, names both causes',

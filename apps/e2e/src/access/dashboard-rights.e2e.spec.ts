@@ -143,7 +143,7 @@ test('a gateway without access rules cannot write to a config-sync that has them
   expect(await exchange(`${api}/alert-rules`, 'POST', RULE)).toMatchObject(refused);
 });
 
-test('an outage of Consul is reported, not shown as an empty list', async () => {
+test('an outage of Consul is reported, not shown as an empty list', { tags: ['full'] }, async () => {
   const { api, sync, consul } = await startSystem(false, []);
   await consul.stop();
   for (const url of [`${api}/dashboards`, `${sync.http}/api/v1/config/dashboards`])

@@ -80,7 +80,7 @@ test('a pod is only among the other sources', async () => {
   expect(await page.getByText('No host matches').isVisible()).toBe(false);
 });
 
-test('the map follows new samples, and shows the past', async () => {
+test('the map follows new samples, and shows the past', { tags: ['full'] }, async () => {
   await open('?find=mix-calm&metric=load');
   await expect.poll(() => firstCellOf(page), WAIT).toMatch(/^mix-calm, online: Load \(1 min\) [01]/);
   await writeSample('node_load1', 'mix-calm:9100', 42);
@@ -90,7 +90,7 @@ test('the map follows new samples, and shows the past', async () => {
   await expect.poll(() => firstCellOf(page), WAIT).toBe('mix-silent, online: CPU busy 20 %');
 });
 
-test('the charts of the fleet include node exporter', async () => {
+test('the charts of the fleet include node exporter', { tags: ['full'] }, async () => {
   await open('?find=mix-&metric=space');
   const overview = page.locator('.overview section.chart').first();
   await expect.poll(() => legendOf(overview), WAIT).toMatchObject({ median: '30 %', worst: '96 %' });

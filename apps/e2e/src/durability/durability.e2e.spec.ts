@@ -13,24 +13,26 @@ const redis = testServer('redis');
 afterEach(stopAll);
 
 describe('kill -9 under load', () => {
-  const stores = [
-    { store: 'the embedded store', more: [], available: true },
-    { store: 'Redis', more: redis.available ? ['--redis-url', redis.url] : [], available: redis.available },
-  ];
-  test.for(stores)(
-    'loses none of 10,000 acknowledged reports on $store',
-    async ({ more, available }, { skip }) => {
-      skip(!available, 'no redis');
-      const folder = newFolder();
-      const broker = await ChildApp.start({ main: appMain('broker'), args: flags(folder, ...more) });
-      const history = await load(broker, () => broker.kill());
-      expect(history.size).toBeGreaterThanOrEqual(10_000);
-      const again = await ChildApp.start({ main: appMain('broker'), args: flags(folder, ...more) });
-      const { checked, missing } = await history.check(again.grpc);
-      expect({ checked: checked >= 10_000, missing }).toEqual({ checked: true, missing: 0 });
-      expect(await again.stop()).toBe(0);
-    },
-  );
+  async function countLost(...storeFlags: string[]): Promise<number> {
+    const args = flags(newFolder(), ...storeFlags);
+    const broker = await ChildApp.start({ main: appMain('broker'), args });
+    const history = await load(broker, () => broker.kill());
+    expect(history.size).toBeGreaterThanOrEqual(10_000);
+    const again = await ChildApp.start({ main: appMain('broker'), args });
+    const { checked, missing } = await history.check(again.grpc);
+    expect(checked).toBeGreaterThanOrEqual(10_000);
+    expect(await again.stop()).toBe(0);
+    return missing;
+  }
+
+  test('loses none of 10,000 acknowledged reports on the embedded store', async () => {
+    expect(await countLost()).toBe(0);
+  });
+
+  test('loses none of 10,000 acknowledged reports on Redis', { tags: ['full'] }, async ({ skip }) => {
+    if (!redis.available) return skip(redis.reason);
+    expect(await countLost('--redis-url', redis.url)).toBe(0);
+  });
 });
 
 describe('power loss under load', { tags: ['strace'] }, () => {

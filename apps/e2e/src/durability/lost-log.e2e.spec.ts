@@ -2,8 +2,8 @@
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { ChildApp, stopAll } from '@ringwatch/testing';
-import { afterEach, expect, test } from 'vitest';
-import { startRedis, type Server } from '../../../../tools/services/index.mjs';
+import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { startRedis } from '../../../../tools/services/index.mjs';
 import { appMain } from '../system.ts';
 import { flags, newFolder } from './loaded-broker.ts';
 
@@ -25,19 +25,28 @@ async function hostCount({ http }: ChildApp): Promise<number> {
   return (await (await fetch(`${http}/api/v1/status`)).json()).hosts;
 }
 
-test.for([true, false])('hosts are found again in the store, Redis: %s', async (isRedis, { skip }) => {
-  const server = isRedis ? await startRedis() : undefined;
-  skip(server?.reason !== undefined, server?.reason);
+test('hosts are found again in the embedded store', async () => {
+  const broker = await restartWithoutLog();
+  await expect.poll(() => hostCount(broker), { timeout: 20_000 }).toBe(HOSTS.length);
+});
+
+test('hosts are found again in Redis', { tags: ['full'] }, async ({ skip }) => {
+  const server = await startRedis();
+  if (server.reason !== undefined) return skip(server.reason);
+  onTestFinished(() => server.stop());
+  const broker = await restartWithoutLog('--redis-url', server.url);
+  await expect.poll(() => hostCount(broker), { timeout: 20_000 }).toBe(HOSTS.length);
+});
+
+/** Stores reports, deletes one of their hosts, and restarts the broker without its log. */
+async function restartWithoutLog(...storeFlags: string[]): Promise<ChildApp> {
   const folder = newFolder();
-  const args = flags(folder, '--partitions', '1', ...(server ? ['--redis-url', (server as Server).url] : []));
+  const args = flags(folder, '--partitions', '1', ...storeFlags);
   const start = (): Promise<ChildApp> => ChildApp.start({ main: appMain('broker'), args });
   const broker = await start();
   for (const hostId of [...HOSTS, 'gone']) await send(broker, hostId);
   expect((await fetch(`${broker.http}/api/v1/hosts/gone`, { method: 'DELETE' })).status).toBe(204);
   expect(await broker.stop()).toBe(0);
   renameSync(join(folder, 'raft'), join(folder, 'damaged'));
-  const again = await start();
-  await expect.poll(() => hostCount(again), { timeout: 20_000 }).toBe(HOSTS.length);
-  await again.stop();
-  if (server?.reason === undefined) await server?.stop();
-});
+  return start();
+}

@@ -154,44 +154,49 @@ test('a time from yesterday shows its date and no values from today', async () =
   expect(await page.getByRole('region', { name: 'Paused' }).textContent()).toMatch(/at \d{4}-\d\d-\d\d /);
 });
 
-test('a day fills its range; a zoom has finer points, and its URL reproduces it', async () => {
-  await reportDay('day');
-  await open('hosts/day?range=24h&table=load', '.plot-frame:not([hidden]) .u-over');
-  const times = (on = page): Promise<string[]> => on.locator('.chart-table tbody th').allTextContents();
-  const step = async (): Promise<number> => {
-    const [newest = '', before = ''] = (await times()).slice(1); // The newest step may have just begun.
-    return secondsBetween(before, newest);
-  };
-  await page.getByText('Each point covers 2 min.').waitFor(WAIT);
-  await expect.poll(step, WAIT).toBe(120);
-  const plot = await page.locator('.plot-frame:not([hidden]) .u-over').boundingBox();
-  if (plot === null) throw new Error('no plot');
-  const pointAt = (share: number): Promise<void> => page.mouse.move(plot.x + plot.width * share, plot.y + 50);
-  for (const share of [0.02, 0.5, 0.98]) {
-    await pointAt(share);
-    const there = new Date(Date.now() - (1 - share) * 86_400_000).toTimeString().slice(0, 8);
-    const shown = (await page.locator('.cursor-time').first().textContent()) ?? '';
-    expect(Math.abs(secondsBetween(there, shown))).toBeLessThan(600);
-  }
-  await pointAt(0.4);
-  await page.mouse.down();
-  await pointAt(0.5);
-  await page.mouse.up();
-  await page.getByText('Each point covers 10 s.').waitFor(WAIT);
-  expect(await step()).toBe(60);
-  expect(await page.locator('.legend data').allTextContents()).not.toContain('–');
-  const other = await openBrowser();
-  try {
-    const [shared = await other.newPage()] = other.pages();
-    await shared.goto(page.url());
-    await expect.poll(() => times(shared), WAIT).toEqual(await times());
-  } finally {
-    await other.close();
-  }
-  await page.goBack();
-  expect(search()).toBe('?range=24h&table=load');
-  await expect.poll(step, WAIT).toBe(120);
-});
+test(
+  'a day fills its range; a zoom has finer points, and its URL reproduces it',
+  { tags: ['full'] },
+  async () => {
+    await reportDay('day');
+    await open('hosts/day?range=24h&table=load', '.plot-frame:not([hidden]) .u-over');
+    const times = (on = page): Promise<string[]> => on.locator('.chart-table tbody th').allTextContents();
+    const step = async (): Promise<number> => {
+      const [newest = '', before = ''] = (await times()).slice(1); // The newest step may have just begun.
+      return secondsBetween(before, newest);
+    };
+    await page.getByText('Each point covers 2 min.').waitFor(WAIT);
+    await expect.poll(step, WAIT).toBe(120);
+    const plot = await page.locator('.plot-frame:not([hidden]) .u-over').boundingBox();
+    if (plot === null) throw new Error('no plot');
+    const pointAt = (share: number): Promise<void> =>
+      page.mouse.move(plot.x + plot.width * share, plot.y + 50);
+    for (const share of [0.02, 0.5, 0.98]) {
+      await pointAt(share);
+      const there = new Date(Date.now() - (1 - share) * 86_400_000).toTimeString().slice(0, 8);
+      const shown = (await page.locator('.cursor-time').first().textContent()) ?? '';
+      expect(Math.abs(secondsBetween(there, shown))).toBeLessThan(600);
+    }
+    await pointAt(0.4);
+    await page.mouse.down();
+    await pointAt(0.5);
+    await page.mouse.up();
+    await page.getByText('Each point covers 10 s.').waitFor(WAIT);
+    expect(await step()).toBe(60);
+    expect(await page.locator('.legend data').allTextContents()).not.toContain('–');
+    const other = await openBrowser();
+    try {
+      const [shared = await other.newPage()] = other.pages();
+      await shared.goto(page.url());
+      await expect.poll(() => times(shared), WAIT).toEqual(await times());
+    } finally {
+      await other.close();
+    }
+    await page.goBack();
+    expect(search()).toBe('?range=24h&table=load');
+    await expect.poll(step, WAIT).toBe(120);
+  },
+);
 
 test('a small fleet shows its charts at once, a line for each host', async () => {
   await open('?find=web', 'section.chart');
@@ -358,20 +363,24 @@ test.each(['?group=role&group=zone', '?view=table', '?find=web', 'cluster', 'hos
   },
 );
 
-test('a silent network is shown as a connection fault, not as offline hosts, and recovers', async () => {
-  await deleteTestHosts();
-  await withoutQuic(page); // QUIC would bypass the TCP proxy.
-  await page.goto(`http://127.0.0.1:${proxy.port}/`);
-  await page.getByRole('button', { name: /online/ }).waitFor(WAIT);
-  proxy.hold();
-  await page.getByText('The gateway is not responding.').waitFor({ timeout: 6_000 });
-  await page.getByRole('button', { name: /unknown/ }).waitFor(WAIT);
-  expect(await page.locator('body').textContent()).not.toContain('No hosts are reporting');
-  const offline = await page.getByRole('button', { name: /\d+ offline/ }).count();
-  expect(offline).toBe(0);
-  proxy.release();
-  await page.locator('.pill', { hasText: 'Live' }).waitFor(WAIT);
-});
+test(
+  'a silent network is shown as a connection fault, not as offline hosts, and recovers',
+  { tags: ['full'] },
+  async () => {
+    await deleteTestHosts();
+    await withoutQuic(page); // QUIC would bypass the TCP proxy.
+    await page.goto(`http://127.0.0.1:${proxy.port}/`);
+    await page.getByRole('button', { name: /online/ }).waitFor(WAIT);
+    proxy.hold();
+    await page.getByText('The gateway is not responding.').waitFor({ timeout: 6_000 });
+    await page.getByRole('button', { name: /unknown/ }).waitFor(WAIT);
+    expect(await page.locator('body').textContent()).not.toContain('No hosts are reporting');
+    const offline = await page.getByRole('button', { name: /\d+ offline/ }).count();
+    expect(offline).toBe(0);
+    proxy.release();
+    await page.locator('.pill', { hasText: 'Live' }).waitFor(WAIT);
+  },
+);
 
 test(
   'a stopped broker is named once on every page; no host is offline, and it recovers',

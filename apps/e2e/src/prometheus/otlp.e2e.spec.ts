@@ -188,20 +188,24 @@ test.for(['csv', 'parquet'])('the result of an export to %s names the omitted se
 test.each([
   ['none', 8_192],
   ['gzip', 25_000],
-])('gRPC with the compression %s accepts %i points with 12 attributes', async (compression, points) => {
-  const timeoutMillis = PATIENCE.timeout;
-  const exporter = new GrpcExporter({
-    url: `http://${broker.grpc}`,
-    compression: compression as never,
-    timeoutMillis,
-  });
-  const provider = new MeterProvider({
-    readers: [new PeriodicExportingMetricReader({ exporter })],
-    views: [{ instrumentName: '*', aggregationCardinalityLimit: 2 * points }],
-  });
-  const gauge = provider.getMeter('shop').createGauge(compression);
-  const attributes = Object.fromEntries(Array.from({ length: 11 }, (_, i) => [`a${i}`, 'v'.repeat(60)]));
-  for (let id = 0; id < points; id++) gauge.record(1, { ...attributes, id });
-  await provider.shutdown();
-  expect(await valuesOf(`count by (__name__) (${compression})`)).toEqual({ [compression]: String(points) });
-});
+])(
+  'gRPC with the compression %s accepts %i points with 12 attributes',
+  { tags: ['full'] },
+  async (compression, points) => {
+    const timeoutMillis = PATIENCE.timeout;
+    const exporter = new GrpcExporter({
+      url: `http://${broker.grpc}`,
+      compression: compression as never,
+      timeoutMillis,
+    });
+    const provider = new MeterProvider({
+      readers: [new PeriodicExportingMetricReader({ exporter })],
+      views: [{ instrumentName: '*', aggregationCardinalityLimit: 2 * points }],
+    });
+    const gauge = provider.getMeter('shop').createGauge(compression);
+    const attributes = Object.fromEntries(Array.from({ length: 11 }, (_, i) => [`a${i}`, 'v'.repeat(60)]));
+    for (let id = 0; id < points; id++) gauge.record(1, { ...attributes, id });
+    await provider.shutdown();
+    expect(await valuesOf(`count by (__name__) (${compression})`)).toEqual({ [compression]: String(points) });
+  },
+);

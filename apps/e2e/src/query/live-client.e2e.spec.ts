@@ -162,53 +162,57 @@ test('ringwatch watch exits for a bad token, a bad filter and an unreachable gat
   ]);
 });
 
-test('10,000 reports arrive once each despite disconnects and a killed broker and gateway', async () => {
-  const proxies = await Promise.all(gateways.map(proxyTo));
-  const client = new LiveClient({ gateways: proxies.map(({ url }) => url), ...credentials });
-  const numbers: number[] = [];
-  const others: string[] = [];
-  const reading = (async () => {
-    for await (const event of client.subscribe({ hosts: { globs: ['web-n*'] } })) {
-      if (event.type === 'reports') numbers.push(...event.reports.map(({ values }) => values[0] ?? NaN));
-      else others.push(event.type === 'snapshot' ? event.type : JSON.stringify(event));
+test(
+  '10,000 reports arrive once each despite disconnects and a killed broker and gateway',
+  { tags: ['full'] },
+  async () => {
+    const proxies = await Promise.all(gateways.map(proxyTo));
+    const client = new LiveClient({ gateways: proxies.map(({ url }) => url), ...credentials });
+    const numbers: number[] = [];
+    const others: string[] = [];
+    const reading = (async () => {
+      for await (const event of client.subscribe({ hosts: { globs: ['web-n*'] } })) {
+        if (event.type === 'reports') numbers.push(...event.reports.map(({ values }) => values[0] ?? NaN));
+        else others.push(event.type === 'snapshot' ? event.type : JSON.stringify(event));
+      }
+    })();
+    onTestFinished(async () => {
+      client.close();
+      await reading;
+    });
+    let sent = 0;
+    const send = async (batches: number): Promise<void> => {
+      for (const end = sent + batches * REPORTS_PER_BATCH; sent < end; sent += REPORTS_PER_BATCH) {
+        const batch = Array.from({ length: REPORTS_PER_BATCH }, (_, i) => sent + i);
+        await post(
+          batch.map((n) => ({
+            hostId: `web-n${n % HOSTS}`,
+            timestamp: START - 300 + Math.floor(n / HOSTS),
+            metrics: { n },
+          })),
+        );
+      }
+    };
+    /** Reports are in flight when `fault` strikes, and more are sent during the outage. */
+    const sendThrough = async (fault: () => Promise<void> | void): Promise<void> => {
+      await send(4);
+      await fault();
+      await send(4);
+      await vi.waitFor(() => expect(numbers.length).toBeGreaterThanOrEqual(sent), WAIT);
+      expect(others).toEqual(['snapshot']);
+    };
+    const used = new Set<string | undefined>();
+    await vi.waitFor(() => expect(others).toEqual(['snapshot']), WAIT);
+    for (let disconnect = 0; disconnect < 10; disconnect++) {
+      used.add(client.state.gateway);
+      await sendThrough(() => proxies.forEach(({ cut }) => cut()));
+      if (disconnect === 4) await sendThrough(() => brokers[0]?.kill());
     }
-  })();
-  onTestFinished(async () => {
-    client.close();
-    await reading;
-  });
-  let sent = 0;
-  const send = async (batches: number): Promise<void> => {
-    for (const end = sent + batches * REPORTS_PER_BATCH; sent < end; sent += REPORTS_PER_BATCH) {
-      const batch = Array.from({ length: REPORTS_PER_BATCH }, (_, i) => sent + i);
-      await post(
-        batch.map((n) => ({
-          hostId: `web-n${n % HOSTS}`,
-          timestamp: START - 300 + Math.floor(n / HOSTS),
-          metrics: { n },
-        })),
-      );
-    }
-  };
-  /** Reports are in flight when `fault` strikes, and more are sent during the outage. */
-  const sendThrough = async (fault: () => Promise<void> | void): Promise<void> => {
-    await send(4);
-    await fault();
-    await send(4);
-    await vi.waitFor(() => expect(numbers.length).toBeGreaterThanOrEqual(sent), WAIT);
+    await sendThrough(() => gateways[proxies.findIndex(({ url }) => url === client.state.gateway)]?.kill());
+    await send((REPORTS - sent) / REPORTS_PER_BATCH);
+    await vi.waitFor(() => expect(new Set(numbers).size).toBe(REPORTS), WAIT);
+    expect(numbers).toHaveLength(REPORTS);
     expect(others).toEqual(['snapshot']);
-  };
-  const used = new Set<string | undefined>();
-  await vi.waitFor(() => expect(others).toEqual(['snapshot']), WAIT);
-  for (let disconnect = 0; disconnect < 10; disconnect++) {
-    used.add(client.state.gateway);
-    await sendThrough(() => proxies.forEach(({ cut }) => cut()));
-    if (disconnect === 4) await sendThrough(() => brokers[0]?.kill());
-  }
-  await sendThrough(() => gateways[proxies.findIndex(({ url }) => url === client.state.gateway)]?.kill());
-  await send((REPORTS - sent) / REPORTS_PER_BATCH);
-  await vi.waitFor(() => expect(new Set(numbers).size).toBe(REPORTS), WAIT);
-  expect(numbers).toHaveLength(REPORTS);
-  expect(others).toEqual(['snapshot']);
-  expect(used.size).toBe(2);
-});
+    expect(used.size).toBe(2);
+  },
+);

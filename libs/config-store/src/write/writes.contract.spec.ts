@@ -50,18 +50,22 @@ describe.skipIf(server.reason !== undefined)('writes to a real Consul', () => {
     expect(await admin.get('ringwatch/config/feature-flags/a')).toBeUndefined();
   });
 
-  test('a query family holds 10,000 documents and no more', { timeout: 180_000 }, async () => {
-    const { writer } = observedWriter(await open());
-    await writer.put('query-storages', 's', STORAGE);
-    const documents = Array.from({ length: 10_000 }, (_, at) => ({
-      family: 'query-routes',
-      key: `db.t${at}`,
-      value: routeTo('s'),
-    }));
-    expect((await writer.apply(await writer.plan({ documents }))).applied).toHaveLength(10_000);
-    await expect(writer.put('query-routes', 'more', routeTo('s'))).rejects.toMatchObject({
-      reason: 'family_full',
-    });
-    expect((await writer.put('query-routes', 'db.t0', routeTo('s', 'other'))).changed).toBe(true);
-  });
+  test(
+    'a query family holds 10,000 documents and no more',
+    { tags: ['full'], timeout: 180_000 },
+    async () => {
+      const { writer } = observedWriter(await open());
+      await writer.put('query-storages', 's', STORAGE);
+      const documents = Array.from({ length: 10_000 }, (_, at) => ({
+        family: 'query-routes',
+        key: `db.t${at}`,
+        value: routeTo('s'),
+      }));
+      expect((await writer.apply(await writer.plan({ documents }))).applied).toHaveLength(10_000);
+      await expect(writer.put('query-routes', 'more', routeTo('s'))).rejects.toMatchObject({
+        reason: 'family_full',
+      });
+      expect((await writer.put('query-routes', 'db.t0', routeTo('s', 'other'))).changed).toBe(true);
+    },
+  );
 });

@@ -174,7 +174,7 @@ test.each(SEEDS)(
   },
 );
 
-describe('the comparison finds a replica that', () => {
+describe('the comparison finds a replica that', { tags: ['full'] }, () => {
   test.each<[string, ClusterOptions]>([
     ['ignores the scope', { query: () => ({ scope: undefined }) }],
     ['ignores the lookback', { query: () => ({ lookbackMs: 300_000 }) }],

@@ -1,4 +1,5 @@
 import type { NodeId } from '@ringwatch/raft';
+import { seedCount } from '../../../../tools/services/seeds.mjs';
 import { MemoryHub } from '../index.ts';
 import { PeerRecorder } from './peer-recorder.suite.ts';
 import { sendSnapshot, snapshotAt, sourceOf, type CountingSource } from './peer-samples.suite.ts';
@@ -22,7 +23,8 @@ afterAll(closeMembers);
 test('a failed write ends a snapshot instead of reading the rest of its source', async () => {
   const chunk = Buffer.alloc(256 * 1024);
   const chunksMax = 2_000;
-  for (let round = 0; round < 40; round++) {
+  const rounds = seedCount('SNAPSHOT_ROUNDS', { quick: 8, full: 40 });
+  for (let round = 0; round < rounds; round++) {
     const network = new TcpNetwork({}, members);
     const [one, two] = [...(await network.open([1, 2])).values()] as [TcpNode, TcpNode];
     const source: CountingSource = sourceOf([], () => (source.read < chunksMax ? chunk : undefined));

@@ -5,7 +5,7 @@
  * 1. The wrapped deserialisers never throw: they return an {@link Undecodable} instead of the message.
  * 2. The interceptor ends such a call with INVALID_ARGUMENT, and the handler never sees the message.
  *
- * Tested by bootstrap.spec.ts.
+ * Tested by bootstrap.isolated.spec.ts.
  */
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { ServerInterceptingCall, type MethodDefinition, type ServerInterceptor } from '@grpc/grpc-js';

@@ -5,7 +5,7 @@
  * 2. {@link GrpcListener.drain} refuses new calls, waits for running calls, and aborts the rest after the
  *    grace period.
  *
- * Tested by bootstrap.spec.ts.
+ * Tested by bootstrap.isolated.spec.ts.
  */
 import type { Http2Server } from 'node:http2';
 import { Server as TlsServer } from 'node:tls';

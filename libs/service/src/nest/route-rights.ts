@@ -2,7 +2,8 @@
  * The rights table of a listener. It combines the rights that controllers declare with `@Route` and the
  * process's {@link RouteRights}. A route that has neither prevents startup.
  *
- * Tested by bootstrap.spec.ts, and for all processes by apps/e2e/src/access/access.e2e.spec.ts.
+ * Tested by bootstrap.isolated.spec.ts, and for all processes by
+ * apps/e2e/src/access/access.e2e.spec.ts.
  */
 import type { Need, Right } from '@ringwatch/access';
 import { assert } from '@ringwatch/kernel';
