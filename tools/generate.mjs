@@ -1,11 +1,12 @@
-// Generates the protocol's code, the references of flags, commands, errors and built-in rules, the list of
-// known variables, the HTTP response types, and the rule file and Grafana dashboard in monitoring/.
+// Generates the protocol's code, the references of flags, commands, errors, breaks and built-in rules, the
+// list of known variables, the HTTP response types, and the rule file and Grafana dashboard in monitoring/.
 // `--check` writes nothing and fails when a file differs.
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { breakingChangesPage } from './breaks-reference.ts';
 import { cliPage } from './cli-reference.ts';
 import { configurationPage, readConfiguration, variablesModule } from './configuration.ts';
 import { errorReasonsPage } from './error-reference.ts';
@@ -83,6 +84,7 @@ async function derivedFiles() {
     [join(root, 'docs/reference/flags.md'), configurationPage(read)],
     [join(root, 'docs/reference/cli.md'), await cliPage()],
     [join(root, 'docs/reference/error-reasons.md'), await errorReasonsPage()],
+    [join(root, 'docs/reference/breaking-changes.md'), breakingChangesPage()],
     [join(root, 'libs/service/src/config/app-variables.ts'), variablesModule(read)],
     [responseTypesPath, await responseTypesModule()],
     [join(root, 'docs/reference/built-in-rules.md'), rulesPage(rules)],

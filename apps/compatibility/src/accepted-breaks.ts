@@ -1,4 +1,4 @@
-/** The breaks that the project has decided to keep, and the table in the upgrade guide that lists them. */
+/** The breaks that the project has decided to keep. */
 import { readFileSync } from 'node:fs';
 import type { Break } from './break.ts';
 
@@ -34,12 +34,4 @@ export function findUnexpected(
     ...breaks.filter((found) => !items.some((item) => covers(item, found))),
     ...stale.map((item) => ({ item, problem: 'works again: remove it from accepted-breaks.json' })),
   ];
-}
-
-export function breaksTable(accepted: readonly AcceptedBreak[]): string {
-  const rows = accepted.map(({ surface, scope, items, replacement }) => {
-    const where = scope === undefined ? surface : `\`${scope}\``;
-    return `| ${where} | ${items.map((item) => `\`${item}\``).join(', ')} | ${replacement} |`;
-  });
-  return ['| where | removed or changed | replacement |', '|---|---|---|', ...rows].join('\n');
 }
