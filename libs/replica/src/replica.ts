@@ -114,7 +114,13 @@ export class Replica {
     this.fleet = new FleetQuery({ ...summarised, query: this.query, defer: options.defer });
     this.hours = new HourQuery({ ...summarised, forgotten: state.forgotten });
     const { allowsSampleRollups = () => false } = options;
-    this.rollups = new HostRollups({ historiesOf, forgotten: state.forgotten, nowMs, allowsSampleRollups });
+    this.rollups = new HostRollups({
+      historiesOf,
+      forgotten: state.forgotten,
+      nowMs,
+      allowsSampleRollups,
+      awaitStores: () => this.awaitStores(),
+    });
     const isActive = (): boolean => this.isFlushing && !this.#stopFault && allowsSampleRollups();
     this.#rollupMaker = new RollupMaker({ ...options, logId: log.logId, historiesOf, isActive, nowMs });
   }

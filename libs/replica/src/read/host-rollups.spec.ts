@@ -71,3 +71,26 @@ test('a host whose deletion is not flushed has no rollups and accepts none', asy
   expect((await rollups.read('a', 0)).records).toEqual([]);
   await expect(rollups.merge('a', [])).rejects.toMatchObject({ reason: 'deletion_pending' });
 });
+
+test.each([
+  ['an export', (rollups: HostRollups) => rollups.read('a', 0)],
+  ['an export of imported series', (rollups: HostRollups) => rollups.readImported('a', 0)],
+  ['an import', (rollups: HostRollups) => rollups.merge('a', [])],
+])('%s waits for the first connection before it uses a store', async (_, operation) => {
+  const events: string[] = [];
+  const target = { summaries: { mergeRollups: async () => undefined } } as unknown as StorageTarget;
+  const rollups = new HostRollups({
+    historiesOf: () => {
+      events.push('used');
+      return [{ target, mark: () => undefined }];
+    },
+    awaitStores: async () => {
+      await Promise.resolve();
+      events.push('connected');
+    },
+    forgotten: new Map(),
+    nowMs: () => TODAY * 1_000,
+  });
+  await operation(rollups);
+  expect(events.slice(0, 2)).toEqual(['connected', 'used']);
+});

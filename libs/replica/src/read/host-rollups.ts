@@ -29,6 +29,8 @@ export interface HostRollupsOptions {
   readonly nowMs: () => number;
   /** See `ReplicaOptions`. */
   readonly allowsSampleRollups?: () => boolean;
+  /** See `Replica.awaitStores`. A follower connects to a shared store only when it first uses it. */
+  readonly awaitStores?: () => Promise<void>;
 }
 
 export interface RollupPage {
@@ -45,6 +47,7 @@ export class HostRollups {
 
   /** The rollups of the hours from `start` on, Unix seconds. @throws {Fault} when a store fails. */
   async read(hostId: string, start: number): Promise<RollupPage> {
+    await this.options.awaitStores?.();
     const { first, last } = this.#keptDays();
     const records: RollupRecord[] = [];
     const corruptDays: number[] = [];
@@ -67,6 +70,7 @@ export class HostRollups {
 
   /** As {@link read}, for imported series. `start` is 0, or the `next` of the previous page. */
   async readImported(hostId: string, start: number): Promise<RollupPage> {
+    await this.options.awaitStores?.();
     const histories = this.options
       .historiesOf(hostId)
       .filter((history) => !this.#isDeletionPending(hostId, history));
@@ -98,6 +102,7 @@ export class HostRollups {
    *   `no_packed_history`; `unavailable` / `deletion_pending`.
    */
   async merge(hostId: string, records: readonly RollupRecord[]): Promise<void> {
+    await this.options.awaitStores?.();
     const { first, last } = this.#keptDays();
     const pages = records.filter(isPageRecord).map(pageOfRecord);
     if (pages.length > 0 && this.options.allowsSampleRollups?.() !== true) {
