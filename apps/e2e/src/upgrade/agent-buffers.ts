@@ -41,7 +41,8 @@ export async function writeSampleBuffer(
   const records = (series[0]?.timesMs ?? []).map((timeMs, i) => {
     const samples = new HostSamples(hostId);
     for (const one of series) samples.add(keyOf(one), timeMs, one.values[i] as number);
-    return { samples, metadata: [] };
+    // Release 0eb16cb reads `samples`, and later commits read `hosts`.
+    return { samples, hosts: [samples], metadata: [] };
   });
   writeRecords(options, SampleBuffer, 'sample-buffer', records);
 }

@@ -12,6 +12,11 @@ export interface BrokerGroupOptions {
   readonly count: number;
 }
 
+/** The name that a broker has while a fixture is written. The launcher gives it another name. */
+export function brokerNameOf(index: number): string {
+  return `fixture-${index + 1}`;
+}
+
 /** Chooses ports and returns a function per broker that starts it, with further flags. */
 export async function planBrokers({
   main,

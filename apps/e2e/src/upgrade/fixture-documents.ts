@@ -9,7 +9,7 @@ export const ALERT_STATES: Readonly<Record<string, string>> = {
 };
 
 /** The range keeps the conditions true, however long the writer and the tests take. */
-const DEPTH = 'last_over_time(queue_depth{instance=~"app-.*"}[1h])';
+export const DEPTH = 'last_over_time(queue_depth{instance=~"app-.*"}[1h])';
 const RULE = { group: 'queues', intervalMs: 2_000, severity: 'warning' };
 const ALERT = { ...RULE, expression: `${DEPTH} > 0`, summary: '{{ $labels.instance }} has a backlog' };
 

@@ -17,6 +17,7 @@ export const HISTORY_HOSTS = ['web-0', 'web-1', 'db:eu/1 {é}'] as const;
 export const SINGLE_BROKER_RELEASE = '529322a';
 /** The releases before cluster version 7, which had no imported samples and evaluated no rules. */
 export const REPORTS_ONLY_RELEASES = ['3ab8ab0', SINGLE_BROKER_RELEASE];
+export const RELEASES_BEFORE_VERSION_8 = ['0eb16cb', ...REPORTS_ONLY_RELEASES];
 
 export const DOCUMENTS: Readonly<Record<string, object>> = {
   'brokers/settings': { rawRetentionMs: 3 * HOUR * 1_000, limits: { newSchemasPerHostHourMax: 3 } },

@@ -11,7 +11,7 @@ const EXTREMES = [1.5e300, -1e-300, Math.PI, 0, 2 ** 53];
 const WIDE_SERIES = 100;
 
 /** Scrape times with jitter, in Unix milliseconds. */
-function scrapeTimes(start: number, count: number, stepSeconds: number): number[] {
+export function scrapeTimes(start: number, count: number, stepSeconds: number): number[] {
   return Array.from({ length: count }, (_, i) => (start + i * stepSeconds) * 1_000 + (i % 3));
 }
 

@@ -16,7 +16,7 @@ import type { StoredAlert } from './fixture-alerts.ts';
 import type { RedisKey } from './redis-dump.ts';
 
 export interface FixtureId {
-  /** The commit of the release. */
+  /** The commit that wrote the fixture: a release, or the reference for a cluster version. */
   readonly release: string;
   readonly store: 'embedded' | 'redis';
   readonly stop: 'clean' | 'killed';
@@ -36,6 +36,8 @@ export interface Manifest {
   readonly redis: readonly RedisKey[];
   /** Absent for the releases before cluster version 7. */
   readonly version7?: Version7Data | undefined;
+  /** Absent for the releases before cluster version 8. */
+  readonly version8?: Version8Data | undefined;
 }
 
 export interface Version7Data {
@@ -48,6 +50,15 @@ export interface Version7Data {
   readonly alerts: readonly StoredAlert[];
   /** The histories of rules and routes as config-sync returned them, by `family/key`. */
   readonly histories: Readonly<Record<string, unknown>>;
+}
+
+export interface Version8Data {
+  /** The acknowledged samples of the series with long keys and host ids. */
+  readonly long: readonly WrittenSeries[];
+  /** The alerts of the rule that belongs to a file. */
+  readonly alerts: readonly StoredAlert[];
+  /** The silences as the gateway listed them. */
+  readonly silences: readonly object[];
 }
 
 export interface RecordedQuery {

@@ -20,11 +20,14 @@ import { BUFFERED_HOST } from './fixture-series.ts';
 import { dumpRedis, type RedisKey } from './redis-dump.ts';
 import { ReleaseSystem } from './release-system.ts';
 import { Version7Writer } from './version-7-writer.ts';
+import { Version8Writer } from './version-8-writer.ts';
 
 if (process.argv[2] === undefined) throw new Error('usage: node src/upgrade/main.ts CHECKOUT');
 const checkout = resolve(process.argv[2]);
 const release = execFileSync('git', ['-C', checkout, 'rev-parse', 'HEAD']).toString().slice(0, 7);
 const isSingleBroker = release === samples.SINGLE_BROKER_RELEASE;
+const hasVersion7 = !samples.REPORTS_ONLY_RELEASES.includes(release);
+const hasVersion8 = !samples.RELEASES_BEFORE_VERSION_8.includes(release);
 const startedMs = Date.now();
 const nowMs = (): number => samples.NOW * 1_000 + Date.now() - startedMs;
 Object.assign(process.env, shiftedClockEnv(nowMs()));
@@ -36,7 +39,10 @@ Object.assign(process.env, {
 });
 
 /** Writes the history that only the store keeps, with both Redis codecs. Returns the deleted hosts. */
-async function writeHistory(system: ReleaseSystem, writer: Version7Writer | undefined): Promise<string[]> {
+async function writeHistory(
+  system: ReleaseSystem,
+  writers: readonly (Version7Writer | Version8Writer | undefined)[],
+): Promise<string[]> {
   for (const hour of [0, 1] as const) {
     if (hour === 1) await system.stop('clean');
     await system.start(hour === 0 ? 'json' : 'columns');
@@ -54,7 +60,7 @@ async function writeHistory(system: ReleaseSystem, writer: Version7Writer | unde
   await system.send([...samples.history(0), ...samples.history(1)]);
   await system.post([{ hostId: 'deleted', timestamp: samples.NOW - 60, metrics: { up: 1 } }], 1);
   await system.deleteHost('deleted');
-  await writer?.writeHistory();
+  for (const writer of writers) await writer?.writeHistory();
   await system.truncateLog();
   await system.waitForSummaries();
   return ['deleted'];
@@ -64,14 +70,15 @@ async function writeFixtures(store: FixtureId['store'], redisUrl?: string): Prom
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-fixture-'));
   const data = join(folder, 'live');
   const staged = join(folder, 'data');
-  const system = new ReleaseSystem({ checkout, isSingleBroker, data, redisUrl });
-  const hasVersion7 = !samples.REPORTS_ONLY_RELEASES.includes(release);
-  const writer = hasVersion7 ? new Version7Writer(system, nowMs) : undefined;
-  const absentHosts = await writeHistory(system, writer);
+  const system = new ReleaseSystem({ checkout, isSingleBroker, hasBrokerNames: hasVersion8, data, redisUrl });
+  const writer7 = hasVersion7 ? new Version7Writer(system, nowMs) : undefined;
+  const writer8 = hasVersion8 ? new Version8Writer(system) : undefined;
+  const absentHosts = await writeHistory(system, [writer7, writer8]);
   const dump = async (): Promise<RedisKey[]> => (redisUrl === undefined ? [] : dumpRedis(redisUrl));
   for (const [round, stop] of (['clean', 'killed'] as const).entries()) {
     if (round > 0) await system.start('json');
     const documents = await system.documents();
+    await writer8?.recordState();
     // Release 529322a flushes within milliseconds. Its store is captured before the last reports, so that
     // the fixture is that of a broker killed between the acknowledgement and the flush.
     const isUnflushed = isSingleBroker && stop === 'killed';
@@ -87,7 +94,8 @@ async function writeFixtures(store: FixtureId['store'], redisUrl?: string): Prom
       ...samples.legacyReports(release, `logged-${round}`, samples.NOW),
     ]);
     await system.post(refused, 0);
-    const version7 = await writer?.finishRound(round);
+    const version7 = await writer7?.finishRound(round);
+    const version8 = await writer8?.finishRound(round);
     await system.stop(stop);
     rmSync(staged, { recursive: true, force: true });
     cpSync(data, staged, { recursive: true });
@@ -108,6 +116,7 @@ async function writeFixtures(store: FixtureId['store'], redisUrl?: string): Prom
       documents,
       redis,
       version7,
+      version8,
     });
     console.log(`${release} ${store} ${stop}: ${acknowledged.length} reports, ${redis.length} Redis keys`);
   }

@@ -1,14 +1,16 @@
 /** config-sync and the brokers of a release, driven over HTTP while a fixture is written. */
-import { existsSync, statSync } from 'node:fs';
+import { execFile } from 'node:child_process';
+import { existsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import type { PlainReport } from '@ringwatch/metrics';
 import { ChildApp } from '@ringwatch/testing';
 import { freePort } from '../../../../tools/services/index.mjs';
 import { partitionsAt, type PartitionStatus } from '../cluster/partition-status.ts';
 import { request, requestOf } from '../json-request.ts';
 import { until } from '../until.ts';
-import { planBrokers } from './broker-group.ts';
+import { brokerNameOf, planBrokers } from './broker-group.ts';
 import {
   DOCUMENTS,
   filler,
@@ -23,6 +25,8 @@ export interface ReleaseOptions {
   /** A built checkout of the release. */
   readonly checkout: string;
   readonly isSingleBroker: boolean;
+  /** True if the cluster stores the names of its brokers. */
+  readonly hasBrokerNames: boolean;
   readonly data: string;
   readonly redisUrl: string | undefined;
 }
@@ -48,12 +52,17 @@ export class ReleaseSystem {
     return (this.#brokers[0] as ChildApp).http;
   }
 
+  /** The URLs of all brokers. */
+  get brokers(): string[] {
+    return this.#brokers.map(({ http }) => http);
+  }
+
   get configSync(): string {
     return this.#sync.http;
   }
 
   async start(codec: 'json' | 'columns'): Promise<void> {
-    const { isSingleBroker, data, redisUrl } = this.#options;
+    const { isSingleBroker, hasBrokerNames, data, redisUrl } = this.#options;
     const redis = redisUrl === undefined ? [] : ['--redis-url', redisUrl];
     const args = ['--http-port', '0', '--grpc-port', '0', '--data-dir', join(data, 'config-sync'), ...redis];
     this.#sync = await ChildApp.start({ main: this.#mainOf('config-sync'), args });
@@ -75,7 +84,10 @@ export class ReleaseSystem {
       codec,
     ];
     if (!isSingleBroker) flags.push('--partitions', '2');
-    this.#brokers = await Promise.all(this.#starters.map((start) => start(...flags, ...redis)));
+    const nameOf = (i: number): string[] => (hasBrokerNames ? ['--process-name', brokerNameOf(i)] : []);
+    this.#brokers = await Promise.all(
+      this.#starters.map((start, i) => start(...flags, ...redis, ...nameOf(i))),
+    );
     for (const { http } of this.#brokers)
       await until('readiness', async () => (await fetch(`${http}/readyz`)).ok);
     await sleep(2_000); // The partitions log their settings once a second.
@@ -114,6 +126,19 @@ export class ReleaseSystem {
 
   async deleteHost(hostId: string): Promise<void> {
     await request(`${this.broker}/api/v1/hosts/${hostId}`, 'DELETE');
+  }
+
+  /** Writes a file for the CLI, outside the data folder. Returns its path. */
+  writeInput(name: string, text: string): string {
+    const path = join(this.#options.data, '..', name);
+    writeFileSync(path, text);
+    return path;
+  }
+
+  /** Runs the release's CLI. @throws if it fails. */
+  async runCli(...words: readonly string[]): Promise<void> {
+    const args = [this.#mainOf('cli'), '--broker', this.broker, ...words];
+    await promisify(execFile)(process.execPath, args, { cwd: join(this.#options.data, '..') });
   }
 
   /** Fills the log until it has dropped every report so far, which leaves them only in the store. */

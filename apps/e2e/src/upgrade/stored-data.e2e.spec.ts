@@ -1,20 +1,40 @@
 /** Data folders that earlier releases wrote open whole under `npm start`. */
 // @module-tag redis
+import type { BrokerQueries } from '@ringwatch/broker-client';
+import { stopAll, type ChildApp } from '@ringwatch/testing';
 import { afterEach, expect, test } from 'vitest';
+import { clusterAt } from '../cluster/cluster-state.ts';
 import { launch, stopLaunchers } from '../launcher.ts';
+import { appMain } from '../system.ts';
+import { brokerNameOf, planBrokers } from './broker-group.ts';
 import type { FixtureId } from './fixture.ts';
-import { REPORTS_ONLY_RELEASES, SINGLE_BROKER_RELEASE } from './fixture-reports.ts';
-import { connect, expectAcknowledged, expectBuffered, expectSummaries, openFixture } from './read-back.ts';
+import {
+  RELEASES_BEFORE_VERSION_8,
+  REPORTS_ONLY_RELEASES,
+  SINGLE_BROKER_RELEASE,
+} from './fixture-reports.ts';
+import {
+  connect,
+  expectAcknowledged,
+  expectBuffered,
+  expectSummaries,
+  openFixture,
+  WAIT,
+} from './read-back.ts';
 import {
   expectConfiguration,
   expectRecordedQueries,
   expectRules,
   expectSamples,
 } from './version-7-read-back.ts';
+import { expectDocuments, expectElection, expectLongSeries, expectRollups } from './version-8-read-back.ts';
+import { ARCHIVED_HOURS, BUILT_HOURS } from './version-8-series.ts';
 
 type Case = FixtureId & { readonly brokers: number };
 
 const LAST_RELEASE = '0eb16cb';
+/** This commit is not a release. It wrote the fixtures of cluster version 8. */
+const VERSION_8_COMMIT = '4de0863';
 /**
  * The releases with an older cluster version. A migration from the single-broker release bootstraps a new
  * cluster, which starts finalised.
@@ -22,7 +42,7 @@ const LAST_RELEASE = '0eb16cb';
 const UNFINALISED_RELEASES = new Set(['3ab8ab0', '0eb16cb']);
 
 const CASES: Case[] = [
-  ...[LAST_RELEASE, ...REPORTS_ONLY_RELEASES].flatMap((release) =>
+  ...[VERSION_8_COMMIT, ...RELEASES_BEFORE_VERSION_8].flatMap((release) =>
     (['embedded', 'redis'] as const).flatMap((store) =>
       (['clean', 'killed'] as const).map((stop) => ({ release, store, stop, brokers: 3 })),
     ),
@@ -32,11 +52,13 @@ const CASES: Case[] = [
 
 /** `npm test` opens the last release's data on both stores, and one fixture of each older release. */
 function isQuick({ release, store, stop, brokers }: Case): boolean {
+  if (release === VERSION_8_COMMIT) return false;
   if (release === SINGLE_BROKER_RELEASE) return brokers === 1;
   return stop === 'killed' && (release === LAST_RELEASE || store === 'embedded');
 }
 
 afterEach(stopLaunchers);
+afterEach(stopAll);
 
 for (const one of CASES) {
   const { brokers: count, ...id } = one;
@@ -66,7 +88,7 @@ for (const one of CASES) {
         const { hash, value } = document as Record<string, unknown>;
         expect(await response.json()).toEqual(expect.objectContaining({ hash, value }));
       }
-      const { version7 } = fixture;
+      const { version7, version8 } = fixture;
       expect(version7 === undefined).toBe(REPORTS_ONLY_RELEASES.includes(id.release));
       if (version7 !== undefined) {
         for (const broker of brokers) await expectSamples(broker, version7);
@@ -74,9 +96,32 @@ for (const one of CASES) {
         await expectRules(`${system.url}prometheus`, version7, fixture.stoppedAtMs);
         await expectConfiguration(system, version7);
       }
+      expect(version8 === undefined).toBe(RELEASES_BEFORE_VERSION_8.includes(id.release));
+      if (version8 !== undefined) {
+        for (const broker of brokers) {
+          await expectLongSeries(broker, version8);
+          await expectRollups(broker, ARCHIVED_HOURS);
+          await expectRollups(broker, BUILT_HOURS);
+        }
+        await expectDocuments(system, version8);
+        await expectElection(system, brokers[0] as BrokerQueries);
+      }
       const hasHint = (): boolean => system.output().includes(`ringwatch --broker ${system.broker} finalise`);
       await expect.poll(hasHint, { timeout: 10_000 }).toBe(UNFINALISED_RELEASES.has(id.release));
       expect(await system.stop()).toBe(0);
     },
   );
 }
+
+// A running broker announces its name again, so only an absent broker shows the stored name.
+test('the fixture of cluster version 8 has the name of an absent broker', { tags: ['full'] }, async () => {
+  const { data } = await openFixture({ release: VERSION_8_COMMIT, store: 'embedded', stop: 'killed' });
+  const starters = await planBrokers({ main: appMain('broker'), data, count: 3 });
+  const quorum = starters.slice(0, 2);
+  const [broker] = await Promise.all(quorum.map((start, i) => start('--process-name', `renamed-${i + 1}`)));
+  const listNames = async (): Promise<Set<string | undefined>> => {
+    const { members } = await clusterAt(broker as ChildApp);
+    return new Set(members.map(({ name }) => name));
+  };
+  await expect.poll(listNames, WAIT).toEqual(new Set(['renamed-1', 'renamed-2', brokerNameOf(2)]));
+});

@@ -20,7 +20,7 @@ import { WAIT } from './read-back.ts';
 type Points = Record<string, number[][]>;
 
 /** Uses the first response that claims to be complete. */
-async function storedPoints(broker: BrokerQueries, selector: string): Promise<Points> {
+export async function storedPoints(broker: BrokerQueries, selector: string): Promise<Points> {
   const timeMs = (NOW + HOUR) * 1_000;
   const { result } = await vi.waitFor(async () => {
     const response = await broker.query({ expression: `${selector}[4h]`, startMs: timeMs, endMs: timeMs });
@@ -33,7 +33,7 @@ async function storedPoints(broker: BrokerQueries, selector: string): Promise<Po
   return points;
 }
 
-function writtenPoints(series: readonly WrittenSeries[]): Points {
+export function writtenPoints(series: readonly WrittenSeries[]): Points {
   const points: Points = {};
   for (const { labels, timesMs, values } of series) {
     const key = formatLabels(labels);
