@@ -1,96 +1,146 @@
-/** A rolling upgrade from the previous cluster version, during which clients must see no failure. */
+/**
+ * Two rolling upgrades from the last release, during which clients must see no failure: one at the full
+ * report rate, and one with a gateway of that release and a current gateway.
+ */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { CLUSTER_VERSION } from '@ringwatch/cluster';
-import type { ChildApp } from '@ringwatch/testing';
-import { isGuarded } from '../certified.ts';
+import { stopAll, type ChildApp } from '@ringwatch/testing';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { loadOf } from '../cluster/client-load.ts';
 import { clusterAt } from '../cluster/cluster-state.ts';
 import { appMain, ROOT } from '../system.ts';
+import { until } from '../until.ts';
 import { CLIENTS_PER_SECOND, ready } from './clusters.ts';
+import { GatewayLoad } from './gateway-load.ts';
+import { startMixedGateways, waitForFramedTransport } from './mixed-gateways.ts';
+import { NumberedWrites } from './numbered-writes.ts';
 import type { Scenario } from './scenario.ts';
+import type { Trial } from './trial.ts';
 
+const RELEASE = '0eb16cb';
+const RELEASE_CLUSTER_VERSION = 7;
 const BROKERS = 3;
+/**
+ * The report rate of the upgrade with gateways. A saturated broker of the release resumes one read per
+ * event-loop tick, smallest first, so at the full rate on two cores its PromQL queries starve and time out.
+ */
+const WITH_GATEWAYS_PER_SECOND = 1_000;
 /** A restarted broker announces its version in the control group. */
 const TOLD_WITHIN_MS = 30_000;
 const POLL_MS = 100;
-const VERSIONS = 'libs/cluster/src/control-entry.ts';
-const GUARDS = 'apps/e2e/src/certified.ts';
 
 export const upgrade: Scenario = {
   rounds: 1,
   stores: ['embedded'],
   async run(trial) {
-    const before = commitBefore();
-    trial.say(`building ${before}, whose cluster has version ${versionAt(before)}`);
-    const main = buildBroker(before, join(trial.folder, 'before'));
-    const cluster = await BrokerCluster.start(BROKERS, trial.folder, [], { main });
-    const clients = await loadOf(cluster.brokers, trial.scaled(CLIENTS_PER_SECOND));
-    cluster.main = appMain('broker');
-    for (let i = 0; i < BROKERS; i++) {
-      const code = await (cluster.brokers[i] as ChildApp).stop();
-      if (code !== 0) throw new Error(`broker ${i + 1} exited with ${code}`);
-      await ready(await cluster.restart(i));
-    }
-    if (versionAt(before) < CLUSTER_VERSION) await finalise(cluster.brokers[0] as ChildApp);
-    const { sent, asked } = await clients.undisturbed();
-    trial.say(`all are replaced: none of ${sent} reports and ${asked} queries failed`);
+    trial.say(`building release ${RELEASE}`);
+    const checkout = join(trial.folder, 'before');
+    const brokerMain = buildBroker(RELEASE, checkout);
+    const gatewayMain = bundleApp(checkout, 'visualization-gateway');
+    await upgradeAtFullRate(trial, brokerMain);
+    await stopAll();
+    await upgradeWithGateways(trial, brokerMain, gatewayMain);
   },
 };
 
-/**
- * Returns the last commit before the newest cluster version. If guarded mode is required and that commit
- * lacks it, returns the first commit that has it.
- */
-function commitBefore(): string {
-  const firstWith = (text: string, file: string): string =>
-    git('log', '--reverse', '-S', text, '--format=%h', '--', file).split('\n')[0] as string;
-  const before = git(
-    'rev-parse',
-    '--short',
-    `${firstWith(`CLUSTER_VERSION = ${CLUSTER_VERSION}`, VERSIONS)}^`,
-  ).trim();
-  if (!isGuarded()) return before;
-  const guardable = firstWith('GENEROUS_LIMITS', GUARDS);
-  return git('rev-list', `${guardable}..${before}`) === '' ? guardable : before;
+async function upgradeAtFullRate(trial: Trial, brokerMain: string): Promise<void> {
+  const cluster = await startRelease(join(trial.folder, 'full-rate'), brokerMain);
+  const clients = await loadOf(cluster.brokers, trial.scaled(CLIENTS_PER_SECOND));
+  for (let i = 0; i < BROKERS; i++) await upgradeBroker(cluster, i);
+  await finalise(cluster.brokers[0] as ChildApp, RELEASE_CLUSTER_VERSION);
+  const { sent, asked } = await clients.undisturbed();
+  trial.say(`at the full rate: none of ${sent} reports and ${asked} queries failed`);
 }
 
-function versionAt(commit: string): number {
-  return Number(/CLUSTER_VERSION = (\d+)/.exec(git('show', `${commit}:${VERSIONS}`))?.[1]);
+async function upgradeWithGateways(trial: Trial, brokerMain: string, gatewayMain: string): Promise<void> {
+  const folder = join(trial.folder, 'with-gateways');
+  const cluster = await startRelease(folder, brokerMain);
+  const { brokers } = cluster;
+  const gateways = await startMixedGateways(folder, brokers, gatewayMain);
+  const clients = await loadOf(brokers, trial.scaled(WITH_GATEWAYS_PER_SECOND));
+  const writes = new NumberedWrites(brokers.map(({ http }) => http));
+  const load = new GatewayLoad(writes, gateways);
+  trial.onEnd(() => load.stop());
+  await load.start();
+  const checkStage = async (stage: string, upgraded: number): Promise<void> => {
+    await waitForUpgraded(brokers[0] as ChildApp, upgraded);
+    const results = Object.entries(await load.served()).map(([name, count]) => `${count} from ${name}`);
+    trial.say(`${stage}: correct results, ${results.join(' and ')}`);
+  };
+
+  await checkStage('only old brokers', 0);
+  for (let i = 0; i < BROKERS; i++) {
+    await upgradeBroker(cluster, i);
+    await checkStage(`${i + 1} of ${BROKERS} brokers upgraded`, i + 1);
+  }
+  await finalise(brokers[0] as ChildApp, RELEASE_CLUSTER_VERSION);
+  await waitForFramedTransport(brokers);
+  await checkStage('finalised, with one framed connection per broker', BROKERS);
+
+  const queries = await load.undisturbed();
+  const { sent, asked } = await clients.undisturbed();
+  const { unavailable, disconnected } = writes.retries;
+  trial.say(`gRPC: none of ${sent} reports and ${asked} queries failed`);
+  trial.say(`gateways: none of ${queries} queries failed; the slowest took ${Math.round(load.slowestMs)} ms`);
+  const retries = `${unavailable} retries after "unavailable" and ${disconnected} after a failed connection`;
+  trial.say(`HTTP writes: all ${writes.timesMs.length} rounds were acknowledged, with ${retries}`);
+}
+
+async function startRelease(folder: string, main: string): Promise<BrokerCluster> {
+  mkdirSync(folder);
+  const cluster = await BrokerCluster.start(BROKERS, folder, [], { main });
+  await Promise.all(cluster.brokers.map(ready));
+  return cluster;
+}
+
+async function upgradeBroker(cluster: BrokerCluster, index: number): Promise<void> {
+  const code = await (cluster.brokers[index] as ChildApp).stop();
+  if (code !== 0) throw new Error(`broker ${index + 1} exited with ${code}`);
+  cluster.main = appMain('broker');
+  await ready(await cluster.restart(index));
+}
+
+/** Waits until `count` members support the current cluster version, and the others that of the release. */
+async function waitForUpgraded(broker: ChildApp, count: number): Promise<void> {
+  const hasVersions = async (): Promise<boolean> => {
+    const { members } = await clusterAt(broker);
+    const countOf = (wanted: number): number => members.filter(({ version }) => version === wanted).length;
+    return countOf(CLUSTER_VERSION) === count && countOf(RELEASE_CLUSTER_VERSION) === BROKERS - count;
+  };
+  await until(`${count} upgraded members`, hasVersions, { timeoutMs: TOLD_WITHIN_MS });
 }
 
 /**
- * Builds a commit.
- * @returns the path of its broker program.
+ * Unpacks a commit into a new folder, and builds its broker.
+ * @returns the path of the program.
  */
 export function buildBroker(commit: string, folder: string): string {
   const archive = join(folder, 'source.tar');
   mkdirSync(folder);
-  git('archive', '--output', archive, commit);
-  const run = (program: string, ...args: readonly string[]): unknown =>
-    execFileSync(program, args, {
-      cwd: folder,
-      stdio: 'ignore',
-      env: { ...process.env, NX_DAEMON: 'false' },
-    });
-  run('tar', '-xf', archive);
-  run('npm', 'ci', '--no-audit', '--no-fund');
-  run('node_modules/.bin/nx', 'bundle', 'broker');
-  return join(folder, 'apps', 'broker', 'bundle', 'main.js');
+  execFileSync('git', ['archive', '--output', archive, commit], { cwd: ROOT });
+  runIn(folder, 'tar', '-xf', archive);
+  runIn(folder, 'npm', 'ci', '--no-audit', '--no-fund');
+  return bundleApp(folder, 'broker');
 }
 
-function git(...args: readonly string[]): string {
-  return execFileSync('git', args, { cwd: ROOT, encoding: 'utf8' });
+/** @returns the path of the program. */
+function bundleApp(checkout: string, app: string): string {
+  runIn(checkout, 'node_modules/.bin/nx', 'bundle', app);
+  return join(checkout, 'apps', app, 'bundle', 'main.js');
+}
+
+function runIn(cwd: string, program: string, ...args: readonly string[]): void {
+  execFileSync(program, args, { cwd, stdio: 'ignore', env: { ...process.env, NX_DAEMON: 'false' } });
 }
 
 /**
  * Checks that the cluster still has the previous version, waits until all members support the new one, and
  * finalises it.
  */
-export async function finalise(broker: ChildApp, previous = CLUSTER_VERSION - 1): Promise<void> {
+export async function finalise(broker: ChildApp, previous: number): Promise<void> {
   const untilMs = performance.now() + TOLD_WITHIN_MS;
   for (;;) {
     const { version, members } = await clusterAt(broker);
