@@ -17,6 +17,8 @@ const WORKERS = { unit: CORES + 1, contract: 3, simulation: 2 };
  * versions.
  */
 const OLDEST_NODE_FOLDERS = ['libs/metrics-store', 'libs/metrics', 'libs/samples'];
+/** Failovers and ACLs depend on the Redis server, so only the full suite repeats them on the oldest Node. */
+const REDIS_DEPLOYMENT_SPECS = '**/{redis-modes,documented-acl}.contract.spec.ts';
 const [OLDEST_NODE] = Object.keys(CATALOG['oldest-node'].commands);
 const BENCHES = [
   'hash-ring 20000',
@@ -50,7 +52,7 @@ export function planStages({ nxScope, folders, e2eFolders }, isFull) {
     // Both phases of the second lane use the same keys of the shared Redis.
     [
       [unit, simulation],
-      [contracts, oldestNodePhase(folders)],
+      [contracts, oldestNodePhase(folders, isFull)],
     ],
     [[{ name: 'e2e', steps: e2eSteps(e2eFolders) }]],
     [isFull ? fullOnly : []],
@@ -67,19 +69,20 @@ function typeCheckSteps(folders) {
   return projects.length === 0 ? [] : [{ command: ['tsc', '-b', ...projects], env: GO_TOOL_ENV }];
 }
 
-function oldestNodePhase(folders) {
+function oldestNodePhase(folders, isFull) {
   const selected = OLDEST_NODE_FOLDERS.filter((folder) => folders.includes(folder));
-  const steps = ['unit', 'contract'].flatMap((suite) => vitestSteps(suite, selected, OLDEST_NODE));
+  const flags = isFull ? [] : [`--exclude=${REDIS_DEPLOYMENT_SPECS}`];
+  const steps = ['unit', 'contract'].flatMap((suite) => vitestSteps(suite, selected, OLDEST_NODE, flags));
   return { name: 'oldest-node', program: 'oldest-node', steps };
 }
 
 /** All projects share one Vitest run. */
-function vitestSteps(suite, folders, node = 'node') {
+function vitestSteps(suite, folders, node = 'node', extraFlags = []) {
   if (folders.length === 0) return [];
   const report = `test-results/${suite}.${node}.json`;
   const flags = [`--mode=${suite}`, `--maxWorkers=${WORKERS[suite]}`, `--outputFile.json=${report}`];
   const filters = folders.map((folder) => `${folder}/`);
-  return [{ suite, folders, report, command: [node, VITEST, 'run', ...flags, ...filters] }];
+  return [{ suite, folders, report, command: [node, VITEST, 'run', ...flags, ...extraFlags, ...filters] }];
 }
 
 /** All subjects share one Vitest run, which overlaps their waiting times. */

@@ -110,13 +110,14 @@ async function answersOf(broker: ChildApp) {
 }
 
 const STORES = [
-  { kind: 'embedded', brokers: 3, tags: [] },
+  { kind: 'embedded', brokers: 1, tags: [] },
+  { kind: 'embedded', brokers: 3, tags: ['full'] },
   { kind: 'redis', brokers: 1, tags: ['full'] },
 ];
 
 for (const { kind, brokers, tags } of STORES)
   test(
-    `a backfill is summarised after a restart, and its backup restores it: ${kind} store`,
+    `a backfill is summarised after a restart, and its backup restores it: ${kind} store, ${brokers} brokers`,
     { tags, timeout: 180_000 },
     async () => {
       const original = await startSystem(kind, 1);

@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 import { seedList } from '../../../../tools/services/seeds.mjs';
 import { BALANCE_POLICY, LeaderBalancer, type BalancePolicy } from './leader-balancer.ts';
 
-const SEEDS = seedList('BALANCE_SEEDS', { quick: 6, full: 48 });
+const SEEDS = seedList('BALANCE_SEEDS', { quick: 2, full: 48 });
 const RATE = 100_000;
 const MINUTES = 240;
 
@@ -159,7 +159,7 @@ test.each<[Partial<BalancePolicy>, Claim]>([
   [{ loadMin: 0 }, 'an idle cluster changes nothing'],
   [{ gainMin: 0 }, 'one dominant partition changes nothing'],
   [{ coolDownPasses: 0 }, 'a load that follows one member causes at most two changes per hour'],
-])('the simulation finds the planted bug %j', { timeout: 60_000 }, async (bug, claim) => {
+])('the simulation finds the planted bug %j', { tags: ['full'], timeout: 60_000 }, async (bug, claim) => {
   expect(await failingSeeds(claim, bug)).not.toEqual([]);
 });
 

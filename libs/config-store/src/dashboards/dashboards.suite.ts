@@ -73,14 +73,18 @@ export function dashboardsContract(open: OpenKv): void {
 }
 
 function capacityContract(open: OpenKv): void {
-  test('600 dashboards of 10 KB fit, and an oversized one does not', SLOW, async () => {
-    const { writer } = observedWriter(await open());
-    const { applied } = await writer.apply(await writer.plan({ documents: documentsOf(600, 10_000) }));
-    expect(applied).toHaveLength(600);
-    await expect(writer.put(family, 'a', dashboardOf('a', LARGEST_BYTES + 1))).rejects.toMatchObject({
-      reason: 'document_too_large',
-    });
-  });
+  test(
+    '600 dashboards of 10 KB fit, and an oversized one does not',
+    { ...SLOW, tags: ['full'] },
+    async () => {
+      const { writer } = observedWriter(await open());
+      const { applied } = await writer.apply(await writer.plan({ documents: documentsOf(600, 10_000) }));
+      expect(applied).toHaveLength(600);
+      await expect(writer.put(family, 'a', dashboardOf('a', LARGEST_BYTES + 1))).rejects.toMatchObject({
+        reason: 'document_too_large',
+      });
+    },
+  );
 
   test(
     'a full family of dashboards stays editable, and its history stays within its limit',

@@ -11,7 +11,7 @@ const ROUTES = 9_950;
 
 test.skipIf(!redis.available)(
   'a full family is refilled, and a change does not read it',
-  { timeout: 180_000 },
+  { tags: ['full'], timeout: 180_000 },
   async (context) => {
     const [url, prefix] = [redis.available ? redis.url : '', `spec-${process.pid}-large`];
     const kv = await EmbeddedConsul.open({});

@@ -26,7 +26,7 @@ import { backUp } from './network.suite.ts';
 import { simulate } from './simulate.suite.ts';
 import { World } from './world.suite.ts';
 
-const SEEDS = seedList('CONFIG_SEEDS', { quick: 3, full: 16 });
+const SEEDS = seedList('CONFIG_SEEDS', { quick: 1, full: 16 });
 const PLANTED_SEEDS_MAX = 40;
 const TIMEOUT_MS = 180_000;
 

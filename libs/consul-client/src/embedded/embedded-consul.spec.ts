@@ -131,18 +131,22 @@ describe('bounds', () => {
     await kv.close();
   });
 
-  test('a full store rejects writes, and accepts them again after a deletion', async () => {
-    const kv = await EmbeddedConsul.open({ path });
-    const value = Buffer.alloc(512 * 1024);
-    const writes = Array.from({ length: 64 }, (_, n) => kv.put(`k${n}`, value));
-    await expect(Promise.all(writes)).rejects.toMatchObject({
-      code: 'resource_exhausted',
-      reason: 'kv_store_full',
-    });
-    await kv.delete('k0');
-    expect(await kv.put('k63', value)).toBe(true);
-    await kv.close();
-  });
+  test(
+    'a full store rejects writes, and accepts them again after a deletion',
+    { tags: ['full'] },
+    async () => {
+      const kv = await EmbeddedConsul.open({ path });
+      const value = Buffer.alloc(512 * 1024);
+      const writes = Array.from({ length: 64 }, (_, n) => kv.put(`k${n}`, value));
+      await expect(Promise.all(writes)).rejects.toMatchObject({
+        code: 'resource_exhausted',
+        reason: 'kv_store_full',
+      });
+      await kv.delete('k0');
+      expect(await kv.put('k63', value)).toBe(true);
+      await kv.close();
+    },
+  );
 });
 
 describe('waiting', () => {

@@ -2,6 +2,7 @@
 import { Fault } from '@ringwatch/kernel';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { seedCount } from '../../../../tools/services/seeds.mjs';
 import {
   appearanceOf,
   framesOf,
@@ -297,7 +298,7 @@ test('a file with values of any type imports or is refused, and never crashes th
         expect(error).toBeInstanceOf(Fault);
       }
     }),
-    { numRuns: 1_000 },
+    { numRuns: seedCount('CONVERT_RUNS', { quick: 300, full: 1_000 }) },
   );
 });
 

@@ -3,11 +3,12 @@ import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { MetricSelection } from '@ringwatch/metrics';
 import { MemoryStore, Summaries, type SummaryWrite } from '../index.ts';
 import { describe, expect, test } from 'vitest';
+import { seedCount } from '../../../../tools/services/seeds.mjs';
 import { MemorySummaryValues } from './memory-summary-values.suite.ts';
 import { reportOf } from '@ringwatch/metrics/internal';
 import { checkSummaries } from './summaries-model.suite.ts';
 
-const SEEDS = 100;
+const SEEDS = seedCount('SUMMARY_SEEDS', { quick: 30, full: 100 });
 const HOUR_MS = 3_600_000;
 const HOSTS = ['brief', 'long'];
 

@@ -129,7 +129,7 @@ describe('a chunk', () => {
           expect({ ...same, labels: same.labels && { ...same.labels } }).toEqual(report);
         }
       }),
-      { numRuns: 2_000 },
+      { numRuns: seedCount('CHUNK_RUNS', { quick: 500, full: 2_000 }) },
     );
   });
 

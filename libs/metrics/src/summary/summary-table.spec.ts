@@ -1,6 +1,7 @@
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { seedCount } from '../../../../tools/services/seeds.mjs';
 import { madeUpReports } from '../fake.ts';
 import { packValues, type Report } from '../report.ts';
 import { schemaOf } from '../schema.ts';
@@ -58,7 +59,7 @@ test('summaries round-trip through a table bit for bit', () => {
         expect(stats).toEqual(summaries[i]?.stats);
       }
     }),
-    { numRuns: 2_000 },
+    { numRuns: seedCount('SUMMARY_RUNS', { quick: 500, full: 2_000 }) },
   );
 });
 

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { RANGE_FUNCTIONS } from '@ringwatch/top-k/internal';
 import { expect, test } from 'vitest';
+import { seedCount } from '../../../../tools/services/seeds.mjs';
 import { MemorySource } from '../memory-source.ts';
 import { parse } from '../syntax/parse.ts';
 import { evaluate, type EvaluateOptions } from './evaluate.ts';
@@ -59,7 +60,7 @@ test('the kernels equal the TypeScript functions and aggregations bit for bit', 
       });
       expect(found).toStrictEqual(expected);
     }),
-    { numRuns: 1_500 },
+    { numRuns: seedCount('KERNEL_RUNS', { quick: 500, full: 1_500 }) },
   );
 }, 120_000);
 

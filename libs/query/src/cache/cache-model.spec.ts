@@ -6,7 +6,7 @@ import type { RevisionsBatch } from '../port/revision-reads.ts';
 import { CacheModel } from './cache-model.suite.ts';
 import { RangePlan } from './range-plan.ts';
 
-const SEEDS = seedCount('CACHE_MODEL_SEEDS', { quick: 2, full: 10 });
+const SEEDS = seedCount('CACHE_MODEL_SEEDS', { quick: 1, full: 10 });
 const OPERATIONS = 40;
 const TIMEOUT = { timeout: 120_000 + SEEDS * 5_000 };
 

@@ -133,7 +133,9 @@ class Trial {
 }
 
 describe.each(STORES)('with $name', ({ url }) => {
-  test.each(url === undefined ? [1] : [3])('rollups change no result (seed %i)', async (seed) => {
+  const seed = url === undefined ? 1 : 3;
+  const tags = url === undefined ? [] : ['full'];
+  test(`rollups change no result (seed ${seed})`, { tags }, async () => {
     const trial = new Trial(await RollupBench.open(url), seed);
     await trial.run();
     expect([...FUNCTIONS, ...METRICS].filter((name) => !trial.served.has(name))).toEqual([

@@ -1,11 +1,12 @@
 import { Fault, randomBelow } from '@ringwatch/kernel';
 import type { LogDisk, LogFile, Wal } from '../index.ts';
 import { describe, expect, test } from 'vitest';
+import { seedCount } from '../../../../tools/services/seeds.mjs';
 import type { SimulatedLogDisk } from './simulated-log-disk.ts';
 import { stateOf } from './wal-model.suite.ts';
 import { WAL_FOLDER, WalRun, type Tally } from './wal-run.suite.ts';
 
-const SEEDS = 200;
+const SEEDS = seedCount('WAL_SEEDS', { quick: 60, full: 200 });
 const LIVES = 8;
 /** A group that the random changes never touch. */
 const MARKED = 77;
