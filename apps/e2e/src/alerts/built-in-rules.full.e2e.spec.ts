@@ -160,6 +160,9 @@ describe('a healthy system', () => {
     const gateway = await startApp('visualization-gateway', '--brokers', embedded.grpc);
     const flags = ['--access', rules, '--webhook-url', embedded.http, '--process-name', 'guarded'];
     const guarded = await startApp('visualization-gateway', '--brokers', embedded.grpc, ...flags);
+    const scrapeConfig = join(newFolder(), 'prometheus.yml');
+    writeFileSync(scrapeConfig, 'scrape_configs: []');
+    const scraper = await startApp('agent', '--brokers', embedded.grpc, '--prometheus-config', scrapeConfig);
     expect(promtool(['check', 'metrics'], await scrape(embedded))).toEqual({ status: 0, output: '' });
     const used = [RULE_FILE, DASHBOARD].flatMap(metricsUsedBy);
     expect(used).toEqual(expect.arrayContaining(['ringwatch_brokers_down', 'ringwatch_store_bytes']));
@@ -171,7 +174,7 @@ describe('a healthy system', () => {
       return permanent.filter((name) => !names.flat().includes(name));
     };
     await expect.poll(missing, { ...WAIT, timeout: 60_000 }).toEqual([]);
-    await Promise.all([gateway.kill(), guarded.kill(), embedded.kill()]);
+    await Promise.all([gateway.kill(), guarded.kill(), scraper.kill(), embedded.kill()]);
   });
 
   test('the histograms and request counters count', async () => {

@@ -19,10 +19,12 @@ export async function openMailbox(): Promise<Mailbox> {
     disabledCommands: ['AUTH', 'STARTTLS'],
     disableReverseLookup: true,
     onData: (stream, _session, done) => {
-      void text(stream).then((message) => {
+      const keep = (message: string): void => {
         messages.push(message.replaceAll('=\r\n', ''));
-        return done();
-      });
+        done();
+      };
+      // A broker may be killed in the middle of a message.
+      void text(stream).then(keep, done);
     },
   });
   // A killed broker resets its connection.

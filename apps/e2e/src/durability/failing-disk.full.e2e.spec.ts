@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterEach, expect, test } from 'vitest';
 import { appMain, ensureProgram } from '../system.ts';
-import { failing } from './failing-disk.ts';
+import { failing, type DiskCall } from './failing-disk.ts';
 import { flags, load, newFolder } from './loaded-broker.ts';
 import { ReportHistory } from './report-history.ts';
 
@@ -15,6 +15,11 @@ const NATIVE_CRASHES = (['SIGABRT', 'SIGBUS', 'SIGSEGV'] as const).map(
   (name) => 128 + constants.signals[name],
 );
 const STORE_FAILURE = /(Input\/output error|MDB_PANIC|did not finish within).*log or store has failed/s;
+
+/** The largest call number that strace accepts. */
+const NEVER = 65_535;
+/** The number of calls while a broker starts varies a little. */
+const LATER_CALLS = 4;
 
 /** Flushes to the store every second instead of every ten minutes. */
 const packing = (folder: string): string[] => flags(folder, '--history-window-seconds', '1');
@@ -35,14 +40,21 @@ test('nothing is acknowledged after a failed sync, and the broker exits', async 
   expect(missing).toBe(0);
 });
 
-// The number is a thread's first failing call. Earlier calls open the store.
-test.each([
-  ['pwrite64', 38],
-  ['fdatasync', 16],
-] as const)(
+/** Counts the calls with which a broker creates its store. */
+async function countOpeningCalls(call: DiskCall): Promise<number> {
+  const folder = newFolder();
+  const trace = join(folder, 'trace');
+  const under = failing(call, [join(folder, 'store', 'data.mdb')], NEVER, trace);
+  const broker = await ChildApp.start({ main: appMain('broker'), args: packing(folder), under });
+  await broker.kill();
+  return readFileSync(trace, 'utf8').split(`${call}(`).length - 1;
+}
+
+test.each(['pwrite64', 'fdatasync'] as const)(
   'a broker exits on EIO from its store in %s, and restarts with every report',
-  async (call, from) => {
+  async (call) => {
     await ensureProgram('strace');
+    const from = (await countOpeningCalls(call)) + LATER_CALLS;
     const folder = newFolder();
     const file = join(folder, 'store', 'data.mdb');
     const under = failing(call, [file], from, join(folder, 'trace'));

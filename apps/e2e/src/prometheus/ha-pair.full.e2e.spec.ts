@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Cluster } from '@ringwatch/contracts';
-import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { startPrometheus } from '../../../../tools/services/index.mjs';
 import { request } from '../json-request.ts';
 import { launch, stopLaunchers } from '../launcher.ts';
@@ -25,6 +25,8 @@ test('sums are not doubled, and a killed replica leaves a gap of at most a minut
   await once(exporter.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => exporter.close().closeAllConnections());
   const targets = [`127.0.0.1:${(exporter.address() as AddressInfo).port}`];
+  // This subject turns self-reports off, and they carry the count of dropped samples.
+  vi.stubEnv('RINGWATCH_SELF_REPORT_INTERVAL_MS', undefined);
   const system = await launch();
   const settings = JSON.stringify({ haPairs: { clusterLabel: 'cluster', replicaLabel: '__replica__' } });
   await ringwatch('-b', system.broker, 'config', 'put', 'brokers/settings', '--value', settings, '--wait');

@@ -141,7 +141,7 @@ for (const { kind, brokers, tags } of STORES)
       expect(answers.steps.map(({ metrics }) => metrics['load1'])).toEqual([7, 29.5, 89.5]);
       expect(answers).toMatchObject({ reports: sent, labels: { rack: 'r7' } });
 
-      const backup = join(folder, kind);
+      const backup = join(folder, `${kind}-${brokers}`);
       expect(await store(source, 'backup', backup)).toMatchObject({ code: 0, result: { lacks: [] } });
       await original.sync.stop();
       const lacks = [expect.stringContaining('the backup lacks the configuration')];
