@@ -4,14 +4,13 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { canonicalSeriesKey, parseSeriesKey } from '@ringwatch/metrics';
 import { hostOfSeries, type SampleRequest } from '@ringwatch/samples';
 import { expect, test } from 'vitest';
-import { seedCount } from '../../../tools/services/seeds.mjs';
 import { decodeJson } from './decode-json.ts';
 import { decodeProtobuf } from './decode-protobuf.ts';
 import { isMessage, MESSAGES, type ExportRequest, type MessageName, type Scalar } from './messages.ts';
 import { linesOf, toJson, toProtobuf } from './requests.suite.ts';
 import { translate } from './translate.ts';
 
-const SEEDS = Array.from({ length: seedCount('OTLP_SEEDS', { quick: 200, full: 600 }) }, (_, i) => i + 1);
+const SEEDS = Array.from({ length: 600 }, (_, i) => i + 1);
 const MUTATIONS_PER_SEED = 5;
 const LABELS = ['le', 'quantile', 'job', 'instance', 'host.name', 'service.name', 'service.instance.id'];
 const VALUES: Readonly<Record<Scalar, readonly unknown[]>> = {
