@@ -2,11 +2,10 @@
 import { randomBelow } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { decodeSampleBatch } from '@ringwatch/samples';
-import { DAY_MS, HOUR_MS, RollupPage } from '@ringwatch/samples/internal';
+import { DAY_MS, HOUR_MS, RollupPage, samplesWithin } from '@ringwatch/samples/internal';
 import { expect, test, vi } from 'vitest';
 import { importWithBug, type PlantedBug } from '../../../tools/services/planted-bug.mjs';
 import * as library from './index.ts';
-import { within } from './prometheus-source.ts';
 import type { TimeRange } from './remote-read.ts';
 
 const RETENTIONS_MS: Record<string, number> = { a: DAY_MS, b: 3 * DAY_MS };
@@ -17,7 +16,7 @@ function sourceOf(timestamps: Float64Array) {
   return {
     instances: async () => ['a', 'b'],
     async *read(hostId: string, range: TimeRange) {
-      const series = within({ key: `m{instance="${hostId}"}`, timestamps, values: timestamps }, range);
+      const series = samplesWithin({ key: `m{instance="${hostId}"}`, timestamps, values: timestamps }, range);
       if (series !== undefined) yield { ...series, hostId };
     },
   };

@@ -10,9 +10,10 @@ import {
   recordOfPage,
   RollupDay,
   roundSums,
+  samplesWithin,
   type Rollup,
 } from '@ringwatch/samples/internal';
-import { within, type SourceSeries } from './prometheus-source.ts';
+import type { SourceSeries } from './prometheus-source.ts';
 
 export interface WriteResult {
   readonly written: number;
@@ -71,7 +72,7 @@ export class ImportWriter {
       keyChars = 0;
     };
     for await (const read of source) {
-      const series = within(read, {
+      const series = samplesWithin(read, {
         startMs: clock.nowMs() - target.retentionMsOf(read.hostId),
         endMs: Infinity,
       });

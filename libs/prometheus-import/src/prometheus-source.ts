@@ -3,6 +3,7 @@ import { Fault, toFault } from '@ringwatch/kernel';
 import { formatSeriesKey } from '@ringwatch/metrics';
 import { parseSelector, type Matcher } from '@ringwatch/promql';
 import { hostOfSeries, mergeSeries, type MetricMetadata, type SampleSeries } from '@ringwatch/samples';
+import { samplesWithin } from '@ringwatch/samples/internal';
 import { YamlTree } from '@ringwatch/yaml-tree';
 import { encodeReadRequest, readSeries, type ChunkedSeries, type TimeRange } from './remote-read.ts';
 import { SourceClient } from './source-client.ts';
@@ -113,25 +114,9 @@ export class PrometheusSource {
           `cannot import ${name}: its chunk encoding is ${encoding}, not XOR; exclude it with --match`,
         );
     }
-    const series = parts.length === 0 ? undefined : within(mergeSeries(parts), range);
+    const series = parts.length === 0 ? undefined : samplesWithin(mergeSeries(parts), range);
     return series && { ...series, hostId: hostOfSeries((label) => labels.get(label)) };
   }
-}
-
-/** Returns undefined if the series has no sample in the range. */
-export function within(
-  { key, timestamps, values, stale }: SampleSeries,
-  { startMs, endMs }: TimeRange,
-): SampleSeries | undefined {
-  const from = timestamps.findIndex((timeMs) => timeMs >= startMs);
-  const to = timestamps.findLastIndex((timeMs) => timeMs < endMs) + 1;
-  if (from < 0 || to <= from) return undefined;
-  return {
-    key,
-    timestamps: timestamps.subarray(from, to),
-    values: values.subarray(from, to),
-    stale: stale?.subarray(from, to),
-  };
 }
 
 function matchersOf(selector: string): readonly Matcher[] {

@@ -10,7 +10,7 @@ export {
 export { isShortenedHost } from './shorten-host.ts';
 export { labelLookupOf, withoutLabel } from './key-label.ts';
 export { decodePage, firstAfter, VerifiedPage } from './pages/page.ts';
-export { firstMsFrom, inTimeOrder } from './sample-series.ts';
+export { firstMsFrom, inTimeOrder, samplesWithin } from './sample-series.ts';
 export {
   appendSamples,
   DAY_MS,

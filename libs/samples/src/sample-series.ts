@@ -60,3 +60,19 @@ export function firstMsFrom(seconds: number): number {
   const nearest = Math.round(seconds * 1_000);
   return nearest / 1_000 < seconds ? nearest + 1 : nearest;
 }
+
+/** Returns undefined if the series has no sample in [startMs, endMs). */
+export function samplesWithin(
+  { key, timestamps, values, stale }: SampleSeries,
+  { startMs, endMs }: { readonly startMs: number; readonly endMs: number },
+): SampleSeries | undefined {
+  const from = timestamps.findIndex((timeMs) => timeMs >= startMs);
+  const to = timestamps.findLastIndex((timeMs) => timeMs < endMs) + 1;
+  if (from < 0 || to <= from) return undefined;
+  return {
+    key,
+    timestamps: timestamps.subarray(from, to),
+    values: values.subarray(from, to),
+    stale: stale?.subarray(from, to),
+  };
+}

@@ -5,8 +5,11 @@ import type { Schema } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
 import type { Replica } from '@ringwatch/replica';
 import type { SamplePart, Scan, ScanPart } from '@ringwatch/replica/internal';
+import type { SampleSeries } from '@ringwatch/samples';
+import { firstMsFrom, samplesWithin } from '@ringwatch/samples/internal';
 import type { ScanRequest } from '../port/scan-batch.ts';
 import { sortHosts } from '../port/scan-order.ts';
+import type { Expiry } from '../retention/expiry.ts';
 import type { RollupPart } from '../rollups/rollup-request.ts';
 import type { RollupScan } from '../rollups/rollup-scan.ts';
 import { ImportedEncoder, keysOnly, type ImportedPart } from './imported-part.ts';
@@ -28,6 +31,7 @@ export interface ImportedScanOptions extends Pick<Scan, 'wants' | 'pause'> {
   readonly request: ScanRequest;
   readonly filter: SeriesFilter;
   readonly rollups: RollupScan | undefined;
+  readonly expiryOf: (host: HostRecord) => Expiry;
 }
 
 export class ImportedScan {
@@ -108,12 +112,27 @@ export class ImportedScan {
     for await (const part of partsOfNextHost(samples)) {
       if (part.kind === 'end') continue;
       for (const pages of slicesOf(part.pages, PART_PAGES_MAX)) yield encoder.encode(pages, []);
-      for (const series of slicesOf(part.series, PART_SERIES_MAX)) yield encoder.encode([], series);
+      const unflushed = this.#withoutExpired(host, part.series);
+      for (const series of slicesOf(unflushed, PART_SERIES_MAX)) yield encoder.encode([], series);
     }
     const { rollups } = this.options;
     if (request.content !== 'schemas' || rollups?.concerns(host) !== true) return;
     for await (const schema of rollups.schemasOf(host))
       yield encoder.encode([{ schema, firstMs: 0, lastMs: 0, bytes: new Uint8Array() }], []);
+  }
+
+  /**
+   * An import or a restore writes a few expired samples to the log: see `HostAnchors`. Without the rollups
+   * around them, a function such as `changes` would take them for the whole series.
+   */
+  #withoutExpired(host: HostRecord, unflushed: readonly SampleSeries[]): readonly SampleSeries[] {
+    const { request, rollups, expiryOf } = this.options;
+    if (request.content !== 'samples' || request.ignoresExpiry === true) return unflushed;
+    if (rollups !== undefined || unflushed.length === 0) return unflushed;
+    const [expired] = expiryOf(host);
+    if (expired.end <= request.start) return unflushed;
+    const kept = { startMs: firstMsFrom(expired.end), endMs: Infinity };
+    return unflushed.flatMap((series) => samplesWithin(series, kept) ?? []);
   }
 }
 

@@ -3,7 +3,7 @@ import type { HostRecord } from '@ringwatch/partition';
 import { MissingParts, type Replica } from '@ringwatch/replica';
 import type { HostPart, Scan, ScanPart } from '@ringwatch/replica/internal';
 import { ImportedScan, type ImportedScanPart } from '../imported/imported-scan.ts';
-import { expiredGaps, expiredUntil } from '../retention/expiry.ts';
+import { expiredGaps, expiredUntil, type Expiry } from '../retention/expiry.ts';
 import { ImportedRollups } from '../rollups/imported-rollups.ts';
 import { ReportRollups } from '../rollups/report-rollups.ts';
 import { isRollupUse } from '../rollups/rollup-request.ts';
@@ -96,11 +96,13 @@ class LocalScan {
     const { request, read } = this;
     const { start, sources } = request;
     const rollups = await this.#rollupScan(replica, importing, ImportedRollups);
+    const expiryOf = (host: HostRecord): Expiry => read.expiryOf(replica, host, replica.nowMs);
     const imported = new ImportedScan({
       replica,
       request,
       filter: this.#filter,
       rollups,
+      expiryOf,
       wants: this.#wants,
       pause: read.pause,
     });
@@ -108,7 +110,7 @@ class LocalScan {
     yield* imported.interleave(recent, active, reports);
     // With `samples`, the caller may have rollups of the metric, so other hosts' samples are no gap of it.
     const hasExpired = (host: HostRecord): boolean =>
-      (host.samples?.firstMs ?? 0) / 1_000 < expiredUntil(read.expiryOf(replica, host, replica.nowMs));
+      (host.samples?.firstMs ?? 0) / 1_000 < expiredUntil(expiryOf(host));
     await this.#addExpiry(replica, sources === 'samples' ? imported.matched : importing, rollups, hasExpired);
   }
 

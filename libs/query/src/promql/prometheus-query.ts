@@ -26,6 +26,8 @@ export const SELECTORS_MAX = 100;
 /** The end of an unbounded range, in Unix seconds. */
 const END_OF_TIME = 2 ** 40;
 const TRUNCATED = 'results truncated due to limit';
+const ROLLUP_REMEDY =
+  'older data has only hourly rollups, for selectors, rate, increase and simple _over_time functions';
 
 interface Run {
   readonly request: QueryRequest;
@@ -133,11 +135,12 @@ function truncate<T>({ request: { limit }, warnings }: Run, items: readonly T[])
   return items.slice(0, limit);
 }
 
-function describeGap({ from = 0, to = END_OF_TIME, why }: Missing): string {
+function describeGap({ from = 0, to = END_OF_TIME, why, cause }: Missing): string {
   const iso = (seconds: number): string => new Date(seconds * 1_000).toISOString();
   const since = from > 0 && from < END_OF_TIME ? ` from ${iso(from)}` : '';
   const until = to > 0 && to < END_OF_TIME ? ` until ${iso(to)}` : '';
-  return `partial response: data${since}${until} may be missing: ${why}`;
+  const remedy = cause === 'expired' ? `; ${ROLLUP_REMEDY}` : '';
+  return `partial response: data${since}${until} may be missing: ${why}${remedy}`;
 }
 
 function invalid(detail: string): Fault {

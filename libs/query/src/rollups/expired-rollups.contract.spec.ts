@@ -5,7 +5,7 @@ import type { EmbeddedStore } from '@ringwatch/metrics-store';
 import { tablesOf } from '@ringwatch/metrics-store/internal';
 import { parse, parseSelector } from '@ringwatch/promql';
 import { HOUR_MS, RollupStore } from '@ringwatch/samples/internal';
-import { afterEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { ResultCache } from '../cache/result-cache.ts';
 import { submitSamples, type Sample } from '../imported/sample-bench.suite.ts';
 import { evaluateStored, LOOKBACK_MS } from '../promql/evaluate-stored.ts';
@@ -205,6 +205,24 @@ test('a range that rollups cannot serve is a gap', async () => {
     nextStart: undefined,
   });
   expect(await causesOf('queue')).toContain('corrupt');
+});
+
+test('the expired samples that an import leaves in the log are no input of a function', async () => {
+  const bench = await RollupBench.open(undefined);
+  bench.retentionSeconds = 4 * HOUR;
+  bench.flushGate = new Promise((resolve) => onTestFinished(() => resolve()));
+  const timeMs = (hours: number) => bench.hourAgo(hours) * 1_000;
+  const jobs = { __name__: 'jobs_total', instance: 'a' };
+  await submitSamples(
+    bench,
+    [9, 8, 2, 1].map((hours) => [jobs, timeMs(hours), 10 - hours]),
+  );
+  const changes = async (hours: number) =>
+    (await bench.query('changes(jobs_total[12h])', timeMs(hours))).result;
+  const [old, recent] = [await changes(7), await changes(1)];
+  expect(old).toMatchObject({ gaps: [{ cause: 'expired' }] });
+  expect(old.series).toEqual({});
+  expect(recent.series).toEqual({ '{instance="a"}': [[timeMs(1), 1]] });
 });
 
 test('samples that expired before they had rollups are a gap', async () => {
