@@ -31,12 +31,18 @@ interface QueryResponse {
 
 /** The prefix of a warning that describes a gap in the data. */
 export const PARTIAL = 'partial response: ';
+/** The prefix of a notice that reports no problem. */
+export const INFO = 'PromQL info: ';
 const TRUNCATED = 'results truncated due to limit';
 /** Longer parameters are sent as a form, because proxies limit the length of a URL. */
 const URL_PARAMETERS_MAX = 2_000;
 
 export function isPartial(warning: string): boolean {
   return warning.startsWith(PARTIAL);
+}
+
+export function isInfo(warning: string): boolean {
+  return warning.startsWith(INFO);
 }
 
 /** Evaluates `query` at each step, and returns at most `limit` series. @throws {Problem} */

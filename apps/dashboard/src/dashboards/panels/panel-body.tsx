@@ -11,7 +11,7 @@ import {
 } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
-import type { Labels } from '../../chart/prometheus-api.ts';
+import { isInfo, type Labels } from '../../chart/prometheus-api.ts';
 import { seriesNames } from '../../chart/promql-text.ts';
 import { QueryNotes } from '../../chart/query-notes.tsx';
 import { lazyPart } from '../../shell/lazy-view.tsx';
@@ -32,9 +32,6 @@ export interface PanelBodyProps {
   readonly scope: Scope;
   readonly cache: PanelCache;
 }
-
-/** Prometheus' hints about metric names concern the author of a query, and would cover small panels. */
-const HINT = /^PromQL info:/;
 
 export function PanelBody(props: PanelBodyProps): JSX.Element {
   const { type, text = '', unsupported } = props.panel;
@@ -60,7 +57,8 @@ function DataPanel({ panel, scope, cache }: PanelBodyProps): JSX.Element {
       return <ErrorNote error={error} />;
     }
   }, [panel, scope, data]);
-  const warnings = data?.warnings.filter((warning) => !HINT.test(warning)) ?? [];
+  // Notices concern the author of a query, and would cover small panels.
+  const warnings = data?.warnings.filter((warning) => !isInfo(warning)) ?? [];
   return (
     <div class="panel-body" aria-busy={loading}>
       {view ?? (loading && <p class="panel-empty">Loading …</p>)}
