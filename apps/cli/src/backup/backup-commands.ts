@@ -67,14 +67,19 @@ function backupText({ reports, samples, files, parts, lacks }: Backup): string {
   const documents = plural(count('configuration'), 'configuration document');
   const verdict = lacks.length === 0 ? '' : 'the backup is incomplete: see "lacks" in backup.json\n';
   const series = samples === undefined ? '' : `, ${plural(samples, 'sample')}`;
-  return `${stored}${series}, ${hosts}, ${documents}\n${verdict}`;
+  const hasRollups = [parts?.rollups, parts?.sampleRollups].some((part = []) => part.length > 0);
+  return `${stored}${series}${hasRollups ? ', hourly rollups' : ''}, ${hosts}, ${documents}\n${verdict}`;
 }
 
 function restoredText(restored: Restored): string {
-  const { expired, expiredSamples = 0, configuration, lacks } = restored;
+  const { expired, expiredSamples = 0, rollupHosts = 0, configuration, lacks } = restored;
+  const fate = rollupHosts > 0 ? 'kept only as hourly rollups' : 'skipped';
   const lines = [
     ...(expired > 0 ? [`${plural(expired, 'expired report')} kept only as hourly rollups`] : []),
-    ...(expiredSamples > 0 ? [`${plural(expiredSamples, 'expired sample')} skipped`] : []),
+    ...(expiredSamples > 0 ? [`${plural(expiredSamples, 'expired sample')} ${fate}`] : []),
+    ...(rollupHosts > 0
+      ? [`hourly rollups of the imported series of ${plural(rollupHosts, 'host')} restored`]
+      : []),
     `${plural(configuration.restored.length, 'configuration document')} restored`,
     ...configuration.kept.map((id) => `${id} exists with another value, which was kept`),
     ...lacks,

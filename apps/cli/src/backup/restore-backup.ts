@@ -39,6 +39,8 @@ export interface Restored extends Imported {
   readonly expired: number;
   /** Samples older than the retention, of which only rollups remain. Absent if the backup has no samples. */
   readonly expiredSamples?: number;
+  /** The hosts whose imported series got their rollups back. Absent if the backup has no such rollups. */
+  readonly rollupHosts?: number;
   readonly configuration: RestoredConfiguration;
   /** One sentence for each part of the backup that was not restored. */
   readonly lacks: readonly string[];
@@ -84,7 +86,8 @@ export async function restoreBackup(
     const imported = await options.send(
       concat(replay.pages(readPart(folder, backup.files)), samples.pages(readPart(folder, sampleFiles))),
     );
-    await restoreSampleRollups(readPart(folder, backup.parts?.sampleRollups), session, options);
+    const rollupFiles = backup.parts?.sampleRollups;
+    const rollupHosts = await restoreSampleRollups(readPart(folder, rollupFiles), session, options);
     await restoreMetadata(broker, await readAll(folder, backup.parts?.metadata));
     const { expired, cutShort } = replay;
     const note = retentionNote(cutShort, 'report');
@@ -92,17 +95,19 @@ export async function restoreBackup(
     else if (cutShort > 0) session.gaps.add(note);
     if (samples.cutShort > 0) session.gaps.add(retentionNote(samples.cutShort, 'sample'));
     const ofSamples = sampleFiles && { expiredSamples: samples.expired };
-    return { ...imported, expired, ...ofSamples, configuration, lacks: [...session.gaps] };
+    const ofRollups = rollupFiles && { rollupHosts };
+    return { ...imported, expired, ...ofSamples, ...ofRollups, configuration, lacks: [...session.gaps] };
   } finally {
     await session.close();
   }
 }
 
+/** Returns the number of hosts that have rollups. */
 async function restoreSampleRollups(
   stored: AsyncIterable<readonly HostRollups[]>,
   session: RestoreSession,
   { send }: RestoreOptions,
-): Promise<void> {
+): Promise<number> {
   const anchors = new RollupAnchors();
   for await (const page of stored) {
     for (const rollups of page) {
@@ -110,12 +115,13 @@ async function restoreSampleRollups(
       anchors.add(rollups);
     }
   }
-  if (anchors.isEmpty) return;
+  if (anchors.hostCount === 0) return 0;
   const sent = await send(anchors.pages());
   if (sent.refused > 0)
     session.gaps.add(
       'brokers rejected some hosts of imported series, so queries cannot find their rollups; restore again',
     );
+  return anchors.hostCount;
 }
 
 function retentionNote(count: number, noun: 'report' | 'sample'): string {

@@ -7,8 +7,8 @@ import type { HostRollups } from './backup-routes.ts';
 export class RollupAnchors {
   readonly #byHost = new Map<string, HostAnchors>();
 
-  get isEmpty(): boolean {
-    return this.#byHost.size === 0;
+  get hostCount(): number {
+    return this.#byHost.size;
   }
 
   add({ hostId, records }: HostRollups): void {

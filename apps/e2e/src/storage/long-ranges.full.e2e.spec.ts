@@ -86,6 +86,11 @@ async function checkChart(system: QuerySystem): Promise<void> {
       !(Number(rate) > rateAt(time - range - 5) - 1e-9 && Number(rate) < rateAt(time) + 1e-9);
     expect(points.filter(isWrong), `range ${range} s`).toEqual([]);
   }
+  const unserved = await get(`${api}/query`, { query: 'changes(orders_total[3d])', time: START + 2 * DAY });
+  expect(unserved).toMatchObject({
+    data: { result: [] },
+    warnings: [expect.stringContaining('older data has only hourly rollups')],
+  });
   const listed = await get(`${api}/label/instance/values`, {
     'match[]': 'orders_total',
     start: START,
@@ -141,13 +146,14 @@ test.each([
         folder,
         '--no-configuration',
       ]);
-    await store(system, 'backup');
+    expect((await store(system, 'backup')).stdout).toContain('hourly rollups');
     expect(JSON.parse(readFileSync(join(folder, 'backup.json'), 'utf8'))).toMatchObject({
       version: 4,
       lacks: [],
     });
     const restored = await startSystem(!usesRedis);
-    await store(restored, 'restore');
+    const { stdout } = await store(restored, 'restore');
+    expect(stdout).toContain('hourly rollups of the imported series of 2 hosts restored');
     await checkChart(restored);
   },
 );
