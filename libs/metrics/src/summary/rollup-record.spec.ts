@@ -2,6 +2,7 @@ import { crc32 } from 'node:zlib';
 import { Fault, randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
+import { madeUpReports, madeUpSchema } from '../fake.ts';
 import { packValues } from '../report.ts';
 import { schemaOf } from '../schema.ts';
 import {
@@ -31,6 +32,15 @@ test('a record survives JSON with its schemas and exact values', () => {
     typeof rollupRecordToJson
   >;
   expect(decodeRollupRecord(rollupRecordFromJson(json))).toEqual(hours);
+});
+
+test('a day of a synthetic host has the size that the sizing guide states', () => {
+  const reports = madeUpReports({ host: 1, start: DAY, rows: 24 * 360, stepSeconds: 10 });
+  const day = new Map<number, Summary>();
+  for (let hour = 0; hour < 24; hour++)
+    day.set(hour, summaryOf(reports.slice(hour * 360, (hour + 1) * 360)) as Summary);
+  const bytesPerSeries = encodeRollupRecord(DAY, day).data.length / madeUpSchema.keys.length;
+  expect(Math.round(bytesPerSeries)).toBe(131);
 });
 
 test.each([
