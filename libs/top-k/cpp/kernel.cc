@@ -2,6 +2,7 @@
 //
 // A table is a column of timestamps and `columns` columns of values, each `stride` doubles long.
 #include "chunk.h"
+#include "decimal.h"
 #include "group.h"
 #include "heap.h"
 #include "window.h"
@@ -122,4 +123,22 @@ EXPORT u32 evaluate(const double* times, const double* values, u32 rows, double*
 // Writes the indices of the best k of `count` values, best first. Requires 1 <= k <= count.
 EXPORT void rank(const double* values, u32 count, u32 k, double sign, u32* indices) {
   TopHeap(values, sign, indices).Select(count, k);
+}
+
+// Appends `,[seconds,"value"]` to `*end` for each row from `first` on, and advances `*end`. Returns `rows`, or
+// the first row with a number that decimal::Write does not support.
+EXPORT u32 writePoints(const double* times_ms, const double* values, u32 first, u32 rows, u8** end) {
+  // Many series are constant, so the text of the previous value is kept.
+  u8 text[decimal::kBytesMax + decimal::kSlackBytes] = {};
+  const u8* text_end = nullptr;
+  for (u32 row = first; row < rows; row++) {
+    const bool repeats = row > first && Load<u64>(values + row) == Load<u64>(values + row - 1);
+    if (!repeats) text_end = decimal::Write(values[row], text);
+    u8* to = decimal::Write(times_ms[row] / 1000, decimal::WriteText(",[", *end));
+    if (to == nullptr || text_end == nullptr) return row;
+    to = decimal::WriteText(",\"", to);
+    __builtin_memcpy(to, text, decimal::kSlackBytes);
+    *end = decimal::WriteText("\"]", to + (text_end - text));
+  }
+  return rows;
 }

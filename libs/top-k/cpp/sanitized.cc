@@ -20,6 +20,9 @@ static void RunFunctions(std::vector<double>& table, u32 stride, u32 rows, u32 c
         step = evaluate(times.data(), values.data(), rows, column % 3 == 0 ? nullptr : scratch.data(),
                         (function + column) % (group::kCount + 1), step, 20) /
                2;
+      std::vector<u8> text(rows * (6 + 2 * decimal::kBytesMax) + decimal::kSlackBytes);
+      u8* end = text.data();
+      for (u32 row = 0; row < rows; row++) row = writePoints(times.data(), values.data(), row, rows, &end);
       std::vector<u32> indices(1 + function % rows);
       rank(values.data(), rows, indices.size(), column % 2 == 0 ? 1 : -1, indices.data());
     }

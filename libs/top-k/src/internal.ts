@@ -8,6 +8,7 @@ export {
   type RangeFunction,
   type RangeSpec,
 } from './operations.ts';
+export { pointText } from './point-text.ts';
 export { SampleTable } from './sample-table.ts';
 export type { Progress, Table } from './table.ts';
 export { Totals } from './totals.ts';

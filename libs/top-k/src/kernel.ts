@@ -12,7 +12,8 @@ type Functions = Readonly<
     | 'finishTimes'
     | 'setWindow'
     | 'evaluate'
-    | 'rank',
+    | 'rank'
+    | 'writePoints',
     (...args: number[]) => number
   >
 >;

@@ -17,7 +17,7 @@ import { JsonWriter } from './result-json.ts';
 import { listLabelNames, listLabelValues, listSeries } from './series-listings.ts';
 
 export interface PrometheusResult {
-  /** The JSON of the response's `data`, in pieces of at most 1 MiB. */
+  /** The JSON of the response's `data`, in pieces of at most 256 KiB. */
   readonly data: readonly Uint8Array[];
   readonly end: QueryEnd;
 }

@@ -1,31 +1,31 @@
 /** Encodes results as the JSON of the Prometheus HTTP API, in pieces that fit a gRPC message. */
-import { formatDecimal, type Labels, type QueryValue, type Series } from '@ringwatch/promql';
+import {
+  formatDecimal,
+  formatSampleValue,
+  type Labels,
+  type QueryValue,
+  type Series,
+} from '@ringwatch/promql';
 import { derivedOf, intern } from '@ringwatch/promql/internal';
 import type { Steps } from '@ringwatch/series-index';
+import { pointText } from '@ringwatch/top-k/internal';
 import type { QueryContext } from '../query-context.ts';
-import { formatPoints, formatValues } from './sample-text.ts';
+import { PieceBuffer } from './piece-buffer.ts';
+import { formatValues } from './sample-text.ts';
 
-/** A piece has at most three bytes per character. */
-const PIECE_CHARS = 256 * 1024;
 /** The work that encoding one sample counts as. */
 const SAMPLE_WORK = 10;
 const SAMPLES_PER_STEP = 4_096;
 const ITEMS_PER_STEP = 256;
 
-const encoder = new TextEncoder();
-
 export class JsonWriter {
-  readonly #pieces: Uint8Array[] = [];
-
-  #text = '';
-  #bytes = 0;
+  readonly #buffer = new PieceBuffer((bytes) => this.context.checkMemory(bytes));
 
   constructor(private readonly context: QueryContext) {}
 
   /** @throws {Fault} when the result passes the query's memory limit. */
   write(text: string): void {
-    this.#text += text;
-    if (this.#text.length >= PIECE_CHARS) this.#flush();
+    this.#buffer.writeText(text);
   }
 
   /** @param items all strings, or all label sets. */
@@ -56,8 +56,7 @@ export class JsonWriter {
   }
 
   finish(): Uint8Array[] {
-    this.#flush();
-    return this.#pieces;
+    return this.#buffer.finish();
   }
 
   *#vector(all: readonly Series[]): Steps<void> {
@@ -65,11 +64,7 @@ export class JsonWriter {
     this.write('[');
     for (let from = 0; from < all.length; from += ITEMS_PER_STEP) {
       const some = all.slice(from, from + ITEMS_PER_STEP);
-      const texts = formatValues(
-        some.map(({ values }) => values[0] as number),
-        0,
-        some.length,
-      );
+      const texts = formatValues(some.map(({ values }) => values[0] as number));
       let work = 0;
       some.forEach(({ labels }, i) => {
         const opening = from + i === 0 ? '{"metric":' : ',{"metric":';
@@ -85,26 +80,19 @@ export class JsonWriter {
   *#matrix(all: readonly Series[]): Steps<void> {
     this.write('[');
     for (const [i, series] of all.entries()) {
-      const rows = series.values.length;
       const labels = labelsJson(series.labels);
       this.write(`${i === 0 ? '' : ','}{"metric":${labels},"values":[`);
-      for (let from = 0; from < rows; from += SAMPLES_PER_STEP) {
-        const to = Math.min(rows, from + SAMPLES_PER_STEP);
-        this.write(formatPoints(series, from, to));
-        yield (1 + to - from) * SAMPLE_WORK + (labels.length >> 4);
+      for (let from = 0; from < series.values.length; from += SAMPLES_PER_STEP) {
+        const timestamps = series.timestamps.subarray(from, from + SAMPLES_PER_STEP);
+        const values = series.values.subarray(from, from + SAMPLES_PER_STEP);
+        const points = pointText(timestamps, values, formatSampleValue);
+        // The first pair needs no comma.
+        this.#buffer.writeBytes(from === 0 ? points.subarray(1) : points);
+        yield (1 + values.length) * SAMPLE_WORK + (labels.length >> 4);
       }
-      this.write(rows === 0 ? ']}' : '"]]}');
+      this.write(']}');
     }
     this.write(']');
-  }
-
-  #flush(): void {
-    const bytes = encoder.encode(this.#text);
-    this.#text = '';
-    this.#bytes += bytes.length;
-    this.context.checkMemory(this.#bytes);
-    for (let at = 0; at < bytes.length; at += 4 * PIECE_CHARS)
-      this.#pieces.push(bytes.length <= 4 * PIECE_CHARS ? bytes : bytes.slice(at, at + 4 * PIECE_CHARS));
   }
 }
 
