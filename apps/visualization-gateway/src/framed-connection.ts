@@ -2,7 +2,7 @@
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Connect } from '@ringwatch/broker-client';
-import { MonitorServiceService } from '@ringwatch/contracts';
+import { QUERY_METHOD } from '@ringwatch/contracts/internal/query-method';
 import { systemClock } from '@ringwatch/kernel/system';
 import { FramedClient } from '@ringwatch/service/internal/nest';
 import { clientOptions, type Certificates } from '@ringwatch/tls';
@@ -18,7 +18,7 @@ export function preferFramed(connectGrpc: Connect, certificates: Certificates | 
     return {
       call: (method, request, options, observer) => {
         if (method === 'query' && framed.isReady) {
-          const subscription = framed.send(MonitorServiceService.query, request, options).subscribe(observer);
+          const subscription = framed.send(QUERY_METHOD, request, options).subscribe(observer);
           return () => subscription.unsubscribe();
         }
         if (method === 'query') void framed.connect();

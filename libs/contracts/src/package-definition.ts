@@ -13,6 +13,7 @@ import { AlertServiceService, MonitorServiceService, protobufPackage } from './g
 import { PeerServiceService, RuleServiceService } from './gen/ringwatch/v1/peer.ts';
 import { SignOutServiceService } from './gen/ringwatch/v1/sign_out.ts';
 import { TargetServiceService } from './gen/ringwatch/v1/targets.ts';
+import { QUERY_METHOD } from './query-method.ts';
 
 /** The protobuf package of every service here. */
 export const PACKAGE = protobufPackage;
@@ -27,7 +28,7 @@ export const packageDefinition: Record<string, Record<string, AnyMethod>> = {
   [`${PACKAGE}.IngestService`]: definitionOf(IngestServiceService),
   [`${PACKAGE}.RoutingService`]: definitionOf(RoutingServiceService),
   [`${PACKAGE}.SelfReportService`]: definitionOf(SelfReportServiceService),
-  [`${PACKAGE}.MonitorService`]: definitionOf(MonitorServiceService),
+  [`${PACKAGE}.MonitorService`]: definitionOf({ ...MonitorServiceService, query: QUERY_METHOD }),
   [`${PACKAGE}.AlertService`]: definitionOf(AlertServiceService),
   [`${PACKAGE}.ConfigService`]: definitionOf(ConfigServiceService),
   [`${PACKAGE}.ConsumerService`]: definitionOf(ConsumerServiceService),

@@ -43,7 +43,6 @@ export class QueryScheduler {
       wake();
     };
     const check = (): void => signal.throwIfAborted();
-    signal.addEventListener('abort', () => wake(), { once: true });
     const ticket = {
       work: 0,
       checkpoint: (work: number): Promise<void> | undefined => {
@@ -52,6 +51,7 @@ export class QueryScheduler {
         if (ticket.work <= SMALL_WORK_MAX || hasSlot) return this.pacer.pause(ticket.work)?.then(check);
         slot ??= new Promise((resolve) => {
           wake = resolve;
+          signal.addEventListener('abort', () => resolve(), { once: true });
           this.#waiting.add(grant);
           this.#grantSlots();
         });

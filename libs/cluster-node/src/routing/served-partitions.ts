@@ -29,8 +29,10 @@ export class ServedPartitions {
 
   /** The partitions that only other brokers can describe. */
   get remote(): number[] {
-    const all = Array.from({ length: this.partitions.count }, (_, partition) => partition);
-    return all.filter((partition) => !this.#isReadHere(partition));
+    const remote: number[] = [];
+    for (let partition = 0; partition < this.partitions.count; partition++)
+      if (!this.#isReadHere(partition)) remote.push(partition);
+    return remote;
   }
 
   /** Undefined if a subscription must use another broker's replica. */

@@ -26,6 +26,8 @@ export const BODY_BYTES_MAX = 4 * 1024 * 1024;
 export const HELLO = Buffer.from('ringwatch framed calls');
 
 const HEADER = { mark: 0, kind: 1, call: 2, bodyBytes: 6, bytes: 10 } as const;
+/** Copying a smaller body into its frame costs less than writing two buffers. */
+const COPIED_BYTES_MAX = 8 * 1024;
 const NO_BODY = Buffer.alloc(0);
 /** A dead peer is detected in 12 to 16 s. Ticks are counted, so a pause of this process is no silence. */
 const TICK_MS = 4_000;
@@ -83,13 +85,21 @@ export class FrameSocket {
 
   send(kind: number, call = 0, body: Uint8Array = NO_BODY): void {
     if (!this.socket.writable) return;
-    const frame = Buffer.allocUnsafe(HEADER.bytes + body.length);
+    const isCopied = body.length <= COPIED_BYTES_MAX;
+    const frame = Buffer.allocUnsafe(HEADER.bytes + (isCopied ? body.length : 0));
     frame[HEADER.mark] = MARK;
     frame[HEADER.kind] = kind;
     frame.writeUInt32LE(call, HEADER.call);
     frame.writeUInt32LE(body.length, HEADER.bodyBytes);
-    frame.set(body, HEADER.bytes);
+    if (isCopied) {
+      frame.set(body, HEADER.bytes);
+      this.socket.write(frame);
+      return;
+    }
+    this.socket.cork();
     this.socket.write(frame);
+    this.socket.write(body);
+    this.socket.uncork();
   }
 
   destroy(cause: string): void {
