@@ -10,7 +10,6 @@
 import { ByteReader, ByteWriter } from '@ringwatch/metrics/internal';
 import { COLUMN_VALUES_MAX, readDeltaColumn, writeDeltaColumn } from './delta-column.ts';
 import type { SampleList } from './sample-buffer.ts';
-import { withCapacity } from './with-capacity.ts';
 
 export const WINDOW_MS = 600_000;
 export const CHUNK_SAMPLES = COLUMN_VALUES_MAX;
@@ -39,17 +38,31 @@ interface Window {
 interface Clock {
   address: number;
   count: number;
+  first: number;
+  last: number;
+  /** Identifies the content of `stamps`. 0 until they are decoded. */
+  serial: number;
   readonly stamps: Float64Array;
 }
 
+/** A chunk that {@link ChunkStore.list} has found. */
+interface Found {
+  view: DataView;
+  at: number;
+  clockAddress: number;
+  /** Another chunk may have replaced the content of this cache entry since. */
+  clock: Clock;
+}
+
 const writer = new ByteWriter();
-/** The chunks that {@link ChunkStore.list} has found, newest first. */
-let found = new Float64Array(16);
+let serials = 0;
 
 export class ChunkStore {
   bytes = 0;
   /** By number. */
   readonly #windows = new Map<number, Window>();
+  /** Newest first. The next series usually has the same clocks, in the same order. */
+  #found: Found[] = [];
   /** The decoded clocks, by the hash of their last stamp. */
   readonly #clocks = Array.from({ length: CACHED_CLOCKS }, (): Clock | undefined => undefined);
 
@@ -73,6 +86,9 @@ export class ChunkStore {
     writeDeltaColumn(writer, stamps, count, from);
     clock.address = this.#appendWritten(Math.floor((last - this.startMs) / WINDOW_MS));
     clock.count = count;
+    clock.first = stamps[from] as number;
+    clock.last = last;
+    clock.serial = ++serials;
     clock.stamps.set(stamps.subarray(from, from + count));
     return clock.address;
   }
@@ -129,51 +145,68 @@ export class ChunkStore {
     let count = 0;
     let address = newest;
     for (let window = this.#windowOf(address); window !== undefined; window = this.#windowOf(address)) {
-      const offset = offsetOf(address);
-      const view = blockOf(window, offset);
-      const clock = view.getUint32(positionOf(offset) + CHUNK.clock, true);
-      const clockView = blockOf(window, clock);
-      if (clockView.getFloat64(positionOf(clock) + CLOCK.last, true) < startMs) break;
-      const first = clockView.getFloat64(positionOf(clock) + CLOCK.first, true);
-      if (first < endMs + 1) {
-        if (count === found.length) found = withCapacity(found, count + 1);
-        found[count] = address;
-        count++;
-      }
-      if (first <= neededMs) break;
-      address = view.getFloat64(positionOf(offset) + CHUNK.previous, true);
+      const { view, at, clock } = this.#find(window, address, count);
+      if (clock.last < startMs) break;
+      if (clock.first < endMs + 1) count++;
+      if (clock.first <= neededMs) break;
+      address = view.getFloat64(at + CHUNK.previous, true);
     }
-    for (let i = count - 1; i >= 0; i--) this.read(found[i] as number, list);
+    for (let i = count - 1; i >= 0; i--) this.#readFound(this.#found[i] as Found, list);
   }
 
   /** Appends the samples of a chunk to `list`. */
   read(address: number, list: SampleList): void {
-    const window = this.#windowOf(address) as Window;
+    this.#readFound(this.#find(this.#windowOf(address) as Window, address, 0), list);
+  }
+
+  #find(window: Window, address: number, position: number): Found {
     const offset = offsetOf(address);
-    const block = blockOf(window, offset);
-    const clockOffset = block.getUint32(positionOf(offset) + CHUNK.clock, true);
-    const clockAddress = address - offset + clockOffset;
-    const view = blockOf(window, clockOffset);
-    const clockAt = positionOf(clockOffset);
-    const clock = this.#cachedClock(view.getFloat64(clockAt + CLOCK.last, true));
-    if (clock.address !== clockAddress) {
-      clock.address = clockAddress;
-      clock.count = view.getUint8(clockAt + CLOCK.count);
-      readDeltaColumn(new ByteReader(view, clockAt + CLOCK.stamps), clock.stamps, clock.count);
-    }
+    const view = blockOf(window, offset);
+    const at = positionOf(offset);
+    const clockAddress = address - offset + view.getUint32(at + CHUNK.clock, true);
+    const found = (this.#found[position] ??= { view, at, clockAddress, clock: this.#clockAt(clockAddress) });
+    found.view = view;
+    found.at = at;
+    found.clockAddress = clockAddress;
+    if (found.clock.address !== clockAddress) found.clock = this.#clockAt(clockAddress);
+    return found;
+  }
+
+  #readFound({ view, at, clockAddress, clock: cached }: Found, list: SampleList): void {
+    const clock = cached.address === clockAddress ? cached : this.#clockAt(clockAddress);
+    if (clock.serial === 0) this.#decode(clock);
     list.reserve(CHUNK_SAMPLES);
+    readDeltaColumn(new ByteReader(view, at + CHUNK.values), list.values, clock.count, list.length);
+    list.appendClock(clock);
+  }
+
+  #clockAt(address: number): Clock {
+    const view = blockOf(this.#windowOf(address) as Window, address);
+    const at = positionOf(address);
+    const last = view.getFloat64(at + CLOCK.last, true);
+    const clock = this.#cachedClock(last);
+    if (clock.address === address) return clock;
+    clock.address = address;
+    clock.count = view.getUint8(at + CLOCK.count);
+    clock.first = view.getFloat64(at + CLOCK.first, true);
+    clock.last = last;
+    clock.serial = 0;
+    return clock;
+  }
+
+  #decode(clock: Clock): void {
+    const view = blockOf(this.#windowOf(clock.address) as Window, clock.address);
     readDeltaColumn(
-      new ByteReader(block, positionOf(offset) + CHUNK.values),
-      list.values,
+      new ByteReader(view, positionOf(clock.address) + CLOCK.stamps),
+      clock.stamps,
       clock.count,
-      list.length,
     );
-    list.stamps.set(clock.stamps, list.length);
-    list.length += clock.count;
+    clock.serial = ++serials;
   }
 
   /** @param timeMs the start of a window. */
   evictBefore(timeMs: number): void {
+    this.#found = [];
     for (const [number, window] of this.#windows) {
       if (this.startMs + number * WINDOW_MS >= timeMs) continue;
       this.#windows.delete(number);
@@ -182,12 +215,19 @@ export class ChunkStore {
   }
 
   #windowOf(address: number): Window | undefined {
-    return this.#windows.get(Math.floor(address / WINDOW_ADDRESSES));
+    return this.#windows.get(Math.floor(address / WINDOW_ADDRESSES) | 0);
   }
 
   #cachedClock(lastStamp: number): Clock {
     const entry = (lastStamp >>> 0) % CACHED_CLOCKS;
-    this.#clocks[entry] ??= { address: NO_CHUNK, count: 0, stamps: new Float64Array(CHUNK_SAMPLES) };
+    this.#clocks[entry] ??= {
+      address: NO_CHUNK,
+      count: 0,
+      first: Number.NaN,
+      last: Number.NaN,
+      serial: 0,
+      stamps: new Float64Array(CHUNK_SAMPLES),
+    };
     return this.#clocks[entry];
   }
 
@@ -232,7 +272,7 @@ function clockOffsetOf(window: Window, address: number): number {
 }
 
 function hasStamps(clock: Clock, stamps: Float64Array, from: number, count: number): boolean {
-  if (clock.count !== count) return false;
+  if (clock.serial === 0 || clock.count !== count) return false;
   for (let i = 0; i < count; i++) if (clock.stamps[i] !== stamps[from + i]) return false;
   return true;
 }

@@ -4,13 +4,14 @@
  */
 import { CHUNK_SAMPLES, ChunkStore, NO_CHUNK } from './chunk-store.ts';
 import { RowBlock } from './row-block.ts';
-import { SampleList, stampOf, type SampleBuffer, type Samples } from './sample-buffer.ts';
+import { ReadList, SampleList, stampOf, type SampleBuffer, type Samples } from './sample-buffer.ts';
 import { SlotStore } from './slot-store.ts';
 import { withCapacity } from './with-capacity.ts';
 
 const SERIES_BYTES = 28;
 
 const list = new SampleList();
+const readList = new ReadList();
 /** The samples of the next chunk. */
 const sealed = new SampleList();
 
@@ -111,20 +112,20 @@ export class SampleStore {
     if (this.lastMsOf(id) < startMs) return undefined;
     const neededMs = Math.max(startMs, instantMs);
     const block = this.#blocks[id];
-    list.length = 0;
+    readList.clear();
     if (block === undefined) {
       const firstMs = this.#slots.firstMsOf(id);
       if (firstMs > neededMs) this.#listChunks(id, startMs, neededMs, endMs);
-      if (firstMs <= endMs) this.#slots.list(id, neededMs, list);
+      if (firstMs <= endMs) this.#slots.list(id, neededMs, readList);
     } else {
       const column = this.#columns[id] as number;
       const row = block.rowAt(column, neededMs);
       if (row < 0) this.#listChunks(id, startMs, neededMs, endMs);
-      if (block.firstMs <= endMs) block.list(column, Math.max(0, row), list);
+      if (block.firstMs <= endMs) block.list(column, Math.max(0, row), readList);
     }
-    const from = Math.max(list.search(startMs), list.search(instantMs + 1) - 1);
-    const to = list.search(endMs + 1);
-    return from < to ? buffer.copy(list, from, to) : undefined;
+    const from = Math.max(readList.search(startMs), readList.search(instantMs + 1) - 1);
+    const to = readList.search(endMs + 1);
+    return from < to ? buffer.copy(readList, from, to) : undefined;
   }
 
   /** @param floorMs the start of a window. */
@@ -256,7 +257,7 @@ export class SampleStore {
   }
 
   #listChunks(id: number, startMs: number, neededMs: number, endMs: number): void {
-    this.#chunks.list(this.#newestChunks[id] as number, startMs, neededMs, endMs, list);
+    this.#chunks.list(this.#newestChunks[id] as number, startMs, neededMs, endMs, readList);
   }
 }
 
