@@ -11,6 +11,8 @@ import { readColumn, writeColumn, type ByteReader, type ByteWriter } from '@ring
 export const COLUMN_VALUES_MAX = 32;
 
 const SCALES = Float64Array.of(1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9);
+/** 2^shift as a double, which multiplies without an overflow check. */
+const FACTORS = Float64Array.from({ length: 31 }, (_, shift) => 2 ** shift);
 /** In place of an exponent: the encoding of stored chunks follows. */
 const GENERAL = 0xff;
 /** Differences of deltas stay exact below this magnitude. */
@@ -50,14 +52,16 @@ export function readDeltaColumn(from: ByteReader, into: Float64Array, count: num
   let integer = from.signed();
   const smallest = from.signed();
   const width = from.u8();
-  const factor = width === 0 ? 0 : 1 << from.u8();
+  const factor = width === 0 ? 0 : (FACTORS[from.u8()] as number);
   const mask = (1 << width) - 1;
   const { view, at } = from;
   into[first] = integer / scale;
-  for (let i = 1, bit = 0; i < count; i++, bit += width) {
-    const residual = (view.getInt32(at + (bit >> 3), true) >> (bit & 7)) & mask;
+  // `| 0` spares the loop its overflow checks.
+  const end = (first + count) | 0;
+  for (let i = (first + 1) | 0, bit = at << 3; i < end; i = (i + 1) | 0, bit = (bit + width) | 0) {
+    const residual = (view.getInt32(bit >> 3, true) >> (bit & 7)) & mask;
     integer += smallest + residual * factor;
-    into[first + i] = integer / scale;
+    into[i] = integer / scale;
   }
 }
 

@@ -92,8 +92,9 @@ inline double Extrapolate(const Spec& spec, const Step& step, const double* valu
   if (has_reset)
     for (u32 i = step.from + 1; i < step.to; i++)
       if (values[i] < values[i - 1]) change += values[i - 1];
-  // A counter is not extrapolated to below zero.
-  if (spec.function != kDelta && change > 0 && first >= 0) {
+  // A counter is not extrapolated to below zero. Most are too far from zero, which needs no division to see.
+  const bool is_far = first >= change && step.sampled >= step.before;
+  if (!is_far && spec.function != kDelta && change > 0 && first >= 0) {
     const double to_zero = step.sampled * (first / change);
     if (to_zero < step.before)
       return change * ((step.sampled + to_zero + step.after) / step.sampled / spec.PerSeconds());

@@ -62,7 +62,8 @@ export class KernelCursor {
     const { steps } = this.spec;
     run(table, this.#column, this.#tableSpec, progress);
     if (progress.step < steps) return WORK_PER_CHECKPOINT;
-    if (progress.hasValue) this.counterNames?.check(table.label(this.#column, METRIC_NAME));
+    if (progress.hasValue && this.counterNames?.isDone === false)
+      this.counterNames.check(table.label(this.#column, METRIC_NAME));
     progress.step = 0;
     progress.hasValue = false;
     this.#column++;
