@@ -55,8 +55,8 @@ export class BitReader {
 
   /** Reads up to 48 bits. */
   takeLong(bits: number): number {
-    const low = Math.min(bits, STEP_BITS);
-    const high = this.take(bits - low);
-    return high * 2 ** low + this.take(low);
+    if (bits <= STEP_BITS) return this.take(bits);
+    const high = this.take(bits - STEP_BITS);
+    return high * (1 << STEP_BITS) + this.take(STEP_BITS);
   }
 }

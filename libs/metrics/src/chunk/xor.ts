@@ -69,10 +69,10 @@ export function readXor(view: DataView, from: number, values: Float64Array, coun
         length = Math.min(bits.take(LENGTH_BITS) + 1, 64 - leading);
       }
       const end = leading + length;
-      if (end <= 32) high ^= bits.takeLong(length) * 2 ** (32 - end);
+      if (end <= 32) high ^= bits.takeLong(length) << (32 - end);
       else {
         high ^= bits.takeLong(32 - leading);
-        low ^= bits.takeLong(end - 32) * 2 ** (64 - end);
+        low ^= bits.takeLong(end - 32) << (64 - end);
       }
     }
     halves[2 * i] = low;

@@ -1,9 +1,10 @@
 /** The imported series of one host in a span of time, as verified pages. A series is decoded on demand. */
 import type { Schema } from '@ringwatch/metrics';
 import type { SampleSeries } from '@ringwatch/samples';
-import { firstAfter, inTimeOrder, VerifiedPage } from '@ringwatch/samples/internal';
+import { firstAfter, VerifiedPage } from '@ringwatch/samples/internal';
 import type { Samples, TimeSpan } from '@ringwatch/series-index';
 import { unflushedSeries, type ImportedPart } from '../imported/imported-part.ts';
+import { JoinedSamples } from './joined-samples.ts';
 
 /** Estimated sizes. */
 const BYTES = { series: 250, column: 60, unflushed: 300 };
@@ -129,39 +130,4 @@ function within(samples: Samples, { startMs, endMs }: TimeSpan): Samples {
     values: values.subarray(from, to),
     stale: stale?.subarray(from, to),
   };
-}
-
-/** As `mergeSeries`, for parts that are valid only until the next part is decoded. */
-class JoinedSamples {
-  /** The timestamps, and then the values. */
-  readonly #cells: Float64Array;
-  #stale: Uint8Array | undefined;
-  #length = 0;
-  #isAscending = true;
-
-  constructor(private readonly capacity: number) {
-    this.#cells = new Float64Array(Buffer.allocUnsafeSlow(16 * capacity).buffer);
-  }
-
-  append({ timestamps, values, stale }: Samples): void {
-    const at = this.#length;
-    if (at > 0 && (timestamps[0] as number) <= (this.#cells[at - 1] as number)) this.#isAscending = false;
-    this.#cells.set(timestamps, at);
-    this.#cells.set(values, this.capacity + at);
-    this.#length += values.length;
-    if (stale === undefined) return;
-    this.#stale ??= new Uint8Array(this.capacity);
-    this.#stale.set(stale, at);
-  }
-
-  finish(): Samples | undefined {
-    const length = this.#length;
-    if (length === 0) return undefined;
-    const samples = {
-      timestamps: this.#cells.subarray(0, length),
-      values: this.#cells.subarray(this.capacity, this.capacity + length),
-      stale: this.#stale?.subarray(0, length),
-    };
-    return this.#isAscending ? samples : inTimeOrder({ ...samples, key: '' });
-  }
 }
