@@ -16,6 +16,7 @@ import { chunkWindowStart } from '@ringwatch/redis-keyspace';
 import type { Database, RootDatabase } from 'lmdb';
 import { expirySecondsOf, PackedWindow, type PackedChunk } from '../packed-reports.ts';
 import { treeBytes } from './open-database.ts';
+import { slabEncoder } from './slab-encoder.ts';
 
 type ChunkKey = [window: number, hostId: string, serial: number];
 type HostKey = [window: number, hostId: string];
@@ -41,6 +42,8 @@ export interface ChunkTreeOptions {
 export class ChunkTree {
   #root!: RootDatabase<string, string>;
   #chunks!: Database<Buffer, ChunkKey>;
+  /** The same table, for the short-lived values of {@link page}. */
+  #scanned!: Database<Buffer, ChunkKey>;
   #unmerged!: Database<string, HostKey>;
   #expiries!: Database<string, ExpiryKey>;
   /** The next chunk expiry of each window: the inverse index of {@link #expiries}. */
@@ -62,6 +65,9 @@ export class ChunkTree {
   switchTo(root: RootDatabase<string, string>): void {
     this.#root = root;
     this.#chunks = root.openDB({ name: 'chunks', encoding: 'binary' });
+    // The types of `lmdb` have the option `encoder` only for the root, but every table accepts it.
+    const scanned = { name: 'chunks', encoder: slabEncoder() };
+    this.#scanned = root.openDB(scanned);
     this.#unmerged = root.openDB({ name: 'unmerged', encoding: 'string' });
     this.#expiries = root.openDB({ name: 'window-expiries', encoding: 'string' });
     this.#due = root.openDB({ name: 'window-due', encoding: 'json' });
@@ -110,7 +116,7 @@ export class ChunkTree {
     ) {
       const before = chunks.length;
       if (wants?.(window, window + windowSeconds) ?? true) {
-        for (const { value } of this.#chunks.getRange(spanOf(hostId, window))) {
+        for (const { value } of this.#scanned.getRange(spanOf(hostId, window))) {
           chunks.push(value);
           bytes += value.length;
         }
