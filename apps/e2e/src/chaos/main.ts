@@ -2,9 +2,6 @@
  * `nx run e2e:chaos`: repeatedly injects faults into real brokers under load, on the embedded store and on
  * Redis. No acknowledged report may be missing or altered.
  *
- * usage: npm run chaos -- [SCENARIO …] [--rounds N] [--seed S] [--store embedded|redis] [--short]
- *        [--guarded]
- *
  * The scenario `redis` selects all Redis deployment scenarios: failovers, several storage clusters, other
  * servers.
  *
@@ -105,26 +102,30 @@ const GROUPS: Readonly<Record<string, readonly string[]>> = {
 };
 const TRIAL_MAX_MS = 30 * 60_000;
 const SEEDS = 2 ** 31;
+const USAGE =
+  'usage: npm run chaos -- [SCENARIO …] [--rounds N] [--seed S] [--store embedded|redis] ' +
+  '[--short] [--guarded]';
+const EXIT_USAGE = 64;
+const OPTIONS = {
+  rounds: { type: 'string' },
+  seed: { type: 'string' },
+  store: { type: 'string' },
+  short: { type: 'boolean', default: false },
+  guarded: { type: 'boolean', default: false },
+  help: { type: 'boolean', short: 'h', default: false },
+} as const;
 
-const { values, positionals } = parseArgs({
-  args: argv.slice(2),
-  allowPositionals: true,
-  options: {
-    rounds: { type: 'string' },
-    seed: { type: 'string' },
-    store: { type: 'string' },
-    short: { type: 'boolean', default: false },
-    guarded: { type: 'boolean', default: false },
-  },
-});
+const { values, positionals } = readArguments();
+if (values.help) {
+  console.log(`${USAGE}\n\nScenarios: ${Object.keys({ ...SCENARIOS, ...GROUPS }).join(', ')}`);
+  exit(0);
+}
 const names = positionals.flatMap((name) => GROUPS[name] ?? [name]);
 const unknown = names.filter((name) => !Object.hasOwn(SCENARIOS, name));
-if (unknown.length > 0) {
-  console.error(
-    `unknown scenario ${unknown.join(', ')}: expected one of ${Object.keys(SCENARIOS).join(', ')}`,
-  );
-  exit(64);
-}
+if (unknown.length > 0)
+  refuse(`unknown scenario ${unknown.join(', ')}: expected one of ${Object.keys(SCENARIOS).join(', ')}`);
+if (values.store !== undefined && values.store !== 'embedded' && values.store !== 'redis')
+  refuse(`unknown store ${values.store}: expected embedded or redis`);
 const seed = Number(values.seed ?? Math.floor(Math.random() * SEEDS));
 turnOffSelfReports();
 if (values.guarded) await guardAll();
@@ -141,6 +142,19 @@ for (const name of names.length > 0 ? names : Object.keys(SCENARIOS)) {
 }
 stdout.write(`${counts.passed} passed, ${counts.failed} failed\n`);
 exit(counts.failed === 0 ? 0 : 1);
+
+function readArguments(): ReturnType<typeof parseArgs<{ options: typeof OPTIONS; allowPositionals: true }>> {
+  try {
+    return parseArgs({ args: argv.slice(2), allowPositionals: true, options: OPTIONS });
+  } catch (error) {
+    return refuse((error as Error).message);
+  }
+}
+
+function refuse(problem: string): never {
+  console.error(`${problem}\n${USAGE}`);
+  return exit(EXIT_USAGE);
+}
 
 async function interrupt(): Promise<void> {
   isInterrupted = true;
