@@ -59,7 +59,7 @@ export const brokerConfig = z.object({
     7103,
     'Port for membership traffic between brokers: discovery, joining and heartbeats',
   ),
-  raftPort: portField(7104, 'Port for Raft replication between brokers'),
+  raftPort: portField(7104, 'Port for Raft replication between brokers, with --peers or --bootstrap-expect'),
   zone: z
     .string()
     .max(64)

@@ -9,6 +9,7 @@ import {
   type KeyProfile,
   type KeyRef,
 } from '@ringwatch/redis-keyspace';
+import { DAY_MS, ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 import { toFault } from '@ringwatch/kernel';
 import { Failure } from './broker-api.ts';
 import { table } from './cluster-view.ts';
@@ -21,6 +22,9 @@ const REPORT_BYTES = 440;
 const METRIC_BYTES = 26;
 /** Approximate bytes per sample in the packed tier. */
 const PACKED_BYTES = 1.3;
+/** Approximate bytes of a series' hourly rollups per day. */
+const ROLLUP_DAY_BYTES = 150;
+const ROLLUP_DAYS = ROLLUP_RETENTION_MS / DAY_MS;
 const MIB = 1024 * 1024;
 
 /** Describes a key. Returns undefined if it is not a ringwatch key under any profile. */
@@ -82,6 +86,7 @@ interface Needs {
   readonly rawReports: number;
   readonly rawBytes: number;
   readonly packedBytes: number;
+  readonly rollupBytes: number;
 }
 
 /** Estimates the Redis memory for a workload. */
@@ -93,14 +98,16 @@ export function estimateNeeds(hosts: number, metrics: number, everySeconds: numb
     rawReports: Math.round(reports),
     rawBytes: Math.ceil(bytes),
     packedBytes: Math.ceil(values * PACKED_BYTES),
+    rollupBytes: Math.ceil(hosts * metrics * ROLLUP_DAYS * ROLLUP_DAY_BYTES),
   };
 }
 
-export function needsText({ rawReports, rawBytes, packedBytes }: Needs): string {
+export function needsText({ rawReports, rawBytes, packedBytes, rollupBytes }: Needs): string {
   const recent = plural(rawReports, 'report');
   const lines = [
     `about ${Math.ceil(rawBytes / MIB)} MiB in Redis for ${recent} of the last 15 minutes`,
     `about ${Math.ceil(packedBytes / MIB)} MiB for 15 days of packed history`,
+    `about ${Math.ceil(rollupBytes / MIB)} MiB for ${ROLLUP_DAYS} days of hourly rollups`,
   ];
   return `${lines.join('\n')}\n`;
 }

@@ -21,16 +21,23 @@ type MoveFlags = Omit<MoveOptions, 'broker' | 'onProgress' | 'rate' | 'windowSec
 };
 
 interface AuditFlags {
-  readonly redis: string;
+  readonly redis?: string;
   readonly prefix?: string;
   readonly credentialsDir?: string;
   readonly credentials?: string;
 }
 
 const redisUrl = (): Option =>
-  new Option('-r, --redis <url>', 'the Redis that stores the reports')
-    .env('RINGWATCH_REDIS_URL')
-    .makeOptionMandatory();
+  new Option('-r, --redis <url>', 'the Redis that stores the reports (required)').env('RINGWATCH_REDIS_URL');
+
+async function auditedUrl({ redis, credentialsDir, credentials }: AuditFlags): Promise<string> {
+  if (redis !== undefined) return loginUrl(redis, credentialsDir, credentials);
+  throw new Failure(
+    'this command inspects Redis: pass --redis URL. ' +
+      'For the size of the embedded store, run: ringwatch query ringwatch_store_bytes',
+    EXIT.usage,
+  );
+}
 
 export function addStoreCommands(program: Command, context: CommandContext): void {
   const { api, print } = context;
@@ -72,9 +79,9 @@ function addAuditCommands(store: Command, { print }: CommandContext): void {
     .option('--prefix <prefix>', 'the key prefix of the deployment')
     .option('--credentials <name>', 'the credentials of the storage cluster')
     .addOption(credentialsDirOption())
-    .action(async ({ redis, prefix, credentialsDir, credentials }: AuditFlags) => {
+    .action(async (flags: AuditFlags) => {
       const { scanRedis, statsText } = await import('./redis-commands.ts');
-      const audit = await scanRedis(await loginUrl(redis, credentialsDir, credentials), false, prefix);
+      const audit = await scanRedis(await auditedUrl(flags), false, flags.prefix);
       print(audit, statsText(audit));
     });
 
@@ -89,13 +96,9 @@ function addAuditCommands(store: Command, { print }: CommandContext): void {
       .option('--prefix <prefix>', 'the key prefix of the deployment')
       .option('--credentials <name>', 'the credentials of the storage cluster')
       .addOption(credentialsDirOption())
-      .action(async ({ redis, prefix, credentialsDir, credentials }: AuditFlags) => {
+      .action(async (flags: AuditFlags) => {
         const { findingsText, scanRedis } = await import('./redis-commands.ts');
-        const audit = await scanRedis(
-          await loginUrl(redis, credentialsDir, credentials),
-          isRepairing,
-          prefix,
-        );
+        const audit = await scanRedis(await auditedUrl(flags), isRepairing, flags.prefix);
         print(audit, findingsText(audit));
         const left = Object.values(audit.found).reduce((sum, count) => sum + count, 0) - audit.mended;
         if (left > 0) process.exitCode = EXIT.failed;

@@ -1,0 +1,24 @@
+import { afterEach, expect, test, vi } from 'vitest';
+import { ringwatch } from './command-line.suite.ts';
+import { EXIT } from './exit-codes.ts';
+
+afterEach(() => void vi.unstubAllEnvs());
+
+test('store plan includes the rollups, whose size does not depend on the interval', async () => {
+  const plan = async (seconds: string) =>
+    JSON.parse((await ringwatch('store', 'plan', '2000', '50', seconds, '--json')).stdout);
+  const [often, seldom] = [await plan('10'), await plan('60')];
+  expect(often.packedBytes).toBe(6 * seldom.packedBytes);
+  expect([often.rollupBytes, seldom.rollupBytes]).toEqual([6e9, 6e9]);
+  const { stdout } = await ringwatch('store', 'plan', '2000', '50', '10');
+  expect(stdout).toContain('about 5723 MiB for 400 days of hourly rollups');
+});
+
+test.each(['stats', 'verify', 'repair'])('store %s without a Redis names the remedies', async (name) => {
+  vi.stubEnv('RINGWATCH_REDIS_URL', undefined);
+  const { error } = await ringwatch('store', name);
+  expect(error).toMatchObject({
+    exitCode: EXIT.usage,
+    message: expect.stringMatching(/--redis URL.*ringwatch_store_bytes/),
+  });
+});
