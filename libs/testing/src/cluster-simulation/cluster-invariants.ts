@@ -56,6 +56,11 @@ export class ClusterInvariants {
   readonly #maps: string[] = [];
   /** Time of the last entry that marked a broker down. */
   #downMs = 0;
+  /** The time at which each member first joined; 0 for a founder, or if it is unknown. */
+  readonly #joinedMs = new Map<string, number>();
+  /** The members that the control group has recorded as present or future voters, as `PARTITION ID`. */
+  readonly #recordedVoters = new Set<string>();
+  #recordedIndex = -1;
 
   constructor(private readonly world: InvariantsWorld) {}
 
@@ -72,7 +77,11 @@ export class ClusterInvariants {
       return;
     }
     this.promotions++;
-    const learner = this.world.brokers.get(nodeId)?.node.group(raft.id);
+    const broker = this.world.brokers.get(nodeId);
+    const partition = this.world.partitions.indexOf(raft.id);
+    if (partition >= 0 && !this.#recordedVoters.has(`${partition} ${broker?.member.id}`))
+      this.fail(`${nodeId} is promoted in group ${raft.id} before the control group has recorded it`);
+    const learner = broker?.node.group(raft.id);
     const lag = raft.committed - (learner?.lastIndex ?? raft.committed);
     if (lag > this.world.settings.lagMax + LAG_SLACK)
       this.fail(`${nodeId} is promoted in group ${raft.id} while ${lag} entries behind`);
@@ -87,6 +96,7 @@ export class ClusterInvariants {
     // The states of large clusters are compared at intervals, because each comparison serializes them.
     if (state.appliedIndex % Math.ceil(state.placements.length / PARTITIONS_PER_COMPARISON) === 0)
       this.world.controlInvariants.applied(node, state.appliedIndex, xxh32(JSON.stringify(state.snapshot())));
+    this.#record(state);
     for (const was of before.members) {
       const member = state.members.get(was.id);
       if (member === undefined) this.#isForgotten(was);
@@ -97,12 +107,24 @@ export class ClusterInvariants {
     this.world.copies.mapped(state);
   }
 
+  /** Notes the joins and placements of a state that no broker has had before. */
+  #record({ appliedIndex, members, placements }: ControlState): void {
+    if (appliedIndex <= this.#recordedIndex) return;
+    this.#recordedIndex = appliedIndex;
+    for (const { id, state, sinceMs } of members.values())
+      if (!this.#joinedMs.has(id)) this.#joinedMs.set(id, state === 'active' ? sinceMs : 0);
+    for (const [partition, { replicas, rising = [] }] of placements.entries())
+      for (const id of [...replicas, ...rising]) this.#recordedVoters.add(`${partition} ${id}`);
+  }
+
   /** Called when a broker applies an entry that marks a member down. */
   #isDown({ id, sinceMs }: ClusterMember): void {
     const { brokers, state, settings, nowMs, virtualMs } = this.world;
     // Skip repeats by other brokers, and old entries: the member may have returned while they were in flight.
     if (sinceMs <= this.#downMs || nowMs() - sinceMs > ENTRY_MS) return;
     this.#downMs = sinceMs;
+    const ageMs = sinceMs - (this.#joinedMs.get(id) ?? 0);
+    if (ageMs < settings.offlineMs) this.fail(`${id} is marked down ${ageMs} ms after it joined`);
     const others = Array.from(state().members.keys()).filter((other) => other !== id);
     const hearing = Array.from(brokers.values()).filter(({ member, contacts }) => {
       const silences = (contacts.get(id) ?? []).map((atMs) => virtualMs() - atMs);

@@ -15,6 +15,8 @@ export interface Scenario {
   readonly zones: number;
   /** If true, every broker starts with every partition, until the operator finalises the cluster. */
   readonly isOld: boolean;
+  /** If true, an old cluster must converge after the faults before the operator finalises it. */
+  readonly isFinalisedLast: boolean;
   /** If true, the operator replaces every machine instead of acting at random. */
   readonly isReplacing: boolean;
   /** The mean time between two writes to the cluster. */
@@ -26,6 +28,7 @@ export interface Scenario {
 
 const REPLACING_EVERY = 3;
 const OLD_EVERY = 4;
+const FINALISED_LAST_EVERY = 2 * OLD_EVERY;
 
 /** A cluster of three to seven brokers. */
 export function smallScenario(seed: number, random: Random): Scenario {
@@ -38,6 +41,7 @@ export function smallScenario(seed: number, random: Random): Scenario {
     membersMax: 7,
     zones: [0, 2, 3, 4][randomBelow(random, 4)] as number,
     isOld: seed % OLD_EVERY === 1,
+    isFinalisedLast: seed % FINALISED_LAST_EVERY === OLD_EVERY + 1,
     isReplacing,
     writeEveryMs: 600,
     failingMs: 180_000,
@@ -52,6 +56,7 @@ export const LARGE_SCENARIO: Scenario = {
   membersMax: 50,
   zones: 3,
   isOld: false,
+  isFinalisedLast: false,
   isReplacing: false,
   writeEveryMs: 30,
   failingMs: 60_000,

@@ -4,9 +4,10 @@
  * group, it checks:
  *
  * 1. Each control entry yields one cluster state, so each epoch has one partition map.
- * 2. A learner becomes a voter only when it is within a few entries of the commit index. A voter is demoted
- *    only when the group has as many other voters as the map requires (three, if there are enough members).
- * 3. A member that most others can reach is not marked down.
+ * 2. A learner becomes a voter only when it is within a few entries of the commit index, and the control
+ *    group has recorded it. A voter is demoted only when the group has as many other voters as the map
+ *    requires (three, if there are enough members).
+ * 3. A member that most others can reach, or that joined less than `offlineMs` ago, is not marked down.
  * 4. No complete copy is deleted until three other copies are complete (fewer, if the map has had fewer).
  * 5. A read returns every write that was acknowledged before it began, or reports a gap that covers it.
  * 6. After the faults stop, every partition converges on three copies, in as many zones as possible. Each

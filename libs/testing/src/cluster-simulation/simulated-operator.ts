@@ -66,7 +66,8 @@ export class SimulatedOperator {
   /** Operates the cluster as the scenario prescribes, until {@link stop}. */
   start(): void {
     const { scenario, time, random } = this.world;
-    if (scenario.isOld) time.after(random.next() * FINALISE_MS_MAX, () => this.#finalise());
+    if (scenario.isFinalisedLast) this.#finaliseOnceConverged();
+    else if (scenario.isOld) time.after(random.next() * FINALISE_MS_MAX, () => this.#finalise());
     this.#crashMoves();
     if (scenario.isReplacing) this.#replaceAll();
     else this.#grow();
@@ -77,6 +78,11 @@ export class SimulatedOperator {
     if (brokers.size >= scenario.growsTo) return this.#operateAtRandom();
     this.#join();
     time.after(POLL_MS, () => this.#grow());
+  }
+
+  #finaliseOnceConverged(): void {
+    if (this.#isStopped && this.world.rules.pendingReason() === undefined) this.#finalise();
+    else this.world.time.after(POLL_MS, () => this.#finaliseOnceConverged());
   }
 
   #finalise(): void {
