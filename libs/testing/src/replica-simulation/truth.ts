@@ -42,7 +42,7 @@ export class Truth {
     carriedReports: 0,
   };
 
-  /** @returns a violation if another replica had different outcomes. */
+  /** @returns a violation if another replica had different outcomes, or a deleted report returns. */
   applied(
     { index, entry, statuses }: AppliedEntry,
     reportsOf: () => readonly Report[],
@@ -61,8 +61,9 @@ export class Truth {
     }
     for (const report of reportsOf()) {
       const held = { index, tiers: tiersOf(report.hostId) };
-      if (entry.kind === 'carried') this.#carry(held, report);
-      else this.#keep(held, report);
+      if (entry.kind !== 'carried') this.#keep(held, report);
+      else if (entry.asOf >= (this.#forgottenAt.get(report.hostId) ?? 0)) this.#carry(held, report);
+      else return `entry ${index} logs ${report.hostId} at ${report.timestamp} again after its deletion`;
     }
     return undefined;
   }
