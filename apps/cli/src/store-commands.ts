@@ -28,7 +28,7 @@ interface AuditFlags {
 }
 
 const redisUrl = (): Option =>
-  new Option('-r, --redis <url>', 'the Redis that stores the reports (required)').env('RINGWATCH_REDIS_URL');
+  new Option('-r, --redis <url>', 'the Redis that stores the reports').env('RINGWATCH_REDIS_URL');
 
 async function auditedUrl({ redis, credentialsDir, credentials }: AuditFlags): Promise<string> {
   if (redis !== undefined) return loginUrl(redis, credentialsDir, credentials);
