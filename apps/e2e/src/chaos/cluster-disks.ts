@@ -1,11 +1,12 @@
 /** One of three brokers gets a corrupt log or a full disk, and the others must keep working. */
 import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { ChildApp } from '@ringwatch/testing';
 import type { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { clusterAt, leave, memberAt, settled } from '../cluster/cluster-state.ts';
 import { SmallDisk } from '../durability/failing-disk.ts';
+import type { Load } from '../durability/report-history.ts';
+import { KEYS } from '../durability/report-source.ts';
 import { checkAll, QUICK, ready, startCluster } from './clusters.ts';
 import { BOTH_STORES, MIB, within, type Scenario } from './scenario.ts';
 import type { Trial } from './trial.ts';
@@ -18,7 +19,12 @@ const LOG_MIB = 256;
 const SHORT_LOG_MIB = 16;
 /** Close to the brokers' maximum rate, so that the log constantly needs new segments. */
 const MANY_PER_SECOND = 24_000;
-const NOTICED_WITHIN_MS = 120_000;
+/** A log has allocated at most two segments in advance, each an eighth of its limit. */
+const ALLOCATED_PART = 2 / 8;
+/** A report takes at least the size of its values in the log. */
+const REPORT_BYTES_MIN = KEYS.length * Float64Array.BYTES_PER_ELEMENT;
+const REPORTS_PER_POLL = 2_000;
+const ACKNOWLEDGED_WITHIN_MS = 30_000;
 const WELL_WITHIN_MS = 120_000;
 
 /** The checks in a `/readyz` response. */
@@ -122,7 +128,7 @@ export const clusterFullDisk: Scenario = {
       const other = cluster.brokers[(full + 1) % BROKERS] as ChildApp;
       const load = await trial.load(other, 1_000, trial.scaled(MANY_PER_SECOND));
       disks[full]?.fill(trial.between(0, 2 * MIB));
-      trial.say(await within(NOTICED_WITHIN_MS, 'an alarm about a full disk', alarm(broker)));
+      trial.say(await alarm(broker, load, logMib * MIB));
       await load.more(trial.scaled(10_000));
       if (load.isOver) throw new Error('a broker closed a stream because another broker failed');
       disks[full]?.makeRoom();
@@ -139,11 +145,18 @@ function mountAt({ folder, onEnd }: Trial, index: number, sizeMib: number): Smal
   return disk;
 }
 
-/** Waits for a full disk and returns the `log` detail of `/readyz`. */
-async function alarm(broker: ChildApp): Promise<string> {
-  for (;;) {
+/**
+ * Returns the `log` detail of `/readyz`. The log is full only when its allocated segments are, so the limit
+ * is a number of reports, which does not depend on the speed of the machine.
+ * @throws if the load stalls, or if the broker reports no full disk within that number.
+ */
+async function alarm(broker: ChildApp, load: Load, logBytesMax: number): Promise<string> {
+  const reportsMax = Math.ceil((logBytesMax * ALLOCATED_PART) / REPORT_BYTES_MIN);
+  for (let reports = 0; reports < reportsMax; reports += REPORTS_PER_POLL) {
+    await within(ACKNOWLEDGED_WITHIN_MS, 'the next acknowledgements', load.more(REPORTS_PER_POLL));
+    if (load.isOver) throw new Error('a broker closed a stream because another broker failed');
     const { checks } = (await (await fetch(`${broker.http}/readyz`)).json()) as { readonly checks: Checks };
     if (checks['log']?.detail !== undefined) return checks['log'].detail;
-    await delay(100);
   }
+  throw new Error(`the broker reported no full disk within ${reportsMax} reports`);
 }
