@@ -16,7 +16,7 @@ import type { StoredAlert } from './fixture-alerts.ts';
 import type { RedisKey } from './redis-dump.ts';
 
 export interface FixtureId {
-  /** The commit that wrote the fixture: a release, or the reference for a cluster version. */
+  /** The name of the release that wrote the fixture. */
   readonly release: string;
   readonly store: 'embedded' | 'redis';
   readonly stop: 'clean' | 'killed';

@@ -1,11 +1,10 @@
 /**
  * Writes the data fixtures of a release: for each store, one after a clean stop and one after SIGKILL.
  *
- * usage: node src/upgrade/main.ts CHECKOUT
+ * usage: node src/upgrade/main.ts NAME CHECKOUT
  *
- * CHECKOUT is a Git checkout of the release in which the libraries are built and the apps are bundled.
+ * CHECKOUT is a checkout of release NAME in which the libraries are built and the apps are bundled.
  */
-import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -22,9 +21,9 @@ import { ReleaseSystem } from './release-system.ts';
 import { Version7Writer } from './version-7-writer.ts';
 import { Version8Writer } from './version-8-writer.ts';
 
-if (process.argv[2] === undefined) throw new Error('usage: node src/upgrade/main.ts CHECKOUT');
-const checkout = resolve(process.argv[2]);
-const release = execFileSync('git', ['-C', checkout, 'rev-parse', 'HEAD']).toString().slice(0, 7);
+const [release = '', checkoutPath] = process.argv.slice(2);
+if (checkoutPath === undefined) throw new Error('usage: node src/upgrade/main.ts NAME CHECKOUT');
+const checkout = resolve(checkoutPath);
 const isSingleBroker = release === samples.SINGLE_BROKER_RELEASE;
 const hasVersion7 = !samples.REPORTS_ONLY_RELEASES.includes(release);
 const hasVersion8 = !samples.RELEASES_BEFORE_VERSION_8.includes(release);

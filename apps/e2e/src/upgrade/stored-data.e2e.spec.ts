@@ -32,9 +32,7 @@ import { ARCHIVED_HOURS, BUILT_HOURS } from './version-8-series.ts';
 
 type Case = FixtureId & { readonly brokers: number };
 
-const LAST_RELEASE = '0eb16cb';
-/** This commit is not a release. It wrote the fixtures of cluster version 8. */
-const VERSION_8_COMMIT = '4de0863';
+const LAST_RELEASE = '0.2.0';
 /**
  * The releases with an older cluster version. A migration from the single-broker release bootstraps a new
  * cluster, which starts finalised.
@@ -42,7 +40,7 @@ const VERSION_8_COMMIT = '4de0863';
 const UNFINALISED_RELEASES = new Set(['3ab8ab0', '0eb16cb']);
 
 const CASES: Case[] = [
-  ...[VERSION_8_COMMIT, ...RELEASES_BEFORE_VERSION_8].flatMap((release) =>
+  ...[LAST_RELEASE, ...RELEASES_BEFORE_VERSION_8].flatMap((release) =>
     (['embedded', 'redis'] as const).flatMap((store) =>
       (['clean', 'killed'] as const).map((stop) => ({ release, store, stop, brokers: 3 })),
     ),
@@ -52,7 +50,6 @@ const CASES: Case[] = [
 
 /** `npm test` opens the last release's data on both stores, and one fixture of each older release. */
 function isQuick({ release, store, stop, brokers }: Case): boolean {
-  if (release === VERSION_8_COMMIT) return false;
   if (release === SINGLE_BROKER_RELEASE) return brokers === 1;
   return stop === 'killed' && (release === LAST_RELEASE || store === 'embedded');
 }
@@ -115,7 +112,7 @@ for (const one of CASES) {
 
 // A running broker announces its name again, so only an absent broker shows the stored name.
 test('the fixture of cluster version 8 has the name of an absent broker', { tags: ['full'] }, async () => {
-  const { data } = await openFixture({ release: VERSION_8_COMMIT, store: 'embedded', stop: 'killed' });
+  const { data } = await openFixture({ release: LAST_RELEASE, store: 'embedded', stop: 'killed' });
   const starters = await planBrokers({ main: appMain('broker'), data, count: 3 });
   const quorum = starters.slice(0, 2);
   const [broker] = await Promise.all(quorum.map((start, i) => start('--process-name', `renamed-${i + 1}`)));
