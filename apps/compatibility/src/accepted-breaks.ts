@@ -2,11 +2,11 @@
 import { readFileSync } from 'node:fs';
 import type { Break } from './break.ts';
 
-export type Surface = 'exports' | 'protobuf' | 'commands' | 'http' | 'metrics';
+export type Surface = 'exports' | 'protobuf' | 'commands' | 'http' | 'metrics' | 'behaviour';
 
 export interface AcceptedBreak {
   readonly surface: Surface;
-  /** The common start of the items: a package, a route or a message. */
+  /** The common start of the items: a package, a route, a message or a call. */
   readonly scope?: string;
   /** An item covers its members and parameters too. */
   readonly items: readonly string[];

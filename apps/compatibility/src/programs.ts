@@ -3,11 +3,14 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { setTimeout as delay } from 'node:timers/promises';
 
 export const APPS = ['broker', 'config-sync', 'visualization-gateway', 'agent'] as const;
 export type App = (typeof APPS)[number];
 
-const LIFETIME_MAX_MS = 180_000;
+const LIFETIME_MAX_MS = 600_000;
+const READY_TIMEOUT_MS = 60_000;
+const POLL_INTERVAL_MS = 100;
 /** Keeps the broker from preallocating large log segments. */
 const LOG_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -62,4 +65,15 @@ export async function startApp(
     });
     lines.on('close', () => reject(new Error(`${app} exited before it listened:\n${log.join('\n')}`)));
   });
+}
+
+export async function waitUntilReady(app: App, url: string): Promise<void> {
+  const deadlineMs = Date.now() + READY_TIMEOUT_MS;
+  for (;;) {
+    const response = await fetch(`${url}/readyz`);
+    const text = await response.text();
+    if (response.ok) return;
+    if (Date.now() > deadlineMs) throw new Error(`${app} is not ready after ${READY_TIMEOUT_MS} ms: ${text}`);
+    await delay(POLL_INTERVAL_MS);
+  }
 }

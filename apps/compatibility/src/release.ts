@@ -1,6 +1,8 @@
 /** The recorded surface of a release: one folder of reports below `releases/`. */
-import { globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { formatBehaviour, parseBehaviour, type Behaviour } from './behaviour/outcome.ts';
+import { CALLS, replayCalls } from './behaviour/replay.ts';
 import type { ExportReports } from './check-exports.ts';
 import { readCommandFacts } from './command-facts.ts';
 import { PROTO_FOLDER, recordProtobuf } from './protobuf.ts';
@@ -10,6 +12,7 @@ import { readServerFacts } from './server-facts.ts';
 /** The root of the checkout that holds this project. */
 export const CHECKOUT = join(import.meta.dirname, '../../..');
 const RELEASES_FOLDER = join(import.meta.dirname, '../releases');
+const BEHAVIOUR_FILE = 'behaviour.txt';
 const SCOPE = '@ringwatch/';
 
 export interface Release {
@@ -19,10 +22,12 @@ export interface Release {
   readonly http: readonly string[];
   readonly metrics: readonly string[];
   readonly protoFolder: string;
+  /** Empty for the releases before 0eb16cb. */
+  readonly behaviour: Behaviour;
 }
 
 /** Records the surface of a built checkout, and replaces an earlier record of the same name. */
-export async function recordRelease(name: string, checkout: string): Promise<void> {
+export async function recordSurface(name: string, checkout: string): Promise<void> {
   const facts = { commands: await readCommandFacts(checkout), ...(await readServerFacts(checkout)) };
   const files = new Map<string, string>();
   for (const [kind, lines] of Object.entries(facts)) {
@@ -37,6 +42,13 @@ export async function recordRelease(name: string, checkout: string): Promise<voi
     mkdirSync(dirname(join(RELEASES_FOLDER, name, path)), { recursive: true });
     writeFileSync(join(RELEASES_FOLDER, name, path), text);
   }
+}
+
+/** Records the outcomes of the calls, for a release whose surface is recorded. */
+export async function recordBehaviour(name: string, checkout: string): Promise<void> {
+  const calls = CALLS.filter(({ absentIn = [] }) => !absentIn.includes(name));
+  const behaviour = await replayCalls(checkout, calls);
+  writeFileSync(join(RELEASES_FOLDER, name, BEHAVIOUR_FILE), formatBehaviour(behaviour));
 }
 
 export function readReleases(): Release[] {
@@ -54,6 +66,7 @@ export function readReleases(): Release[] {
       http: facts('http'),
       metrics: facts('metrics'),
       protoFolder: join(folder, 'proto'),
+      behaviour: existsSync(join(folder, BEHAVIOUR_FILE)) ? parseBehaviour(read(BEHAVIOUR_FILE)) : new Map(),
     };
   });
 }

@@ -4,13 +4,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { openApiFacts, responseFacts, type OpenApiDocument } from './http-facts.ts';
 import { declaredMetricFacts, scrapeFacts } from './metric-facts.ts';
-import { APPS, startApp, type App, type RunningApp } from './programs.ts';
+import { APPS, startApp, waitUntilReady, type App, type RunningApp } from './programs.ts';
 
-const READY_TIMEOUT_MS = 60_000;
-const POLL_INTERVAL_MS = 100;
 /** Routes that the OpenAPI documents need not describe. */
 const PLAIN_ROUTES = ['/healthz', '/readyz', '/metrics', '/api/v1/openapi.json', '/api/v1/status'];
 
@@ -45,17 +42,6 @@ export async function readServerFacts(checkout: string): Promise<{ http: string[
     await Promise.all(Array.from(running.values(), (server) => server.stop()));
     redis.close();
     rmSync(folder, { recursive: true, force: true });
-  }
-}
-
-async function waitUntilReady(app: App, url: string): Promise<void> {
-  const deadlineMs = Date.now() + READY_TIMEOUT_MS;
-  for (;;) {
-    const response = await fetch(`${url}/readyz`);
-    const text = await response.text();
-    if (response.ok) return;
-    if (Date.now() > deadlineMs) throw new Error(`${app} is not ready after ${READY_TIMEOUT_MS} ms: ${text}`);
-    await delay(POLL_INTERVAL_MS);
   }
 }
 
