@@ -1,7 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { BROKER_SERVICE, BROKERS_DEFAULT } from '@ringwatch/broker-client';
-import { KnownBrokers } from '@ringwatch/broker-client/internal';
+import { BROKERS_DEFAULT } from '@ringwatch/broker-client';
+import { KnownBrokers, planBrokerDiscovery } from '@ringwatch/broker-client/internal';
 import { ServiceAddresses } from '@ringwatch/consul-client';
 import { Fault } from '@ringwatch/kernel';
 import { acquireFileLock, systemClock, systemRandom } from '@ringwatch/kernel/system';
@@ -51,7 +51,7 @@ await runService(service, async () => {
   const addresses = await ServiceAddresses.open({
     given: config.brokers,
     consul,
-    service: BROKER_SERVICE,
+    ...planBrokerDiscovery(dataDir, logger),
     fallback: BROKERS_DEFAULT,
     readiness,
   });

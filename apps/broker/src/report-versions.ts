@@ -9,14 +9,17 @@ import type { Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import type { BrokerConfig } from './config.ts';
 
-/** Reports this broker's configuration versions to config-sync until the broker stops. */
+/**
+ * Reports this broker's configuration versions to config-sync until the broker stops.
+ * @returns the finder of config-sync, which the reports keep current.
+ */
 export function startVersionReports(
   { config, lifecycle, logger }: ServiceProcess<BrokerConfig>,
   { inForce }: SettingsHolder,
   consul: ConsulLogin | undefined,
   certificates: Certificates | undefined,
-): void {
-  const finder = new ConfigSyncFinder(consul);
+): ConfigSyncFinder {
+  const finder = new ConfigSyncFinder(consul, { dataDir: config.dataDir, logger });
   const credentials = channelCredentials(certificates, ['config-sync']);
   const service = { package: PACKAGE, packageDefinition, service: 'ConsumerService' };
   const clients = new UnaryClients({ ...service, method: 'ReportVersions', credentials });
@@ -45,4 +48,5 @@ export function startVersionReports(
     logger,
     signal: lifecycle.signal,
   });
+  return finder;
 }

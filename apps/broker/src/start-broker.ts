@@ -15,7 +15,7 @@ import {
   type Membership,
 } from '@ringwatch/cluster-node';
 import { followAccess, openConfigReader, type ConfigReader } from '@ringwatch/config-store';
-import { credentialsCheck } from '@ringwatch/config-store/internal';
+import { credentialsCheck, type ConfigSyncFinder } from '@ringwatch/config-store/internal';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
 import { FairIngest, SystemIngest } from '@ringwatch/ingest';
 import { Fault, sleep } from '@ringwatch/kernel';
@@ -114,7 +114,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   if (legacyFolder !== undefined) await legacyFolder.begin();
   else if (restore !== undefined) await restoreSnapshot(restore, config, certificates?.current.member.name);
   const consul = observeConsul(metrics, consulLoginOf(config, certificates));
-  const { reader, settings } = await followConfiguration(service, consul, certificates);
+  const { reader, settings, finder } = await followConfiguration(service, consul, certificates);
   const onBroken = (fault: Fault): void => exitImmediately(logger, fault);
   const directory = openDirectory(service, consul);
   if (directory !== undefined) lifecycle.on('close', 'directory', () => directory.close());
@@ -145,7 +145,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const backup = await openBackup(dataDir, member.id, opened);
   const clients = new Clients(service.access, new TrustedProxies(config.trustedProxies));
   const reporters = new Reporters(clients, certificates !== undefined);
-  const findConfigSync = async (): Promise<string | undefined> => directory?.findConfigSync(formatHostPort);
+  const findConfigSync = async () => directory?.findConfigSync(formatHostPort, finder.lastKnown);
   const parts = { partitions, control, view, recovery, ...backup, clients, reporters, findConfigSync };
   const shared = { process: service, ...parts, history, readPath, loads: openLoads(service, opened, others) };
   const { alerting, start: startEvaluation } = prepareEvaluation({
@@ -259,7 +259,11 @@ async function followConfiguration(
   service: ServiceProcess<BrokerConfig>,
   consul: ConsulLogin | undefined,
   certificates: Certificates | undefined,
-): Promise<{ readonly reader: ConfigReader; readonly settings: SettingsHolder }> {
+): Promise<{
+  readonly reader: ConfigReader;
+  readonly settings: SettingsHolder;
+  readonly finder: ConfigSyncFinder;
+}> {
   const { config, logger, lifecycle, metrics } = service;
   const folder = foldersOf(config.dataDir).config;
   const reader = await openConfigReader({ consul, redisUrl: configRedisUrlOf(config), folder, logger });
@@ -269,8 +273,8 @@ async function followConfiguration(
   const credentials = credentialsCheck(reader, ['storage-clusters'], config.credentialsDir, systemClock);
   if (config.redisUrl !== undefined) service.readiness.watchProblem('credentials', credentials);
   const settings = new SettingsHolder(reader, config.redisUrl !== undefined);
-  startVersionReports(service, settings, consul, certificates);
-  return { reader, settings };
+  const finder = startVersionReports(service, settings, consul, certificates);
+  return { reader, settings, finder };
 }
 
 /** The Redis copy of the configuration defaults to the reports' Redis, unless that is a Redis Cluster. */
@@ -328,7 +332,8 @@ function openDirectory(
     throw new Fault('failed_precondition', detail, { reason: 'bootstrap_without_consul' });
   }
   if (consul === undefined) return undefined;
-  return new ConsulDirectory({ consul, health: () => healthOf(readiness), logger, readiness });
+  const peersPath = join(config.dataDir, 'discovery', 'peers.json');
+  return new ConsulDirectory({ consul, peersPath, health: () => healthOf(readiness), logger, readiness });
 }
 
 /**

@@ -1,5 +1,4 @@
-import { BROKER_SERVICE } from '@ringwatch/broker-client';
-import { SelfReportClient } from '@ringwatch/broker-client/internal';
+import { planBrokerDiscovery, SelfReportClient } from '@ringwatch/broker-client/internal';
 import { ServiceAddresses } from '@ringwatch/consul-client';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { ConsulLogin, ServiceProcess } from '@ringwatch/service';
@@ -23,7 +22,7 @@ export async function reportSelf(
   const addresses = await ServiceAddresses.open({
     given,
     consul,
-    service: BROKER_SERVICE,
+    ...planBrokerDiscovery(config.dataDir, logger),
     fallback: [],
     readiness,
   });

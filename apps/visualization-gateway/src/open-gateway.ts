@@ -3,8 +3,8 @@
  * broker.
  */
 import { join, resolve } from 'node:path';
-import { BROKER_SERVICE, BrokerQueries, BROKERS_DEFAULT } from '@ringwatch/broker-client';
-import { SelfReportClient } from '@ringwatch/broker-client/internal';
+import { BrokerQueries, BROKERS_DEFAULT } from '@ringwatch/broker-client';
+import { planBrokerDiscovery, SelfReportClient } from '@ringwatch/broker-client/internal';
 import { followAccess, openConfigReader, type ConfigReader } from '@ringwatch/config-store';
 import { ServiceAddresses } from '@ringwatch/consul-client';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -219,8 +219,13 @@ async function linksOf(service: ServiceProcess<GatewayConfig>) {
   const { config } = service;
   const certificates = processCertificates(config.certificates, 'gateway', service, systemClock);
   const consul = observeConsul(service.metrics, consulLoginOf(config, certificates));
-  const places = { given: config.brokers, consul, service: BROKER_SERVICE, fallback: BROKERS_DEFAULT };
-  const addresses = await ServiceAddresses.open({ ...places, readiness: service.readiness });
+  const addresses = await ServiceAddresses.open({
+    given: config.brokers,
+    consul,
+    ...planBrokerDiscovery(config.dataDir, service.logger),
+    fallback: BROKERS_DEFAULT,
+    readiness: service.readiness,
+  });
   const link = {
     brokers: addresses.list,
     credentials: channelCredentials(certificates),

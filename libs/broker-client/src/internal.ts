@@ -7,3 +7,4 @@ export { KnownBrokers } from './known-brokers.ts';
 export { TargetClient } from './target-client.ts';
 export { isTransportError, NO_CONNECTION, REASON_METADATA } from './grpc-fault.ts';
 export { peerStream } from './peer-stream.ts';
+export { planBrokerDiscovery } from './broker-discovery.ts';

@@ -21,7 +21,7 @@ export function connectConfigSync(
   consul: ConsulLogin | undefined,
   certificates: Certificates | undefined,
 ): { configSync: ConfigSyncApi; dashboards: DashboardClient } {
-  const finder = new ConfigSyncFinder(consul);
+  const finder = new ConfigSyncFinder(consul, { dataDir: config.dataDir, logger });
   const credentials = channelCredentials(certificates, ['config-sync']);
   const service = { package: PACKAGE, packageDefinition, service: 'ConsumerService' };
   const clients = new UnaryClients({ ...service, method: 'ReportVersions', credentials });

@@ -1,6 +1,9 @@
 import { once } from 'node:events';
+import { mkdtempSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { Founding } from '@ringwatch/cluster';
 import { BOOTSTRAP_KEY } from '@ringwatch/config-store';
 import { profileOf } from '@ringwatch/cluster/fake';
@@ -31,9 +34,9 @@ afterEach(async () => {
   await embedded.close();
 });
 
-function open(logger = new MemoryLogger()): ConsulDirectory {
+function open(logger = new MemoryLogger(), storage: { peersPath?: string } = {}): ConsulDirectory {
   const health = () => ({ status: 'critical', output: 'starting' }) as const;
-  const directory = new ConsulDirectory({ consul: { url: served.url }, health, logger });
+  const directory = new ConsulDirectory({ consul: { url: served.url }, health, logger, ...storage });
   directories.push(directory);
   return directory;
 }
@@ -54,7 +57,7 @@ test('brokers discover each other before they are ready, and exclude themselves'
 });
 
 test('exactly one of many concurrent bootstraps succeeds', async () => {
-  const all = Array.from({ length: 10 }, open);
+  const all = Array.from({ length: 10 }, () => open());
   expect(await all[0]?.founding()).toBeUndefined();
   await Promise.all(all.map((directory, i) => directory.found(foundingOf(`cluster ${i}`))));
   const seen = await Promise.all(all.map((directory) => directory.founding()));
@@ -146,4 +149,15 @@ test('a broker registers once its token becomes valid, and is degraded until the
   isDenying = false;
   await expect.poll(checks).toEqual([]);
   expect(registered).toHaveLength(1);
+});
+
+test('a restarted broker knows its peers before Consul responds', async () => {
+  const storage = { peersPath: join(mkdtempSync(join(tmpdir(), 'ringwatch-peers-')), 'peers.json') };
+  const peer = profileOf('b');
+  const first = open(undefined, storage);
+  first.enter(profileOf('a'), true);
+  open().enter(peer, true);
+  await expect.poll(() => first.addresses).toEqual([peer.addresses.cluster]);
+  await first.close();
+  expect(open(undefined, storage).addresses).toEqual([peer.addresses.cluster]);
 });

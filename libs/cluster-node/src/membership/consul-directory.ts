@@ -21,7 +21,7 @@ import {
   type ServiceRegistration,
   type WatchStatesOptions,
 } from '@ringwatch/consul-client';
-import { reportDenial } from '@ringwatch/consul-client/internal';
+import { reportDenial, SavedAddresses } from '@ringwatch/consul-client/internal';
 import { Fault, sleep, toFault, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 
@@ -39,23 +39,28 @@ export interface DirectoryOptions {
   readonly logger: Logger;
   /** Gets a degraded check for each watch or registration that Consul refuses. */
   readonly readiness?: ReadinessChecks;
+  /** The file that keeps the other brokers' addresses for a restart during an outage of Consul. */
+  readonly peersPath?: string;
 }
 
 export class ConsulDirectory {
   readonly #consul: Consul;
   readonly #end = new AbortController();
-  /** The cluster port address of each other broker, by id. */
-  #others: ReadonlyMap<string, string> = new Map();
+  readonly #saved: SavedAddresses;
+  /** The cluster port addresses of the other brokers. Undefined until Consul responds. */
+  #others: readonly string[] | undefined;
   #member: MemberProfile | undefined;
   #registered: Promise<ServiceRegistration> | undefined;
 
   constructor(private readonly options: DirectoryOptions) {
-    this.#consul = new Consul(options.consul);
+    const { consul, peersPath: path, logger } = options;
+    this.#consul = new Consul(consul);
+    this.#saved = new SavedAddresses(consul.url, path === undefined ? undefined : { path, logger });
   }
 
   /** The last known `host:port` of each other broker's cluster port. */
   get addresses(): readonly string[] {
-    return [...this.#others.values()];
+    return this.#others ?? this.#saved.current;
   }
 
   /**
@@ -140,20 +145,27 @@ export class ConsulDirectory {
   /**
    * Returns the `host:port` of a registered config-sync. Falls back to Consul's own address, which is correct
    * when config-sync embeds Consul.
+   * @param lastKnown the instances to use while Consul fails.
    */
-  async findConfigSync(formatHostPort: (host: string, port: number) => string): Promise<string | undefined> {
+  async findConfigSync(
+    formatHostPort: (host: string, port: number) => string,
+    lastKnown: readonly { readonly url: string }[] = [],
+  ): Promise<string | undefined> {
     const found = await this.#consul.discovery
       .find(CONFIG_SYNC_SERVICE, { health: 'any' })
       .catch(() => undefined);
-    const instance = found?.instances.find(({ status }) => status !== 'critical');
+    const instance = found?.instances.find(({ status }) => status !== 'critical') ?? found?.instances[0];
     if (instance !== undefined) return formatHostPort(instance.address, instance.port);
-    const [url = ''] = this.options.consul.url.split(',');
+    const [consulUrl = ''] = this.options.consul.url.split(',');
+    const known = found === undefined ? lastKnown[0] : undefined;
+    const url = known?.url ?? consulUrl;
     return URL.canParse(url) ? new URL(url).host : undefined;
   }
 
   async close(): Promise<void> {
     this.#end.abort();
     await this.#consul.close();
+    await this.#saved.flush();
   }
 
   /** Retries until the key exists. Another broker may write it first. */
@@ -199,7 +211,9 @@ export class ConsulDirectory {
     );
     for await (const { value } of states) {
       const others = value.filter(({ meta }) => meta['broker'] !== ownId);
-      this.#others = new Map(others.map(({ meta }) => [meta['broker'] ?? '', meta['cluster'] ?? '']));
+      const byId = new Map(others.map(({ meta }) => [meta['broker'], meta['cluster'] ?? '']));
+      this.#others = [...byId.values()].filter((address) => address !== '');
+      this.#saved.update(this.#others);
     }
   }
 }

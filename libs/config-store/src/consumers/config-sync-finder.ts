@@ -1,5 +1,8 @@
 /** Finds config-sync processes by their registration in Consul. */
-import { Consul, type ConsulOptions } from '@ringwatch/consul-client';
+import { join } from 'node:path';
+import { Consul, type ConsulOptions, type ServiceInstance } from '@ringwatch/consul-client';
+import { SavedAddresses } from '@ringwatch/consul-client/internal';
+import { toFault, type Logger } from '@ringwatch/kernel';
 
 export const CONFIG_SYNC_SERVICE = 'ringwatch-config-sync';
 const INSTANCES_MAX = 8;
@@ -18,25 +21,42 @@ export function configSyncMeta(grpcPort: number, isHttps: boolean): Record<strin
 
 export class ConfigSyncFinder {
   readonly #consul: Consul | undefined;
+  readonly #saved: SavedAddresses;
 
-  constructor(consul: ConsulOptions | undefined) {
+  /** @param storage keeps the instances across a restart. */
+  constructor(
+    consul: ConsulOptions | undefined,
+    storage?: { readonly dataDir: string; readonly logger: Logger },
+  ) {
+    const file = storage && {
+      path: join(storage.dataDir, 'discovery', 'config-sync.json'),
+      logger: storage.logger,
+    };
     this.#consul = consul && new Consul(consul);
+    this.#saved = new SavedAddresses(consul?.url ?? '', file);
+  }
+
+  get lastKnown(): readonly ConfigSyncInstance[] {
+    return this.#saved.current.map(parseInstance);
   }
 
   /**
-   * Returns the live instances. Earlier releases register no metadata and are left out.
-   * @throws {Fault} if Consul is unavailable or denies the query.
+   * Returns the live instances, or else the critical ones. While Consul is unavailable, it returns the last
+   * known instances. Earlier releases register no metadata and are left out.
+   * @throws {Fault} if Consul denies the query, or is unavailable and no instance is known.
    */
   async find(): Promise<readonly ConfigSyncInstance[]> {
-    const found = await this.#consul?.discovery.find(CONFIG_SYNC_SERVICE, { health: 'any' });
-    return (found?.instances ?? [])
-      .filter(({ status, meta }) => status !== 'critical' && Number(meta['grpcPort']) > 0)
-      .slice(0, INSTANCES_MAX)
-      .map(({ address, port, meta }) => {
-        const host = address.includes(':') ? `[${address}]` : address;
-        const scheme = meta['scheme'] === 'https' ? 'https' : 'http';
-        return { url: `${scheme}://${host}:${port}`, grpc: `${host}:${Number(meta['grpcPort'])}` };
-      });
+    try {
+      const found = await this.#consul?.discovery.find(CONFIG_SYNC_SERVICE, { health: 'any' });
+      const registered = (found?.instances ?? []).filter(({ meta }) => Number(meta['grpcPort']) > 0);
+      const live = registered.filter(({ status }) => status !== 'critical');
+      const instances = (live.length > 0 ? live : registered).slice(0, INSTANCES_MAX).map(toInstance);
+      this.#saved.update(instances.map(({ url, grpc }) => `${url} ${grpc}`));
+      return instances;
+    } catch (error) {
+      if (toFault(error).code === 'permission_denied' || this.#saved.current.length === 0) throw error;
+      return this.lastKnown;
+    }
   }
 
   /** Returns the `given` gRPC addresses, or else those in Consul. */
@@ -46,5 +66,17 @@ export class ConfigSyncFinder {
 
   async close(): Promise<void> {
     await this.#consul?.close();
+    await this.#saved.flush();
   }
+}
+
+function toInstance({ address, port, meta }: ServiceInstance): ConfigSyncInstance {
+  const host = address.includes(':') ? `[${address}]` : address;
+  const scheme = meta['scheme'] === 'https' ? 'https' : 'http';
+  return { url: `${scheme}://${host}:${port}`, grpc: `${host}:${Number(meta['grpcPort'])}` };
+}
+
+function parseInstance(saved: string): ConfigSyncInstance {
+  const [url = '', grpc = ''] = saved.split(' ');
+  return { url, grpc };
 }
