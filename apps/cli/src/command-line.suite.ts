@@ -43,9 +43,11 @@ export async function serve(respond: (url: URL, request: IncomingMessage) => obj
   const requests: string[] = [];
   const server = createServer((request, response) => {
     requests.push(`${request.method} ${request.url}`);
-    const body: { status?: unknown } = respond(new URL(request.url ?? '', 'http://server'), request);
-    response.writeHead(typeof body.status === 'number' ? body.status : 200, { connection: 'close' });
-    response.end(JSON.stringify(body));
+    const responding = Promise.resolve(respond(new URL(request.url ?? '', 'http://server'), request));
+    void responding.then((body: { status?: unknown }) => {
+      response.writeHead(typeof body.status === 'number' ? body.status : 200, { connection: 'close' });
+      response.end(JSON.stringify(body));
+    });
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const close = (): Promise<void> => new Promise((resolve) => void server.close(() => resolve()));

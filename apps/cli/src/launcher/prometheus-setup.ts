@@ -42,7 +42,7 @@ export async function applyRuleFiles(file: string, configSync: string): Promise<
       await syncRules(file, { broker: configSync, configSync }, (_, text) => {
         lines = text.trimEnd().split('\n');
       });
-      return [lines.at(-1), ...lines.filter((line) => line.startsWith('warning:'))].join('\n');
+      return [lines.at(-1), ...lines.filter((line) => /^(warning:|kept) /.test(line))].join('\n');
     } catch (error) {
       if (attempt === SYNC.attempts)
         return `NOT APPLIED: ${(error as Error).message}; run ringwatch rules sync ${file}`;

@@ -6,6 +6,8 @@ import { promisify } from 'node:util';
 import { glob, isDynamicPattern } from 'tinyglobby';
 import { EXIT, Failure } from '../broker-api.ts';
 
+/** `rules sync` names a file `rule_files:CONFIGURATION:FILE`. */
+export const SYNC_PREFIX = 'rule_files:';
 const FILES_MAX = 10_000;
 const GIT_TIMEOUT_MS = 10_000;
 
@@ -51,6 +53,10 @@ export class OwnerNames {
       throw new Failure('--as needs a name, and exactly one file or directory', EXIT.usage);
   }
 
+  get isNamedByPath(): boolean {
+    return this.alias === undefined;
+  }
+
   async ofFile(file: string): Promise<string> {
     if (this.alias !== undefined) return join(this.alias, relative(this.args[0] as string, file));
     return join(await this.#ofDirectory(dirname(file)), basename(file));
@@ -75,17 +81,33 @@ export class OwnerNames {
   }
 }
 
-/** Returns the owner names that are absolute paths without a file. An unreadable directory proves nothing. */
+/** Returns the owner names whose rule file or prometheus.yml is an absolute path without a file. */
 export async function findVanished(names: readonly string[]): Promise<Set<string>> {
   const vanished = new Set<string>();
-  for (const path of new Set(names.filter((name) => isAbsolute(name)))) {
-    try {
-      await stat(path);
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') vanished.add(path);
-    }
+  for (const name of new Set(names)) {
+    const paths = listOwnerPaths(name).filter((path) => isAbsolute(path));
+    const missing = await Promise.all(paths.map(isMissing));
+    if (paths.length > 0 && missing.every(Boolean)) vanished.add(name);
   }
   return vanished;
+}
+
+/** A path may contain colons, so the configuration's path can end at any colon of the name. */
+function listOwnerPaths(name: string): string[] {
+  if (!name.startsWith(SYNC_PREFIX)) return [name];
+  const paths = name.slice(SYNC_PREFIX.length);
+  return Array.from(paths.matchAll(/:/g), ({ index }) => paths.slice(0, index));
+}
+
+/** An unreadable directory proves nothing. */
+async function isMissing(path: string): Promise<boolean> {
+  try {
+    await stat(path);
+    return false;
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    return code === 'ENOENT' || code === 'ENOTDIR';
+  }
 }
 
 async function nameInRepository(cwd: string): Promise<string | undefined> {

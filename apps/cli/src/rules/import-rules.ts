@@ -1,19 +1,19 @@
 /** `ringwatch rules check`, `import` and `sync`. */
 import { dirname, relative } from 'node:path';
 import { builtInRule, planImport, type ImportPlan, type PlannedRule } from '@ringwatch/alerting/internal';
-import { formatLabels } from '@ringwatch/promql';
 import { checkAccepted, loadPrometheusConfig } from '@ringwatch/scrape/internal/prometheus';
 import { Failure } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
 import { plural } from '../plural.ts';
 import type { ConfigSyncFlags } from '../config/find-config-sync.ts';
 import { asLines } from '../terminal.ts';
-import { findRuleFiles, findVanished, OwnerNames } from './find-rule-files.ts';
+import { listCopyWarnings } from './copy-warnings.ts';
+import { findRuleFiles, findVanished, OwnerNames, SYNC_PREFIX } from './find-rule-files.ts';
 import { readRuleFiles, titleOf, type RuleFiles } from './rule-file.ts';
 import { StoredRules } from './stored-rules.ts';
 
 type Print = CommandContext['print'];
-type Owners = Pick<OwnerNames, 'ofFile' | 'prefixes'>;
+type Owners = Pick<OwnerNames, 'ofFile' | 'prefixes' | 'isNamedByPath'>;
 
 interface ImportFlags extends ConfigSyncFlags {
   readonly dryRun?: boolean;
@@ -87,8 +87,9 @@ async function planChecked(
     errors = await stored.validate(changesOf(plan));
   }
   const [error] = errors;
+  const scope = { isImported, isNamedByPath: names.isNamedByPath };
   if (error === undefined)
-    return { ...plan, warnings: isOld ? [NOT_FINALISED] : copyWarnings(plan, stored, isImported) };
+    return { ...plan, warnings: isOld ? [NOT_FINALISED] : listCopyWarnings(plan, stored.documents, scope) };
   const source = plan.rules.find(({ key }) => key === error.key)?.source;
   const location = source && `${source.file}:${source.line}: ${titleOf(source)}`;
   const detail = [location, error.field, error.detail].filter(Boolean).join(': ');
@@ -97,29 +98,6 @@ async function planChecked(
 
 function changesOf({ rules }: ImportPlan): PlannedRule[] {
   return rules.filter(({ action }) => action !== 'unchanged');
-}
-
-/** A copy of a file gets a new name, so its rules would exist twice. */
-function copyWarnings(
-  { rules }: ImportPlan,
-  stored: StoredRules,
-  isImported: (file: string) => boolean,
-): string[] {
-  const idOf = ({ key, value }: Pick<PlannedRule, 'key' | 'value'>): string =>
-    JSON.stringify([
-      value.group,
-      value.record ?? value.name ?? key,
-      value.expression,
-      value.severity,
-      formatLabels(value.labels ?? {}),
-    ]);
-  const owners = new Map(stored.documents.map((one) => [idOf(one), one.value.file]));
-  const warnings = rules.flatMap((rule) => {
-    const owner = rule.action === 'created' ? owners.get(idOf(rule)) : undefined;
-    if (owner === undefined || isImported(owner)) return [];
-    return [`${rule.source.file} repeats rules of ${owner}; if it is the same file, delete one copy`];
-  });
-  return [...new Set(warnings)];
 }
 
 export async function importRules(args: readonly string[], flags: ImportFlags, print: Print): Promise<void> {
@@ -132,10 +110,11 @@ export async function importRules(args: readonly string[], flags: ImportFlags, p
 export async function syncRules(path: string, flags: ImportFlags, print: Print): Promise<void> {
   const config = await loadPrometheusConfig(path, 'all');
   checkAccepted(config);
-  const prefix = `rule_files:${await new OwnerNames([], undefined).ofFile(path)}:`;
+  const prefix = `${SYNC_PREFIX}${await new OwnerNames([], undefined).ofFile(path)}:`;
   const names: Owners = {
     ofFile: async (file) => prefix + relative(dirname(path), file),
     prefixes: async () => [prefix],
+    isNamedByPath: false,
   };
   const result = await readValidFiles(config.ruleFiles, print, '; nothing was imported');
   const rules = result.rules.map((rule) => {
