@@ -1,4 +1,6 @@
 /** HTTP requests to the source. `fetch` does not send credentials after a redirect to another origin. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { unescape } from 'node:querystring';
 import { Fault } from '@ringwatch/kernel';
 
@@ -13,6 +15,13 @@ export class SourceClient {
 
   /** @throws {Fault} `invalid_argument`. */
   constructor(address: string, token: string | undefined) {
+    if (isPath(address)) {
+      const problem = `cannot import ${JSON.stringify(address)}: an import needs a running Prometheus`;
+      throw new Fault(
+        'invalid_argument',
+        `${problem}; start one with --storage.tsdb.path, and ${URL_REMEDY}`,
+      );
+    }
     const url = URL.parse(address.includes('://') ? address : `http://${address}`);
     if (url === null || !/^https?:$/.test(url.protocol))
       throw new Fault(
@@ -108,4 +117,9 @@ function dataOf(text: string): unknown {
   } catch {
     return undefined;
   }
+}
+
+/** A name such as `data` is also a valid host, so it is a path only if it holds the WAL of a Prometheus. */
+function isPath(address: string): boolean {
+  return /^\s*(\/(?!\/)|[\\.~]|[a-z]:[\\/]|file:\/)/i.test(address) || existsSync(join(address, 'wal'));
 }
