@@ -8,6 +8,7 @@ import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
 import type { Build } from '@ringwatch/service/internal';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import { BrokerAddresses } from './broker-addresses.ts';
+import { ElectionWait, lacksLeader } from './election-wait.ts';
 import { EXIT } from './exit-codes.ts';
 import { certificatesIn, send, trustFor, tryParseJson } from './http-request.ts';
 import type { Content, Credentials, HttpResponse } from './http-request.ts';
@@ -74,6 +75,7 @@ export function readTokenFile(path: string | undefined): string | undefined {
 export class BrokerApi {
   readonly #addresses: BrokerAddresses;
   readonly #credentials: Credentials;
+  readonly #election = new ElectionWait();
 
   constructor(urls: string | readonly string[], credentials: Credentials = {}) {
     const anonymous = { certificates: credentials.certificates };
@@ -327,7 +329,8 @@ export class BrokerApi {
         },
       );
     };
-    return this.#addresses.request(method === 'GET', sendTo).catch(({ message }: Error) => {
+    const request = (): Promise<HttpResponse> => this.#addresses.request(method === 'GET', sendTo);
+    return this.#election.run(request, lacksLeader).catch(({ message }: Error) => {
       throw new Failure(message, EXIT.unavailable);
     });
   }

@@ -3,7 +3,7 @@ import type { Completeness } from '@ringwatch/contracts';
 import { GapList } from './gap-list.ts';
 import { plural } from './plural.ts';
 import { throttleProgress } from './progress.ts';
-import { retryQuery } from './retry-query.ts';
+import { retryRead } from './retry-query.ts';
 
 export interface ExportSelection {
   /** Glob of host ids. */
@@ -69,7 +69,7 @@ export abstract class HostExport {
     subject: string,
     query: () => Promise<Reply>,
   ): Promise<Reply> {
-    const reply = await retryQuery(query);
+    const reply = await retryRead(query);
     this.gaps.add(subject, reply.completeness);
     return reply;
   }

@@ -4,7 +4,7 @@ import { SampleClient } from '@ringwatch/broker-client/internal';
 import { encodeSampleBatch, splitSamples, type MetricMetadata } from '@ringwatch/samples';
 import type { BrokerApi } from '../broker-api.ts';
 import { pushSamples } from '../report-transfer.ts';
-import { retryQuery } from '../retry-query.ts';
+import { retryRead } from '../retry-query.ts';
 import type { StoredSamples } from '../stored-samples.ts';
 
 /** The name of a series is the name of its metric family, with or without one of these suffixes. */
@@ -14,7 +14,7 @@ const SUFFIX = /_(total|bucket|g?sum|g?count|info)$/;
 export async function* readMetadata(queries: BrokerQueries, series: StoredSamples): AsyncGenerator<string[]> {
   if (series.names.size === 0) return;
   const families = new Set([...series.names].flatMap((name) => [name, name.replace(SUFFIX, '')]));
-  const result = await retryQuery(() => queries.query({ kind: 'metadata' }));
+  const result = await retryRead(() => queries.query({ kind: 'metadata' }));
   series.gaps.add('the metadata of metrics', result.completeness);
   const listed = result.json() as Record<string, Omit<MetricMetadata, 'name'>[]>;
   for (const [name, descriptions] of Object.entries(listed))

@@ -5,7 +5,7 @@ import { compileGlob } from '@ringwatch/kernel';
 import { reportsOfResponse, encodeJsonReport, type Report } from '@ringwatch/metrics';
 import { Failure, type BrokerApi } from '../broker-api.ts';
 import type { GapList } from '../gap-list.ts';
-import { retryQuery } from '../retry-query.ts';
+import { retryRead } from '../retry-query.ts';
 import { StoredReports } from '../stored-reports.ts';
 import { StoredSamples } from '../stored-samples.ts';
 import { BACKUP_VERSIONS, createBackupFolder, writeIndex, writePart, type Backup } from './backup-folder.ts';
@@ -131,7 +131,7 @@ class BackupSource {
     const isWanted = compileGlob(this.#options.hosts);
     for (let after: string | undefined = ''; after !== undefined;) {
       const request = { after, hostIds: [], metrics: [], limit: 0, includeUnlisted: true };
-      const reply: GetLatestReply = await retryQuery(() => this.#queries.getLatest(request));
+      const reply: GetLatestReply = await retryRead(() => this.#queries.getLatest(request));
       for (const { why } of reply.completeness?.missing ?? []) this.#addGap(`some hosts: ${why}`);
       const reports = reportsOfResponse(reply).filter(({ hostId }) => isWanted(hostId));
       this.#hostIds.push(...reports.map(({ hostId }) => hostId));

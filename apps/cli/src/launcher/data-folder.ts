@@ -47,6 +47,11 @@ export function brokersIn(folder: string, max: number): number {
   return brokerNames(max).filter((name) => existsSync(join(folder, name))).length;
 }
 
+/** False for a new folder, and for the folder of release 529322a, which had no choice of broker count. */
+export function hasCluster(folder: string): boolean {
+  return existsSync(join(folder, 'broker', 'raft'));
+}
+
 /** Node's recursive mkdir loops for ever where the kernel refuses new folders, as in /proc. */
 function makeFolder(folder: string): void {
   try {

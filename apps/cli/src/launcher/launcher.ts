@@ -12,6 +12,7 @@ import { openReceivers } from '@ringwatch/receivers';
 import { describeBuild, unknownVariableWarnings } from '@ringwatch/service/internal';
 import { EXIT } from '../exit-codes.ts';
 import { mainOf } from './app-bundles.ts';
+import { awaitLeaders } from './await-leaders.ts';
 import { folderRefusal, migrationRefusal } from './data-folder.ts';
 import { finaliseHint } from './finalise-hint.ts';
 import { choosePorts } from './ports.ts';
@@ -64,6 +65,9 @@ export async function launch(invocation: Invocation): Promise<void> {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, stop);
   onNpmExit(stop);
   if (!(await supervisor.started())) return;
+  const problems = await awaitLeaders(ports, options.brokers);
+  if (supervisor.isStopping) return;
+  for (const problem of problems) console.error(`ringwatch: ${problem}`);
   const pidOf = (name: string): number | undefined => supervisor.pidOf(name);
   if (options.prometheusConfig !== undefined) {
     const { applyRuleFiles } = await import('./prometheus-setup.ts');

@@ -49,6 +49,13 @@ test('every broker that has data is started', () => {
   expect(() => parseStartOptions(['--data', data, '--brokers', '3'], {}, cwd)).toThrow('--brokers 5');
 });
 
+test('a folder keeps its single broker, unless --brokers adds more', () => {
+  const data = join(cwd, 'one');
+  mkdirSync(join(data, 'broker', 'raft'), { recursive: true });
+  expect(parseStartOptions(['--data', data], {}, cwd)).toMatchObject({ brokers: 1 });
+  expect(parseStartOptions(['--data', data, '--brokers', '3'], {}, cwd)).toMatchObject({ brokers: 3 });
+});
+
 test('receivers must be HTTP URLs, and the error does not repeat them', () => {
   const args = ['--webhook-url', 'https://example.com/a,b', '--webhook-url', 'http://127.0.0.1:1'];
   expect(parseStartOptions(args, {}, cwd)).toMatchObject({

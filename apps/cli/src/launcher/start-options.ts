@@ -1,7 +1,7 @@
 /** The flags and variables of the launcher. */
 import { join, resolve, sep } from 'node:path';
 import { parseArgs } from 'node:util';
-import { brokersIn } from './data-folder.ts';
+import { brokersIn, hasCluster } from './data-folder.ts';
 import { BROKERS_MAX } from './ports.ts';
 import { urlRefusal, type ServerKind } from './server-urls.ts';
 
@@ -107,7 +107,7 @@ function dataFolder(given: string | undefined, cwd: string): string {
 function brokerCount(given: string | undefined, data: string): number {
   const withData = brokersIn(data, BROKERS_MAX);
   const least = BROKER_COUNTS.find((count) => count >= withData) ?? BROKERS_MAX;
-  if (given === undefined) return Math.max(least, BROKERS_DEFAULT);
+  if (given === undefined) return hasCluster(data) ? least : Math.max(least, BROKERS_DEFAULT);
   const wanted = Number(given);
   if (!BROKER_COUNTS.includes(wanted))
     throw new Error(`--brokers takes 1, 3 or 5, got ${JSON.stringify(given)}`);

@@ -6,8 +6,8 @@ import { Supervisor } from './supervisor.ts';
 
 test('a slow start is not called a replay, and a removed broker is not a failure', async () => {
   const printed: string[] = [];
-  for (const method of ['log', 'error'] as const)
-    vi.spyOn(console, method).mockImplementation((line: string) => void printed.push(line));
+  // Standard output is reserved for the JSON of --json.
+  vi.spyOn(console, 'error').mockImplementation((line: string) => void printed.push(line));
   onTestFinished(() => void vi.restoreAllMocks());
   const lines = [{ msg: 'reading the log' }, { msg: 'listening' }, { reason: 'forgotten_member' }];
   const output = lines.map((line) => JSON.stringify({ level: 'info', ...line })).join('\n');

@@ -37,6 +37,10 @@ export class Supervisor {
     for (const app of this.#apps) void app.ended.then((how) => this.#onExit(app, how));
   }
 
+  get isStopping(): boolean {
+    return this.#stopping !== undefined;
+  }
+
   pidOf(name: string): number | undefined {
     return this.#apps.find((app) => app.name === name)?.child.pid;
   }
@@ -88,7 +92,7 @@ export class Supervisor {
   }
 
   #onReading(): void {
-    if (!this.#hasReportedReading) console.log('ringwatch: the brokers are still starting …');
+    if (!this.#hasReportedReading) console.error('ringwatch: the brokers are still starting …');
     this.#hasReportedReading = true;
     this.#deadline.renew();
   }
