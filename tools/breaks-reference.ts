@@ -5,6 +5,7 @@ interface AcceptedBreak {
   readonly surface: string;
   readonly scope?: string;
   readonly items: readonly string[];
+  readonly change?: string;
   readonly replacement: string;
 }
 
@@ -14,8 +15,8 @@ const INTRODUCTION = `# Breaking changes
 \`node tools/generate.mjs\` generates this page from \`${SOURCE}\`. Do not edit it.
 
 A program that was written for a release below must change where it uses one of that release's items.
-Programs for other releases are not affected. A protobuf item consists of a message, a field number and the
-\`buf breaking\` rule that it violates.
+A change of behaviour also affects programs for earlier releases. A protobuf item consists of a message, a
+field number and the \`buf breaking\` rule that it violates.
 `;
 
 export function breakingChangesPage(): string {
@@ -26,7 +27,8 @@ export function breakingChangesPage(): string {
 }
 
 function sectionOf(release: string, breaks: readonly AcceptedBreak[]): string {
-  const rows = breaks.map(({ surface, scope, items, replacement }) => {
+  const rows = breaks.map(({ surface, scope, items, change, replacement }) => {
+    if (change !== undefined) return `| ${surface} | ${change} | ${replacement} |`;
     const where = scope === undefined ? surface : `\`${scope}\``;
     return `| ${where} | ${items.map((item) => `\`${item}\``).join(', ')} | ${replacement} |`;
   });

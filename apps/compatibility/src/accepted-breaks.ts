@@ -10,6 +10,8 @@ export interface AcceptedBreak {
   readonly scope?: string;
   /** An item covers its members and parameters too. */
   readonly items: readonly string[];
+  /** Describes a change of behaviour for the manual. Its items are empty if no recorded call shows it. */
+  readonly change?: string;
   readonly replacement: string;
 }
 

@@ -1,5 +1,5 @@
 export { OTLP_LIMITS } from './limits.ts';
 export type { ExportRequest } from './messages.ts';
-export { responseOf, type ExportResponse } from './response.ts';
+export { responseOf, withRefusalFields, type ExportResponse } from './response.ts';
 export { translate } from './translate.ts';
 export { encodingOf, METRICS_SERVICE, otlpDefinition, type Encoding } from './transports.ts';

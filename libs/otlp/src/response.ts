@@ -40,12 +40,23 @@ export function responseOf(
   }
   if (problems.length === 0) return {};
   const errorMessage = problems.join('; ');
-  if (firstFault !== undefined && written === 0) {
-    // OTLP senders retry OUT_OF_RANGE, which an old timestamp causes.
-    const code = firstFault.code === 'permission_denied' ? firstFault.code : 'invalid_argument';
-    throw new Fault(code, errorMessage, { reason: firstFault.reason });
-  }
+  if (firstFault !== undefined && written === 0) throw toRefusal(firstFault, errorMessage);
   return { partialSuccess: { rejectedDataPoints: String(rejected), errorMessage } };
+}
+
+/** Adds the fields with which release 0eb16cb described refused samples. Only the JSON encoding has them. */
+export function withRefusalFields(
+  response: ExportResponse,
+  { firstFault }: Stored,
+): ExportResponse & Partial<Pick<Fault, 'code' | 'reason' | 'detail'>> {
+  if (firstFault === undefined || response.partialSuccess === undefined) return response;
+  const { code, reason, detail } = toRefusal(firstFault, response.partialSuccess.errorMessage);
+  return { ...response, code, reason, detail };
+}
+
+function toRefusal({ code, reason }: Fault, detail: string): Fault {
+  // OTLP senders retry OUT_OF_RANGE, which an old timestamp causes.
+  return new Fault(code === 'permission_denied' ? code : 'invalid_argument', detail, { reason });
 }
 
 export function encodeResponse({ partialSuccess }: ExportResponse): Buffer {

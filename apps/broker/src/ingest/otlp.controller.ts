@@ -8,6 +8,7 @@ import {
   OTLP_LIMITS,
   responseOf,
   translate,
+  withRefusalFields,
   type ExportRequest,
   type ExportResponse,
 } from '@ringwatch/otlp';
@@ -46,13 +47,14 @@ export class OtlpController {
   @BinaryBody(OTLP_LIMITS.bodyBytesMax)
   async post(
     @Body() body: Buffer,
-    @Req() { raw }: FastifyRequest,
+    @Req() { raw, routeOptions }: FastifyRequest,
     @Res({ passthrough: true }) reply: FastifyReply,
   ): Promise<Buffer> {
     const { mediaType, decode, encode } = encodingOf(raw.headers['content-type']);
     if (body.length > this.bytesMax) throw tooLarge(this.bytesMax);
     const bytes = await inflate(body, raw.headers['content-encoding'], this.bytesMax);
-    const response = await this.#store(decode(bytes), this.reporters.of(raw));
+    const hasRefusalFields = routeOptions.url === '/otlp/v1/metrics';
+    const response = await this.#store(decode(bytes), this.reporters.of(raw), { hasRefusalFields });
     void reply.type(mediaType);
     return encode(response);
   }
@@ -66,8 +68,14 @@ export class OtlpController {
     return this.#store(request, this.reporters.ofCall(call));
   }
 
-  async #store(decoded: ExportRequest, reporter: Reporter): Promise<ExportResponse> {
+  async #store(
+    decoded: ExportRequest,
+    reporter: Reporter,
+    { hasRefusalFields = false } = {},
+  ): Promise<ExportResponse> {
     const request = translate(decoded);
-    return responseOf(request, await this.ingest.storeSamples(request, reporter));
+    const stored = await this.ingest.storeSamples(request, reporter);
+    const response = responseOf(request, stored);
+    return hasRefusalFields ? withRefusalFields(response, stored) : response;
   }
 }

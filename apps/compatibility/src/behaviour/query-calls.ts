@@ -3,6 +3,8 @@ import { BASE_SECONDS, END_SECONDS } from './base-time.ts';
 import { httpCall, SINCE_0_2, STATUS, TYPES, type Call, type HttpOptions } from './call.ts';
 
 const RANGE = `start=${BASE_SECONDS}&end=${END_SECONDS}`;
+/** The metric has both reported and imported series. */
+const MIXED_AGGREGATE = `aggregate?metric=queued&${RANGE}&step=120&together=sum`;
 const LIMITED = { role: 'limited' } as const;
 
 function get(path: string, options?: HttpOptions): Call {
@@ -71,7 +73,8 @@ export const SAMPLE_QUERY_CALLS: readonly Call[] = [
   get('hosts/web-1', { note: 'with imported series' }),
   get('latest?host=web-1&metrics=sessions'),
   get(`metrics?host=web-1&${RANGE}&metrics=queued`),
-  get(`aggregate?metric=queued&${RANGE}&step=120&together=sum`),
+  get(MIXED_AGGREGATE),
+  get(`${MIXED_AGGREGATE}&source=reports`, { absentIn: ['0eb16cb', '0.2.0'] }),
   get(`top?metric=queued&${RANGE}`),
   evaluate('sort(load1)'),
   evaluate('sessions', LIMITED),

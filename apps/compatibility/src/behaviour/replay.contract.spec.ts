@@ -21,3 +21,10 @@ test.each(releases)('every call has the outcome that it had in release $name', (
   const accepted = ACCEPTED_BREAKS[release.name]?.filter(({ scope = '' }) => !omitted.has(scope));
   expect(findUnexpected(compareBehaviour(recorded, current), 'behaviour', accepted)).toEqual([]);
 });
+
+test('an aggregate with source=reports has the result of release 0eb16cb', () => {
+  const call =
+    'visualization-gateway GET /api/v1/aggregate?metric=queued&start=T+0&end=T+120&step=120&together=sum';
+  const recorded = releases.find(({ name }) => name === '0eb16cb')?.behaviour.get(call) as string[];
+  expect(current.get(`${call}&source=reports`)).toEqual(expect.arrayContaining(recorded));
+});

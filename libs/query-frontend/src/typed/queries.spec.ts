@@ -93,6 +93,14 @@ test("a broker's warnings are passed on, and are absent if there are none", asyn
   }
 });
 
+test('an aggregate of only reports fails on a broker that ignores the request', async () => {
+  const queries = queriesOf({ aggregateHosts: async () => ({ steps: [] }) } as unknown as QueryBrokers);
+  const query = { metric: 'a', start: 1, end: 2, step: 600, label: [] };
+  await expect(queries.aggregate({ ...query, together: 'avg', source: 'reports' })).rejects.toMatchObject({
+    reason: 'broker_too_old',
+  });
+});
+
 describe('the latest reports at a past time', () => {
   const query = { host: [], metrics: ['load1'], after: '', limit: 10, at: 10.5, count: 2 };
 

@@ -162,6 +162,7 @@ export class Queries {
     signal?: AbortSignal,
   ): Promise<z.output<typeof aggregateResponse>> {
     const { metric, start, end, step, label, by } = query;
+    const onlyReports = query.source === 'reports';
     const request = {
       metric: queriedSeriesKey(metric),
       range: { start, end },
@@ -169,6 +170,7 @@ export class Queries {
       function: query.function ?? '',
       together: query.together,
       ...(by !== undefined && { by }),
+      ...(onlyReports && { onlyReports }),
       labels: Object.fromEntries(label.map(splitLabel)),
       ...this.#narrowing,
       ...explainOf(query),
@@ -176,6 +178,7 @@ export class Queries {
     const reply = this.#checkNarrowed(
       await withPublicFault(this.#brokers.aggregateHosts(request, { signal })),
     );
+    if (onlyReports && !reply.onlyReports) throw tooOld('aggregates with source=reports');
     return {
       steps: [...reply.steps],
       ...(by !== undefined && { groups: groupsOf(by, reply) }),

@@ -214,6 +214,10 @@ export const aggregateQuery = z
       description: 'Adds a group for each value of this host label or series label',
       example: 'rack',
     }),
+    source: z
+      .enum(['all', 'reports'])
+      .optional()
+      .meta({ description: 'The value reports omits imported series. The default is all' }),
     label: labelFilter,
     ...cacheParameters,
   })

@@ -31,7 +31,7 @@ export async function aggregateHosts(
   request: AggregateHostsRequest,
   context: QueryContext,
 ): Promise<AggregateHostsReply> {
-  const { metric, labels, range, onlyHosts, by = '' } = request;
+  const { metric, labels, range, onlyHosts, by = '', onlyReports = false } = request;
   if (metric === '') throw invalid('metric_missing', 'the query names no metric; set metric');
   const reduction = reductionOf(request);
   const combination = choiceOrQuantile(request.together, COMBINERS, 'the function that combines series');
@@ -59,7 +59,7 @@ export async function aggregateHosts(
   if (tiers !== 'reports') hosts.checkCost(range, isHourly);
   await reduce(hosts.cohorts, tiers, (hostId, key) => hosts.labelsOf(hostId, key));
   await reduce(
-    hosts.importingCohorts,
+    onlyReports ? [] : hosts.importingCohorts,
     isHourly && !needsSamples ? 'imported+rollups' : 'imported',
     (_, key) => labelsOfKey(key),
   );
@@ -69,6 +69,7 @@ export async function aggregateHosts(
     groups: needsLabels ? { groups: await totals.groups() } : undefined,
     completeness: completenessOf(context),
     narrowed: onlyHosts !== undefined,
+    ...(onlyReports && { onlyReports }),
     warnings: steps.length === 0 ? warningsOf(metrics, []) : undefined,
   };
 }

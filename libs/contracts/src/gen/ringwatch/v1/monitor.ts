@@ -389,6 +389,10 @@ export interface AggregateHostsRequest {
   readonly by?:
     | string
     | undefined;
+  /** Omits imported series. */
+  readonly onlyReports?:
+    | boolean
+    | undefined;
   /** Requests `explanation` in the reply. */
   readonly explain?: boolean | undefined;
 }
@@ -412,6 +416,10 @@ export interface AggregateHostsReply {
   /** Set if the request has `by`. Older brokers ignore that field and leave this one unset. */
   readonly groups?:
     | AggregateGroupList
+    | undefined;
+  /** Confirms `only_reports`, which brokers up to release 0.2.0 ignore. */
+  readonly onlyReports?:
+    | boolean
     | undefined;
   /** See QueryEnd.explanation. */
   readonly explanation?: string | undefined;
@@ -2849,6 +2857,7 @@ function createBaseAggregateHostsRequest(): AggregateHostsRequest {
     labels: {},
     onlyHosts: undefined,
     by: undefined,
+    onlyReports: undefined,
     explain: undefined,
   };
 }
@@ -2878,6 +2887,9 @@ export const AggregateHostsRequest: MessageFns<AggregateHostsRequest> = {
     }
     if (message.by !== undefined) {
       writer.uint32(66).string(message.by);
+    }
+    if (message.onlyReports !== undefined) {
+      writer.uint32(72).bool(message.onlyReports);
     }
     if (message.explain !== undefined) {
       writer.uint32(120).bool(message.explain);
@@ -2965,6 +2977,14 @@ export const AggregateHostsRequest: MessageFns<AggregateHostsRequest> = {
             message.by = reader.string();
             continue;
           }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.onlyReports = reader.bool();
+            continue;
+          }
           case 15: {
             if (tag !== 120) {
               break;
@@ -3050,6 +3070,7 @@ function createBaseAggregateHostsReply(): AggregateHostsReply {
     narrowed: undefined,
     warnings: undefined,
     groups: undefined,
+    onlyReports: undefined,
     explanation: undefined,
   };
 }
@@ -3070,6 +3091,9 @@ export const AggregateHostsReply: MessageFns<AggregateHostsReply> = {
     }
     if (message.groups !== undefined) {
       AggregateGroupList.encode(message.groups, writer.uint32(42).fork()).join();
+    }
+    if (message.onlyReports !== undefined) {
+      writer.uint32(48).bool(message.onlyReports);
     }
     if (message.explanation !== undefined) {
       writer.uint32(122).string(message.explanation);
@@ -3128,6 +3152,14 @@ export const AggregateHostsReply: MessageFns<AggregateHostsReply> = {
             }
 
             message.groups = AggregateGroupList.decode(reader, reader.uint32());
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.onlyReports = reader.bool();
             continue;
           }
           case 15: {
