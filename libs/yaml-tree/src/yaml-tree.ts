@@ -48,6 +48,13 @@ export class YamlTree {
     this.errors.push({ line, message });
   }
 
+  /** Whether the value is absent, null, '', [] or {}. */
+  isEmpty(entry: Entry | undefined): boolean {
+    const node = entry?.node;
+    if (isMap(node) || isSeq(node)) return node.items.length === 0;
+    return node === undefined || (isScalar(node) && node.source === '');
+  }
+
   text(entry: Entry | undefined, name: string): string {
     if (entry?.node === undefined) return '';
     if (isScalar(entry.node)) return entry.node.source ?? '';

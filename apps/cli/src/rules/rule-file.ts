@@ -6,7 +6,7 @@ import { DOCUMENT_BYTES_MAX, familySchema } from '@ringwatch/config-store';
 import { toFault } from '@ringwatch/kernel';
 import { decodeText } from '@ringwatch/kernel/internal/text';
 import { parseDuration } from '@ringwatch/promql';
-import { YamlTree, type Entry, type Fields } from '@ringwatch/yaml-tree';
+import { parseCount, YamlTree, type Entry, type Fields } from '@ringwatch/yaml-tree';
 
 export interface RuleFiles {
   readonly rules: FileRule[];
@@ -111,15 +111,16 @@ class RuleFileParser {
     this.#checkNames(fields, GROUP_FIELDS);
 
     const limit = tree.text(fields.get('limit'), 'limit');
-    const isCount = /^\d*$/.test(limit);
-    if (!isCount) tree.fail(lineOf('limit'), `limit "${limit}" is not a whole number`);
+    // As in Prometheus, a negative limit is no limit.
+    const count = /^-\d+$/.test(limit) ? 0 : parseCount(limit);
+    if (count === undefined) tree.fail(lineOf('limit'), `limit "${limit}" is not a whole number`);
     return {
       name: tree.text(fields.get('name'), 'name'),
       fields,
       labels: tree.fields(fields.get('labels'), 'labels'),
       intervalMs: this.#duration(fields, 'interval'),
       queryOffsetMs: this.#duration(fields, 'query_offset'),
-      limit: isCount ? Number(limit) : 0,
+      limit: count ?? 0,
     };
   }
 
