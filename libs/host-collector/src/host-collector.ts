@@ -98,9 +98,13 @@ export class HostCollector {
     this.#poller = new SourcePoller(slowSources(paths, options, clock, logger), clock, logger);
   }
 
-  /** Returns the values by series key, NaN if absent. It never rejects, and waits only briefly. */
-  async collect(): Promise<ReadonlyMap<string, number>> {
+  /**
+   * Returns the values by series key, NaN if absent. It never rejects, and waits only briefly.
+   * @param own base series of the caller, which count against the limits of a report.
+   */
+  async collect(own: ReadonlyMap<string, number> = new Map()): Promise<ReadonlyMap<string, number>> {
     const read = new Samples();
+    for (const [key, value] of own) read.values.set(key, value);
     for (const [name, source] of this.#sources) this.#run(name, () => source(read));
     const extra = new Samples();
     for (const [name, source] of this.#extraSources) this.#run(name, () => source(extra));
@@ -126,6 +130,17 @@ export class HostCollector {
     const omitted = this.#leftOut + this.#gate.omitted;
     if (omitted > 0) problems.push(`${omitted} series exceed the count or key length limit`);
     return problems.length === 0 ? { state: 'ok' } : { state: 'degraded', detail: problems.join('; ') };
+  }
+
+  /** Whether a source cannot be read. Some container runtimes have no disk statistics. */
+  get isFailing(): boolean {
+    const isUnreadable = [...this.#failing].some((name) => name !== 'diskstats');
+    return isUnreadable || this.#space.hasFault || this.#poller.problems().length > 0;
+  }
+
+  /** Whether series or file systems exceed a limit of the agent. */
+  get omitsSeries(): boolean {
+    return this.#beyond + this.#leftOut + this.#gate.omitted > 0;
   }
 
   /** True while pool threads are blocked in the kernel, which prevents Node from exiting. */

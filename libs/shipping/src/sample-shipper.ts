@@ -58,6 +58,11 @@ export class SampleShipper {
     return this.#failure ?? (this.clock.monotonicMs() - atMs < REFUSAL_SHOWN_MS ? detail : undefined);
   }
 
+  /** Whether the last request failed, so that samples wait on disk. */
+  get isFailing(): boolean {
+    return this.#failure !== undefined;
+  }
+
   /** Sends waiting samples. Call it after every append. */
   pump(): void {
     this.#loop.pump();
@@ -135,7 +140,7 @@ function describeFailure({ code, detail }: Fault): string {
 
 function describeRefusal({ reason, detail }: Fault): string {
   if (reason !== 'host_not_permitted') return detail;
-  const cause = "A target's series belong to the host in its instance label";
+  const cause = "A target's series belong to the host in its host_name or instance label";
   const remedy =
     "allow that host in the agent's token or certificate, or scrape the target through localhost";
   return `${detail}. ${cause}: ${remedy}`;

@@ -62,6 +62,7 @@ export class Shipper {
   readonly #logger: Logger;
   readonly #keysOfLatest: KeysOfLatest;
   readonly #loop: SendLoop<Batch>;
+  #unbuffered: Batch | undefined;
 
   constructor(buffer: DiskBuffer, sink: ReportSink, logger: Logger, options: ShipperOptions = {}) {
     this.#buffer = buffer;
@@ -86,6 +87,16 @@ export class Shipper {
     this.#loop.pump();
   }
 
+  /**
+   * Queues reports that the disk did not accept, so that the brokers learn of that fault.
+   * @returns false if such a batch is waiting already.
+   */
+  offerUnbuffered(reports: readonly Report[]): boolean {
+    if (this.#unbuffered !== undefined) return false;
+    this.#unbuffered = { reports, attempt: 1, done: () => undefined };
+    return true;
+  }
+
   /** Resolves when no batch is in flight. Parked batches do not count. */
   settled(): Promise<void> {
     return this.#loop.settled();
@@ -98,7 +109,10 @@ export class Shipper {
 
   #take(): Batch | undefined {
     const taken = this.#buffer.take(BATCH_REPORTS);
-    return taken && { reports: taken.reports, attempt: 1, done: () => taken.done() };
+    if (taken !== undefined) return { reports: taken.reports, attempt: 1, done: () => taken.done() };
+    const unbuffered = this.#unbuffered;
+    this.#unbuffered = undefined;
+    return unbuffered;
   }
 
   async #send({ reports, attempt, done }: Batch): Promise<void> {

@@ -14,7 +14,7 @@ const BASE_NAME = new RegExp(
 );
 
 /** Text files could use these names before the agent did, and still may. */
-const MOUNT_NAME = /^filesystem_(readonly|device_error)\{/;
+const UNRESERVED_NAME = /^(filesystem_(readonly|device_error)|agent_problem)\{/;
 
 /** Whether a text file must not have the series. */
 export function isReservedSeries(key: string): boolean {
@@ -23,5 +23,5 @@ export function isReservedSeries(key: string): boolean {
 
 /** Whether a series belongs to the base metrics, which the agent keeps when it must omit series. */
 export function isBaseSeries(key: string): boolean {
-  return BASE_NAME.test(key) || MOUNT_NAME.test(key);
+  return BASE_NAME.test(key) || UNRESERVED_NAME.test(key);
 }

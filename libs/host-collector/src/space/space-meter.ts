@@ -19,6 +19,8 @@ export const ANSWER_MAX_MS = 200;
 export const QUICK_MS = 50;
 /** Includes starting the subprocess, which is slow on a busy machine. */
 const PROCESS_ANSWER_MAX_MS = 500;
+/** A subprocess reports its error only as text. */
+const INACCESSIBLE = /EACCES|EPERM|ENOENT|Permission denied|not permitted|No such file/;
 export const THREADS_MAX = 2;
 export const PROCESSES_MAX = 16;
 export const SUBPROCESS_INTERVAL_MS = 10_000;
@@ -101,6 +103,12 @@ export class SpaceMeter {
     if (this.#skipped > 0)
       problems.push(`${this.#skipped} file systems are skipped until hung queries return`);
     return problems;
+  }
+
+  /** Whether a mount hangs or fails. Mounts of containers and other users are normally inaccessible. */
+  get hasFault(): boolean {
+    const hangs = this.#count((query) => query.isHangLogged) > 0;
+    return hangs || [...this.#failed.values()].some((cause) => !INACCESSIBLE.test(cause));
   }
 
   /** Whether the last query of the path failed or hangs. */

@@ -111,7 +111,7 @@ export class SegmentQueue<T> {
     return this.#segments.reduce((sum, segment) => sum + itemsLeft(segment.entries), 0);
   }
 
-  /** The number of items dropped since startup because of the size or age limit. */
+  /** The number of items dropped since startup by the size or age limit, or because they were unreadable. */
   get dropped(): number {
     return this.#dropped;
   }
@@ -150,10 +150,9 @@ export class SegmentQueue<T> {
         entries.push(entry);
       }
       if (entries.length === 0) continue;
-      // Mark the records first, so that an unreadable record is not retried forever.
       for (const entry of entries) entry.state = 'taken';
       return {
-        contents: entries.map((entry) => read(segment, entry.record)),
+        contents: this.#readOrDrop(segment, entries),
         items: itemsLeft(entries),
         isDropped: () => !this.#segments.includes(segment),
         done: () => this.#done(segment, entries),
@@ -172,13 +171,26 @@ export class SegmentQueue<T> {
     this.#segments.length = 0;
   }
 
+  #readOrDrop(segment: Segment<T>, entries: readonly Entry[]): T[] {
+    try {
+      return entries.map((entry) => read(segment, entry.record));
+    } catch (error) {
+      this.#dropped += itemsLeft(entries);
+      this.#done(segment, entries);
+      throw error;
+    }
+  }
+
   #done(segment: Segment<T>, entries: readonly Entry[]): void {
     for (const entry of entries) entry.state = 'done';
     if (segment !== this.#active && isAcknowledged(segment)) this.#remove(segment);
   }
 
   #recover(path: string): void {
-    const { version, records, end } = scanSegment(readFileSync(path), path, this.#format);
+    const bytes = readFileSync(path);
+    const { version, records, end } = scanSegment(bytes, path, this.#format);
+    // The number of items in a torn or corrupt tail is unknown.
+    if (end < bytes.length) this.#dropped++;
     const segment = newSegment(path, openSync(path, 'r'), end, this.#format.codecOf(version));
     for (const record of records) segment.entries.push({ record, state: 'waiting' });
     this.#segments.push(segment);
@@ -190,7 +202,14 @@ export class SegmentQueue<T> {
     const path = join(this.#options.folder, `${String(this.#nextId++).padStart(12, '0')}${SUFFIX}`);
     const codec = this.#format.codecOf(this.#format.version);
     const segment = newSegment(path, openSync(path, 'wx+'), HEADER_BYTES, codec);
-    writeAll(segment.fd, segmentHeader(this.#format), 0);
+    try {
+      writeAll(segment.fd, segmentHeader(this.#format), 0);
+    } catch (error) {
+      // A full disk would otherwise cost a file descriptor per attempt.
+      closeSync(segment.fd);
+      unlinkSync(path);
+      throw error;
+    }
     this.#segments.push(segment);
     if (previous !== undefined && isAcknowledged(previous)) this.#remove(previous);
     return segment;
