@@ -1,4 +1,5 @@
 /** Applies the rules and the Alertmanagers of `--prometheus-config`. The agent reads the jobs itself. */
+import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
   alertmanagerUrlOf,
@@ -22,7 +23,13 @@ export async function withPrometheusConfig(
 ): Promise<StartOptions> {
   const config = await loadPrometheusConfig(file, 'all');
   checkAccepted(config);
-  await readValidFiles(config.ruleFiles, (_, text) => process.stderr.write(text), ' in the rule files');
+  for (const missing of config.ruleFiles.filter((path) => !existsSync(path)))
+    process.stderr.write(asLines([`warning: the rule file ${missing} does not exist, and is skipped`]));
+  await readValidFiles(
+    config.ruleFiles.filter(existsSync),
+    (_, text) => process.stderr.write(text),
+    ' in the rule files',
+  );
   process.stderr.write(
     asLines(config.findings.filter(({ verdict }) => verdict === 'ignored').map(formatFinding)),
   );
@@ -39,7 +46,7 @@ export async function applyRuleFiles(file: string, configSync: string): Promise<
   let lines: string[] = [];
   for (let attempt = 1; ; attempt++) {
     try {
-      await syncRules(file, { broker: configSync, configSync }, (_, text) => {
+      await syncRules(file, { broker: configSync, configSync, skipsMissing: true }, (_, text) => {
         lines = text.trimEnd().split('\n');
       });
       return [lines.at(-1), ...lines.filter((line) => /^(warning:|kept) /.test(line))].join('\n');

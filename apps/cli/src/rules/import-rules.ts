@@ -1,4 +1,5 @@
 /** `ringwatch rules check`, `import` and `sync`. */
+import { existsSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
 import { builtInRule, planImport, type ImportPlan, type PlannedRule } from '@ringwatch/alerting/internal';
 import { checkAccepted, loadPrometheusConfig } from '@ringwatch/scrape/internal/prometheus';
@@ -107,7 +108,11 @@ export async function importRules(args: readonly string[], flags: ImportFlags, p
 }
 
 /** The configuration owns the rules, so a file that it no longer lists loses its rules too. */
-export async function syncRules(path: string, flags: ImportFlags, print: Print): Promise<void> {
+export async function syncRules(
+  path: string,
+  flags: ImportFlags & { readonly skipsMissing?: boolean },
+  print: Print,
+): Promise<void> {
   const config = await loadPrometheusConfig(path, 'all');
   checkAccepted(config);
   const prefix = `${SYNC_PREFIX}${await new OwnerNames([], undefined).ofFile(path)}:`;
@@ -116,7 +121,8 @@ export async function syncRules(path: string, flags: ImportFlags, print: Print):
     prefixes: async () => [prefix],
     isNamedByPath: false,
   };
-  const result = await readValidFiles(config.ruleFiles, print, '; nothing was imported');
+  const files = flags.skipsMissing ? config.ruleFiles.filter(existsSync) : config.ruleFiles;
+  const result = await readValidFiles(files, print, '; nothing was imported');
   const rules = result.rules.map((rule) => {
     const intervalMs = rule.document.intervalMs ?? config.evaluationIntervalMs;
     return { ...rule, document: { ...rule.document, intervalMs } };

@@ -64,3 +64,12 @@ scrape_configs: [{job_name: ${job}, honor_labels: true, static_configs: [{target
   await expectAlert({ alertname: 'Long', job: 'second' });
   expect(await run('rules', 'sync', file)).toContain('1 deleted');
 }, 300_000);
+
+test('a missing rule file is skipped with a warning, and the other rules apply', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-prometheus-yml-'));
+  writeFileSync(join(folder, 'a.yml'), 'groups: [{name: g, rules: [{alert: Long, expr: queue > 5}]}]');
+  writeFileSync(join(folder, 'prometheus.yml'), 'rule_files: [missing.yml, a.yml]');
+  const system = await launch('--prometheus-config', join(folder, 'prometheus.yml'));
+  expect(system.output()).toContain('missing.yml does not exist');
+  await expect.poll(() => system.output(), WAIT).toContain('1 created');
+}, 300_000);
