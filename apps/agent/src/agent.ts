@@ -4,24 +4,28 @@ import { join } from 'node:path';
 import { BrokerQueries, IngestStream, type IngestStreamOptions } from '@ringwatch/broker-client';
 import { HostCollector, ReportBuilder } from '@ringwatch/host-collector';
 import { sleep, type Clock, type Logger } from '@ringwatch/kernel';
-import type { Labels, Report } from '@ringwatch/metrics';
-import { DiskBuffer, Shipper } from '@ringwatch/shipping';
+import { formatSeriesKey, type Labels, type Report } from '@ringwatch/metrics';
+import { DiskBuffer, RecentIncrease, Shipper } from '@ringwatch/shipping';
 import type { Metrics, Readiness } from '@ringwatch/service';
 import { publishConnection } from '@ringwatch/service/internal';
 import { labelsOf, type AgentConfig } from './config.ts';
 import { fillDemoHistory } from './demo/fill-history.ts';
 import { DemoHost } from './demo/demo-host.ts';
 import { sampleEvery } from './sampler.ts';
+import type { Scraping } from './scraping/scraping.ts';
 
 /** The brokers' addresses and credentials. */
 type Link = Pick<IngestStreamOptions, 'brokers' | 'credentials'>;
 
 export interface AgentOptions extends Link {
   readonly config: AgentConfig;
+  readonly scraping?: Pick<Scraping, 'delivery'> | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
+/** Part of every report, so that it reaches the brokers while samples or new series are refused. */
+const PROBLEM_METRIC = 'agent_problem';
 /** Maximum reports in one buffered record. A tick with many demo hosts writes several records. */
 const RECORD_REPORTS = 500;
 /** The time for batches in flight to finish at shutdown. Unacknowledged reports stay on disk. */
@@ -37,6 +41,8 @@ export class Agent {
   readonly #collector: HostCollector;
   readonly #own: ReportBuilder;
   readonly #demo: readonly { readonly host: DemoHost; readonly builder: ReportBuilder }[];
+  readonly #drops: RecentIncrease;
+  readonly #refusals: RecentIncrease;
   #lost = 0;
   #diskFault: string | undefined;
 
@@ -47,6 +53,8 @@ export class Agent {
     const { brokers, credentials } = options;
     const link = { brokers, credentials };
     this.#options = options;
+    this.#drops = new RecentIncrease(clock);
+    this.#refusals = new RecentIncrease(clock);
     this.#buffer = new DiskBuffer({
       folder: join(config.dataDir, 'buffer'),
       bytesMax: config.bufferBytesMax,
@@ -91,8 +99,11 @@ export class Agent {
     const { config, clock } = this.#options;
     this.#shipper.pump();
     await sampleEvery(config.intervalMs, clock, signal, async (timestamp, seconds) => {
+      const problems = this.#listProblems().map(
+        ([labels, value]) => [formatSeriesKey(PROBLEM_METRIC, labels), value] as const,
+      );
       const reports = [
-        this.#own.build(timestamp, await this.#collector.collect()),
+        this.#own.build(timestamp, await this.#collector.collect(new Map(problems))),
         ...this.#demo.map(({ host, builder }) => builder.build(timestamp, host.advance(seconds))),
       ];
       for (let i = 0; i < reports.length; i += RECORD_REPORTS)
@@ -135,6 +146,9 @@ export class Agent {
     );
     counter('agent_stored_reports_total', 'Reports that a broker stored', () => counts.stored);
     counter('agent_refused_reports_total', 'Reports permanently refused', () => sum(counts.refused));
+    metrics.gauges(PROBLEM_METRIC, '1 while the agent loses or omits data', ['kind'], () =>
+      this.#listProblems(),
+    );
     publishConnection(metrics, 'broker', () => ({
       isUp: this.#stream.state.kind === 'connected',
       errors: this.#stream.disconnects,
@@ -152,13 +166,35 @@ export class Agent {
     );
   }
 
-  /** Buffers reports. On a disk error they are dropped and counted, and the agent keeps running. */
+  #listProblems(): [{ kind: string }, number][] {
+    const { counts, quota, refusals } = this.#shipper;
+    const {
+      dropped = 0,
+      refused = 0,
+      isUnwritable = false,
+      isFailing = false,
+    } = this.#options.scraping?.delivery ?? {};
+    // A restart within one second causes a single conflict. The check detects repeated ones.
+    const refusedReports = sum({ ...counts.refused, conflict: 0 });
+    const conditions = {
+      buffer_unwritable: isUnwritable || this.#diskFault !== undefined,
+      data_dropped: this.#drops.observe(dropped + this.#buffer.dropped + this.#lost),
+      data_refused: this.#refusals.observe(refused + refusedReports) || refusals.check().state !== 'ok',
+      samples_unsent: isFailing,
+      series_omitted: this.#collector.omitsSeries || quota.check().state !== 'ok',
+      source_failing: this.#collector.isFailing,
+    };
+    return Object.entries(conditions).map(([kind, holds]) => [{ kind }, Number(holds)]);
+  }
+
+  /** Buffers reports. On a disk error they are sent from memory, or else dropped and counted. */
   #bufferReports(reports: readonly Report[]): void {
     try {
       this.#buffer.append(reports);
       this.#diskFault = undefined;
     } catch (error) {
-      this.#lost += reports.length;
+      const isQueued = this.#shipper.offerUnbuffered(reports);
+      if (!isQueued) this.#lost += reports.length;
       if (this.#diskFault === undefined) this.#options.logger.error({ error }, 'cannot buffer reports');
       this.#diskFault = error instanceof Error ? error.message : String(error);
     }

@@ -72,16 +72,15 @@ await runService(service, async () => {
   });
   if (config.directWrites) void known.run(lifecycle.signal);
   const options = { ...link, config, brokers: known.list };
-  if (needsScraping(config)) {
-    // Loaded on demand, so that an agent without targets does not pay for it in memory.
-    const { Scraping } = await import('./scraping/scraping.ts');
-    const scraping = new Scraping({ ...options, consul });
+  // Loaded on demand, so that an agent without targets does not pay for it in memory.
+  const loaded = needsScraping(config) ? await import('./scraping/scraping.ts') : undefined;
+  const scraping = loaded && new loaded.Scraping({ ...options, consul });
+  if (scraping !== undefined) {
     lifecycle.on('drain', 'scraping', () => scraping.close());
     scraping.publish(metrics, readiness);
-    if (config.prometheusConfig !== undefined)
-      await scraping.follow(config.prometheusConfig, config.hostId, systemClock);
+    await scraping.start(config, systemClock);
   }
-  const started = new Agent(options);
+  const started = new Agent({ ...options, scraping });
   agent = started;
   started.publish(metrics, readiness);
   const health = await HealthServer.listen({ ...service, https }, listen, httpPort);

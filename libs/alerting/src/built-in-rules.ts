@@ -12,6 +12,7 @@
  *
  * Tested by built-in-rules.spec.ts.
  */
+import { AGENTS } from './built-in/agents.ts';
 import { ALERTING } from './built-in/alerting.ts';
 import { CLUSTER } from './built-in/cluster.ts';
 import { CONFIGURATION } from './built-in/configuration.ts';
@@ -61,6 +62,7 @@ function groupOf(
 export const BUILT_IN_RULES: readonly Rule[] = [
   ...groupOf('ringwatch-hosts', HOSTS, { limit: HOST_ALERTS_MAX }),
   ...groupOf('ringwatch-host-resources', HOST_RESOURCES, { intervalMs: MINUTE, limit: HOST_ALERTS_MAX }),
+  ...groupOf('ringwatch-agents', AGENTS, { intervalMs: 30 * SECOND }),
   ...groupOf('ringwatch-connection', CONNECTION),
   ...groupOf('ringwatch-performance', PERFORMANCE),
   ...groupOf('ringwatch-cluster', CLUSTER),

@@ -6,7 +6,9 @@
  * 2. The parser accepts CRLF line ends, a byte order mark and extra blanks. It does not check that the
  *    samples of a family agree with its type, and it skips exemplars.
  * 3. OpenMetrics must end with `# EOF`, which detects a truncated response.
- * 4. Every pattern runs in linear time.
+ * 4. As in Prometheus, a label value may span lines, commas between labels are optional, and a line that
+ *    starts with a NUL byte ends the text.
+ * 5. Every pattern runs in linear time.
  */
 import { Fault } from '@ringwatch/kernel';
 import { parseSeriesKey, type SeriesKey } from '@ringwatch/metrics';
@@ -43,7 +45,9 @@ const EXCERPT_LENGTH = 60;
 const NAME = String.raw`[a-zA-Z_:][\w:]*`;
 const QUOTED = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"`;
 const BRACES = String.raw`\{[^"{}]*(?:${QUOTED}[^"{}]*)*\}`;
-const SERIES = new RegExp(String.raw`^(?:(?:${NAME}[ \t]*)?${BRACES}|${NAME}(?=[ \t]))`, 's');
+const SERIES = new RegExp(String.raw`^(?:(?:${NAME}[ \t]*)?${BRACES}|${NAME}(?=[ \t]|[+.-]\S+$))`, 's');
+const WHOLE_LABELS = new RegExp(String.raw`^[^"{}\n]*\{[^"{}\n]*(?:${QUOTED}[^"{}\n]*)*\}`, 's');
+const QUOTED_AND_NEXT = new RegExp(String.raw`(${QUOTED}) *(?=([\w"])?)`, 'gs');
 const DESCRIPTOR = new RegExp(String.raw`^#[ \t]+(HELP|TYPE|UNIT)[ \t]+(${NAME}|${QUOTED})(?:[ \t]|$)`, 's');
 const EXEMPLAR = new RegExp(String.raw`^#[ \t]+${BRACES}[ \t]+\S+(?:[ \t]+\S+)?$`, 's');
 const QUOTED_OR_TAB = new RegExp(String.raw`${QUOTED}|\t`, 'gs');
@@ -71,12 +75,11 @@ export function* parseExposition(
   let isEnded = false;
   let number = 0;
   for (let start = 0; start < text.length;) {
-    const feed = text.indexOf('\n', start);
-    const end = feed < 0 ? text.length : feed;
-    number++;
-
+    const end = endOfEntry(text, start);
     const line = text.slice(start, end).trim();
+    number++;
     start = end + 1;
+    if (line[0] === '\0') break;
     if (line === '') continue;
     if (isEnded) throw malformedLine(number, 'there is data after "# EOF"');
     if (line.length > LINE_LENGTH_MAX) {
@@ -87,9 +90,24 @@ export function* parseExposition(
       const descriptor = parseDescriptor(line, number, format);
       if (descriptor !== undefined) yield descriptor;
     }
+    if (line.includes('\n')) number += line.split('\n').length - 1;
   }
   if (format === 'openmetrics' && !isEnded)
     throw malformedLine(number, 'OpenMetrics must end with "# EOF"; the response may be truncated');
+}
+
+/** Returns the end of the line at `start`, or of a later line if a label value contains a line feed. */
+function endOfEntry(text: string, start: number): number {
+  const end = endOfLine(text, start);
+  const line = text.slice(start, end);
+  if (line.length > LINE_LENGTH_MAX || !line.includes('"') || line.trimStart()[0] === '#') return end;
+  const series = WHOLE_LABELS.exec(text.slice(start, start + LINE_LENGTH_MAX))?.[0] ?? '';
+  return endOfLine(text, start + series.length);
+}
+
+function endOfLine(text: string, from: number): number {
+  const feed = text.indexOf('\n', from);
+  return feed < 0 ? text.length : feed;
 }
 
 /** Returns the name and labels of a sample. @throws {Fault} as {@link parseExposition}. */
@@ -98,7 +116,10 @@ export function parseSeries({ series, line }: ExposedSample): SeriesKey {
   if (brace < 0 && series !== '__proto__') return { name: series, labels: [] };
   const cut = brace < 0 ? series.length : brace;
   const braces = series.slice(cut);
-  const strict = /[\t\\]/.test(braces) ? braces.replace(QUOTED_OR_TAB, toKeySyntax) : braces;
+  const escaped = /[\t\n\\]/.test(braces) ? braces.replace(QUOTED_OR_TAB, toKeySyntax) : braces;
+  const strict = escaped.replace(QUOTED_AND_NEXT, (_, quoted: string, next?: string) =>
+    next === undefined ? quoted : `${quoted},`,
+  );
   try {
     return parseSeriesKey(series.slice(0, cut).trimEnd() + strict);
   } catch (error) {
@@ -127,7 +148,9 @@ export function parseNumber(text: string): number | undefined {
 /** As in Prometheus, a backslash that starts no escape sequence stands for itself. */
 function toKeySyntax(token: string): string {
   if (token === '\t') return ' ';
-  return token.replace(/\\(.)/gs, (pair, char: string) => ('\\"n'.includes(char) ? pair : `\\${pair}`));
+  return token
+    .replace(/\\(.)/gs, (pair, char: string) => ('\\"n'.includes(char) ? pair : `\\${pair}`))
+    .replaceAll('\n', '\\n');
 }
 
 /** Parses a trimmed line that is no comment. @throws {Fault} as {@link parseExposition}. */
@@ -162,7 +185,9 @@ export function parseSample(text: string, line: number, format: ExpositionFormat
 function parseTimestamp(text: string, line: number, format: ExpositionFormat): number {
   const isSeconds = format === 'openmetrics';
   const timeMs = Math.round(Number(text) * (isSeconds ? 1_000 : 1));
-  if ((isSeconds ? DECIMAL : INTEGER).test(text) && Number.isSafeInteger(timeMs)) return timeMs;
+  // A time in nanoseconds costs only its sample, which the brokers refuse.
+  if ((isSeconds ? DECIMAL : INTEGER).test(text) && Math.abs(Number(text)) <= 2 ** 63)
+    return Math.max(Number.MIN_SAFE_INTEGER, Math.min(timeMs, Number.MAX_SAFE_INTEGER));
   const unit = isSeconds ? 'seconds' : 'whole milliseconds';
   throw malformedLine(line, `the timestamp ${excerpt(text)} is not a Unix time in ${unit}`);
 }

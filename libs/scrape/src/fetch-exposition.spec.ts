@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { gzipSync } from 'node:zlib';
+import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { afterAll, expect, test } from 'vitest';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { fetchExposition } from './fetch-exposition.ts';
@@ -11,6 +11,10 @@ import { httpGet } from './http-client.ts';
 const BYTES_MAX = 10_000;
 const clock = new FakeClock();
 const GZIP = { 'content-encoding': 'gzip' };
+const withOddHeader =
+  (rest: string): RequestListener =>
+  ({ socket }) =>
+    socket.end(`HTTP/1.1 200 OK\r\nMy Server: a\r\n${rest}`);
 const ROUTES: Readonly<Record<string, RequestListener>> = {
   '/gzip': (_, response) =>
     response
@@ -25,8 +29,14 @@ const ROUTES: Readonly<Record<string, RequestListener>> = {
   '/large': (_, response) => response.write(Buffer.alloc(BYTES_MAX + 1)),
   '/bomb': (_, response) => response.writeHead(200, GZIP).end(gzipSync(Buffer.alloc(BYTES_MAX * 100))),
   '/corrupt': (_, response) => response.writeHead(200, GZIP).end(gzipSync('a 1\n').subarray(0, -4)),
-  '/brotli': (_, response) => response.writeHead(200, { 'content-encoding': 'br' }).end(),
+  '/brotli': (_, response) =>
+    response.writeHead(200, { 'content-encoding': 'br' }).end(brotliCompressSync('a 1\n')),
   '/latin1': (_, response) => response.end(Buffer.from('a{b="é"} 1\n', 'latin1')),
+  '/odd-cut': withOddHeader('Content-Length: 9\r\n\r\na 1\n'),
+  '/odd-length': withOddHeader('Content-Length: -4\r\n\r\na 1\n'),
+  '/odd-chunk': withOddHeader('Transfer-Encoding: chunked\r\n\r\n-4\r\n'),
+  '/odd-lengths': withOddHeader('Content-Length: 3\r\nContent-Length: 4\r\n\r\na 12'),
+  '/odd-large': withOddHeader(`\r\n${'a'.repeat(BYTES_MAX + 1)}`),
   '/cut': (_, response) => response.write('a 1', () => response.destroy()),
   '/stalled': (_, response) => response.write('a 1', () => void clock.advance(1_000)),
 };
@@ -80,6 +90,11 @@ test.each([
   ['/corrupt', 'gzip data of the response is corrupt'],
   ['/brotli', 'only gzip is supported'],
   ['/latin1', 'not valid UTF-8'],
+  ['/odd-cut', 'the request failed'],
+  ['/odd-length', 'malformed header'],
+  ['/odd-chunk', 'malformed header'],
+  ['/odd-lengths', 'the request failed'],
+  ['/odd-large', 'larger than 10000 bytes'],
   ['/cut', 'the request failed'],
   ['/stalled', 'no complete response within 1000 ms'],
 ])('the scrape of %s fails', async (path, message) => {

@@ -2,6 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
+import type { ExpositionFormat } from './exposition.ts';
 import { httpGet, readBody, requestFault } from './http-client.ts';
 import type { Exposition } from './target-series.ts';
 import type { Target } from './target.ts';
@@ -20,6 +21,10 @@ const ACCEPT = [
   'text/plain;version=0.0.4;q=0.2',
   '*/*;q=0.1',
 ].join(',');
+const FORMATS = new Map<string | undefined, ExpositionFormat>([
+  ['application/openmetrics-text', 'openmetrics'],
+  ['text/plain', 'text'],
+]);
 const TEXT_ONLY = 'text/plain;version=0.0.4;q=0.5,*/*;q=0.1';
 
 /** @throws {Fault} that states why the scrape failed. */
@@ -35,7 +40,7 @@ export async function fetchExposition(
   const limit = Math.min(bytesMax, policy?.limits.body_size_limit ?? Infinity);
   try {
     const request = { url, http: policy?.http ?? {}, headers, timeoutMs, clock, signal };
-    return await httpGet(request, (response) => readExposition(response, limit, policy?.hasFallbackFormat));
+    return await httpGet(request, (response) => readExposition(response, limit, policy?.fallbackFormat));
   } catch (error) {
     const { code, detail } = toFault(error);
     const timeout = policy === undefined ? '--scrape-timeout-ms and --scrape-interval-ms' : 'scrape_timeout';
@@ -52,17 +57,24 @@ export async function fetchExposition(
 async function readExposition(
   response: IncomingMessage,
   bytesMax: number,
-  acceptsAnyType = false,
+  fallback: ExpositionFormat | undefined,
 ): Promise<Exposition> {
   const { statusCode, headers } = response;
   if (statusCode !== 200) throw requestFault(`the target responded with HTTP status ${statusCode}`);
   const type = headers['content-type']?.split(';')[0]?.trim().toLowerCase();
   const isForeign = type === 'text/html' || type === 'application/json' || type?.includes('protobuf');
-  if (isForeign && !acceptsAnyType)
+  if (isForeign && fallback === undefined)
     throw requestFault(
       `the response is ${type}, not the Prometheus text format or OpenMetrics; check the path`,
     );
   const body = await readBody(response, bytesMax);
-  if (!isUtf8(body)) throw requestFault('the response is not valid UTF-8');
-  return { text: body.toString(), format: type === 'application/openmetrics-text' ? 'openmetrics' : 'text' };
+  if (!isUtf8(body) && !isUtf8(withoutComments(body)))
+    throw requestFault("a sample of the response is not valid UTF-8; correct the exporter's encoding");
+  const text = body.toString();
+  const untyped = text.trimEnd().endsWith('# EOF') ? fallback : undefined;
+  return { text, format: FORMATS.get(type) ?? untyped ?? 'text' };
+}
+
+function withoutComments(body: Buffer): Buffer {
+  return Buffer.from(body.toString('latin1').replaceAll(/(?:^|\n)[ \t]*#[^\n]*/g, ''), 'latin1');
 }

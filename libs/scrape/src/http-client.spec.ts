@@ -47,3 +47,24 @@ test('a pooled connection serves only requests with its TLS settings', { tags: [
   await expect(get(url)).rejects.toThrow('self-signed');
   await expect(get(url, { tls: { ca: cert } })).rejects.toThrow('does not match');
 });
+
+test('any certificate of the chain can be the trust anchor', { tags: ['full'] }, async () => {
+  const issue = (name: string, issuer?: { key: string; cert: string }) => {
+    const files = { key: tempFile('key.pem', ''), cert: tempFile('cert.pem', '') };
+    const flags = `req -x509 -newkey ed25519 -nodes -subj /CN=${name}`.split(' ');
+    const signer = issuer === undefined ? [] : ['-CA', issuer.cert, '-CAkey', issuer.key];
+    execFileSync('openssl', [...flags, ...signer, '-keyout', files.key, '-out', files.cert], {
+      stdio: 'ignore',
+    });
+    return files;
+  };
+  const intermediate = issue('intermediate', issue('root'));
+  const leaf = issue('exporter', intermediate);
+  const server = createServer({ key: readFileSync(leaf.key), cert: readFileSync(leaf.cert) });
+  const address = await serve((_, response) => response.end('ok'), server);
+  const trusting = (file: string) =>
+    get(`https://${address}`, { tls: { ca: { file }, serverName: 'exporter' } });
+  expect(await trusting(intermediate.cert)).toBe('ok');
+  expect(await trusting(leaf.cert)).toBe('ok');
+  await expect(trusting(issue('sibling', intermediate).cert)).rejects.toThrow('unable to');
+});

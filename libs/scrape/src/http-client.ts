@@ -6,6 +6,7 @@
  * 2. Files with secrets are read for each request, so that they can rotate.
  * 3. The size limit applies before and after decompression, while the response is being read.
  */
+import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
 import { Agent as HttpAgent, get as getHttp, type IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, get as getHttps, type RequestOptions } from 'node:https';
@@ -13,6 +14,7 @@ import type { SecureVersion } from 'node:tls';
 import { promisify } from 'node:util';
 import { gunzip, gunzipSync } from 'node:zlib';
 import { Fault, type Clock } from '@ringwatch/kernel';
+import { isHeaderError, readLeniently } from './lenient-response.ts';
 
 /** A text, or the file that has it. */
 export type Secret = string | { readonly file: string };
@@ -53,6 +55,12 @@ const HTTP = { get: getHttp, agent: new HttpAgent(POOL) };
 const HTTPS = { get: getHttps, agent: new HttpsAgent(POOL) };
 /** For a smaller gzipped body, the hand-overs to the thread pool cost more than the decompression. */
 const POOLED_GZIP_BYTES_MIN = 32 * 1024;
+/**
+ * Go accepts responses of hand-written servers, such as lines that end in LF. The strict parser protects
+ * proxies from request smuggling, and this client forwards nothing.
+ */
+const PARSING = { insecureHTTPParser: true, maxHeaderSize: 1024 * 1024 };
+const COMPRESSION = /\b(?:br|compress|deflate|gzip|snappy|zstd)\b/i;
 const REDIRECTS_MAX = 10;
 const REDIRECT_STATUSES = new Set([301, 302, 303, 307, 308]);
 
@@ -127,13 +135,15 @@ function send(url: URL, options: RequestOptions): Promise<IncomingMessage> {
   const { get, agent } = url.protocol === 'https:' ? HTTPS : HTTP;
   return new Promise((resolve, reject) => {
     let hasResponse = false;
-    const request = get(url, { agent, ...options }, (response) => {
+    const request = get(url, { agent, ...PARSING, ...options }, (response) => {
       hasResponse = true;
       resolve(response);
     });
     request.on('error', (error) => {
       const isRetried = request.reusedSocket && !hasResponse && options.signal?.aborted !== true;
-      if (isRetried) resolve(send(url, { ...options, agent: false }));
+      if (isHeaderError(error) && !hasResponse)
+        resolve(readLeniently(get(url, { ...options, agent: false })));
+      else if (isRetried) resolve(send(url, { ...options, agent: false }));
       else reject(error);
     });
   });
@@ -159,6 +169,8 @@ async function headersOf({
 async function tlsOptionsOf(tls: TlsSettings): Promise<RequestOptions> {
   return {
     ca: tls.ca && (await readSecret(tls.ca)),
+    // As in Go, any certificate of the file is a trust anchor, and not only a self-signed one.
+    ...(tls.ca !== undefined && { allowPartialTrustChain: true }),
     cert: tls.cert && (await readSecret(tls.cert)),
     key: tls.key && (await readSecret(tls.key)),
     servername: tls.serverName,
@@ -170,8 +182,11 @@ async function tlsOptionsOf(tls: TlsSettings): Promise<RequestOptions> {
 
 async function decompress(body: Buffer, encoding: string | undefined, bytesMax: number): Promise<Buffer> {
   if (!encoding || encoding.toLowerCase() === 'identity') return body;
-  if (!/^(?:x-)?gzip$/i.test(encoding))
+  if (!/^(?:x-)?gzip$/i.test(encoding)) {
+    // Some servers name a character set in this header.
+    if (!COMPRESSION.test(encoding) || isUtf8(body)) return body;
     throw requestFault(`the response has the encoding ${JSON.stringify(encoding)}; only gzip is supported`);
+  }
   try {
     const options = { maxOutputLength: bytesMax, chunkSize: 64 * 1024 };
     return body.length < POOLED_GZIP_BYTES_MIN

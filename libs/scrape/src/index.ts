@@ -8,3 +8,4 @@ export type { Scrape } from './target-series.ts';
 export { targetOfUrl, type Discovery, type Target, type TargetDefaults } from './target.ts';
 export { fileTargetsOf } from './discovery/target-file.ts';
 export { ScrapeBatcher } from './scrape-batcher.ts';
+export { reportScrapeStatus } from './scrape-status.ts';

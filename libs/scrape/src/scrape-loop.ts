@@ -19,7 +19,13 @@ import {
   type LastScrape,
   type TargetHealth,
 } from './listing/target-report.ts';
-import { sampleLimitFault, TargetSeries, type Reading, type Scrape } from './target-series.ts';
+import {
+  sampleLimitFault,
+  TargetSeries,
+  type Reading,
+  type Scrape,
+  type SkipReason,
+} from './target-series.ts';
 import { redactUrl, type Target } from './target.ts';
 
 export interface ScrapeOptions {
@@ -39,8 +45,15 @@ export interface ScrapeOptions {
 const ON_TIME_RATIO = 0.01;
 /** A target that keeps failing, or alternates between success and failure, is logged at this interval. */
 const LOG_INTERVAL_MS = 600_000;
+const SKIP_MESSAGES: Readonly<Record<SkipReason, string>> = {
+  line_too_long: 'skipping a series whose line is too long; shorten its labels',
+  conflicting_values: 'keeping only the first value of a repeated series; give each value its own labels',
+  metadata_limit: 'skipping the metadata of further metrics; expose fewer metric names',
+};
 
 export class ScrapeLoop {
+  /** Why the last scrape skipped data. */
+  skipReasons: readonly SkipReason[] = [];
   health: TargetHealth = 'unknown';
   readonly #options: ScrapeOptions;
   readonly #series: TargetSeries;
@@ -51,7 +64,7 @@ export class ScrapeLoop {
   #wait = new AbortController();
   #nextLogMs = Number.NEGATIVE_INFINITY;
   #isFailureLogged = false;
-  #isOversizedLogged = false;
+  readonly #loggedSkips = new Set<SkipReason>();
   /** `missedMs` is the time of the first scrape that the removal has cancelled. */
   #removal: { readonly onEnded: () => void; missedMs?: number } | undefined;
 
@@ -134,15 +147,19 @@ export class ScrapeLoop {
     const durationMs = clock.monotonicMs() - startMs;
     this.#last = { timeMs, durationMs, failure };
     this.#setHealth(failure);
-    this.#logOversized(reading?.oversized);
+    this.#recordSkips(reading?.skipped ?? {});
     onScrape(this.#series.commit(reading, timeMs, durationMs));
   }
 
-  #logOversized(line: string | undefined): void {
-    if (line === undefined || this.#isOversizedLogged) return;
-    this.#isOversizedLogged = true;
-    const fields = { url: redactUrl(this.#target.url), line, lengthMax: LINE_LENGTH_MAX };
-    this.#options.logger.warn(fields, 'skipping a series whose line is too long; shorten its labels');
+  #recordSkips(skipped: Reading['skipped']): void {
+    this.skipReasons = Object.keys(skipped) as SkipReason[];
+    for (const reason of this.skipReasons) {
+      if (this.#loggedSkips.has(reason)) continue;
+      this.#loggedSkips.add(reason);
+      const limit = reason === 'line_too_long' ? { lengthMax: LINE_LENGTH_MAX } : {};
+      const fields = { url: redactUrl(this.#target.url), line: skipped[reason], ...limit };
+      this.#options.logger.warn(fields, SKIP_MESSAGES[reason]);
+    }
   }
 
   #setHealth(failure: string | undefined): void {

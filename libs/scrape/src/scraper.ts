@@ -1,6 +1,7 @@
 /** Runs one scrape loop for each distinct target of several discovery sources. */
 import type { TargetHealth, TargetReport } from './listing/target-report.ts';
 import { ScrapeLoop, type ScrapeOptions } from './scrape-loop.ts';
+import type { SkipReason } from './target-series.ts';
 import { redactUrl, type Discovery, type Target } from './target.ts';
 
 /** Maximum targets of one scraper. */
@@ -8,11 +9,22 @@ export const TARGETS_MAX = 10_000;
 /** Maximum discovery problems that are kept and logged at a time. */
 const PROBLEMS_MAX = 20;
 
+/** The state of one job, or of the targets of one flag. */
+export interface SourceStatus {
+  readonly source: string;
+  readonly problems: number;
+  /** True if the source should have targets, and has neither a target nor a problem. */
+  readonly isEmpty: boolean;
+  /** One element for each target and reason. */
+  readonly skipReasons: readonly SkipReason[];
+}
+
 export class Scraper {
   readonly #options: ScrapeOptions;
   readonly #sources = new Map<string, Discovery>();
   readonly #loops = new Map<string, ScrapeLoop>();
   #problems: readonly string[] = [];
+  #problemsBySource: ReadonlyMap<string, readonly string[]> = new Map();
   #revision = 0;
   #isClosed = false;
 
@@ -38,16 +50,28 @@ export class Scraper {
     };
   }
 
+  listSources(): SourceStatus[] {
+    return Array.from(this.#sources, ([source, { targets, mayBeEmpty = false }]) => {
+      const problems = this.#problemsBySource.get(source)?.length ?? 0;
+      const isEmpty = targets.length === 0 && problems === 0 && !mayBeEmpty;
+      const skipReasons = targets.flatMap((target) => this.#loops.get(loopId(target))?.skipReasons ?? []);
+      return { source, problems, isEmpty, skipReasons };
+    });
+  }
+
   countTargets(health: TargetHealth): number {
     return [...this.#loops.values()].filter((loop) => !loop.isRemoved && loop.health === health).length;
   }
 
-  /** Replaces the targets of `source`. A target that no source lists any more is marked as stale. */
-  setTargets(source: string, discovery: Discovery): void {
+  /** Replaces the targets of `source`, or removes it. A target that no source lists is marked as stale. */
+  setTargets(source: string, discovery: Discovery | undefined): void {
     if (this.#isClosed) return;
-    this.#sources.set(source, discovery);
+    if (discovery === undefined) this.#sources.delete(source);
+    else this.#sources.set(source, discovery);
     this.#revision++;
-    const { targets, problems } = mergeDiscoveries([...this.#sources.values()]);
+    const { targets, problemsBySource } = mergeDiscoveries(this.#sources);
+    const problems = selectProblems([...problemsBySource.values()]);
+    this.#problemsBySource = problemsBySource;
     const { logger } = this.#options;
     let added = 0;
     let removed = 0;
@@ -76,25 +100,40 @@ export class Scraper {
   }
 }
 
-function mergeDiscoveries(sources: readonly Discovery[]): {
+/** Prometheus scrapes every URL, even under equal labels. */
+function loopId({ id, url, policy }: Target): string {
+  return policy === undefined ? id : `${id} ${url}`;
+}
+
+/** The first problem of each source takes precedence, so that one source cannot hide the others. */
+function selectProblems(lists: readonly (readonly string[])[]): string[] {
+  const firsts = lists.flatMap((problems) => problems.slice(0, 1));
+  return [...new Set([...firsts, ...lists.flat()])].slice(0, PROBLEMS_MAX);
+}
+
+function mergeDiscoveries(sources: ReadonlyMap<string, Discovery>): {
   targets: ReadonlyMap<string, Target>;
-  problems: readonly string[];
+  problemsBySource: ReadonlyMap<string, readonly string[]>;
 } {
   const targets = new Map<string, Target>();
-  const problems = sources.flatMap((source) => source.problems);
-  for (const target of sources.flatMap((source) => source.targets)) {
-    // Prometheus scrapes every URL, even under equal labels.
-    const id = target.policy === undefined ? target.id : `${target.id} ${target.url}`;
-    const first = targets.get(id);
-    if (first === undefined && targets.size === TARGETS_MAX) {
-      problems.unshift(`only the first ${TARGETS_MAX} targets are scraped; divide them among several agents`);
-      break;
-    }
-    if (first === undefined) targets.set(id, target);
-    else if (first.url !== target.url) {
-      const [url, other] = [redactUrl(target.url), redactUrl(first.url)];
-      problems.push(`${url} is not scraped: it has the same labels as ${other}; give it another job`);
+  const problemsBySource = new Map<string, string[]>();
+  for (const [source, discovery] of sources) {
+    const problems = [...discovery.problems];
+    problemsBySource.set(source, problems);
+    for (const target of discovery.targets) {
+      const first = targets.get(loopId(target));
+      if (first === undefined && targets.size === TARGETS_MAX) {
+        problems.unshift(
+          `only the first ${TARGETS_MAX} targets are scraped; divide them among several agents`,
+        );
+        break;
+      }
+      if (first === undefined) targets.set(loopId(target), target);
+      else if (first.url !== target.url) {
+        const clash = `it has the same labels as ${redactUrl(first.url)}; give it another job`;
+        problems.push(`${redactUrl(target.url)} is not scraped: ${clash}`);
+      }
     }
   }
-  return { targets, problems: [...new Set(problems)].slice(0, PROBLEMS_MAX) };
+  return { targets, problemsBySource };
 }

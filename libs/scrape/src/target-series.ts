@@ -12,6 +12,7 @@ import { Fault } from '@ringwatch/kernel';
 import { formatSeriesKey } from '@ringwatch/metrics';
 import { SampleBatch, type HostSamples, type MetricMetadata } from '@ringwatch/samples';
 import {
+  excerpt,
   parseExposition,
   type ExposedDescriptor,
   type ExposedSample,
@@ -33,6 +34,8 @@ export interface Scrape {
   readonly metadata: readonly MetricMetadata[];
 }
 
+export type SkipReason = 'line_too_long' | 'conflicting_values' | 'metadata_limit';
+
 /** A parsed response. */
 export interface Reading {
   readonly samples: SampleBatch;
@@ -42,8 +45,8 @@ export interface Reading {
   readonly scraped: number;
   /** The sample lines that relabelling kept. */
   readonly kept: number;
-  /** The start of the first line that was skipped for its length. */
-  readonly oversized: string | undefined;
+  /** An example of the data that was skipped for each reason. */
+  readonly skipped: Readonly<Partial<Record<SkipReason, string>>>;
   /** By exposed text. Null for a series that relabelling drops. */
   readonly keys: ReadonlyMap<string, StoredSeries | null>;
   /** The hosts of the series that need staleness markers, by key. */
@@ -125,17 +128,18 @@ export class TargetSeries {
     let lines = 0;
     let scraped = 0;
     let kept = 0;
-    let oversized: string | undefined;
+    const skipped: Partial<Record<SkipReason, string>> = {};
+    const repeats: [key: string, value: number][] = [];
     for (const entry of parseExposition(text, format)) {
       lines++;
       if (lines % LINES_PER_SLICE === 0) await yieldToEventLoop();
       if (entry.kind === 'oversized') {
-        oversized ??= entry.excerpt;
+        skipped.line_too_long ??= entry.excerpt;
         continue;
       }
       if (entry.kind !== 'sample') {
         if (entry.kind === 'type') type = entry.text;
-        describeFamily(families, entry);
+        if (!describeFamily(families, entry)) skipped.metadata_limit ??= excerpt(entry.name);
         continue;
       }
       scraped++;
@@ -149,13 +153,20 @@ export class TargetSeries {
       kept++;
       const { key, hostId } = series;
       const ownMs = policy?.honorsTimestamps === false ? undefined : entry.timeMs;
-      if (this.#reportKeys.includes(key) || (ownMs === undefined && live.has(key))) continue;
+      if (this.#reportKeys.includes(key)) continue;
+      if (ownMs === undefined && live.has(key)) {
+        repeats.push([key, entry.value]);
+        continue;
+      }
       if (ownMs === undefined || policy?.tracksTimestampsStaleness === true) live.set(key, hostId);
       samples.of(hostId).add(key, ownMs ?? timeMs, entry.value);
       stored[scraped - 1] = series;
     }
-    const reading = { policy, scraped, kept, oversized, keys, live, families };
-    const layout = ResponseLayout.of(text, exposed);
+    const conflict = findConflict(samples, repeats);
+    if (conflict !== undefined) skipped.conflicting_values = excerpt(conflict);
+    const reading = { policy, scraped, kept, skipped, keys, live, families };
+    // Only the parser compares the values of repeats.
+    const layout = repeats.length > 0 ? undefined : ResponseLayout.of(text, exposed);
     this.#parsed = layout && { layout, format, reading, stored };
     return { ...reading, samples };
   }
@@ -220,13 +231,24 @@ function readAgain({ layout, reading, stored }: Parsed, text: string, timeMs: nu
   return { ...reading, samples };
 }
 
+/** Returns the first repeated series whose value differs from the stored one. */
+function findConflict({ hosts }: SampleBatch, repeats: readonly [string, number][]): string | undefined {
+  if (repeats.length === 0) return undefined;
+  const stored = new Map(
+    hosts.flatMap(({ keys, values }) => keys.map((key, i) => [key, values[i]] as const)),
+  );
+  return repeats.find(([key, value]) => !Object.is(stored.get(key), value))?.[0];
+}
+
+/** Returns false if the family exceeds the limit. */
 function describeFamily(
   families: Map<string, MetricMetadata>,
   { kind, name, text }: ExposedDescriptor,
-): void {
+): boolean {
   const known = families.get(name);
-  if (known === undefined && families.size >= FAMILIES_MAX) return;
+  if (known === undefined && families.size >= FAMILIES_MAX) return false;
   families.set(name, { ...(known ?? { name, type: 'unknown', help: '', unit: '' }), [kind]: text });
+  return true;
 }
 
 export function sampleLimitFault({ kept, policy }: Reading): Fault | undefined {

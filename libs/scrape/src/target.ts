@@ -4,6 +4,7 @@ import { canonicalSeriesKey, checkHostId, LIMITS_CEILING, formatSeriesKey } from
 import type { Labels } from '@ringwatch/metrics';
 import { parseDuration } from '@ringwatch/promql';
 import { hostOfSeries } from '@ringwatch/samples';
+import type { ExpositionFormat } from './exposition.ts';
 import type { HttpSettings } from './http-client.ts';
 import type { DroppedTargets } from './listing/target-report.ts';
 
@@ -26,8 +27,8 @@ export interface ScrapePolicy {
   readonly tracksTimestampsStaleness: boolean;
   readonly compresses: boolean;
   readonly prefersText: boolean;
-  /** Whether a response of any content type is parsed. */
-  readonly hasFallbackFormat: boolean;
+  /** If present, a response of any content type is parsed. */
+  readonly fallbackFormat: ExpositionFormat | undefined;
   /** Infinity for no limit. */
   readonly limits: Readonly<Record<(typeof COUNT_LIMITS)[number] | 'body_size_limit', number>>;
   readonly relabel?: Relabel | undefined;
@@ -65,13 +66,15 @@ export interface Discovery<T = Target> {
   /** One message for each target or file that could not be used. */
   readonly problems: readonly string[];
   readonly dropped?: DroppedTargets;
+  /** Whether it is normal for the source to have no targets at present. */
+  readonly mayBeEmpty?: boolean;
 }
 
 const DEFAULT_JOB = 'scrape';
 const DEFAULT_PATH = '/metrics';
 export const PARAM_PREFIX = '__param_';
-const DURATION_MIN_MS = 100;
-const DURATION_MAX_MS = 86_400_000;
+/** The range of intervals and timeouts. A timer cannot wait for 25 days. */
+export const DURATION_MS = { min: 100, max: 24 * 86_400_000 };
 
 /** Host names, as `URL` normalizes them, that mean "this machine" on every machine. */
 const LOOPBACK_NAME =
@@ -117,7 +120,7 @@ export function targetOfAddress(address: string, labels: Labels, defaults: Targe
 
 /** @throws {Fault} `invalid_argument`. */
 export function urlOf(address: string, labels: Labels): URL {
-  const scheme = labels['__scheme__'] || 'http';
+  const scheme = labels['__scheme__']?.toLowerCase() || 'http';
   if (scheme !== 'http' && scheme !== 'https')
     throw invalid(address, `__scheme__ is ${JSON.stringify(scheme)}; use http or https`);
   const hostPort = withHost(address);
@@ -194,8 +197,8 @@ function isLoopback(instance: string): boolean {
 
 export function parseDurationMs(address: string, name: string, text: string): number {
   const totalMs = parseDuration(text) ?? 0;
-  if (totalMs >= DURATION_MIN_MS && totalMs <= DURATION_MAX_MS) return totalMs;
-  throw invalid(address, `${name} is ${JSON.stringify(text)}; use a duration from 100ms to 1d, such as 30s`);
+  if (totalMs >= DURATION_MS.min && totalMs <= DURATION_MS.max) return totalMs;
+  throw invalid(address, `${name} is ${JSON.stringify(text)}; use a duration from 100ms to 24d, such as 30s`);
 }
 
 function invalid(target: string, problem: string): Fault {

@@ -16,4 +16,4 @@ export { respondToExchange, SignOutExchange, type SignOutMessage } from './sign-
 export { governHeaps } from './heap-governor.ts';
 export { watchShrinking } from './shrink-watch.ts';
 export { releaseMemory } from './v8-memory.ts';
-export { podVariables } from './config/pod-variables.ts';
+export { discoveryVariables } from './config/discovery-variables.ts';

@@ -20,7 +20,9 @@ export function scrapeFields() {
     scrape: texts
       .optional()
       .meta({ description: 'Prometheus exporter to scrape: URL or JOB=URL', secret: true }),
-    scrapeFile: list("JSON or YAML file of targets in Prometheus' file_sd format; its name may contain *"),
+    scrapeFile: list(
+      "JSON or YAML file of targets in Prometheus' file_sd format; it may contain *, ? and [a-z]",
+    ),
     scrapeConsulService: list('Consul service whose instances are scraped'),
     scrapeConsulTag: list(
       'Tag that a Consul instance must have to be scraped; alone, it selects services too',

@@ -5,11 +5,12 @@ import type { IngestStreamOptions } from '@ringwatch/broker-client';
 import { SampleClient, TargetClient } from '@ringwatch/broker-client/internal';
 import { ConsulWatches, type ConsulOptions } from '@ringwatch/consul-client';
 import { Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { SampleBuffer, SampleShipper } from '@ringwatch/shipping';
+import { HostFallback, SampleBuffer, SampleShipper } from '@ringwatch/shipping';
 import {
   discoverConsul,
   discoverFiles,
   fileTargetsOf,
+  reportScrapeStatus,
   reportTargets,
   ScrapeBatcher,
   Scraper,
@@ -18,7 +19,7 @@ import {
 import type { Discovery, Scrape, TargetDefaults } from '@ringwatch/scrape';
 import type { ConfigReloader } from '@ringwatch/scrape/internal/prometheus';
 import type { Metrics, Readiness } from '@ringwatch/service';
-import { podVariables } from '@ringwatch/service/internal';
+import { discoveryVariables } from '@ringwatch/service/internal';
 import type { AgentConfig } from '../config.ts';
 import { sampleFolderOf, scrapesConsul } from './scrape-fields.ts';
 
@@ -57,7 +58,7 @@ export class Scraping {
       clock,
     });
     this.#client = new SampleClient({ brokers, credentials, key: hostId });
-    this.#shipper = new SampleShipper(this.#buffer, this.#client, clock, logger);
+    this.#shipper = new SampleShipper(this.#buffer, new HostFallback(this.#client, clock), clock, logger);
     this.#batcher = new ScrapeBatcher(clock, (batch) => this.#bufferSamples(batch));
     this.#scraper = new Scraper({
       bytesMax: config.scrapeBytesMax,
@@ -66,23 +67,41 @@ export class Scraping {
       clock,
       logger,
     });
-    this.#scraper.setTargets('--scrape', { targets, problems: [] });
+    this.#scraper.setTargets('--scrape', { targets, problems: [], mayBeEmpty: true });
     this.#discover(options, defaults);
     void this.#reportTargets(options);
     this.#shipper.pump();
   }
 
-  /** Scrapes the jobs of a `prometheus.yml`, and reloads it on SIGHUP. @throws {Fault} if it is invalid. */
-  async follow(file: string, hostId: string, clock: Clock): Promise<void> {
+  /** The numbers of lost samples, and the current faults of the disk and of sending. */
+  get delivery(): { dropped: number; refused: number; isUnwritable: boolean; isFailing: boolean } {
+    return {
+      dropped: this.#buffer.dropped + this.#lost,
+      refused: this.#shipper.counts.refused,
+      isUnwritable: this.#diskFault !== undefined,
+      isFailing: this.#shipper.isFailing,
+    };
+  }
+
+  /** Starts the jobs of `prometheus.yml` and the status series. @throws {Fault} if the file is invalid. */
+  async start({ prometheusConfig, hostId }: AgentConfig, clock: Clock): Promise<void> {
+    if (prometheusConfig !== undefined) await this.#follow(prometheusConfig, clock);
+    const listSources = () => this.#scraper.listSources();
+    void reportScrapeStatus(
+      { hostId, listSources, config: this.#reloader, onScrape: this.#batcher.add, clock },
+      this.#stop.signal,
+    );
+  }
+
+  /** Loads the file, and reloads it on SIGHUP. */
+  async #follow(file: string, clock: Clock): Promise<void> {
     // Loaded on demand, because it brings a YAML parser and a regular expression engine.
     const prometheus = await import('@ringwatch/scrape/internal/prometheus');
     const reloader = new prometheus.ConfigReloader({
       file,
-      hostId,
       clock,
-      env: podVariables(),
+      env: discoveryVariables(),
       scraper: this.#scraper,
-      onScrape: this.#batcher.add,
       logger: this.#logger,
       signal: this.#stop.signal,
     });
@@ -110,7 +129,7 @@ export class Scraping {
       'agent_dropped_samples_total',
       'Samples dropped because of buffer limits or disk errors',
       [],
-      () => buffer.dropped + this.#lost,
+      () => this.delivery.dropped,
     );
     metrics.gauge('agent_scrape_config_valid', '0 if the last reload of prometheus.yml failed', [], () =>
       Number(this.#reloader?.problem === undefined),

@@ -3,6 +3,7 @@ export const AGENT_HELP: ReadonlyMap<string, string> = new Map(
   Object.entries({
     agent_cpu_seconds_total: 'CPU time used by the agent.',
     agent_open_fds: 'File descriptors that the agent has open.',
+    agent_problem: '1 while the agent loses or omits data, by kind.',
     agent_resident_bytes: 'Resident memory of the agent.',
     boot_time_seconds: 'Unix time of the last boot.',
     cgroup_cpu_ratio: 'Cores in use by a service or container.',

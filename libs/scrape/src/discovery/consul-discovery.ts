@@ -112,7 +112,13 @@ class CatalogWatch {
     const problems = [...this.#failures.values(), ...found.flatMap((each) => each.problems)];
     if (this.#selected > SERVICES_MAX)
       problems.push(`${this.#selected} Consul services match (limit ${SERVICES_MAX}); select fewer by tag`);
-    this.options.onChange({ targets: found.flatMap(({ targets }) => targets), problems });
+    // A fleet's agents share their flags, and not every node runs a selected service.
+    const isPerNode = this.options.node !== undefined;
+    this.options.onChange({
+      targets: found.flatMap(({ targets }) => targets),
+      problems,
+      ...(isPerNode && { mayBeEmpty: true }),
+    });
   }
 }
 

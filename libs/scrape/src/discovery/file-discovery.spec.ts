@@ -35,7 +35,6 @@ test.each([
   ['a.yml', '- targets: a:1', /must be a list of strings/],
   ['a.yml', '- labels: [a]', /must be a mapping/],
   ['a.yml', '- labels: {a: b, a: c}', /line 1: invalid YAML.*unique/],
-  ['a.yml', '- targets: []\n---\n- targets: []', /several documents/],
 ])('%s with %j is refused', async (path, text, message) => {
   await expect(parse(path, text)).rejects.toThrow(message);
 });
@@ -44,6 +43,13 @@ test('an invalid target does not affect the others', async () => {
   expect(await parse('a.yml', '- targets: ["http://a:1", "b:1"]')).toMatchObject({
     targets: [{ hostId: 'b' }],
     problems: [expect.stringContaining('a.yml, group 1: invalid scrape target "http://a:1"')],
+  });
+});
+
+test('a second YAML document is reported, and the first one is used', async () => {
+  expect(await parse('a.yml', '- targets: [a:1]\n---\n- targets: [b:1]')).toMatchObject({
+    targets: [{ hostId: 'a' }],
+    problems: [expect.stringContaining('several documents')],
   });
 });
 

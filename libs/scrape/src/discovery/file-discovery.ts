@@ -4,19 +4,22 @@
  * 1. A change takes effect when two consecutive polls see it, so a file that is being rewritten is not used.
  * 2. A file that becomes invalid or unreadable keeps its previous targets. A deleted file loses them.
  */
-import { readdir, readFile, stat } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+import { readFile, stat } from 'node:fs/promises';
+import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { compileGlob, sleep, toFault, type Clock } from '@ringwatch/kernel';
+import { sleep, toFault, type Clock } from '@ringwatch/kernel';
+import { expandPattern, isPattern } from './file-pattern.ts';
+import type { SourceState } from './polling.ts';
 import { parseTargetFile, type TargetOf } from './target-file.ts';
-import type { Discovery } from '../target.ts';
 
 export interface FileDiscoveryOptions<T> {
-  /** A path. Its last segment may contain `*`. */
+  /** A path, or a pattern of file-pattern.ts. */
   readonly pattern: string;
+  /** Whether a wildcard matches a name that starts with a dot, as in Prometheus. */
+  readonly matchesHidden?: boolean;
   readonly targetOf: TargetOf<T>;
   readonly clock: Clock;
-  readonly onChange: (discovery: Discovery<T>) => void;
+  readonly onChange: (discovery: SourceState<T>) => void;
 }
 
 /** The content of each file, or the reason why it cannot be read. */
@@ -29,20 +32,23 @@ const FILES_MAX = 1_000;
 /** Runs until `signal` aborts. */
 export async function discoverFiles<T>(options: FileDiscoveryOptions<T>, signal: AbortSignal): Promise<void> {
   const { pattern, targetOf, clock, onChange } = options;
-  let files: ReadonlyMap<string, Discovery<T>> = new Map();
+  let files: ReadonlyMap<string, SourceState<T>> = new Map();
   let applied: Contents | undefined;
   let previous: Contents | undefined;
   for (; !signal.aborted; await sleep(clock, POLL_MS, signal)) {
-    const contents = await readFiles(pattern, [...files.keys()]);
+    const contents = await readFiles(options, [...files.keys()]);
     const isStable = previous === undefined || isDeepStrictEqual(contents, previous);
     previous = contents;
     if (!isStable || isDeepStrictEqual(contents, applied)) continue;
     applied = contents;
     files = await parseFiles(contents, files, targetOf);
     const found = [...files.values()];
-    const isMissing = contents.size === 0 && !basename(pattern).includes('*');
+    const isMissing = contents.size === 0 && !isPattern(basename(pattern));
     onChange({
       targets: found.flatMap(({ targets }) => targets),
+      unanswered: found.flatMap(({ unanswered = [] }) => unanswered),
+      // A fleet's agents share their flags, and a folder for target files may be unused on some machines.
+      mayBeEmpty: contents.size === 0,
       problems: isMissing
         ? [`the target file ${pattern} does not exist; create it or correct the path`]
         : found.flatMap(({ problems }) => problems),
@@ -52,26 +58,30 @@ export async function discoverFiles<T>(options: FileDiscoveryOptions<T>, signal:
 
 async function parseFiles<T>(
   contents: Contents,
-  previous: ReadonlyMap<string, Discovery<T>>,
+  previous: ReadonlyMap<string, SourceState<T>>,
   targetOf: TargetOf<T>,
-): Promise<ReadonlyMap<string, Discovery<T>>> {
-  const files = new Map<string, Discovery<T>>();
+): Promise<ReadonlyMap<string, SourceState<T>>> {
+  const files = new Map<string, SourceState<T>>();
   for (const [path, content] of contents) {
     try {
       if (typeof content === 'string') throw new Error(content);
       files.set(path, await parseTargetFile(path, content, targetOf));
     } catch (error) {
-      files.set(path, { targets: previous.get(path)?.targets ?? [], problems: [toFault(error).detail] });
+      const last = previous.get(path) ?? { targets: [], unanswered: [path] };
+      files.set(path, { ...last, problems: [toFault(error).detail] });
     }
   }
   return files;
 }
 
 /** @param known the files that keep their targets if the folder cannot be listed. */
-async function readFiles(pattern: string, known: readonly string[]): Promise<Contents> {
+async function readFiles(
+  { pattern, matchesHidden = false }: Pick<FileDiscoveryOptions<unknown>, 'pattern' | 'matchesHidden'>,
+  known: readonly string[],
+): Promise<Contents> {
   const contents = new Map<string, Buffer | string>();
   try {
-    for (const path of await listFiles(pattern)) {
+    for (const path of await listFiles(pattern, matchesHidden)) {
       const content = await readContent(path);
       if (content !== undefined) contents.set(path, content);
     }
@@ -82,14 +92,12 @@ async function readFiles(pattern: string, known: readonly string[]): Promise<Con
   return contents;
 }
 
-async function listFiles(pattern: string): Promise<readonly string[]> {
-  if (!basename(pattern).includes('*')) return [pattern];
-  const matches = compileGlob(basename(pattern));
-  const all = await readdir(dirname(pattern));
-  const names = all.filter((name) => !name.startsWith('.') && matches(name));
-  if (names.length > FILES_MAX)
-    throw new Error(`${names.length} files match (limit ${FILES_MAX}); merge them`);
-  return names.sort().map((name) => join(dirname(pattern), name));
+async function listFiles(pattern: string, matchesHidden: boolean): Promise<readonly string[]> {
+  const all = await expandPattern(pattern);
+  const paths = all.filter((path) => matchesHidden || path === pattern || !basename(path).startsWith('.'));
+  if (paths.length > FILES_MAX)
+    throw new Error(`${paths.length} files match (limit ${FILES_MAX}); merge them`);
+  return paths;
 }
 
 /** Returns undefined if the file does not exist. */

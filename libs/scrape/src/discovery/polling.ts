@@ -5,12 +5,19 @@ import type { Labels } from '@ringwatch/metrics';
 import { httpGet, readBody, requestFault, type HttpSettings } from '../http-client.ts';
 import type { Discovery } from '../target.ts';
 
+export interface SourceState<T = Labels> extends Discovery<T> {
+  /** The files or Consul services that have never been read, or {@link WHOLE_SOURCE}. */
+  readonly unanswered?: readonly string[];
+}
+
+export const WHOLE_SOURCE = '';
+
 export interface DiscoveryContext {
   readonly clock: Clock;
   /** Ends the discovery. */
   readonly signal: AbortSignal;
   /** Receives the labels of all targets, before relabelling. */
-  readonly onChange: (found: Discovery<Labels>) => void;
+  readonly onChange: (found: SourceState) => void;
 }
 
 export const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
@@ -23,15 +30,15 @@ export async function pollTargets(
   refreshMs: number,
   refresh: () => Promise<readonly Labels[]>,
 ): Promise<void> {
-  let targets: readonly Labels[] = [];
+  let last: Omit<SourceState, 'problems'> = { targets: [], unanswered: [WHOLE_SOURCE] };
   while (!signal.aborted) {
     const problems: string[] = [];
     try {
-      targets = await refresh();
+      last = { targets: await refresh() };
     } catch (error) {
       problems.push(`cannot discover targets in ${source}: ${toFault(error).detail}`);
     }
-    onChange({ targets, problems });
+    onChange({ ...last, problems });
     await sleep(clock, refreshMs, signal);
   }
 }
@@ -41,10 +48,12 @@ export function getJson<T>(
   url: string,
   http: HttpSettings,
   { clock, signal }: Omit<DiscoveryContext, 'onChange'>,
+  onHeaders?: (headers: IncomingMessage['headers']) => void,
 ): Promise<T> {
   const headers = { accept: 'application/json', 'accept-encoding': 'gzip' };
   return httpGet({ url, http, headers, timeoutMs: TIMEOUT_MS, clock, signal }, async (response) => {
     checkStatus(response);
+    onHeaders?.(response.headers);
     const body = await readBody(response, RESPONSE_BYTES_MAX);
     try {
       return JSON.parse(body.toString()) as T;

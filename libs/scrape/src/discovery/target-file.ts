@@ -27,13 +27,16 @@ export async function parseTargetFile<T>(
   bytes: Uint8Array,
   targetOf: TargetOf<T>,
 ): Promise<Discovery<T>> {
-  const text = decodeText(bytes, { source: path });
   const isJson = parsePath(path).ext.toLowerCase() === '.json';
+  const text = isJson ? decodeJson(bytes, path) : decodeText(bytes, { source: path });
   try {
-    const groups = isJson
-      ? parseJson(text, { source: path, limits: JSON_LIMITS })
+    const [groups = null, ...others] = isJson
+      ? [parseJson(text, { source: path, limits: JSON_LIMITS })]
       : await parseYaml(text, path);
-    return readTargetGroups(groups, path, targetOf);
+    const found = readTargetGroups(groups, path, targetOf);
+    if (others.length === 0) return found;
+    const problem = `${path}: only the first of several documents is read; merge them into one list`;
+    return { ...found, problems: [problem, ...found.problems] };
   } catch (error) {
     const cause = findPasteError(text);
     throw cause === undefined ? error : invalid(`${path}, line ${cause.line}`, cause.remedy);
@@ -61,29 +64,46 @@ export function readTargetGroups<T>(groups: unknown, path: string, targetOf: Tar
   return { targets, problems };
 }
 
-async function parseYaml(text: string, path: string): Promise<unknown> {
+/** As in Go, a byte that is not UTF-8 becomes U+FFFD. */
+function decodeJson(bytes: Uint8Array, path: string): string {
+  try {
+    return decodeText(bytes, { source: path });
+  } catch (error) {
+    const text = new TextDecoder().decode(bytes);
+    if (!/^\s*\[\s*\{/.test(text)) throw error;
+    return text;
+  }
+}
+
+async function parseYaml(text: string, path: string): Promise<unknown[]> {
   const { parseYamlValues } = await import('@ringwatch/yaml-tree');
   const { values, error } = parseYamlValues(text, 'text');
   if (error !== undefined) throw invalid(path, error);
-  if (values.length > 1)
-    throw invalid(path, 'invalid YAML: it has several documents; merge them into one list');
-  return values[0] ?? null;
+  return values;
 }
 
-function readGroup(group: unknown, where: string): { addresses: readonly string[]; labels: Labels } {
-  if (!isMapping(group)) throw invalid(where, `expected "targets" and "labels", as in ${EXAMPLE}`);
+function readGroup(written: unknown, where: string): { addresses: readonly string[]; labels: Labels } {
+  if (!isMapping(written)) throw invalid(where, `expected "targets" and "labels", as in ${EXAMPLE}`);
+  // Go's JSON decoder ignores the case of field names.
+  const group = Object.fromEntries(Object.entries(written).map(([key, value]) => [key.toLowerCase(), value]));
   const unknown = Object.keys(group).find((key) => key !== 'targets' && key !== 'labels');
   if (unknown !== undefined)
     throw invalid(where, `unknown key ${JSON.stringify(unknown)}; use "targets" and "labels"`);
   const [addresses, labels] = [group['targets'] ?? [], group['labels'] ?? {}];
-  if (!Array.isArray(addresses) || !addresses.every((address) => typeof address === 'string'))
+  if (
+    !Array.isArray(addresses) ||
+    !addresses.every((address) => address === null || typeof address === 'string')
+  )
     throw invalid(where, '"targets" must be a list of strings, such as ["host:9100"]');
   if (!isMapping(labels)) throw invalid(where, '"labels" must be a mapping, such as {"job": "node"}');
   const pairs = Object.entries(labels).map(([name, value]): [string, string] => {
     if (value === null || typeof value === 'string') return [name, value ?? ''];
     throw invalid(where, `the label ${JSON.stringify(name)} must be a string; put its value in quotes`);
   });
-  return { addresses: addresses.map((address) => address.trim()), labels: Object.fromEntries(pairs) };
+  return {
+    addresses: addresses.flatMap((address: string | null) => address?.trim() ?? []),
+    labels: Object.fromEntries(pairs),
+  };
 }
 
 function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {

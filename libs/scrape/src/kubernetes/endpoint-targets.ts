@@ -1,7 +1,16 @@
 /** The targets of Endpoints and EndpointSlices, joined with their service, pods and nodes. */
 import type { Labels } from '@ringwatch/metrics';
 import { addressOf, containerPortsOf, meta, objectLabels, podLabels, presenceOf } from './object-targets.ts';
-import type { Backend, Endpoints, EndpointSlice, Lookup, Pod, Port, SliceEndpoint } from './objects.ts';
+import type {
+  Backend,
+  Endpoints,
+  EndpointSlice,
+  Lookup,
+  Pod,
+  Port,
+  Service,
+  SliceEndpoint,
+} from './objects.ts';
 
 /** One port of one address. */
 interface Socket extends Backend {
@@ -34,15 +43,33 @@ export function sliceTargets(
       endpoint.addresses.map((ip) => ({ ...endpoint, ip, port, labels: sliceLabels(endpoint, port) })),
     ),
   );
-  const service = lookup('service', {
-    namespace: metadata.namespace,
-    name: metadata.labels?.['kubernetes.io/service-name'],
-  });
   const shared = {
-    ...objectLabels('service', service),
+    ...objectLabels('service', findService(metadata, lookup)),
     ...meta('endpointslice', { address_type: addressType }),
   };
   return joinSockets('endpointslice', sockets, lookup).map((target) => ({ ...shared, ...target }));
+}
+
+/**
+ * A dual-stack service lists each pod once per IP family, so only its primary family counts. A service whose
+ * endpoints are all of the secondary family keeps them.
+ */
+export function withoutSecondarySlices(slices: EndpointSlice[], lookup: Lookup): EndpointSlice[] {
+  const primaryFamilies = new Map<Service | undefined, string>();
+  for (const { metadata, addressType, endpoints } of slices) {
+    const service = findService(metadata, lookup);
+    const { ipFamilyPolicy = '', ipFamilies = [] } = service?.spec ?? {};
+    const isPrimary = ipFamilyPolicy.endsWith('DualStack') && ipFamilies[0] === addressType;
+    if (isPrimary && (endpoints ?? []).length > 0) primaryFamilies.set(service, addressType);
+  }
+  return slices.filter(({ metadata, addressType }) => {
+    const primary = primaryFamilies.get(findService(metadata, lookup));
+    return primary === undefined || primary === addressType;
+  });
+}
+
+function findService({ namespace, labels }: EndpointSlice['metadata'], lookup: Lookup): Service | undefined {
+  return lookup('service', { namespace, name: labels?.['kubernetes.io/service-name'] });
 }
 
 function sliceLabels(

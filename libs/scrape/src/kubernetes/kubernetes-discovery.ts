@@ -1,10 +1,10 @@
-/** `kubernetes_sd_configs`: watches the collections that a role needs, and derives its targets. */
+/** `kubernetes_sd_configs`: watches the collections of a role in one namespace, and derives its targets. */
 import { toFault } from '@ringwatch/kernel';
 import type { Labels } from '@ringwatch/metrics';
-import type { DiscoveryContext } from '../discovery/polling.ts';
-import { readSecret, type HttpSettings } from '../http-client.ts';
+import { WHOLE_SOURCE, type DiscoveryContext } from '../discovery/polling.ts';
+import { readSecret, type HttpSettings, type Secret } from '../http-client.ts';
 import { joinHostPort } from '../target.ts';
-import { endpointsTargets, sliceTargets } from './endpoint-targets.ts';
+import { endpointsTargets, sliceTargets, withoutSecondarySlices } from './endpoint-targets.ts';
 import { ingressTargets, nodeTargets, objectLabels, podTargets, serviceTargets } from './object-targets.ts';
 import type { KubernetesObject, Lookup, ObjectsByRole, Role } from './objects.ts';
 import { keyOfObject, ResourceWatch } from './resource-watch.ts';
@@ -15,8 +15,8 @@ export interface KubernetesDiscovery {
   /** Empty inside a cluster, where the pod's service account applies. */
   readonly url: string;
   readonly http: HttpSettings;
-  readonly namespaces: readonly string[];
-  readonly addsOwnNamespace: boolean;
+  /** A name, {@link OWN_NAMESPACE}, or empty for all namespaces. */
+  readonly namespace: Secret;
   readonly attachesNodes: boolean;
   readonly selectors: readonly { readonly role: Role; readonly label: string; readonly field: string }[];
 }
@@ -25,6 +25,7 @@ interface Resource<T> {
   readonly api: string;
   readonly plural: string;
   readonly joins?: readonly Role[];
+  readonly select?: (objects: T[], lookup: Lookup) => T[];
   readonly targetsOf: (object: T, lookup: Lookup) => Labels[];
 }
 
@@ -38,16 +39,18 @@ const RESOURCES: { readonly [R in Role]: Resource<ObjectsByRole[R]> } = {
     api: 'apis/discovery.k8s.io/v1',
     plural: 'endpointslices',
     joins: ['service', 'pod'],
+    select: withoutSecondarySlices,
     targetsOf: sliceTargets,
   },
 };
 export const ROLES = Object.keys(RESOURCES) as readonly Role[];
 
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
+export const OWN_NAMESPACE = { file: `${SERVICE_ACCOUNT}/namespace` };
 /** Changes are batched, because each update derives all targets. The delay grows with their number. */
 const UPDATE_MS = { min: 500, perTarget: 5, max: 15_000 };
 
-type Watches = ReadonlyMap<Role, readonly ResourceWatch[]>;
+type Watches = ReadonlyMap<Role, ResourceWatch>;
 
 /** The roles of the objects that a role reads. */
 export function watchedRoles(role: Role, attachesNodes: boolean): Role[] {
@@ -62,14 +65,13 @@ export async function discoverKubernetes(
 ): Promise<void> {
   const { clock, signal } = context;
   const { url, http } = config.url === '' ? inCluster(env) : config;
-  const namespaces = new Set(config.namespaces);
-  if (config.addsOwnNamespace) namespaces.add(await readSecret({ file: `${SERVICE_ACCOUNT}/namespace` }));
-  const watches = new Map<Role, ResourceWatch[]>();
-  let targets: readonly Labels[] = [];
+  const namespace = await readSecret(config.namespace);
+  const watches = new Map<Role, ResourceWatch>();
+  let targets: readonly Labels[] | undefined;
   let cancelUpdate: (() => void) | undefined;
   const update = (): void => {
     cancelUpdate = undefined;
-    const all = [...watches.values()].flat();
+    const all = [...watches.values()];
     const problems = all.flatMap(({ problem }) => problem ?? []);
     try {
       // A target without its service or pod would get other labels.
@@ -77,22 +79,20 @@ export async function discoverKubernetes(
     } catch (error) {
       problems.push(`cannot read a Kubernetes ${config.role}: ${toFault(error).detail}`);
     }
-    context.onChange({ targets, problems });
+    if (targets !== undefined) context.onChange({ targets, problems });
+    else if (problems.length > 0) context.onChange({ targets: [], problems, unanswered: [WHOLE_SOURCE] });
   };
   const onChange = (): void => {
     cancelUpdate ??= clock.after(
-      Math.min(UPDATE_MS.min + targets.length * UPDATE_MS.perTarget, UPDATE_MS.max),
+      Math.min(UPDATE_MS.min + (targets?.length ?? 0) * UPDATE_MS.perTarget, UPDATE_MS.max),
       update,
     );
   };
   for (const role of watchedRoles(config.role, config.attachesNodes)) {
-    const paths = collectionsOf(role, [...namespaces], config);
-    watches.set(
-      role,
-      paths.map((path) => new ResourceWatch({ url: url + path, http, clock, signal, onChange })),
-    );
+    const path = collectionPath(role, namespace, config);
+    watches.set(role, new ResourceWatch({ url: url + path, http, clock, signal, onChange }));
   }
-  await Promise.all([...watches.values()].flat().map((watch) => watch.run()));
+  await Promise.all([...watches.values()].map((watch) => watch.run()));
   cancelUpdate?.();
 }
 
@@ -106,28 +106,19 @@ function inCluster(env: NodeJS.ProcessEnv): Pick<KubernetesDiscovery, 'url' | 'h
   };
 }
 
-function collectionsOf(
-  role: Role,
-  namespaces: readonly string[],
-  { selectors }: KubernetesDiscovery,
-): string[] {
+function collectionPath(role: Role, namespace: string, { selectors }: KubernetesDiscovery): string {
   const { api, plural } = RESOURCES[role];
   const { label = '', field = '' } = selectors.find((selector) => selector.role === role) ?? {};
   const query = new URLSearchParams({ labelSelector: label, fieldSelector: field }).toString();
-  if (role === 'node' || namespaces.length === 0) return [`/${api}/${plural}?${query}`];
-  return namespaces.map(
-    (namespace) => `/${api}/namespaces/${encodeURIComponent(namespace)}/${plural}?${query}`,
-  );
+  if (role === 'node' || namespace === '') return `/${api}/${plural}?${query}`;
+  return `/${api}/namespaces/${encodeURIComponent(namespace)}/${plural}?${query}`;
 }
 
 function deriveTargets(role: Role, watches: Watches): Labels[] {
-  const { targetsOf } = RESOURCES[role] as Resource<KubernetesObject>;
-  const lookup = ((wanted, reference) =>
-    watches
-      .get(wanted)
-      ?.map(({ objects }) => objects?.get(keyOfObject(reference)))
-      .find(Boolean)) as Lookup;
-  const objects = (watches.get(role) ?? []).flatMap((watch) => [...(watch.objects?.values() ?? [])]);
+  const { targetsOf, select } = RESOURCES[role] as Resource<KubernetesObject>;
+  const lookup = ((wanted, reference) => watches.get(wanted)?.objects?.get(keyOfObject(reference))) as Lookup;
+  const all = [...(watches.get(role)?.objects?.values() ?? [])];
+  const objects = select?.(all, lookup) ?? all;
   return objects.flatMap((object) => {
     const shared = {
       __meta_kubernetes_namespace: object.metadata.namespace ?? '',

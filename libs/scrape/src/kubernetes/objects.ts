@@ -62,6 +62,9 @@ export interface Node extends KubernetesObject {
 
 export interface Service extends KubernetesObject {
   readonly spec: Partial<Record<'type' | 'clusterIP' | 'externalName' | 'loadBalancerIP', string>> & {
+    /** The first family is the primary one. */
+    readonly ipFamilies?: readonly string[];
+    readonly ipFamilyPolicy?: string;
     readonly ports?: readonly Port[];
   };
 }

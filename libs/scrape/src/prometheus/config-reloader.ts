@@ -1,17 +1,17 @@
 /** Applies a `prometheus.yml` to a scraper. An invalid file at a reload keeps the running jobs. */
-import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { formatSeriesKey } from '@ringwatch/metrics';
-import { HostSamples } from '@ringwatch/samples';
-import type { ScrapeOptions } from '../scrape-loop.ts';
+import { toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { Scraper } from '../scraper.ts';
-import { labelsOfHost } from '../target.ts';
 import { JobManager } from './job-manager.ts';
-import { checkAccepted, formatFinding, loadPrometheusConfig } from './prometheus-config.ts';
+import {
+  checkAccepted,
+  formatFinding,
+  listLossySettings,
+  loadPrometheusConfig,
+} from './prometheus-config.ts';
 
-export interface ConfigReloaderOptions extends Pick<ScrapeOptions, 'onScrape'> {
+export interface ConfigReloaderOptions {
   readonly file: string;
-  readonly hostId: string;
-  /** In a pod, it has the address of the Kubernetes API. */
+  /** The variables of Kubernetes and Consul clients. */
   readonly env: NodeJS.ProcessEnv;
   readonly scraper: Pick<Scraper, 'setTargets'>;
   readonly clock: Clock;
@@ -19,11 +19,11 @@ export interface ConfigReloaderOptions extends Pick<ScrapeOptions, 'onScrape'> {
   readonly signal: AbortSignal;
 }
 
-const STATUS_INTERVAL_MS = 15_000;
-
 export class ConfigReloader {
   /** Why the last reload failed. */
   problem: string | undefined;
+  /** The ignored settings of the running configuration that cost data. */
+  lossySettings: readonly string[] = [];
   readonly #jobs: JobManager;
   #reloading = Promise.resolve();
 
@@ -34,9 +34,8 @@ export class ConfigReloader {
   }
 
   /** @throws {Fault} `invalid_argument` for an invalid file. */
-  async start(): Promise<void> {
-    await this.#load();
-    void this.#reportStatus();
+  start(): Promise<void> {
+    return this.#load();
   }
 
   /** Reloads run in order, so the newest file wins. Never rejects. */
@@ -60,21 +59,7 @@ export class ConfigReloader {
         logger.warn({ detail: formatFinding(finding) }, 'a setting is ignored');
     this.#jobs.apply(config.jobs);
     this.problem = undefined;
+    this.lossySettings = listLossySettings(config);
     logger.info({ file, jobs: config.jobs.length }, 'loaded the Prometheus configuration');
-  }
-
-  /** Writes the series of the alert `RingwatchScrapeConfigInvalid`. */
-  async #reportStatus(): Promise<void> {
-    const { hostId, onScrape, clock, signal } = this.options;
-    const key = formatSeriesKey('agent_scrape_config_valid', {
-      ...labelsOfHost(hostId, ''),
-      job: 'ringwatch-agent',
-    });
-    while (!signal.aborted) {
-      const samples = new HostSamples(hostId);
-      samples.add(key, Math.floor(clock.nowMs()), Number(this.problem === undefined));
-      onScrape({ hosts: [samples], metadata: [] });
-      await sleep(clock, STATUS_INTERVAL_MS, signal);
-    }
   }
 }

@@ -2,7 +2,7 @@
  * Runs the discovery of a configuration's jobs, and publishes the targets of each job.
  *
  * 1. Jobs with equal sources share one discovery. A reload keeps the unchanged jobs and discoveries.
- * 2. A job keeps its targets until each of its new sources has responded or failed.
+ * 2. No source waits for another, and a replaced source passes its targets on (inherited-targets.ts).
  */
 import { setMaxListeners } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
@@ -12,23 +12,27 @@ import { discoverCatalog } from '../discovery/consul-catalog.ts';
 import { discoverDns } from '../discovery/dns-discovery.ts';
 import { discoverFiles } from '../discovery/file-discovery.ts';
 import { discoverHttp } from '../discovery/http-discovery.ts';
-import type { DiscoveryContext } from '../discovery/polling.ts';
+import { WHOLE_SOURCE, type DiscoveryContext, type SourceState } from '../discovery/polling.ts';
 import { discoverKubernetes } from '../kubernetes/kubernetes-discovery.ts';
 import type { Discovery } from '../target.ts';
+import {
+  filterAwaited,
+  inheritTargets,
+  type InheritedTarget,
+  type SourceResult,
+} from './inherited-targets.ts';
 import { JobTargets } from './job-targets.ts';
 import type { ScrapeJob } from './read-job.ts';
 import type { TargetSource } from './read-sources.ts';
 
-interface RunningSource {
+interface RunningSource extends SourceResult {
   readonly stop: AbortController;
-  found?: Discovery<Labels>;
 }
 
 interface RunningJob {
   readonly targets: JobTargets;
   readonly sources: readonly RunningSource[];
-  /** Whether the job ran before the last reload. */
-  readonly isReloaded: boolean;
+  inherited: readonly InheritedTarget[];
 }
 
 export class JobManager {
@@ -39,17 +43,21 @@ export class JobManager {
   constructor(
     private readonly clock: Clock,
     private readonly env: NodeJS.ProcessEnv,
-    private readonly onTargets: (job: string, discovery: Discovery) => void,
+    /** `discovery` is undefined for a removed job. */
+    private readonly onTargets: (job: string, discovery: Discovery | undefined) => void,
   ) {}
 
   apply(jobs: readonly ScrapeJob[]): void {
     const previous = this.#jobs;
     this.#jobs = new Map();
     for (const job of jobs) {
-      const known = previous.get(job.name)?.targets;
-      const targets = known && isDeepStrictEqual(known.job, job) ? known : new JobTargets(job);
+      const known = previous.get(job.name);
+      const targets =
+        known && isDeepStrictEqual(known.targets.job, job) ? known.targets : new JobTargets(job);
       const sources = job.sources.map((source) => this.#run(source));
-      this.#jobs.set(job.name, { targets, sources, isReloaded: known !== undefined });
+      const replaced = known?.sources.filter((source) => !sources.includes(source)) ?? [];
+      const inherited = [...(known?.inherited ?? []), ...replaced.flatMap(inheritTargets)];
+      this.#jobs.set(job.name, { targets, sources, inherited });
     }
     const used = new Set([...this.#jobs.values()].flatMap(({ sources }) => sources));
     for (const [key, source] of this.#sources) {
@@ -58,8 +66,7 @@ export class JobManager {
       this.#sources.delete(key);
     }
     for (const job of this.#jobs.values()) this.#publish(job);
-    for (const name of previous.keys())
-      if (!this.#jobs.has(name)) this.onTargets(name, { targets: [], problems: [] });
+    for (const name of previous.keys()) if (!this.#jobs.has(name)) this.onTargets(name, undefined);
   }
 
   close(): void {
@@ -70,11 +77,11 @@ export class JobManager {
     const key = JSON.stringify(source);
     const known = this.#sources.get(key);
     if (known !== undefined) return known;
-    const running: RunningSource = { stop: new AbortController() };
+    const running: RunningSource = { config: source, stop: new AbortController() };
     const { signal } = running.stop;
     setMaxListeners(0, signal);
     this.#sources.set(key, running);
-    const onChange = (found: Discovery<Labels>): void => {
+    const onChange = (found: SourceState): void => {
       if (signal.aborted || isDeepStrictEqual(found, running.found)) return;
       running.found = found;
       for (const job of this.#jobs.values()) if (job.sources.includes(running)) this.#publish(job);
@@ -82,21 +89,38 @@ export class JobManager {
     discover(source, { clock: this.clock, signal, onChange }, this.env).catch((error: unknown) =>
       onChange({
         targets: [],
+        unanswered: [WHOLE_SOURCE],
         problems: [`cannot start ${source.kind}_sd_configs: ${toFault(error).detail}`],
       }),
     );
     return running;
   }
 
-  #publish({ targets: job, sources, isReloaded }: RunningJob): void {
+  #publish(running: RunningJob): void {
+    const { targets, sources } = running;
+    running.inherited = filterAwaited(running.inherited, sources);
     const found = sources.flatMap((source) => source.found ?? []);
-    if (isReloaded && found.length < sources.length) return;
-    const { problems, ...updated } = job.update(found.flatMap((one) => one.targets));
-    this.onTargets(job.job.name, {
+    const discovered = [
+      ...running.inherited.map(({ labels }) => labels),
+      ...found.flatMap((one) => one.targets),
+    ];
+    const { problems, ...updated } = targets.update(discovered);
+    this.onTargets(targets.job.name, {
       ...updated,
       problems: [...found.flatMap((one) => one.problems), ...problems],
+      mayBeEmpty: found.length < sources.length || mayMatchNothing(targets.job, discovered.length),
     });
   }
+}
+
+/**
+ * Kubernetes jobs commonly wait for objects that opt in by an annotation or a label, and a shard may get no
+ * target. A named namespace without any object of the role is more likely to be misspelt.
+ */
+function mayMatchNothing({ sources, targetRules }: ScrapeJob, discovered: number): boolean {
+  const clusters = sources.filter((source) => source.kind === 'kubernetes');
+  if (discovered > 0) return clusters.length > 0 || targetRules.some(({ action }) => action === 'hashmod');
+  return clusters.some(({ namespace, selectors }) => namespace === '' || selectors.length > 0);
 }
 
 async function discover(
@@ -108,13 +132,16 @@ async function discover(
     case 'static':
       return context.onChange({ targets: source.targets, problems: [] });
     case 'file':
-      return discoverFiles({ ...context, pattern: source.pattern, targetOf: fileLabelsOf }, context.signal);
+      return discoverFiles(
+        { ...context, pattern: source.pattern, matchesHidden: true, targetOf: fileLabelsOf },
+        context.signal,
+      );
     case 'http':
       return discoverHttp(source, context);
     case 'dns':
       return discoverDns(source, context);
     case 'consul':
-      return discoverCatalog(source, context);
+      return discoverCatalog(source, context, env);
     case 'kubernetes':
       return discoverKubernetes(source, context, env);
   }

@@ -2,7 +2,7 @@
 // @module-tag prometheus
 // @module-tag consul
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { startConsul } from '../../../../tools/services/index.mjs';
+import { startConsul, startConsulWithAcls } from '../../../../tools/services/index.mjs';
 import { expectAgreement, runOurs, serve, tempFile } from './side-by-side.suite.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
@@ -154,4 +154,38 @@ test("Consul yields Prometheus' documented meta labels, and an outage keeps the 
   await consul.kill();
   await expect.poll(() => scraper.problems.join()).toContain('Consul at');
   expect(targets()).toHaveLength(5);
+});
+
+test("Consul's token may be in a variable, its absence is reported, and health_filter applies", async () => {
+  const port = Number((await startExporter()).split(':')[1]);
+  const consul = await startConsulWithAcls();
+  if (consul.reason !== undefined) throw new Error(consul.reason);
+  onTestFinished(() => consul.stop());
+  for (const ID of ['a', 'b', 'c']) {
+    const body = JSON.stringify({
+      Node: 'n1',
+      Address: '127.0.0.1',
+      Service: { ID, Service: 'web', Port: port },
+    });
+    await fetch(`${consul.url}/v1/catalog/register`, {
+      method: 'PUT',
+      body,
+      headers: { 'x-consul-token': consul.token },
+    });
+  }
+  const job = {
+    job_name: 'j',
+    consul_sd_configs: [{ server: consul.url, services: ['web'], health_filter: 'Service.ID != "c"' }],
+    relabel_configs: [{ source_labels: ['__meta_consul_service_id'], target_label: 'id' }],
+  };
+  const configuration = JSON.stringify({ scrape_configs: [job] });
+  for (const env of [
+    { CONSUL_HTTP_TOKEN: consul.token },
+    { CONSUL_HTTP_TOKEN_FILE: tempFile('token', `${consul.token}\n`) },
+  ]) {
+    const { targets } = await runOurs(configuration, env);
+    await expect.poll(() => targets().map(({ labels }) => labels['id'])).toEqual(['a', 'b']);
+  }
+  const { scraper } = await runOurs(configuration);
+  await expect.poll(() => scraper.problems.join()).toContain('set token or CONSUL_HTTP_TOKEN');
 });

@@ -1,14 +1,15 @@
 /** Loads a `prometheus.yml`, with a finding for each of its settings. It contacts no server. */
+import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { posix } from 'node:path';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { decodeText } from '@ringwatch/kernel/internal/text';
 import type { Labels } from '@ringwatch/metrics';
-import { glob, isDynamicPattern } from 'tinyglobby';
+import { expandPattern, isMissingFile, isPattern } from '../discovery/file-pattern.ts';
 import { readSecret, type HttpSettings } from '../http-client.ts';
 import { readJob, readJobDefaults, type JobDefaults, type ScrapeJob } from './read-job.ts';
 import { readStatic } from './read-sources.ts';
-import { Section, type Finding } from './section.ts';
+import { SECOND_DOCUMENT, Section, type Finding } from './section.ts';
 
 export interface Alertmanager extends Pick<HttpSettings, 'basicAuth'> {
   readonly url: string;
@@ -16,7 +17,7 @@ export interface Alertmanager extends Pick<HttpSettings, 'basicAuth'> {
 
 export interface PrometheusConfig {
   readonly jobs: readonly ScrapeJob[];
-  /** Absolute paths. */
+  /** Absolute paths. A path without wildcards is listed even if it does not exist. */
   readonly ruleFiles: readonly string[];
   readonly evaluationIntervalMs: number;
   /** For alerts. As in Prometheus, stored series do not get them. */
@@ -35,6 +36,14 @@ const IGNORED_SECTIONS = {
   runtime: 'it tunes the Go runtime',
   tracing: 'ringwatch sends no traces',
 };
+/** Data is missing if one of these settings is ignored. */
+const LOSSY_SETTINGS = [
+  'remote_write',
+  'remote_read',
+  'scrape_config_files',
+  'scrape_native_histograms',
+  SECOND_DOCUMENT,
+];
 
 /**
  * @param scope `scraping` ignores the rules and the Alertmanagers, which an agent does not use.
@@ -52,8 +61,10 @@ export async function loadPrometheusConfig(
   global.ignore(['query_log_file'], 'the brokers log slow queries');
   global.ignore(['rule_query_offset'], 'set query_offset in the rule groups');
   const roots = [root];
-  for (const included of await expand(root.paths('scrape_config_files')))
-    roots.push(await readRoot(included));
+  for (const included of await expand(root.paths('scrape_config_files'))) {
+    if (existsSync(included)) roots.push(await readRoot(included));
+    else root.ignore(['scrape_config_files'], `${included} does not exist; create it or correct the path`);
+  }
   if (scope === 'scraping')
     root.ignore(['rule_files', 'alerting'], 'an agent only scrapes; "ringwatch start" applies it');
   const config = {
@@ -64,6 +75,12 @@ export async function loadPrometheusConfig(
     alertmanagers: scope === 'all' ? readAlerting(root.section('alerting')) : [],
   };
   return { ...config, findings: roots.flatMap((section) => section.findings()) };
+}
+
+/** Returns the names of the ignored settings that cost data. */
+export function listLossySettings({ findings }: PrometheusConfig): string[] {
+  const ignored = findings.filter(({ verdict }) => verdict === 'ignored');
+  return LOSSY_SETTINGS.filter((name) => ignored.some(({ setting }) => setting.endsWith(name)));
 }
 
 export function formatFinding({ file, line, verdict, setting, message }: Finding): string {
@@ -102,17 +119,19 @@ async function readRoot(file: string): Promise<Section> {
   return Section.parse(file, decodeText(bytes, { source: file }));
 }
 
-/** A pattern may match nothing. A plain path is listed even if it is missing, so that reading it fails. */
+/** A pattern may match nothing. A plain path is listed even if it is missing. */
 async function expand(patterns: readonly string[]): Promise<string[]> {
   const files = new Set<string>();
   for (const pattern of patterns) {
-    // Go's patterns have no groups, so a folder such as "conf (old)" is literal.
-    const escaped = pattern.replaceAll(/[(){}!+@|]/g, '\\$&');
-    const isPattern = /[*?[]/.test(pattern) && isDynamicPattern(escaped);
-    const found = isPattern
-      ? await glob(escaped, { cwd: '/', absolute: true, expandDirectories: false })
-      : [pattern];
-    for (const file of found.sort()) files.add(file);
+    const paths = await expandPattern(pattern).catch((error: unknown) => {
+      if (isMissingFile(error)) return [];
+      throw new Fault('invalid_argument', `cannot list ${pattern}: ${toFault(error).detail}`);
+    });
+    for (const path of paths) {
+      const stats = await stat(path).catch(() => undefined);
+      const isFile = stats?.isFile() ?? false;
+      if (isFile || !isPattern(pattern)) files.add(path);
+    }
   }
   return [...files];
 }
@@ -153,6 +172,9 @@ function readAlertmanagers(section: Section): Alertmanager[] {
     ['authorization', 'bearer_token', 'bearer_token_file', 'oauth2', 'sigv4', 'http_headers', 'proxy_url'],
     'Alertmanagers are reached directly, with basic_auth at most',
   );
+  section.ignore(['no_proxy', 'proxy_connect_header'], 'Alertmanagers are reached directly');
+  if (section.flag('proxy_from_environment'))
+    section.refuse('proxy_from_environment', 'Alertmanagers are reached directly');
   section.ignore(['tls_config'], 'name a private CA in NODE_EXTRA_CA_CERTS');
   section.ignore(['alert_relabel_configs'], 'alerts are sent with the labels of their rules');
   section.ignore(['timeout', 'follow_redirects', 'enable_http2'], 'notifications have fixed HTTP settings');

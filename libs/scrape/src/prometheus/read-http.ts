@@ -27,7 +27,7 @@ export function readHttp(section: Section): HttpSettings {
   const type = header.text('type').trim() || 'Bearer';
   const credentials = header.secret('credentials') ?? section.secret('bearer_token');
   return {
-    basicAuth: section.has('basic_auth') ? basicAuth : undefined,
+    basicAuth: first === 'basic_auth' ? basicAuth : undefined,
     authorization: credentials === undefined ? undefined : { type, credentials },
     headers: readHeaders(section.section('http_headers')),
     tls: readTls(section.section('tls_config')),

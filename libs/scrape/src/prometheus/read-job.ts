@@ -1,10 +1,9 @@
 /** Reads one item of `scrape_configs`. */
 import { toFault } from '@ringwatch/kernel';
-import { compileRegex } from '@ringwatch/promql/internal';
 import { COUNT_LIMITS, type ScrapePolicy } from '../target.ts';
 import { readHttp } from './read-http.ts';
 import { readSources, type TargetSource } from './read-sources.ts';
-import { RELABEL_ACTIONS, type RelabelRule } from './relabel.ts';
+import { compileRelabel, RELABEL_ACTIONS, type RelabelRule } from './relabel.ts';
 import type { Section } from './section.ts';
 
 /** The settings that a job inherits from `global`. */
@@ -30,14 +29,15 @@ const NATIVE_HISTOGRAM_SETTINGS = [
   'native_histogram_bucket_limit',
   'native_histogram_min_bucket_factor',
   'scrape_classic_histograms',
-  'scrape_native_histograms',
 ];
 const WITH_TARGET_LABEL = new Set(['replace', 'hashmod', 'lowercase', 'uppercase', 'keepequal', 'dropequal']);
-const SIZE = /^(\d+(?:\.\d+)?)(?:([KMGT])i?)?B$/;
+const SIZE_TERM = /(\d+(?:\.\d*)?|\.\d+)(?:([KMGTPE])i?)?B/gy;
 
 /** @param inherited undefined for `global` itself. */
 export function readJobDefaults(section: Section, inherited?: JobDefaults): JobDefaults {
   section.ignore(NATIVE_HISTOGRAM_SETTINGS, 'only classic histograms are scraped');
+  if (section.flag('scrape_native_histograms'))
+    section.ignore(['scrape_native_histograms'], 'only classic histograms are scraped');
   section.ignore(
     ['metric_name_validation_scheme', 'metric_name_escaping_scheme'],
     'UTF-8 names are always accepted',
@@ -69,8 +69,9 @@ export function readJobDefaults(section: Section, inherited?: JobDefaults): JobD
 export function readJob(section: Section, defaults: JobDefaults): ScrapeJob {
   const params = section.section('params');
   const fallback = section.text('fallback_scrape_protocol');
-  if (!fallback.startsWith('PrometheusText'))
-    section.ignore(['fallback_scrape_protocol'], 'the fallback is always the Prometheus text format');
+  if (fallback === 'PrometheusProto')
+    section.ignore(['fallback_scrape_protocol'], 'the fallback is the Prometheus text format');
+  const fallbackFormat = fallback.startsWith('OpenMetrics') ? 'openmetrics' : 'text';
   return {
     ...readJobDefaults(section, defaults),
     name: section.required('job_name'),
@@ -82,7 +83,7 @@ export function readJob(section: Section, defaults: JobDefaults): ScrapeJob {
     honorsTimestamps: section.flag('honor_timestamps', true),
     tracksTimestampsStaleness: section.flag('track_timestamps_staleness'),
     compresses: section.flag('enable_compression', true),
-    hasFallbackFormat: fallback !== '',
+    fallbackFormat: fallback === '' ? undefined : fallbackFormat,
     sources: readSources(section),
     targetRules: section.sections('relabel_configs').map(readRule),
     metricRules: section.sections('metric_relabel_configs').map(readRule),
@@ -110,18 +111,21 @@ function readRule(section: Section): RelabelRule {
       `the action ${action} takes only regex, which matches label names`,
     );
   try {
-    compileRegex(rule.regex);
+    compileRelabel([rule]);
   } catch (error) {
     section.refuse('regex', toFault(error).detail);
   }
   return rule;
 }
 
-/** As in Prometheus, KB and KiB both mean 1,024 bytes. */
+/** As in Prometheus, KB and KiB both mean 1,024 bytes, terms add up, and a negative size is no limit. */
 function readSize(section: Section, key: string): number {
   const text = section.text(key) || '0';
-  const [, number, unit = ' '] = SIZE.exec(text) ?? [];
-  if (number === undefined && text !== '0')
+  const terms = text.replace(/^[+-]/, '');
+  if (terms !== '0' && terms.replaceAll(SIZE_TERM, '') !== '')
     section.refuse(key, `expected a size such as 10MB, got ${JSON.stringify(text)}`);
-  return Math.floor(Number(number ?? 0) * 1024 ** ' KMGT'.indexOf(unit));
+  let bytes = 0;
+  for (const [, number, unit = ' '] of terms.matchAll(SIZE_TERM))
+    bytes += Number(number) * 1024 ** ' KMGTPE'.indexOf(unit);
+  return text.startsWith('-') ? Infinity : Math.floor(bytes);
 }

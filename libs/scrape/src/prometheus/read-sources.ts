@@ -1,10 +1,15 @@
 /** Reads `static_configs` and the `*_sd_configs` of a job. */
 import { dirname } from 'node:path';
 import type { Labels } from '@ringwatch/metrics';
-import type { CatalogDiscovery } from '../discovery/consul-catalog.ts';
+import { TOKEN_HEADER, type CatalogDiscovery } from '../discovery/consul-catalog.ts';
 import { RECORD_TYPES, type DnsDiscovery } from '../discovery/dns-discovery.ts';
 import type { HttpDiscovery } from '../discovery/http-discovery.ts';
-import { ROLES, watchedRoles, type KubernetesDiscovery } from '../kubernetes/kubernetes-discovery.ts';
+import {
+  OWN_NAMESPACE,
+  ROLES,
+  watchedRoles,
+  type KubernetesDiscovery,
+} from '../kubernetes/kubernetes-discovery.ts';
 import { readHttp } from './read-http.ts';
 import type { Section } from './section.ts';
 
@@ -39,14 +44,17 @@ export function readStatic(job: Section): Labels[] {
   return job.sections('static_configs').flatMap((group) => {
     const labels = group.labels('labels');
     const addresses = group.texts('targets');
-    if (!job.has('relabel_configs') && addresses.some((address) => /[/\s]/.test(address)))
-      group.refuse('targets', 'expected host:port, without a scheme, a path or a blank');
+    const unchanged = job.has('relabel_configs') ? [] : addresses;
+    if (unchanged.some((address) => address.includes('/')))
+      group.refuse('targets', 'expected host:port, without a scheme or a path');
+    else if (unchanged.some((address) => /\s/.test(address)))
+      group.ignore(['targets'], 'an address with a blank is skipped; write each target as host:port');
     return addresses.map((address) => ({ ...labels, __address__: address }));
   });
 }
 
 function readFiles(section: Section): TargetSource[] {
-  section.durationMs('refresh_interval', 0); // Files are polled more often than any interval asks for.
+  section.refreshMs(0); // Files are polled more often than any interval asks for.
   const patterns = section.paths('files');
   if (patterns.length === 0) section.refuse('files', 'at least one path is required');
   if (patterns.some((pattern) => dirname(pattern).includes('*')))
@@ -61,7 +69,7 @@ function readUrl(section: Section): HttpDiscovery {
     kind: 'http',
     url,
     http: readHttp(section),
-    refreshMs: section.durationMs('refresh_interval', 60_000),
+    refreshMs: section.refreshMs(60_000),
   };
 }
 
@@ -69,7 +77,7 @@ function readDns(section: Section): DnsDiscovery[] {
   const names = section.texts('names');
   const type = section.choice('type', RECORD_TYPES);
   const port = section.count('port');
-  const refreshMs = section.durationMs('refresh_interval', 30_000);
+  const refreshMs = section.refreshMs(30_000);
   if (names.length === 0) section.refuse('names', 'at least one name is required');
   if (type !== 'SRV' && port === 0) section.refuse('port', `records of type ${type} need a port`);
   return names.map((name) => ({ kind: 'dns', name, type, port, refreshMs }));
@@ -94,22 +102,24 @@ function readConsul(section: Section): CatalogDiscovery {
     http: {
       ...http,
       basicAuth: login.username === '' ? http.basicAuth : login,
-      headers: { ...http.headers, ...(token !== '' && { 'x-consul-token': [token] }) },
+      headers: { ...http.headers, ...(token !== '' && { [TOKEN_HEADER]: [token] }) },
     },
     query: query.toString(),
     filter: section.text('filter'),
+    healthFilter: section.text('health_filter'),
     services: section.texts('services'),
     tags: section.texts('tags'),
     tagSeparator: section.text('tag_separator', ','),
-    refreshMs: section.durationMs('refresh_interval', 30_000),
+    refreshMs: section.refreshMs(30_000),
   };
 }
 
-function readKubernetes(section: Section): KubernetesDiscovery {
+/** Each namespace is a source, so that it fails and reloads separately. */
+function readKubernetes(section: Section): KubernetesDiscovery[] {
   section.required('role');
   const role = section.choice('role', ROLES);
   const server = section.text('api_server');
-  const url = server && withScheme(server, section.has('tls_config') ? 'https' : 'http');
+  const url = server && withScheme(server, section.isPresent('tls_config') ? 'https' : 'http');
   if (url !== '') checkUrl(section, 'api_server', url);
   else
     section.reject(
@@ -122,13 +132,11 @@ function readKubernetes(section: Section): KubernetesDiscovery {
   const metadata = section.section('attach_metadata');
   const attachesNodes = metadata.flag('node');
   if (metadata.flag('namespace')) metadata.refuse('namespace', "only a node's metadata can be attached");
-  return {
+  const shared: Omit<KubernetesDiscovery, 'namespace'> = {
     kind: 'kubernetes',
     role,
     url,
     http: readHttp(section),
-    namespaces: namespaces.texts('names'),
-    addsOwnNamespace: namespaces.flag('own_namespace'),
     attachesNodes,
     selectors: section.sections('selectors').map((selector) => ({
       role: selector.choice('role', watchedRoles(role, attachesNodes)),
@@ -136,6 +144,10 @@ function readKubernetes(section: Section): KubernetesDiscovery {
       field: selector.text('field'),
     })),
   };
+  const names = new Set<KubernetesDiscovery['namespace']>(namespaces.texts('names'));
+  if (namespaces.flag('own_namespace')) names.add(OWN_NAMESPACE);
+  const watched = role === 'node' || names.size === 0 ? [''] : [...names];
+  return watched.map((namespace) => ({ ...shared, namespace }));
 }
 
 function withScheme(server: string, scheme: string): string {

@@ -50,7 +50,6 @@ export function compileRelabel(rules: readonly RelabelRule[]): Relabel {
 
 function compileRule(rule: RelabelRule): Step {
   const { action, sourceLabels, separator, targetLabel, replacement } = rule;
-  const regex = compileRegex(rule.regex);
   const matches = compileMatcher({ name: '', type: '=~', value: rule.regex });
   const sourceOf = (labels: LabelMap): string =>
     sourceLabels.map((name) => labels.get(name) ?? '').join(separator);
@@ -70,20 +69,24 @@ function compileRule(rule: RelabelRule): Step {
         const hash = createHash('md5').update(sourceOf(labels)).digest().readBigUInt64BE(8);
         setLabel(labels, targetLabel, String(hash % BigInt(rule.modulus)));
       };
-    case 'replace':
+    case 'replace': {
+      const regex = compileRegex(rule.regex);
       return (labels) => {
         const match = regex.matcher(sourceOf(labels));
         if (!match.matches()) return;
         const name = expandTemplate(targetLabel, match, checkLength);
         setLabel(labels, name, expandTemplate(replacement, match, checkLength));
       };
-    case 'labelmap':
+    }
+    case 'labelmap': {
+      const regex = compileRegex(rule.regex);
       return (labels) => {
         for (const [name, value] of Array.from(labels)) {
           const match = regex.matcher(name);
           if (match.matches()) setLabel(labels, expandTemplate(replacement, match, checkLength), value);
         }
       };
+    }
     case 'labeldrop':
     case 'labelkeep':
       return (labels) => {

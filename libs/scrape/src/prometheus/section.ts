@@ -3,8 +3,9 @@ import { dirname, resolve } from 'node:path';
 import { findPasteError } from '@ringwatch/kernel/internal/text';
 import type { Labels } from '@ringwatch/metrics';
 import { parseDuration } from '@ringwatch/promql';
-import { YamlTree, type Entry, type Fields } from '@ringwatch/yaml-tree';
+import { parseCount, YamlTree, type Entry, type Fields } from '@ringwatch/yaml-tree';
 import type { Secret } from '../http-client.ts';
+import { DURATION_MS } from '../target.ts';
 
 export interface Finding {
   readonly file: string;
@@ -19,7 +20,8 @@ export interface Finding {
 
 const TRUE = /^(?:true|yes|on|y)$/i;
 const FALSE = /^(?:false|no|off|n|)$/i;
-const DURATION_MS = { min: 100, max: 86_400_000 };
+/** The `setting` of the finding about a second YAML document. */
+export const SECOND_DOCUMENT = '---';
 
 export class Section {
   readonly #fields: Fields;
@@ -37,12 +39,10 @@ export class Section {
 
   static parse(file: string, text: string): Section {
     const tree = new YamlTree(text);
-    const [root, second] = tree.roots;
+    const [root] = tree.roots;
     const cause = findPasteError(text);
     // A no-break space can leave the YAML valid, with another structure.
     if (cause !== undefined && tree.errors.length === 0) tree.fail(cause.line, cause.remedy);
-    if (second !== undefined)
-      tree.fail(second.line, 'a second YAML document starts here; merge or remove it');
     return new Section(file, tree, root, '');
   }
 
@@ -59,11 +59,23 @@ export class Section {
       verdict: 'refused',
       setting: '',
     }));
-    return [...errors, ...this.#findings()].sort((a, b) => a.line - b.line);
+    const unread = this.tree.roots.slice(1, 2).map(({ line }): Finding => ({
+      file,
+      line,
+      verdict: 'ignored',
+      setting: SECOND_DOCUMENT,
+      message: 'a second YAML document starts here, and is not read; merge or remove it',
+    }));
+    return [...errors, ...unread, ...this.#findings()].sort((a, b) => a.line - b.line);
   }
 
-  /** False for a key without a value, too. */
+  /** Returns whether the key has a value, and marks it as supported. As in Go, '', [] and {} are no value. */
   has(key: string): boolean {
+    return !this.tree.isEmpty(this.#read(key));
+  }
+
+  /** Like {@link has}, but an empty value counts. */
+  isPresent(key: string): boolean {
     return this.#read(key)?.node !== undefined;
   }
 
@@ -113,8 +125,8 @@ export class Section {
 
   /** 0 if the key is absent. */
   count(key: string): number {
-    const count = Number(this.text(key).replaceAll('_', ''));
-    if (Number.isSafeInteger(count) && count >= 0) return count;
+    const count = parseCount(this.text(key));
+    if (count !== undefined) return count;
     this.#expect(key, 'a whole number');
     return 0;
   }
@@ -124,8 +136,15 @@ export class Section {
     const text = this.text(key) || '0';
     const ms = text === '0' ? 0 : (parseDuration(text) ?? Number.NaN);
     if (ms >= DURATION_MS.min && ms <= DURATION_MS.max) return ms;
-    if (ms !== 0) this.#expect(key, 'a duration from 100ms to 1d, such as 30s');
+    if (ms !== 0) this.#expect(key, 'a duration from 100ms to 24d, such as 30s');
     return fallback;
+  }
+
+  /** Reads `refresh_interval`, and clamps it to the supported range. */
+  refreshMs(fallback: number): number {
+    const ms = parseDuration(this.text('refresh_interval'));
+    if (!ms) return this.durationMs('refresh_interval', fallback);
+    return Math.min(Math.max(ms, DURATION_MS.min), DURATION_MS.max);
   }
 
   /** Relative paths start at the file's folder. */

@@ -17,8 +17,8 @@ import { ConfigReloader } from './config-reloader.ts';
 
 /** Prometheus applies new targets every five seconds. */
 export const WAIT = { timeout: 90_000, interval: 500 };
-/** These depend on the moment of the scrape, or exist on one side only. */
-const UNCOMPARED = /^(?:scrape_duration_seconds|scrape_series_added|agent_scrape_config_valid)/;
+/** These depend on the moment of the scrape. */
+const UNCOMPARED = /^(?:scrape_duration_seconds|scrape_series_added)/;
 
 export function tempFile(name: string, content: string | Buffer): string {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-prometheus-yml-'));
@@ -37,11 +37,11 @@ export async function serve(listener: RequestListener, server: Server = createSe
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-export async function runOurs(configuration: string) {
+export async function runOurs(configuration: string, env: NodeJS.ProcessEnv = {}) {
   const file = tempFile('prometheus.yml', configuration);
   const stop = new AbortController();
   const series: Record<string, number> = {};
-  const jobs = new Map<string, Discovery>();
+  const jobs = new Map<string, Discovery | undefined>();
   const onScrape = ({ hosts }: Scrape): void => {
     for (const host of hosts)
       for (const [i, key] of host.keys.entries()) {
@@ -51,15 +51,14 @@ export async function runOurs(configuration: string) {
   };
   const shared = { onScrape, clock: systemClock, logger: silentLogger };
   const scraper = new Scraper({ ...shared, bytesMax: 1e6, samplesMax: 1e4 });
-  const setTargets = (job: string, found: Discovery): void => {
+  const setTargets = (job: string, found: Discovery | undefined): void => {
     jobs.set(job, found);
     scraper.setTargets(job, found);
   };
   const reloader = new ConfigReloader({
     ...shared,
     file,
-    hostId: 'agent',
-    env: {},
+    env,
     scraper: { setTargets },
     signal: stop.signal,
   });
@@ -68,7 +67,7 @@ export async function runOurs(configuration: string) {
     scraper.close();
   });
   await reloader.start();
-  const targets = () => sorted([...jobs.values()].flatMap((job) => job.targets));
+  const targets = () => sorted([...jobs.values()].flatMap((job) => job?.targets ?? []));
   return { file, reloader, scraper, series, targets };
 }
 
@@ -90,7 +89,7 @@ export async function runPrometheus(configuration: string) {
     );
     const entries = result.map(
       ({ metric: { __name__: name = '', ...labels }, value }) =>
-        [formatSeriesKey(name, labels), Number(value[1])] as const,
+        [formatSeriesKey(name, labels), Number(value[1]?.replace('Inf', 'Infinity'))] as const,
     );
     return Object.fromEntries(entries.filter(([key]) => !UNCOMPARED.test(key)));
   };

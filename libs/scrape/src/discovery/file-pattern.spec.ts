@@ -1,0 +1,16 @@
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, test } from 'vitest';
+import { tempFile } from '../prometheus/side-by-side.suite.ts';
+import { expandPattern } from './file-pattern.ts';
+
+test('** matches any depth without following a cycle, and a name with brackets matches itself', async () => {
+  const top = tempFile('a.yml', '');
+  const folder = dirname(top);
+  const deep = join(folder, 'conf [old]', 'b', 'c.yml');
+  mkdirSync(dirname(deep), { recursive: true });
+  writeFileSync(deep, '');
+  symlinkSync(folder, join(dirname(deep), 'loop'));
+  expect(await expandPattern(`${folder}/**/*.yml`)).toEqual([top, deep]);
+  expect(await expandPattern(deep)).toEqual([deep]);
+});
