@@ -108,6 +108,104 @@ groups:
         annotations:
           summary: Host {{ $labels.instance }} has {{ $value | humanizePercentage }} of its memory available
           description: The kernel may soon swap or kill processes. Reduce the load or add memory.
+  - name: ringwatch-agents
+    interval: 30s
+    limit: 1000
+    rules:
+      - alert: RingwatchDiscoveryFailing
+        expr: max by (job, instance, source) (agent_discovery_problems and
+          last_over_time(agent_discovery_problems[1m])) > 0
+        for: 90s
+        labels:
+          severity: warning
+        annotations:
+          summary: The agent on {{ $labels.instance }} cannot discover or use some targets of {{ $labels.source }}
+          description: New targets are not scraped and have no `up` series. `ringwatch targets` prints the cause.
+            Correct the target file, the address or the credentials that it names.
+      - alert: RingwatchJobWithoutTargets
+        expr: max by (job, instance, source) (agent_discovery_empty and last_over_time(agent_discovery_empty[1m])) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The agent on {{ $labels.instance }} has no targets for {{ $labels.source }}
+          description: Rules about the job cannot fire. Check its file patterns, service names, namespaces, Consul token
+            and `relabel_configs`, or remove the job. Then send SIGHUP to an agent with a prometheus.yml.
+      - alert: RingwatchScrapeIncomplete
+        expr: max by (job, instance, source, reason) (agent_scrape_incomplete_targets and
+          last_over_time(agent_scrape_incomplete_targets[1m])) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The agent on {{ $labels.instance }} skips data of {{ $labels.source }}: {{ $labels.reason }}'
+          description: The agent's log names the target and a series. For `conflicting_values`, keep the labels that
+            distinguish the series, or drop it in `metric_relabel_configs`. For `line_too_long`, shorten the
+            exporter's labels. For `metadata_limit`, expose at most 10,000 metric names.
+      - alert: RingwatchScrapeSettingIgnored
+        expr: max by (job, instance, setting) (agent_scrape_setting_ignored and
+          last_over_time(agent_scrape_setting_ignored[1m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The agent on {{ $labels.instance }} ignores "{{ $labels.setting }}" in its Prometheus configuration
+          description: The data of this setting is not collected or forwarded. `ringwatch check-config` prints the line
+            and the reason. Leave that task to Prometheus if it is needed, correct or remove the setting, and
+            send SIGHUP to the agent.
+      - alert: RingwatchAgentBufferUnwritable
+        expr: max by (job, instance) (agent_problem{kind="buffer_unwritable"}) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: The agent on {{ $labels.instance }} cannot write to its disk buffer
+          description: Scraped samples are lost, and reports do not survive an outage. The agent's /readyz names the
+            cause. Free space in its --data-dir, or correct the permissions.
+      - alert: RingwatchAgentDataDropped
+        expr: max by (job, instance) (agent_problem{kind="data_dropped"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The agent on {{ $labels.instance }} dropped reports or samples in the last 5 minutes
+          description: The history has a gap, because the buffer overflowed, expired or had a disk error. Raise
+            --buffer-bytes-max and --buffer-age-max-ms to survive a longer outage, and check the disk.
+      - alert: RingwatchAgentDataRefused
+        expr: max by (job, instance) (agent_problem{kind="data_refused"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The agent on {{ $labels.instance }} had reports or samples refused in the last 5 minutes
+          description: The refused data is lost, although its targets are up. The agent's log names the reason. Raise
+            that limit, correct the clock, widen the agent's host scope, or give it a unique --host-id.
+      - alert: RingwatchAgentSamplesUnsent
+        expr: max by (job, instance) (agent_problem{kind="samples_unsent"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The agent on {{ $labels.instance }} cannot deliver its scraped samples
+          description: The samples wait on disk until the buffer drops them. The check `samples` of the agent's /readyz
+            names the cause, such as a rate limit, a partition without a leader, or a missing `ringwatch
+            finalise`.
+      - alert: RingwatchAgentSeriesOmitted
+        expr: max by (job, instance) (agent_problem{kind="series_omitted"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The agent on {{ $labels.instance }} omits series that exceed a limit
+          description: The checks `names` and `sources` of the agent's /readyz name the limit. Raise a limit of the
+            brokers, or report fewer series with --disable-source, --interface or smaller text files. For more
+            than 64 file systems, scrape a node exporter and silence this alert.
+      - alert: RingwatchAgentSourceFailing
+        expr: max by (job, instance) (agent_problem{kind="source_failing"}) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The agent on {{ $labels.instance }} cannot read a source of host metrics
+          description: The check `sources` of the agent's /readyz names the source. Correct the text file or --host-
+            root, repair or unmount the file system, or turn the source off with --disable-source.
   - name: ringwatch-connection
     interval: 15s
     limit: 1000

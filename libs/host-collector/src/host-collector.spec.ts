@@ -103,6 +103,7 @@ test('a report stays within the broker limits despite 300 cores and long paths',
   expect(values.has('filesystem_free_bytes{fstype="ext4",mountpoint="/"}')).toBe(true);
   expect(values.has('memory_total_bytes')).toBe(true);
   expect(collector.check().detail).toContain('series exceed the count or key length limit');
+  expect(collector.omitsSeries).toBe(true);
 });
 
 test('a removed device is absent, and the schema is kept until a new series appears', () => {

@@ -28,7 +28,7 @@ function setUp(keysByHost: Record<string, string>) {
   return { broker, send: () => fallback.send(encodeSampleBatch(hosts, []), new AbortController().signal) };
 }
 
-test("only a series of a forbidden host moves to the target's host, and later requests need no probe", async () => {
+test("only a series of a forbidden host moves to the target's host, after one probe", async () => {
   const { broker, send } = setUp({
     esx1: 'vm{host_name="esx1",instance="web-1:1"}',
     'web-2': 'vm{host_name="web-2",instance="web-1:1"}',

@@ -145,3 +145,14 @@ test('a segment of version 1 is read', async () => {
   ]);
   expect(broker.stored[0]?.isStaleAt(1)).toBe(true);
 });
+
+test('samples that cannot be read back count as dropped', () => {
+  const folder = freshFolder();
+  const buffer = new SampleBuffer({ folder, bytesMax: 1e7, ageMaxMs: AGE_MAX_MS, clock: new FakeClock() });
+  buffer.append(scrapeAt(1, 3));
+  for (const name of readdirSync(folder)) writeFileSync(join(folder, name), '');
+  expect(() => buffer.take()).toThrow('truncated');
+  expect(buffer.dropped).toBe(3);
+  expect(buffer.waiting).toBe(0);
+  buffer.close();
+});

@@ -53,6 +53,7 @@ test('without a broker, targets of flags and files are scraped, and the samples 
         targets: { detail: expect.stringContaining('"a/b"') },
         samples: { state: 'degraded' },
       });
+    expect(scraping.delivery.isFailing).toBe(true);
   } finally {
     await scraping.close();
   }

@@ -19,6 +19,8 @@ export const ANSWER_MAX_MS = 200;
 export const QUICK_MS = 50;
 /** Includes starting the subprocess, which is slow on a busy machine. */
 const PROCESS_ANSWER_MAX_MS = 500;
+/** A busy machine causes shorter delays. */
+const FAULT_AFTER_MS = 30_000;
 /** A subprocess reports its error only as text. */
 const INACCESSIBLE = /EACCES|EPERM|ENOENT|Permission denied|not permitted|No such file/;
 export const THREADS_MAX = 2;
@@ -107,7 +109,8 @@ export class SpaceMeter {
 
   /** Whether a mount hangs or fails. Mounts of containers and other users are normally inaccessible. */
   get hasFault(): boolean {
-    const hangs = this.#count((query) => query.isHangLogged) > 0;
+    const nowMs = this.#options.clock.monotonicMs();
+    const hangs = this.#count((query) => nowMs - query.sinceMs >= FAULT_AFTER_MS) > 0;
     return hangs || [...this.#failed.values()].some((cause) => !INACCESSIBLE.test(cause));
   }
 

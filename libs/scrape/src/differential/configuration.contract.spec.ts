@@ -40,7 +40,8 @@ const OPTIONAL_KEYS: readonly (readonly [template: string, keys: readonly string
 ];
 const REGEXES = [
   ...words(
-    String.raw`(?<n>a) (?P<n>a) \Qa.b\E [[:alpha:]]+ \pL\p{Greek} a{,2} { a] []a] [\d-x] \_\-\/ (?U)a* \x{e9} \Aa\z a|`,
+    String.raw`(?<n>a) (?P<n>a) \Qa.b\E [[:alpha:]]+ \pL\p{Greek} a{,2} { a] []a]
+    [\d-x] \_\-\/ (?U)a* \x{e9} \Aa\z a|`,
   ),
   Array.from({ length: 2_000 }, (_, i) => `metric_number_${i}`).join('|'),
 ];

@@ -125,7 +125,7 @@ test("Consul's filter applies to named services too", async () => {
   expect(requests).toContain('/v1/catalog/services?stale=&filter=x');
 });
 
-test('a failing URL and an invalid file keep their targets when a reload changes their settings', async () => {
+test('a failing URL and an invalid file keep their targets when a reload changes them', async () => {
   const routes: Routes = { '/': [{ targets: ['url:1'] }] };
   const { load, url, instances, scraper } = await setUp(routes);
   const file = tempFile('a.yml', '- targets: [file:1]');
