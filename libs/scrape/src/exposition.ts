@@ -100,7 +100,10 @@ export function* parseExposition(
 function endOfEntry(text: string, start: number): number {
   const end = endOfLine(text, start);
   const line = text.slice(start, end);
-  if (line.length > LINE_LENGTH_MAX || !line.includes('"') || line.trimStart()[0] === '#') return end;
+  const lastQuote = line.lastIndexOf('"');
+  // Hot path: a quote after a letter or a digit can only close a value.
+  if (lastQuote < 0 || /\w/.test(line[lastQuote - 1] ?? '')) return end;
+  if (line.length > LINE_LENGTH_MAX || line.trimStart()[0] === '#') return end;
   const series = WHOLE_LABELS.exec(text.slice(start, start + LINE_LENGTH_MAX))?.[0] ?? '';
   return endOfLine(text, start + series.length);
 }

@@ -38,7 +38,9 @@ export function parseDocuments(
     refusesWarnings ? [...errors, ...warnings] : errors,
   );
   if (problems.length === 0) return { documents, errors: [] };
-  const errors = problems.map(({ pos, message }) => invalid(lineCounter.linePos(pos[0]).line, message));
+  const errors = problems.map(({ pos, message }) =>
+    invalid(lineCounter.linePos(pos[0]).line, withRemedy(message)),
+  );
   const quoteLine = findOpeningQuote(documents, (errors[0] as LineError).line, lineCounter);
   if (quoteLine !== undefined) errors.unshift(invalid(quoteLine, 'check the closing quote of this value'));
   const cause = findPasteError(source);
@@ -71,6 +73,11 @@ export function parseYamlValues(
       : '';
     return { values: [], error: `invalid YAML: ${message}${remedy}` };
   }
+}
+
+/** The lines after an unclosed bracket are read as its items. */
+function withRemedy(message: string): string {
+  return /\bflow /.test(message) ? `${message}; check the commas and the closing ] or }` : message;
 }
 
 function invalid(line: number, cause: string): LineError {
