@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ChildApp, newAuthority, stopAll } from '@ringwatch/testing';
-import { writeCertificates } from './authority.ts';
+import { writeCertificates } from '@ringwatch/tls/authority';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { appMain } from '../system.ts';
 import { promql } from './instant-query.ts';

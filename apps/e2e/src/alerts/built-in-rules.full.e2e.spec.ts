@@ -161,7 +161,17 @@ describe('a healthy system', () => {
     const flags = ['--access', rules, '--webhook-url', embedded.http, '--process-name', 'guarded'];
     const guarded = await startApp('visualization-gateway', '--brokers', embedded.grpc, ...flags);
     const scrapeConfig = join(newFolder(), 'prometheus.yml');
-    writeFileSync(scrapeConfig, 'scrape_configs: []');
+    // The gauges about scraping have series only during a fault.
+    const jobs = [
+      { job_name: 'empty' },
+      {
+        job_name: 'faulty',
+        scrape_interval: '5s',
+        static_configs: [{ targets: [new URL(embedded.http).host, 'not an address'] }],
+        metric_relabel_configs: [{ target_label: '__name__', replacement: 'conflicting' }],
+      },
+    ];
+    writeFileSync(scrapeConfig, stringify({ scrape_configs: jobs, remote_read: [{ url: embedded.http }] }));
     const scraper = await startApp('agent', '--brokers', embedded.grpc, '--prometheus-config', scrapeConfig);
     expect(promtool(['check', 'metrics'], await scrape(embedded))).toEqual({ status: 0, output: '' });
     const used = [RULE_FILE, DASHBOARD].flatMap(metricsUsedBy);
