@@ -284,7 +284,7 @@ groups:
           description: Measurements may be lost. The label reason of ringwatch_reports_refused_total on a broker's
             /metrics names the cause. Correct the sender or raise the limit.
       - alert: RingwatchSamplesRefused
-        expr: sum by (job, reason) (increase(ringwatch_samples_refused_total[5m])) > 0
+        expr: sum by (job, reason) (increase(ringwatch_samples_refused_total{reason!="series_budget"}[5m])) > 0
         for: 1m
         labels:
           severity: warning
@@ -313,6 +313,74 @@ groups:
           summary: The report rate is {{ $value | humanize }} times the rate 8 minutes earlier
           description: Storage fills faster. Check for new senders, shorter intervals and unstable host ids, and limit
             the sender's token if the increase is unintended.
+  - name: ringwatch-senders
+    interval: 15s
+    limit: 1000
+    rules:
+      - alert: RingwatchSeriesBudgetNearlyFull
+        expr: last_over_time(ringwatch_series_bytes[1m]) / last_over_time(ringwatch_series_budget_bytes[1m]) > 0.8
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Active series use {{ $value | humanizePercentage }} of their memory budget on broker {{
+            $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }}
+          description: At 100%, brokers refuse the largest sender's new series. The query `sum by (sender)
+            (ringwatch_series_sender_bytes)` ranks the senders. Drop series at the sender, delete unwanted
+            hosts, or give the brokers more memory (--memory-bytes).
+      - alert: RingwatchSeriesBudgetReached
+        expr: time() - max by (job, sender)
+          (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason=~"series_budget|schemas_full"}[1m]))
+          < 300
+        labels:
+          severity: critical
+        annotations:
+          summary: Brokers have no memory for new series of sender {{ $labels.sender }}
+          description: Its new series are refused, and its existing series continue. The Cardinality page shows the
+            largest metrics and labels. Drop series at the sender, delete unwanted hosts, or give the brokers
+            more memory (--memory-bytes).
+      - alert: RingwatchNativeHistogramsDropped
+        expr: time() - max by (job, sender, metric)
+          (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason="native_histogram"}[1m])) < 300
+        labels:
+          severity: warning
+        annotations:
+          summary: Native or exponential histograms of sender {{ $labels.sender }} are not stored, such as {{
+            $labels.metric }}
+          description: 'Send classic histograms. In Prometheus, set always_scrape_classic_histograms: true and
+            send_native_histograms: false. In an OpenTelemetry SDK, set
+            OTEL_EXPORTER_OTLP_METRICS_DEFAULT_HISTOGRAM_AGGREGATION=explicit_bucket_histogram.'
+      - alert: RingwatchDeltaMetricsDropped
+        expr: time() - max by (job, sender, metric)
+          (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason="delta"}[1m])) < 300
+        labels:
+          severity: warning
+        annotations:
+          summary: OTLP metrics with delta temporality of sender {{ $labels.sender }} are not stored, such as {{
+            $labels.metric }}
+          description: Set OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative for the SDK, or add the
+            processor deltatocumulative to the Collector.
+      - alert: RingwatchSenderRejected
+        expr: time() - max by (job, sender, reason)
+          (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason!~"series_budget|schemas_full|native_histogram|delta"}[1m]))
+          < 120
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Brokers keep rejecting data of sender {{ $labels.sender }}: {{ $labels.reason }}'
+          description: The responses to the sender name the value and the limit. Correct the sender or its token, or
+            raise the limit.
+      - alert: RingwatchValuesConflict
+        expr: sum by (job) (increase(ringwatch_samples_conflicting_total[2m])) > 0 or sum by (job)
+          (delta(ringwatch_store_refused_reports[5m]) > 0)
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: Acknowledged values are discarded, because their series has another value at the same time
+          description: The first value is kept, and the broker's log names the series or the host. Give each sender its
+            own labels or host id.
   - name: ringwatch-cluster
     interval: 15s
     limit: 1000

@@ -143,12 +143,19 @@ export const brokerConfig = z.object({
     .min(16 * MIB)
     .default(1024 * MIB)
     .describe('Size limit of the log on disk, in bytes'),
-  cacheBytesMax: z
+  memoryBytes: z
     .number()
     .int()
-    .min(MIB)
-    .default(256 * MIB)
-    .describe('Size of the in-memory cache of log entries, in bytes'),
+    .min(128 * MIB)
+    .optional()
+    .meta({
+      description: 'Memory that the broker plans for, in bytes; sets the budget of active series',
+      defaultText: "the container's limit, or else the machine's memory",
+    }),
+  cacheBytesMax: z.number().int().min(MIB).optional().meta({
+    description: 'Size of the in-memory cache of log entries, in bytes',
+    defaultText: '268435456, or a sixteenth of --memory-bytes if that is less',
+  }),
   otlpBytesMax: z
     .number()
     .int()

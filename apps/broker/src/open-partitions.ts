@@ -1,6 +1,7 @@
 /** Opens the broker's store, its log and its Raft groups, and applies their logs. */
 import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
+import { getHeapStatistics } from 'node:v8';
 import { PACKED_HISTORY_VERSION, ROUNDING_VERSION, STORAGE_ROUTES_VERSION } from '@ringwatch/cluster';
 import {
   ControlGroup,
@@ -10,10 +11,12 @@ import {
   Partitions,
   PeerChannels,
   Peers,
+  planMemory,
   startReconciliation,
-  type HistoryMover,
   takeOverControlGroup,
   withRestartGap,
+  type HistoryMover,
+  type MemoryPlan,
   type Reconciliation,
 } from '@ringwatch/cluster-node';
 import { HOST_KINDS_VERSION, SAMPLE_ROLLUPS_VERSION } from '@ringwatch/cluster/internal';
@@ -26,7 +29,7 @@ import { OTHER_HOSTS_FACTOR } from '@ringwatch/partition/internal';
 import type { RetentionHistory } from '@ringwatch/query';
 import type { RaftThread } from '@ringwatch/raft-node';
 import type { Missing, ReplicaOptions } from '@ringwatch/replica';
-import { processNameOf } from '@ringwatch/service/internal';
+import { processNameOf, readMemoryLimit } from '@ringwatch/service/internal';
 import type { Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import { withPeerNames } from './cluster/peer-logger.ts';
@@ -48,6 +51,7 @@ export interface OpenedPartitions {
   readonly retention: RetentionHistory;
   /** Undefined if the broker uses the embedded store. */
   readonly clusters: StorageClusters | undefined;
+  readonly memory: MemoryPlan;
   readonly raft: RaftThread;
   readonly peers: Peers;
   /** Present if release 529322a wrote the data directory, which must then be migrated. */
@@ -68,7 +72,13 @@ export interface OpenPartitionsOptions extends OpenStoresOptions {
  */
 export async function openPartitions(options: OpenPartitionsOptions): Promise<OpenedPartitions> {
   const { config, membership, legacyFolder, settings, clock, logger } = options;
-  const { logBytesMax, cacheBytesMax, retainedMs, hostRetentionMs } = config;
+  const { logBytesMax, retainedMs, hostRetentionMs } = config;
+  const memory = planMemory({
+    memoryBytes: config.memoryBytes ?? readMemoryLimit(),
+    heapBytes: getHeapStatistics().heap_size_limit,
+    headBytes: config.queryHeadBytes,
+    logCacheBytes: config.cacheBytesMax,
+  });
   const { founding, nodeId, recordLogExists, others } = membership;
   const { store, clusters, targetAt, closeStores } = await openStores(options);
   const credentials = channelCredentials(options.certificates);
@@ -83,7 +93,9 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     const partitions = await Partitions.open({
       raft,
       logBytesMax,
-      cacheBytesMax,
+      cacheBytesMax: memory.logCacheBytes,
+      seriesBudgetBytes: memory.seriesBytes,
+      peerUsages: () => others.seriesUsages,
       retainedMs,
       hostRetentionMs,
       clock,
@@ -111,6 +123,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     const migration = legacyFolder && (await startMigration(legacyFolder, { ...options, partitions, store }));
     const reconciliation = reconcile({ control, partitions, history, migration }, options);
     others.setGapSource(() => partitions.lacksUntil(history));
+    others.setUsageSource(() => partitions.seriesBudget.usage);
     copying.start(partitions);
     const openTiers = () => (clusters ? [...clusters.stores, ...clusters.packedStores] : [store]);
     // A migration adds the hosts itself, with their reports in order.
@@ -136,6 +149,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       history,
       retention,
       clusters,
+      memory,
       raft,
       peers,
       migration,

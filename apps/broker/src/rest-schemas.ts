@@ -154,6 +154,9 @@ export const statusAnswer = z
     problems: z.array(z.string()).optional().meta({
       description: 'The firing built-in alerts that `ringwatch health` prints',
     }),
+    warnings: z.array(z.string()).optional().meta({
+      description: 'The firing built-in alerts that fail `ringwatch health` only with --strict',
+    }),
     storeState: z.enum(['ok', 'failing']),
     hosts: count,
     log: z.object({

@@ -5,7 +5,6 @@
 import { mkdir } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
-import { listSystemProblems } from '@ringwatch/alerting/internal';
 import {
   Recovery,
   recoverLocalPartitions,
@@ -50,6 +49,7 @@ import { channelCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
 import { authorizeMemberSocket } from '@ringwatch/tls/internal/calls';
 import { prepareEvaluation } from './alerting/start-evaluation.ts';
 import { BrokerModule, ROUTE_RIGHTS } from './broker.module.ts';
+import { recordRejectedWrites } from './ingest/sender-metrics.ts';
 import { releaseAfterDeletions } from './release-memory.ts';
 import { BrokerStatus } from './status/broker-status.ts';
 import { publishRaft } from './status/raft-metrics.ts';
@@ -180,6 +180,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
       await stopProbes();
       useIngestBodyParsers(app, () => settings.current.limits);
       useOtlpErrors(app);
+      recordRejectedWrites(app, reporters);
     },
   });
   port = Number(new URL(running.http).port);
@@ -198,8 +199,9 @@ function publishStatus(
 ): BrokerStatus {
   const name = processNameOf(config, certificates?.current.member.name);
   // Without evaluation, the committed alerts never resolve.
-  const listProblems = (): string[] => (config.evaluateRules ? listSystemProblems(control.state.alerts) : []);
-  const status = new BrokerStatus(name, partitions, store, settings, listProblems);
+  const readAlerts = (): ControlGroup['state']['alerts'] =>
+    config.evaluateRules ? control.state.alerts : new Map();
+  const status = new BrokerStatus(name, partitions, store, settings, readAlerts);
   status.publish(metrics, readiness);
   return status;
 }

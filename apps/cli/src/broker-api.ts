@@ -201,10 +201,8 @@ export class BrokerApi {
     return ((await this.#request('GET', 'status')) as Status).settings;
   }
 
-  /** The firing built-in alerts about ringwatch. A broker of an older release reports none. */
-  async alertedProblems(): Promise<readonly string[]> {
-    const { problems = [] } = (await this.#request('GET', 'status')) as Status;
-    return problems;
+  async status(): Promise<Status> {
+    return (await this.#request('GET', 'status')) as Status;
   }
 
   /** The broker's process name and build; undefined if it is unreachable or too old to report them. */

@@ -13,6 +13,11 @@ const WATCH_EVERY_MS = 1_000;
 /** Moves a terminal's cursor home and clears the screen. */
 const CLEAR = Buffer.from('\u001B[H\u001B[J');
 
+interface Findings {
+  readonly problems: readonly string[];
+  readonly warnings: readonly string[];
+}
+
 export function addStatusCommands(program: Command, context: CommandContext): void {
   addListingCommands(program, context);
   addDiagnosticCommands(program, context);
@@ -26,9 +31,9 @@ function addListingCommands(program: Command, { api, print }: CommandContext): v
     .action(async ({ watch = false }: { readonly watch?: boolean }) => {
       for (;;) {
         const cluster = await api().cluster(true);
-        const wrong = (await allProblems(api(), cluster)).map((line) => `${line}\n`);
+        const findings = await collectFindings(api(), cluster);
         const listing = table(memberRows(cluster, Date.now())) + movesText(cluster);
-        const text = `${listing}\n${wrong.join('') || 'all is well\n'}`;
+        const text = `${listing}\n${formatFindings(findings)}`;
         if (watch && program.opts()['json'] !== true) process.stdout.write(CLEAR);
         print(cluster, text);
         if (!watch) return;
@@ -65,14 +70,19 @@ function addDiagnosticCommands(program: Command, { api, print }: CommandContext)
     .command('health')
     .description(`list problems, including built-in alerts, and exit with ${EXIT.failed} if there are any`)
     .option('--without <broker|zone>', 'check whether this broker or zone can be stopped safely')
-    .action(async ({ without }: { readonly without?: string }) => {
+    .option('--strict', 'count warnings as problems')
+    .action(async ({ without, strict = false }: { readonly without?: string; readonly strict?: boolean }) => {
       const cluster = await api().cluster(true);
       const stopped = without === undefined ? [] : await findZoneOrMember(api(), cluster, without);
       // Readiness checks and alerts do not affect whether a broker can be stopped.
-      const found =
-        without === undefined ? await allProblems(api(), cluster) : listProblems(cluster, stopped);
-      const healthy = found.length === 0;
-      print({ healthy, problems: found }, healthy ? 'all is well\n' : `${found.join('\n')}\n`);
+      const findings =
+        without === undefined
+          ? await collectFindings(api(), cluster)
+          : { problems: listProblems(cluster, stopped), warnings: [] };
+      const { warnings } = findings;
+      const problems = strict ? [...findings.problems, ...warnings] : findings.problems;
+      const healthy = problems.length === 0;
+      print({ healthy, problems, warnings }, formatFindings(findings));
       if (!healthy) process.exitCode = EXIT.failed;
     });
 
@@ -89,9 +99,19 @@ function addDiagnosticCommands(program: Command, { api, print }: CommandContext)
     });
 }
 
-async function allProblems(api: BrokerApi, cluster: Cluster): Promise<readonly string[]> {
-  const [checks, alerts] = await Promise.all([failedChecks(api, cluster), api.alertedProblems()]);
-  return [...listProblems(cluster, []), ...checks, ...alerts.map((alert) => tableCell(alert))];
+async function collectFindings(api: BrokerApi, cluster: Cluster): Promise<Findings> {
+  const [checks, status] = await Promise.all([failedChecks(api, cluster), api.status()]);
+  // A broker of an older release omits these fields.
+  const { problems = [], warnings = [] } = status;
+  return {
+    problems: [...listProblems(cluster, []), ...checks, ...problems.map((alert) => tableCell(alert))],
+    warnings: warnings.map((alert) => tableCell(alert)),
+  };
+}
+
+function formatFindings({ problems, warnings }: Findings): string {
+  const lines = [...problems, ...warnings.map((warning) => `warning: ${warning}`)];
+  return lines.length === 0 ? 'all is well\n' : `${lines.join('\n')}\n`;
 }
 
 /** The failed readiness checks of each broker. An unreachable broker is reported by `listProblems`. */

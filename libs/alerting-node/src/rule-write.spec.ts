@@ -13,10 +13,9 @@ async function write(fault: Fault, failingMs: number) {
     if (clock.monotonicMs() < failingMs) throw fault;
     return { written: 1, refused: 0, firstFault: undefined };
   };
-  const outcome = ruleWriteOf(
-    () => ({ storeSamples }),
-    clock,
-  )(new SampleBatch()).catch((error: unknown) => error);
+  const outcome = ruleWriteOf(() => ({ storeSamples }), clock)(new SampleBatch(), 'Rule').catch(
+    (error: unknown) => error,
+  );
   await clock.advance(60_000);
   return { outcome: await outcome, lastAttemptMs: attemptsMs.at(-1) };
 }

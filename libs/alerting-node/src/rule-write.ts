@@ -5,7 +5,7 @@ import type { FairIngest, Reporter } from '@ringwatch/ingest';
 import { sleep, toFault, type Clock } from '@ringwatch/kernel';
 
 /** Rules have no rate limit, and take their turn in the fair queue like one client. */
-const RULES: Reporter = { id: 'ringwatch rules', name: 'rules', scope: HostScope.ALL, limits: {} };
+const RULES: Omit<Reporter, 'name'> = { id: 'ringwatch rules', scope: HostScope.ALL, limits: {} };
 
 /** The reasons of a write that met an election or a leadership transfer. */
 const LEADER_CHANGE_REASONS = new Set<unknown>([
@@ -21,12 +21,14 @@ const RETRY_PAUSE_MS = 250;
 
 /** A repeated write is idempotent, because its samples have the same timestamps. */
 export function ruleWriteOf(ingest: () => Pick<FairIngest, 'storeSamples'>, clock: Clock): WriteSamples {
-  return async (batch) => {
+  return async (batch, ruleKey) => {
+    // The name gives each rule its own share of the series limits.
+    const reporter = { ...RULES, name: ruleKey };
     const request = { batch, metadata: [], invalid: undefined, unsupported: {} };
     const deadlineMs = clock.monotonicMs() + RETRY_MS_MAX;
     for (;;) {
       try {
-        return (await ingest().storeSamples(request, RULES, { isDerived: true })).firstFault;
+        return (await ingest().storeSamples(request, reporter, { isDerived: true })).firstFault;
       } catch (error) {
         if (!LEADER_CHANGE_REASONS.has(toFault(error).reason) || clock.monotonicMs() >= deadlineMs)
           throw error;

@@ -21,6 +21,7 @@ import { MINUTE, SECOND, type Definition } from './built-in/definition.ts';
 import { HOST_RESOURCES, HOSTS } from './built-in/hosts.ts';
 import { PERFORMANCE } from './built-in/performance.ts';
 import { PROCESSES } from './built-in/processes.ts';
+import { SENDERS } from './built-in/senders.ts';
 import { STORAGE } from './built-in/storage.ts';
 import type { Rule } from './rule.ts';
 
@@ -65,6 +66,7 @@ export const BUILT_IN_RULES: readonly Rule[] = [
   ...groupOf('ringwatch-agents', AGENTS, { intervalMs: 30 * SECOND }),
   ...groupOf('ringwatch-connection', CONNECTION),
   ...groupOf('ringwatch-performance', PERFORMANCE),
+  ...groupOf('ringwatch-senders', SENDERS),
   ...groupOf('ringwatch-cluster', CLUSTER),
   ...groupOf('ringwatch-storage', STORAGE),
   ...groupOf('ringwatch-configuration', CONFIGURATION),

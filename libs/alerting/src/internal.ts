@@ -1,5 +1,5 @@
 export { builtInRule } from './built-in-rules.ts';
-export { listSystemProblems } from './built-in/system-problems.ts';
+export { listSystemProblems, listSystemWarnings } from './built-in/system-problems.ts';
 export { countFailingRules } from './evaluation/failing-rules.ts';
 export { expandTemplates, type Expansion } from './evaluation/expansion.ts';
 export type { RulePeers, RuleQuery, RuleQueryResult } from './evaluation/ports.ts';

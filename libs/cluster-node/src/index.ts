@@ -66,3 +66,4 @@ export { ClusterRollups } from './snapshots/cluster-rollups.ts';
 export { peerSources } from './snapshots/peer-sources.ts';
 export { restoreSnapshot } from './snapshots/restore-snapshot.ts';
 export { Snapshots } from './snapshots/snapshots.ts';
+export { planMemory, type MemoryPlan } from './hosting/memory-plan.ts';

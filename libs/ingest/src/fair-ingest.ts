@@ -13,7 +13,7 @@ import { Block, BLOCK_HEADER_BYTES, RECORD_HEADER_BYTES } from '@ringwatch/metri
 import type { SampleRequest } from '@ringwatch/samples';
 import type { Ingest, IngestResult, SampleOrigin } from './ingest.ts';
 import { toItemFault } from './item-fault.ts';
-import type { Amounts, Reporter, ReporterLimits } from './reporter-limits.ts';
+import { senderNameOf, type Amounts, type Reporter, type ReporterLimits } from './reporter-limits.ts';
 import type { HostPolicy } from './request-writer.ts';
 import { toUnavailable, type SampleResult } from './sample-writer.ts';
 
@@ -134,12 +134,14 @@ export class FairIngest {
     );
   }
 
-  /** Returns the per-host admission checks, or undefined if the client has no host scope or host quota. */
-  #policyOf(reporter: Reporter): HostPolicy | undefined {
+  /** Omits the per-host checks for a client that has no host scope or host quota. */
+  #policyOf(reporter: Reporter): HostPolicy {
     const { scope, limits } = reporter;
     const hasQuota = limits.newHostsPerHour !== undefined;
-    if (scope.isAll && !hasQuota) return undefined;
+    const sender = senderNameOf(reporter);
+    if (scope.isAll && !hasQuota) return { sender };
     return {
+      sender,
       hostFault: (hostId) => scope.faultOf(hostId),
       isInScope: scope.isAll ? undefined : (hostId) => scope.has(hostId),
       newHostFault: hasQuota ? (hostId) => this.#options.limits.newHostFault(reporter, hostId) : undefined,

@@ -6,6 +6,13 @@ export { LeaderCheck, submitChecked, submitSamplesChecked } from './leader-check
 export type { SampleResult } from './sample-writer.ts';
 export { SystemIngest } from './system-ingest.ts';
 export type { IngestPartitions, IngestSettings, IngestState } from './ports.ts';
-export { countLive, ReporterLimits, unrestrictedReporter, type Reporter } from './reporter-limits.ts';
+export {
+  countLive,
+  ReporterLimits,
+  senderNameOf,
+  unrestrictedReporter,
+  type Reporter,
+} from './reporter-limits.ts';
 export { HaFilter } from './ha/ha-filter.ts';
 export { ReplicaElection } from './ha/replica-election.ts';
+export { RecentDrops, shortenLabel } from './recent-drops.ts';

@@ -31,7 +31,14 @@ import { CLOCK_JUMP_MS, LeaderClock } from '@ringwatch/replica';
 import type { SampleRequest } from '@ringwatch/samples';
 import { toItemFault, type ItemRefusal } from './item-fault.ts';
 import type { IngestPartitions, IngestSettings } from './ports.ts';
-import { RequestWriter, reservedHostFault, type Checked, type HostPolicy } from './request-writer.ts';
+import type { RecentDrops } from './recent-drops.ts';
+import {
+  RequestWriter,
+  reservedHostFault,
+  senderOf,
+  type Checked,
+  type HostPolicy,
+} from './request-writer.ts';
 import type { SampleCheckOptions } from './sample-checks.ts';
 import { SampleWriter, type SampleResult } from './sample-writer.ts';
 
@@ -60,6 +67,7 @@ export interface IngestOptions {
   readonly onResult: (result: IngestResult) => void;
   /** Called with the outcome of each request with samples. */
   readonly onSamples?: (result: SampleResult, request: SampleRequest) => void;
+  readonly drops?: RecentDrops;
   readonly acceptsSystemHosts?: boolean;
 }
 
@@ -163,6 +171,7 @@ export class Ingest {
     };
     const result = await this.#samples.write(request, isBackfill ? withoutAgeLimit(options) : options);
     onSamples?.(result, request);
+    this.options.drops?.recordSamples(result, request, senderOf(policy));
     return result;
   }
 
@@ -232,7 +241,7 @@ export class Ingest {
     await writer.write((at, hostId) =>
       !acceptsSystemHosts && hasSystemPrefix(hostId)
         ? reservedHostFault()
-        : (policy?.hostFault(block.hostIdAt(at)) ?? this.#expiredFault(block, at, nowMs)),
+        : (policy?.hostFault?.(block.hostIdAt(at)) ?? this.#expiredFault(block, at, nowMs)),
     );
     const { duplicates, late, applied } = writer;
     const refusals: ItemRefusal[] = [];
@@ -242,6 +251,7 @@ export class Ingest {
     const error = refusals.find(({ fault }) => fault.code === 'internal')?.fault;
     if (error !== undefined) this.options.logger?.error({ error }, 'reports failed with an internal error');
     onResult(result);
+    this.options.drops?.recordReports(result, senderOf(policy));
     return result;
   }
 

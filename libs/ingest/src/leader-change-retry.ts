@@ -66,6 +66,7 @@ export function withLeaderChangeRetry(partitions: IngestPartitions, clock: Clock
   const retry = new LeaderChangeRetry(clock);
   return {
     count: partitions.count,
+    seriesBudget: partitions.seriesBudget,
     partitionOfBytes: (hostId) => partitions.partitionOfBytes(hostId),
     writes: {
       stateOf: (partition) => partitions.writes.stateOf(partition),

@@ -1,6 +1,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { Block, encodeBlock, packValues } from '@ringwatch/metrics';
 import { ReportStatus } from '@ringwatch/partition';
+import { SeriesBudget } from '@ringwatch/replica/internal';
 import { afterEach, expect, test, vi } from 'vitest';
 import { Ingest } from './ingest.ts';
 import { LeaderCheck, submitChecked, submitSamplesChecked } from './leader-checks.ts';
@@ -19,6 +20,7 @@ function brokerWith(hosted: Set<number>) {
   const ingest = new Ingest({
     partitions: {
       count: 2,
+      seriesBudget: new SeriesBudget({ budgetBytes: Infinity, replicas: () => [], peers: () => [] }),
       partitionOfBytes: (hostId) => Number(!hostId.toString().startsWith('a')),
       writes: {
         stateOf: (partition) => (hosted.has(partition) ? replicaOf(partition).state : undefined),

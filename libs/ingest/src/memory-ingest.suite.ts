@@ -6,6 +6,7 @@ import { DEFAULT_LIMITS, packValues, schemaOf } from '@ringwatch/metrics';
 import { PartitionState } from '@ringwatch/partition';
 import { EntryCache, Replica } from '@ringwatch/replica';
 import { MemoryReplicaLog, MemoryTarget } from '@ringwatch/replica/fake';
+import { SeriesBudget } from '@ringwatch/replica/internal';
 import { Ingest, type IngestResult } from './ingest.ts';
 import { submitSamplesChecked } from './leader-checks.ts';
 import type { IngestPartitions, IngestSettings } from './ports.ts';
@@ -30,9 +31,11 @@ export class MemoryIngest {
   readonly ingest: Ingest;
   readonly results: IngestResult[] = [];
 
-  constructor(settings = SETTINGS) {
+  constructor(settings = SETTINGS, budgetBytes = Infinity) {
     const { clock, log, results } = this;
+    const seriesBudget = new SeriesBudget({ budgetBytes, replicas: () => [this.replica], peers: () => [] });
     const replica = new Replica({
+      seriesBudget,
       clock,
       random: new SeededRandom(1),
       logger: silentLogger,
@@ -49,6 +52,7 @@ export class MemoryIngest {
     replica.lead();
     const partitions: IngestPartitions = {
       count: 1,
+      seriesBudget,
       partitionOfBytes: () => 0,
       writes: {
         stateOf: () => replica.state,

@@ -2,12 +2,14 @@
 import type { Limits, Selection } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
 import type { Outcome, SampleOutcome, SampleWrite } from '@ringwatch/replica';
+import type { SeriesBudget } from '@ringwatch/replica/internal';
 
 /** The part of a partition's replicated state that admission checks read. */
-export type IngestState = Pick<PartitionState, 'timeMs' | 'hosts' | 'schemas'>;
+export type IngestState = Pick<PartitionState, 'timeMs' | 'hosts' | 'schemas' | 'firstIndex'>;
 
 export interface IngestPartitions {
   readonly count: number;
+  readonly seriesBudget: SeriesBudget;
   /** Maps a UTF-8 host id to its partition. */
   partitionOfBytes(hostId: Buffer): number;
   readonly writes: {

@@ -21,6 +21,11 @@ export interface Reporter {
   readonly limits: RoleLimits;
 }
 
+/** Names a client uniquely. Several tokens may have the same display name. */
+export function senderNameOf({ id, name }: Reporter): string {
+  return id === name ? name : `${name} (${id})`;
+}
+
 /** The size of a batch. Samples are counted only if a limit needs them. */
 export interface Amounts {
   readonly reports: number;

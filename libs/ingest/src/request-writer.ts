@@ -9,18 +9,26 @@
  */
 import type { LogPosition } from '@ringwatch/contracts';
 import { Fault, SYSTEM_HOST_PREFIX, toFault } from '@ringwatch/kernel';
+import { UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
 import { selectRecords, type Block, type Schema } from '@ringwatch/metrics';
 import { ReportStatus, statusFault } from '@ringwatch/partition';
+import { SchemaQuota, schemasFullFault } from '@ringwatch/replica/internal';
 import { CheckStatus, LeaderCheck } from './leader-checks.ts';
 import type { IngestPartitions, IngestState } from './ports.ts';
 
-/** A client's restrictions on hosts. Each function returns a fault if the report must be rejected. */
+/** A client's restrictions. Each function returns a fault if the report must be rejected. */
 export interface HostPolicy {
-  readonly hostFault: (hostId: string) => Fault | undefined;
+  /** The name under which the client has its shares of limits, and appears in alerts. */
+  readonly sender?: string | undefined;
+  readonly hostFault?: ((hostId: string) => Fault | undefined) | undefined;
   /** Absent if the client may report for all hosts. */
   readonly isInScope?: ((hostId: string) => boolean) | undefined;
   /** Called for a host that its partition does not know. Absent if the client has no quota of new hosts. */
   readonly newHostFault?: ((hostId: string) => Fault | undefined) | undefined;
+}
+
+export function senderOf(policy: HostPolicy | undefined): string {
+  return policy?.sender ?? UNKNOWN_CLIENT;
 }
 
 /** The records of a request after validation. */
@@ -49,11 +57,14 @@ export class RequestWriter {
   #mayReturn = false;
   /** The local state of each partition, looked up once per request. */
   readonly #states = new Map<number, IngestState | undefined>();
+  readonly #schemaQuota: SchemaQuota;
 
   constructor(
     private readonly partitions: IngestPartitions,
     private readonly request: Checked,
-  ) {}
+  ) {
+    this.#schemaQuota = new SchemaQuota(partitions.seriesBudget, senderOf(request.policy));
+  }
 
   /** @param recordFault the checks of a record that need no partition state. */
   async write(recordFault: (at: number, hostId: Buffer) => Fault | undefined): Promise<void> {
@@ -104,9 +115,10 @@ export class RequestWriter {
     const selected = selectRecords({ block, schemas }, (at, i) => {
       const partition = partitionOf(at, i);
       if (partition === undefined) return undefined;
-      if (this.#stateOf(partition)?.schemas.hasRoomFor(schemas[block.schemaAt(at)] as Schema) !== false)
-        return partition;
-      this.#rejects(i, schemasFullFault());
+      const state = this.#stateOf(partition);
+      const fault = state && this.#schemaQuota.reserve(state, schemas[block.schemaAt(at)] as Schema);
+      if (fault === undefined) return partition;
+      this.#rejects(i, fault);
       return undefined;
     });
     const submitted: Promise<void>[] = [];
@@ -115,6 +127,7 @@ export class RequestWriter {
       for (const part of splitSelection(selection)) submitted.push(this.#submit(partition, part, remaining));
     }
     await Promise.all(submitted);
+    this.#schemaQuota.settle(this.applied.length > 0);
   }
 
   async #submit(partition: number, selection: Selected, checks: number): Promise<void> {
@@ -158,12 +171,6 @@ function splitSelection(selection: Selected): readonly Selected[] {
 export function toClientFault(fault: Fault): Fault {
   if (fault.code !== 'data_loss') return fault;
   return new Fault('unavailable', 'the log cannot be written', { cause: fault, reason: 'log_broken' });
-}
-
-/** Capacity is freed as old reports leave the retained log. */
-function schemasFullFault(): Fault {
-  const message = "the partition's schema table is full; retry in 60 s or reduce series churn";
-  return new Fault('resource_exhausted', message, { reason: 'schemas_full', retryAfterMs: 60_000 });
 }
 
 export function reservedHostFault(): Fault {

@@ -73,7 +73,7 @@ export function validSamplesOf(
 
 function hostFaultOf(hostId: string, options: SampleCheckOptions): Fault | undefined {
   if (isSystemHost(hostId) && !options.isDerived) return reservedHostFault();
-  return checkDerivedHostId(hostId, options) ?? options.policy?.hostFault(hostId);
+  return checkDerivedHostId(hostId, options) ?? options.policy?.hostFault?.(hostId);
 }
 
 /** A sender does not choose the host id of a series, so `hostIdBytesMax` applies only if it was lowered. */

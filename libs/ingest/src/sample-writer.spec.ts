@@ -2,6 +2,7 @@ import { HostScope } from '@ringwatch/access';
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import type { SampleOutcome, SampleWrite } from '@ringwatch/replica';
+import { SeriesBudget } from '@ringwatch/replica/internal';
 import { hostOfSeries, SampleBatch, type SampleRequest } from '@ringwatch/samples';
 import { expect, onTestFinished, test } from 'vitest';
 import { createIngest } from './create-ingest.ts';
@@ -35,8 +36,9 @@ class Partitions {
   readonly #ingest;
 
   constructor(settings = SETTINGS) {
+    const seriesBudget = new SeriesBudget({ budgetBytes: Infinity, replicas: () => [], peers: () => [] });
     const partitionOfBytes = (name: Buffer): number => Number(name[0] !== 0x61);
-    const partitions = { count: 2, partitionOfBytes, writes: this };
+    const partitions = { count: 2, seriesBudget, partitionOfBytes, writes: this };
     const options = { partitions, settings, clock: this.clock, brokers: () => 1, onResult: () => undefined };
     this.#ingest = createIngest(options).ingest;
   }

@@ -125,7 +125,8 @@ export class SampleWriter {
     checks: number,
     progress: Progress,
   ): Promise<ReadonlySet<string>> {
-    const write = { ...portion, isDerived: progress.options.isDerived };
+    const { isDerived, policy } = progress.options;
+    const write = { ...portion, isDerived, sender: policy?.sender };
     const { accepted, refusals } = await this.partitions.writes.submitSamples(partition, write, checks);
     progress.written += accepted;
     const unknown = new Set<string>();

@@ -56,6 +56,6 @@ export class SystemIngest {
       const detail = `this client may send self-reports only for ${own ?? `${SYSTEM_HOST_PREFIX}*`}`;
       return new Fault('permission_denied', detail, { reason: 'host_not_permitted' });
     };
-    return this.#ingest.storeBatch(batch, { hostFault });
+    return this.#ingest.storeBatch(batch, { sender: 'ringwatch', hostFault });
   }
 }

@@ -41,12 +41,13 @@ export interface TranslatedRequest extends SampleRequest {
 export function translate({ resourceMetrics = [] }: ExportRequest): TranslatedRequest {
   const translation = new Translation();
   for (const resource of resourceMetrics) translation.addResource(resource);
-  const { batch, metadata, invalid, unsupported, refused } = translation;
+  const { batch, metadata, invalid, unsupported, unsupportedMetrics, refused } = translation;
   return {
     batch,
     metadata: [...metadata.values()],
     invalid,
     unsupported,
+    unsupportedMetrics,
     onRefused: (hostId, position, count) => refused.refuse(hostId, position, count),
     countRefusedPoints: () => refused.count + (invalid?.count ?? 0),
   };
@@ -61,6 +62,7 @@ class Translation {
   readonly batch = new SampleBatch();
   readonly metadata = new Map<string, MetricMetadata>();
   readonly unsupported: Partial<Record<UnsupportedKind, number>> = {};
+  readonly unsupportedMetrics: Partial<Record<UnsupportedKind, string>> = {};
   invalid: { count: number; readonly first: Fault; readonly arrival: number } | undefined;
   readonly refused = new RefusedPoints();
   readonly #budget = new RequestBudget();
@@ -78,10 +80,10 @@ class Translation {
     const data = (kind && metric[kind]) ?? {};
     const { dataPoints = [], aggregationTemporality = 0 } = data;
     if (kind === undefined || dataPoints.length === 0) return;
-    if (kind === 'exponentialHistogram') return this.#skip('native_histogram', dataPoints.length);
-    const temporality = TEMPORALITIES[aggregationTemporality];
-    if (temporality === 'DELTA') return this.#skip('delta', dataPoints.length);
     const { name: original = '' } = metric;
+    if (kind === 'exponentialHistogram') return this.#skip('native_histogram', original, dataPoints.length);
+    const temporality = TEMPORALITIES[aggregationTemporality];
+    if (temporality === 'DELTA') return this.#skip('delta', original, dataPoints.length);
     const metadata = metadataOf(metric, kind, data);
     if (metadata.name === '')
       return this.#reject(original, dataPoints.length, 'its name has no ASCII letter or digit; rename it');
@@ -101,7 +103,7 @@ class Translation {
     if (!this.#identify(name, labels, resource)) return;
     const isStale = ((point.flags ?? 0) & NO_RECORDED_VALUE) !== 0;
     if (!isStale && !hasValue(kind, point)) return this.#reject(name, 1, 'a data point has no value');
-    this.#skip('exemplar', point.exemplars?.length ?? 0);
+    this.#skip('exemplar', name, point.exemplars?.length ?? 0);
     const timeMs = Number((point.timeUnixNano ?? 0n) / 1_000_000n);
     const host = this.batch.of(hostOfSeries((label) => labels.get(label)));
     const from = host.size;
@@ -138,8 +140,10 @@ class Translation {
     return reserved === undefined;
   }
 
-  #skip(kind: UnsupportedKind, count: number): void {
-    if (count > 0) this.unsupported[kind] = (this.unsupported[kind] ?? 0) + count;
+  #skip(kind: UnsupportedKind, metric: string, count: number): void {
+    if (count === 0) return;
+    this.unsupportedMetrics[kind] ??= metric;
+    this.unsupported[kind] = (this.unsupported[kind] ?? 0) + count;
   }
 
   #reject(metric: string, count: number, problem: string): void {

@@ -7,3 +7,4 @@ export { KEY_BYTES_MAX } from './samples/key-list.ts';
 export type { SampleBlock, SampleGroup } from './samples/sample-block.ts';
 export { SampleEntryWriter, type SampleSlice } from './samples/sample-entry-writer.ts';
 export type { SeriesTable } from './samples/series-table.ts';
+export { SCHEMAS_BYTES_MAX, SCHEMAS_MAX } from './schema-table.ts';

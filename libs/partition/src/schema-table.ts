@@ -28,6 +28,11 @@ export class LoggedSchemas {
     return this.#byHash.size;
   }
 
+  /** The estimated memory of all keys. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   get(hash: string): KnownSchema | undefined {
     return this.#byHash.get(hash);
   }

@@ -1,5 +1,6 @@
 /** Collects the series of one request. Both protocol versions read into it. */
 import { Fault } from '@ringwatch/kernel';
+import { metricName } from '@ringwatch/metrics';
 import { preview } from '@ringwatch/metrics/internal';
 import {
   hostOfSeries,
@@ -38,6 +39,9 @@ export class RequestBuilder {
   exemplars = 0;
   readonly #batch = new SampleBatch();
   #invalid: { count: number; readonly first: Fault; readonly arrival: number } | undefined;
+  #histogramMetric: string | undefined;
+  /** The histograms before the current series. */
+  #earlierHistograms = 0;
   #seriesNumber = 0;
   /** The samples of the current series: their timestamps, and the offsets of their values or -1 for 0. */
   readonly #timesMs: number[] = [];
@@ -55,6 +59,7 @@ export class RequestBuilder {
   beginSeries(): void {
     this.labels.clear();
     this.#samples = 0;
+    this.#earlierHistograms = this.histograms;
     this.#seriesNumber++;
   }
 
@@ -142,10 +147,13 @@ export class RequestBuilder {
       ...(this.histograms > 0 && { native_histogram: this.histograms }),
       ...(this.exemplars > 0 && { exemplar: this.exemplars }),
     };
-    return { batch: this.#batch, metadata: this.metadata, invalid: this.#invalid, unsupported };
+    const request = { batch: this.#batch, metadata: this.metadata, invalid: this.#invalid, unsupported };
+    if (this.#histogramMetric === undefined) return request;
+    return { ...request, unsupportedMetrics: { native_histogram: this.#histogramMetric } };
   }
 
   #add(key: string, hostId: string): true {
+    if (this.histograms > this.#earlierHistograms) this.#histogramMetric ??= metricName(key);
     if (this.#samples === 0) return true;
     const { view } = this.reader;
     const host = this.#batch.of(hostId);

@@ -21,6 +21,14 @@ const LIMITS: SeriesCacheLimits = { seriesMax: 2_000_000, charsMax: 256 * 1024 *
 const CAPACITY_MIN = 1_024;
 const GROWTH = 1.5;
 
+/** The cache also holds refused series, so it must stay small compared with the broker's series budget. */
+export function limitCacheTo(budgetBytes: number): SeriesCacheLimits {
+  return {
+    seriesMax: Math.min(LIMITS.seriesMax, Math.floor(budgetBytes / 600)),
+    charsMax: Math.min(LIMITS.charsMax, budgetBytes / 8),
+  };
+}
+
 export class SeriesCache {
   /** By entry. Entries are in order of arrival, which senders tend to repeat. */
   readonly #keys: string[] = [];

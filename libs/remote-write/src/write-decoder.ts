@@ -6,7 +6,7 @@ import { ProtoReader } from './proto-reader.ts';
 import { readV1 } from './read-v1.ts';
 import { readV2 } from './read-v2.ts';
 import { RequestBuilder } from './request-builder.ts';
-import { SeriesCache } from './series-cache.ts';
+import { limitCacheTo, SeriesCache } from './series-cache.ts';
 import { uncompress } from './snappy.ts';
 import type { WriteVersion } from './write-protocol.ts';
 
@@ -22,10 +22,14 @@ export class WriteDecoder {
   readonly #scratch = Buffer.allocUnsafeSlow(SCRATCH_BYTES);
   readonly #labels = new LabelSpans();
   readonly #fingerprint = new Fingerprint();
-  readonly #cache = new SeriesCache();
+  readonly #cache: SeriesCache;
   #sweptMs: number;
 
-  constructor(private readonly clock: Pick<Clock, 'monotonicMs'>) {
+  constructor(
+    private readonly clock: Pick<Clock, 'monotonicMs'>,
+    seriesBudgetBytes = Infinity,
+  ) {
+    this.#cache = new SeriesCache(limitCacheTo(seriesBudgetBytes));
     this.#sweptMs = clock.monotonicMs();
   }
 

@@ -12,3 +12,5 @@ export { sampleRollupsOf } from './flush/rollup-maker.ts';
 
 export { causeOfFailure } from './read/missing.ts';
 export { StoreOutages } from './flush/store-outages.ts';
+export { SchemaQuota, schemasFullFault } from './quota/schema-quota.ts';
+export { REPORTED_SENDERS_MAX, SeriesBudget, type SeriesUsage } from './quota/series-budget.ts';

@@ -32,7 +32,8 @@ import type { RetainedLog } from './log/retained-log.ts';
 import { SampleProposer } from './log/sample-proposer.ts';
 import { SampleSubmissions } from './log/sample-submissions.ts';
 import type { OnConflict } from './log/conflict-detector.ts';
-import type { SeriesLimits } from './log/series-quota.ts';
+import type { SeriesBudget } from './quota/series-budget.ts';
+import type { SeriesLimits } from './quota/series-quota.ts';
 import { Submissions, type Outcome } from './log/submissions.ts';
 import type { Targets } from './flush/targets.ts';
 
@@ -51,6 +52,7 @@ export interface LeaderOptions {
   readonly defer: (run: () => void) => void;
   readonly settings: () => PartitionSettings;
   readonly seriesLimits: () => SeriesLimits;
+  readonly seriesBudget?: SeriesBudget | undefined;
   readonly onSampleConflict?: OnConflict | undefined;
   /** The retention of the log, in milliseconds. */
   readonly retainedMs: number;

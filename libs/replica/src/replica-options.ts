@@ -4,7 +4,8 @@ import type { PartitionSettings, PartitionState } from '@ringwatch/partition';
 import type { StoreOutages } from './flush/store-outages.ts';
 import type { EntryCache } from './log/entry-cache.ts';
 import type { OnConflict } from './log/conflict-detector.ts';
-import type { SeriesLimits } from './log/series-quota.ts';
+import type { SeriesBudget } from './quota/series-budget.ts';
+import type { SeriesLimits } from './quota/series-quota.ts';
 import type { ReplicaLog, StorageTarget } from './ports.ts';
 
 export interface ReplicaOptions {
@@ -27,6 +28,8 @@ export interface ReplicaOptions {
   readonly settings: () => PartitionSettings;
   /** Returns the current limits on active series. Default: `DEFAULT_LIMITS`. */
   readonly seriesLimits?: (() => SeriesLimits) | undefined;
+  /** Shared by the partitions of a process. It carries no compatibility promise. Default: no budget. */
+  readonly seriesBudget?: SeriesBudget | undefined;
   /** Called on the leader for a second, different value at the newest timestamp of a series. */
   readonly onSampleConflict?: OnConflict | undefined;
   /** The retention of the log, in milliseconds. Default 15 min. */

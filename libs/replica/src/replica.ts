@@ -295,6 +295,7 @@ export class Replica {
       allocate: (bytes) => cache.allocate(bytes),
       settings,
       seriesLimits,
+      seriesBudget: this.#options.seriesBudget,
       onSampleConflict: this.#options.onSampleConflict,
       retainedMs,
       hostRetention: this.hostRetention,

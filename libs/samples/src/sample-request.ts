@@ -17,6 +17,8 @@ export interface SampleRequest {
    */
   readonly invalid: { readonly count: number; readonly first: Fault; readonly arrival?: number } | undefined;
   readonly unsupported: Readonly<Partial<Record<UnsupportedKind, number>>>;
+  /** The name of the first metric of each unsupported kind, if it is known. */
+  readonly unsupportedMetrics?: Readonly<Partial<Record<UnsupportedKind, string>>>;
   /** Called for refused samples of `batch`. `position` is their start in the host, or 0 if unknown. */
   readonly onRefused?: (hostId: string, position: number, count: number) => void;
 }

@@ -6,11 +6,13 @@ import {
   createIngest,
   FairIngest,
   HaFilter,
+  RecentDrops,
   ReplicaElection,
   ReporterLimits,
   SystemIngest,
 } from '@ringwatch/ingest';
 import type { Clock } from '@ringwatch/kernel';
+import { SeriesBudget } from '@ringwatch/replica/internal';
 import { publishLimitUses, type ServiceProcess } from '@ringwatch/service';
 import type { RouteRights } from '@ringwatch/service/nest';
 import type { SettingsHolder } from '../settings.ts';
@@ -23,6 +25,7 @@ import { ReportsController } from './reports.controller.ts';
 import { RoutingController } from './routing.controller.ts';
 import { sampleCounter } from './sample-metrics.ts';
 import { SelfReportController } from './self-report.controller.ts';
+import { publishSenders } from './sender-metrics.ts';
 
 /** The right that each gRPC method of this module requires. */
 export const INGEST_RIGHTS: RouteRights = {
@@ -49,7 +52,10 @@ export interface IngestParts {
 export class IngestModule {
   static of({ process, partitions, control, settings, clock, otlpBytesMax }: IngestParts): DynamicModule {
     const metrics = new IngestMetrics(process.metrics);
+    const drops = new RecentDrops(clock, process.logger);
+    publishSenders(process.metrics, partitions.seriesBudget, drops);
     const { ingest, limits } = createIngest({
+      drops,
       partitions,
       settings,
       clock,
@@ -84,6 +90,8 @@ export class IngestModule {
       ],
       providers: [
         { provide: Partitions, useValue: partitions },
+        { provide: SeriesBudget, useValue: partitions.seriesBudget },
+        { provide: RecentDrops, useValue: drops },
         { provide: FairIngest, useValue: ingest },
         { provide: OTLP_BYTES_MAX, useValue: otlpBytesMax },
         { provide: HaFilter, useValue: haPairs },

@@ -8,6 +8,7 @@ import {
   writeVersionOf,
   writtenHeaders,
 } from '@ringwatch/remote-write';
+import { SeriesBudget } from '@ringwatch/replica/internal';
 import { Route } from '@ringwatch/service/internal/nest';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { BinaryBody } from './binary-body.ts';
@@ -23,6 +24,7 @@ export class RemoteWriteController {
     private readonly ingest: FairIngest,
     private readonly reporters: Reporters,
     private readonly haPairs: HaFilter,
+    private readonly budget: SeriesBudget,
   ) {}
 
   @Route({
@@ -41,7 +43,7 @@ export class RemoteWriteController {
     void reply.headers(writtenHeaders(0));
     const version = writeVersionOf(raw.headers);
     const reporter = this.reporters.of(raw);
-    this.#decoder ??= new WriteDecoder(systemClock);
+    this.#decoder ??= new WriteDecoder(systemClock, this.budget.usage.budgetBytes);
     const { request, dropped } = await this.haPairs.filter(
       this.#decoder.decode(body, version),
       reporter.scope,

@@ -23,6 +23,15 @@ export class Reporters {
     return identity === undefined ? unrestrictedReporter(this.clients.keyOf(request)) : reporterOf(identity);
   }
 
+  /** As {@link of}, but identifies a client without a valid token by its address. */
+  ofRejected(request: IncomingMessage): Reporter {
+    try {
+      return this.of(request);
+    } catch {
+      return unrestrictedReporter(this.clients.addressOf(request));
+    }
+  }
+
   /** Identifies the client of a gRPC call. A certificate without a host limit covers all hosts. */
   ofCall(call: Call): Reporter {
     const identity = this.#tokenIdentityOf(call);

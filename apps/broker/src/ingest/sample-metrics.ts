@@ -12,6 +12,7 @@ const REFUSAL_REASONS: ReadonlySet<string> = new Set([
   'new_hosts_quota',
   'otlp_point_invalid',
   'samples_need_packed',
+  'series_budget',
   'series_key_duplicate_label',
   'series_key_malformed',
   'series_key_reserved',

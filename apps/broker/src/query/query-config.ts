@@ -25,7 +25,10 @@ export const queryConfig = z.object({
   ),
   queryResultCacheBytes: cacheBytes(64 * MIB, 'PromQL range query results'),
   queryChunkCacheBytes: cacheBytes(128 * MIB, 'chunks that were read from Redis'),
-  queryHeadBytes: cacheBytes(1024 * MIB, 'recent samples and of the series index'),
+  queryHeadBytes: z.number().int().min(0).optional().meta({
+    description: 'Size of the cache of recent samples and of the series index; 0 turns it off',
+    defaultText: '1073741824, or a sixth of --memory-bytes if that is less',
+  }),
   queryPushDown: z
     .boolean()
     .default(true)

@@ -5,6 +5,7 @@ import {
   ServedPartitions,
   type ControlGroup,
   type HistoryMover,
+  type MemoryPlan,
   type Partitions,
 } from '@ringwatch/cluster-node';
 import type { Clock } from '@ringwatch/kernel';
@@ -33,6 +34,7 @@ export interface ReadPathOptions {
   readonly partitions: Partitions;
   readonly control: ControlGroup;
   readonly retention: RetentionHistory;
+  readonly memory: MemoryPlan;
   readonly hasAliases: () => boolean;
   readonly history: Pick<HistoryMover, 'historyBytes'>;
   readonly credentials: ChannelCredentials;
@@ -101,7 +103,7 @@ export class ReadPath {
       partitionCount,
       limits,
       resultCacheBytes,
-      headBytes: config.queryHeadBytes,
+      headBytes: options.memory.headBytes,
       headSources,
       remotePartitions: () => (usesLocal && config.queryPushDown ? served.remote : []),
     };

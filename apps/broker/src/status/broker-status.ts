@@ -1,3 +1,5 @@
+import { listSystemProblems, listSystemWarnings } from '@ringwatch/alerting/internal';
+import type { ControlState } from '@ringwatch/cluster';
 import type { Partitions } from '@ringwatch/cluster-node';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { MetricsStore } from '@ringwatch/metrics-store';
@@ -17,7 +19,7 @@ export class BrokerStatus {
     private readonly partitions: Partitions,
     private readonly store: MetricsStore,
     private readonly settings: SettingsHolder,
-    private readonly listProblems: () => string[],
+    private readonly readAlerts: () => ControlState['alerts'],
   ) {}
 
   read(): StatusAnswer {
@@ -42,7 +44,8 @@ export class BrokerStatus {
     return {
       name: this.name,
       build: BUILD,
-      problems: this.listProblems(),
+      problems: listSystemProblems(this.readAlerts()),
+      warnings: listSystemWarnings(this.readAlerts()),
       store: this.store.kind,
       storeState: this.#failing.size === 0 ? 'ok' : 'failing',
       hosts: this.#sum(({ hostRetention }) => hostRetention.listedCount),

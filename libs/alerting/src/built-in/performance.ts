@@ -47,7 +47,8 @@ export const PERFORMANCE: readonly Definition[] = [
   {
     // Senders do not retry refused samples, so a single refusal is a loss and fires the rule.
     name: 'RingwatchSamplesRefused',
-    expression: 'sum by (job, reason) (increase(ringwatch_samples_refused_total[5m])) > 0',
+    expression:
+      'sum by (job, reason) (increase(ringwatch_samples_refused_total{reason!="series_budget"}[5m])) > 0',
     forMs: MINUTE,
     severity: 'warning',
     summary: 'Brokers refused about {{ printf "%.0f" $value }} sample(s) in 5 minutes: {{ $labels.reason }}',

@@ -1,4 +1,4 @@
-/** Derives the problems that `ringwatch health` prints from the firing built-in alerts. */
+/** Derives the problems and warnings that `ringwatch health` prints from the firing built-in alerts. */
 import type { RuleAlerts } from '@ringwatch/cluster/internal';
 import { mayBeReportJob } from '@ringwatch/samples/internal';
 import { BUILT_IN_RULES } from '../built-in-rules.ts';
@@ -9,21 +9,64 @@ const LINES_PER_RULE_MAX = 10;
 /** The command reads these conditions from the cluster state, which needs no quorum and has no delay. */
 const IN_CLUSTER_STATE = new Set(['RingwatchBrokerDown', 'RingwatchNoLeader', 'RingwatchUnderReplicated']);
 
-/** @param committed the alerts by rule key. Alerts about monitored hosts are not problems of ringwatch. */
-export function listSystemProblems(committed: ReadonlyMap<string, Pick<RuleAlerts, 'alerts'>>): string[] {
-  const problems: string[] = [];
+/**
+ * The rules that fail `ringwatch health`. Scripts depend on its exit status, so this list is closed, and every
+ * further rule is a warning.
+ */
+const PROBLEM_RULES = new Set([
+  'HostOffline',
+  'RingwatchAccessRulesStale',
+  'RingwatchAcknowledgementsSlow',
+  'RingwatchBrokersUnreachable',
+  'RingwatchCertificateExpiring',
+  'RingwatchConfigurationDrift',
+  'RingwatchConfigurationInconsistent',
+  'RingwatchConsulUnreachable',
+  'RingwatchDiskNearlyFull',
+  'RingwatchLogUnflushed',
+  'RingwatchNotificationsFailing',
+  'RingwatchProcessDown',
+  'RingwatchQueriesSlow',
+  'RingwatchRedisEvictionEnabled',
+  'RingwatchRedisMemoryHigh',
+  'RingwatchRedisUnreachable',
+  'RingwatchRepeatedElections',
+  'RingwatchReportRateDoubled',
+  'RingwatchReportRateHalved',
+  'RingwatchReportsRejected',
+  'RingwatchRuleEvaluationsMissed',
+  'RingwatchRuleFailing',
+  'RingwatchRuleTruncated',
+  'RingwatchSamplesRefused',
+  'RingwatchScrapeConfigInvalid',
+  'RingwatchTargetDown',
+]);
+
+/** The alerts by rule key. Alerts about monitored hosts are neither problems nor warnings of ringwatch. */
+type CommittedAlerts = ReadonlyMap<string, Pick<RuleAlerts, 'alerts'>>;
+
+export function listSystemProblems(committed: CommittedAlerts): string[] {
+  return listFiring(committed, (key) => PROBLEM_RULES.has(key));
+}
+
+export function listSystemWarnings(committed: CommittedAlerts): string[] {
+  return listFiring(committed, (key) => !PROBLEM_RULES.has(key) && !IN_CLUSTER_STATE.has(key));
+}
+
+function listFiring(committed: CommittedAlerts, isListed: (key: string) => boolean): string[] {
+  const lines: string[] = [];
   for (const { key } of BUILT_IN_RULES) {
-    if (IN_CLUSTER_STATE.has(key)) continue;
+    if (!isListed(key)) continue;
     const alerts = [...(committed.get(key)?.alerts.values() ?? [])];
     const firing = alerts.filter(
       (alert) => stateOf(alert) === 'firing' && isSystemAlert(key, alert.labels['job']),
     );
     for (const { annotations } of firing.slice(0, LINES_PER_RULE_MAX))
-      problems.push(`${key}: ${annotations['summary'] ?? 'firing'}`);
+      lines.push(`${key}: ${annotations['summary'] ?? 'firing'}`);
     const omitted = firing.length - LINES_PER_RULE_MAX;
-    if (omitted > 0) problems.push(`${key}: ${omitted} more; see ringwatch alerts`);
+    if (omitted > 0) lines.push(`${key}: ${omitted} more; see ringwatch alerts`);
   }
-  return problems;
+  return lines;
 }
 
 /** For a scraped machine, `HostOffline` replaces `RingwatchTargetDown`. */

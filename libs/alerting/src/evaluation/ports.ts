@@ -69,4 +69,4 @@ export interface RulePeers {
  * Stores samples that rules derive. Resolves once queries return them, with the fault of the first sample
  * that was refused permanently. Rejects if a retry may succeed.
  */
-export type WriteSamples = (batch: SampleBatch) => Promise<Fault | undefined>;
+export type WriteSamples = (batch: SampleBatch, ruleKey: string) => Promise<Fault | undefined>;

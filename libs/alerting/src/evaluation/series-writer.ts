@@ -81,7 +81,7 @@ export class SeriesWriter {
     let [refusal, failure] = [] as (Fault | undefined)[];
     for (const batch of batchesOf(series, ended, timeMs)) {
       try {
-        const fault = await this.store(batch);
+        const fault = await this.store(batch, rule);
         refusal ??= fault;
       } catch (error) {
         failure ??= toFault(error);

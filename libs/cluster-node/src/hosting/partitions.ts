@@ -23,7 +23,7 @@ import {
   type ReplicaOptions,
   type StorageTarget,
 } from '@ringwatch/replica';
-import { StoreOutages } from '@ringwatch/replica/internal';
+import { SeriesBudget, StoreOutages, type SeriesUsage } from '@ringwatch/replica/internal';
 import { HostedPartition } from './hosted-partition.ts';
 import { bootstrapMembers, groupIdOf, initialPartitions } from './initial-replicas.ts';
 import { retainedShare, snapshotEveryBytes } from './log-share.ts';
@@ -52,6 +52,9 @@ export interface PartitionsOptions {
   /** Returns the cluster-wide settings, before quotas are divided among partitions. */
   readonly settings: () => PartitionSettings;
   readonly seriesLimits?: ReplicaOptions['seriesLimits'];
+  /** Default: no budget. */
+  readonly seriesBudgetBytes?: number;
+  readonly peerUsages?: () => readonly SeriesUsage[];
   readonly onSampleConflict?: ReplicaOptions['onSampleConflict'];
   /** Returns a temporary gap that affects every partition, if there is one. */
   readonly clusterGap?: () => Missing | undefined;
@@ -76,6 +79,7 @@ export class Partitions implements ReplicaHost {
   readonly channels: Routing['channels'];
   readonly writes: Routing['writes'];
   readonly poller: Routing['poller'];
+  readonly seriesBudget: SeriesBudget;
   readonly #options: PartitionsOptions;
   readonly #raft: RaftThread;
   readonly #cache: EntryCache;
@@ -99,6 +103,11 @@ export class Partitions implements ReplicaHost {
     this.#raft = options.raft;
     this.#cache = new EntryCache(options.cacheBytesMax);
     this.#outages = new StoreOutages(options.logger);
+    this.seriesBudget = new SeriesBudget({
+      budgetBytes: options.seriesBudgetBytes ?? Infinity,
+      replicas: () => this.replicas,
+      peers: options.peerUsages ?? (() => []),
+    });
     this.clusterId = options.founding.clusterId;
     this.count = options.founding.partitions;
     ({
@@ -337,6 +346,7 @@ export class Partitions implements ReplicaHost {
           defer: (run) => this.#defer(run),
           settings,
           seriesLimits: this.#options.seriesLimits,
+          seriesBudget: this.seriesBudget,
           onSampleConflict: this.#options.onSampleConflict,
           retainedMs,
           hostRetentionMs,

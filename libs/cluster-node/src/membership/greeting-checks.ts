@@ -4,6 +4,7 @@
  */
 import type { ControlEntry, Greeting, MemberProfile } from '@ringwatch/cluster';
 import { Fault } from '@ringwatch/kernel';
+import { REPORTED_SENDERS_MAX } from '@ringwatch/replica/internal';
 import { z } from 'zod';
 import type { GreetingRequest, Proposal } from './greeting-protocol.ts';
 
@@ -26,12 +27,20 @@ const member = z.looseObject({
   isMigrating: z.boolean().optional(),
 }) satisfies z.ZodType<MemberProfile>;
 
+const seriesUsage = z.looseObject({
+  budgetBytes: z.number().positive(),
+  usedBytes: z.number(),
+  unownedBytes: z.number(),
+  senders: z.array(z.tuple([z.string(), z.number()])).max(REPORTED_SENDERS_MAX),
+});
+
 const asker = z.looseObject({
   member,
   clusterId: id.optional(),
   nodeId: count.optional(),
   silentMs: z.record(z.string(), z.number().nullable()).optional(),
   lacksUntil: z.number().nullish(),
+  seriesUsage: seriesUsage.optional(),
   generation: count.optional(),
   isRolledBack: z.boolean().optional(),
 });

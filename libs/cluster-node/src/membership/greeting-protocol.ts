@@ -1,6 +1,7 @@
 /** The messages of the membership protocol, and the ports through which a broker exchanges them. */
 import type { ControlEntry, Greeting, MemberProfile } from '@ringwatch/cluster';
 import type { NodeId } from '@ringwatch/raft';
+import type { SeriesUsage } from '@ringwatch/replica/internal';
 
 /** The sender of a greeting. It carries its own addresses, because they may have changed. */
 export interface GreetingRequest {
@@ -13,6 +14,8 @@ export interface GreetingRequest {
   readonly silentMs?: Readonly<Record<string, number>>;
   /** The sender's embedded store has a gap up to this time, in Unix seconds. */
   readonly lacksUntil?: number | undefined;
+  /** Absent until the sender has opened its partitions, and up to release 0.2.0. */
+  readonly seriesUsage?: SeriesUsage | undefined;
   /** The generation of the sender's data directory: see rollback-guard.ts. */
   readonly generation?: number;
   /** True if the sender's data directory was rolled back. The sender is about to exit. */

@@ -13,13 +13,13 @@ export function toForwardRequest(
   checks: number,
 ): ForwardSamplesRequest {
   const batch = encodeSampleBatch(write.hosts, write.metadata);
-  return { partition, batch, checks, derived: write.isDerived === true };
+  return { partition, batch, checks, derived: write.isDerived === true, sender: write.sender };
 }
 
 /** @throws {Fault} `invalid_argument` if the batch is malformed. */
 export function writeOfRequest(request: ForwardSamplesRequest): SampleWrite {
   const { batch, metadata } = decodeSampleBatch(request.batch, { isTrusted: true });
-  return { hosts: batch.hosts, metadata, isDerived: request.derived };
+  return { hosts: batch.hosts, metadata, isDerived: request.derived, sender: request.sender };
 }
 
 export function toForwardReply({ index, accepted, refusals }: SampleOutcome): ForwardSamplesReply {

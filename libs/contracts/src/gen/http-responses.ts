@@ -410,6 +410,8 @@ export interface BrokerResponses {
     };
     /** The firing built-in alerts that `ringwatch health` prints */
     readonly problems?: ReadonlyArray<string>;
+    /** The firing built-in alerts that fail `ringwatch health` only with --strict */
+    readonly warnings?: ReadonlyArray<string>;
     readonly storeState: "ok" | "failing";
     readonly hosts: number;
     readonly log: {

@@ -27,6 +27,7 @@ export class ActiveSeries {
   readonly #tables = new Map<HostRecord, SeriesTable>();
   #size = 0;
   #keyLength = 0;
+  #frees = 0;
 
   constructor(private readonly state: State) {}
 
@@ -38,6 +39,11 @@ export class ActiveSeries {
   /** The total length of their keys, in UTF-16 code units. */
   get keyLength(): number {
     return this.#keyLength;
+  }
+
+  /** Increases whenever series are freed. It is not a part of the replicated state. */
+  get frees(): number {
+    return this.#frees;
   }
 
   /** No trimmed sample is newer than this time, in Unix seconds. -Infinity if none was trimmed. */
@@ -91,6 +97,7 @@ export class ActiveSeries {
       this.state.beforeChange?.(host);
       this.#count(table, -1);
       table.trim(firstIndex, index);
+      this.#frees++;
       this.#count(table, 1);
     }
     const last = this.steps.findLastIndex(([since]) => since < firstIndex);
@@ -109,6 +116,7 @@ export class ActiveSeries {
     const table = this.#tables.get(host);
     if (table !== undefined) this.#count(table, -1);
     this.#tables.delete(host);
+    this.#frees++;
   }
 
   #statusOf({ asOf, copiedFrom }: SampleBlock, group: SampleGroup, host?: HostRecord): ReportStatus {

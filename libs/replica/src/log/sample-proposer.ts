@@ -7,14 +7,16 @@
  * 3. New series beyond a limit, and hosts without packed history, are refused. The other samples are stored.
  */
 import { Fault } from '@ringwatch/kernel';
+import { UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
 import { QUOTA_RETRY_MS, ReportStatus, statusFault, type PartitionState } from '@ringwatch/partition';
 import { SampleEntryWriter, type SampleGroup } from '@ringwatch/partition/internal';
 import type { MetricMetadata } from '@ringwatch/samples';
 import type { ReplicaLog } from '../ports.ts';
+import type { SeriesBudget } from '../quota/series-budget.ts';
 import { ConflictDetector, type OnConflict } from './conflict-detector.ts';
 import type { RetainedLog } from './retained-log.ts';
 import type { TalliedSlice } from './sample-submissions.ts';
-import { cannotAdd, SeriesQuota, type SeriesLimits } from './series-quota.ts';
+import { cannotAdd, SeriesQuota, type SeriesLimits } from '../quota/series-quota.ts';
 
 export interface SampleProposerOptions {
   readonly state: PartitionState;
@@ -22,6 +24,7 @@ export interface SampleProposerOptions {
   readonly retained: Pick<RetainedLog, 'statusesOf'>;
   readonly allocate: (bytes: number) => Buffer;
   readonly seriesLimits: () => SeriesLimits;
+  readonly seriesBudget?: SeriesBudget | undefined;
   readonly onSampleConflict?: OnConflict | undefined;
   /** The leader's time, in Unix milliseconds. */
   readonly nowMs: () => number;
@@ -50,7 +53,7 @@ export class SampleProposer {
   readonly #conflicts: ConflictDetector;
 
   constructor(private readonly options: SampleProposerOptions) {
-    this.#quota = new SeriesQuota(options.state, options.seriesLimits);
+    this.#quota = new SeriesQuota(options.state, options.seriesLimits, options.seriesBudget);
     this.#conflicts = new ConflictDetector(options.onSampleConflict);
   }
 
@@ -64,6 +67,7 @@ export class SampleProposer {
     const routed = slices.filter((slice) => this.#admitRoute(slice));
     const metadata = state.metadata.changesOf(given);
     const writer = new SampleEntryWriter();
+    this.#quota.beginEntry();
     const encoded = routed.map((slice) => this.#encode(writer, slice, attempt === 1));
     let index = state.appliedIndex;
     try {
@@ -74,7 +78,7 @@ export class SampleProposer {
       if (halves === false) throw error;
       return Math.max(await this.store(...halves[0], attempt), await this.store(...halves[1], attempt));
     } finally {
-      for (const { slice, keys } of encoded) this.#quota.release(slice.samples.hostId, keys);
+      for (const { slice, keys } of encoded) this.#quota.owners.settle(slice.samples.hostId, keys);
     }
     const outdated = this.#tally(encoded, retained.statusesOf(index));
     if (outdated.length === 0) return index;
@@ -106,15 +110,17 @@ export class SampleProposer {
   #encode(writer: SampleEntryWriter, slice: TalliedSlice, usesNumbers: boolean): EncodedSlice {
     const { series, hosts } = this.options.state;
     const { hostId } = slice.samples;
+    const origin = { hostId, sender: slice.sender ?? UNKNOWN_CLIENT, isDerived: slice.isDerived };
     const keys: string[] = [];
     let fault: Fault | undefined;
     const admits = (key: string): boolean => {
-      const excess = this.#quota.reserve(hostId, key);
+      const excess = this.#quota.reserve(origin, key);
       if (excess === undefined) keys.push(key);
-      else fault ??= this.#quota.faultOf(excess, hostId, key);
+      else fault ??= this.#quota.faultOf(excess, origin, key);
       return excess === undefined;
     };
     const table = usesNumbers ? series.tableOf(hosts.get(hostId)) : undefined;
+    if (table !== undefined) this.#quota.owners.claim(table, slice, origin.sender);
     const count = writer.add(slice, { table, admits });
     // A slice with new series is observed once they have numbers.
     if (table !== undefined && keys.length === 0)

@@ -17,6 +17,8 @@ export interface SampleWrite {
   readonly metadata: readonly MetricMetadata[];
   /** True for results of rules, which do not make their host count as alive. */
   readonly isDerived?: boolean | undefined;
+  /** The client to whose share the new series count. */
+  readonly sender?: string | undefined;
 }
 
 /** Samples of one host that were not stored. An immediate retry would be refused too. */
@@ -48,6 +50,7 @@ export class SampleTally {
 
 export interface TalliedSlice extends SampleSlice {
   readonly tally: SampleTally;
+  readonly sender?: string | undefined;
 }
 
 export interface SampleSubmissionsOptions {
@@ -90,7 +93,7 @@ export class SampleSubmissions {
   }
 
   /** Resolves when the write is durable and applied. @throws {Fault} if a part of it may not be stored. */
-  async submit({ hosts, metadata, isDerived = false }: SampleWrite): Promise<SampleOutcome> {
+  async submit({ hosts, metadata, isDerived = false, sender }: SampleWrite): Promise<SampleOutcome> {
     const { stopFault, waitingSize: waiting } = this.#commits;
     if (stopFault !== undefined) throw stopFault;
     const size = hosts.reduce((sum, samples) => sum + samples.size, metadata.length);
@@ -104,7 +107,7 @@ export class SampleSubmissions {
       for (let from = 0; from < samples.size;) {
         const batch = this.#commits.stage();
         const to = Math.min(samples.size, from + ENTRY_SAMPLES - batch.size);
-        batch.slices.push({ samples, from, to, isDerived, tally });
+        batch.slices.push({ samples, from, to, isDerived, sender, tally });
         batch.size += to - from;
         stored.add(batch.stored);
         from = to;

@@ -35,6 +35,8 @@ const SUBJECT_METRICS: ReadonlySet<string> = new Set([
   'ringwatch_partition_leaderless',
   'ringwatch_rule_failing',
   'ringwatch_samples_refused_total',
+  'ringwatch_sender_last_drop_timestamp_seconds',
+  'ringwatch_series_sender_bytes',
   'ringwatch_storage_cluster_eviction_enabled',
   'ringwatch_storage_cluster_memory_used_ratio',
   'ringwatch_storage_cluster_up',

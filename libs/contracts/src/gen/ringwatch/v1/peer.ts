@@ -34,6 +34,8 @@ export interface ForwardSamplesRequest {
   readonly checks: number;
   /** The samples are results of rules, and do not make their hosts count as alive. */
   readonly derived: boolean;
+  /** The client to whose share the new series count. Brokers up to release 0.2.0 do not set it. */
+  readonly sender?: string | undefined;
 }
 
 export interface ForwardSamplesReply {
@@ -300,7 +302,7 @@ export interface RollupRecord {
 }
 
 function createBaseForwardSamplesRequest(): ForwardSamplesRequest {
-  return { partition: 0, batch: Buffer.alloc(0), checks: 0, derived: false };
+  return { partition: 0, batch: Buffer.alloc(0), checks: 0, derived: false, sender: undefined };
 }
 
 export const ForwardSamplesRequest: MessageFns<ForwardSamplesRequest> = {
@@ -316,6 +318,9 @@ export const ForwardSamplesRequest: MessageFns<ForwardSamplesRequest> = {
     }
     if (message.derived !== false) {
       writer.uint32(32).bool(message.derived);
+    }
+    if (message.sender !== undefined) {
+      writer.uint32(42).string(message.sender);
     }
     return writer;
   },
@@ -363,6 +368,14 @@ export const ForwardSamplesRequest: MessageFns<ForwardSamplesRequest> = {
             }
 
             message.derived = reader.bool();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.sender = reader.string();
             continue;
           }
         }

@@ -1,0 +1,49 @@
+/** Exports the series budget, and the senders that use it or lose data. */
+import type { INestApplication } from '@nestjs/common';
+import { RecentDrops, senderNameOf, shortenLabel } from '@ringwatch/ingest';
+import type { SeriesBudget } from '@ringwatch/replica/internal';
+import type { Metrics } from '@ringwatch/service';
+import type { FastifyInstance } from 'fastify';
+import type { Reporters } from './reporters.ts';
+
+const WRITE_ROUTES = /\/(reports|write|v1\/metrics)$/;
+/** Below this use of the budget no sender is named, because each new name changes the self-report's schema. */
+const NAMED_FROM_FRACTION = 0.5;
+
+export function publishSenders(metrics: Metrics, budget: SeriesBudget, drops: RecentDrops): void {
+  const { budgetBytes } = budget.usage;
+  metrics.gauge('ringwatch_series_budget_bytes', 'Memory budget of active series').set(budgetBytes);
+  metrics.gauge(
+    'ringwatch_series_bytes',
+    'Estimated memory of active series',
+    [],
+    () => budget.usage.usedBytes,
+  );
+  metrics.gauges(
+    'ringwatch_series_sender_bytes',
+    'Estimated memory of the series that this broker admitted from its largest senders',
+    ['sender'],
+    () => {
+      const { usedBytes, senders } = budget.usage;
+      if (usedBytes < budgetBytes * NAMED_FROM_FRACTION) return [];
+      return senders.map(([sender, bytes]) => [{ sender: shortenLabel(sender) }, bytes]);
+    },
+  );
+  metrics.gauges(
+    'ringwatch_sender_last_drop_timestamp_seconds',
+    'When data of a sender was last refused or unsupported',
+    ['reason', 'sender', 'metric'],
+    () => drops.list().map(({ lastMs, ...labels }) => [labels, lastMs / 1_000]),
+  );
+}
+
+/** Records the requests that never reach the write path, such as those with a revoked token. */
+export function recordRejectedWrites(app: INestApplication, reporters: Reporters): void {
+  const drops = app.get(RecentDrops);
+  const fastify = app.getHttpAdapter().getInstance() as FastifyInstance;
+  fastify.addHook('onResponse', ({ method, routeOptions, raw }, { statusCode }, done) => {
+    if (statusCode >= 400 && method === 'POST' && WRITE_ROUTES.test(routeOptions.url ?? ''))
+      drops.recordResponse(statusCode, senderNameOf(reporters.ofRejected(raw)));
+    done();
+  });
+}

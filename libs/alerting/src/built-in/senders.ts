@@ -1,0 +1,80 @@
+/** The rules about data that brokers do not store, and about the series budget. */
+import { BROKER, latest, MINUTE, PERCENT, worstOf, type Definition } from './definition.ts';
+
+const SENDER = 'sender {{ $labels.sender }}';
+const UNSUPPORTED = 'native_histogram|delta';
+
+/** The senders that lost data in the last `seconds`. */
+function droppedWithin(seconds: number, matcher: string, ...labels: readonly string[]): string {
+  const selector = `ringwatch_sender_last_drop_timestamp_seconds{${matcher}}`;
+  return `time() - ${worstOf(selector, 'sender', ...labels)} < ${seconds}`;
+}
+
+export const SENDERS: readonly Definition[] = [
+  {
+    name: 'RingwatchSeriesBudgetNearlyFull',
+    expression: `${latest('ringwatch_series_bytes')} / ${latest('ringwatch_series_budget_bytes')} > 0.8`,
+    forMs: MINUTE,
+    severity: 'warning',
+    summary: `Active series use ${PERCENT} of their memory budget on broker ${BROKER}`,
+    description:
+      "At 100%, brokers refuse the largest sender's new series. The query " +
+      '`sum by (sender) (ringwatch_series_sender_bytes)` ranks the senders. Drop series at the sender, ' +
+      'delete unwanted hosts, or give the brokers more memory (--memory-bytes).',
+  },
+  {
+    name: 'RingwatchSeriesBudgetReached',
+    expression: droppedWithin(300, 'reason=~"series_budget|schemas_full"'),
+    forMs: 0,
+    severity: 'critical',
+    summary: `Brokers have no memory for new series of ${SENDER}`,
+    description:
+      'Its new series are refused, and its existing series continue. The Cardinality page shows the ' +
+      'largest metrics and labels. Drop series at the sender, delete unwanted hosts, or give the brokers ' +
+      'more memory (--memory-bytes).',
+  },
+  {
+    name: 'RingwatchNativeHistogramsDropped',
+    expression: droppedWithin(300, 'reason="native_histogram"', 'metric'),
+    forMs: 0,
+    severity: 'warning',
+    summary: `Native or exponential histograms of ${SENDER} are not stored, such as {{ $labels.metric }}`,
+    description:
+      'Send classic histograms. In Prometheus, set always_scrape_classic_histograms: true and ' +
+      'send_native_histograms: false. In an OpenTelemetry SDK, set ' +
+      'OTEL_EXPORTER_OTLP_METRICS_DEFAULT_HISTOGRAM_AGGREGATION=explicit_bucket_histogram.',
+  },
+  {
+    name: 'RingwatchDeltaMetricsDropped',
+    expression: droppedWithin(300, 'reason="delta"', 'metric'),
+    forMs: 0,
+    severity: 'warning',
+    summary: `OTLP metrics with delta temporality of ${SENDER} are not stored, such as {{ $labels.metric }}`,
+    description:
+      'Set OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative for the SDK, or add the processor ' +
+      'deltatocumulative to the Collector.',
+  },
+  {
+    // A single rejection does not fire: its sender got the error, and may be a person who tries the API.
+    name: 'RingwatchSenderRejected',
+    expression: droppedWithin(120, `reason!~"series_budget|schemas_full|${UNSUPPORTED}"`, 'reason'),
+    forMs: 2 * MINUTE,
+    severity: 'warning',
+    summary: `Brokers keep rejecting data of ${SENDER}: {{ $labels.reason }}`,
+    description:
+      'The responses to the sender name the value and the limit. Correct the sender or its token, or raise ' +
+      'the limit.',
+  },
+  {
+    name: 'RingwatchValuesConflict',
+    expression:
+      'sum by (job) (increase(ringwatch_samples_conflicting_total[2m])) > 0 or ' +
+      'sum by (job) (delta(ringwatch_store_refused_reports[5m]) > 0)',
+    forMs: 2 * MINUTE,
+    severity: 'warning',
+    summary: 'Acknowledged values are discarded, because their series has another value at the same time',
+    description:
+      "The first value is kept, and the broker's log names the series or the host. Give each sender its own " +
+      'labels or host id.',
+  },
+];

@@ -1,0 +1,55 @@
+/** Admits the new schemas of one request with reports, as series-quota.ts admits imported series. */
+import { Fault } from '@ringwatch/kernel';
+import { Holdings, Shares } from '@ringwatch/kernel/internal/shares';
+import { keyBytesOf, type Schema } from '@ringwatch/metrics';
+import { SCHEMAS_BYTES_MAX, SCHEMAS_MAX } from '@ringwatch/partition/internal';
+import type { SchemaOwners, SchemaState } from './schema-owners.ts';
+import { estimateSeriesBytes, explainBudget, type SeriesBudget } from './series-budget.ts';
+
+const TABLE_FULL = "the partition's schema table is full; retry in 60 s or reduce series churn";
+
+export class SchemaQuota {
+  readonly #proposed: { readonly owners: SchemaOwners; readonly hash: string }[] = [];
+  #budgetShares: Shares | undefined;
+
+  constructor(
+    private readonly budget: SeriesBudget,
+    private readonly sender: string,
+  ) {}
+
+  /** Counts a schema until {@link settle}. Returns the fault if it is refused. */
+  reserve(state: SchemaState, schema: Schema): Fault | undefined {
+    const { budget, sender } = this;
+    const { hash } = schema;
+    if (state.schemas.get(hash) !== undefined) return undefined;
+    const owners = budget.schemaOwnersOf(state);
+    if (owners.has(hash)) return undefined;
+    const fitsTable =
+      this.#fits(SCHEMAS_MAX, state.schemas.size + owners.pendingCount, owners.counts) &&
+      this.#fits(SCHEMAS_BYTES_MAX, state.schemas.bytes + owners.pendingBytes, owners.bytes);
+    if (!fitsTable) return schemasFullFault();
+    this.#budgetShares ??= budget.openShares();
+    if (!this.#budgetShares.admits(sender))
+      return schemasFullFault(`cannot store a report with new series: ${explainBudget(budget, sender)}`);
+    const bytes = keyBytesOf(schema);
+    owners.propose(hash, bytes, sender);
+    this.#budgetShares.charge(sender, estimateSeriesBytes(0, bytes));
+    this.#proposed.push({ owners, hash });
+    return undefined;
+  }
+
+  /** @param isLogged whether any report of the request reached a log. */
+  settle(isLogged: boolean): void {
+    for (const { owners, hash } of this.#proposed.splice(0)) owners.settle(hash, isLogged);
+    this.#budgetShares = undefined;
+  }
+
+  #fits(limit: number, used: number, holdings: ReadonlyMap<string, number>): boolean {
+    return new Shares(limit, used, () => new Holdings(holdings).fillTo(used)).admits(this.sender);
+  }
+}
+
+/** Capacity is freed as old reports leave the retained log. Agents keep their reports for this reason code. */
+export function schemasFullFault(message = TABLE_FULL): Fault {
+  return new Fault('resource_exhausted', message, { reason: 'schemas_full', retryAfterMs: 60_000 });
+}

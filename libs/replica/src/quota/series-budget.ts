@@ -1,0 +1,129 @@
+/**
+ * Bounds the memory of a broker's active series and report schemas. Only admission consults the budget: a
+ * committed entry is always applied, so replicas with different budgets stay equal.
+ *
+ * A follower cannot refuse series, and a leader knows only the senders of its own partitions. Brokers therefore
+ * exchange their {@link SeriesUsage}, and all apply the budget of the fullest broker.
+ */
+import { Holdings, Shares } from '@ringwatch/kernel/internal/shares';
+import type { PartitionState } from '@ringwatch/partition';
+import { SchemaOwners, type SchemaState } from './schema-owners.ts';
+import type { SeriesOwners } from './series-owners.ts';
+
+/** Resident memory, including garbage and the buffers of flushes and snapshots, but not the head. */
+const BYTES_PER_SERIES = 500;
+const BYTES_PER_KEY_CHARACTER = 5;
+/** The number of senders that a broker reports to its peers. */
+export const REPORTED_SENDERS_MAX = 10;
+
+/** All sizes are estimates, in bytes. */
+export interface SeriesUsage {
+  readonly budgetBytes: number;
+  /** The series of all replicas on the broker. */
+  readonly usedBytes: number;
+  /** The led series minus the admitted series. Its sum over all brokers has no known sender. */
+  readonly unownedBytes: number;
+  /** The largest senders of the series that the broker admitted, largest first. */
+  readonly senders: readonly (readonly [sender: string, bytes: number])[];
+}
+
+export interface SeriesBudgetOptions {
+  readonly budgetBytes: number;
+  readonly replicas: () => Iterable<{ readonly state: PartitionState; readonly isLeading: boolean }>;
+  /** The latest usage of each running peer. */
+  readonly peers: () => readonly SeriesUsage[];
+}
+
+export function estimateSeriesBytes(count: number, keyLength: number): number {
+  return count * BYTES_PER_SERIES + keyLength * BYTES_PER_KEY_CHARACTER;
+}
+
+export class SeriesBudget {
+  readonly #owners = new WeakMap<PartitionState, SeriesOwners>();
+  readonly #schemaOwners = new WeakMap<SchemaState, SchemaOwners>();
+
+  constructor(private readonly options: SeriesBudgetOptions) {}
+
+  get usage(): SeriesUsage {
+    const holdings = this.#readOwnHoldings();
+    const unownedBytes = this.#measureLed() - holdings.total;
+    const senders = [...holdings].sort(([, a], [, b]) => b - a).slice(0, REPORTED_SENDERS_MAX);
+    return { budgetBytes: this.options.budgetBytes, usedBytes: this.#measureAll(), unownedBytes, senders };
+  }
+
+  /** The broker that uses the largest fraction of its budget. */
+  get fullest(): Pick<SeriesUsage, 'budgetBytes' | 'usedBytes'> {
+    let fullest = { budgetBytes: this.options.budgetBytes, usedBytes: this.#measureAll() };
+    for (const peer of this.options.peers())
+      if (peer.usedBytes / peer.budgetBytes > fullest.usedBytes / fullest.budgetBytes) fullest = peer;
+    return fullest;
+  }
+
+  /** Registers the attribution of a new leader. */
+  track(state: PartitionState, owners: SeriesOwners): void {
+    this.#owners.set(state, owners);
+  }
+
+  schemaOwnersOf(state: SchemaState): SchemaOwners {
+    const owners = this.#schemaOwners.get(state) ?? new SchemaOwners(state);
+    this.#schemaOwners.set(state, owners);
+    return owners;
+  }
+
+  openShares(): Shares {
+    const { budgetBytes, usedBytes } = this.fullest;
+    return new Shares(budgetBytes, usedBytes, () => this.readHoldings());
+  }
+
+  /** The bytes of each sender in the whole cluster. */
+  readHoldings(): Holdings {
+    const holdings = this.#readOwnHoldings();
+    let unownedBytes = this.#measureLed() - holdings.total;
+    for (const peer of this.options.peers()) {
+      holdings.addAll(peer.senders);
+      unownedBytes += peer.unownedBytes;
+    }
+    return holdings.fillTo(holdings.total + unownedBytes);
+  }
+
+  #readOwnHoldings(): Holdings {
+    const holdings = new Holdings();
+    for (const { state, isLeading } of this.options.replicas()) {
+      for (const [sender, bytes] of this.schemaOwnersOf(state).bytes)
+        holdings.add(sender, estimateSeriesBytes(0, bytes));
+      const owners = this.#owners.get(state);
+      if (!isLeading || owners === undefined) continue;
+      for (const [sender, count] of owners.counts)
+        holdings.add(sender, estimateSeriesBytes(count, owners.keyLengths.get(sender) ?? 0));
+    }
+    return holdings;
+  }
+
+  #measureAll(): number {
+    let bytes = 0;
+    for (const { state } of this.options.replicas()) bytes += this.#measure(state);
+    return bytes;
+  }
+
+  #measureLed(): number {
+    let bytes = 0;
+    for (const { state, isLeading } of this.options.replicas()) if (isLeading) bytes += this.#measure(state);
+    return bytes;
+  }
+
+  #measure(state: PartitionState): number {
+    const { series, schemas } = state;
+    const { pendingCount = 0, pendingKeyLength = 0 } = this.#owners.get(state) ?? {};
+    const schemaBytes = schemas.bytes + this.schemaOwnersOf(state).pendingBytes;
+    return estimateSeriesBytes(series.size + pendingCount, series.keyLength + pendingKeyLength + schemaBytes);
+  }
+}
+
+/** The cause and the remedy of a refusal by the budget. */
+export function explainBudget(budget: SeriesBudget, sender: string): string {
+  const mebibytes = Math.ceil(budget.fullest.budgetBytes / 2 ** 20);
+  return (
+    `active series fill a broker's budget of ${mebibytes} MiB, and sender ${sender} exceeds its share; ` +
+    'drop series at the sender, or give the brokers more memory (--memory-bytes)'
+  );
+}
