@@ -378,7 +378,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Acknowledged values are discarded, because their series has another value at the same time
+          summary: Brokers discard acknowledged values that conflict with stored values
           description: The first value is kept, and the broker's log names the series or the host. Give each sender its
             own labels or host id.
   - name: ringwatch-cluster
@@ -455,8 +455,8 @@ groups:
         annotations:
           summary: The data disk of broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} has {{
             $value | humanizePercentage }} of its space available
-          description: A broker with a full disk cannot append reports. Enlarge the disk, or lower --store-bytes-max or
-            --log-bytes-max.
+          description: A broker with a full disk cannot append reports. Enlarge the disk, delete other files, or lower
+            --log-bytes-max. A lower --store-bytes-max stops the growth of the store, but frees no space.
       - alert: RingwatchLogUnflushed
         expr: last_over_time(ringwatch_log_unflushed_bytes[1m]) / last_over_time(ringwatch_log_limit_bytes[1m]) > 0.24
         for: 1m
@@ -467,6 +467,81 @@ groups:
             reReplaceAll "^ringwatch-system/broker/" "" }}
           description: The store is slow or unreachable. Brokers delay acknowledgements at 25% and reject reports at
             40%. Restore the store, or raise --log-bytes-max.
+      - alert: RingwatchSnapshotsFailing
+        expr: last_over_time(ringwatch_snapshots_failing[1m]) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} cannot write the
+            snapshots of {{ $value }} Raft group(s)
+          description: The log cannot be truncated, and refuses writes when it is full. The broker's log names the
+            error. Free space on the data disk, or correct its permissions.
+  - name: ringwatch-history
+    interval: 15s
+    limit: 1000
+    rules:
+      - alert: RingwatchHistoryLost
+        expr: max by (job, storage) (last_over_time(ringwatch_history_loss_timestamp_seconds{cause="lost"}[1m]))
+        labels:
+          severity: critical
+        annotations:
+          summary: History up to {{ $value | humanizeTimestamp }} is lost from storage {{ $labels.storage }}; see
+            ringwatch losses
+          description: Queries of that time are partial, and rules that read it cannot resolve their alerts. Check the
+            persistence of the store, and restore a backup if you have one. Then run `ringwatch losses
+            accept`.
+      - alert: RingwatchHistoryCorrupt
+        expr: max by (job, storage) (last_over_time(ringwatch_history_loss_timestamp_seconds{cause="corrupt"}[1m]))
+        labels:
+          severity: critical
+        annotations:
+          summary: A query found corrupt history in storage {{ $labels.storage }}; see ringwatch losses
+          description: Queries of that data are partial, and rules that read it cannot resolve their alerts. Check the
+            disk, or the programs that write to Redis. Then run `ringwatch losses accept`.
+      - alert: RingwatchHistoryStranded
+        expr: max by (job, storage) (last_over_time(ringwatch_history_loss_timestamp_seconds{cause="stranded"}[1m]))
+        labels:
+          severity: warning
+        annotations:
+          summary: A route change has left history behind in storage {{ $labels.storage }}; see ringwatch losses
+          description: Queries stop reading that storage cluster after one retention, which loses its hourly rollups.
+            Run `ringwatch store move`, or give them up with `ringwatch losses accept`.
+      - alert: RingwatchStoreFillingUp
+        expr: last_over_time(ringwatch_retention_effective_seconds[1m]) and (last_over_time(ringwatch_store_bytes[1m])
+          / last_over_time(ringwatch_store_limit_bytes[1m]) > 0.9 or last_over_time(ringwatch_store_bytes[1m])
+          / last_over_time(ringwatch_store_limit_bytes[1m]) > 0.5 and
+          last_over_time(ringwatch_retention_effective_seconds[1m]) <
+          last_over_time(ringwatch_retention_seconds[1m])) unless last_over_time(ringwatch_store_evicting[1m])
+          > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: The store of broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} approaches
+            its size limit, and will hold about {{ $value | humanizeDuration }}
+          description: At the limit, the store drops its oldest history. Raise --store-bytes-max, send fewer samples, or
+            lower historyRetentionMs to fit.
+      - alert: RingwatchHistoryEvicted
+        expr: last_over_time(ringwatch_retention_effective_seconds[1m]) and
+          last_over_time(ringwatch_store_evicting[1m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The store of broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} is full, and
+            keeps only about {{ $value | humanizeDuration }} of history
+          description: Older data remains only as hourly rollups. Raise --store-bytes-max, send fewer samples, or lower
+            historyRetentionMs to fit.
+      - alert: RingwatchRollupsFailing
+        expr: increase(ringwatch_rollup_errors_total[12m]) > 2
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} cannot build hourly
+            rollups
+          description: Hours without rollups are lost when their retention ends. The broker's log names the error, and
+            the broker retries until it is corrected.
   - name: ringwatch-configuration
     interval: 15s
     limit: 1000
@@ -578,3 +653,22 @@ groups:
           summary: Notifications to {{ $labels.receiver }} are not delivered
           description: The receiver is unreachable or rejects notifications. The log of the sending process names the
             cause. Check the receiver's address and credentials.
+      - alert: RingwatchNotificationsDropped
+        expr: sum by (job) (increase(ringwatch_notifications_dropped_total[10m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: About {{ printf "%.0f" $value }} notification(s) were dropped in 10 minutes
+          description: A receiver rejected them, or was unreachable until they expired or its queue was full. `ringwatch
+            alerts` lists the current alerts, and `ringwatch alerts test` checks the receivers.
+      - alert: RingwatchOwnSeriesDropped
+        expr: sum by (job, instance) (increase(ringwatch_self_reports_dropped_total[2m])) > 0 or sum by (job,
+          instance) (increase(ringwatch_alert_series_write_failures_total[2m])) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: Process {{ $labels.instance | reReplaceAll "^ringwatch-system/" "" }} cannot store all its
+            self-reports or ALERTS series
+          description: Rules that read these series may miss a failure. The log of the process names the refusal and the
+            limit to raise.

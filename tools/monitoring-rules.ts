@@ -13,6 +13,12 @@ interface Rule {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
   readonly limit: number;
+  readonly isWarning: boolean;
+}
+
+interface RuleSources {
+  readonly BUILT_IN_RULES: readonly Omit<Rule, 'isWarning'>[];
+  readonly isWarningRule: (key: string) => boolean;
 }
 
 /** The rules by group, in their order. */
@@ -21,10 +27,16 @@ export type RuleGroups = ReadonlyMap<string, readonly Rule[]>;
 const SOURCE = 'libs/alerting/src/built-in-rules.ts';
 
 export async function readRuleGroups(): Promise<RuleGroups> {
-  const sources = await importSources(`export { BUILT_IN_RULES } from './${SOURCE}';`);
+  const { BUILT_IN_RULES, isWarningRule } = (await importSources(`
+    export { BUILT_IN_RULES } from './${SOURCE}';
+    export { isWarningRule } from './libs/alerting/src/built-in/system-problems.ts';
+  `)) as RuleSources;
   const groups = new Map<string, Rule[]>();
-  for (const rule of (sources as { readonly BUILT_IN_RULES: readonly Rule[] }).BUILT_IN_RULES)
-    groups.set(rule.group, [...(groups.get(rule.group) ?? []), rule]);
+  for (const rule of BUILT_IN_RULES) {
+    const group = groups.get(rule.group) ?? [];
+    group.push({ ...rule, isWarning: isWarningRule(rule.name) });
+    groups.set(rule.group, group);
+  }
   return groups;
 }
 
@@ -64,13 +76,22 @@ const INTRODUCTION = `# Built-in alerting rules
 These rules are active by default. [Monitor ringwatch](../operations/monitoring.md#built-in-rules) explains
 their limits and how to run them in Prometheus. [Metrics](metrics.md) defines the metrics that they use.`;
 
-function sectionOf({ name, expression, forMs, keepFiringForMs, labels, annotations }: Rule): string {
+function sectionOf({
+  name,
+  expression,
+  forMs,
+  keepFiringForMs,
+  labels,
+  annotations,
+  isWarning,
+}: Rule): string {
   const timing = forMs === 0 ? 'Fires immediately' : `Fires after ${durationOf(forMs)}`;
   const kept = keepFiringForMs === 0 ? '' : `, and keeps firing for ${durationOf(keepFiringForMs)}`;
+  const strict = isWarning ? ' Fails `ringwatch health` only with `--strict`.' : '';
   return [
     `### ${name}`,
     `\`\`\`promql\n${expression}\n\`\`\``,
-    `${timing}${kept}. Severity \`${labels['severity']}\`.\n${annotations['description']}`,
+    `${timing}${kept}. Severity \`${labels['severity']}\`.${strict}\n${annotations['description']}`,
   ].join('\n\n');
 }
 

@@ -10,6 +10,7 @@ import { PartitionState } from '@ringwatch/partition';
 import { DEFAULT_QUERY_LIMITS, LocalReader, Monitor } from '@ringwatch/query';
 import { EntryCache, Replica, type Missing } from '@ringwatch/replica';
 import { MemoryReplicaLog, MemoryTarget } from '@ringwatch/replica/fake';
+import { SeriesBudget } from '@ringwatch/replica/internal';
 import { HostAdmin } from './query/host-admin.ts';
 import { SettingsHolder } from './settings.ts';
 
@@ -60,6 +61,7 @@ export class FakeServices {
         }),
       },
       partitionOf: () => 0,
+      seriesBudget: new SeriesBudget({ budgetBytes: Infinity, replicas: () => [], peers: () => [] }),
       partitionOfBytes: () => 0,
     } as unknown as Partitions;
     const onResult = (): void => undefined;

@@ -4,6 +4,7 @@ import { statfs } from 'node:fs/promises';
 import { getHeapStatistics } from 'node:v8';
 import { PACKED_HISTORY_VERSION, ROUNDING_VERSION, STORAGE_ROUTES_VERSION } from '@ringwatch/cluster';
 import {
+  ClusterLosses,
   ControlGroup,
   HostFinder,
   openHistory,
@@ -15,6 +16,7 @@ import {
   startReconciliation,
   takeOverControlGroup,
   withRestartGap,
+  type CorruptionLog,
   type HistoryMover,
   type MemoryPlan,
   type Reconciliation,
@@ -51,6 +53,8 @@ export interface OpenedPartitions {
   readonly retention: RetentionHistory;
   /** Undefined if the broker uses the embedded store. */
   readonly clusters: StorageClusters | undefined;
+  readonly corruption: CorruptionLog;
+  readonly losses: ClusterLosses;
   readonly memory: MemoryPlan;
   readonly raft: RaftThread;
   readonly peers: Peers;
@@ -80,7 +84,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     logCacheBytes: config.cacheBytesMax,
   });
   const { founding, nodeId, recordLogExists, others } = membership;
-  const { store, clusters, targetAt, closeStores } = await openStores(options);
+  const { store, clusters, corruption, targetAt, closeStores } = await openStores(options);
   const credentials = channelCredentials(options.certificates);
   const addressOf = (node: number): string | undefined => others.addressOf(node, 'grpc');
   const [peers, channels] = [new Peers({ clock, addressOf, credentials }), new PeerChannels(credentials)];
@@ -95,7 +99,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       logBytesMax,
       cacheBytesMax: memory.logCacheBytes,
       seriesBudgetBytes: memory.seriesBytes,
-      peerUsages: () => others.seriesUsages,
+      peerUsages: () => others.conditions.map(({ seriesUsage }) => seriesUsage),
       retainedMs,
       hostRetentionMs,
       clock,
@@ -123,7 +127,14 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     const migration = legacyFolder && (await startMigration(legacyFolder, { ...options, partitions, store }));
     const reconciliation = reconcile({ control, partitions, history, migration }, options);
     others.setGapSource(() => partitions.lacksUntil(history));
-    others.setUsageSource(() => partitions.seriesBudget.usage);
+    const losses = new ClusterLosses({
+      partitions,
+      history,
+      control,
+      corruption,
+      peerLosses: () => others.conditions.flatMap((condition) => condition.losses),
+    });
+    others.setConditionSource(() => ({ seriesUsage: partitions.seriesBudget.usage, losses: losses.own }));
     copying.start(partitions);
     const openTiers = () => (clusters ? [...clusters.stores, ...clusters.packedStores] : [store]);
     // A migration adds the hosts itself, with their reports in order.
@@ -149,6 +160,8 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       history,
       retention,
       clusters,
+      corruption,
+      losses,
       memory,
       raft,
       peers,

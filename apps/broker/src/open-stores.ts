@@ -1,6 +1,6 @@
 /** Opens the broker's embedded store or its Redis storage clusters, and makes the partitions' targets. */
 import { mkdir } from 'node:fs/promises';
-import type { Membership } from '@ringwatch/cluster-node';
+import { CorruptionLog, type Membership } from '@ringwatch/cluster-node';
 import { MAIN_STORAGE_KEY } from '@ringwatch/config-store';
 import { Semaphore, type Fault, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -34,6 +34,7 @@ export interface OpenedStores {
   readonly store: MetricsStore;
   /** Undefined if the broker uses the embedded store. */
   readonly clusters: StorageClusters | undefined;
+  readonly corruption: CorruptionLog;
   /** Returns a partition's target in a storage tier, by default the main tier. */
   readonly targetAt: (partition: number, tier?: string) => StorageTarget;
   readonly closeStores: () => Promise<void>;
@@ -52,13 +53,14 @@ export async function openStores(options: OpenStoresOptions): Promise<OpenedStor
   const { store } = main;
   if (before !== undefined && store instanceof EmbeddedStore) adoptMarks(store, before, clusterId);
   const scope = { partitions, clusterId, logBytesMax: config.logBytesMax, settings, before };
-  const readFailures = new ReadFailureLog(options.logger, systemClock);
+  const corruption = new CorruptionLog(store.kind, systemClock);
+  const readFailures = new ReadFailureLog(options.logger, systemClock, (detail) => corruption.record(detail));
   const targetAt = (partition: number, tier?: string): StorageTarget => {
     const opened = tier === undefined ? main : (clusters?.get(tier) ?? main);
     const target = targetOf(opened, { ...scope, partition });
     return storageMetrics.observe({ ...readFailures.observe(target), trailMs: config.trimDelayMs });
   };
-  return { store, clusters, targetAt, closeStores: () => clusters?.close() ?? store.close() };
+  return { store, clusters, corruption, targetAt, closeStores: () => clusters?.close() ?? store.close() };
 }
 
 /** Returns undefined if the broker uses the embedded store. */

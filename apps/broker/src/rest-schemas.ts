@@ -157,6 +157,9 @@ export const statusAnswer = z
     warnings: z.array(z.string()).optional().meta({
       description: 'The firing built-in alerts that fail `ringwatch health` only with --strict',
     }),
+    effectiveRetentionMs: z.number().optional().meta({
+      description: 'The history retention, or the estimated part of it that fits --store-bytes-max',
+    }),
     storeState: z.enum(['ok', 'failing']),
     hosts: count,
     log: z.object({

@@ -52,6 +52,7 @@ import { BrokerModule, ROUTE_RIGHTS } from './broker.module.ts';
 import { recordRejectedWrites } from './ingest/sender-metrics.ts';
 import { releaseAfterDeletions } from './release-memory.ts';
 import { BrokerStatus } from './status/broker-status.ts';
+import { publishLosses } from './status/loss-metrics.ts';
 import { publishRaft } from './status/raft-metrics.ts';
 import { StorageMetrics } from './status/storage-metrics.ts';
 import { publishCluster } from './cluster/cluster-metrics.ts';
@@ -124,7 +125,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   if (hasOthers(config)) exitOnRollback(membership, onBroken);
   const opening = { config, certificates, membership, legacyFolder, settings, clock, logger, onBroken };
   const opened = await openStorage(service, opening);
-  const { partitions, control, history, peers, migration } = opened;
+  const { partitions, control, history, losses, peers, migration } = opened;
   commitSettings(service, settings, control, consul);
   const status = publishStatus(service, opened, settings, certificates);
   const { member, others, foundBy, nodeId, before, clearFormerCluster } = membership;
@@ -160,6 +161,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
       ...shared,
       ...identity,
       ...alerting,
+      losses,
       settings,
       status,
       clock,
@@ -252,6 +254,7 @@ async function openStorage(
   lifecycle.on('stop-accepting', 'leaders', () => partitions.handOver());
   service.readiness.watchProblem('history', () => opened.history.problem);
   storageMetrics.publish(config, store, clusters);
+  publishLosses(opened.losses, metrics, sampling);
   publishRaft({ raft, control: control.group, partitions }, metrics, sampling);
   service.readiness.watchProblem('moves', () => opened.reconciliation.problem());
   return opened;

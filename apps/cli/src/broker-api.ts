@@ -33,7 +33,7 @@ interface Readiness {
   readonly checks?: Readonly<Record<string, { readonly state: string; readonly detail?: string }>>;
 }
 
-type Status = BrokerResponses['getStatus'];
+export type Status = BrokerResponses['getStatus'];
 
 export type Snapshot = BrokerResponses['saveSnapshot'];
 

@@ -15,6 +15,7 @@ import { EXIT } from './exit-codes.ts';
 import { addHostsCommands } from './hosts/hosts-commands.ts';
 import { addImportCommand } from './import/import-command.ts';
 import { ListAwareCommand } from './list-aware-command.ts';
+import { addLossesCommands } from './losses-commands.ts';
 import { PROCESS_COMMANDS } from './process-commands.ts';
 import { pauseProgress, startProgress } from './progress.ts';
 import { addAlertsCommand } from './query/alerts-command.ts';
@@ -76,6 +77,7 @@ export function createProgram(): Command {
   addImportCommand(program, context);
   addConfigCommands(program, context);
   addStatusCommands(program, context);
+  addLossesCommands(program, context);
   addClusterCommands(program, context);
   addStoreCommands(program, context);
   addCertificateCommands(program, context);

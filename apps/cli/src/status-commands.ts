@@ -2,13 +2,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster } from '@ringwatch/contracts';
 import type { Command } from 'commander';
-import type { BrokerApi } from './broker-api.ts';
+import type { BrokerApi, Status } from './broker-api.ts';
 import { memberRows, movesText, nameOf, partitionRows, table, listProblems } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
 import { findZoneOrMember } from './find-member.ts';
+import { plural } from './plural.ts';
 import { tableCell } from './terminal.ts';
 
+const DAY_MS = 86_400_000;
 const WATCH_EVERY_MS = 1_000;
 /** Moves a terminal's cursor home and clears the screen. */
 const CLEAR = Buffer.from('\u001B[H\u001B[J');
@@ -31,9 +33,10 @@ function addListingCommands(program: Command, { api, print }: CommandContext): v
     .action(async ({ watch = false }: { readonly watch?: boolean }) => {
       for (;;) {
         const cluster = await api().cluster(true);
-        const findings = await collectFindings(api(), cluster);
+        const status = await api().status();
+        const findings = await collectFindings(api(), cluster, status);
         const listing = table(memberRows(cluster, Date.now())) + movesText(cluster);
-        const text = `${listing}\n${formatFindings(findings)}`;
+        const text = `${listing}\n${formatRetention(status)}${formatFindings(findings)}`;
         if (watch && program.opts()['json'] !== true) process.stdout.write(CLEAR);
         print(cluster, text);
         if (!watch) return;
@@ -77,7 +80,7 @@ function addDiagnosticCommands(program: Command, { api, print }: CommandContext)
       // Readiness checks and alerts do not affect whether a broker can be stopped.
       const findings =
         without === undefined
-          ? await collectFindings(api(), cluster)
+          ? await collectFindings(api(), cluster, await api().status())
           : { problems: listProblems(cluster, stopped), warnings: [] };
       const { warnings } = findings;
       const problems = strict ? [...findings.problems, ...warnings] : findings.problems;
@@ -99,14 +102,22 @@ function addDiagnosticCommands(program: Command, { api, print }: CommandContext)
     });
 }
 
-async function collectFindings(api: BrokerApi, cluster: Cluster): Promise<Findings> {
-  const [checks, status] = await Promise.all([failedChecks(api, cluster), api.status()]);
+async function collectFindings(api: BrokerApi, cluster: Cluster, status: Status): Promise<Findings> {
+  const checks = await failedChecks(api, cluster);
   // A broker of an older release omits these fields.
   const { problems = [], warnings = [] } = status;
   return {
     problems: [...listProblems(cluster, []), ...checks, ...problems.map((alert) => tableCell(alert))],
     warnings: warnings.map((alert) => tableCell(alert)),
   };
+}
+
+function formatRetention({ settings, effectiveRetentionMs = Infinity }: Status): string {
+  const formatDays = (durationMs: number): string =>
+    plural(Number((durationMs / DAY_MS).toPrecision(3)), 'day');
+  const configured = formatDays(settings.historyRetentionMs);
+  if (effectiveRetentionMs >= settings.historyRetentionMs) return `retention: ${configured}\n`;
+  return `retention: about ${formatDays(effectiveRetentionMs)} of ${configured} fit --store-bytes-max\n`;
 }
 
 function formatFindings({ problems, warnings }: Findings): string {

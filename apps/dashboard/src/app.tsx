@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
+import { SystemBanner } from './alerts/system-banner.tsx';
 import { FleetView } from './fleet/fleet-view.tsx';
 import { HostView } from './host/host-view.tsx';
 import { live } from './live/live-state.ts';
@@ -45,6 +46,7 @@ export function App(): JSX.Element {
     <div class="app" data-phase={quietSinceMs === undefined ? phase : 'reconnecting'}>
       <Header />
       <ConnectionBanner />
+      {here.page !== 'alerts' && <SystemBanner />}
       <View route={here} />
       <ShortcutsDialog />
     </div>

@@ -66,7 +66,23 @@ function running(name: string, start: number, stop = END, app = 'visualization-g
   };
 }
 
+/** A sender that loses data from the fault on, for `length` seconds. */
+const dropping = (reason: string, length = 0): Scenario => ({
+  [`ringwatch_sender_last_drop_timestamp_seconds{reason="${reason}",sender="web",metric="m"}`]: (t) =>
+    t < FAULT ? undefined : Math.min(t, FAULT + length),
+});
+const loss = (cause: string): Scenario => ({
+  [`ringwatch_history_loss_timestamp_seconds{cause="${cause}",storage="main"}`]: (t) =>
+    t < FAULT ? undefined : 1,
+});
+
 const HEALTHY: Scenario = {
+  ringwatch_series_budget_bytes: flat(100),
+  ringwatch_series_bytes: flat(70),
+  ringwatch_store_limit_bytes: flat(100),
+  ringwatch_store_bytes: flat(80),
+  ringwatch_retention_seconds: flat(15 * 86_400),
+  ringwatch_retention_effective_seconds: flat(15 * 86_400),
   ...running('gateway', 0),
   ...running('config-sync', 0, END, 'config-sync'),
   [TARGET]: flat(1),
@@ -136,6 +152,19 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['RingwatchReportRateHalved', { [ACCEPTED]: counter(100, 49) }],
   ['RingwatchReportRateHalved', { [ACCEPTED]: counter(100, 0) }],
   ['RingwatchReportRateDoubled', { [ACCEPTED]: counter(100, 201) }],
+  ['RingwatchSeriesBudgetNearlyFull', { ringwatch_series_bytes: step(70, 90) }],
+  [
+    'RingwatchSeriesBudgetReached',
+    {
+      ...dropping('series_budget', END),
+      'ringwatch_samples_refused_total{reason="series_budget"}': counter(0, 9),
+    },
+  ],
+  ['RingwatchNativeHistogramsDropped', dropping('native_histogram')],
+  ['RingwatchDeltaMetricsDropped', dropping('delta', END)],
+  ['RingwatchSenderRejected', dropping('http_413', END)],
+  ['RingwatchValuesConflict', { ringwatch_samples_conflicting_total: counter(0, 1) }],
+  ['RingwatchValuesConflict', { ringwatch_store_refused_reports: step(0, 1) }],
   ['RingwatchBrokerDown', { [BROKER_DOWN]: step(0, 1) }],
   ['RingwatchNoLeader', { [LEADERLESS]: step(0, 1) }],
   ['RingwatchUnderReplicated', { [MISSING_VOTES]: step(0, 16) }],
@@ -144,6 +173,14 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['RingwatchRedisEvictionEnabled', { [storage('eviction_enabled')]: step(0, 1) }],
   ['RingwatchDiskNearlyFull', { ringwatch_disk_available_bytes: step(50 * GIB, 9 * GIB) }],
   ['RingwatchLogUnflushed', { ringwatch_log_unflushed_bytes: step(0, GIB / 4) }],
+  ['RingwatchSnapshotsFailing', { ringwatch_snapshots_failing: step(0, 3) }],
+  ['RingwatchHistoryLost', loss('lost')],
+  ['RingwatchHistoryCorrupt', loss('corrupt')],
+  ['RingwatchHistoryStranded', loss('stranded')],
+  ['RingwatchStoreFillingUp', { ringwatch_retention_effective_seconds: step(15 * 86_400, 9 * 86_400) }],
+  ['RingwatchStoreFillingUp', { ringwatch_store_bytes: step(80, 95) }],
+  ['RingwatchHistoryEvicted', { ringwatch_store_bytes: step(80, 100), ringwatch_store_evicting: step(0, 1) }],
+  ['RingwatchRollupsFailing', { ringwatch_rollup_errors_total: counter(0, 1 / 30) }],
   ['RingwatchCertificateExpiring', { certificate_expiry_timestamp_seconds: flat(14 * 86_400 + FAULT) }],
   ['RingwatchCertificateExpiring', shortCertificate(FAULT)],
   ['RingwatchConfigurationDrift', { ringwatch_config_drift_total: step(0, 1) }],
@@ -159,6 +196,9 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['RingwatchRuleTruncated', failingRule('truncated')],
   ['RingwatchRuleEvaluationsMissed', { ringwatch_rule_evaluations_missed_total: counter(0, 1) }],
   ['RingwatchNotificationsFailing', { [RECEIVER]: step(0, 1) }],
+  ['RingwatchNotificationsDropped', { ringwatch_notifications_dropped_total: step(0, 1) }],
+  ['RingwatchOwnSeriesDropped', { ringwatch_self_reports_dropped_total: counter(0, 1 / 15) }],
+  ['RingwatchOwnSeriesDropped', { ringwatch_alert_series_write_failures_total: counter(0, 1 / 15) }],
 ];
 
 const idle = (histogram: string, bound: number): Scenario =>
@@ -166,6 +206,13 @@ const idle = (histogram: string, bound: number): Scenario =>
 
 const NORMAL: readonly (readonly [event: string, change: Scenario])[] = [
   ['steady load', {}],
+  ['one malformed request', dropping('http_400')],
+  ['one conflicting sample', { ringwatch_samples_conflicting_total: step(0, 1) }],
+  ['an ALERTS write in a failover', { ringwatch_alert_series_write_failures_total: step(0, 5) }],
+  [
+    'a burst in a new store',
+    { ringwatch_store_bytes: flat(2), ringwatch_retention_effective_seconds: flat(9) },
+  ],
   ['a fresh certificate for 72 hours', shortCertificate(60 * 3_600)],
   ['no traffic', { [ACCEPTED]: flat(0), ...idle(ACKNOWLEDGEMENTS, 1), ...idle(QUERIES, 10) }],
   ['an import at startup', { [ACCEPTED]: (t) => 100 * t + 10_000 * Math.min(t, 4 * MINUTE) }],

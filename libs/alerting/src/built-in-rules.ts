@@ -18,6 +18,7 @@ import { CLUSTER } from './built-in/cluster.ts';
 import { CONFIGURATION } from './built-in/configuration.ts';
 import { CONNECTION } from './built-in/connection.ts';
 import { MINUTE, SECOND, type Definition } from './built-in/definition.ts';
+import { HISTORY } from './built-in/history.ts';
 import { HOST_RESOURCES, HOSTS } from './built-in/hosts.ts';
 import { PERFORMANCE } from './built-in/performance.ts';
 import { PROCESSES } from './built-in/processes.ts';
@@ -69,6 +70,7 @@ export const BUILT_IN_RULES: readonly Rule[] = [
   ...groupOf('ringwatch-senders', SENDERS),
   ...groupOf('ringwatch-cluster', CLUSTER),
   ...groupOf('ringwatch-storage', STORAGE),
+  ...groupOf('ringwatch-history', HISTORY),
   ...groupOf('ringwatch-configuration', CONFIGURATION),
   ...groupOf('ringwatch-processes', PROCESSES),
   ...groupOf('ringwatch-alerting', ALERTING),

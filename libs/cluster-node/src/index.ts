@@ -67,3 +67,5 @@ export { peerSources } from './snapshots/peer-sources.ts';
 export { restoreSnapshot } from './snapshots/restore-snapshot.ts';
 export { Snapshots } from './snapshots/snapshots.ts';
 export { planMemory, type MemoryPlan } from './hosting/memory-plan.ts';
+export { ClusterLosses } from './losses/cluster-losses.ts';
+export { CorruptionLog } from './losses/corruption-log.ts';

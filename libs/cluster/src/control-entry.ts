@@ -5,6 +5,7 @@
 import { Fault } from '@ringwatch/kernel';
 import type { AlertsChange } from './alert-table.ts';
 import type { HaClaim } from './ha-table.ts';
+import type { Loss } from './loss-table.ts';
 import type { SettingsChange } from './settings-table.ts';
 import type { Silence } from './silence-table.ts';
 
@@ -110,13 +111,15 @@ type ControlChange =
   | { readonly kind: 'unsilence'; readonly id: string; readonly atMs: number }
   /** Elects or renews the accepted replica of a Prometheus HA pair. */
   | ({ readonly kind: 'elect' } & HaClaim)
+  /** Records that an operator has accepted permanent losses. */
+  | { readonly kind: 'accept'; readonly losses: readonly Loss[] }
   /** Records changed configuration documents that affect stored data. Only the leader proposes it. */
   | ({ readonly kind: 'settings' } & SettingsChange)
   /** Raises the cluster version, which enables that version's entries. All members must support it. */
   | { readonly kind: 'version'; readonly version: number };
 
 /** The newest version that this release supports. Its entries are written once every member supports it. */
-export const CLUSTER_VERSION = 8;
+export const CLUSTER_VERSION = 9;
 /** The first version in which partitions support several storage clusters. */
 export const STORAGE_ROUTES_VERSION = 4;
 /** The first version in which partitions support the packed storage tier. */
@@ -151,6 +154,8 @@ export const LONG_SERIES_VERSION = 8;
 const SILENCES_VERSION = 8;
 /** The first version that deduplicates Prometheus HA pairs. */
 const HA_PAIRS_VERSION = 8;
+/** The first version in which an operator can accept a loss. */
+const ACCEPTED_LOSSES_VERSION = 9;
 
 const FORMAT = 1;
 /** The cluster version that introduced each kind of entry. */
@@ -173,6 +178,7 @@ const KINDS: Readonly<Record<ControlEntry['kind'], number>> = {
   silence: SILENCES_VERSION,
   unsilence: SILENCES_VERSION,
   elect: HA_PAIRS_VERSION,
+  accept: ACCEPTED_LOSSES_VERSION,
 };
 
 /** Returns the cluster version required to write `entry`, or Infinity for an unknown kind. */

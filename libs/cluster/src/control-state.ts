@@ -17,6 +17,7 @@ import { Fault } from '@ringwatch/kernel';
 import { emptyMap, type PartitionMap, type RingMember } from '@ringwatch/hash-ring';
 import { AlertTable, type RuleAlerts, type RuleAlertsSnapshot } from './alert-table.ts';
 import { HaTable, type HaElection } from './ha-table.ts';
+import { mergeLosses, type Loss } from './loss-table.ts';
 import { SettingsTable, type SettingsSnapshot } from './settings-table.ts';
 import {
   PARTIAL_PLACEMENT_VERSION,
@@ -76,6 +77,8 @@ export interface ControlSnapshot {
   readonly silences?: readonly Silence[];
   /** Absent while there are no HA pairs, and therefore before cluster version 8. */
   readonly elections?: readonly HaElection[];
+  /** Absent until a loss is accepted, and therefore before cluster version 9. */
+  readonly acceptedLosses?: readonly Loss[];
   /** Absent until settings are committed. */
   readonly settings?: SettingsSnapshot;
   /** Absent before cluster version 7. */
@@ -113,6 +116,7 @@ export class ControlState {
   readonly #elections: HaTable;
   readonly #settings: SettingsTable;
   #copies: CopyTable | undefined;
+  #acceptedLosses: readonly Loss[];
   #map: PartitionMap;
   #nextNodeId: number;
   #appliedIndex: number;
@@ -133,6 +137,7 @@ export class ControlState {
     this.#alerts = new AlertTable(snapshot.alerts);
     this.#silences = new SilenceTable(snapshot.silences);
     this.#elections = new HaTable(snapshot.elections);
+    this.#acceptedLosses = snapshot.acceptedLosses ?? [];
     this.#settings = new SettingsTable(snapshot.settings);
     this.#placements = [...snapshot.places];
     for (const member of snapshot.members) this.#members.set(member.id, member);
@@ -220,6 +225,11 @@ export class ControlState {
     return this.#elections.byPair;
   }
 
+  /** The latest accepted loss of each cause and storage. */
+  get acceptedLosses(): readonly Loss[] {
+    return this.#acceptedLosses;
+  }
+
   /** The committed configuration documents. */
   get settings(): SettingsSnapshot {
     return this.#settings.current;
@@ -277,6 +287,7 @@ export class ControlState {
       ...(this.alerts.size > 0 && { alerts: this.#alerts.snapshot() }),
       ...(this.silences.length > 0 && { silences: this.silences }),
       ...(this.elections.size > 0 && { elections: [...this.elections.values()] }),
+      ...(this.acceptedLosses.length > 0 && { acceptedLosses: this.acceptedLosses }),
       ...(this.settings.revision > 0 && { settings: this.settings }),
       ...(this.#copies && this.#placements.length > 0 && { copies: this.#copies.snapshot() }),
     };
@@ -321,6 +332,9 @@ export class ControlState {
         return this.#silences.expire(entry.id, entry.atMs);
       case 'elect':
         return this.#elections.apply(this.#appliedIndex, entry);
+      case 'accept':
+        this.#acceptedLosses = mergeLosses([...this.#acceptedLosses, ...entry.losses]);
+        return undefined;
       case 'settings':
         return this.#settings.apply(this.#appliedIndex, entry);
       case 'version':

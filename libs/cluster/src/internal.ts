@@ -35,3 +35,4 @@ export {
   type LoadSample,
 } from './leader-balance.ts';
 export { HA_PAIRS_MAX, HaTable, OTHER_REPLICA, type HaClaim, type HaElection } from './ha-table.ts';
+export { isAccepted, LOSS_CAUSES, mergeLosses, type Loss } from './loss-table.ts';

@@ -2,6 +2,7 @@ import type { Batch } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { MemoryLogger } from '@ringwatch/kernel/fake';
 import { DEFAULT_LIMITS, encodeBlock, packValues, schemaOf } from '@ringwatch/metrics';
+import { SCHEMAS_BYTES_MAX } from '@ringwatch/partition/internal';
 import type { Replica } from '@ringwatch/replica';
 import type { MemoryReplicaLog } from '@ringwatch/replica/fake';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -115,7 +116,7 @@ describe('ingest', () => {
     const known = { hostId: 'a', timestamp: now(), metrics: { known: 1 } };
     await done(ingest.storeJson(known));
     const { schemas } = replica.state;
-    schemas.hasRoomFor = ({ hash }) => schemas.get(hash) !== undefined;
+    schemas.restore({ hash: 'large', keys: ['x'.repeat(SCHEMAS_BYTES_MAX)], lastIndex: 1, hosts: 1 });
     const result = await done(ingest.storeJson([other, { ...known, hostId: 'b' }]));
     const fault = { code: 'resource_exhausted', reason: 'schemas_full' };
     expect(result).toMatchObject({ accepted: 1, refusals: [{ index: 0, fault }] });

@@ -1,8 +1,9 @@
 import { Fault } from '@ringwatch/kernel';
 import { Block, encodeBlock, packValues } from '@ringwatch/metrics';
 import { ReportStatus } from '@ringwatch/partition';
+import { SCHEMAS_BYTES_MAX } from '@ringwatch/partition/internal';
 import { SeriesBudget } from '@ringwatch/replica/internal';
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, expect, test } from 'vitest';
 import { Ingest } from './ingest.ts';
 import { LeaderCheck, submitChecked, submitSamplesChecked } from './leader-checks.ts';
 import { MemoryIngest, schema, SETTINGS } from './memory-ingest.suite.ts';
@@ -70,7 +71,8 @@ test.each(PLACEMENTS)(
 
 test.each(PLACEMENTS)('a full schema table rejects only its reports, with replicas %j', async (hosted) => {
   const { store, replicaOf } = brokerWith(new Set(hosted));
-  vi.spyOn(replicaOf(1).state.schemas, 'hasRoomFor').mockReturnValue(false);
+  const keys = ['x'.repeat(SCHEMAS_BYTES_MAX)];
+  replicaOf(1).state.schemas.restore({ hash: 'large', keys, lastIndex: 1, hosts: 1 });
   const { accepted, reasons, applied } = await store(['b-1', 'a-1']);
   expect([accepted, ...reasons]).toEqual([1, ['b-1', 'schemas_full']]);
   expect(applied.map(({ partition }) => partition)).toEqual([0]);

@@ -80,7 +80,8 @@ export class RecentDrops {
   }
 }
 
-/** Shortens a sender's text for a label of a self-report. */
+/** Shortens a sender's text for a label of a self-report, and replaces the characters that need escapes. */
 export function shortenLabel(text: string): string {
-  return Buffer.from(text).toString('utf8', 0, LABEL_BYTES_MAX);
+  const start = Buffer.from(text).toString('utf8', 0, LABEL_BYTES_MAX);
+  return start.replaceAll(/[\p{Cc}"\\]/gu, '?');
 }

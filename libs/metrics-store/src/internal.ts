@@ -15,3 +15,4 @@ export { ReadFailureLog } from './policy/read-failure-log.ts';
 export { StorageClusters } from './policy/storage-clusters.ts';
 export { adoptMarks, rollupStoreOf, targetOf, WRITES_MAX, type TargetScope } from './policy/store-target.ts';
 export { tablesOf } from './embedded/embedded-tables.ts';
+export { estimateRetention, type EffectiveRetention } from './policy/effective-retention.ts';

@@ -23,6 +23,7 @@ export interface KnownSchema extends Schema {
 export class LoggedSchemas {
   readonly #byHash = new Map<string, KnownSchema>();
   #bytes = 0;
+  #dormantBytes = 0;
 
   get size(): number {
     return this.#byHash.size;
@@ -31,6 +32,11 @@ export class LoggedSchemas {
   /** The estimated memory of all keys. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** The part of {@link bytes} that only the latest reports of silent hosts needed at the last trim. */
+  get dormantBytes(): number {
+    return this.#dormantBytes;
   }
 
   get(hash: string): KnownSchema | undefined {
@@ -62,8 +68,13 @@ export class LoggedSchemas {
 
   /** Drops the schemas that only entries before `firstIndex` reference. */
   trim(firstIndex: number): void {
+    this.#dormantBytes = 0;
     for (const schema of this.#byHash.values()) {
-      if (schema.lastIndex >= firstIndex || schema.hosts > 0) continue;
+      if (schema.lastIndex >= firstIndex) continue;
+      if (schema.hosts > 0) {
+        this.#dormantBytes += keyBytesOf(schema);
+        continue;
+      }
       this.#byHash.delete(schema.hash);
       this.#bytes -= keyBytesOf(schema);
     }

@@ -26,6 +26,8 @@ export interface QueryContextOptions {
   readonly head?: HeadSession | undefined;
   readonly hasAliases?: boolean | undefined;
   readonly remotePartitions?: readonly number[] | undefined;
+  /** Called with the description of each gap that corrupt data causes. */
+  readonly onCorrupt?: ((detail: string) => void) | undefined;
   /** Restricts all reads to these partitions. */
   readonly partitions?: readonly number[] | undefined;
 }
@@ -107,6 +109,7 @@ export class QueryContext {
 
   addGaps(gaps: readonly Missing[]): void {
     this.#gaps.add(gaps);
+    for (const { cause, why } of gaps) if (cause === 'corrupt') this.options.onCorrupt?.(why);
   }
 
   partitionOf(hostId: string): number {

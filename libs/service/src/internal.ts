@@ -17,5 +17,4 @@ export { governHeaps } from './heap-governor.ts';
 export { watchShrinking } from './shrink-watch.ts';
 export { releaseMemory } from './v8-memory.ts';
 export { discoveryVariables } from './config/discovery-variables.ts';
-export { podVariables } from './config/pod-variables.ts';
 export { readMemoryLimit } from './memory-limit.ts';

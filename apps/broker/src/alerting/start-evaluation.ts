@@ -101,7 +101,7 @@ function openQueries({ process, self, control, partitions, readPath }: Evaluatio
   const external = externalOf(process.config);
   const withSettings = (request: RuleQuery): RuleQuery => {
     const allowsQueries = control.state.clusterVersion >= RULE_FILES_VERSION;
-    return { ...request, ...external, allowsQueries };
+    return { ...request, ...external, allowsQueries, acceptedLosses: control.state.acceptedLosses };
   };
   const run: RunRuleQuery = (request, signal) => thread.run('rule', request, signal);
   const peerQueries = new PeerQueries({

@@ -1,9 +1,10 @@
 import { Module, type DynamicModule } from '@nestjs/common';
-import { Recovery } from '@ringwatch/cluster-node';
+import { ClusterLosses, Recovery } from '@ringwatch/cluster-node';
 import type { RouteRights } from '@ringwatch/service/nest';
 import { ClusterController } from './cluster.controller.ts';
 import { HistoryController } from './history.controller.ts';
 import { LoadController } from './load.controller.ts';
+import { LossesController } from './losses.controller.ts';
 import { PeerController } from './peer.controller.ts';
 import { RecoveryController, RecoveryPeerController } from './recovery.controller.ts';
 
@@ -14,23 +15,28 @@ export const CLUSTER_RIGHTS: RouteRights = {
 
 export interface ClusterModuleParts {
   readonly recovery: Recovery;
+  readonly losses: ClusterLosses;
 }
 
 /** Serves cluster administration, recovery from quorum loss, and requests that other brokers forward. */
 @Module({})
 export class ClusterModule {
-  static of({ recovery }: ClusterModuleParts): DynamicModule {
+  static of({ recovery, losses }: ClusterModuleParts): DynamicModule {
     return {
       module: ClusterModule,
       controllers: [
         ClusterController,
         HistoryController,
         LoadController,
+        LossesController,
         RecoveryController,
         RecoveryPeerController,
         PeerController,
       ],
-      providers: [{ provide: Recovery, useValue: recovery }],
+      providers: [
+        { provide: Recovery, useValue: recovery },
+        { provide: ClusterLosses, useValue: losses },
+      ],
     };
   }
 }

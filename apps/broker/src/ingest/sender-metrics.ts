@@ -7,7 +7,9 @@ import type { FastifyInstance } from 'fastify';
 import type { Reporters } from './reporters.ts';
 
 const WRITE_ROUTES = /\/(reports|write|v1\/metrics)$/;
-/** Below this use of the budget no sender is named, because each new name changes the self-report's schema. */
+/**
+ * Below this use of the budget no sender is named, because each new name changes the self-report's schema.
+ */
 const NAMED_FROM_FRACTION = 0.5;
 
 export function publishSenders(metrics: Metrics, budget: SeriesBudget, drops: RecentDrops): void {

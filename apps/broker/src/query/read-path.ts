@@ -4,6 +4,7 @@ import { peerStream } from '@ringwatch/broker-client/internal';
 import {
   ServedPartitions,
   type ControlGroup,
+  type CorruptionLog,
   type HistoryMover,
   type MemoryPlan,
   type Partitions,
@@ -34,6 +35,7 @@ export interface ReadPathOptions {
   readonly partitions: Partitions;
   readonly control: ControlGroup;
   readonly retention: RetentionHistory;
+  readonly corruption: CorruptionLog;
   readonly memory: MemoryPlan;
   readonly hasAliases: () => boolean;
   readonly history: Pick<HistoryMover, 'historyBytes'>;
@@ -105,6 +107,7 @@ export class ReadPath {
       resultCacheBytes,
       headBytes: options.memory.headBytes,
       headSources,
+      onCorrupt: (detail: string) => options.corruption.record(detail),
       remotePartitions: () => (usesLocal && config.queryPushDown ? served.remote : []),
     };
     this.thread = new QueryThread({ ...settings, reader, spawn, clock, logger, onFinished, hasAliases });

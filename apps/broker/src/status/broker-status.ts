@@ -2,7 +2,8 @@ import { listSystemProblems, listSystemWarnings } from '@ringwatch/alerting/inte
 import type { ControlState } from '@ringwatch/cluster';
 import type { Partitions } from '@ringwatch/cluster-node';
 import { systemClock } from '@ringwatch/kernel/system';
-import type { MetricsStore } from '@ringwatch/metrics-store';
+import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
+import { estimateRetention, tablesOf, type EffectiveRetention } from '@ringwatch/metrics-store/internal';
 import { MAIN_CLUSTER, packedTierOf, statusOf } from '@ringwatch/partition';
 import type { Replica } from '@ringwatch/replica';
 import type { Check, Metrics, Readiness } from '@ringwatch/service';
@@ -47,6 +48,7 @@ export class BrokerStatus {
       problems: listSystemProblems(this.readAlerts()),
       warnings: listSystemWarnings(this.readAlerts()),
       store: this.store.kind,
+      effectiveRetentionMs: this.#retention.effectiveMs,
       storeState: this.#failing.size === 0 ? 'ok' : 'failing',
       hosts: this.#sum(({ hostRetention }) => hostRetention.listedCount),
       log: {
@@ -120,10 +122,32 @@ export class BrokerStatus {
       'Deprecated: sum of the flushed log indexes of all partitions',
       sum(({ flushed }) => flushed),
     );
+    gauge(
+      'ringwatch_retention_seconds',
+      'Configured retention of history',
+      () => this.settings.current.historyRetentionMs / 1_000,
+    );
+    gauge(
+      'ringwatch_retention_effective_seconds',
+      'Estimated retention within the size limit of the store',
+      () => this.#retention.effectiveMs / 1_000,
+    );
+    gauge(
+      'ringwatch_store_evicting',
+      'Whether the size limit removes history before its retention ends',
+      () => Number(this.#retention.isEvicting),
+    );
     readiness.watch('settings', () => this.settings.check());
     readiness.watch('partitions', () => this.#partitionsCheck());
     readiness.watch('store', () => this.#storeCheck());
     readiness.watch('log', () => this.#logCheck());
+  }
+
+  /** A full Redis refuses writes instead of shortening the retention. */
+  get #retention(): EffectiveRetention {
+    const retentionMs = this.settings.current.historyRetentionMs;
+    if (this.store instanceof EmbeddedStore) return estimateRetention(tablesOf(this.store), retentionMs);
+    return { effectiveMs: retentionMs, isEvicting: false };
   }
 
   get #replicas(): readonly Replica[] {

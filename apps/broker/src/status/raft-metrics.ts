@@ -39,6 +39,11 @@ export function publishRaft(
     'Committed entries that the slowest replica lacks, in the partitions that this broker leads',
     () => lagEntries,
   );
+  gauge(
+    'ringwatch_snapshots_failing',
+    'Raft groups whose latest snapshot could not be written',
+    () => stats.groups.filter(([, { isSnapshotFailing }]) => isSnapshotFailing).length,
+  );
   metrics.counter('ringwatch_elections_total', 'Elections that this broker started', [], () => elections);
   const fsync = 'Duration of an fsync of the log';
   publishDurations(metrics, 'ringwatch_fsync_duration_seconds', fsync, () => stats.syncs);

@@ -1,4 +1,5 @@
 import { statfs } from 'node:fs/promises';
+import { toFault } from '@ringwatch/kernel';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
 import type { StorageClusters } from '@ringwatch/metrics-store/internal';
 import type { ServerInfo } from '@ringwatch/redis-client';
@@ -14,6 +15,7 @@ type ProbeResults = Awaited<ReturnType<StorageClusters['readServers']>>;
 export class StorageMetrics {
   readonly #recordWrite: (ms: number) => void;
   #writeErrors = 0;
+  #rollupErrors = 0;
 
   constructor(
     private readonly metrics: Metrics,
@@ -23,9 +25,11 @@ export class StorageMetrics {
     this.#recordWrite = durationHistogram(metrics, name, 'Duration of a write to the store');
     const help = 'Failed writes to the store';
     metrics.counter('ringwatch_store_write_errors_total', help, [], () => this.#writeErrors);
+    const rollupHelp = 'Failed builds of summaries and rollups, outside outages of the store';
+    metrics.counter('ringwatch_rollup_errors_total', rollupHelp, [], () => this.#rollupErrors);
   }
 
-  /** Returns `target` with measured writes. */
+  /** Returns `target` with measured writes, and counts its failed rollups. */
   observe(target: StorageTarget): StorageTarget {
     const { clock } = this.context;
     const write: StorageTarget['write'] = async (...request) => {
@@ -39,7 +43,33 @@ export class StorageMetrics {
         this.#recordWrite(clock.monotonicMs() - startMs);
       }
     };
-    return { ...target, write };
+    const { summaries, sampleRollups } = target;
+    return {
+      ...target,
+      write,
+      ...(summaries && {
+        summaries: {
+          ...summaries,
+          make: (request) => this.#observeBuild(summaries.make(request)),
+          makeHour: (request) => this.#observeBuild(summaries.makeHour(request)),
+        },
+      }),
+      ...(sampleRollups && {
+        sampleRollups: {
+          ...sampleRollups,
+          build: (...request) => this.#observeBuild(sampleRollups.build(...request)),
+        },
+      }),
+    };
+  }
+
+  async #observeBuild<T>(build: Promise<T>): Promise<T> {
+    try {
+      return await build;
+    } catch (error) {
+      if (!['unavailable', 'deadline_exceeded'].includes(toFault(error).code)) this.#rollupErrors++;
+      throw error;
+    }
   }
 
   /** @param clusters undefined if the broker uses the embedded store. */

@@ -1,5 +1,6 @@
 /** The processes of a system on one machine, with their flags and variables, and the text that lists them. */
 import { join } from 'node:path';
+import { readMemoryLimit } from '@ringwatch/service/internal';
 import type { App } from './app-bundles.ts';
 import { brokerNames, type Ports } from './ports.ts';
 import { quicPortOf } from './quic-summary.ts';
@@ -16,6 +17,8 @@ export interface PlannedApp {
 
 /** Set per app. An inherited value must not choose an app's store. */
 const URL_VARIABLES = ['RINGWATCH_REDIS_URL', 'RINGWATCH_CONFIG_REDIS_URL', 'RINGWATCH_CONSUL_URL'];
+
+const BROKER_MEMORY_BYTES_MIN = 128 * 1024 * 1024;
 
 /**
  * The apps in start order. URLs are passed in the environment, because they may contain passwords and every
@@ -49,6 +52,8 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
     ...(options.receivers !== undefined && { RINGWATCH_RECEIVERS: options.receivers }),
     ...(options.webhooks.length > 0 && { RINGWATCH_WEBHOOK_URL: options.webhooks.join(',') }),
   };
+  const brokerMemory = Math.max(BROKER_MEMORY_BYTES_MIN, Math.floor(readMemoryLimit() / count));
+  const memory = { RINGWATCH_MEMORY_BYTES: env['RINGWATCH_MEMORY_BYTES'] || String(brokerMemory) };
   const labels = (options.externalLabels ?? []).map((label) => `--external-label=${label}`);
   const configSync = { RINGWATCH_CONFIG_SYNC_GRPC: local('syncGrpc') };
   const consulUrl = consul ?? `http://${local('sync')}`;
@@ -74,6 +79,7 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
         RINGWATCH_REDIS_URL: redis,
         ...configSync,
         ...notifications,
+        ...memory,
       }),
     ),
     plan(

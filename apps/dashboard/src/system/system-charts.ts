@@ -183,6 +183,16 @@ function storage({ last }: Series): SystemChart[] {
         { expr: `max(${share('log', 'log_limit')})`, legend: 'log' },
         { expr: `max(${share('store', 'store_limit')})`, legend: 'embedded store' },
         { expr: `max(${share('redis_memory_used', 'redis_memory_limit')})`, legend: 'Redis memory' },
+        { expr: `max(${share('series', 'series_budget')})`, legend: 'series budget' },
+      ],
+    },
+    {
+      id: 'retention',
+      title: 'Retention',
+      unit: 'seconds',
+      queries: [
+        { expr: `max(${last('ringwatch_retention_seconds')})`, legend: 'configured' },
+        { expr: `min(${last('ringwatch_retention_effective_seconds')})`, legend: 'fits the store' },
       ],
     },
   ];

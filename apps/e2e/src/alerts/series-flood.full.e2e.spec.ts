@@ -116,7 +116,7 @@ test.for([
 
   await broker.kill();
   broker = await ChildApp.start({ main: appMain('broker'), args });
-  expect((await offer(flood.requests / 10)).isOk).toBe(false);
+  expect((await offer(flood.requests / 5)).isOk).toBe(false);
   expect((await writeSeries(broker, ADMIN, 'db-2', createUsers())).isOk).toBe(true);
   expect((await writeReport(broker, ADMIN, 'db-3', ['new'])).isOk).toBe(true);
   await expect.poll(webhook.read, WAIT).toContain('Host db-3 is offline');

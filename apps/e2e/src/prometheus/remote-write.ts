@@ -6,6 +6,8 @@ export interface WrittenSeries {
   /** Unix milliseconds, ascending. */
   readonly timesMs: readonly number[];
   readonly values: readonly number[];
+  /** Adds a native histogram without observations. */
+  readonly hasHistogram?: boolean;
 }
 
 /** The two tags, the length, the value, and a time of at most 7 bytes. */
@@ -29,7 +31,7 @@ export function expectedLabels(hostId: string, hostLabels: Labels, key: string):
 
 /** Encodes a `WriteRequest` as one uncompressed Snappy block. */
 export function encodeWriteRequest(series: readonly WrittenSeries[]): Buffer<ArrayBuffer> {
-  const message = Buffer.concat(series.map((one) => field(1, labelFields(one.labels), sampleFields(one))));
+  const message = Buffer.concat(series.map(seriesField));
   const literal = Buffer.alloc(5, LONG_LITERAL);
   literal.writeUInt32LE(message.length - 1, 1);
   return Buffer.concat([varint(message.length), literal, message]);
@@ -41,6 +43,11 @@ export async function remoteWrite(url: string, body: Buffer<ArrayBuffer>): Promi
   const response = await fetch(`${url}/api/v1/write`, { method: 'POST', headers, body });
   const text = await response.text();
   if (!response.ok) throw new Error(`remote write to ${url} failed with status ${response.status}: ${text}`);
+}
+
+function seriesField(series: WrittenSeries): Buffer {
+  const histograms = series.hasHistogram === true ? [field(4)] : [];
+  return field(1, labelFields(series.labels), sampleFields(series), ...histograms);
 }
 
 function labelFields(labels: Labels): Buffer {

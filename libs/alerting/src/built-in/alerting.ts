@@ -1,4 +1,4 @@
-import { BROKER, MINUTE, wasDown, worstOf, type Definition } from './definition.ts';
+import { BROKER, MINUTE, PROCESS, wasDown, worstOf, type Definition } from './definition.ts';
 
 const failing = (cause: string): string => worstOf(`ringwatch_rule_failing{cause="${cause}"}`, 'rule');
 
@@ -51,5 +51,27 @@ export const ALERTING: readonly Definition[] = [
     description:
       'The receiver is unreachable or rejects notifications. The log of the sending process names the ' +
       "cause. Check the receiver's address and credentials.",
+  },
+  {
+    name: 'RingwatchNotificationsDropped',
+    expression: 'sum by (job) (increase(ringwatch_notifications_dropped_total[10m])) > 0',
+    forMs: 0,
+    severity: 'warning',
+    summary: 'About {{ printf "%.0f" $value }} notification(s) were dropped in 10 minutes',
+    description:
+      'A receiver rejected them, or was unreachable until they expired or its queue was full. ' +
+      '`ringwatch alerts` lists the current alerts, and `ringwatch alerts test` checks the receivers.',
+  },
+  {
+    name: 'RingwatchOwnSeriesDropped',
+    expression:
+      'sum by (job, instance) (increase(ringwatch_self_reports_dropped_total[2m])) > 0 or ' +
+      'sum by (job, instance) (increase(ringwatch_alert_series_write_failures_total[2m])) > 0',
+    forMs: 2 * MINUTE,
+    severity: 'warning',
+    summary: `Process ${PROCESS} cannot store all its self-reports or ALERTS series`,
+    description:
+      'Rules that read these series may miss a failure. The log of the process names the refusal and the ' +
+      'limit to raise.',
   },
 ];

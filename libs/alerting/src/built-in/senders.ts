@@ -72,9 +72,9 @@ export const SENDERS: readonly Definition[] = [
       'sum by (job) (delta(ringwatch_store_refused_reports[5m]) > 0)',
     forMs: 2 * MINUTE,
     severity: 'warning',
-    summary: 'Acknowledged values are discarded, because their series has another value at the same time',
+    summary: 'Brokers discard acknowledged values that conflict with stored values',
     description:
-      "The first value is kept, and the broker's log names the series or the host. Give each sender its own " +
-      'labels or host id.',
+      "The first value is kept, and the broker's log names the series or the host. Give each sender " +
+      'its own labels or host id.',
   },
 ];

@@ -29,8 +29,8 @@ export const STORAGE: readonly Definition[] = [
     severity: 'critical',
     summary: `The data disk of broker ${BROKER} has ${PERCENT} of its space available`,
     description:
-      'A broker with a full disk cannot append reports. Enlarge the disk, or lower --store-bytes-max or ' +
-      '--log-bytes-max.',
+      'A broker with a full disk cannot append reports. Enlarge the disk, delete other files, or lower ' +
+      '--log-bytes-max. A lower --store-bytes-max stops the growth of the store, but frees no space.',
   },
   {
     name: 'RingwatchLogUnflushed',
@@ -41,5 +41,15 @@ export const STORAGE: readonly Definition[] = [
     description:
       'The store is slow or unreachable. Brokers delay acknowledgements at 25% and reject reports at 40%. ' +
       'Restore the store, or raise --log-bytes-max.',
+  },
+  {
+    name: 'RingwatchSnapshotsFailing',
+    expression: `${latest('ringwatch_snapshots_failing')} > 0`,
+    forMs: MINUTE,
+    severity: 'critical',
+    summary: `Broker ${BROKER} cannot write the snapshots of {{ $value }} Raft group(s)`,
+    description:
+      "The log cannot be truncated, and refuses writes when it is full. The broker's log names the error. " +
+      'Free space on the data disk, or correct its permissions.',
   },
 ];

@@ -1,10 +1,14 @@
 import type { StoredAlert } from '@ringwatch/cluster/internal';
 import { expect, test } from 'vitest';
-import { listSystemProblems } from './system-problems.ts';
+import { listSystemProblems, listSystemWarnings } from './system-problems.ts';
 
 const FIRING = { firedAtMs: 1 };
 
-function problemsOf(key: string, states: readonly Partial<StoredAlert>[]): string[] {
+function problemsOf(
+  key: string,
+  states: readonly Partial<StoredAlert>[],
+  list = listSystemProblems,
+): string[] {
   const alerts = new Map<string, StoredAlert>();
   for (const [i, state] of states.entries())
     alerts.set(`${i}`, {
@@ -14,7 +18,7 @@ function problemsOf(key: string, states: readonly Partial<StoredAlert>[]): strin
       activeAtMs: 0,
       ...state,
     });
-  return listSystemProblems(new Map([[key, { alerts }]]));
+  return list(new Map([[key, { alerts }]]));
 }
 
 test('only firing alerts are problems', () => {
@@ -31,4 +35,15 @@ test('the alerts of a rule past the tenth are counted', () => {
   expect(problemsOf('RingwatchTargetDown', states).slice(10)).toEqual([
     'RingwatchTargetDown: 490 more; see ringwatch alerts',
   ]);
+});
+
+test('a rule that release 0.2.0 lacks is a warning and no problem', () => {
+  expect(problemsOf('RingwatchHistoryLost', [FIRING])).toEqual([]);
+  expect(problemsOf('RingwatchHistoryLost', [FIRING], listSystemWarnings)).toEqual([
+    'RingwatchHistoryLost: s0',
+  ]);
+});
+
+test.each(['RingwatchRuleFailing', 'RingwatchBrokerDown', 'HostMemoryLow'])('%s is no warning', (key) => {
+  expect(problemsOf(key, [FIRING], listSystemWarnings)).toEqual([]);
 });

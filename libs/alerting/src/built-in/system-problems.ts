@@ -10,8 +10,8 @@ const LINES_PER_RULE_MAX = 10;
 const IN_CLUSTER_STATE = new Set(['RingwatchBrokerDown', 'RingwatchNoLeader', 'RingwatchUnderReplicated']);
 
 /**
- * The rules that fail `ringwatch health`. Scripts depend on its exit status, so this list is closed, and every
- * further rule is a warning.
+ * The rules that fail `ringwatch health`. Scripts depend on its exit status, so this list is closed, and
+ * every further rule is a warning.
  */
 const PROBLEM_RULES = new Set([
   'HostOffline',
@@ -50,7 +50,11 @@ export function listSystemProblems(committed: CommittedAlerts): string[] {
 }
 
 export function listSystemWarnings(committed: CommittedAlerts): string[] {
-  return listFiring(committed, (key) => !PROBLEM_RULES.has(key) && !IN_CLUSTER_STATE.has(key));
+  return listFiring(committed, isWarningRule);
+}
+
+export function isWarningRule(key: string): boolean {
+  return key.startsWith('Ringwatch') && !PROBLEM_RULES.has(key) && !IN_CLUSTER_STATE.has(key);
 }
 
 function listFiring(committed: CommittedAlerts, isListed: (key: string) => boolean): string[] {

@@ -1,5 +1,5 @@
 /** The interfaces through which the evaluator reaches the broker. The simulation implements them too. */
-import type { AlertsChange, RuleAlerts } from '@ringwatch/cluster/internal';
+import type { AlertsChange, Loss, RuleAlerts } from '@ringwatch/cluster/internal';
 import type { Fault } from '@ringwatch/kernel';
 import type { SampleBatch } from '@ringwatch/samples';
 import type { RuleSample } from '../rule-state.ts';
@@ -42,6 +42,8 @@ export interface RuleQuery {
   readonly externalUrl?: string | undefined;
   /** False while older brokers could show the results of a template's queries to a limited token. */
   readonly allowsQueries?: boolean;
+  /** The gaps of these losses do not make the result partial. */
+  readonly acceptedLosses?: readonly Loss[];
 }
 
 export interface RuleQueryResult {

@@ -50,7 +50,7 @@ test('a series is open exactly while a rule produces it', async () => {
 test.each<[string, CreateWriter]>([
   [
     'ignores failed writes',
-    (store, clock) => new SeriesWriter((batch) => store(batch).catch(() => undefined), clock),
+    (store, clock) => new SeriesWriter((batch, rule) => store(batch, rule).catch(() => undefined), clock),
   ],
   [
     'ends the series that another rule has taken over',

@@ -1,4 +1,6 @@
-/** Divides a broker's memory among its active series and its caches. docs/operations/sizing.md explains it. */
+/**
+ * Divides a broker's memory among its active series and its caches. docs/operations/sizing.md explains it.
+ */
 import { RESERVE_FRACTION } from '@ringwatch/kernel/internal/shares';
 
 const MIB = 1024 * 1024;

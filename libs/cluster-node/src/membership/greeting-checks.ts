@@ -3,6 +3,7 @@
  * because a control log entry of a later release may have them.
  */
 import type { ControlEntry, Greeting, MemberProfile } from '@ringwatch/cluster';
+import { LOSS_CAUSES } from '@ringwatch/cluster/internal';
 import { Fault } from '@ringwatch/kernel';
 import { REPORTED_SENDERS_MAX } from '@ringwatch/replica/internal';
 import { z } from 'zod';
@@ -34,13 +35,16 @@ const seriesUsage = z.looseObject({
   senders: z.array(z.tuple([z.string(), z.number()])).max(REPORTED_SENDERS_MAX),
 });
 
+/** A later release may report further causes. */
+const loss = z.looseObject({ cause: id, storage: id, until: z.number() });
+
 const asker = z.looseObject({
   member,
   clusterId: id.optional(),
   nodeId: count.optional(),
   silentMs: z.record(z.string(), z.number().nullable()).optional(),
   lacksUntil: z.number().nullish(),
-  seriesUsage: seriesUsage.optional(),
+  condition: z.looseObject({ seriesUsage, losses: z.array(loss.extend({ detail: z.string() })) }).optional(),
   generation: count.optional(),
   isRolledBack: z.boolean().optional(),
 });
@@ -79,6 +83,10 @@ const entry = z.discriminatedUnion('kind', [
   }),
   z.looseObject({ kind: z.literal('moves'), arePaused: z.boolean() }),
   z.looseObject({ kind: z.literal('copying'), bytesPerSecond: count }),
+  z.looseObject({
+    kind: z.literal('accept'),
+    losses: z.array(loss.extend({ cause: z.enum(LOSS_CAUSES) })).max(1_024),
+  }),
   z.looseObject({ kind: z.literal('elect'), pair: z.string().max(2_000), replica: id, afterIndex: count }),
   z.looseObject({ kind: z.literal('version'), version: count }),
 ]) satisfies z.ZodType<ControlEntry>;

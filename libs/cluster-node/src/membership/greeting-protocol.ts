@@ -2,6 +2,13 @@
 import type { ControlEntry, Greeting, MemberProfile } from '@ringwatch/cluster';
 import type { NodeId } from '@ringwatch/raft';
 import type { SeriesUsage } from '@ringwatch/replica/internal';
+import type { FoundLoss } from '../losses/found-loss.ts';
+
+/** The findings of a broker that all brokers act on. */
+export interface BrokerCondition {
+  readonly seriesUsage: SeriesUsage;
+  readonly losses: readonly FoundLoss[];
+}
 
 /** The sender of a greeting. It carries its own addresses, because they may have changed. */
 export interface GreetingRequest {
@@ -15,7 +22,7 @@ export interface GreetingRequest {
   /** The sender's embedded store has a gap up to this time, in Unix seconds. */
   readonly lacksUntil?: number | undefined;
   /** Absent until the sender has opened its partitions, and up to release 0.2.0. */
-  readonly seriesUsage?: SeriesUsage | undefined;
+  readonly condition?: BrokerCondition | undefined;
   /** The generation of the sender's data directory: see rollback-guard.ts. */
   readonly generation?: number;
   /** True if the sender's data directory was rolled back. The sender is about to exit. */

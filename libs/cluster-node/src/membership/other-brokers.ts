@@ -9,9 +9,8 @@
 import type { ClusterMember, MemberAddresses, MemberProfile, LivenessReport } from '@ringwatch/cluster';
 import type { Clock } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
-import type { SeriesUsage } from '@ringwatch/replica/internal';
 import { nameIn } from './cluster-file.ts';
-import type { Answer, GreetingRequest, GreetingClient } from './greeting-protocol.ts';
+import type { Answer, BrokerCondition, GreetingClient, GreetingRequest } from './greeting-protocol.ts';
 import type { RollbackGuard } from './rollback-guard.ts';
 
 export interface OtherBrokersOptions {
@@ -32,15 +31,15 @@ interface OtherBroker {
   /** The offset of its clock from ours, in milliseconds; NaN until its first response. */
   readonly offsetMs: number;
   readonly lacksUntil?: number | undefined;
-  readonly seriesUsage?: SeriesUsage | undefined;
+  readonly condition?: BrokerCondition | undefined;
 }
 
 /** Called with the Raft address of each other node when an address changes. */
 type OnMoved = (addresses: ReadonlyMap<NodeId, string>) => void;
 
 const HEARTBEAT_EVERY_MS = 1_000;
-/** The series usage of a silent broker is ignored after this time. */
-const USAGE_VALID_MS = 15_000;
+/** The condition of a silent broker is ignored after this time. */
+const CONDITION_VALID_MS = 15_000;
 
 export class OtherBrokers {
   readonly #others = new Map<NodeId, OtherBroker>();
@@ -53,7 +52,7 @@ export class OtherBrokers {
   #numbers: ReadonlySet<NodeId> | undefined;
   #onMoved: OnMoved = () => undefined;
   #ownGap: () => number | undefined;
-  #ownUsage = (): SeriesUsage | undefined => undefined;
+  #ownCondition = (): BrokerCondition | undefined => undefined;
   #cancel = (): void => undefined;
   #isClosed = false;
 
@@ -80,7 +79,7 @@ export class OtherBrokers {
       ...self,
       silentMs: this.silentMs,
       lacksUntil: this.#ownGap(),
-      seriesUsage: this.#ownUsage(),
+      condition: this.#ownCondition(),
       generation,
       isRolledBack,
     };
@@ -101,16 +100,16 @@ export class OtherBrokers {
     this.#ownGap = until;
   }
 
-  /** Sets the source of this broker's series usage, which heartbeats carry. */
-  setUsageSource(read: () => SeriesUsage): void {
-    this.#ownUsage = read;
+  /** Sets the source of this broker's condition, which heartbeats carry. */
+  setConditionSource(read: () => BrokerCondition): void {
+    this.#ownCondition = read;
   }
 
-  /** The series usage of the other running brokers. */
-  get seriesUsages(): SeriesUsage[] {
-    const sinceMs = this.options.clock.monotonicMs() - USAGE_VALID_MS;
+  /** The condition of the other running brokers. */
+  get conditions(): BrokerCondition[] {
+    const sinceMs = this.options.clock.monotonicMs() - CONDITION_VALID_MS;
     const running = [...this.#others.values()].filter(({ heardMs }) => heardMs >= sinceMs);
-    return running.flatMap(({ seriesUsage }) => seriesUsage ?? []);
+    return running.flatMap(({ condition }) => condition ?? []);
   }
 
   /** The end of each member's gap in Unix seconds, by id, including this broker. */
@@ -171,7 +170,7 @@ export class OtherBrokers {
 
   /** Records a heartbeat request from a member. */
   asked(request: GreetingRequest): void {
-    const { member, nodeId, silentMs = {}, lacksUntil, seriesUsage, generation = 0, isRolledBack } = request;
+    const { member, nodeId, silentMs = {}, lacksUntil, condition, generation = 0, isRolledBack } = request;
     if (nodeId === undefined) return;
     // Not a heartbeat: a supervisor that keeps restarting the broker must not keep it active.
     if (isRolledBack === true) return void this.#rolledBack.add(member.id);
@@ -184,7 +183,7 @@ export class OtherBrokers {
       atMs: this.options.clock.monotonicMs(),
       silentMs: new Map(Object.entries(silentMs)),
     });
-    this.#recordHeartbeat(nodeId, member, { lacksUntil, seriesUsage });
+    this.#recordHeartbeat(nodeId, member, { lacksUntil, condition });
   }
 
   /** Records heartbeat responses. It ignores other clusters, which may have taken over an address. */

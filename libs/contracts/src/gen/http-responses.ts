@@ -251,6 +251,28 @@ export interface BrokerResponses {
     /** few_members: partitions have too few voters; few_zones: several voters share a zone; uneven: zones or weights prevent an even distribution */
     readonly limits: ReadonlyArray<"few_members" | "few_zones" | "uneven">;
   };
+  readonly listLosses: {
+    readonly losses: ReadonlyArray<{
+      readonly cause: "lost" | "corrupt" | "stranded";
+      /** The storage cluster, or else the kind of store */
+      readonly storage: string;
+      /** The affected data is no newer than this time, in Unix seconds */
+      readonly until: number;
+      readonly detail: string;
+      readonly isAccepted: boolean;
+    }>;
+  };
+  readonly acceptLosses: {
+    readonly losses: ReadonlyArray<{
+      readonly cause: "lost" | "corrupt" | "stranded";
+      /** The storage cluster, or else the kind of store */
+      readonly storage: string;
+      /** The affected data is no newer than this time, in Unix seconds */
+      readonly until: number;
+      readonly detail: string;
+      readonly isAccepted: boolean;
+    }>;
+  };
   readonly planRecovery: {
     /** Brokers that send no heartbeats */
     readonly gone: ReadonlyArray<string>;
@@ -412,6 +434,8 @@ export interface BrokerResponses {
     readonly problems?: ReadonlyArray<string>;
     /** The firing built-in alerts that fail `ringwatch health` only with --strict */
     readonly warnings?: ReadonlyArray<string>;
+    /** The history retention, or the estimated part of it that fits --store-bytes-max */
+    readonly effectiveRetentionMs?: number;
     readonly storeState: "ok" | "failing";
     readonly hosts: number;
     readonly log: {

@@ -49,6 +49,8 @@ export class EmbeddedTables {
   hosts: Database<HostDocument, string>;
   /** Older reports and samples were dropped for lack of space, in Unix seconds. */
   keptSince: number;
+  /** The time of this process's latest eviction, in Unix milliseconds. */
+  evictedAtMs = -Infinity;
   /** The monotonic time before which expired samples are not removed. See `holdExpiredSamples`. */
   samplesHeldUntilMs = -Infinity;
   #fileUser: Promise<unknown> = Promise.resolve();

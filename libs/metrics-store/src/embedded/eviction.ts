@@ -33,5 +33,6 @@ export async function evictOldest(tables: EmbeddedTables): Promise<boolean> {
   if (keptSince > tables.keptSince)
     logger.warn({ keptSince }, 'the embedded store is full; dropping its oldest reports');
   tables.keptSince = keptSince;
+  tables.evictedAtMs = clock.nowMs();
   return true;
 }

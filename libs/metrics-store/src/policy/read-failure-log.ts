@@ -1,5 +1,5 @@
 /** Logs the failed reads of stores. A query turns such a failure into a gap, which only its client sees. */
-import type { Clock, Logger } from '@ringwatch/kernel';
+import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { PartitionTarget, TargetSummaries } from './ports.ts';
 
 /** Each storage tier logs at most one warning in this time, because an outage fails every query. */
@@ -17,6 +17,7 @@ export class ReadFailureLog {
   constructor(
     private readonly logger: Logger,
     private readonly clock: Pick<Clock, 'monotonicMs'>,
+    private readonly onCorrupt?: (detail: string) => void,
   ) {}
 
   /** Returns `target` with reads that log a warning when they fail or find corrupt data. */
@@ -52,6 +53,7 @@ export class ReadFailureLog {
       return await read();
     } catch (error) {
       this.#warn(tier, { operation, error });
+      if (error instanceof Fault && error.code === 'data_loss') this.onCorrupt?.(error.detail);
       throw error;
     }
   }
@@ -64,6 +66,7 @@ export class ReadFailureLog {
     const stored = await this.#read(tier, operation, read);
     const detail = stored.unreadable?.[0];
     if (detail !== undefined) this.#warn(tier, { operation, detail });
+    for (const unreadable of stored.unreadable ?? []) this.onCorrupt?.(unreadable);
     return stored;
   }
 

@@ -90,6 +90,7 @@ function sampleRollupsOf(store: SummarisedStore, fence: PartitionFence): SampleR
     merge: (...request) => fence.run(() => rollups().merge(...request)),
     pages: (...request) => rollups().pages(...request),
     firstMs: (...request) => rollups().firstMs(...request),
+    unbuiltDays: async (...request) => rollups().unbuiltDays?.(...request) ?? [],
     exactHours: (...request) => rollups().exactHours(...request),
   };
 }

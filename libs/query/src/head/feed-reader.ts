@@ -6,13 +6,19 @@ import { parseStoredKey } from '../port/host-labels.ts';
 import { Operation, type FeedBatch, type FeedEvent, type OriginEvent } from './feed-protocol.ts';
 import { UNREPORTED_UP, HostedHead, HostOrigin, NO_SERIES } from './host-origin.ts';
 
+interface ParsedSchema {
+  readonly texts: readonly string[];
+  /** Several times larger than the texts, so no origin keeps them. */
+  readonly keys: readonly SeriesKey[];
+}
+
 export class FeedReader {
   /** By partition. */
   readonly heads = new Map<number, HostedHead>();
   /** The serial number of the newest head. */
   serial = 0;
   readonly #origins = new Map<number, HostOrigin>();
-  readonly #schemas = new Map<number, HostOrigin['schema']>();
+  readonly #schemas = new Map<number, ParsedSchema>();
 
   /**
    * @param onIntroduced called when a head has all origins of its partition.
@@ -69,7 +75,7 @@ export class FeedReader {
         return setKeys(this.#originOf(event.origin), event.numbers, event.keys);
       case 'schema': {
         const texts = event.keys.map(upgradeSeriesKey);
-        this.#schemas.set(event.schema, { number: event.schema, texts, keys: texts.map(parseStoredKey) });
+        this.#schemas.set(event.schema, { texts, keys: texts.map(parseStoredKey) });
         return;
       }
       case 'drop-schemas':
@@ -102,8 +108,8 @@ export class FeedReader {
 
   #useSchema(origin: HostOrigin, number: number): void {
     if (origin.schema?.number === number) return;
-    origin.schema = this.#schemas.get(number);
-    const keys = origin.schema?.keys as readonly SeriesKey[];
+    const { texts, keys } = this.#schemas.get(number) as ParsedSchema;
+    origin.schema = { number, texts };
     origin.ids = keys.map((key) => origin.internReported(key));
     origin.upColumn = origin.ids.indexOf(origin.upId);
     origin.rowIds = [...(origin.upColumn < 0 ? [origin.upId] : []), origin.intervalId, ...origin.ids];

@@ -25,9 +25,7 @@ export class HostOrigin extends Origin {
   isVerbatim = true;
   /** The id of each series number, or of each column of `schema`. */
   ids: number[] = [];
-  schema:
-    | { readonly number: number; readonly texts: readonly string[]; readonly keys: readonly SeriesKey[] }
-    | undefined;
+  schema: { readonly number: number; readonly texts: readonly string[] } | undefined;
   /** The series of a row: `up` unless the schema has it, the interval, and `ids`. */
   rowIds: readonly number[] = [];
   /** The column of `schema` that has `up`, or -1. */

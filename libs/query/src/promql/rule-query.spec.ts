@@ -4,10 +4,10 @@ import { expect, test } from 'vitest';
 import { ask, QueryBench, reportOf } from '../query-bench.suite.ts';
 import { runRuleQuery } from './rule-query.ts';
 
-function runWithGaps(expression: string, gaps: readonly object[]) {
+function runWithGaps(expression: string, gaps: readonly object[], changes: Partial<RuleQuery> = {}) {
   const context = new QueryBench().context();
   context.addGaps(gaps as Missing[]);
-  return runRuleQuery(queryOf(expression, 1_000, {}), context);
+  return runRuleQuery({ ...queryOf(expression, 1_000, {}), ...changes }, context);
 }
 
 test('a scalar is one sample, and expired reports do not make a result partial', async () => {
@@ -25,6 +25,20 @@ test.each([
   [{ what: 'history', cause: 'lost', why: 'reports are kept for' }, ['reports are kept for']],
 ])('retention by age or size holds no alert: %j leaves the gaps %j', async (gap, gaps) => {
   expect(await runWithGaps('vector(1) > 5', [gap])).toMatchObject({ samples: [], gaps });
+});
+
+test.each([
+  ['lost', { cause: 'lost', to: 500 }, []],
+  ['lost', { cause: 'lost', to: 501 }, ['gap']],
+  ['lost', { cause: 'unavailable', to: 500 }, ['gap']],
+  ['lost', { cause: 'corrupt' }, ['gap']],
+  ['corrupt', { cause: 'corrupt' }, []],
+] as const)('after %s history was accepted, %j leaves the gaps %j', async (cause, gap, gaps) => {
+  const acceptedLosses = [{ cause, storage: 'main', until: 500 }];
+  const result = await runWithGaps('vector(1)', [{ what: 'history', why: 'gap', ...gap }], {
+    acceptedLosses,
+  });
+  expect(result.gaps).toEqual(gaps);
 });
 
 const { signal } = new AbortController();

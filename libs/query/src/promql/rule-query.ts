@@ -4,6 +4,7 @@ import { expandTemplates, type RuleQuery, type RuleQueryResult } from '@ringwatc
 import type { QueryRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { isRetentionGap } from '@ringwatch/metrics/internal';
+import type { Missing } from '@ringwatch/replica';
 import { LRUCache } from 'lru-cache';
 import type { QueryContext } from '../query-context.ts';
 import { SeriesOwners } from '../typed/series-owners.ts';
@@ -34,10 +35,11 @@ const compiledTemplates = new LRUCache<string, Template>({
 export async function runRuleQuery(query: RuleQuery, context: QueryContext): Promise<RuleQueryResult> {
   const { expression, timeMs, queryOffsetMs = 0, samplesMax, externalLabels, externalUrl } = query;
   const deadlineMs = performance.now() + context.limits.timeoutMs * TEMPLATES_UNTIL_PART;
-  const { samples, gaps } = await evaluateInstant(expression, timeMs - queryOffsetMs, samplesMax, context);
+  const samples = await evaluateInstant(expression, timeMs - queryOffsetMs, samplesMax, context);
+  const gaps = listOpenGaps(query, context);
   let bytes = 0;
   const runQuery = async (text: string): Promise<readonly RuleSample[] | string> => {
-    const outcome = await runTemplateQuery(text, timeMs, deadlineMs, context);
+    const outcome = await runTemplateQuery(text, query, deadlineMs, context);
     if (typeof outcome === 'string') return outcome;
     if (bytes + outcome.length * SAMPLE_BYTES > context.limits.memoryBytesMax / 2)
       return 'the results of the templates exceed their memory limit';
@@ -63,7 +65,7 @@ export async function runRuleQuery(query: RuleQuery, context: QueryContext): Pro
 /** @returns the reason if the query fails, so that only its template fails. */
 async function runTemplateQuery(
   expression: string,
-  timeMs: number,
+  query: RuleQuery,
   deadlineMs: number,
   context: QueryContext,
 ): Promise<readonly RuleSample[] | string> {
@@ -72,12 +74,9 @@ async function runTemplateQuery(
   const deadline = new AbortController();
   const timer = setTimeout(() => deadline.abort(new Fault('deadline_exceeded', TIMED_OUT)), timeoutMs);
   try {
-    const { samples, gaps } = await evaluateInstant(
-      expression,
-      timeMs,
-      Infinity,
-      context.nested(deadline.signal),
-    );
+    const nested = context.nested(deadline.signal);
+    const samples = await evaluateInstant(expression, query.timeMs, Infinity, nested);
+    const gaps = listOpenGaps(query, nested);
     return gaps.length === 0 ? samples : `its result is partial: ${gaps[0]}`;
   } catch (error) {
     if (context.signal.aborted || !(error instanceof Fault)) throw error;
@@ -92,18 +91,26 @@ async function evaluateInstant(
   endMs: number,
   samplesMax: number,
   context: QueryContext,
-): Promise<Omit<RuleQueryResult, 'expansions'>> {
+): Promise<RuleSample[]> {
   const owners = new SeriesOwners();
   const { value } = await evaluateRequest({ ...INSTANT_QUERY, expression, endMs }, context, owners);
-  // Expired or evicted data never returns. As a gap, it would keep the rule's alerts from ever resolving.
-  const gaps = context.gaps.filter((gap) => !isRetentionGap(gap)).map(({ why }) => why);
-  if (value.type === 'scalar') return { samples: [{ labels: {}, value: value.value }], gaps };
+  if (value.type === 'scalar') return [{ labels: {}, value: value.value }];
   if (value.type !== 'vector')
     throw new Fault('invalid_argument', `the result is a ${value.type}; use an instant vector or a scalar`);
-  const samples = value.series.slice(0, samplesMax).map(({ labels, values }) => ({
+  return value.series.slice(0, samplesMax).map(({ labels, values }) => ({
     labels,
     value: values[0] as number,
     isReported: owners.isReported(labels),
   }));
-  return { samples, gaps };
+}
+
+/**
+ * Omits expired and evicted data, and accepted losses. They never return, so as gaps they would keep the
+ * rule's alerts from resolving.
+ */
+function listOpenGaps({ acceptedLosses = [] }: RuleQuery, { gaps }: QueryContext): string[] {
+  // The gap of corrupt data may span the whole query. A later corruption raises its own alert.
+  const isAccepted = ({ cause, to = Infinity }: Missing): boolean =>
+    acceptedLosses.some((loss) => loss.cause === cause && (cause === 'corrupt' || to <= loss.until));
+  return gaps.filter((gap) => !isRetentionGap(gap) && !isAccepted(gap)).map(({ why }) => why);
 }

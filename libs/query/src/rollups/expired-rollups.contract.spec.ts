@@ -234,6 +234,25 @@ test('samples that expired before they had rollups are a gap', async () => {
   });
 });
 
+test.each(STORES)('hours after the last rollup are a gap once they expire, with $name', async ({ url }) => {
+  const bench = await RollupBench.open(url);
+  bench.retentionSeconds = (HOURS + 4) * HOUR;
+  const originMs = bench.hourAgo(HOURS + 2) * 1_000;
+  const samples = [...samplesFrom(originMs)];
+  await submitSamples(bench, samples.slice(0, 1_000));
+  await bench.settle();
+  bench.hasSampleRollups = false;
+  await submitSamples(bench, samples.slice(1_000));
+  await bench.settle();
+  bench.retentionSeconds = HOUR;
+  const queryUntil = async (hours: number) => {
+    const range = { startMs: originMs + HOUR_MS, endMs: originMs + hours * HOUR_MS, stepMs: HOUR_MS };
+    return (await bench.query('queue', range)).result;
+  };
+  expect((await queryUntil(3)).gaps).toEqual([]);
+  expect((await queryUntil(HOURS)).gaps).toMatchObject([{ cause: 'expired' }]);
+});
+
 test('rollups also serve the samples that a full store has evicted', async () => {
   const { bench, at, hourly } = await open(undefined);
   const { series } = (await bench.query('queue', hourly)).result;

@@ -34,6 +34,7 @@ export class ImportedRollups implements RollupSource {
     const firstMs = await this.#firstRollupMs(host, end);
     if (hourStartMs(firstMs) > (host.samples?.firstMs ?? 0))
       hours.addUncovered({ start, end: firstMs / 1_000 });
+    await this.#reportUnbuiltDays(hours);
     for await (const { schema, bytes } of this.#expiredPages(hours, false)) {
       try {
         yield this.#partOf(new RollupPage(bytes), schema, (hour) => hour >= start && hour < end, expired);
@@ -118,6 +119,16 @@ export class ImportedRollups implements RollupSource {
       start = part.nextStart;
       yield part;
     }
+  }
+
+  /** Samples that expired while the brokers were down, or behind, have no rollups yet. */
+  async #reportUnbuiltDays({ host, start, end, addUncovered }: ExpiredHours): Promise<void> {
+    const stores = this.#storesOf(host);
+    // After a route change, it is unknown which store received the newest sample.
+    const lastMs = stores.length === 1 ? (host.samples?.lastMs ?? 0) : 0;
+    for (const store of stores)
+      for (const dayMs of (await store.unbuiltDays?.(host.hostId, { start, end }, lastMs)) ?? [])
+        addUncovered({ start: dayMs / 1_000, end: (dayMs + DAY_MS) / 1_000 });
   }
 
   /** Infinity if the host has no rollup before `end`. */

@@ -142,6 +142,7 @@ export class QueryServer {
         head,
         hasAliases,
         remotePartitions,
+        onCorrupt: (detail) => this.port.postMessage({ type: 'corrupt', detail }),
       });
       const result = profile?.attachTo(plain) ?? plain;
       const usage = resultCache?.takeUsage();

@@ -55,6 +55,8 @@ export interface QueryThreadOptions extends ThreadSettings {
   readonly spawn: (settings: ThreadSettings) => QueryWorker;
   /** Called with the duration of each query that started, whatever its outcome. */
   readonly onFinished?: (ms: number) => void;
+  /** Called when a query cannot decode stored data. */
+  readonly onCorrupt?: (detail: string) => void;
 }
 
 /** @param url a module that imports `@ringwatch/query/worker`. */
@@ -210,6 +212,8 @@ export class QueryThread {
         this.cacheUsage.misses += message.usage.misses;
         this.cacheUsage.bytes = message.usage.bytes;
         return;
+      case 'corrupt':
+        return this.options.onCorrupt?.(message.detail);
       case 'pull':
         return thread.reads.pull(message.read, message.work);
       case 'close':

@@ -65,6 +65,7 @@ export type FromQueryThread =
   | { readonly type: 'feed-command'; readonly command: FeedCommand }
   | { readonly type: 'head-usage'; readonly usage: HeadUsage }
   | { readonly type: 'cache-usage'; readonly usage: CacheUsage }
+  | { readonly type: 'corrupt'; readonly detail: string }
   | { readonly type: 'pull'; readonly read: number; readonly work: number }
   | { readonly type: 'close'; readonly read: number };
 

@@ -36,4 +36,6 @@ export interface GroupStats {
   readonly proposals: number;
   readonly snapshotsTaken: number;
   readonly snapshotsReceived: number;
+  /** Whether the latest attempt to take a snapshot failed, as on a full disk. */
+  readonly isSnapshotFailing?: boolean;
 }

@@ -23,6 +23,8 @@ interface Writing {
 }
 
 export class GroupSnapshots {
+  /** Whether the latest attempt to write a snapshot of the state machine failed. */
+  isFailing = false;
   #writing: Writing | undefined;
   /** A snapshot that failed to read. It is treated as missing. */
   #corrupt: SnapshotMeta | undefined;
@@ -102,6 +104,7 @@ export class GroupSnapshots {
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
       this.#logWriteFailure(error);
+      this.isFailing = true;
       source.close();
       done(undefined);
     }
@@ -166,6 +169,7 @@ export class GroupSnapshots {
     writing.source.close();
     if (this.#writing !== writing) return;
     this.#writing = undefined;
+    this.isFailing = meta === undefined;
     if (meta !== undefined) {
       this.#lastLogged = '';
       if (this.#isCorrupt(meta)) this.#corrupt = undefined;

@@ -205,6 +205,7 @@ export class RaftGroup implements TurnTaker {
       proposals: this.#intake.accepted,
       snapshotsTaken: this.#taker.taken,
       snapshotsReceived: this.#snapshotsReceived,
+      isSnapshotFailing: this.#snapshots.isFailing,
     };
   }
 
@@ -255,6 +256,7 @@ export class RaftGroup implements TurnTaker {
     this.#guarded(() => this.#node.tick());
     if (this.#node.isLeaderSilent) this.#guarded(() => this.#node.forgetLeader());
     this.#intake.tick();
+    this.#taker.tick();
     if (this.isLogFull) this.#taker.relieve();
   }
 

@@ -37,6 +37,9 @@ export interface TakerContext {
 /** Maximum number of snapshots waiting to take effect. No further snapshot is taken at this limit. */
 const WAITING_MAX = 16;
 
+/** A failed snapshot is retried after this many ticks. An idle group would otherwise never retry it. */
+const RETRY_TICKS = 1_000;
+
 /** The fractional parts of multiples of the golden ratio are well spread for any number of groups. */
 const GOLDEN_RATIO_FRACTION = 0.618034;
 
@@ -48,6 +51,7 @@ export class SnapshotTaker {
   #wanted = false;
   #taking = false;
   #bytesSince = 0;
+  #ticksSinceFailure = 0;
   /** Applied bytes after which the next snapshot is taken. */
   #dueBytes: number;
   /** First index that the application holds. */
@@ -85,6 +89,14 @@ export class SnapshotTaker {
     const { log, applied, settings } = this.#context;
     const known = log.snapshotMeta?.index ?? 0;
     if (!settings.holds && applied().index > known && !this.#taking) this.want();
+  }
+
+  tick(): void {
+    if (!this.#context.snapshots.isFailing || this.#taking) return;
+    this.#ticksSinceFailure++;
+    if (this.#ticksSinceFailure < RETRY_TICKS) return;
+    this.#ticksSinceFailure = 0;
+    this.want();
   }
 
   /** Counts applied bytes, and requests a snapshot when one is due. */

@@ -10,7 +10,7 @@
  *
  * Tested by summary-maker.spec.ts.
  */
-import type { Clock, Logger } from '@ringwatch/kernel';
+import { toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
 import { HOUR_SECONDS, type StorageTarget, type WindowSummaries } from '../ports.ts';
@@ -227,7 +227,10 @@ export class SummaryMaker {
   /** @returns the result of `work`; false when it rejects. */
   #attempt({ target }: WrittenTier, work: () => Promise<boolean>): Promise<boolean> {
     return work().catch((error: unknown) => {
-      this.options.logger.debug({ target: target.id, error: String(error) }, 'summarising failed; retrying');
+      // The flusher logs an outage once.
+      const isOutage = ['unavailable', 'deadline_exceeded'].includes(toFault(error).code);
+      const level = isOutage ? 'debug' : 'warn';
+      this.options.logger[level]({ target: target.id, error: String(error) }, 'summarising failed; retrying');
       return false;
     });
   }

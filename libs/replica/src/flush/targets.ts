@@ -54,7 +54,7 @@ export class Targets {
   }
 
   get histories(): readonly History[] {
-    return this.#tiers.map((tier) => ({ target: this.#targetOf(tier), mark: () => this.markOf(tier) }));
+    return this.#tiers.map((tier) => ({ target: this.targetOf(tier), mark: () => this.markOf(tier) }));
   }
 
   get isShared(): boolean {
@@ -73,7 +73,7 @@ export class Targets {
   /** The targets that this replica writes and whose position in the log is known. */
   get written(): WrittenTier[] {
     const begun = [...this.#flushers].filter(([, { mark }]) => mark !== undefined);
-    return begun.map(([tier, flusher]) => writtenTier(this.#targetOf(tier), flusher));
+    return begun.map(([tier, flusher]) => writtenTier(this.targetOf(tier), flusher));
   }
 
   /** The clusters whose writes are failing, each with the flusher that has the error. */
@@ -134,11 +134,11 @@ export class Targets {
   historiesOf(hostId: string, sinceIndex = 0): readonly History[] {
     const { state, nowMs } = this.#options;
     const isOver = (tier: string, { since, sinceMs }: RoutePeriod): boolean =>
-      since <= sinceIndex || sinceMs + this.#targetOf(tier).retentionMs(hostId) + AHEAD_MS_MAX < nowMs();
+      since <= sinceIndex || sinceMs + this.targetOf(tier).retentionMs(hostId) + AHEAD_MS_MAX < nowMs();
     const tiers = this.#isAlone ? [MAIN_CLUSTER] : state.routes.historiesOf(hostId, isOver);
     const createdAt = tiers.length > 1 ? state.hosts.get(hostId)?.sinceIndex : undefined;
     return tiers.map((tier) => {
-      const history = { target: this.#targetOf(tier), mark: () => this.markOf(tier) };
+      const history = { target: this.targetOf(tier), mark: () => this.markOf(tier) };
       const end = createdAt === undefined ? undefined : state.routes.endOf(hostId, tier);
       if (end === undefined || end.since > (createdAt as number)) return history;
       return { ...history, inheritedUntil: end.sinceMs / 1_000 };
@@ -169,7 +169,7 @@ export class Targets {
   /** True if the host's current route has a target for samples. */
   storesSamples(hostId: string): boolean {
     const tiers = this.isShared ? this.#options.state.routes.tiersAt(hostId, Infinity) : [MAIN_CLUSTER];
-    return tiers.some((tier) => this.#targetOf(tier).writeSamples !== undefined);
+    return tiers.some((tier) => this.targetOf(tier).writeSamples !== undefined);
   }
 
   /** @deprecated Use {@link soleHistoryOf}. */
@@ -246,7 +246,7 @@ export class Targets {
     return targetOf(tier, this.#options.main.id);
   }
 
-  #targetOf(tier: string): StorageTarget {
+  targetOf(tier: string): StorageTarget {
     const { others, main } = this.#options;
     const target = this.#targets.get(tier) ?? others?.(tier) ?? main;
     this.#targets.set(tier, target);
@@ -346,7 +346,7 @@ export class Targets {
   #newFlusher(tier: string): Flusher {
     const { main: _, others: __, onWritten, onSamplesWritten, ...shared } = this.#options;
     const { state, logId } = shared;
-    const target = this.#targetOf(tier);
+    const target = this.targetOf(tier);
     const id = this.#idOf(tier);
     const { isShared } = this;
     const carrier = this.#carrierOf(clusterOf(tier));

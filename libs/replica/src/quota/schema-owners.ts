@@ -1,4 +1,4 @@
-/** Attributes the report schemas that this broker admitted to a partition to their first senders. */
+/** Attributes the active report schemas that this broker admitted to a partition to their first senders. */
 import { Holdings } from '@ringwatch/kernel/internal/shares';
 import type { PartitionState } from '@ringwatch/partition';
 
@@ -59,7 +59,7 @@ export class SchemaOwners {
     if (this.#checkedFirstIndex === firstIndex) return;
     this.#checkedFirstIndex = firstIndex;
     for (const [hash, schema] of this.#byHash)
-      if (!schema.isPending && schemas.get(hash) === undefined) this.#drop(hash, schema);
+      if (!schema.isPending && (schemas.get(hash)?.lastIndex ?? 0) < firstIndex) this.#drop(hash, schema);
   }
 
   #drop(hash: string, { sender, bytes }: OwnedSchema): void {

@@ -4,7 +4,7 @@ import { Holdings, Shares } from '@ringwatch/kernel/internal/shares';
 import { keyBytesOf, type Schema } from '@ringwatch/metrics';
 import { SCHEMAS_BYTES_MAX, SCHEMAS_MAX } from '@ringwatch/partition/internal';
 import type { SchemaOwners, SchemaState } from './schema-owners.ts';
-import { estimateSeriesBytes, explainBudget, type SeriesBudget } from './series-budget.ts';
+import { estimateSchemaBytes, explainBudget, type SeriesBudget } from './series-budget.ts';
 
 const TABLE_FULL = "the partition's schema table is full; retry in 60 s or reduce series churn";
 
@@ -33,7 +33,7 @@ export class SchemaQuota {
       return schemasFullFault(`cannot store a report with new series: ${explainBudget(budget, sender)}`);
     const bytes = keyBytesOf(schema);
     owners.propose(hash, bytes, sender);
-    this.#budgetShares.charge(sender, estimateSeriesBytes(0, bytes));
+    this.#budgetShares.charge(sender, estimateSchemaBytes(bytes));
     this.#proposed.push({ owners, hash });
     return undefined;
   }
@@ -49,7 +49,9 @@ export class SchemaQuota {
   }
 }
 
-/** Capacity is freed as old reports leave the retained log. Agents keep their reports for this reason code. */
+/**
+ * Capacity is freed as old reports leave the retained log. Agents keep their reports for this reason code.
+ */
 export function schemasFullFault(message = TABLE_FULL): Fault {
   return new Fault('resource_exhausted', message, { reason: 'schemas_full', retryAfterMs: 60_000 });
 }

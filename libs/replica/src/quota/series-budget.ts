@@ -2,8 +2,8 @@
  * Bounds the memory of a broker's active series and report schemas. Only admission consults the budget: a
  * committed entry is always applied, so replicas with different budgets stay equal.
  *
- * A follower cannot refuse series, and a leader knows only the senders of its own partitions. Brokers therefore
- * exchange their {@link SeriesUsage}, and all apply the budget of the fullest broker.
+ * A follower cannot refuse series, and a leader knows only the senders of its own partitions. Brokers
+ * therefore exchange their {@link SeriesUsage}, and all apply the budget of the fullest broker.
  */
 import { Holdings, Shares } from '@ringwatch/kernel/internal/shares';
 import type { PartitionState } from '@ringwatch/partition';
@@ -13,6 +13,8 @@ import type { SeriesOwners } from './series-owners.ts';
 /** Resident memory, including garbage and the buffers of flushes and snapshots, but not the head. */
 const BYTES_PER_SERIES = 500;
 const BYTES_PER_KEY_CHARACTER = 5;
+/** Per byte of a schema's keys. Flushes, summaries and queries also hold the keys of an active schema. */
+const SCHEMA_FACTOR = { active: 12, dormant: 2 };
 /** The number of senders that a broker reports to its peers. */
 export const REPORTED_SENDERS_MAX = 10;
 
@@ -36,6 +38,10 @@ export interface SeriesBudgetOptions {
 
 export function estimateSeriesBytes(count: number, keyLength: number): number {
   return count * BYTES_PER_SERIES + keyLength * BYTES_PER_KEY_CHARACTER;
+}
+
+export function estimateSchemaBytes(keyBytes: number): number {
+  return keyBytes * SCHEMA_FACTOR.active;
 }
 
 export class SeriesBudget {
@@ -90,7 +96,7 @@ export class SeriesBudget {
     const holdings = new Holdings();
     for (const { state, isLeading } of this.options.replicas()) {
       for (const [sender, bytes] of this.schemaOwnersOf(state).bytes)
-        holdings.add(sender, estimateSeriesBytes(0, bytes));
+        holdings.add(sender, estimateSchemaBytes(bytes));
       const owners = this.#owners.get(state);
       if (!isLeading || owners === undefined) continue;
       for (const [sender, count] of owners.counts)
@@ -114,8 +120,9 @@ export class SeriesBudget {
   #measure(state: PartitionState): number {
     const { series, schemas } = state;
     const { pendingCount = 0, pendingKeyLength = 0 } = this.#owners.get(state) ?? {};
-    const schemaBytes = schemas.bytes + this.schemaOwnersOf(state).pendingBytes;
-    return estimateSeriesBytes(series.size + pendingCount, series.keyLength + pendingKeyLength + schemaBytes);
+    const activeKeyBytes = schemas.bytes - schemas.dormantBytes + this.schemaOwnersOf(state).pendingBytes;
+    const schemaBytes = estimateSchemaBytes(activeKeyBytes) + schemas.dormantBytes * SCHEMA_FACTOR.dormant;
+    return schemaBytes + estimateSeriesBytes(series.size + pendingCount, series.keyLength + pendingKeyLength);
   }
 }
 

@@ -17,11 +17,13 @@ import { PageStore } from '../pages/page-store.ts';
 import type { Draft, PageWindow } from '../pages/page-window.ts';
 import type { PageRange, StoredPage, StoredPages } from '../sample-store.ts';
 import { RollupDay, type RollupsByKey } from './rollup-day.ts';
-import { DAY_MS, dayStartMs, HOUR_MS, mergeRollups, roundSums, type Rollup } from './rollup.ts';
+import { DAY_MS, dayStartMs, HOUR_MS, hourStartMs, mergeRollups, roundSums, type Rollup } from './rollup.ts';
 import { HourAggregator, inexactStamp, listHours, type StoredHour } from './stored-hours.ts';
 
 /** One commit adds no further hour once it has this many new rollups, about 25 MB of memory. */
 const COMMIT_ROLLUPS = 100_000;
+/** The start of an hour may hold only staleness markers of the previous hour, and then has no rollup. */
+const MARKER_DELAY_MS_MAX = 5 * 60_000;
 
 /** Keeps a write from recreating the rollups of a deleted host. */
 export interface RollupFence {
@@ -54,7 +56,8 @@ export interface RollupStoreOptions extends PageStoreOptions {
 export type SampleRollups = Pick<
   RollupStore,
   'windowSeconds' | 'build' | 'pages' | 'firstMs' | 'exactHours' | 'merge'
->;
+> &
+  Partial<Pick<RollupStore, 'unbuiltDays'>>;
 
 export class RollupStore {
   /** The window width of the samples. Rollups are built only if it divides an hour. */
@@ -81,6 +84,29 @@ export class RollupStore {
     const [directory] = await backend.directories([{ hostId, window }]);
     const { entries } = decodePageDirectory(directory);
     return entries.reduce((oldestMs, { firstMs }) => Math.min(oldestMs, firstMs), window * 1_000 + DAY_MS);
+  }
+
+  /**
+   * Returns the starts of the days whose rollups end before samples that the host is known to have had.
+   * @param range the windows of samples to check, in Unix seconds.
+   * @param lastMs the time of the host's newest sample, which may have expired.
+   */
+  async unbuiltDays(hostId: string, { start, end }: PageRange, lastMs: number): Promise<number[]> {
+    const hours = await listHours(this.#samples, hostId, start * 1_000, end * 1_000);
+    const timesMs = hours.flatMap((hour) => hour.windows.map(({ window }) => window * 1_000));
+    if (lastMs >= start * 1_000 && lastMs < end * 1_000) timesMs.push(lastMs);
+    const latestByDay = new Map<number, number>();
+    for (const timeMs of timesMs)
+      if (timeMs % HOUR_MS >= MARKER_DELAY_MS_MAX) latestByDay.set(dayStartMs(timeMs), timeMs);
+    if (latestByDay.size === 0) return [];
+    const days = [...latestByDay];
+    const windows = days.map(([dayMs]) => ({ hostId, window: dayMs / 1_000 }));
+    const directories = await this.options.backend.directories(windows);
+    const unbuilt = days.filter(([, latestMs], i) => {
+      const { entries } = decodePageDirectory(directories[i]);
+      return entries.every((entry) => entry.lastMs < hourStartMs(latestMs));
+    });
+    return unbuilt.map(([dayMs]) => dayMs);
   }
 
   /** Returns the starts of the hours in [startMs, endMs) for which the `stamps` of their day are current. */

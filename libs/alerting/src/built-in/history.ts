@@ -1,0 +1,76 @@
+/** The rules about history that is lost, or that will be lost without an operator. */
+import { BROKER, latest, MINUTE, worstOf, type Definition } from './definition.ts';
+
+const STORAGE = 'storage {{ $labels.storage }}';
+const DURATION = '{{ $value | humanizeDuration }}';
+const lossesBy = (cause: string): string =>
+  worstOf(`ringwatch_history_loss_timestamp_seconds{cause="${cause}"}`, 'storage');
+
+const EFFECTIVE_RETENTION = latest('ringwatch_retention_effective_seconds');
+const STORE_USED = `${latest('ringwatch_store_bytes')} / ${latest('ringwatch_store_limit_bytes')}`;
+const EVICTING = `${latest('ringwatch_store_evicting')} > 0`;
+const SIZE_REMEDY = 'Raise --store-bytes-max, send fewer samples, or lower historyRetentionMs to fit.';
+
+export const HISTORY: readonly Definition[] = [
+  {
+    name: 'RingwatchHistoryLost',
+    expression: lossesBy('lost'),
+    forMs: 0,
+    severity: 'critical',
+    summary: `History up to {{ $value | humanizeTimestamp }} is lost from ${STORAGE}; see ringwatch losses`,
+    description:
+      'Queries of that time are partial, and rules that read it cannot resolve their alerts. Check the ' +
+      'persistence of the store, and restore a backup if you have one. Then run `ringwatch losses accept`.',
+  },
+  {
+    name: 'RingwatchHistoryCorrupt',
+    expression: lossesBy('corrupt'),
+    forMs: 0,
+    severity: 'critical',
+    summary: `A query found corrupt history in ${STORAGE}; see ringwatch losses`,
+    description:
+      'Queries of that data are partial, and rules that read it cannot resolve their alerts. Check the ' +
+      'disk, or the programs that write to Redis. Then run `ringwatch losses accept`.',
+  },
+  {
+    name: 'RingwatchHistoryStranded',
+    expression: lossesBy('stranded'),
+    forMs: 0,
+    severity: 'warning',
+    summary: `A route change has left history behind in ${STORAGE}; see ringwatch losses`,
+    description:
+      'Queries stop reading that storage cluster after one retention, which loses its hourly rollups. Run ' +
+      '`ringwatch store move`, or give them up with `ringwatch losses accept`.',
+  },
+  {
+    // The estimate is too high after the ingest rate has risen, so a nearly full store also fires.
+    name: 'RingwatchStoreFillingUp',
+    expression:
+      `${EFFECTIVE_RETENTION} and (${STORE_USED} > 0.9 or ` +
+      `${STORE_USED} > 0.5 and ${EFFECTIVE_RETENTION} < ${latest('ringwatch_retention_seconds')}) ` +
+      `unless ${EVICTING}`,
+    forMs: MINUTE,
+    severity: 'warning',
+    summary: `The store of broker ${BROKER} approaches its size limit, and will hold about ${DURATION}`,
+    description: `At the limit, the store drops its oldest history. ${SIZE_REMEDY}`,
+  },
+  {
+    name: 'RingwatchHistoryEvicted',
+    expression: `${EFFECTIVE_RETENTION} and ${EVICTING}`,
+    forMs: 0,
+    severity: 'warning',
+    summary: `The store of broker ${BROKER} is full, and keeps only about ${DURATION} of history`,
+    description: `Older data remains only as hourly rollups. ${SIZE_REMEDY}`,
+  },
+  {
+    // A failed build is retried at least every 10 minutes.
+    name: 'RingwatchRollupsFailing',
+    expression: 'increase(ringwatch_rollup_errors_total[12m]) > 2',
+    forMs: MINUTE,
+    severity: 'warning',
+    summary: `Broker ${BROKER} cannot build hourly rollups`,
+    description:
+      "Hours without rollups are lost when their retention ends. The broker's log names the error, and the " +
+      'broker retries until it is corrected.',
+  },
+];

@@ -1,0 +1,59 @@
+/**
+ * Finds history in the storage clusters from which hosts were routed away. Queries read it only for one more
+ * retention, so its rollups are lost unless `ringwatch store move` moves them.
+ */
+import { clusterOf, packedTierOf, type HostRecord } from '@ringwatch/partition';
+import type { Replica, StorageTarget } from '@ringwatch/replica';
+import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+import type { FoundLoss } from './found-loss.ts';
+
+export class StrandedHistory {
+  /** The hosts that have left nothing behind, each with the log index of the routes that were checked. */
+  readonly #cleared = new WeakMap<HostRecord, number>();
+
+  /** Returns at most one loss per storage cluster and route change. @throws {Fault} if a store fails. */
+  async find({ state, targets, nowMs }: Replica): Promise<FoundLoss[]> {
+    const { routes } = state;
+    if (!targets.isShared || routes.clusters.length === 1 || routes.periods.length === 1) return [];
+    const { since } = routes;
+    const isFlushed = targets.flushed >= since;
+    const losses: FoundLoss[] = [];
+    for (const host of state.hosts.values()) {
+      if (this.#cleared.get(host) === since) continue;
+      const { hostId } = host;
+      let isClear = isFlushed;
+      for (const tier of routes.historiesOf(hostId)) {
+        const storage = clusterOf(tier);
+        const end = routes.endOf(hostId, tier);
+        const isFormer = tier === packedTierOf(storage) && storage !== routes.clusterAt(hostId, Infinity);
+        if (!isFormer || end === undefined) continue;
+        const until = end.sinceMs / 1_000;
+        if (losses.some((loss) => loss.storage === storage && loss.until >= until)) {
+          isClear = false;
+        } else if (await hasHistory(targets.targetOf(tier), hostId, nowMs / 1_000)) {
+          isClear = false;
+          losses.push({
+            cause: 'stranded',
+            storage,
+            until,
+            detail: `the history of ${hostId} was not moved`,
+          });
+        }
+      }
+      if (isClear) this.#cleared.set(host, since);
+    }
+    return losses;
+  }
+}
+
+async function hasHistory(target: StorageTarget, hostId: string, end: number): Promise<boolean> {
+  const start = end - target.retentionMs(hostId) / 1_000;
+  const { reports } = await target.range(hostId, start, end, 1);
+  if (reports.length > 0) return true;
+  const samples = await target.pages?.(hostId, { start, end, isSchemasOnly: true });
+  if (samples !== undefined && samples.pages.length > 0) return true;
+  const firstRollupMs = await target.sampleRollups?.firstMs(hostId, end);
+  if (Number.isFinite(firstRollupMs)) return true;
+  const rollupSchemas = await target.summaries?.hourSchemas?.(hostId, end - ROLLUP_RETENTION_MS / 1_000, end);
+  return rollupSchemas !== undefined && rollupSchemas.length > 0;
+}

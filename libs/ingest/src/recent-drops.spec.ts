@@ -1,0 +1,52 @@
+import { silentLogger } from '@ringwatch/kernel';
+import { FakeClock } from '@ringwatch/kernel/fake';
+import { DEFAULT_LIMITS, formatSeriesKey } from '@ringwatch/metrics';
+import { SampleBatch } from '@ringwatch/samples';
+import { expect, test } from 'vitest';
+import { RecentDrops } from './recent-drops.ts';
+
+function open() {
+  const clock = new FakeClock();
+  const drops = new RecentDrops(clock, silentLogger);
+  const dropDelta = (sender: string, metric: string) => {
+    const unsupported = { unsupported: { delta: 1, exemplar: 1 }, unsupportedMetrics: { delta: metric } };
+    const request = { batch: new SampleBatch(), metadata: [], invalid: undefined, ...unsupported };
+    drops.recordSamples({ written: 0, refused: 0 }, request, sender);
+  };
+  return { clock, drops, dropDelta };
+}
+
+test('a drop keeps its first metric, and ends ten minutes after its last repeat', async () => {
+  const { clock, drops, dropDelta } = open();
+  dropDelta('web', 'first');
+  await clock.advance(500_000);
+  dropDelta('web', 'second');
+  await clock.advance(500_000);
+  expect(drops.list()).toMatchObject([{ reason: 'delta', sender: 'web', metric: 'first' }]);
+  await clock.advance(100_000);
+  expect(drops.list()).toEqual([]);
+});
+
+test('senders beyond the tenth share one entry', () => {
+  const { drops, dropDelta } = open();
+  for (let i = 0; i < 1_000; i++) dropDelta(`s${i}`, 'm');
+  expect(drops.list().slice(10)).toMatchObject([{ sender: '(others)' }]);
+});
+
+test.each(['"', '\\', '語', '\u0001'])('a name of many %j fits into a self-report', (character) => {
+  const { drops, dropDelta } = open();
+  dropDelta(character.repeat(5_000), character.repeat(5_000));
+  const { sender = '', metric = '' } = drops.list()[0] ?? {};
+  const labels = { reason: 'too_many_reports_per_second', sender, metric };
+  const key = formatSeriesKey('ringwatch_sender_last_drop_timestamp_seconds', labels);
+  expect(Buffer.byteLength(key)).toBeLessThan(DEFAULT_LIMITS.seriesKeyBytesMax);
+});
+
+test('a rejected request is recorded, unless its reason is known or it will be retried', () => {
+  const { drops, dropDelta } = open();
+  dropDelta('explained', 'm');
+  drops.recordResponse(400, 'explained');
+  drops.recordResponse(503, 'retrying');
+  drops.recordResponse(401, 'revoked');
+  expect(drops.list().map(({ reason }) => reason)).toEqual(['delta', 'http_401']);
+});

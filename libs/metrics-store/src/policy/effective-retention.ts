@@ -1,0 +1,25 @@
+/** Estimates how much of the configured retention fits into the embedded store. */
+import type { EmbeddedTables } from '../embedded/embedded-tables.ts';
+
+/** A full store evicts once per window, which is at most an hour wide. */
+const EVICTING_MS = 3_600_000;
+/** In an emptier store, fixed overheads and the first flushes distort the estimate. */
+const ESTIMATED_FROM_FRACTION = 0.01;
+
+export interface EffectiveRetention {
+  /** At most the configured retention. It assumes that history keeps its average size per day. */
+  readonly effectiveMs: number;
+  /** Whether the size limit has recently removed history before its retention ended. */
+  readonly isEvicting: boolean;
+}
+
+export function estimateRetention(tables: EmbeddedTables, retentionMs: number): EffectiveRetention {
+  const { chunks, pages, historyBytes, bytesMax, keptSince, evictedAtMs } = tables;
+  const nowMs = tables.clock.nowMs();
+  const isEvicting = evictedAtMs > nowMs - EVICTING_MS && keptSince * 1_000 > nowMs - retentionMs;
+  const oldestMs = 1_000 * Math.min(chunks.oldestWindow ?? Infinity, pages.oldestWindow ?? Infinity);
+  const usedFraction = historyBytes / bytesMax;
+  if (oldestMs >= nowMs || usedFraction < ESTIMATED_FROM_FRACTION)
+    return { effectiveMs: retentionMs, isEvicting };
+  return { effectiveMs: Math.min(retentionMs, Math.round((nowMs - oldestMs) / usedFraction)), isEvicting };
+}
