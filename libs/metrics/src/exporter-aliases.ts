@@ -11,6 +11,9 @@ export interface ExporterAlias {
   readonly convert?: (value: number, timeMs: number) => number;
 }
 
+/** A report that contains this series has no aliases. */
+export const ALIASES_OFF_METRIC = 'agent_aliases_off';
+
 /** The names to which node exporter only adds its prefix. */
 const PREFIXED = words(`
   boot_time_seconds context_switches_total cpu_seconds_total forks_total load1 load5 load15 uname_info

@@ -23,6 +23,11 @@ export { hasControls, preview } from './plain-text.ts';
 export { causeOfGap, GAP_CAUSES, isRetentionGap, type GapCause } from './gap-cause.ts';
 export { readColumn } from './chunk/read-column.ts';
 export { writeColumn } from './chunk/write-column.ts';
-export { EXPORTER_ALIASES, KERNEL_FIELDS, type ExporterAlias } from './exporter-aliases.ts';
+export {
+  ALIASES_OFF_METRIC,
+  EXPORTER_ALIASES,
+  KERNEL_FIELDS,
+  type ExporterAlias,
+} from './exporter-aliases.ts';
 export { shortestDecimal } from './summary/shortest-decimal.ts';
 export { isReset } from './counter.ts';

@@ -6,10 +6,13 @@ import { ownerOfSeries } from '@ringwatch/samples/internal';
 import { INSTANCE } from '../port/host-labels.ts';
 import type { ListingQuery } from '../promql/series-listings.ts';
 import {
+  ALIASES_OFF_MATCHERS,
   aliasSelectorsOf,
+  findMovedTarget,
   MOUNT_METRIC,
   mountOf,
   nameMatcher,
+  UP_MATCHERS,
   type AliasSelector,
 } from './alias-selector.ts';
 import { PRECEDENCE_MS } from './select-aliases.ts';
@@ -42,8 +45,7 @@ async function listOne(
   if (sources.length === 0) return [];
   const hostIds = [...new Set(sources.map((labels) => labels[INSTANCE] as string))];
   const startMs = Math.min(query.endMs, nowMs) - PRECEDENCE_MS;
-  const stored = await list({ ...query, hostIds, startMs, selectors: [selector.storedMatchers] });
-  const hidden = new Set(stored.map((labels) => ownerOfSeries((name) => labels[name])));
+  const hidden = await listHiddenHosts(selector, { ...query, hostIds, startMs }, list);
   const mounts = selector.needsDevice
     ? await list({ ...query, hostIds, selectors: [[nameMatcher(MOUNT_METRIC)]], sources: 'reports' })
     : [];
@@ -58,4 +60,20 @@ async function listOne(
         devices.get(mountOf(labels))?.map((device) => withLabels(labels, [['device', device]])) ?? [labels],
     )
     .filter((labels) => selector.filter.matches(labels));
+}
+
+async function listHiddenHosts(
+  selector: AliasSelector,
+  query: ListingQuery,
+  list: ListStored,
+): Promise<Set<string>> {
+  const findOwner = (labels: Labels): string => ownerOfSeries((name) => labels[name]);
+  const findTarget = (labels: Labels): string | undefined => findMovedTarget(labels, findOwner(labels));
+  const isMoved = (labels: Labels): boolean => findTarget(labels) !== undefined;
+  const stored = await list({ ...query, selectors: [selector.storedMatchers, ALIASES_OFF_MATCHERS] });
+  const ups = stored.some(isMoved) ? await list({ ...query, selectors: [UP_MATCHERS] }) : [];
+  const targets = new Set(ups.map(findTarget));
+  return new Set(
+    stored.filter((labels) => !isMoved(labels) || targets.has(findTarget(labels))).map(findOwner),
+  );
 }

@@ -1,13 +1,16 @@
 /** Translates a selector of node exporter's names into selectors of the agent's series. */
-import { EXPORTER_ALIASES, type ExporterAlias } from '@ringwatch/metrics/internal';
+import { ALIASES_OFF_METRIC, EXPORTER_ALIASES, type ExporterAlias } from '@ringwatch/metrics/internal';
 import { METRIC_NAME, type Labels, type Matcher } from '@ringwatch/promql';
 import { derivedOf, markReused, withLabels } from '@ringwatch/promql/internal';
+import { hostOfSeries } from '@ringwatch/samples';
 import { REPORT_JOB } from '@ringwatch/samples/internal';
 import { INSTANCE } from '../port/host-labels.ts';
 import { listedValues, SeriesFilter } from '../port/series-filter.ts';
 
 /** The agent's only series of a file system that has the label `device`. It is in every report. */
 export const MOUNT_METRIC = 'filesystem_readonly';
+export const ALIASES_OFF_MATCHERS: readonly Matcher[] = [nameMatcher(ALIASES_OFF_METRIC)];
+export const UP_MATCHERS: readonly Matcher[] = [nameMatcher('up')];
 const UNAME_METRIC = 'uname_info';
 const BY_NAME = new Map(EXPORTER_ALIASES.map((alias) => [alias.name, alias]));
 const OF_REPORTS: Matcher = { name: 'job', type: '=', value: REPORT_JOB };
@@ -88,6 +91,18 @@ function asksForExporter({ name, type, value }: Matcher): boolean {
 /** Whether an alias may have exactly the labels of this stored series. */
 export function mayEqualAlias(labels: Labels): boolean {
   return labels['job'] === REPORT_JOB && BY_NAME.has(labels[METRIC_NAME] ?? '');
+}
+
+/**
+ * Identifies the target of a series that `host_name` moves away from the host of its `instance`. Such a
+ * series hides an alias only while the target's `up` has moved too. Otherwise an exporter of another machine
+ * has exposed the label.
+ */
+export function findMovedTarget(labels: Labels, hostId: string): string | undefined {
+  const instance = labels[INSTANCE];
+  if (labels['host_name'] === undefined || instance === undefined || instance === hostId) return undefined;
+  if (hostOfSeries((name) => (name === INSTANCE ? instance : undefined)) === hostId) return undefined;
+  return JSON.stringify([hostId, instance, labels['job']]);
 }
 
 export function nameMatcher(value: string): Matcher {

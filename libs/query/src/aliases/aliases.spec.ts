@@ -90,6 +90,32 @@ describe.each(['head', 'scan', 'routed'])('through the %s', (path) => {
     expect(await history('node_load1{job="ringwatch"}', 9)).toEqual([1, 0, 0, 0, 0, 0, 0, 0, 1]);
   });
 
+  test('a report with the marker has no aliases', async () => {
+    const { minute, history, run } = start();
+    await minute({ load1: 1 });
+    for (let i = 0; i < 2; i++) await minute({ load1: 2, agent_aliases_off: 1 });
+    expect(await run({ kind: 'series', selectors: ['node_load1'] })).toEqual([]);
+    await minute({ load1: 3 });
+    expect(await history('node_load1', 4)).toEqual([1, 0, 0, 3]);
+    expect(await history('load1', 4)).toEqual([1, 2, 2, 3]);
+  });
+
+  test.each(['b:9100', 'localhost:9100'])(
+    'host_name hides an alias only as a label of the target %s',
+    async (instance) => {
+      const { minute, history, run } = start();
+      const moved = { ...SCRAPED, instance, host_name: 'a' };
+      const up = { __name__: 'up', instance, job: 'node' };
+      const listing = { kind: 'series', selectors: ['node_load1{instance="a"}'] };
+      await minute({ load1: 1 }, [moved, 99], [up, 1], [{ ...up, job: 'other', host_name: 'a' }, 1]);
+      expect(await run(listing)).toHaveLength(1);
+      await minute({ load1: 1 }, [moved, 99], [{ ...up, host_name: 'a' }, 1]);
+      expect(await run(listing)).toEqual([]);
+      expect(await history('node_load1{instance="a"}', 2)).toEqual([1, 0]);
+      expect(await history('node_load1{host_name="a"}', 2)).toEqual([99, 99]);
+    },
+  );
+
   test('a stored series with the labels of an alias continues it', async () => {
     const { minute, history, instant } = start();
     await minute({ load1: 1, load5: 1 });

@@ -8,9 +8,16 @@ import type { QueryContext } from '../query-context.ts';
 import { bytesOfSeries, type RolledSeries } from '../rollups/rolled-series.ts';
 import { select, type SeriesRequest } from '../select/select.ts';
 import { withPlaceholders, withRollups } from './alias-rollups.ts';
-import { MOUNT_METRIC, nameMatcher, type AliasSelector } from './alias-selector.ts';
+import {
+  ALIASES_OFF_MATCHERS,
+  findMovedTarget,
+  MOUNT_METRIC,
+  nameMatcher,
+  UP_MATCHERS,
+  type AliasSelector,
+} from './alias-selector.ts';
 import { MountDevices } from './mount-devices.ts';
-import { presenceOf, unionOf, withoutSpans, type Span } from './time-spans.ts';
+import { intersectSpans, presenceOf, unionOf, withoutSpans, type Span } from './time-spans.ts';
 
 /** A stored sample takes precedence for the default lookback. */
 export const PRECEDENCE_MS = 300_000;
@@ -61,11 +68,7 @@ async function translate(
   const rollups = request.rollups && ({ use: 'present_over_time' } as const);
   // A lookup needs more than the newest sample, because a report may have arrived since the batch was read.
   const lookup = { ...request, hostIds, rollups, firstInstantMs: undefined, countsSeries: false };
-  const hidden = await readPresence(context, {
-    ...lookup,
-    matchers: selector.storedMatchers,
-    sources: 'all',
-  });
+  const hidden = await readHiddenSpans(context, selector, lookup);
   const devices = selector.needsDevice ? await readDevices(context, lookup, batch) : undefined;
   const { convert } = selector.alias;
   const aliases: Series[] = [];
@@ -86,15 +89,45 @@ async function translate(
   return aliases;
 }
 
-/** By host: the spans in which a selected series is present. */
-async function readPresence(context: QueryContext, request: SeriesRequest): Promise<Map<string, Span[]>> {
+/** By host: the spans in which a stored series takes precedence, or the reports have no aliases. */
+async function readHiddenSpans(
+  context: QueryContext,
+  selector: AliasSelector,
+  request: AliasRequest,
+): Promise<Map<string, Span[]>> {
   const startMs = request.startMs - PRECEDENCE_MS;
   const steps = request.steps && { ...request.steps, widthMs: request.steps.widthMs + PRECEDENCE_MS };
+  const widened = { ...request, startMs, steps, ignoresExpiry: true };
   const byHost = new Map<string, Span[]>();
-  for await (const part of read(context, { ...request, startMs, steps, ignoresExpiry: true }))
-    for (const { hostId, series } of part)
-      byHost.set(hostId, unionOf(byHost.get(hostId) ?? [], presenceOf(series, PRECEDENCE_MS)));
+  const byMovedTarget = new Map<string, Span[]>();
+  const movedTo = new Set<string>();
+  for await (const part of read(context, { ...widened, matchers: selector.storedMatchers, sources: 'all' }))
+    for (const { hostId, series } of part) {
+      const target = findMovedTarget(series.labels, hostId);
+      const spans = presenceOf(series, PRECEDENCE_MS);
+      if (target === undefined) addSpans(byHost, hostId, spans);
+      else {
+        addSpans(byMovedTarget, target, spans);
+        movedTo.add(hostId);
+      }
+    }
+
+  const markers = { ...request, matchers: ALIASES_OFF_MATCHERS, ignoresExpiry: true };
+  for await (const part of read(context, { ...markers, sources: 'reports' }))
+    for (const { hostId, series } of part) addSpans(byHost, hostId, presenceOf(series, 1));
+  if (movedTo.size === 0) return byHost;
+
+  const targets = { ...widened, hostIds: [...movedTo], matchers: UP_MATCHERS };
+  for await (const part of read(context, { ...targets, sources: 'samples' }))
+    for (const { hostId, series } of part) {
+      const stored = byMovedTarget.get(findMovedTarget(series.labels, hostId) ?? '') ?? [];
+      addSpans(byHost, hostId, intersectSpans(stored, presenceOf(series, PRECEDENCE_MS)));
+    }
   return byHost;
+}
+
+function addSpans(byKey: Map<string, Span[]>, key: string, spans: readonly Span[]): void {
+  byKey.set(key, unionOf(byKey.get(key) ?? [], spans));
 }
 
 async function readDevices(

@@ -40,6 +40,23 @@ export function unionOf(a: readonly Span[], b: readonly Span[]): Span[] {
   return union;
 }
 
+/** Both arguments have disjoint spans in time order. */
+export function intersectSpans(a: readonly Span[], b: readonly Span[]): Span[] {
+  const shared: Span[] = [];
+  let i = 0;
+  let j = 0;
+  while (i < a.length && j < b.length) {
+    const left = a[i] as Span;
+    const right = b[j] as Span;
+    const fromMs = Math.max(left.fromMs, right.fromMs);
+    const toMs = Math.min(left.toMs, right.toMs);
+    if (fromMs < toMs) shared.push({ fromMs, toMs });
+    if (left.toMs < right.toMs) i++;
+    else j++;
+  }
+  return shared;
+}
+
 /**
  * Replaces the samples in each span with a staleness marker at its start.
  * @param series has no markers.
