@@ -31,7 +31,8 @@ export interface MemoryPlan {
 
 export function planMemory(limits: MemoryLimits): MemoryPlan {
   const { memoryBytes, heapBytes } = limits;
-  const headBytes = limits.headBytes ?? Math.min(HEAD_BYTES_MAX, Math.floor(memoryBytes / 6));
+  // Rules are slow once the index is evicted, so a small broker's head has room for its whole budget.
+  const headBytes = limits.headBytes ?? Math.min(HEAD_BYTES_MAX, Math.floor(memoryBytes / 4));
   const logCacheBytes = limits.logCacheBytes ?? Math.min(LOG_CACHE_BYTES_MAX, Math.floor(memoryBytes / 16));
   const freeBytes = memoryBytes - BASE_BYTES - headBytes * HEAD_OVERHEAD - logCacheBytes;
   const withReserve = Math.max(freeBytes, memoryBytes * SERIES_FRACTION_MIN);
