@@ -110,7 +110,7 @@ groups:
           description: The kernel may soon swap or kill processes. Reduce the load or add memory.
   - name: ringwatch-agents
     interval: 30s
-    limit: 1000
+    limit: 10000
     rules:
       - alert: RingwatchDiscoveryFailing
         expr: max by (job, instance, source) (agent_discovery_problems and
@@ -633,7 +633,8 @@ groups:
           summary: The alerts of {{ if eq $labels.rule "(others)" }}{{ $value }} more rule(s){{ else }}rule {{
             $labels.rule }}{{ end }} exceed the limit
           description: Alerts past the limit are not raised, and the others cannot resolve. Aggregate the expression, or
-            raise --rule-alerts-max.
+            raise --rule-alerts-max. In a built-in rule, this affects only the hosts that `ringwatch alerts`
+            names; send fewer series for them.
       - alert: RingwatchRuleEvaluationsMissed
         expr: increase(ringwatch_rule_evaluations_missed_total[2m]) > 0
         for: 2m

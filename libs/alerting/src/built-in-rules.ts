@@ -5,7 +5,8 @@
  * 1. No expression reads further back than 14 minutes, so the retained log (15 minutes by default) can
  *    answer it while Redis is down.
  * 2. Rules about ringwatch select by metric name only, so they also work on metrics that Prometheus scrapes.
- *    Aggregations keep `job`, which separates the clusters that one Prometheus scrapes.
+ *    Aggregations keep `job`, which separates the clusters that one Prometheus scrapes. In a broker,
+ *    `isolation` restricts them to self-reports.
  * 3. Gauges are read over one minute instead of the lookback of five, so the last values of a stopped process
  *    expire soon. With a `for` of one minute, neither such a value nor a single burst of errors fires a rule.
  * 4. An imported rule replaces the built-in rule of the same name, so new names start with `Ringwatch`.
@@ -43,7 +44,7 @@ export function builtInRulesEvery(intervalMs: number): Rule[] {
 function groupOf(
   group: string,
   definitions: readonly Definition[],
-  { intervalMs = INTERVAL_MS, limit = ALERTS_MAX } = {},
+  { intervalMs = INTERVAL_MS, isolation = 'system' }: Partial<Pick<Rule, 'intervalMs' | 'isolation'>> = {},
 ): readonly Rule[] {
   return definitions.map(({ name, expression, forMs, keepFiringForMs = 0, severity, ...annotations }) => ({
     key: name,
@@ -55,16 +56,17 @@ function groupOf(
     keepFiringForMs,
     labels: { severity },
     annotations,
-    limit,
+    limit: isolation === 'hosts' ? HOST_ALERTS_MAX : ALERTS_MAX,
+    isolation,
     isCapped: true,
     isBuiltIn: true,
   }));
 }
 
 export const BUILT_IN_RULES: readonly Rule[] = [
-  ...groupOf('ringwatch-hosts', HOSTS, { limit: HOST_ALERTS_MAX }),
-  ...groupOf('ringwatch-host-resources', HOST_RESOURCES, { intervalMs: MINUTE, limit: HOST_ALERTS_MAX }),
-  ...groupOf('ringwatch-agents', AGENTS, { intervalMs: 30 * SECOND }),
+  ...groupOf('ringwatch-hosts', HOSTS, { isolation: 'hosts' }),
+  ...groupOf('ringwatch-host-resources', HOST_RESOURCES, { intervalMs: MINUTE, isolation: 'hosts' }),
+  ...groupOf('ringwatch-agents', AGENTS, { intervalMs: 30 * SECOND, isolation: 'hosts' }),
   ...groupOf('ringwatch-connection', CONNECTION),
   ...groupOf('ringwatch-performance', PERFORMANCE),
   ...groupOf('ringwatch-senders', SENDERS),

@@ -13,3 +13,11 @@ export { authorOf, SilenceAdmin } from './silences/silence-admin.ts';
 export { SilenceIndex } from './silences/silence-index.ts';
 export { LISTING_BYTES_MAX } from './evaluation/rules-json.ts';
 export type { EvaluatorOptions } from './evaluation/leader-term.ts';
+export { shareAmongHosts } from './isolation/host-shares.ts';
+export {
+  digestAlert,
+  INPUT_QUOTA,
+  InputFilter,
+  REDUCED_INPUT_QUOTA,
+  type InputPolicy,
+} from './isolation/input-filter.ts';

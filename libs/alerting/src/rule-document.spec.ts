@@ -37,6 +37,7 @@ test('a rule survives the round trip through a document, with any severity or no
   for (const rule of [...BUILT_IN_RULES, ...others])
     expect(ruleOf(rule.key, documentOf(rule), { builtIn: [] })).toEqual({
       ...rule,
+      isolation: undefined,
       isBuiltIn: false,
       isCapped: undefined,
     });

@@ -1,6 +1,6 @@
 /** Turns the documents of the family `alert-rules` into rules, and checks their expressions and templates. */
 import { Fault } from '@ringwatch/kernel';
-import { parse, ParseError, typeOf, type Position } from '@ringwatch/promql';
+import { METRIC_NAME, parse, ParseError, selectorsOf, typeOf, type Position } from '@ringwatch/promql';
 import type { AlertLabels, Rule } from './rule.ts';
 import { compileTemplate, TemplateError } from './template/template.ts';
 
@@ -56,6 +56,7 @@ const DEFAULT_INTERVAL_MS = 15_000;
 export const DEFAULT_LIMIT = 10_000;
 const DEFAULT_RECORDING_LIMIT = 100_000;
 const ALERTING_FIELDS = ['name', 'forMs', 'keepFiringForMs', 'summary', 'annotations'] as const;
+const SOURCE_LABELS = [METRIC_NAME, 'job', 'alertname'];
 const START: Position = { line: 1, column: 1 };
 const SEVERITIES = ['info', 'warning', 'critical'] as const;
 
@@ -107,6 +108,19 @@ export function checkRuleDocument(document: RuleDocument): void {
   throw new Fault('invalid_argument', describe(problems), { reason: problems[0].reason });
 }
 
+/** A document keeps the isolation of its built-in rule, unless it selects another metric, job or alert. */
+function inheritIsolation(expression: string, replaced: Rule | undefined): Rule['isolation'] {
+  if (replaced === undefined) return undefined;
+  const builtIn = new Set(listSources(replaced.expression));
+  return listSources(expression).every((source) => builtIn.has(source)) ? replaced.isolation : undefined;
+}
+
+function listSources(expression: string): string[] {
+  return selectorsOf(parse(expression)).map(({ matchers }) =>
+    JSON.stringify(matchers.filter(({ name }) => SOURCE_LABELS.includes(name))),
+  );
+}
+
 /** Returns the rule of one document, even if it is disabled. */
 export function ruleOf(key: string, document: RuleDocument, defaults: RuleDefaults): Rule {
   const { summary, annotations, record, order, file, queryOffsetMs } = document;
@@ -115,6 +129,7 @@ export function ruleOf(key: string, document: RuleDocument, defaults: RuleDefaul
   const { severity = document.severity, ...labels } = document.labels ?? {};
   const broken = checked.get(document) ?? describe(problemsOf(document));
   checked.set(document, broken);
+  const isolation = broken === '' ? inheritIsolation(document.expression, replaced) : undefined;
   return {
     key,
     name: document.name ?? key,
@@ -127,6 +142,7 @@ export function ruleOf(key: string, document: RuleDocument, defaults: RuleDefaul
     annotations: { ...(summary !== undefined && { summary }), ...annotations },
     limit: document.limit ?? replaced?.limit ?? defaults.limit ?? DEFAULT_LIMIT,
     isBuiltIn: false,
+    ...(isolation !== undefined && { isolation }),
     ...(isRecording && {
       isRecording,
       name: record,

@@ -19,6 +19,8 @@ const RESOLVED_RETENTION_MS = 15 * 60_000;
 export interface Alert extends StoredAlert {
   /** As in {@link RuleSample}. It is not committed, so a new leader learns it from its first evaluation. */
   readonly isReported?: boolean | undefined;
+  /** As in {@link RuleSample}, and not committed either. */
+  readonly hostId?: string | undefined;
 }
 
 /** The alerts of one rule, by {@link alertIdOf}. */
@@ -29,6 +31,8 @@ export interface RuleSample {
   readonly value: number;
   /** Whether the value comes from the reports of the host in `instance`. Undefined if that is unknown. */
   readonly isReported?: boolean | undefined;
+  /** The host whose share the sample uses, in a rule with the isolation `hosts`. */
+  readonly hostId?: string | undefined;
 }
 
 export interface RuleEvaluation {
@@ -68,7 +72,7 @@ export function stateOf(alert: Alert): 'pending' | 'firing' | 'resolved' {
 /**
  * Returns the rule's alerts after one evaluation. The first evaluation starts from an empty map.
  * @throws {Fault} `out_of_range` above the rule's limit; `failed_precondition` if two alerts have equal
- *   labels.
+ *   labels in a rule without isolation.
  */
 export function stepRule(rule: Rule, before: Alerts, evaluation: RuleEvaluation): Alerts {
   const { timeMs, samples, isHeld, queried } = evaluation;
@@ -82,6 +86,8 @@ export function stepRule(rule: Rule, before: Alerts, evaluation: RuleEvaluation)
   for (const sample of samples) {
     const labels = labelsOf(rule, sample, evaluation);
     const id = alertIdOf(labels);
+    // A sender's series may differ only in a label that the rule overwrites, such as `severity`.
+    if (after.has(id) && rule.isolation !== undefined) continue;
     if (after.has(id)) throw duplicateLabels(labels);
     const known = before.get(id);
     const active = known?.resolvedAtMs === undefined ? known : undefined;
@@ -105,6 +111,7 @@ export function stepRule(rule: Rule, before: Alerts, evaluation: RuleEvaluation)
       firstFiredAtMs,
       previous,
       isReported,
+      hostId: sample.hostId,
       queried,
     });
   }

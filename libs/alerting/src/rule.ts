@@ -29,6 +29,11 @@ export interface Rule {
   /** The limit is a default, so a failing evaluation still raises the alerts up to it. */
   readonly isCapped?: true;
   readonly isBuiltIn: boolean;
+  /**
+   * Protects a built-in rule from senders. `system`: the rule reads only self-reports. `hosts`: each host has
+   * a share of the rule's input and alerts.
+   */
+  readonly isolation?: 'system' | 'hosts';
   /** Why the rule cannot be evaluated. A broken rule is listed, and affects no other rule. */
   readonly broken?: string;
 }

@@ -14,6 +14,9 @@ import {
 } from '@ringwatch/host-measures';
 import { INSTANCE, MINUTE, PERCENT, SECOND, type Definition } from './definition.ts';
 
+/** The only rule whose `ALERTS` series the built-in rules read. */
+export const HOST_OFFLINE = 'HostOffline';
+
 /** Synthetic hosts stop reporting when a demo ends. */
 const AGENT_UP = 'up{job="ringwatch", synthetic!="true"}';
 const IS_SCRAPED = `(${LAST_SCRAPE}) > bool time() - ${SILENCE_MAX_SECONDS}`;
@@ -40,7 +43,7 @@ function secondsUntilFull({ names: [, name = ''] }: SourceMetrics, select: Selec
 
 export const HOSTS: readonly Definition[] = [
   {
-    name: 'HostOffline',
+    name: HOST_OFFLINE,
     expression: `(${AGENT_UP} or on (instance) ${EXPORTER_UP} or on (instance) (${STILL_OFFLINE})) == 0`,
     forMs: 30 * SECOND,
     severity: 'critical',

@@ -5,7 +5,7 @@ import { onTestFinished } from 'vitest';
 import { stateOf, type RuleSample } from '../rule-state.ts';
 import type { AlertNotice, Rule } from '../rule.ts';
 import { compileTemplate } from '../template/template.ts';
-import { ALERT_LIMITS, type AlertLimits } from './alert-store.ts';
+import { ALERT_LIMITS, type AlertLimits } from './alert-budget.ts';
 import { ControlModel, ControlReplica } from './control-model.suite.ts';
 import { expandTemplates } from './expansion.ts';
 import type { RuleQuery } from './ports.ts';
@@ -39,6 +39,7 @@ export class Bench {
   readonly written: WrittenSample[] = [];
   hosts = ['a'];
   gaps: string[] = [];
+  truncatedHosts: string[] | undefined;
   isConfigured = true;
   durationMsOf = (_expression: string): number => 1;
   samplesOf = (_query: RuleQuery): RuleSample[] =>
@@ -65,7 +66,8 @@ export class Bench {
       const runQuery = async (expression: string) => this.samplesOf({ ...request, expression });
       const context = { runQuery, compile: compileTemplate, checkpoint: () => undefined };
       const expansions = await expandTemplates(request.templates, samples, context);
-      return { samples, expansions, gaps: this.gaps };
+      const { gaps, truncatedHosts } = this;
+      return { samples, expansions, gaps, ...(truncatedHosts && { truncatedHosts }) };
     };
     const write = async (batch: SampleBatch): Promise<Fault | undefined> => {
       await this.beforeWrite();

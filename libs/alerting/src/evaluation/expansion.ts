@@ -6,7 +6,7 @@
 import type { RuleEvaluation, RuleSample } from '../rule-state.ts';
 import type { AlertLabels, Rule } from '../rule.ts';
 import { failedExpansion, isLiteral, type Template, type TemplateEnvironment } from '../template/template.ts';
-import { ALERT_LIMITS } from './alert-store.ts';
+import { ALERT_LIMITS } from './alert-budget.ts';
 
 /** The annotations of one rule leave most of the alert table to other rules. */
 const CHARACTERS_MAX = ALERT_LIMITS.bytesMax / 4;

@@ -1,10 +1,14 @@
 /** Evaluates the rules and sends their alerts while this broker leads the control group in one Raft term. */
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { Notifier } from '../delivery/notifier.ts';
+import { HOST_OFFLINE } from '../built-in/hosts.ts';
 import { HEARTBEAT, isHeartbeat } from '../heartbeat.ts';
-import type { Rule } from '../rule.ts';
+import { digestAlert } from '../isolation/input-filter.ts';
+import { ownLabelsOf, stateOf } from '../rule-state.ts';
+import { readsAlerts, type Rule } from '../rule.ts';
 import { AlertSender } from './alert-sender.ts';
-import { ALERT_LIMITS, AlertStore, type AlertLimits } from './alert-store.ts';
+import { ALERT_LIMITS, type AlertLimits } from './alert-budget.ts';
+import { AlertStore } from './alert-store.ts';
 import { templatesOf } from './expansion.ts';
 import type { AlertLog, RuleQuery, RuleQueryResult, RuleSource, WriteSamples } from './ports.ts';
 import { QueryDispatcher, type DispatchOptions } from './query-dispatcher.ts';
@@ -116,6 +120,7 @@ export class LeaderTerm {
     const { rules } = source;
     if (rules === this.#rules) return;
     this.#rules = rules;
+    this.store.setRules(rules);
     this.#schedule.update(rules, clock.nowMs());
     for (const [key, { expression }] of this.evaluations) {
       if (this.#schedule.ruleOf(key)?.expression === expression) continue;
@@ -165,7 +170,15 @@ export class LeaderTerm {
     const samplesMax = 1 + rules.reduce((most, { limit }) => Math.max(most, limit), 0);
     const templates = rules.filter(({ isRecording }) => !isRecording).map(templatesOf);
     const sharesBarrier = !this.#schedule.isOrdered(rules[0]);
-    const request = { expression, timeMs, sharesBarrier, queryOffsetMs, samplesMax, templates };
+    const request = {
+      expression,
+      timeMs,
+      sharesBarrier,
+      queryOffsetMs,
+      samplesMax,
+      templates,
+      ...this.#isolate(rules[0]),
+    };
     const startMs = clock.monotonicMs();
     if (this.isOver)
       return { ...request, rules, startMs, result: new Fault('unavailable', 'the term has ended') };
@@ -173,6 +186,14 @@ export class LeaderTerm {
     if (this.#schedule.ruleOf(rules[0].key) === undefined) this.#dispatcher.removeRule(rules[0].key);
     this.#slots.recordDuration(expression, clock.monotonicMs() - startMs);
     return { ...request, rules, startMs, result };
+  }
+
+  #isolate(rule: Rule): Pick<RuleQuery, 'isolation' | 'alertDigests'> {
+    const { isolation } = rule;
+    if (isolation === undefined || !readsAlerts(rule)) return { isolation };
+    const alerts = this.store.read(HOST_OFFLINE)?.alerts.values() ?? [];
+    const active = [...alerts].filter((alert) => stateOf(alert) !== 'resolved');
+    return { isolation, alertDigests: active.map((alert) => digestAlert(ownLabelsOf(alert))) };
   }
 
   /** @param unrecorded the metrics whose recording rules have failed in this run of the task. */
@@ -207,10 +228,10 @@ export class LeaderTerm {
   async #apply(
     rule: Rule,
     timeMs: number,
-    { samples, gaps, expansions }: RuleQueryResult,
+    queried: RuleQueryResult,
     unrecorded: ReadonlySet<string>,
   ): Promise<undefined> {
-    const result = { samples, expansions, gaps: [...gaps, ...unrecordedGaps(rule.expression, unrecorded)] };
+    const result = { ...queried, gaps: [...queried.gaps, ...unrecordedGaps(rule.expression, unrecorded)] };
     if (rule.isRecording) return this.#series.record(rule, timeMs - (rule.queryOffsetMs ?? 0), result);
     return this.#write(rule.key, () => this.#runner.apply(rule, timeMs, result));
   }
@@ -269,6 +290,7 @@ function acceptsResultOf(rule: Rule, queried: Rule): boolean {
   if (rule === queried) return true;
   if (rule.limit > queried.limit || rule.isRecording !== queried.isRecording) return false;
   return (
+    rule.isolation === queried.isolation &&
     rule.queryOffsetMs === queried.queryOffsetMs &&
     textsOf(rule).every((text) => textsOf(queried).includes(text))
   );

@@ -44,6 +44,9 @@ export interface RuleQuery {
   readonly allowsQueries?: boolean;
   /** The gaps of these losses do not make the result partial. */
   readonly acceptedLosses?: readonly Loss[];
+  readonly isolation?: Rule['isolation'];
+  /** With the isolation `hosts`, the query ignores the `ALERTS` series of all other alerts. */
+  readonly alertDigests?: readonly string[];
 }
 
 export interface RuleQueryResult {
@@ -54,6 +57,8 @@ export interface RuleQueryResult {
   readonly work?: number;
   /** The reason for each gap of a partial result. */
   readonly gaps: readonly string[];
+  /** The hosts that exceeded their share of the input or of the result. */
+  readonly truncatedHosts?: readonly string[];
   /** By rule key. */
   readonly expansions: ReadonlyMap<string, Expansion>;
 }

@@ -3,6 +3,7 @@
  * absence from a result may end it. An alert is held, which means that it stays as it is, in three cases:
  *
  * 1. The result is partial or truncated. It can still raise alerts, because outages cause such results.
+ *    In a rule with the isolation `hosts`, a truncation holds only the alerts of the affected hosts.
  * 2. The alert was inherited less than TAKEOVER_HOLD_MS ago. After a failover or a restart, agents may not
  *    have delivered their buffered reports yet. The result may be outdated, so it does not fire either.
  * 3. The alert comes from a definition of the rule that this broker lacks, and its configuration may be
@@ -10,11 +11,12 @@
  */
 import { xxh32 } from '@ringwatch/hash-ring';
 import { Fault, type Clock } from '@ringwatch/kernel';
-import { retireAlerts, stepRule } from '../rule-state.ts';
+import { retireAlerts, stepRule, type Alert } from '../rule-state.ts';
 import type { Rule } from '../rule.ts';
 import type { AlertStore, RuleRecord } from './alert-store.ts';
 import { lookupOf } from './expansion.ts';
 import type { RuleQueryResult, RuleSource } from './ports.ts';
+import { truncateResult } from './truncation.ts';
 
 export const TAKEOVER_HOLD_MS = 30_000;
 
@@ -36,8 +38,7 @@ export class RuleRunner {
   /** @throws {Fault} if the evaluation failed, or after it was applied if it could resolve nothing. */
   async apply(rule: Rule, timeMs: number, result: RuleQueryResult): Promise<void> {
     const { gaps, expansions } = result;
-    const isTruncated = rule.isCapped === true && result.samples.length > rule.limit;
-    const samples = isTruncated ? result.samples.slice(0, rule.limit) : result.samples;
+    const { samples, mayOmit, fault: truncation } = truncateResult(rule, result);
     const { key, expression } = rule;
     const definition = this.#definitionOf(rule);
     const lookup = lookupOf(rule, expansions.get(key), samples);
@@ -45,7 +46,8 @@ export class RuleRunner {
     const isStale = before !== undefined && before.definition !== definition && !this.source.isCurrent(key);
     const inherited = this.#inheritedOf(key)?.alerts;
     const isUnconfirmed = (id: string): boolean => inherited?.has(id) === true;
-    const isHeld = (id: string): boolean => gaps.length > 0 || isTruncated || isStale || isUnconfirmed(id);
+    const isHeld = (id: string): boolean =>
+      gaps.length > 0 || isStale || isUnconfirmed(id) || mayOmit(before?.alerts.get(id) as Alert);
     const alerts = stepRule(rule, before?.alerts ?? new Map(), {
       timeMs,
       samples,
@@ -55,7 +57,7 @@ export class RuleRunner {
     });
     const origin = isStale ? originOf(before) : { expression, definition };
     await this.store.write(key, origin, alerts, this.signal);
-    if (isTruncated) throw truncatedResult(rule);
+    if (truncation !== undefined) throw truncation;
     if (gaps.length > 0) throw partialResult(gaps);
     if (isStale) throw staleRule();
   }
@@ -91,13 +93,6 @@ function partialResult(gaps: readonly string[]): Fault {
   const more = gaps.length > 1 ? ` (and ${gaps.length - 1} more gaps)` : '';
   const detail = `the query result is partial, so alerts can fire but not resolve: ${gaps[0]}${more}`;
   return new Fault('unavailable', detail, { reason: 'partial_result' });
-}
-
-function truncatedResult({ limit }: Rule): Fault {
-  const detail =
-    `the rule yields more than ${limit} alerts, so the others are not raised and none can resolve; ` +
-    'aggregate the expression, or raise --rule-alerts-max';
-  return new Fault('out_of_range', detail, { reason: 'alert_limit' });
 }
 
 function staleRule(): Fault {

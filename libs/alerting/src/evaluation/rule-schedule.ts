@@ -124,7 +124,9 @@ function stepsOf(rules: readonly Rule[]): Step[] {
     const step = steps.at(-1);
     const previous = step?.at(-1);
     const isSameQuery =
-      previous?.expression === rule.expression && previous.queryOffsetMs === rule.queryOffsetMs;
+      previous?.expression === rule.expression &&
+      previous.queryOffsetMs === rule.queryOffsetMs &&
+      previous.isolation === rule.isolation;
     if (isSameQuery && !isOrderDependent(previous)) step?.push(rule);
     else steps.push([rule]);
   }

@@ -18,8 +18,12 @@ export function evaluateStored(
   context: QueryContext,
   owners?: SeriesOwners,
 ): Promise<QueryResult> {
-  const { text, time, lookbackMs, scope, hostIds, sources = 'all' } = query;
-  const source = new StoredSeries(context, scope, { hostIds, sources, onSelected: owners?.record });
+  const { text, time, lookbackMs, scope } = query;
+  const source = new StoredSeries(context, scope, {
+    ...query,
+    onSelected: owners?.record,
+    onTruncated: (hostId) => owners?.truncatedHosts.add(hostId),
+  });
   const options = { ...context.evaluationOptions, source, time, lookbackMs };
   const pushesDown = context.remotePartitions.length > 0 && text.length <= PUSHED_CHARACTERS_MAX;
   const result = pushesDown

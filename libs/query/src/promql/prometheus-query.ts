@@ -9,7 +9,6 @@ import type { StepRange } from '../cache/range-plan.ts';
 import { tsdbStatus } from '../imported/cardinality.ts';
 import { listSampleHosts, writeSamples } from '../imported/sample-export.ts';
 import type { QueryContext } from '../query-context.ts';
-import type { SeriesOwners } from '../typed/series-owners.ts';
 import { evaluateStored, LOOKBACK_MS } from './evaluate-stored.ts';
 import { listMetadata } from './metadata-listing.ts';
 import { parseCached } from './parse-cache.ts';
@@ -70,16 +69,12 @@ async function runExpression(run: Run): Promise<void> {
   await (run.context.profile?.encoding(encode) ?? encode());
 }
 
-export function evaluateRequest(
-  request: QueryRequest,
-  context: QueryContext,
-  owners?: SeriesOwners,
-): Promise<QueryResult> {
+function evaluateRequest(request: QueryRequest, context: QueryContext): Promise<QueryResult> {
   const { resultCache, hasAliases } = context;
   const scope = request.onlyHosts?.patterns;
   const lookbackMs = request.lookbackMs > 0 ? Math.round(request.lookbackMs) : LOOKBACK_MS;
   const evaluateAt = (time: number | StepRange): Promise<QueryResult> =>
-    evaluateStored({ text: request.expression, time, lookbackMs, scope }, context, owners);
+    evaluateStored({ text: request.expression, time, lookbackMs, scope }, context);
   const endMs = Math.round(request.endMs ?? Date.now());
   if (request.kind === 'query') return evaluateAt(endMs);
   const range = { startMs: Math.round(request.startMs ?? endMs), endMs, stepMs: Math.round(request.stepMs) };

@@ -1,29 +1,18 @@
 /** Runs a rule's expression and templates in the query thread, with the limits of every other query. */
 import { compileTemplate, type RuleSample, type Template } from '@ringwatch/alerting';
 import { expandTemplates, type RuleQuery, type RuleQueryResult } from '@ringwatch/alerting/internal';
-import type { QueryRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { isRetentionGap } from '@ringwatch/metrics/internal';
 import type { Missing } from '@ringwatch/replica';
 import { LRUCache } from 'lru-cache';
 import type { QueryContext } from '../query-context.ts';
-import { SeriesOwners } from '../typed/series-owners.ts';
-import { evaluateRequest } from './prometheus-query.ts';
+import { evaluateRule } from './rule-samples.ts';
 
 /** Templates stop after this part of the query's timeout, so that their alerts still fire. */
 const TEMPLATES_UNTIL_PART = 0.5;
 const TIMED_OUT = 'the templates of the rule exceed their time limit';
 const SAMPLE_BYTES = 500;
 const EXPANSION_WORK = 100;
-
-const INSTANT_QUERY = {
-  kind: 'query',
-  stepMs: 0,
-  selectors: [],
-  name: '',
-  lookbackMs: 0,
-  limit: 0,
-} satisfies Partial<QueryRequest>;
 
 /** The size counts characters. */
 const compiledTemplates = new LRUCache<string, Template>({
@@ -33,9 +22,9 @@ const compiledTemplates = new LRUCache<string, Template>({
 });
 
 export async function runRuleQuery(query: RuleQuery, context: QueryContext): Promise<RuleQueryResult> {
-  const { expression, timeMs, queryOffsetMs = 0, samplesMax, externalLabels, externalUrl } = query;
+  const { timeMs, externalLabels, externalUrl } = query;
   const deadlineMs = performance.now() + context.limits.timeoutMs * TEMPLATES_UNTIL_PART;
-  const samples = await evaluateInstant(expression, timeMs - queryOffsetMs, samplesMax, context);
+  const result = await evaluateRule(query, context);
   const gaps = listOpenGaps(query, context);
   let bytes = 0;
   const runQuery = async (text: string): Promise<readonly RuleSample[] | string> => {
@@ -46,7 +35,7 @@ export async function runRuleQuery(query: RuleQuery, context: QueryContext): Pro
     bytes += outcome.length * SAMPLE_BYTES;
     return outcome;
   };
-  const expansions = await expandTemplates(query.templates, samples, {
+  const expansions = await expandTemplates(query.templates, result.samples, {
     timeMs,
     externalLabels,
     externalUrl,
@@ -59,7 +48,7 @@ export async function runRuleQuery(query: RuleQuery, context: QueryContext): Pro
       return context.checkpoint(EXPANSION_WORK + characters);
     },
   });
-  return { samples, gaps, expansions, samplesRead: context.samplesRead, work: context.work };
+  return { ...result, gaps, expansions, samplesRead: context.samplesRead, work: context.work };
 }
 
 /** @returns the reason if the query fails, so that only its template fails. */
@@ -75,7 +64,10 @@ async function runTemplateQuery(
   const timer = setTimeout(() => deadline.abort(new Fault('deadline_exceeded', TIMED_OUT)), timeoutMs);
   try {
     const nested = context.nested(deadline.signal);
-    const samples = await evaluateInstant(expression, query.timeMs, Infinity, nested);
+    const { samples } = await evaluateRule(
+      { expression, timeMs: query.timeMs, samplesMax: Infinity },
+      nested,
+    );
     const gaps = listOpenGaps(query, nested);
     return gaps.length === 0 ? samples : `its result is partial: ${gaps[0]}`;
   } catch (error) {
@@ -84,24 +76,6 @@ async function runTemplateQuery(
   } finally {
     clearTimeout(timer);
   }
-}
-
-async function evaluateInstant(
-  expression: string,
-  endMs: number,
-  samplesMax: number,
-  context: QueryContext,
-): Promise<RuleSample[]> {
-  const owners = new SeriesOwners();
-  const { value } = await evaluateRequest({ ...INSTANT_QUERY, expression, endMs }, context, owners);
-  if (value.type === 'scalar') return [{ labels: {}, value: value.value }];
-  if (value.type !== 'vector')
-    throw new Fault('invalid_argument', `the result is a ${value.type}; use an instant vector or a scalar`);
-  return value.series.slice(0, samplesMax).map(({ labels, values }) => ({
-    labels,
-    value: values[0] as number,
-    isReported: owners.isReported(labels),
-  }));
 }
 
 /**

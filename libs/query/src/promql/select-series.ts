@@ -1,4 +1,5 @@
 /** The series source of PromQL: the distinct stored series, the computed `up`, and aliases. */
+import { InputFilter, type InputPolicy } from '@ringwatch/alerting/internal';
 import type { SeriesKey } from '@ringwatch/metrics';
 import {
   METRIC_NAME,
@@ -22,6 +23,7 @@ import type { RolledSeries } from '../rollups/rolled-series.ts';
 import { rollupRequestOf } from '../rollups/rollup-request.ts';
 import { select } from '../select/select.ts';
 import { copiedSeries, labelledTable, seriesOf } from './host-series.ts';
+import { filterInputs, SELF_REPORTS } from './isolated-inputs.ts';
 import { selectUp } from './select-up.ts';
 import { SeriesJoiner } from './series-joiner.ts';
 import { UP } from './up-series.ts';
@@ -34,6 +36,11 @@ export interface SourceOptions {
   readonly hostIds?: HostIds;
   /** Default: `all`. */
   readonly sources?: 'all' | 'samples';
+  /** Overrides `sources`. */
+  readonly onlySelfReports?: boolean | undefined;
+  readonly inputPolicy?: InputPolicy | undefined;
+  /** Called with a host whose series exceed the quota of `inputPolicy`. */
+  readonly onTruncated?: ((hostId: string) => void) | undefined;
   /** Called with the host of each selected series or table, and with the labels of an imported series. */
   readonly onSelected?: ((hostId: string, imported?: Labels) => void) | undefined;
   /** Called with each selected series that may also be stored under another host. */
@@ -83,20 +90,26 @@ export class StoredSeries implements SeriesSource {
     return reduceRollups(this.context, batch, reduction as RangeReduction);
   }
 
-  async *#inputs(request: SelectRequest): AsyncGenerator<Input> {
+  async *#inputs(selector: SelectRequest): AsyncGenerator<Input> {
     const { context, scope } = this;
     const { hostIds, sources = 'all', onSelected, onSplittable } = this.options;
+    const { onlySelfReports, inputPolicy, onTruncated } = this.options;
+    const request = onlySelfReports
+      ? { ...selector, matchers: [...selector.matchers, SELF_REPORTS] }
+      : selector;
+    const filter = inputPolicy && new InputFilter(inputPolicy, (hostId) => onTruncated?.(hostId));
     const aliases = context.hasAliases ? aliasSelectorsOf(request.matchers) : [];
     const joiner = new SeriesJoiner((bytes) => context.checkMemory(bytes), aliases.length > 0, onSplittable);
     for await (const selected of select(context, {
       ...request,
       scope,
       hostIds,
-      sources,
+      sources: onlySelfReports ? 'reports' : sources,
       decodes: isStored,
       rollups: rollupRequestOf(request.reduction, true),
     })) {
-      if ('host' in selected) yield* this.#joinColumns(selected, joiner);
+      if (filter !== undefined) yield this.#joinSeries(filterInputs(selected, filter, context), joiner);
+      else if ('host' in selected) yield* this.#joinColumns(selected, joiner);
       else yield this.#joinSeries(selected, joiner);
     }
     const unpaired = joiner.enter(undefined);

@@ -94,8 +94,10 @@ export class FragmentCaller {
       context.stalenessMs = Math.max(context.stalenessMs, stalenessMs);
       if (explanation !== undefined) context.profile?.addFragment(explanation);
     }
-    for (const { owners } of targets)
+    for (const { owners, truncatedHosts = [] } of targets) {
       for (const { hostId, imported } of owners) this.owners?.record(hostId, imported);
+      for (const hostId of truncatedHosts) this.owners?.truncatedHosts.add(hostId);
+    }
     return {
       batches: readRows(results.flatMap(({ pieces }) => pieces)),
       warnings: results.flatMap(({ warnings }) => warnings),

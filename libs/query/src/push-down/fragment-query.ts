@@ -16,13 +16,13 @@ const MEMORY_PART = 1 / 4;
 const ROW_WORK = 100;
 
 export async function runFragmentQuery(query: FragmentQuery, whole: QueryContext): Promise<FragmentResult> {
-  const { partitions, hasAliases, stepsMax, bytesMax, hostIds, sources = 'all' } = query;
+  const { partitions, hasAliases, stepsMax, bytesMax } = query;
   const limits = { ...whole.limits, stepsMax, memoryBytesMax: whole.limits.memoryBytesMax * MEMORY_PART };
   const context = whole.with({ partitions, hasAliases, limits });
   const targets = new SelectedTargets();
   const source = new StoredSeries(context, query.scope, {
-    hostIds,
-    sources,
+    ...query,
+    onTruncated: (hostId) => targets.truncatedHosts.add(hostId),
     onSplittable: targets.addSplittable,
     onSelected: query.needsOwners ? targets.addOwner : undefined,
   });

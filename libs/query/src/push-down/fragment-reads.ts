@@ -8,7 +8,9 @@ import type { SourceOptions } from '../promql/select-series.ts';
 
 /** A PromQL query over the stored series. */
 export interface StoredQuery
-  extends Pick<EvaluateOptions, 'time'>, Pick<SourceOptions, 'hostIds' | 'sources'> {
+  extends
+    Pick<EvaluateOptions, 'time'>,
+    Pick<SourceOptions, 'hostIds' | 'sources' | 'onlySelfReports' | 'inputPolicy'> {
   readonly text: string;
   readonly lookbackMs: number;
   /** The host id patterns that the caller may read. Undefined: all hosts. */

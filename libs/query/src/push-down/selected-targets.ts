@@ -14,10 +14,13 @@ export interface Targets {
   readonly owners: readonly Owner[];
   /** One key for each target with a series that may also be stored under another host. */
   readonly splittable: readonly string[];
+  /** As in `SeriesOwners`. Older brokers omit the field. */
+  readonly truncatedHosts?: readonly string[];
 }
 
 /** The query's limit of series bounds both lists. */
 export class SelectedTargets {
+  readonly truncatedHosts = new Set<string>();
   readonly #owners: Owner[] = [];
   readonly #splittable = new Set<string>();
 
@@ -32,8 +35,12 @@ export class SelectedTargets {
   };
 
   encode(): Uint8Array {
-    if (this.#owners.length + this.#splittable.size === 0) return new Uint8Array();
-    return deflateWire({ owners: this.#owners, splittable: [...this.#splittable] } satisfies Targets);
+    if (this.#owners.length + this.#splittable.size + this.truncatedHosts.size === 0) return new Uint8Array();
+    return deflateWire({
+      owners: this.#owners,
+      splittable: [...this.#splittable],
+      truncatedHosts: [...this.truncatedHosts],
+    } satisfies Targets);
   }
 }
 

@@ -52,7 +52,7 @@ export function serveRuleQuery(
 
 function toWire({ samples, expansions, ...rest }: RuleQueryResult): WireResult {
   const texts: Texts = {
-    samples: samples.map(({ labels, isReported }) => ({ labels, isReported })),
+    samples: samples.map(({ value: _value, ...sample }) => sample),
     expansions: Array.from(expansions, ([key, expansion]) => [key, [...expansion]]),
   };
   return { ...rest, values: Float64Array.from(samples, ({ value }) => value), texts: JSON.stringify(texts) };
@@ -62,7 +62,7 @@ function fromWire({ values, texts, ...rest }: WireResult): RuleQueryResult {
   const { samples, expansions } = JSON.parse(texts) as Texts;
   return {
     ...rest,
-    samples: samples.map(({ labels, isReported }, i) => ({ labels, isReported, value: values[i] as number })),
+    samples: samples.map((sample, i) => ({ ...sample, value: values[i] as number })),
     expansions: new Map(expansions.map(([key, entries]) => [key, new Map(entries)])),
   };
 }

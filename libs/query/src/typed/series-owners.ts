@@ -12,6 +12,8 @@ interface Selected {
 }
 
 export class SeriesOwners {
+  /** The hosts whose series exceeded the input quota of a rule. */
+  readonly truncatedHosts = new Set<string>();
   readonly #hosts = new Set<string>();
   /** The hosts of reports, and of the series that rules derived from reports. */
   readonly #reportHosts = new Set<string>();
@@ -49,6 +51,12 @@ export class SeriesOwners {
     const isImported = this.#hostsByInstance.has(instance);
     if (this.#reportHosts.has(instance)) return !isImported || mayBeReportJob(job);
     return isImported ? false : undefined;
+  }
+
+  /** As {@link hostOf}, but labels cannot invent a host: all series without a selected host get ''. */
+  selectedHostOf(labels: Labels): string {
+    const hostId = this.hostOf(labels) ?? '';
+    return this.#hosts.has(hostId) ? hostId : '';
   }
 
   /** The owner, or else the selected host with this `instance`. Undefined if the labels identify no host. */
