@@ -35,9 +35,6 @@ const SPECS = readdirSync(new URL('src', import.meta.url), { recursive: true, en
   .map((file) => `src/${file}`);
 const runsAlone = (spec: string): boolean => ALONE.some((prefix) => spec.startsWith(prefix));
 
-/** A broker preallocates two log segments at startup, which is 128 MiB unless the log limit is small. */
-const LOG_BYTES_MAX = 64 * 1024 * 1024;
-
 /** Detects a hung test. On a saturated machine, a cluster test takes over three minutes. */
 const TIMEOUT_MS = 600_000;
 
@@ -56,7 +53,6 @@ export default vitestConfig({
   maxConcurrency: 2,
   testTimeout: TIMEOUT_MS,
   hookTimeout: TIMEOUT_MS,
-  env: { RINGWATCH_LOG_BYTES_MAX: String(LOG_BYTES_MAX) },
   setupFiles: [fileURLToPath(new URL('./src/self-reports-setup.ts', import.meta.url))],
   sequence: { sequencer: LongestFirst },
   projects: [
