@@ -50,7 +50,12 @@ export const gatewayConfig = z.object({
     .min(0)
     .default(REPLAY_BYTES_MAX)
     .describe('Memory limit for the last 60 s of reports, from which live subscriptions resume'),
-  socketsMax: z.number().int().min(1).default(10_000).describe('Maximum number of concurrent viewers'),
+  socketsMax: z
+    .number()
+    .int()
+    .min(1)
+    .default(10_000)
+    .describe('Maximum number of concurrent viewers; all but the largest client may exceed it by 25%'),
   socketsPerAddressMax: z
     .number()
     .int()

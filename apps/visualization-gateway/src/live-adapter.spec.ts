@@ -62,3 +62,12 @@ test('a frame is rejected if the client lacks its right, although the socket is 
   const guard = admissionOf([], { rights, access: access as Access }).guardOf(viewer('10.0.0.1', ''));
   expect([guard('ping')?.detail, guard('subscribe')]).toEqual(['operate', undefined]);
 });
+
+test('a client that holds all sockets leaves a reserve to others', () => {
+  const admission = admissionOf([], { socketsMax: 8, socketsPerAddressMax: 100 });
+  const leave = Array.from({ length: 8 }, () => admission.enter(viewer('192.0.2.1', '')));
+  expect(admission.refusal(viewer('192.0.2.1', ''))).toMatchObject({ status: 503 });
+  expect(admission.refusal(viewer('192.0.2.2', ''))).toBeUndefined();
+  leave[0]?.();
+  expect(admission.refusal(viewer('192.0.2.1', ''))).toBeUndefined();
+});

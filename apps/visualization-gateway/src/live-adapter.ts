@@ -7,6 +7,7 @@ import type { INestApplicationContext } from '@nestjs/common';
 import { WsAdapter } from '@nestjs/platform-ws';
 import { RIGHTS, type Need } from '@ringwatch/access';
 import { assert, type Fault } from '@ringwatch/kernel';
+import { SharedSlots } from '@ringwatch/kernel/internal/shares';
 import { CLIENT_FRAME_TYPES, type FrameGuard } from '@ringwatch/live';
 import { ClientCounts, countIn } from '@ringwatch/query-frontend';
 import type { statusResponse } from '@ringwatch/query-frontend/response-schemas';
@@ -64,10 +65,11 @@ export class Admission {
   readonly #need: Need;
   readonly #byAddress = new Map<string, number>();
   readonly viewing = new ClientCounts('viewers');
-  #sockets = 0;
+  readonly #sockets: SharedSlots;
 
   constructor(options: AdmissionOptions) {
     this.#options = options;
+    this.#sockets = new SharedSlots(options.socketsMax);
     this.#routes = new GuardedRoutes(options.rights);
     this.#routes.add(UPGRADE, LIVE_PATH);
     for (const type of CLIENT_FRAME_TYPES) this.#routes.add(FRAME, `${LIVE_PATH}/${type}`);
@@ -96,7 +98,7 @@ export class Admission {
   }
 
   refusal(request: ViewerRequest): Refusal | undefined {
-    const { listen, socketsMax, socketsPerAddressMax, readiness, access } = this.#options;
+    const { listen, socketsPerAddressMax, readiness, access } = this.#options;
     if (readiness.draining) return { status: 503, why: 'the gateway is stopping', ...LATER };
     const foreign = hostRefusal(listen, request.headers.host);
     if (foreign !== undefined) return { status: 403, why: foreign.detail };
@@ -110,7 +112,8 @@ export class Admission {
         why: `the client's role allows ${identity.limits.viewers} concurrent viewers`,
         ...LATER,
       };
-    if (this.#sockets >= socketsMax) return { status: 503, why: 'too many viewers', ...LATER };
+    if (!this.#sockets.admits(this.shareKeyOf(request)))
+      return { status: 503, why: 'too many viewers', ...LATER };
     if ((this.#byAddress.get(this.clientOf(request)) ?? 0) >= socketsPerAddressMax) {
       return { status: 429, why: 'too many viewers from this address', ...LATER };
     }
@@ -126,10 +129,11 @@ export class Admission {
     const identity = this.#options.access?.identify(request.headers);
     const countOut = [countIn(this.#byAddress, this.clientOf(request))];
     if (identity !== undefined) countOut.push(this.viewing.enter(identity));
-    this.#sockets++;
+    const shareKey = this.shareKeyOf(request);
+    this.#sockets.acquire(shareKey);
     return () => {
       stopWatching?.();
-      this.#sockets--;
+      this.#sockets.release(shareKey);
       for (const leave of countOut) leave();
     };
   }
@@ -141,6 +145,11 @@ export class Admission {
       // The socket's own right is checked continuously while it is open.
       return need === this.#need ? undefined : this.#options.access?.refusal(headers, need);
     };
+  }
+
+  /** The client whose shares an admitted viewer uses: its token id, or else its address. */
+  shareKeyOf(request: ViewerRequest): string {
+    return this.#options.access?.identify(request.headers).id ?? this.clientOf(request);
   }
 
   /** The address under which a viewer is counted. */

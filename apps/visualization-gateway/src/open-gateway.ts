@@ -7,6 +7,7 @@ import { BrokerQueries, BROKERS_DEFAULT } from '@ringwatch/broker-client';
 import { planBrokerDiscovery, SelfReportClient } from '@ringwatch/broker-client/internal';
 import { followAccess, openConfigReader, type ConfigReader } from '@ringwatch/config-store';
 import { ServiceAddresses } from '@ringwatch/consul-client';
+import { RESERVE_FRACTION } from '@ringwatch/kernel/internal/shares';
 import { systemClock } from '@ringwatch/kernel/system';
 import { jsonText, type LiveFeature } from '@ringwatch/live';
 import {
@@ -198,7 +199,7 @@ function httpOptions(
   if (!hasPage(dashboardDir)) logger.warn({ dashboardDir }, 'no built page here: only the APIs are served');
   return {
     bodyBytesMax: BODY_BYTES_MAX,
-    connectionsMax: config.socketsMax + CONNECTIONS_MAX,
+    connectionsMax: Math.floor(config.socketsMax * (1 + RESERVE_FRACTION)) + CONNECTIONS_MAX,
     connectionsPerAddressMax: config.socketsPerAddressMax + CONNECTIONS_PER_ADDRESS_MAX,
     formPrefix: PROMETHEUS_ROOT,
     allowedOrigins: allowedOriginsOf(config),

@@ -23,8 +23,9 @@ export function openSampleSources(
   });
 }
 
-function encodeFilter({ hosts, metrics }: SampleRequest, scope: HostScope): SampleFilter {
+function encodeFilter({ client, hosts, metrics }: SampleRequest, scope: HostScope): SampleFilter {
   return {
+    client,
     scope: scope.patterns,
     hostIds: hosts.ids ?? [],
     hostGlobs: hosts.globs ?? [],

@@ -32,7 +32,7 @@ export function enterViewer(
     if (reason === RIGHTS_CHANGED) viewer.close(CLOSE_GOING_AWAY, 'rights have changed');
     else viewer.close(CLOSE_POLICY, 'access was withdrawn');
   });
-  hub.enter(viewer, admission.guardOf(request));
+  hub.enter(viewer, admission.guardOf(request), admission.shareKeyOf(request));
   return {
     receive: (text) => hub.receive(viewer, text),
     leave: () => {

@@ -152,6 +152,8 @@ export const ALIASES_VERSION = 8;
 export const LONG_SERIES_VERSION = 8;
 /** The first version with silences. */
 const SILENCES_VERSION = 8;
+/** The first version whose silences name their client. */
+export const SILENCE_SHARES_VERSION = 9;
 /** The first version that deduplicates Prometheus HA pairs. */
 const HA_PAIRS_VERSION = 8;
 /** The first version in which an operator can accept a loss. */
@@ -185,6 +187,7 @@ const KINDS: Readonly<Record<ControlEntry['kind'], number>> = {
 export function versionFor(entry: ControlEntry): number {
   if (entry.kind === 'alerts' && entry.set.some(({ queried }) => queried !== undefined))
     return RULE_FILES_VERSION;
+  if (entry.kind === 'silence' && entry.silence.client !== undefined) return SILENCE_SHARES_VERSION;
   if (entry.kind === 'join' && entry.member.name !== undefined) return MEMBER_NAMES_VERSION;
   if (entry.kind === 'moved' && entry.learners !== undefined) return PARTIAL_PLACEMENT_VERSION;
   if (entry.kind === 'moved' && entry.rising !== undefined) return 2;

@@ -23,9 +23,10 @@ export {
   HOST_KINDS_VERSION,
   LONG_SERIES_VERSION,
   RULE_FILES_VERSION,
+  SILENCE_SHARES_VERSION,
   SAMPLE_ROLLUPS_VERSION,
 } from './control-entry.ts';
-export type { Silence } from './silence-table.ts';
+export { SILENCES_MAX, tooManySilences, type Silence } from './silence-table.ts';
 export { ID_PREFIX_CHARS, isReplaced, memberNameOf } from './member-names.ts';
 export { rulePeersOf } from './rule-peers.ts';
 export {

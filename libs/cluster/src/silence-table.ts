@@ -12,10 +12,14 @@ export interface Silence {
   readonly endsAtMs: number;
   readonly author: string;
   readonly comment: string;
+  /** The token id or address whose share the silence uses. Absent before cluster version 9. */
+  readonly client?: string;
 }
 
 /** The limit on silences that have not ended. As many ended silences are retained. */
-const SILENCES_MAX = 1_000;
+export const SILENCES_MAX = 1_000;
+/** The limit for a silence with a client. Its proposer decides who may use the reserve. */
+const SILENCES_WITH_RESERVE_MAX = 1_250;
 
 export class SilenceTable {
   /** Oldest first. A change replaces the array and never modifies it. */
@@ -33,10 +37,8 @@ export class SilenceTable {
   add(silence: Silence, atMs: number): Fault | undefined {
     if (this.#all.some(({ id }) => id === silence.id)) return undefined;
     const ended = this.#all.filter(({ endsAtMs }) => endsAtMs <= atMs);
-    if (this.#all.length - ended.length >= SILENCES_MAX) {
-      const detail = `cannot add a silence: the limit is ${SILENCES_MAX}; expire or combine other silences`;
-      return new Fault('failed_precondition', detail, { reason: 'too_many_silences' });
-    }
+    const limit = silence.client === undefined ? SILENCES_MAX : SILENCES_WITH_RESERVE_MAX;
+    if (this.#all.length - ended.length >= limit) return tooManySilences();
     const oldest = new Set(ended.toSorted((a, b) => b.endsAtMs - a.endsAtMs).slice(SILENCES_MAX));
     this.#all = [...this.#all.filter((known) => !oldest.has(known)), silence];
     return undefined;
@@ -49,4 +51,9 @@ export class SilenceTable {
       return { ...silence, startsAtMs: Math.min(silence.startsAtMs, atMs), endsAtMs: atMs };
     });
   }
+}
+
+export function tooManySilences(): Fault {
+  const detail = `cannot add a silence: the limit is ${SILENCES_MAX}; expire or combine other silences`;
+  return new Fault('failed_precondition', detail, { reason: 'too_many_silences' });
 }

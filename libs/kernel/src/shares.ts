@@ -76,3 +76,33 @@ export class Shares {
     return this.#holdings;
   }
 }
+
+/** Counts what clients hold open, such as subscriptions, under the policy of {@link Shares}. */
+export class SharedSlots {
+  readonly #holdings = new Holdings();
+  readonly #limit: number;
+  #used = 0;
+
+  constructor(limit: number) {
+    this.#limit = limit;
+  }
+
+  get used(): number {
+    return this.#used;
+  }
+
+  admits(client: string): boolean {
+    // The view is never charged, so it needs no copy.
+    return new Shares(this.#limit, this.#used, () => this.#holdings).admits(client);
+  }
+
+  acquire(client: string): void {
+    this.#used++;
+    this.#holdings.add(client, 1);
+  }
+
+  release(client: string): void {
+    this.#used--;
+    this.#holdings.add(client, -1);
+  }
+}

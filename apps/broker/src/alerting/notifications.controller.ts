@@ -51,14 +51,14 @@ export class NotificationsController {
     _metadata: Metadata,
     call: Call,
   ): Promise<SilencesReply> {
-    const { change, hosts, by } = request;
+    const { change, hosts, by, client } = request;
     if (change === undefined) throw new Fault('invalid_argument', 'the request has no change');
     const limits = { timeoutMs: TIMEOUTS_MS.change, signal: cancellationOf(call) };
     const forwarded = await this.leader.forward<SilencesReply>('ChangeSilence', request, limits);
     if (forwarded !== undefined) return forwarded;
     const silence =
       change.$case === 'create'
-        ? await this.silences.create(change.value, by)
+        ? await this.silences.create(change.value, by, client)
         : await this.silences.expire(change.value, new HostScope(hosts), by);
     return { silences: [silence], warnings: [] };
   }

@@ -61,6 +61,18 @@ export class Reporters {
     return this.#tokenIdentityOf(call)?.name ?? clientName ?? this.ofCall(call).name;
   }
 
+  /** The client of a query or subscription. Only gateways and brokers may name a client of their own. */
+  clientOf(call: Call, forwarded?: string): Pick<Reporter, 'id' | 'name'> {
+    if (forwarded === undefined || !this.#mayForward(call)) return this.ofCall(call);
+    return { id: forwarded, name: forwarded };
+  }
+
+  #mayForward(call: Call): boolean {
+    if (!this.isCertified) return true;
+    const role = memberIn(call.getAuthContext().sslPeerCertificate?.subjectaltname)?.role;
+    return role === 'gateway' || role === 'broker';
+  }
+
   /** Returns the token identity of a TLS client that presented no certificate. */
   #tokenIdentityOf(call: Call): Identity | undefined {
     const lacksCertificate = this.isCertified && call.getAuthContext().sslPeerCertificate === undefined;

@@ -48,7 +48,7 @@ async function startServer(stallMs: number, stopping = new AbortController().sig
   const streamMetrics: MonitorServiceServer['streamMetrics'] = (call) => {
     call.once('cancelled', () => state.closedCalls++);
     streams
-      .serve(call, () => events(call.request.after?.timestamp ?? 0))
+      .serve(call, 'client', () => events(call.request.after?.timestamp ?? 0))
       .subscribe({
         complete: () => call.end(),
         error: (error) => call.emit('error', faultToGrpc(toFault(error))),

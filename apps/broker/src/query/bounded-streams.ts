@@ -3,11 +3,12 @@
  *
  * 1. A stream has one message in flight. The next message is produced after HTTP/2 has sent it.
  * 2. A stream whose client accepts no message for the stall timeout is reset.
- * 3. The number of streams is limited.
+ * 3. The number of streams is limited, with a share per client.
  */
 import { constants, type Http2Stream } from 'node:http2';
 import type { ServerWritableStream } from '@grpc/grpc-js';
 import { assert, Fault, startWatchdog, type Clock } from '@ringwatch/kernel';
+import { SharedSlots } from '@ringwatch/kernel/internal/shares';
 import { Observable } from 'rxjs';
 import { cancellationOf } from './server-stream.ts';
 
@@ -24,26 +25,32 @@ export interface BoundedStreamsOptions {
 type Call<T> = ServerWritableStream<unknown, T>;
 
 export class BoundedStreams {
-  #open = 0;
+  readonly #slots: SharedSlots;
 
-  constructor(private readonly options: BoundedStreamsOptions) {}
+  constructor(private readonly options: BoundedStreamsOptions) {
+    this.#slots = new SharedSlots(options.streamsMax);
+  }
 
   /** Writes directly to the call, because Nest buffers the values of an observable without a limit. */
-  serve<T>(call: Call<T>, messages: (signal: AbortSignal) => AsyncIterable<T>): Observable<never> {
+  serve<T>(
+    call: Call<T>,
+    client: string,
+    messages: (signal: AbortSignal) => AsyncIterable<T>,
+  ): Observable<never> {
     const { name, streamsMax, stopping } = this.options;
     return new Observable((subscriber) => {
-      if (this.#open >= streamsMax) {
+      if (!this.#slots.admits(client)) {
         const detail = `this broker has reached its limit of ${streamsMax} concurrent ${name}; retry later`;
         return subscriber.error(new Fault('resource_exhausted', detail, { reason: 'too_many_streams' }));
       }
       const cancelled = cancellationOf(call);
       const signal = AbortSignal.any([cancelled, stopping]);
       const write = async (): Promise<void> => {
-        this.#open++;
+        this.#slots.acquire(client);
         try {
           for await (const message of messages(signal)) await this.#send(call, message, signal);
         } finally {
-          this.#open--;
+          this.#slots.release(client);
         }
       };
       write().then(

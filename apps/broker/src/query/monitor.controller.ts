@@ -114,9 +114,12 @@ export class MonitorController {
   ): Observable<never> {
     return new Observable((subscriber) => {
       const over = AbortSignal.any([this.lifecycle.signal, this.control.leaving]);
-      const serve = (): Promise<void> => serveSubscription(request, call, this.source, over);
+      const client = this.reporters.clientOf(call, request.samples?.client).id;
+      // Relays pass the filter on to other brokers.
+      const samples = request.samples && { ...request.samples, client };
+      const serve = (): Promise<void> => serveSubscription({ ...request, samples }, call, this.source, over);
       const limit = request.samples === undefined ? this.#subscriptions : this.#sampleSubscriptions;
-      limit.hold(serve).then(
+      limit.hold(client, serve).then(
         () => subscriber.complete(),
         (error: unknown) => subscriber.error(error),
       );

@@ -8,6 +8,7 @@ import { batchEvents, metricsEvents, relayEvents, relaySamples, withHeartbeats }
 import { faultToProblem, isInternal, Lifecycle } from '@ringwatch/service';
 import type { Observable } from 'rxjs';
 import { MemberGuard } from '../cluster/member-guard.ts';
+import { Reporters } from '../ingest/reporters.ts';
 import { BoundedStreams } from './bounded-streams.ts';
 import { ReadPath } from './read-path.ts';
 
@@ -32,6 +33,7 @@ export class StreamController {
     @Inject(ReadPath) private readonly path: ReadPath,
     @Inject(Lifecycle) lifecycle: Lifecycle,
     @Inject(ControlGroup) control: ControlGroup,
+    @Inject(Reporters) private readonly reporters: Reporters,
   ) {
     const stopping = AbortSignal.any([lifecycle.signal, control.leaving]);
     const common = { stallMs: STALL_MS, clock: path.clock, stopping };
@@ -48,7 +50,8 @@ export class StreamController {
     call: ServerWritableStream<wire.StreamMetricsRequest, wire.StreamMetricsEvent>,
   ): Observable<never> {
     const { monitor, clock } = this.path;
-    return this.#streams.serve(call, (signal) =>
+    const client = this.reporters.clientOf(call);
+    return this.#streams.serve(call, client.id, (signal) =>
       withHeartbeats(metricsEvents(monitor, request, signal), HEARTBEAT, clock),
     );
   }
@@ -61,7 +64,8 @@ export class StreamController {
   ): Observable<never> {
     const { monitor, thread, clock } = this.path;
     const source = { monitor, thread, clock, toPublicFault: (fault: Fault) => this.#toPublicFault(fault) };
-    return this.#batches.serve(call, (signal) => batchEvents(source, request, signal));
+    const client = this.reporters.clientOf(call);
+    return this.#batches.serve(call, client.id, (signal) => batchEvents(source, request, signal));
   }
 
   @GrpcMethod('PeerService', 'Relay')
@@ -71,7 +75,8 @@ export class StreamController {
     call: ServerWritableStream<wire.RelayRequest, wire.SubscribeEvent>,
   ): Observable<never> {
     const relays = samples === undefined ? this.#relays : this.#sampleRelays;
-    return relays.serve(call, (signal) => {
+    const client = this.reporters.clientOf(call, samples?.client);
+    return relays.serve(call, client.id, (signal) => {
       if (cursor === undefined) throw new Fault('invalid_argument', 'the relay has no cursor; set `cursor`');
       if (samples !== undefined) return relaySamples(this.path.feeds, cursor, samples, signal);
       return relayEvents(this.path.feeds, cursor, signal);

@@ -98,6 +98,7 @@ export class AlertsController {
     const identity = this.clients.identify(reply.request.headers);
     return {
       name: identity?.name,
+      client: this.clients.keyOf(reply.request.raw),
       scope: identity?.reads ?? HostScope.ALL,
       signal: disconnectSignal(reply.raw),
     };

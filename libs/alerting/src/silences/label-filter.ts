@@ -6,6 +6,8 @@ import type { AlertLabels } from '../rule.ts';
 
 export interface LabelTest extends Matcher {
   readonly accepts: (value: string) => boolean;
+  /** False if the test only compares strings. */
+  readonly isRegex: boolean;
 }
 
 const TEXT_LENGTH_MAX = 4_096;
@@ -81,7 +83,7 @@ function compileTest(matcher: Matcher): LabelTest {
   }
   if (size > REGEX_INSTRUCTIONS_MAX)
     throw invalid(`${subject} has ${size} instructions (limit ${REGEX_INSTRUCTIONS_MAX}); shorten it`);
-  return { ...matcher, accepts: compileMatcher(matcher) };
+  return { ...matcher, accepts: compileMatcher(matcher), isRegex: needsRegex(matcher) };
 }
 
 function invalid(problem: string): Fault {

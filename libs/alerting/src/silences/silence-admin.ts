@@ -1,13 +1,19 @@
 /** Validates, creates, expires and lists silences for a caller with a scope of hosts. */
 import type { HostScope } from '@ringwatch/access';
 import type { ControlEntry } from '@ringwatch/cluster';
-import type { Silence } from '@ringwatch/cluster/internal';
+import {
+  SILENCE_SHARES_VERSION,
+  SILENCES_MAX,
+  tooManySilences,
+  type Silence,
+} from '@ringwatch/cluster/internal';
 import { Fault, type Clock } from '@ringwatch/kernel';
+import { Holdings, Shares, UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
 import { LabelFilter } from './label-filter.ts';
 
 /** The leader's replica of the control group. */
 export interface SilenceLog {
-  readonly state: { readonly silences: readonly Silence[] };
+  readonly state: { readonly silences: readonly Silence[]; readonly clusterVersion: number };
   proposeHere(entry: ControlEntry): Promise<void>;
 }
 
@@ -20,10 +26,15 @@ const LENGTHS_MAX = [
 ] as const;
 /** With 1,000 silences that have not ended, a listing fits in one gRPC message. */
 const BYTES_MAX = 3_584;
+/** The silences in the reserve must fit in the rest of that message. */
+const RESERVE_BYTES_MAX = 1_024;
 /** The ended silences in a listing, if they ended within a day. */
 const LISTED_ENDED_MAX = 100;
 
 export class SilenceAdmin {
+  /** They count towards the shares, so that concurrent requests cannot take the reserve. */
+  readonly #proposed = new Set<Silence>();
+
   constructor(
     private readonly log: SilenceLog,
     private readonly clock: Clock,
@@ -38,11 +49,19 @@ export class SilenceAdmin {
   }
 
   /** Idempotent by id. A start in the past means now. @param by the caller's name, for the audit trail. */
-  async create(wanted: Silence, by: string | undefined): Promise<Silence> {
+  async create(wanted: Silence, by: string | undefined, client = by ?? UNKNOWN_CLIENT): Promise<Silence> {
     const atMs = this.clock.nowMs();
     const silence = { ...wanted, startsAtMs: Math.max(wanted.startsAtMs, atMs) };
     checkSilence(silence, atMs);
-    await this.log.proposeHere({ kind: 'silence', silence, atMs, by });
+    const hasShares = this.log.state.clusterVersion >= SILENCE_SHARES_VERSION;
+    if (hasShares) this.#checkShare(silence, client, atMs);
+    const stored = hasShares ? { ...silence, client } : silence;
+    this.#proposed.add(stored);
+    try {
+      await this.log.proposeHere({ kind: 'silence', silence: stored, atMs, by });
+    } finally {
+      this.#proposed.delete(stored);
+    }
     return this.log.state.silences.find(({ id }) => id === silence.id) ?? silence;
   }
 
@@ -51,6 +70,23 @@ export class SilenceAdmin {
     this.#find(id, scope);
     await this.log.proposeHere({ kind: 'unsilence', id, atMs: this.clock.nowMs(), by });
     return this.#find(id, scope);
+  }
+
+  #checkShare(silence: Silence, client: string, nowMs: number): void {
+    const all = [...this.log.state.silences, ...this.#proposed];
+    const open = all.filter(({ endsAtMs }) => endsAtMs > nowMs);
+    if (open.length < SILENCES_MAX || all.some(({ id }) => id === silence.id)) return;
+    // A silence that has just been applied is in both lists.
+    const clientsById = new Map(open.map((known) => [known.id, known.client ?? UNKNOWN_CLIENT]));
+    const holdings = new Holdings();
+    for (const holder of clientsById.values()) holdings.add(holder, 1);
+    if (!new Shares(SILENCES_MAX, clientsById.size, () => holdings).admits(client)) throw tooManySilences();
+    const bytes = Buffer.byteLength(JSON.stringify(silence));
+    if (clientsById.size < SILENCES_MAX || bytes <= RESERVE_BYTES_MAX) return;
+    const detail =
+      `cannot add a silence of ${bytes} bytes: beyond ${SILENCES_MAX} silences, the limit is ` +
+      `${RESERVE_BYTES_MAX} bytes; shorten it, or expire other silences`;
+    throw new Fault('failed_precondition', detail, { reason: 'too_many_silences' });
   }
 
   #find(id: string, scope: HostScope): Silence {

@@ -79,9 +79,12 @@ export class SilenceIndex {
       const labels = { ...this.externalLabels, ...alert.labels };
       const matching: Silence[] = [];
       for (const [name, index] of byName) {
-        for (const candidate of candidatesOf(index, labelOf(labels, name))) {
+        const value = labelOf(labels, name);
+        const candidates = index.byValue.get(value) ?? (await findCandidates(index, value, slices));
+        for (const candidate of candidates) {
           if (candidate.silence.endsAtMs <= fromMs) continue;
-          if (matches(candidate, alert, labels)) matching.push(candidate.silence);
+          const isMatch = isInScope(candidate, alert) && (await matchesRest(candidate, labels, slices));
+          if (isMatch) matching.push(candidate.silence);
           await slices.pause();
         }
       }
@@ -114,8 +117,16 @@ function compileSilence(silence: Silence): CompiledSilence {
   return { silence, filter, scope: new HostScope(silence.hosts), key: key as LabelTest };
 }
 
-function candidatesOf({ silences, byValue }: LabelIndex, value: string): readonly CompiledSilence[] {
-  const candidates = byValue.get(value) ?? silences.filter(({ key }) => key.accepts(value));
+async function findCandidates(
+  { silences, byValue }: LabelIndex,
+  value: string,
+  slices: TimeSlices,
+): Promise<readonly CompiledSilence[]> {
+  const candidates: CompiledSilence[] = [];
+  for (const silence of silences) {
+    if (silence.key.accepts(value)) candidates.push(silence);
+    if (silence.key.isRegex) await slices.pause();
+  }
   if (byValue.size >= CACHED_VALUES_MAX) byValue.clear();
   byValue.set(value, candidates);
   return candidates;
@@ -128,10 +139,24 @@ function coversPeriod(silences: readonly Silence[], fromMs: number, toMs: number
   return untilMs > Math.max(fromMs, toMs);
 }
 
-function matches({ filter, scope }: CompiledSilence, alert: AlertIdentity, labels: AlertLabels): boolean {
-  if (scope.isAll) return filter.matches(labels);
+/** Tests the matchers other than the key. */
+async function matchesRest(
+  { filter, key }: CompiledSilence,
+  labels: AlertLabels,
+  slices: TimeSlices,
+): Promise<boolean> {
+  for (const test of filter.tests) {
+    if (test === key) continue;
+    if (!test.accepts(labelOf(labels, test.name))) return false;
+    if (test.isRegex) await slices.pause();
+  }
+  return true;
+}
+
+function isInScope({ filter, scope }: CompiledSilence, alert: AlertIdentity): boolean {
+  if (scope.isAll) return true;
   // A match on a label that the author cannot read would reveal its value.
   if (filter.tests.some(({ name }) => alert.queried?.labels.includes(name))) return false;
   const hostId = hostOf({ ...alert, labels: ownLabelsOf(alert) });
-  return hostId !== undefined && scope.has(hostId) && filter.matches(labels);
+  return hostId !== undefined && scope.has(hostId);
 }

@@ -1,19 +1,26 @@
 import { HostScope } from '@ringwatch/access';
-import { ControlState, versionFor } from '@ringwatch/cluster';
+import { CLUSTER_VERSION, ControlState, versionFor } from '@ringwatch/cluster';
+import { TimeSlices } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { ControlModel } from '../evaluation/control-model.suite.ts';
-import { SilenceAdmin } from './silence-admin.ts';
+import { SilenceAdmin, type SilenceLog } from './silence-admin.ts';
 import { SilenceIndex } from './silence-index.ts';
 
 const HOUR = 3_600_000;
 
-function setUp() {
+function setUp(clusterVersion = CLUSTER_VERSION) {
   const clock = new FakeClock();
   const group = new ControlModel(clock);
-  const admin = new SilenceAdmin(group, clock);
+  const log: SilenceLog = {
+    get state() {
+      return { silences: group.state.silences, clusterVersion };
+    },
+    proposeHere: (entry) => Promise.resolve().then(() => group.proposeHere(entry)),
+  };
+  const admin = new SilenceAdmin(log, clock);
   const index = new SilenceIndex(() => group.state.silences, clock, { site: 'west' });
-  const add = (id: string, matchers: string, more = {}) =>
+  const add = (id: string, matchers: string, more = {}, client = 'ops') =>
     admin.create(
       {
         id,
@@ -26,6 +33,7 @@ function setUp() {
         ...more,
       },
       'ops',
+      client,
     );
   const isSilenced = async (labels: object, more = {}) =>
     (await index.findSilenced([{ labels: { alertname: 'Down', ...labels }, ...more }])).size === 1;
@@ -78,5 +86,38 @@ test('the table is bounded and idempotent, is in snapshots, and needs cluster ve
   }
   const { silences } = new ControlState(group.state.snapshot());
   expect(silences).toHaveLength(2_000);
-  expect(versionFor({ kind: 'silence', silence: silences[0]!, atMs: 0 })).toBe(8);
+  const { client: _, ...unowned } = silences[0]!;
+  expect(versionFor({ kind: 'silence', silence: unowned, atMs: 0 })).toBe(8);
+  expect(versionFor({ kind: 'silence', silence: silences[0]!, atMs: 0 })).toBe(9);
+});
+
+test("a client's concurrent requests reach the limit, and leave the reserve to others", async () => {
+  const { group, add } = setUp();
+  const flood = (client: string, length: number) =>
+    Promise.allSettled(Array.from({ length }, (_, i) => add(`${client} ${i}`, 'a=b', {}, client)));
+  await flood('web', 1_300);
+  expect(group.state.silences).toHaveLength(1_000);
+  await flood('db', 300);
+  expect(await add('own', 'a=b')).toMatchObject({ client: 'ops' });
+  await expect(add('long', 'a=b', { comment: 'x'.repeat(1_000) })).rejects.toThrow('shorten it');
+});
+
+test('before cluster version 9, silences have no client and no reserve', async () => {
+  const { group, add } = setUp(8);
+  for (let i = 0; i < 1_000; i++) await add(`${i}`, 'a=b', {}, 'web');
+  await expect(add('own', 'a=b')).rejects.toMatchObject({ reason: 'too_many_silences' });
+  expect(Buffer.concat(group.entries).toString()).not.toContain('client');
+});
+
+test.each([
+  ['silences', 20, 'p=~".*a.{4}b.*"'],
+  ['matchers', 1, Array(20).fill('p=~".*a.{4}a.*"').join()],
+])('matching pauses between the regular expressions of 20 %s', async (_kind, count, matchers) => {
+  const { add, isSilenced } = setUp();
+  for (let i = 0; i < count; i++) await add(`${i}`, matchers);
+  await isSilenced({}); // Builds the index.
+  const pause = vi.spyOn(TimeSlices.prototype, 'pause');
+  onTestFinished(() => pause.mockRestore());
+  await isSilenced({ p: 'a'.repeat(200) });
+  expect(pause.mock.calls.length).toBeGreaterThanOrEqual(20);
 });

@@ -11,6 +11,7 @@
  * 6. A tick visits only the groups and viewers that have work.
  */
 import type { Clock } from '@ringwatch/kernel';
+import { UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
 import { LiveChannel } from '../channel.ts';
 import { compileFilter } from '../filter.ts';
 import {
@@ -143,7 +144,7 @@ export class LiveHub {
     }
   }
 
-  enter(viewer: Viewer, guard?: FrameGuard): void {
+  enter(viewer: Viewer, guard?: FrameGuard, client: string = UNKNOWN_CLIENT): void {
     const { clock, intervalMs, backends, status, features, samples: source } = this.#options;
     const link: SampleLink = {
       moment: (earlier?: SessionMoment) => ({
@@ -153,7 +154,7 @@ export class LiveHub {
       }),
       perform: (effects, shared) => this.#perform(state, effects, shared),
     };
-    const samples = source && new ViewerSamples(source, link, clock);
+    const samples = source && new ViewerSamples(source, link, clock, client);
     const session = new LiveSession(guard, samples);
     const state: ViewerState = { ...link, viewer, samples, session, subscriptions: new Map() };
     this.#viewers.set(viewer, state);

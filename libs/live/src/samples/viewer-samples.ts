@@ -1,5 +1,6 @@
 /** Opens and closes one viewer's subscriptions to samples, within the gateway's limit. */
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
+import { SharedSlots } from '@ringwatch/kernel/internal/shares';
 import type { HostFilter, MetricFilter, SubscribeFrame } from '../frame.ts';
 import type { FeedEvent } from '../hub/report-feed.ts';
 import { SAMPLE_SUBSCRIPTIONS_MAX } from '../limits.ts';
@@ -9,11 +10,15 @@ import { SampleStream, type SampleLink } from './sample-stream.ts';
 import { SourceHealth } from './source-health.ts';
 
 /** Counts the subscriptions to samples of all hubs of a gateway. */
-export class SampleSlots {
-  used = 0;
+export class SampleSlots extends SharedSlots {
+  constructor() {
+    super(SAMPLE_SUBSCRIPTIONS_MAX);
+  }
 }
 
 export interface SampleRequest {
+  /** The viewer's token id, or else its address. */
+  readonly client: string;
   readonly hosts: HostFilter;
   readonly metrics: MetricFilter;
   readonly cursors: readonly SampleCursor[];
@@ -35,6 +40,7 @@ export class ViewerSamples implements SampleSubscriptions {
     private readonly source: SampleSource,
     private readonly link: SampleLink,
     private readonly clock: Clock,
+    private readonly client: string,
   ) {}
 
   get size(): number {
@@ -47,11 +53,11 @@ export class ViewerSamples implements SampleSubscriptions {
 
   open(frame: SubscribeFrame): Fault | undefined {
     const { slots } = this.source;
-    if (!this.has(frame.id) && slots.used >= SAMPLE_SUBSCRIPTIONS_MAX) return limitFault();
+    if (!this.has(frame.id) && !slots.admits(this.client)) return limitFault();
     this.close(frame.id);
     const stop = new AbortController();
     this.#open.set(frame.id, stop);
-    slots.used++;
+    slots.acquire(this.client);
     void this.#serve(frame, stop.signal);
     return undefined;
   }
@@ -60,7 +66,7 @@ export class ViewerSamples implements SampleSubscriptions {
     const stop = this.#open.get(id);
     if (stop === undefined) return;
     this.#open.delete(id);
-    this.source.slots.used--;
+    this.source.slots.release(this.client);
     stop.abort();
   }
 
@@ -69,12 +75,12 @@ export class ViewerSamples implements SampleSubscriptions {
   }
 
   async #serve({ id, from, hosts = {}, metrics = {} }: SubscribeFrame, signal: AbortSignal): Promise<void> {
-    const { source, link, clock } = this;
+    const { source, link, clock, client } = this;
     const progress = new SampleProgress(from);
     const health = new SourceHealth(source.describeFault);
     const stream = new SampleStream({ id, link, progress, health, clock, signal });
     try {
-      await stream.forward(source.subscribe({ hosts, metrics, cursors: progress.cursors(), signal }));
+      await stream.forward(source.subscribe({ client, hosts, metrics, cursors: progress.cursors(), signal }));
     } catch (error) {
       if (signal.aborted) return;
       this.close(id);

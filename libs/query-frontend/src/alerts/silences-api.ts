@@ -12,6 +12,8 @@ import type { Caller } from './rules-api.ts';
 export interface NamedCaller extends Caller {
   /** Undefined if authentication is off. */
   readonly name: string | undefined;
+  /** The token id, or else the address. */
+  readonly client: string;
 }
 
 type Silence = SilencesReply['silences'][number];
@@ -73,9 +75,9 @@ export class SilencesApi {
 
   async #change(
     change: ChangeSilenceRequest['change'],
-    { scope, name, signal }: NamedCaller,
+    { scope, name, client, signal }: NamedCaller,
   ): Promise<SilenceResponse> {
-    const request = { change, hosts: scope.patterns, by: name };
+    const request = { change, hosts: scope.patterns, by: name, client };
     const { silences } = await this.brokers.changeSilence(request, signal).catch(throwForClient);
     const silence = silences[0] as Silence;
     this.#known = [...this.#known.filter(({ id }) => id !== silence.id), silence];

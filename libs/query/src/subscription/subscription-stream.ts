@@ -5,6 +5,7 @@
 import { once, type EventEmitter } from 'node:events';
 import type { SubscribeEvent, SubscribeRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
+import { SharedSlots } from '@ringwatch/kernel/internal/shares';
 import { IDLE_MS, type FeedCursor } from '@ringwatch/replica';
 import { IDLE, idleAt, messagesOf, SentSchemas, STREAMS_SAMPLES, unreachableAt } from './feed-messages.ts';
 import { readMergedFeed } from './merged-feed.ts';
@@ -21,28 +22,30 @@ const SUBSCRIPTIONS_MAX = { reports: 64, samples: 128 };
 
 /** Counts the subscriptions of one broker. */
 export class SubscriptionLimit {
-  #open = 0;
+  readonly #slots: SharedSlots;
 
-  constructor(private readonly content: 'reports' | 'samples' = 'reports') {}
+  constructor(private readonly content: 'reports' | 'samples' = 'reports') {
+    this.#slots = new SharedSlots(SUBSCRIPTIONS_MAX[content]);
+  }
 
   /**
    * Runs `serve` in a subscription slot.
    * @throws {Fault} `resource_exhausted` / `too_many_subscriptions`.
    */
-  async hold(serve: () => Promise<void>): Promise<void> {
+  async hold(client: string, serve: () => Promise<void>): Promise<void> {
     const limit = SUBSCRIPTIONS_MAX[this.content];
-    if (this.#open >= limit) {
+    if (!this.#slots.admits(client)) {
       const detail = `this broker has reached its limit of ${limit} subscriptions to ${this.content}`;
       throw new Fault('resource_exhausted', detail, {
         reason: 'too_many_subscriptions',
         retryAfterMs: 5_000,
       });
     }
-    this.#open++;
+    this.#slots.acquire(client);
     try {
       await serve();
     } finally {
-      this.#open--;
+      this.#slots.release(client);
     }
   }
 }

@@ -132,9 +132,14 @@ export interface ChangeSilenceRequest {
     | undefined;
   /** The client's name, for the audit trail. */
   readonly by?: string | undefined;
-  readonly change: { readonly $case: "create"; readonly value: Silence } | //
-  /** The id of a silence. */
-  { readonly $case: "expire"; readonly value: string } | undefined;
+  readonly change:
+    | { readonly $case: "create"; readonly value: Silence }
+    | //
+    /** The id of a silence. */
+    { readonly $case: "expire"; readonly value: string }
+    | undefined;
+  /** The token id or the address of the client, whose share a new silence uses. */
+  readonly client?: string | undefined;
 }
 
 export interface SilencesReply {
@@ -906,6 +911,8 @@ export interface SampleFilter {
   readonly metricNames: readonly string[];
   readonly metricGlobs: readonly string[];
   readonly seriesKeys: readonly string[];
+  /** A gateway's own client, whose share the subscription uses. With TLS, other callers cannot set it. */
+  readonly client?: string | undefined;
 }
 
 export interface SampleFilter_LabelsEntry {
@@ -1433,7 +1440,7 @@ export const ListSilencesRequest: MessageFns<ListSilencesRequest> = {
 };
 
 function createBaseChangeSilenceRequest(): ChangeSilenceRequest {
-  return { hosts: [], isLocal: undefined, by: undefined, change: undefined };
+  return { hosts: [], isLocal: undefined, by: undefined, change: undefined, client: undefined };
 }
 
 export const ChangeSilenceRequest: MessageFns<ChangeSilenceRequest> = {
@@ -1454,6 +1461,9 @@ export const ChangeSilenceRequest: MessageFns<ChangeSilenceRequest> = {
       case "expire":
         writer.uint32(42).string(message.change.value);
         break;
+    }
+    if (message.client !== undefined) {
+      writer.uint32(50).string(message.client);
     }
     return writer;
   },
@@ -1509,6 +1519,14 @@ export const ChangeSilenceRequest: MessageFns<ChangeSilenceRequest> = {
             }
 
             message.change = { $case: "expire", value: reader.string() };
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.client = reader.string();
             continue;
           }
         }
@@ -6472,7 +6490,16 @@ export const SubscribeRequest: MessageFns<SubscribeRequest> = {
 };
 
 function createBaseSampleFilter(): SampleFilter {
-  return { scope: [], hostIds: [], hostGlobs: [], labels: {}, metricNames: [], metricGlobs: [], seriesKeys: [] };
+  return {
+    scope: [],
+    hostIds: [],
+    hostGlobs: [],
+    labels: {},
+    metricNames: [],
+    metricGlobs: [],
+    seriesKeys: [],
+    client: undefined,
+  };
 }
 
 export const SampleFilter: MessageFns<SampleFilter> = {
@@ -6497,6 +6524,9 @@ export const SampleFilter: MessageFns<SampleFilter> = {
     }
     for (const v of message.seriesKeys) {
       writer.uint32(58).string(v!);
+    }
+    if (message.client !== undefined) {
+      writer.uint32(66).string(message.client);
     }
     return writer;
   },
@@ -6571,6 +6601,14 @@ export const SampleFilter: MessageFns<SampleFilter> = {
             }
 
             message.seriesKeys.push(reader.string());
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.client = reader.string();
             continue;
           }
         }
