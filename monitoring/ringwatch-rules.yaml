@@ -271,8 +271,8 @@ groups:
         annotations:
           summary: Broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} has a p99 query latency
             of {{ $value | humanizeDuration }}
-          description: Queries and rules may time out. Narrow the most expensive queries, enlarge the query caches, or
-            add brokers.
+          description: Queries and rules may time out. Search the log of the broker for "slow query", which names each
+            costly query and its client. Narrow these queries, enlarge the query caches, or add brokers.
       - alert: RingwatchReportsRejected
         expr: sum by (job) (rate(ringwatch_reports_total{outcome="refused"}[1m])) / sum by (job)
           (rate(ringwatch_reports_total[1m])) > 0.05

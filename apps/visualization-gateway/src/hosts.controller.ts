@@ -30,12 +30,12 @@ export class HostsController {
     batch: (queries, query, signal) => queries.hosts(query, signal),
   })
   async list(
-    @Headers() headers: IncomingHttpHeaders,
+    @Req() { raw, headers }: FastifyRequest,
     @Query() query: z.output<typeof hostsQuery>,
     @ClientSignal() signal: AbortSignal,
   ): Promise<z.output<typeof hostsResponse>> {
     const { queries } = await this.views.begun(headers);
-    return queries.hosts(query, signal);
+    return queries.forClient(this.clients.describe(raw)).hosts(query, signal);
   }
 
   @Route({

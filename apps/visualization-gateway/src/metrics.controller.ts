@@ -1,6 +1,5 @@
-import type { IncomingHttpHeaders } from 'node:http';
-import { Controller, Headers, Query, Req, UseInterceptors } from '@nestjs/common';
-import { FleetViews } from '@ringwatch/query-frontend';
+import { Controller, Query, Req, UseInterceptors } from '@nestjs/common';
+import { FleetViews, type FleetView } from '@ringwatch/query-frontend';
 import {
   aggregateResponse,
   latestResponse,
@@ -8,6 +7,7 @@ import {
   topResponse,
 } from '@ringwatch/query-frontend/response-schemas';
 import { aggregateQuery, latestQuery, metricsQuery, topQuery } from '@ringwatch/query-frontend/rest-schemas';
+import { Clients } from '@ringwatch/service';
 import type { z } from 'zod';
 import { TypedResults, type TypedRequest } from './typed-results.ts';
 import { ClientSignal } from './client-signal.ts';
@@ -21,6 +21,7 @@ export class MetricsController {
   constructor(
     private readonly views: FleetViews,
     private readonly results: TypedResults,
+    private readonly clients: Clients,
   ) {}
 
   @Route({
@@ -33,11 +34,11 @@ export class MetricsController {
     batch: (queries, query, signal) => queries.latest(query, signal),
   })
   async latest(
-    @Headers() headers: IncomingHttpHeaders,
+    @Req() request: TypedRequest,
     @Query() query: z.output<typeof latestQuery>,
     @ClientSignal() signal: AbortSignal,
   ): Promise<z.output<typeof latestResponse>> {
-    const { queries } = await this.views.begun(headers);
+    const queries = await this.#openQueries(request);
     return queries.latest(query, signal);
   }
 
@@ -55,7 +56,7 @@ export class MetricsController {
     @Query() query: z.output<typeof metricsQuery>,
     @ClientSignal() signal: AbortSignal,
   ): Promise<z.output<typeof metricsResponse>> {
-    const { queries } = await this.views.begun(request.headers);
+    const queries = await this.#openQueries(request);
     return this.results.serve(request, signal, (shared) => queries.metrics(query, shared));
   }
 
@@ -73,7 +74,7 @@ export class MetricsController {
     @Query() query: z.output<typeof aggregateQuery>,
     @ClientSignal() signal: AbortSignal,
   ): Promise<z.output<typeof aggregateResponse>> {
-    const { queries } = await this.views.begun(request.headers);
+    const queries = await this.#openQueries(request);
     return this.results.serve(request, signal, (shared) => queries.aggregate(query, shared));
   }
 
@@ -91,7 +92,12 @@ export class MetricsController {
     @Query() query: z.output<typeof topQuery>,
     @ClientSignal() signal: AbortSignal,
   ): Promise<z.output<typeof topResponse>> {
-    const { queries } = await this.views.begun(request.headers);
+    const queries = await this.#openQueries(request);
     return this.results.serve(request, signal, (shared) => queries.top(query, shared));
+  }
+
+  async #openQueries({ raw, headers }: TypedRequest): Promise<FleetView['queries']> {
+    const { queries } = await this.views.begun(headers);
+    return queries.forClient(this.clients.describe(raw));
   }
 }

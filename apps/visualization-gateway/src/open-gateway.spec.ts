@@ -160,6 +160,7 @@ describe('REST', () => {
     const steps = [{ timestamp: 600, value: 1.5, series: 2 }];
     expect(body).toEqual({ steps, partial: false, missing: [], stalenessMs: 0 });
     expect(broker.asked).toEqual({
+      client: '127.0.0.1',
       metric: 'load1',
       range: { start: 5, end: 20 },
       stepSeconds: 600,

@@ -11,7 +11,7 @@ interface TypedResponse {
   readonly explain?: { readonly broker?: unknown } | undefined;
 }
 
-export type TypedRequest = Pick<FastifyRequest, 'url' | 'headers' | 'routeOptions'>;
+export type TypedRequest = Pick<FastifyRequest, 'raw' | 'url' | 'headers' | 'routeOptions'>;
 
 /** The heap size of a response, per character of its JSON. */
 const BYTES_PER_CHAR = 2;

@@ -14,6 +14,7 @@ export interface BatchContext {
   /** Returns the typed queries of the caller's host scope. */
   readonly queries: () => Promise<Queries>;
   readonly prometheus: PrometheusApi;
+  readonly client: string;
   readonly scope: HostScope;
   readonly signal: AbortSignal;
 }
@@ -80,12 +81,13 @@ export function promqlKind(endpoint: Endpoint): Prepare {
       form.set(name, String((PROMQL_TIMES.has(name) ? parseTime(value, nowMs) : undefined) ?? value));
     }
     const parameters = new Parameters('', form.toString());
-    return ({ prometheus, scope, signal }) =>
+    return ({ prometheus, client, scope, signal }) =>
       prometheus.respond(endpoint, {
         path: '',
         parameters,
         name: '',
         cacheControl: undefined,
+        client,
         scope,
         signal,
       });

@@ -22,3 +22,4 @@ export { QueryThread, workerAt } from './thread/query-thread.ts';
 export { Monitor } from './typed/monitor.ts';
 export { RetentionHistory } from './retention/retention-history.ts';
 export { DEFAULT_QUERY_LIMITS } from './query-limits.ts';
+export { SlowQueryLog, type FinishedQuery } from './slow-query-log.ts';

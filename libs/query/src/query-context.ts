@@ -15,7 +15,15 @@ const BATCH_WORK = 50_000;
 /** A routed scan has a batch per partition, which must not make a small query count as large. */
 const PARTITION_WORK = 2_000;
 
+/** The most series that a query has selected at once, and all samples that it has read. */
+export interface QueryCost {
+  series: number;
+  samples: number;
+}
+
 export interface QueryContextOptions {
+  /** Is updated while the query runs, also by its nested contexts. */
+  readonly cost?: QueryCost;
   readonly reader: PartitionReader;
   readonly partitionCount: number;
   readonly limits: QueryLimits;
@@ -49,10 +57,12 @@ export class QueryContext {
   /** The highest staleness of any batch. */
   stalenessMs = 0;
   readonly #gaps = new MissingParts();
+  readonly #cost: QueryCost;
   #series = 0;
   #samples = 0;
 
   constructor(private readonly options: QueryContextOptions) {
+    this.#cost = options.cost ?? { series: 0, samples: 0 };
     this.limits = options.limits;
     this.signal = options.signal;
     this.resultCache = options.resultCache;
@@ -190,6 +200,7 @@ export class QueryContext {
   /** @throws {Fault} when the query has now selected too many series. */
   countSeries(count: number): void {
     this.#series += count;
+    this.#cost.series = Math.max(this.#cost.series, this.#series);
     if (this.profile !== undefined) this.profile.series = Math.max(this.profile.series, this.#series);
     if (this.#series > this.limits.seriesMax) throw limitFault(this.limits, 'seriesMax');
   }
@@ -197,6 +208,7 @@ export class QueryContext {
   /** @throws {Fault} when the query has now decoded too many samples. */
   countSamples(count: number): void {
     this.#samples += count;
+    this.#cost.samples += count;
     if (this.profile !== undefined) this.profile.samples += count;
     if (this.#samples > this.limits.samplesMax) throw limitFault(this.limits, 'samplesMax');
   }

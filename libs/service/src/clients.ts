@@ -30,6 +30,11 @@ export class Clients {
     return this.identify(request.headers)?.id ?? this.addressOf(request);
   }
 
+  /** Names the client in a log: by its token's name, or else by its address. */
+  describe(request: IncomingMessage): string {
+    return this.nameOf(request.headers) ?? this.addressOf(request);
+  }
+
   addressOf(request: IncomingMessage): string {
     return this.#trustedProxies.clientOf(request);
   }

@@ -67,6 +67,11 @@ export class Reporters {
     return { id: forwarded, name: forwarded };
   }
 
+  /** Sets the client that the slow-query log names. */
+  attribute<T extends { readonly client?: string | undefined }>(request: T, call: Call): T {
+    return { ...request, client: this.clientOf(call, request.client).name };
+  }
+
   #mayForward(call: Call): boolean {
     if (!this.isCertified) return true;
     const role = memberIn(call.getAuthContext().sslPeerCertificate?.subjectaltname)?.role;

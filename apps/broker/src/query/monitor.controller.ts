@@ -44,7 +44,7 @@ export class MonitorController {
     call: UnaryCall,
   ): Promise<wire.GetMetricsReply> {
     this.reporters.checkQuery(call, [request.hostId]);
-    return this.monitor.getMetrics(request, cancellationOf(call));
+    return this.monitor.getMetrics(this.reporters.attribute(request, call), cancellationOf(call));
   }
 
   @GrpcMethod('MonitorService', 'AggregateHosts')
@@ -53,12 +53,12 @@ export class MonitorController {
     _metadata: Metadata,
     call: UnaryCall,
   ): Promise<wire.AggregateHostsReply> {
-    return this.monitor.aggregateHosts(request, cancellationOf(call));
+    return this.monitor.aggregateHosts(this.reporters.attribute(request, call), cancellationOf(call));
   }
 
   @GrpcMethod('MonitorService', 'TopHosts')
   topHosts(request: wire.TopHostsRequest, _metadata: Metadata, call: UnaryCall): Promise<wire.TopHostsReply> {
-    return this.monitor.topHosts(request, cancellationOf(call));
+    return this.monitor.topHosts(this.reporters.attribute(request, call), cancellationOf(call));
   }
 
   @GrpcMethod('MonitorService', 'ListHosts')
@@ -67,7 +67,7 @@ export class MonitorController {
     _metadata: Metadata,
     call: UnaryCall,
   ): Promise<wire.ListHostsReply> {
-    return this.monitor.listHosts(request, cancellationOf(call));
+    return this.monitor.listHosts(this.reporters.attribute(request, call), cancellationOf(call));
   }
 
   @GrpcMethod('MonitorService', 'GetHost')
@@ -82,7 +82,7 @@ export class MonitorController {
     call: UnaryCall,
   ): Promise<wire.GetLatestReply> {
     this.reporters.checkQuery(call, request.hostIds);
-    return this.monitor.getLatest(request, cancellationOf(call));
+    return this.monitor.getLatest(this.reporters.attribute(request, call), cancellationOf(call));
   }
 
   @GrpcMethod('MonitorService', 'DeleteHost')

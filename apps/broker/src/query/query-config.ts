@@ -19,6 +19,11 @@ export const queryConfig = z.object({
     "Maximum size of a query's intermediate results, and of its response",
   ),
   queryTimeoutMs: durationMsField(DEFAULTS.timeoutMs, 'Maximum duration of a query', { minMs: 1 }),
+  slowQueryMs: durationMsField(
+    1_000,
+    'Log the queries that take this long or exceed a limit; 0 turns the log off',
+    { minMs: 0 },
+  ),
   queryConcurrencyMax: limit(
     DEFAULTS.concurrencyMax,
     'Large queries that run at once; small queries never wait for them',

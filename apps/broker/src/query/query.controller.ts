@@ -12,6 +12,7 @@ import { queryEvents, resultEvents, servePeerRead } from '@ringwatch/query';
 import { FRAMED } from '@ringwatch/service/internal/nest';
 import type { Observable } from 'rxjs';
 import { MemberGuard } from '../cluster/member-guard.ts';
+import { Reporters } from '../ingest/reporters.ts';
 import { ReadPath } from './read-path.ts';
 import { serverStream } from './server-stream.ts';
 
@@ -19,7 +20,10 @@ import { serverStream } from './server-stream.ts';
 @Controller()
 @UseGuards(MemberGuard)
 export class QueryController {
-  constructor(@Inject(ReadPath) private readonly path: ReadPath) {}
+  constructor(
+    @Inject(ReadPath) private readonly path: ReadPath,
+    @Inject(Reporters) private readonly reporters: Reporters,
+  ) {}
 
   @GrpcMethod('MonitorService', 'Query')
   query(
@@ -27,7 +31,8 @@ export class QueryController {
     _metadata: Metadata,
     call: ServerWritableStream<QueryRequest, QueryEvent>,
   ): Observable<never> {
-    return serverStream(call, (signal) => queryEvents(this.path.thread, request, this.path.clock, signal));
+    const attributed = this.reporters.attribute(request, call);
+    return serverStream(call, (signal) => queryEvents(this.path.thread, attributed, this.path.clock, signal));
   }
 
   @MessagePattern(MonitorServiceService.query.path, FRAMED)

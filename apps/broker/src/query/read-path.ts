@@ -16,8 +16,10 @@ import {
   Monitor,
   QueryThread,
   RoutedReader,
+  SlowQueryLog,
   StatusCache,
   workerAt,
+  type FinishedQuery,
   type PartitionReader,
   type RetentionHistory,
   type SubscriptionSource,
@@ -97,7 +99,8 @@ export class ReadPath {
     this.statuses.start();
     lifecycle.on('stop-accepting', 'partition statuses', () => this.statuses.close());
     const [limits, spawn] = [queryLimitsOf(config), workerAt(QUERY_WORKER)];
-    const onFinished = durationHistogram(metrics, 'ringwatch_query_duration_seconds', 'Duration of a query');
+    const slowLog = new SlowQueryLog(config.slowQueryMs, logger, clock);
+    const onFinished = observeQueries(metrics, slowLog);
     const headSources = usesLocal
       ? { partitions: served, retention, servesAll: () => served.servesAll }
       : undefined;
@@ -111,7 +114,13 @@ export class ReadPath {
       remotePartitions: () => (usesLocal && config.queryPushDown ? served.remote : []),
     };
     this.thread = new QueryThread({ ...settings, reader, spawn, clock, logger, onFinished, hasAliases });
-    this.monitor = new Monitor({ reader, partitionCount, limits, thread: this.thread });
+    this.monitor = new Monitor({
+      reader,
+      partitionCount,
+      limits,
+      thread: this.thread,
+      onFinished: slowLog.record,
+    });
     metrics.gauge(
       'ringwatch_queries_active',
       'Queries that run or wait in the query thread',
@@ -124,6 +133,21 @@ export class ReadPath {
     // A running query fails with `unavailable`, and its caller retries at another broker.
     lifecycle.on('stop-accepting', 'queries', () => this.thread.close());
   }
+}
+
+function observeQueries(
+  metrics: ReadPathOptions['process']['metrics'],
+  slowLog: SlowQueryLog,
+): (query: FinishedQuery) => void {
+  const observeDuration = durationHistogram(
+    metrics,
+    'ringwatch_query_duration_seconds',
+    'Duration of a query',
+  );
+  return (query) => {
+    observeDuration(query.durationMs);
+    slowLog.record(query);
+  };
 }
 
 function publishHeadUsage(metrics: ReadPathOptions['process']['metrics'], thread: QueryThread): void {

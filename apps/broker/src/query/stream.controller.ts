@@ -50,9 +50,9 @@ export class StreamController {
     call: ServerWritableStream<wire.StreamMetricsRequest, wire.StreamMetricsEvent>,
   ): Observable<never> {
     const { monitor, clock } = this.path;
-    const client = this.reporters.clientOf(call);
+    const client = this.reporters.clientOf(call, request.client);
     return this.#streams.serve(call, client.id, (signal) =>
-      withHeartbeats(metricsEvents(monitor, request, signal), HEARTBEAT, clock),
+      withHeartbeats(metricsEvents(monitor, { ...request, client: client.name }, signal), HEARTBEAT, clock),
     );
   }
 
@@ -65,7 +65,8 @@ export class StreamController {
     const { monitor, thread, clock } = this.path;
     const source = { monitor, thread, clock, toPublicFault: (fault: Fault) => this.#toPublicFault(fault) };
     const client = this.reporters.clientOf(call);
-    return this.#batches.serve(call, client.id, (signal) => batchEvents(source, request, signal));
+    const queries = request.queries.map((query) => attributeQuery(query, client.name));
+    return this.#batches.serve(call, client.id, (signal) => batchEvents(source, { queries }, signal));
   }
 
   @GrpcMethod('PeerService', 'Relay')
@@ -88,4 +89,8 @@ export class StreamController {
     const { code, reason, detail } = faultToProblem(fault).body;
     return { code, reason, detail, retryAfterMs: Math.ceil(fault.retryAfterMs ?? 0) };
   }
+}
+
+function attributeQuery({ query }: wire.BatchedQuery, client: string): wire.BatchedQuery {
+  return { query: query && { ...query, value: { ...query.value, client } } } as wire.BatchedQuery;
 }

@@ -52,6 +52,7 @@ export class PreviewController {
     const request = {
       path: 'alerts/preview',
       name: '',
+      client: this.clients.describe(reply.request.raw),
       cacheControl: undefined,
       scope: this.clients.identify(reply.request.headers)?.reads ?? HostScope.ALL,
       signal: disconnectSignal(reply.raw),

@@ -93,8 +93,9 @@ export class BatchController {
     const pieces = await this.admission.admit(request, () => {
       this.clients.check(headers, 'read');
       const scope = this.clients.identify(headers)?.reads ?? HostScope.ALL;
-      const queries = async () => (await this.views.begun(headers)).queries;
-      return query({ queries, prometheus: this.prometheus, scope, signal });
+      const client = this.clients.describe(request);
+      const queries = async () => (await this.views.begun(headers)).queries.forClient(client);
+      return query({ queries, prometheus: this.prometheus, client, scope, signal });
     });
     return { pieces, bytes: pieces.reduce((sum, { length }) => sum + length, 0) };
   }

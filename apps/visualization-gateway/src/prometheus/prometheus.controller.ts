@@ -44,6 +44,7 @@ export class PrometheusController {
       path: `${route} ${name}`,
       parameters: new Parameters(request.url, request.body),
       name,
+      client: this.clients.describe(request.raw),
       cacheControl: request.headers['cache-control'],
       scope: this.clients.identify(request.headers)?.reads ?? HostScope.ALL,
       signal: disconnectSignal(reply.raw),

@@ -47,7 +47,7 @@ export class StreamController {
   ): Promise<void> {
     const { brokers, stopping } = this.streaming.options;
     const scope = this.clients.identify(headers)?.reads ?? HostScope.ALL;
-    const request = streamRequestOf(query, scope);
+    const request = { ...streamRequestOf(query, scope), client: this.clients.describe(raw) };
     // A HEAD response has no body, and therefore no backpressure.
     if (method === 'HEAD') return this.streaming.begin(reply, NDJSON_TYPE).end();
     const revoked = new AbortController();

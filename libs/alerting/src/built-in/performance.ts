@@ -29,8 +29,8 @@ export const PERFORMANCE: readonly Definition[] = [
     severity: 'warning',
     summary: `Broker ${BROKER} has a p99 query latency of {{ $value | humanizeDuration }}`,
     description:
-      'Queries and rules may time out. Narrow the most expensive queries, enlarge the query caches, or add ' +
-      'brokers.',
+      'Queries and rules may time out. Search the log of the broker for "slow query", which names each ' +
+      'costly query and its client. Narrow these queries, enlarge the query caches, or add brokers.',
   },
   {
     name: 'RingwatchReportsRejected',

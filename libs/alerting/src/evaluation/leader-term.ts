@@ -171,6 +171,7 @@ export class LeaderTerm {
     const templates = rules.filter(({ isRecording }) => !isRecording).map(templatesOf);
     const sharesBarrier = !this.#schedule.isOrdered(rules[0]);
     const request = {
+      client: `rule ${rules[0].key}`,
       expression,
       timeMs,
       sharesBarrier,

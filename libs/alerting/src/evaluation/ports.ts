@@ -28,6 +28,8 @@ export interface RuleSource {
 }
 
 export interface RuleQuery {
+  /** Names the rule in the slow-query log. */
+  readonly client?: string;
   readonly expression: string;
   readonly timeMs: number;
   /** True if the query needs only the writes that were acknowledged before `timeMs`, which has passed. */

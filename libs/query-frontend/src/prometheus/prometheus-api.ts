@@ -18,6 +18,8 @@ import type { StatusApi } from './status-api.ts';
 export interface ApiRequest extends CachedRequest {
   /** The path parameter, or an empty string. */
   readonly name: string;
+  /** For the brokers' slow-query log. */
+  readonly client: string;
 }
 
 const SUCCESS_START = Buffer.from('{"status":"success","data":');
@@ -40,9 +42,10 @@ export class PrometheusApi {
       const result = await this.listings.status.respond(endpoint.status, given);
       return [Buffer.from(JSON.stringify({ status: 'success', ...result }))];
     }
-    const { parameters, name, scope } = given;
+    const { parameters, name, scope, client } = given;
     const request = {
       ...endpoint.request(parameters, name),
+      client,
       ...(!scope.isAll && { onlyHosts: { patterns: scope.patterns } }),
     };
     const timeoutMs = parameters.durationMs('timeout') ?? Infinity;

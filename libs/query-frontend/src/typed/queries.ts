@@ -81,6 +81,8 @@ export interface QueriesOptions {
   readonly feed: Pick<ReportFeed, 'ageMs' | 'primed'>;
   /** Responses contain only the hosts in this scope. */
   readonly scope: HostScope;
+  /** For the brokers' slow-query log. */
+  readonly client?: string;
 }
 
 export class Queries {
@@ -88,12 +90,24 @@ export class Queries {
   readonly #latest: LatestTable;
   readonly #feed: QueriesOptions['feed'];
   readonly #scope: HostScope;
+  readonly #client: string | undefined;
 
-  constructor({ brokers, latest, feed, scope }: QueriesOptions) {
+  constructor({ brokers, latest, feed, scope, client }: QueriesOptions) {
     this.#brokers = brokers;
     this.#latest = latest;
     this.#feed = feed;
     this.#scope = scope;
+    this.#client = client;
+  }
+
+  forClient(client: string): Queries {
+    return new Queries({
+      brokers: this.#brokers,
+      latest: this.#latest,
+      feed: this.#feed,
+      scope: this.#scope,
+      client,
+    });
   }
 
   async hosts(
@@ -105,7 +119,7 @@ export class Queries {
     const wanted = status === undefined ? HostStatus.UNSPECIFIED : WIRE_STATUS[status];
     const source = query.source && { source: WIRE_SOURCE[query.source] };
     const kind = query.kind && { kind: WIRE_KIND[query.kind] };
-    const request = { after, limit, labels, status: wanted, ...source, ...kind, ...this.#narrowing };
+    const request = { after, limit, labels, status: wanted, ...source, ...kind, ...this.#callerFields };
     const reply = this.#checkNarrowed(await withPublicFault(this.#brokers.listHosts(request, { signal })));
     // An older broker ignores the filter, and has no samples.
     const isIgnored = source !== undefined && reply.hosts.some((one) => one.source === undefined);
@@ -152,7 +166,10 @@ export class Queries {
         ? ({ $case: 'range', value: { start, end } } as const)
         : ({ $case: 'at', value: at } as const);
     const reply = await withPublicFault(
-      this.#brokers.getMetrics({ hostId, when, metrics, limit, ...steps, ...explainOf(query) }, { signal }),
+      this.#brokers.getMetrics(
+        { hostId, when, metrics, limit, client: this.#client, ...steps, ...explainOf(query) },
+        { signal },
+      ),
     );
     return metricsResponseOf(hostId, reply);
   }
@@ -172,7 +189,7 @@ export class Queries {
       ...(by !== undefined && { by }),
       ...(onlyReports && { onlyReports }),
       labels: Object.fromEntries(label.map(splitLabel)),
-      ...this.#narrowing,
+      ...this.#callerFields,
       ...explainOf(query),
     };
     const reply = this.#checkNarrowed(
@@ -193,7 +210,7 @@ export class Queries {
     const labels = Object.fromEntries(query.label.map(splitLabel));
     const request = { metric, expr, k, order, function: query.function ?? '', together, range, labels };
     const reply = await withPublicFault(
-      this.#brokers.topHosts({ ...request, ...this.#narrowing, ...explainOf(query) }, { signal }),
+      this.#brokers.topHosts({ ...request, ...this.#callerFields, ...explainOf(query) }, { signal }),
     ).catch((error: Fault) => {
       throw error.code === 'unimplemented' ? tooOld('Top-K queries') : error;
     });
@@ -213,7 +230,7 @@ export class Queries {
     signal?: AbortSignal,
   ): Promise<z.output<typeof latestResponse>> {
     const { host: hostIds, metrics, after, limit, at, count } = query;
-    const newest = { hostIds, metrics, after, limit, ...this.#narrowing };
+    const newest = { hostIds, metrics, after, limit, ...this.#callerFields };
     if (at !== undefined) {
       const past = this.#brokers.getLatest({ ...newest, at, count }, { signal });
       const reply = this.#checkNarrowed(await withPublicFault(past));
@@ -231,9 +248,9 @@ export class Queries {
     }
   }
 
-  get #narrowing(): { readonly onlyHosts?: HostPatterns } {
+  get #callerFields(): { readonly onlyHosts?: HostPatterns; readonly client: string | undefined } {
     const { isAll, patterns } = this.#scope;
-    return isAll ? {} : { onlyHosts: { patterns } };
+    return { client: this.#client, ...(!isAll && { onlyHosts: { patterns } }) };
   }
 
   #checkNarrowed<T extends { readonly narrowed?: boolean | undefined }>(reply: T): T {

@@ -65,7 +65,7 @@ function checkRequest({ hostIds, range, metrics, steps, after }: StreamMetricsRe
 
 /** Yields the selected hosts in id order, starting with the host at which the stream resumes. */
 async function* selectHosts({ monitor, request, status, signal }: Stream): AsyncGenerator<string> {
-  const { hostIds, labels, onlyHosts, after } = request;
+  const { hostIds, labels, onlyHosts, after, client } = request;
   const scope = new HostScope(scopeOf(onlyHosts) ?? ['*']);
   const named = new Set(hostIds);
   const isWanted = (hostId: string): boolean => {
@@ -81,7 +81,10 @@ async function* selectHosts({ monitor, request, status, signal }: Stream): Async
     .slice(0, -1)
     .join('');
   do {
-    const { hosts, nextAfter, completeness } = await monitor.listHosts({ ...filter, after: start }, signal);
+    const { hosts, nextAfter, completeness } = await monitor.listHosts(
+      { ...filter, after: start, client },
+      signal,
+    );
     status.addCompleteness(completeness);
     yield* hosts.map(({ hostId }) => hostId).filter(isWanted);
     start = nextAfter;
@@ -90,7 +93,7 @@ async function* selectHosts({ monitor, request, status, signal }: Stream): Async
 
 async function* readPages(stream: Stream, hostId: string): AsyncGenerator<readonly Report[]> {
   const { monitor, request, range, status, signal } = stream;
-  const { metrics, steps } = request;
+  const { metrics, steps, client } = request;
   // A page of steps is expensive to start, so it is as long as a message allows.
   let limit = steps === undefined ? FIRST_PAGE_REPORTS : 0;
   for (let start = startOf(stream, hostId); start < range.end;) {
@@ -99,7 +102,7 @@ async function* readPages(stream: Stream, hostId: string): AsyncGenerator<readon
     const packed = steps === undefined && range.start === 0 && start > 0;
     let reply: GetMetricsReply;
     try {
-      reply = await monitor.getMetrics({ hostId, when, metrics, limit, steps, packed }, signal);
+      reply = await monitor.getMetrics({ hostId, when, metrics, limit, steps, packed, client }, signal);
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
       if (error.reason === PARTITION_UNREACHABLE)

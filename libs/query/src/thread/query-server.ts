@@ -16,6 +16,7 @@ import {
   toPlainFault,
   transferablesOf,
   type FromQueryThread,
+  type QuerySuccess,
   type ThreadPort,
   type ThreadSettings,
   type ToQueryThread,
@@ -43,7 +44,7 @@ export class QueryServer {
   readonly #pending = new Map<number, PendingBatch>();
   readonly #resultCache: ResultCache | undefined;
   /** By query: the results that the end of this tick sends. */
-  #ruleResults = new Map<number, unknown>();
+  #ruleResults = new Map<number, QuerySuccess>();
   #reads = 0;
   #headUsageSentMs = -Infinity;
 
@@ -123,6 +124,7 @@ export class QueryServer {
     const scheduler = kind === 'fragment' ? this.#fragmentScheduler : this.#scheduler;
     const ticket = scheduler.admit(signal);
     const reader: PartitionReader = { read: (what, context) => this.#read(query, what, context) };
+    const cost = { series: 0, samples: 0 };
     this.#running.set(query, controller);
     try {
       const { partitionCount, limits } = this.settings;
@@ -139,6 +141,7 @@ export class QueryServer {
         ticket,
         resultCache,
         profile,
+        cost,
         head,
         hasAliases,
         remotePartitions,
@@ -148,10 +151,10 @@ export class QueryServer {
       const usage = resultCache?.takeUsage();
       if (usage !== undefined && usage.hits + usage.misses > 0)
         this.port.postMessage({ type: 'cache-usage', usage });
-      if (kind === 'rule') this.#sendRuleResult(query, result);
-      else this.port.postMessage({ type: 'result', query, result }, transferablesOf(result));
+      if (kind === 'rule') this.#sendRuleResult(query, { result, cost });
+      else this.port.postMessage({ type: 'result', query, result, cost }, transferablesOf(result));
     } catch (error) {
-      this.port.postMessage({ type: 'failed', query, fault: toPlainFault(error) });
+      this.port.postMessage({ type: 'failed', query, fault: toPlainFault(error), cost });
       // Ends the reads that the query has left running.
       controller.abort(ENDED);
     } finally {
@@ -162,7 +165,7 @@ export class QueryServer {
   }
 
   /** Most rules cost less than waking the main thread, so their results share a message. */
-  #sendRuleResult(query: number, result: object): void {
+  #sendRuleResult(query: number, result: QuerySuccess): void {
     this.#ruleResults.set(query, result);
     if (this.#ruleResults.size > 1) return;
     setImmediate(() => {

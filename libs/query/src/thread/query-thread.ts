@@ -13,8 +13,10 @@ import type { FeedBatch } from '../head/feed-protocol.ts';
 import { HeadFeed, type HeadSources } from '../head/head-feed.ts';
 import type { HeadUsage } from '../head/head.ts';
 import type { PartitionReader } from '../port/partition-reader.ts';
+import type { QueryCost } from '../query-context.ts';
 import type { Queries, QueryKind } from '../query-kinds.ts';
 import { limitFault } from '../query-limits.ts';
+import type { FinishedQuery } from '../slow-query-log.ts';
 import { ReadRelay } from './read-relay.ts';
 import {
   fromPlainFault,
@@ -53,8 +55,8 @@ export interface QueryThreadOptions extends ThreadSettings {
   readonly remotePartitions?: () => readonly number[];
   /** Starts the thread; see {@link workerAt}. */
   readonly spawn: (settings: ThreadSettings) => QueryWorker;
-  /** Called with the duration of each query that started, whatever its outcome. */
-  readonly onFinished?: (ms: number) => void;
+  /** Called when the thread has ended a query, whatever its outcome. */
+  readonly onFinished?: (query: FinishedQuery) => void;
   /** Called when a query cannot decode stored data. */
   readonly onCorrupt?: (detail: string) => void;
 }
@@ -70,14 +72,18 @@ export function workerAt(url: URL): QueryThreadOptions['spawn'] {
   };
 }
 
+type Outcome = Fault | { readonly result: unknown };
+
 interface RunningThread {
   readonly worker: QueryWorker;
   readonly reads: ReadRelay;
   readonly feed: HeadFeed | undefined;
   /** The callers that wait for a result, by query. */
-  readonly waiting: Map<number, (outcome: Fault | { readonly result: unknown }) => void>;
+  readonly waiting: Map<number, (outcome: Outcome) => void>;
   /** Cancels the hang check of each cancelled query that the thread has not confirmed. */
   readonly cancelled: Map<number, () => void>;
+  /** By query. The cost of a cancelled query arrives after its caller has left. */
+  readonly costs: Map<number, (cost: QueryCost | undefined) => void>;
 }
 
 export class QueryThread {
@@ -119,7 +125,8 @@ export class QueryThread {
       this.#cancel(thread, query, limitFault(limits, 'timeoutMs')),
     );
     signal.addEventListener('abort', onAbort);
-    const outcome = await new Promise<Fault | { readonly result: unknown }>((resolve) => {
+    const finalCost = new Promise<QueryCost | undefined>((resolve) => thread.costs.set(query, resolve));
+    const outcome = await new Promise<Outcome>((resolve) => {
       thread.waiting.set(query, resolve);
       if (kind === 'prometheus' || kind === 'rule') thread.feed?.start();
       const rule = kind === 'rule' ? (request as Queries['rule']['request']) : undefined;
@@ -131,7 +138,10 @@ export class QueryThread {
       thread.worker.postMessage({ type: 'run', query, kind, request, barrier, hasAliases, remotePartitions });
     });
     stopTimer();
-    if (kind !== 'fragment') onFinished?.(clock.monotonicMs() - startMs);
+    const durationMs = clock.monotonicMs() - startMs;
+    const fault = outcome instanceof Fault ? outcome : undefined;
+    if (kind !== 'fragment')
+      void finalCost.then((cost) => onFinished?.({ kind, request, durationMs, cost, fault }));
     signal.removeEventListener('abort', onAbort);
     if (outcome instanceof Fault) throw outcome;
     return outcome.result as Queries[K]['result'];
@@ -174,7 +184,14 @@ export class QueryThread {
       feed?.flush();
       worker.postMessage(message, transfer);
     });
-    const thread: RunningThread = { worker, reads, feed, waiting: new Map(), cancelled: new Map() };
+    const thread: RunningThread = {
+      worker,
+      reads,
+      feed,
+      waiting: new Map(),
+      cancelled: new Map(),
+      costs: new Map(),
+    };
     worker.on('message', (message) => this.#receive(thread, message));
     for (const event of ['error', 'exit'] as const)
       worker.once(event, (cause) => this.#replace(thread, cause));
@@ -184,14 +201,14 @@ export class QueryThread {
   #receive(thread: RunningThread, message: FromQueryThread): void {
     switch (message.type) {
       case 'result':
-        return this.#settle(thread, message.query, message);
+        return this.#finish(thread, message.query, message, message.cost);
       case 'rule-results':
-        for (const [query, result] of message.results) this.#settle(thread, query, { result });
+        for (const [query, success] of message.results) this.#finish(thread, query, success, success.cost);
         return;
       case 'failed':
         if (message.fault.stack !== undefined && thread.waiting.has(message.query))
           this.options.logger.error({ stack: message.fault.stack }, 'a query failed because of a bug');
-        return this.#settle(thread, message.query, fromPlainFault(message.fault));
+        return this.#finish(thread, message.query, fromPlainFault(message.fault), message.cost);
       case 'barrier':
         if (thread.waiting.has(message.query))
           thread.reads.passBarrier(message.query, message.read, (barrier) =>
@@ -221,7 +238,13 @@ export class QueryThread {
     }
   }
 
-  #settle(thread: RunningThread, query: number, outcome: Fault | { readonly result: unknown }): void {
+  #finish(thread: RunningThread, query: number, outcome: Outcome, cost?: QueryCost): void {
+    thread.costs.get(query)?.(cost);
+    thread.costs.delete(query);
+    this.#settle(thread, query, outcome);
+  }
+
+  #settle(thread: RunningThread, query: number, outcome: Outcome): void {
     thread.waiting.get(query)?.(outcome);
     thread.waiting.delete(query);
     thread.cancelled.get(query)?.();
@@ -265,7 +288,7 @@ export class QueryThread {
     thread.feed?.close();
     thread.reads.closeQuery(LOADER_QUERY);
     for (const query of [...thread.waiting.keys(), ...thread.cancelled.keys()])
-      this.#settle(thread, query, fault);
+      this.#finish(thread, query, fault);
     await thread.worker.terminate();
   }
 }

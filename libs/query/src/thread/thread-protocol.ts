@@ -4,6 +4,7 @@ import type { CacheUsage } from '../cache/cache-usage.ts';
 import type { Barrier, FeedBatch, FeedCommand } from '../head/feed-protocol.ts';
 import type { HeadUsage } from '../head/head.ts';
 import type { Read } from '../port/partition-reader.ts';
+import type { QueryCost } from '../query-context.ts';
 import type { QueryKind } from '../query-kinds.ts';
 import type { QueryLimits } from '../query-limits.ts';
 
@@ -43,12 +44,17 @@ export type ToQueryThread =
   | { readonly type: 'batch'; readonly read: number; readonly next: IteratorResult<unknown> }
   | { readonly type: 'read-failed'; readonly read: number; readonly fault: PlainFault };
 
+export interface QuerySuccess {
+  readonly result: unknown;
+  readonly cost: QueryCost;
+}
+
 /** Each `run` gets one `result` or `failed`. An `open`, `pull` or `barrier` gets at most one reply. */
 export type FromQueryThread =
-  | { readonly type: 'result'; readonly query: number; readonly result: unknown }
+  | ({ readonly type: 'result'; readonly query: number } & QuerySuccess)
   /** The results of the rule queries that ended in one event-loop tick, by query. */
-  | { readonly type: 'rule-results'; readonly results: ReadonlyMap<number, unknown> }
-  | { readonly type: 'failed'; readonly query: number; readonly fault: PlainFault }
+  | { readonly type: 'rule-results'; readonly results: ReadonlyMap<number, QuerySuccess> }
+  | { readonly type: 'failed'; readonly query: number; readonly fault: PlainFault; readonly cost: QueryCost }
   | {
       readonly type: 'open';
       readonly query: number;

@@ -5,12 +5,13 @@
  */
 import { describeMissing } from '@ringwatch/broker-client';
 import type * as wire from '@ringwatch/contracts';
-import { Fault } from '@ringwatch/kernel';
+import { Fault, toFault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { asBuffer } from '../port/packed-reports.ts';
 import { QueryContext, type QueryContextOptions } from '../query-context.ts';
 import { runQuery } from '../query-kinds.ts';
 import { QueryProfile } from '../query-profile.ts';
+import type { FinishedQuery } from '../slow-query-log.ts';
 import type { QueryThread } from '../thread/query-thread.ts';
 import { getHost, latestReports, listHosts, readHostPage } from './host-listings.ts';
 import { withImportWarning } from './import-warnings.ts';
@@ -19,6 +20,8 @@ import { rawReports } from './raw-reports.ts';
 export interface MonitorOptions extends Pick<QueryContextOptions, 'reader' | 'partitionCount' | 'limits'> {
   /** Without a thread, as in simulations, every query runs on the calling thread and has no timeout. */
   readonly thread?: Pick<QueryThread, 'run'>;
+  /** Called after each light query. */
+  readonly onFinished?: (query: FinishedQuery) => void;
 }
 
 /** Each method takes a signal that cancels the query, and throws a `Fault`. */
@@ -44,7 +47,11 @@ export class Monitor {
     const { when, steps } = request;
     if (when?.$case !== 'range' || steps === undefined) {
       const profile = QueryProfile.of(request, systemClock);
-      const raw = await this.#runHere(signal, (context) => rawReports(request, context), profile);
+      const raw = await this.#observe(
+        'reports',
+        request,
+        this.#runHere(signal, (context) => rawReports(request, context), profile),
+      );
       return withGapText(profile?.attachTo(raw) ?? raw);
     }
     const reply = await this.#thread.run(
@@ -68,17 +75,27 @@ export class Monitor {
 
   async getLatest(request: wire.GetLatestRequest, signal?: AbortSignal): Promise<wire.GetLatestReply> {
     const { at } = request;
-    if (at === undefined)
-      return withGapText(await this.#runHere(signal, (context) => latestReports(request, context)));
+    if (at === undefined) {
+      const running = this.#runHere(signal, (context) => latestReports(request, context));
+      return withGapText(await this.#observe('latest', request, running));
+    }
     return withGapText(withBuffers(await this.#thread.run('past', { ...request, at }, orNever(signal))));
   }
 
   listHosts(request: wire.ListHostsRequest, signal?: AbortSignal): Promise<wire.ListHostsReply> {
-    return this.#runHere(signal, (context) => listHosts(request, context)).then(withGapText);
+    const running = this.#runHere(signal, (context) => listHosts(request, context));
+    return this.#observe('hosts', request, running).then(withGapText);
   }
 
   getHost(request: wire.GetHostRequest, signal?: AbortSignal): Promise<wire.Host> {
     return this.#runHere(signal, (context) => getHost(request, context));
+  }
+
+  async #observe<T>(kind: string, request: object, running: Promise<T>): Promise<T> {
+    const startMs = systemClock.monotonicMs();
+    const fault = await running.then(() => undefined, toFault);
+    this.options.onFinished?.({ kind, request, durationMs: systemClock.monotonicMs() - startMs, fault });
+    return running;
   }
 
   async #runHere<T>(

@@ -193,7 +193,11 @@ export interface QueryRequest {
     | boolean
     | undefined;
   /** Requests `QueryEnd.explanation`. */
-  readonly explain?: boolean | undefined;
+  readonly explain?:
+    | boolean
+    | undefined;
+  /** A gateway's own client, for the slow-query log. With TLS, a broker ignores it from other callers. */
+  readonly client?: string | undefined;
 }
 
 /**
@@ -291,7 +295,11 @@ export interface GetMetricsRequest {
     | boolean
     | undefined;
   /** Requests `explanation` in the reply. */
-  readonly explain?: boolean | undefined;
+  readonly explain?:
+    | boolean
+    | undefined;
+  /** As in QueryRequest. */
+  readonly client?: string | undefined;
 }
 
 /** Steps are aligned to multiples of their length since the Unix epoch. */
@@ -399,7 +407,11 @@ export interface AggregateHostsRequest {
     | boolean
     | undefined;
   /** Requests `explanation` in the reply. */
-  readonly explain?: boolean | undefined;
+  readonly explain?:
+    | boolean
+    | undefined;
+  /** As in QueryRequest. */
+  readonly client?: string | undefined;
 }
 
 export interface AggregateHostsRequest_LabelsEntry {
@@ -481,7 +493,11 @@ export interface TopHostsRequest {
     | HostPatterns
     | undefined;
   /** Requests `explanation` in the reply. */
-  readonly explain?: boolean | undefined;
+  readonly explain?:
+    | boolean
+    | undefined;
+  /** As in QueryRequest. */
+  readonly client?: string | undefined;
 }
 
 export interface TopHostsRequest_LabelsEntry {
@@ -572,7 +588,11 @@ export interface ListHostsRequest {
     | HostSource
     | undefined;
   /** Selects only hosts of this kind. Older brokers ignore it. */
-  readonly kind?: HostKind | undefined;
+  readonly kind?:
+    | HostKind
+    | undefined;
+  /** As in QueryRequest. */
+  readonly client?: string | undefined;
 }
 
 export interface ListHostsRequest_LabelsEntry {
@@ -617,7 +637,11 @@ export interface GetLatestRequest {
     | HostPatterns
     | undefined;
   /** Includes hosts that have left the listings after 15 days of silence, but whose data is still kept. */
-  readonly includeUnlisted?: boolean | undefined;
+  readonly includeUnlisted?:
+    | boolean
+    | undefined;
+  /** As in QueryRequest. */
+  readonly client?: string | undefined;
 }
 
 export interface GetLatestReply {
@@ -856,7 +880,11 @@ export interface StreamMetricsRequest {
     | StreamPosition
     | undefined;
   /** Restricts the query to these hosts, as if no others existed. */
-  readonly onlyHosts?: HostPatterns | undefined;
+  readonly onlyHosts?:
+    | HostPatterns
+    | undefined;
+  /** As in QueryRequest. */
+  readonly client?: string | undefined;
 }
 
 export interface StreamMetricsRequest_LabelsEntry {
@@ -1773,6 +1801,7 @@ function createBaseQueryRequest(): QueryRequest {
     onlyHosts: undefined,
     noCache: undefined,
     explain: undefined,
+    client: undefined,
   };
 }
 
@@ -1813,6 +1842,9 @@ export const QueryRequest: MessageFns<QueryRequest> = {
     }
     if (message.explain !== undefined) {
       writer.uint32(120).bool(message.explain);
+    }
+    if (message.client !== undefined) {
+      writer.uint32(130).string(message.client);
     }
     return writer;
   },
@@ -1924,6 +1956,14 @@ export const QueryRequest: MessageFns<QueryRequest> = {
             }
 
             message.explain = reader.bool();
+            continue;
+          }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.client = reader.string();
             continue;
           }
         }
@@ -2300,6 +2340,7 @@ function createBaseGetMetricsRequest(): GetMetricsRequest {
     steps: undefined,
     packed: undefined,
     explain: undefined,
+    client: undefined,
   };
 }
 
@@ -2333,6 +2374,9 @@ export const GetMetricsRequest: MessageFns<GetMetricsRequest> = {
     }
     if (message.explain !== undefined) {
       writer.uint32(120).bool(message.explain);
+    }
+    if (message.client !== undefined) {
+      writer.uint32(130).string(message.client);
     }
     return writer;
   },
@@ -2420,6 +2464,14 @@ export const GetMetricsRequest: MessageFns<GetMetricsRequest> = {
             }
 
             message.explain = reader.bool();
+            continue;
+          }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.client = reader.string();
             continue;
           }
         }
@@ -2877,6 +2929,7 @@ function createBaseAggregateHostsRequest(): AggregateHostsRequest {
     by: undefined,
     onlyReports: undefined,
     explain: undefined,
+    client: undefined,
   };
 }
 
@@ -2911,6 +2964,9 @@ export const AggregateHostsRequest: MessageFns<AggregateHostsRequest> = {
     }
     if (message.explain !== undefined) {
       writer.uint32(120).bool(message.explain);
+    }
+    if (message.client !== undefined) {
+      writer.uint32(130).string(message.client);
     }
     return writer;
   },
@@ -3009,6 +3065,14 @@ export const AggregateHostsRequest: MessageFns<AggregateHostsRequest> = {
             }
 
             message.explain = reader.bool();
+            continue;
+          }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.client = reader.string();
             continue;
           }
         }
@@ -3384,6 +3448,7 @@ function createBaseTopHostsRequest(): TopHostsRequest {
     labels: {},
     onlyHosts: undefined,
     explain: undefined,
+    client: undefined,
   };
 }
 
@@ -3418,6 +3483,9 @@ export const TopHostsRequest: MessageFns<TopHostsRequest> = {
     }
     if (message.explain !== undefined) {
       writer.uint32(120).bool(message.explain);
+    }
+    if (message.client !== undefined) {
+      writer.uint32(130).string(message.client);
     }
     return writer;
   },
@@ -3516,6 +3584,14 @@ export const TopHostsRequest: MessageFns<TopHostsRequest> = {
             }
 
             message.explain = reader.bool();
+            continue;
+          }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.client = reader.string();
             continue;
           }
         }
@@ -4083,6 +4159,7 @@ function createBaseListHostsRequest(): ListHostsRequest {
     includeUnlisted: undefined,
     source: undefined,
     kind: undefined,
+    client: undefined,
   };
 }
 
@@ -4111,6 +4188,9 @@ export const ListHostsRequest: MessageFns<ListHostsRequest> = {
     }
     if (message.kind !== undefined) {
       writer.uint32(64).int32(message.kind);
+    }
+    if (message.client !== undefined) {
+      writer.uint32(130).string(message.client);
     }
     return writer;
   },
@@ -4193,6 +4273,14 @@ export const ListHostsRequest: MessageFns<ListHostsRequest> = {
             }
 
             message.kind = reader.int32() as any;
+            continue;
+          }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.client = reader.string();
             continue;
           }
         }
@@ -4365,6 +4453,7 @@ function createBaseGetLatestRequest(): GetLatestRequest {
     count: undefined,
     onlyHosts: undefined,
     includeUnlisted: undefined,
+    client: undefined,
   };
 }
 
@@ -4393,6 +4482,9 @@ export const GetLatestRequest: MessageFns<GetLatestRequest> = {
     }
     if (message.includeUnlisted !== undefined) {
       writer.uint32(64).bool(message.includeUnlisted);
+    }
+    if (message.client !== undefined) {
+      writer.uint32(130).string(message.client);
     }
     return writer;
   },
@@ -4472,6 +4564,14 @@ export const GetLatestRequest: MessageFns<GetLatestRequest> = {
             }
 
             message.includeUnlisted = reader.bool();
+            continue;
+          }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.client = reader.string();
             continue;
           }
         }
@@ -6103,6 +6203,7 @@ function createBaseStreamMetricsRequest(): StreamMetricsRequest {
     steps: undefined,
     after: undefined,
     onlyHosts: undefined,
+    client: undefined,
   };
 }
 
@@ -6128,6 +6229,9 @@ export const StreamMetricsRequest: MessageFns<StreamMetricsRequest> = {
     }
     if (message.onlyHosts !== undefined) {
       HostPatterns.encode(message.onlyHosts, writer.uint32(58).fork()).join();
+    }
+    if (message.client !== undefined) {
+      writer.uint32(130).string(message.client);
     }
     return writer;
   },
@@ -6202,6 +6306,14 @@ export const StreamMetricsRequest: MessageFns<StreamMetricsRequest> = {
             }
 
             message.onlyHosts = HostPatterns.decode(reader, reader.uint32());
+            continue;
+          }
+          case 16: {
+            if (tag !== 130) {
+              break;
+            }
+
+            message.client = reader.string();
             continue;
           }
         }
