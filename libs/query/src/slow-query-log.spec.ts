@@ -1,6 +1,8 @@
+import { once } from 'node:events';
 import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
-import { ask, PARTITIONS, QueryBench, reportOf } from './query-bench.suite.ts';
+import type { PartitionReader } from './port/partition-reader.ts';
+import { ask, QueryBench, reportOf } from './query-bench.suite.ts';
 import { SlowQueryLog } from './slow-query-log.ts';
 
 function setUp(thresholdMs = 1_000) {
@@ -56,14 +58,20 @@ test('a query that exceeds a limit or times out is logged with its cost so far',
   const { clock, log, lines } = setUp();
   const bench = new QueryBench();
   await bench.submit(reportOf('a', bench.now - 1, { m: 1, 'n{a="1"}': 1, 'n{a="2"}': 1 }));
-  const thread = bench.thread({ seriesMax: 1 }, bench.local, { clock, onFinished: log.record });
+  let isHanging = false;
+  const reader: PartitionReader = {
+    async *read(what, context) {
+      isHanging = JSON.stringify(what).includes('"other"');
+      if (isHanging) await once(context.signal, 'abort');
+      yield* bench.local.read(what, context);
+    },
+  };
+  const thread = bench.thread({ seriesMax: 1 }, reader, { clock, onFinished: log.record });
   const run = (expression: string) => ask(thread, { expression, endMs: bench.now * 1_000, client: 'web' });
   await expect(run('n')).rejects.toThrow('series');
 
-  let reads = 0;
-  bench.hosted.catchUp = () => (++reads <= PARTITIONS ? Promise.resolve([]) : new Promise(() => undefined));
   const hanging = run('m or other').catch(() => undefined);
-  await expect.poll(() => reads).toBeGreaterThan(PARTITIONS);
+  await expect.poll(() => isHanging).toBe(true);
   await clock.advance(30_000);
   await hanging;
   await expect.poll(lines).toMatchObject([
