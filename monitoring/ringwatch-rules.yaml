@@ -654,6 +654,18 @@ groups:
           summary: Notifications to {{ $labels.receiver }} are not delivered
           description: The receiver is unreachable or rejects notifications. The log of the sending process names the
             cause. Check the receiver's address and credentials.
+      - alert: RingwatchReceiversDiffer
+        expr: count by (job) (max by (job, kind) (last_over_time(ringwatch_notification_receivers_digest[1m])) != min
+          by (job, kind) (last_over_time(ringwatch_notification_receivers_digest[1m]))) unless on (job)
+          changes(ringwatch_notification_receivers_digest[10m]) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The brokers and gateways have different receivers; see ringwatch alerts test
+          description: After a failover, alerts may reach nobody. `ringwatch alerts test` names the processes that
+            differ. Start every broker and gateway with the same --receivers, --alertmanager-url and
+            --webhook-url.
       - alert: RingwatchNotificationsDropped
         expr: sum by (job) (increase(ringwatch_notifications_dropped_total[10m])) > 0
         labels:

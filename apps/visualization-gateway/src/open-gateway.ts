@@ -29,6 +29,7 @@ import {
 import {
   BUILD,
   observeConsul,
+  processNameOf,
   publishCacheUsage,
   publishConfigCopy,
   startSelfReports,
@@ -76,7 +77,8 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
   followAccess(access, reader);
   const connect = connection.observe(preferFramed(connectNest, certificates));
   const brokers = new BrokerQueries({ ...link, connect, queryDeadlineMs });
-  const alerts = await startAlerts(service, brokers, link);
+  const name = processNameOf(config, certificates?.current.member.name);
+  const alerts = await startAlerts(service, brokers, link, name);
   const backends = backendsOf(config);
   const settings = new GatewaySettings(reader, backends['config']);
   const clock = systemClock;

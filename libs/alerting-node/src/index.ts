@@ -3,3 +3,5 @@ export { LeaderClient } from './leader-client.ts';
 export { PeerQueries, type RunQueryRequest } from './peer-queries.ts';
 export { RuleListing } from './rule-listing.ts';
 export { ruleWriteOf } from './rule-write.ts';
+export { ClusterTests, connectPeerTests } from './cluster-tests.ts';
+export { GatewayTests } from './gateway-tests.ts';

@@ -52,6 +52,9 @@ const TARGET = 'up{job="node",instance="legacy-7"}';
 const REFUSED_SAMPLES = 'ringwatch_samples_refused_total{reason="series_limit"}';
 const RECEIVER = 'ringwatch_notification_receiver_failing{receiver="webhook"}';
 
+const digest = (instance: string, kind = 'alerts'): string =>
+  `ringwatch_notification_receivers_digest{instance="${instance}",kind="${kind}"}`;
+
 const failingRule = (cause: string, length = END): Scenario => ({
   [`ringwatch_rule_failing{rule="PodDown",cause="${cause}"}`]: (t) =>
     t >= FAULT && t < FAULT + length ? 1 : undefined,
@@ -196,6 +199,7 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['RingwatchRuleTruncated', failingRule('truncated')],
   ['RingwatchRuleEvaluationsMissed', { ringwatch_rule_evaluations_missed_total: counter(0, 1) }],
   ['RingwatchNotificationsFailing', { [RECEIVER]: step(0, 1) }],
+  ['RingwatchReceiversDiffer', { [digest('a')]: flat(7), [digest('b')]: step(7, 0) }],
   ['RingwatchNotificationsDropped', { ringwatch_notifications_dropped_total: step(0, 1) }],
   ['RingwatchOwnSeriesDropped', { ringwatch_self_reports_dropped_total: counter(0, 1 / 15) }],
   ['RingwatchOwnSeriesDropped', { ringwatch_alert_series_write_failures_total: counter(0, 1 / 15) }],
@@ -206,6 +210,14 @@ const idle = (histogram: string, bound: number): Scenario =>
 
 const NORMAL: readonly (readonly [event: string, change: Scenario])[] = [
   ['steady load', {}],
+  [
+    'a rollout of new receivers',
+    { [digest('a')]: step(7, 8), [digest('b')]: step(7, 8, FAULT + 9 * MINUTE) },
+  ],
+  [
+    'a heartbeat at brokers only',
+    { [digest('a')]: flat(7), [digest('a', 'heartbeat')]: flat(3), [digest('b')]: flat(7) },
+  ],
   ['one malformed request', dropping('http_400')],
   ['one conflicting sample', { ringwatch_samples_conflicting_total: step(0, 1) }],
   ['an ALERTS write in a failover', { ringwatch_alert_series_write_failures_total: step(0, 5) }],

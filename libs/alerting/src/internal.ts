@@ -21,3 +21,4 @@ export {
   REDUCED_INPUT_QUOTA,
   type InputPolicy,
 } from './isolation/input-filter.ts';
+export { listTestWarnings, ReceiverTester, untested, type ProcessTest } from './delivery/receiver-tests.ts';

@@ -26,7 +26,10 @@ export class AlertClient {
   }
 
   testReceivers(name: string, signal: AbortSignal): Promise<TestReceiversReply> {
-    return this.#pool.callAny(alertRpc('testReceivers', { name }), { deadlineMs: TEST_DEADLINE_MS, signal });
+    return this.#pool.callAny(alertRpc('testReceivers', { name, scope: 'cluster' }), {
+      deadlineMs: TEST_DEADLINE_MS,
+      signal,
+    });
   }
 
   listAlertmanagers(signal: AbortSignal): Promise<{ readonly urls: readonly string[] }> {

@@ -8,3 +8,4 @@ export { TargetClient } from './target-client.ts';
 export { isTransportError, NO_CONNECTION, REASON_METADATA } from './grpc-fault.ts';
 export { peerStream } from './peer-stream.ts';
 export { planBrokerDiscovery } from './broker-discovery.ts';
+export { watchReceiverTests } from './receiver-test-watch.ts';

@@ -26,6 +26,6 @@ function receiversAt(kind: 'alertmanager' | 'webhook', urls: readonly string[]):
     const url = new URL(text);
     if (kind === 'alertmanager')
       url.pathname = `${url.pathname.replace(/(\/api\/v2\/alerts)?\/*$/, '')}/api/v2/alerts`;
-    return { kind, url: url.href, name: `${kind} ${i + 1} (${url.host})` };
+    return { kind, url: url.href, destination: url.host, name: `${kind} ${i + 1} (${url.host})` };
   });
 }

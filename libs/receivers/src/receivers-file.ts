@@ -66,11 +66,13 @@ async function readReceiver(fields: ReceiverFields): Promise<Receiver | undefine
   if (kind === 'heartbeat') return { kind, name, url: await readUrl() };
   const filter = fields.filter('matchers');
   if (kind === 'webhook') return { kind, name, filter, url: await readUrl() };
+  const email = kind === 'email' ? await readEmail(fields) : undefined;
   return {
     kind: 'message',
     name,
     filter,
-    send: kind === 'slack' ? slackSender(await readUrl()) : emailSender(await readEmail(fields)),
+    destination: JSON.stringify([name, email?.to.toSorted()]),
+    send: email === undefined ? slackSender(await readUrl()) : emailSender(email),
     groupWaitMs: fields.durationMs('group_wait', { usual: '30s', min: '0s', max: '1h' }),
     groupIntervalMs: fields.durationMs('group_interval', { usual: '5m', min: '0s', max: '1h' }),
     repeatIntervalMs: fields.durationMs('repeat_interval', { usual: '4h', min: '1m', max: '30d' }),

@@ -44,6 +44,7 @@ export function publishNotifier(
   { metrics, readiness, lifecycle }: ServiceProcess,
   receivers: readonly { readonly name: string }[],
   notifier: { readonly stats: readonly Stats[]; clear(): void },
+  digests: Readonly<Record<string, number>>,
 ): void {
   const total = (count: Count) => (): number => notifier.stats.reduce((sum, stats) => sum + stats[count], 0);
   const prefix = 'ringwatch_notifications';
@@ -57,6 +58,12 @@ export function publishNotifier(
     ['receiver'],
     () =>
       receivers.map(({ name }, i) => [{ receiver: name }, Number(notifier.stats[i]?.problem !== undefined)]),
+  );
+  metrics.gauges(
+    'ringwatch_notification_receivers_digest',
+    'Hash of the receivers without their secrets; 0 if there are none',
+    ['kind'],
+    () => Object.entries(digests).map(([kind, digest]) => [{ kind }, digest]),
   );
   lifecycle.on('close', 'notifications', () => notifier.clear());
   if (receivers.length === 0) return;

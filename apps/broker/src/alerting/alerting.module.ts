@@ -1,9 +1,10 @@
 import { Module, type DynamicModule } from '@nestjs/common';
-import { LeaderClient, PeerQueries, RuleListing } from '@ringwatch/alerting-node';
+import { ClusterTests, GatewayTests, LeaderClient, PeerQueries, RuleListing } from '@ringwatch/alerting-node';
 import { Notifier } from '@ringwatch/alerting';
 import { SilenceAdmin } from '@ringwatch/alerting/internal';
 import type { RouteRights } from '@ringwatch/service/nest';
 import { NotificationsController } from './notifications.controller.ts';
+import { ReceiverTestsController } from './receiver-tests.controller.ts';
 import { RulesController } from './rules.controller.ts';
 
 /** Only gateways and brokers may call these methods, because the requests name a client and its scope. */
@@ -18,21 +19,33 @@ export interface AlertingParts {
   readonly silenceAdmin: SilenceAdmin;
   readonly peerQueries: PeerQueries;
   readonly notifier: Notifier;
+  readonly clusterTests: ClusterTests;
+  readonly gatewayTests: GatewayTests;
 }
 
 /** Serves the alerting rules, their alerts and silences. */
 @Module({})
 export class AlertingModule {
-  static of({ ruleListing, leader, silenceAdmin, peerQueries, notifier }: AlertingParts): DynamicModule {
+  static of({
+    ruleListing,
+    leader,
+    silenceAdmin,
+    peerQueries,
+    notifier,
+    clusterTests,
+    gatewayTests,
+  }: AlertingParts): DynamicModule {
     return {
       module: AlertingModule,
-      controllers: [RulesController, NotificationsController],
+      controllers: [RulesController, NotificationsController, ReceiverTestsController],
       providers: [
         { provide: RuleListing, useValue: ruleListing },
         { provide: LeaderClient, useValue: leader },
         { provide: SilenceAdmin, useValue: silenceAdmin },
         { provide: PeerQueries, useValue: peerQueries },
         { provide: Notifier, useValue: notifier },
+        { provide: ClusterTests, useValue: clusterTests },
+        { provide: GatewayTests, useValue: gatewayTests },
       ],
     };
   }

@@ -5,24 +5,18 @@ import { LeaderClient } from '@ringwatch/alerting-node';
 import { HostScope } from '@ringwatch/access';
 import { Notifier } from '@ringwatch/alerting';
 import { SilenceAdmin } from '@ringwatch/alerting/internal';
-import type {
-  ChangeSilenceRequest,
-  ListSilencesRequest,
-  SilencesReply,
-  TestReceiversReply,
-  TestReceiversRequest,
-} from '@ringwatch/contracts';
+import type { ChangeSilenceRequest, ListSilencesRequest, SilencesReply } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { MemberGuard } from '../cluster/member-guard.ts';
 import { cancellationOf } from '../query/server-stream.ts';
 
 type Call = ServerUnaryCall<unknown, unknown>;
 
-const TIMEOUTS_MS = { list: 1_000, change: 5_000, test: 25_000 };
+const TIMEOUTS_MS = { list: 1_000, change: 5_000 };
 const OUTDATED =
   'the broker that evaluates rules is unreachable or not upgraded; the latest silences may be missing';
 
-/** Serves silences and the test of receivers. */
+/** Serves silences and the list of Alertmanagers. */
 @Controller()
 @UseGuards(MemberGuard)
 export class NotificationsController {
@@ -66,16 +60,5 @@ export class NotificationsController {
   @GrpcMethod('AlertService', 'ListAlertmanagers')
   listAlertmanagers(): { readonly urls: readonly string[] } {
     return { urls: this.notifier.alertmanagerUrls };
-  }
-
-  @GrpcMethod('AlertService', 'TestReceivers')
-  async testReceivers(
-    request: TestReceiversRequest,
-    _metadata: Metadata,
-    call: Call,
-  ): Promise<TestReceiversReply> {
-    const limits = { timeoutMs: TIMEOUTS_MS.test, signal: cancellationOf(call) };
-    const forwarded = await this.leader.forward<TestReceiversReply>('TestReceivers', request, limits);
-    return forwarded ?? { results: await this.notifier.test(request.name, limits.signal) };
   }
 }

@@ -1,7 +1,10 @@
 /** Wires the rule evaluator to the control group, the configuration, queries, writes and the notifier. */
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import {
+  ClusterTests,
   ConfiguredRules,
+  connectPeerTests,
+  GatewayTests,
   LeaderClient,
   PeerQueries,
   RuleListing,
@@ -15,6 +18,7 @@ import {
   type RunRuleQuery,
 } from '@ringwatch/alerting';
 import {
+  ReceiverTester,
   SilenceAdmin,
   SilenceIndex,
   type EvaluatorOptions,
@@ -60,7 +64,8 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
   const external = externalOf(config);
   const silences = new SilenceIndex(() => control.state.silences, clock, external.externalLabels);
   const notifier = new Notifier({ receivers, silences, ...external, post: postJson, clock, random, logger });
-  publishNotifier(parts.process, receivers, notifier);
+  const { digests, ...tests } = openTests(parts, notifier);
+  publishNotifier(parts.process, receivers, notifier, digests);
   const log = alertLogOf(control);
   const hasHeartbeat = config.heartbeat || receivers.some(({ kind }) => kind === 'heartbeat');
   const source = new ConfiguredRules(reader, config.ruleIntervalMs, config.ruleAlertsMax, hasHeartbeat);
@@ -87,9 +92,33 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
     void evaluator.run();
   };
   return {
-    alerting: { ruleListing, leader, peerQueries, notifier, silenceAdmin: new SilenceAdmin(control, clock) },
+    alerting: {
+      ruleListing,
+      leader,
+      peerQueries,
+      notifier,
+      ...tests,
+      silenceAdmin: new SilenceAdmin(control, clock),
+    },
     start,
   };
+}
+
+function openTests(
+  { process, self, control, partitions, readPath, receivers }: EvaluationParts,
+  notifier: Notifier,
+): Pick<AlertingParts, 'clusterTests' | 'gatewayTests'> & Pick<ReceiverTester, 'digests'> {
+  const { evaluateRules } = process.config;
+  const name = (): string => control.state.members.get(self)?.name ?? self;
+  const tester = new ReceiverTester({ role: 'broker', name, evaluateRules, receivers, notifier });
+  const gatewayTests = new GatewayTests(readPath.clock);
+  const clusterTests = new ClusterTests({
+    tester,
+    gateways: gatewayTests,
+    peers: () => [...control.state.members.values()].filter(({ id }) => id !== self),
+    callPeer: connectPeerTests(partitions.channels),
+  });
+  return { clusterTests, gatewayTests, digests: tester.digests };
 }
 
 interface RuleQueries extends Pick<EvaluatorOptions, 'query' | 'peers' | 'prepareQueries'> {

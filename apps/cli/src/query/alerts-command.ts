@@ -17,6 +17,10 @@ import {
   type GatewayFlags,
 } from './gateway-flag.ts';
 
+/** A gateway of release 0.2.0 returns only `results`. */
+type TestResponse = Pick<GatewayResponses['testReceivers'], 'results'> &
+  Partial<GatewayResponses['testReceivers']>;
+
 interface Alert {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
@@ -65,20 +69,24 @@ export function addAlertsCommand(program: Command, { api, print }: CommandContex
 
   parent
     .command('test [receiver]')
-    .description('send a test message to one receiver or to all, regardless of filters and silences')
+    .description('send a test message from every broker and gateway, regardless of filters and silences')
+    .option('--strict', 'also fail if any process cannot send, or has other receivers')
     .configureHelp({ showGlobalOptions: true })
-    .action(async (name: string | undefined, _flags: unknown, command: Command) => {
+    .action(async (name: string | undefined, flags: { readonly strict?: boolean }, command: Command) => {
       const gateway = await gatewayOf(command.optsWithGlobals<GatewayFlags>(), api);
-      const { results } = await requestGateway<GatewayResponses['testReceivers']>(
-        gateway,
-        'POST',
-        'receivers/test',
-        { name },
-      );
+      const {
+        results,
+        processes = [],
+        warnings = [],
+      } = await requestGateway<TestResponse>(gateway, 'POST', 'receivers/test', { name });
       const lines = results.map(
         (result) => `${result.name}: ${result.problem === undefined ? 'sent' : `failed: ${result.problem}`}`,
       );
-      print({ results }, asLines(lines));
+      print({ results, processes, warnings }, asLines(lines));
+      const notes = warnings.map((warning) => `warning: ${warning}`);
+      if (processes.length > 0) notes.unshift(`tested ${processes.map((test) => test.process).join(', ')}`);
+      for (const note of notes) process.stderr.write(`${tableCell(note)}\n`);
+      if (flags.strict === true && warnings.length > 0) process.exitCode = EXIT.failed;
       if (results.some(({ problem }) => problem !== undefined)) process.exitCode = EXIT.failed;
     });
 }

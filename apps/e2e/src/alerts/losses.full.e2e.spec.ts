@@ -61,8 +61,8 @@ async function storeInRedis(system: WatchedBroker) {
   return { redis, key: key.split('\n')[0] as string };
 }
 
-const startGateway = (system: WatchedBroker) =>
-  system.startApp('visualization-gateway', `--brokers=${system.broker.grpc}`);
+const startGateway = (system: WatchedBroker, ...flags: string[]) =>
+  system.startApp('visualization-gateway', `--brokers=${system.broker.grpc}`, ...flags);
 
 const ROWS: readonly Row[] = [
   {
@@ -247,6 +247,22 @@ const ROWS: readonly Row[] = [
       system.onClose(() => webhook.close());
       await system.start(`--webhook-url=http://127.0.0.1:${(webhook.address() as AddressInfo).port}`);
       await sendDelta(system, 'any');
+    },
+  },
+  {
+    when: 'a gateway lacks the receivers',
+    warning: /RingwatchReceiversDiffer/,
+    async provoke(system) {
+      const webhook = createServer((_request, response) => response.end());
+      await once(webhook.listen(0, '127.0.0.1'), 'listening');
+      system.onClose(() => webhook.close());
+      const receiver = `--webhook-url=http://127.0.0.1:${(webhook.address() as AddressInfo).port}`;
+      await system.start(receiver);
+      const gateway = await startGateway(system, '--process-name=edge');
+      return async () => {
+        await gateway.stop();
+        await startGateway(system, '--process-name=edge', receiver);
+      };
     },
   },
   {

@@ -121,9 +121,9 @@ describe.skipIf(programs.reason !== undefined)(`notifications (${programsNote})`
     await expectAtBoth('HostOffline', ['firing', 'resolved']);
   });
 
-  test('a test message reaches the named receiver', async () => {
-    expect((await cli(['alerts', 'test', 'mail'])).stdout).toBe('mail: sent\n');
-    expect(mailbox.subjects().join()).toContain('RingwatchTest');
+  test('a test message of each process reaches the named receiver', async () => {
+    expect((await cli(['alerts', 'test', 'mail', '--strict'])).stdout).toBe('mail: sent\n');
+    expect(mailbox.subjects().filter((subject) => subject.includes('RingwatchTest'))).toHaveLength(4);
     await expect(cli(['alerts', 'test', 'chat'])).rejects.toThrow('no receiver is named "chat"');
   });
 

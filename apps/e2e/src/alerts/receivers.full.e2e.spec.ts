@@ -82,6 +82,7 @@ test('50 offline hosts give one message, none while silenced, and one when they 
   expect(mailbox.subjects()).toHaveLength(1);
   expect(beats()).toBeGreaterThan(beatsBefore);
   expect((await cli('alerts')).match(/firing, silenced/g)).toHaveLength(50);
+  expect(await cli('alerts')).not.toContain('RingwatchReceiversDiffer');
   expect(await cli('silence')).toMatch(/active .*rack move/);
 
   const survivor = `http://${members.find(({ id }) => id !== leader)?.addresses['http']}`;

@@ -83,7 +83,7 @@ export class AlertsController {
     post: 'receivers/test',
     right: 'operate',
     id: 'testReceivers',
-    summary: 'Sends a test message from the broker that evaluates rules',
+    summary: 'Sends a test message from every broker and gateway',
     body: testBody,
     response: testResponse,
   })

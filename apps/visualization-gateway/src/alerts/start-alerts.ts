@@ -1,9 +1,9 @@
 /** Wires the gateway's own alerts to the brokers and the receivers. */
 import { hostname } from 'node:os';
 import { ClusterWatch, Notifier, type ClusterHealth } from '@ringwatch/alerting';
-import { SilenceIndex } from '@ringwatch/alerting/internal';
+import { ReceiverTester, SilenceIndex } from '@ringwatch/alerting/internal';
 import type { BrokerQueries } from '@ringwatch/broker-client';
-import { AlertClient } from '@ringwatch/broker-client/internal';
+import { AlertClient, watchReceiverTests } from '@ringwatch/broker-client/internal';
 import { systemClock as clock, systemRandom as random } from '@ringwatch/kernel/system';
 import { RulesApi, SilencesApi } from '@ringwatch/query-frontend';
 import { openReceivers, postJson } from '@ringwatch/receivers';
@@ -21,14 +21,15 @@ export interface AlertParts {
 export async function startAlerts(
   service: ServiceProcess<AlertsConfig>,
   brokers: BrokerQueries,
-  link: Pick<ConstructorParameters<typeof AlertClient>[0], 'brokers' | 'credentials'>,
+  link: Pick<Parameters<typeof watchReceiverTests>[0], 'brokers' | 'credentials'>,
+  name: string,
 ): Promise<AlertParts> {
   const { config, logger, lifecycle } = service;
   const receivers = await openReceivers(config);
   const external = externalOf(config);
   const client = new AlertClient({ ...link, connect: connectAlerts, clock, random });
   lifecycle.on('close', 'silences', () => client.close());
-  const silences = new SilencesApi(client, clock);
+  const silences = new SilencesApi(client, clock, `gateway/${name}`);
   const index = new SilenceIndex(() => silences.known, clock, external.externalLabels);
   const notifier = new Notifier({
     receivers,
@@ -39,9 +40,24 @@ export async function startAlerts(
     random,
     logger,
   });
-  publishNotifier(service, receivers, notifier);
-  if (!config.evaluateRules)
-    return { rules: new RulesApi(brokers, { statuses: [] }, index), silences, client };
+  const { evaluateRules } = config;
+  const tester = new ReceiverTester({
+    role: 'gateway',
+    name: () => name,
+    evaluateRules,
+    receivers,
+    notifier,
+  });
+  publishNotifier(service, receivers, notifier, tester.digests);
+  void watchReceiverTests({
+    ...link,
+    connect: connectAlerts,
+    tester,
+    clock,
+    random,
+    signal: lifecycle.signal,
+  });
+  if (!evaluateRules) return { rules: new RulesApi(brokers, { statuses: [] }, index), silences, client };
   const watch = new ClusterWatch({
     probe: async (signal): Promise<ClusterHealth> => {
       const cluster = await brokers.getCluster({ signal }).catch(() => undefined);

@@ -1,4 +1,4 @@
-import { BROKER, MINUTE, PROCESS, wasDown, worstOf, type Definition } from './definition.ts';
+import { BROKER, latest, MINUTE, PROCESS, wasDown, worstOf, type Definition } from './definition.ts';
 
 const failing = (cause: string): string => worstOf(`ringwatch_rule_failing{cause="${cause}"}`, 'rule');
 
@@ -6,6 +6,9 @@ const failing = (cause: string): string => worstOf(`ringwatch_rule_failing{cause
 const OUTAGE =
   `${wasDown('ringwatch_connection_up{target=~"redis|consul"}')} ` +
   'or max_over_time(ringwatch_partitions_leaderless[1m]) > 0';
+
+const DIGEST = 'ringwatch_notification_receivers_digest';
+const DIFFERING_KINDS = `${worstOf(DIGEST, 'kind')} != min by (job, kind) (${latest(DIGEST)})`;
 
 const RULE =
   '{{ if eq $labels.rule "(others)" }}{{ $value }} more rule(s){{ else }}rule {{ $labels.rule }}{{ end }}';
@@ -52,6 +55,17 @@ export const ALERTING: readonly Definition[] = [
     description:
       'The receiver is unreachable or rejects notifications. The log of the sending process names the ' +
       "cause. Check the receiver's address and credentials.",
+  },
+  {
+    // A recent change means that a rolling restart is distributing new receivers.
+    name: 'RingwatchReceiversDiffer',
+    expression: `count by (job) (${DIFFERING_KINDS}) unless on (job) changes(${DIGEST}[10m]) > 0`,
+    forMs: 2 * MINUTE,
+    severity: 'warning',
+    summary: 'The brokers and gateways have different receivers; see ringwatch alerts test',
+    description:
+      'After a failover, alerts may reach nobody. `ringwatch alerts test` names the processes that differ. ' +
+      'Start every broker and gateway with the same --receivers, --alertmanager-url and --webhook-url.',
   },
   {
     name: 'RingwatchNotificationsDropped',

@@ -60,12 +60,16 @@ export class Notifier {
       queue.add(labelled.filter((alert) => accepts(receiver, alert)));
   }
 
-  /** Sends a test alert, regardless of filters and silences. @param only a receiver's name, or '' for all. */
-  async test(only: string, signal: AbortSignal): Promise<TestResult[]> {
+  /**
+   * Sends a test alert, regardless of filters and silences.
+   * @param only a receiver's name, or '' for all.
+   * @param sender names this process in the message.
+   */
+  async test(only: string, signal: AbortSignal, sender = 'ringwatch'): Promise<TestResult[]> {
     const { clock, externalLabels } = this.options;
     const alert: AlertNotice = {
       labels: { ...externalLabels, alertname: 'RingwatchTest', severity: 'info' },
-      annotations: { summary: 'This is a test message from ringwatch. No action is needed.' },
+      annotations: { summary: `This is a test message from ${sender}. No action is needed.` },
       isResolved: false,
       startsAtMs: clock.nowMs(),
       endsAtMs: clock.nowMs() + TEST_VALIDITY_MS,
@@ -86,7 +90,7 @@ export class Notifier {
   }
 }
 
-function noReceiver(wanted: string, receivers: readonly Receiver[]): Fault {
+export function noReceiver(wanted: string, receivers: readonly Receiver[]): Fault {
   const names = receivers.map(({ name }) => JSON.stringify(name)).join(', ');
   const problem =
     names === ''

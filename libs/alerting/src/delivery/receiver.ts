@@ -10,6 +10,8 @@ export type Receiver = ApiReceiver | MessageReceiver;
 interface NamedReceiver {
   /** Names the receiver in logs and metrics. */
   readonly name: string;
+  /** Where the receiver delivers, without any secret. Processes compare it. Default: the name. */
+  readonly destination?: string;
   /** If absent, the receiver gets all alerts. */
   readonly filter?: LabelFilter | undefined;
 }

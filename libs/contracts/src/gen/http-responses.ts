@@ -1875,10 +1875,20 @@ export interface GatewayResponses {
     readonly comment: string;
   };
   readonly testReceivers: {
+    /** The results of the broker that evaluates rules */
     readonly results: ReadonlyArray<{
       readonly name: string;
       readonly problem?: string;
     }>;
+    readonly processes: ReadonlyArray<{
+      readonly process: string;
+      readonly results: ReadonlyArray<{
+        readonly name: string;
+        readonly problem?: string;
+      }>;
+    }>;
+    /** The other processes that failed, or have other receivers */
+    readonly warnings: ReadonlyArray<string>;
   };
   readonly previewAlert: {
     readonly stepMs: number;

@@ -59,6 +59,11 @@ export const testBody = z.strictObject({
   name: z.string().max(256).default('').meta({ description: 'Default: all receivers' }),
 });
 
+const testResults = z.array(z.object({ name: z.string(), problem: z.string().optional() }));
+
 export const testResponse = z.object({
-  results: z.array(z.object({ name: z.string(), problem: z.string().optional() })),
+  results: testResults.meta({ description: 'The results of the broker that evaluates rules' }),
+  processes: z.array(z.object({ process: z.string(), results: testResults })),
+  warnings: warnings.meta({ description: 'The other processes that failed, or have other receivers' }),
 });
+export type TestResponse = z.output<typeof testResponse>;

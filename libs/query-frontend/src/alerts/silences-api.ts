@@ -1,12 +1,12 @@
 /** Passes requests about silences and receivers to the brokers. */
 import { randomBytes } from 'node:crypto';
 import { HostScope } from '@ringwatch/access';
-import { authorOf } from '@ringwatch/alerting/internal';
+import { authorOf, listTestWarnings } from '@ringwatch/alerting/internal';
 import type { AlertClient } from '@ringwatch/broker-client/internal';
-import type { ChangeSilenceRequest, SilencesReply, TestReceiversReply } from '@ringwatch/contracts';
+import type { ChangeSilenceRequest, SilencesReply } from '@ringwatch/contracts';
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
 import { brokerFault } from '../broker-fault.ts';
-import type { SilenceBody, SilenceResponse } from './alert-schemas.ts';
+import type { SilenceBody, SilenceResponse, TestResponse } from './alert-schemas.ts';
 import type { Caller } from './rules-api.ts';
 
 export interface NamedCaller extends Caller {
@@ -26,6 +26,8 @@ export class SilencesApi {
   constructor(
     private readonly brokers: AlertClient,
     private readonly clock: Clock,
+    /** This gateway, as `ROLE/NAME`. */
+    private readonly process: string,
   ) {}
 
   /** The silences as last read. The gateway's own alerts need them when no broker responds. */
@@ -69,8 +71,14 @@ export class SilencesApi {
     return this.#change({ $case: 'expire', value: id }, caller);
   }
 
-  testReceivers(name: string, signal: AbortSignal): Promise<TestReceiversReply> {
-    return this.brokers.testReceivers(name, signal).catch(throwForClient);
+  async testReceivers(name: string, signal: AbortSignal): Promise<TestResponse> {
+    const { results, tests } = await this.brokers.testReceivers(name, signal).catch(throwForClient);
+    const tested = tests?.processes ?? [];
+    const warnings = listTestWarnings(tested);
+    if (tested.length > 0 && !tested.some(({ process }) => process === this.process))
+      warnings.push(`${this.process} sent no test message: it is still connecting; retry in a few seconds`);
+    const processes = tested.map((test) => ({ process: test.process, results: [...test.results] }));
+    return { results: [...results], processes, warnings };
   }
 
   async #change(

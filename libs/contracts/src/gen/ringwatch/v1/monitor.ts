@@ -150,11 +150,60 @@ export interface SilencesReply {
 export interface TestReceiversRequest {
   /** The name of a receiver. If empty, all receivers get the test message. */
   readonly name: string;
-  readonly isLocal?: boolean | undefined;
+  readonly isLocal?:
+    | boolean
+    | undefined;
+  /**
+   * The processes that send: all for "cluster", or the serving broker and its gateways for "broker". If absent,
+   * and at a broker of release 0.2.0, only the serving broker sends.
+   */
+  readonly scope?: string | undefined;
 }
 
 export interface TestReceiversReply {
+  /** The results of the serving broker. */
   readonly results: readonly ReceiverResult[];
+  /** Set for a request with a scope. The serving broker is first. */
+  readonly tests?: ProcessTests | undefined;
+}
+
+export interface ProcessTests {
+  readonly processes: readonly ProcessTest[];
+}
+
+export interface ProcessTest {
+  /** `ROLE/NAME`. */
+  readonly process: string;
+  readonly results: readonly ReceiverResult[];
+  /** Why the process has no results. */
+  readonly problem?:
+    | string
+    | undefined;
+  /** The values of the metric `ringwatch_notification_receivers_digest`, by kind. */
+  readonly digests: { [key: string]: number };
+}
+
+export interface ProcessTest_DigestsEntry {
+  readonly key: string;
+  readonly value: number;
+}
+
+export interface WatchReceiverTestsRequest {
+  readonly process: string;
+}
+
+export interface ReceiverTest {
+  readonly id: number;
+  /** As in TestReceiversRequest. */
+  readonly name: string;
+}
+
+export interface ReportReceiverTestRequest {
+  readonly id: number;
+  readonly test: ProcessTest | undefined;
+}
+
+export interface ReportReceiverTestReply {
 }
 
 export interface ReceiverResult {
@@ -1628,7 +1677,7 @@ export const SilencesReply: MessageFns<SilencesReply> = {
 };
 
 function createBaseTestReceiversRequest(): TestReceiversRequest {
-  return { name: "", isLocal: undefined };
+  return { name: "", isLocal: undefined, scope: undefined };
 }
 
 export const TestReceiversRequest: MessageFns<TestReceiversRequest> = {
@@ -1638,6 +1687,9 @@ export const TestReceiversRequest: MessageFns<TestReceiversRequest> = {
     }
     if (message.isLocal !== undefined) {
       writer.uint32(16).bool(message.isLocal);
+    }
+    if (message.scope !== undefined) {
+      writer.uint32(26).string(message.scope);
     }
     return writer;
   },
@@ -1671,6 +1723,14 @@ export const TestReceiversRequest: MessageFns<TestReceiversRequest> = {
             message.isLocal = reader.bool();
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.scope = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1685,13 +1745,16 @@ export const TestReceiversRequest: MessageFns<TestReceiversRequest> = {
 };
 
 function createBaseTestReceiversReply(): TestReceiversReply {
-  return { results: [] };
+  return { results: [], tests: undefined };
 }
 
 export const TestReceiversReply: MessageFns<TestReceiversReply> = {
   encode(message: TestReceiversReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.results) {
       ReceiverResult.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.tests !== undefined) {
+      ProcessTests.encode(message.tests, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -1717,6 +1780,394 @@ export const TestReceiversReply: MessageFns<TestReceiversReply> = {
             message.results.push(ReceiverResult.decode(reader, reader.uint32()));
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.tests = ProcessTests.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseProcessTests(): ProcessTests {
+  return { processes: [] };
+}
+
+export const ProcessTests: MessageFns<ProcessTests> = {
+  encode(message: ProcessTests, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.processes) {
+      ProcessTest.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ProcessTests {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseProcessTests() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.processes.push(ProcessTest.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseProcessTest(): ProcessTest {
+  return { process: "", results: [], problem: undefined, digests: {} };
+}
+
+export const ProcessTest: MessageFns<ProcessTest> = {
+  encode(message: ProcessTest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.process !== "") {
+      writer.uint32(10).string(message.process);
+    }
+    for (const v of message.results) {
+      ReceiverResult.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.problem !== undefined) {
+      writer.uint32(26).string(message.problem);
+    }
+    globalThis.Object.entries(message.digests).forEach(([key, value]: [string, number]) => {
+      ProcessTest_DigestsEntry.encode({ key: key as any, value }, writer.uint32(34).fork()).join();
+    });
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ProcessTest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseProcessTest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.process = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.results.push(ReceiverResult.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.problem = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            const entry4 = ProcessTest_DigestsEntry.decode(reader, reader.uint32());
+            if (entry4.value !== undefined) {
+              message.digests[entry4.key] = entry4.value;
+            }
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseProcessTest_DigestsEntry(): ProcessTest_DigestsEntry {
+  return { key: "", value: 0 };
+}
+
+export const ProcessTest_DigestsEntry: MessageFns<ProcessTest_DigestsEntry> = {
+  encode(message: ProcessTest_DigestsEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== 0) {
+      writer.uint32(16).uint32(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ProcessTest_DigestsEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseProcessTest_DigestsEntry() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.value = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseWatchReceiverTestsRequest(): WatchReceiverTestsRequest {
+  return { process: "" };
+}
+
+export const WatchReceiverTestsRequest: MessageFns<WatchReceiverTestsRequest> = {
+  encode(message: WatchReceiverTestsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.process !== "") {
+      writer.uint32(10).string(message.process);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): WatchReceiverTestsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWatchReceiverTestsRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.process = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseReceiverTest(): ReceiverTest {
+  return { id: 0, name: "" };
+}
+
+export const ReceiverTest: MessageFns<ReceiverTest> = {
+  encode(message: ReceiverTest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== 0) {
+      writer.uint32(8).uint32(message.id);
+    }
+    if (message.name !== "") {
+      writer.uint32(18).string(message.name);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReceiverTest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReceiverTest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.id = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseReportReceiverTestRequest(): ReportReceiverTestRequest {
+  return { id: 0, test: undefined };
+}
+
+export const ReportReceiverTestRequest: MessageFns<ReportReceiverTestRequest> = {
+  encode(message: ReportReceiverTestRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== 0) {
+      writer.uint32(8).uint32(message.id);
+    }
+    if (message.test !== undefined) {
+      ProcessTest.encode(message.test, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReportReceiverTestRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReportReceiverTestRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.id = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.test = ProcessTest.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseReportReceiverTestReply(): ReportReceiverTestReply {
+  return {};
+}
+
+export const ReportReceiverTestReply: MessageFns<ReportReceiverTestReply> = {
+  encode(_: ReportReceiverTestReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReportReceiverTestReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReportReceiverTestReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -7953,6 +8404,28 @@ export const AlertServiceService = {
     responseSerialize: (value: TestReceiversReply): Buffer => Buffer.from(TestReceiversReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): TestReceiversReply => TestReceiversReply.decode(value),
   },
+  /** Brokers cannot call gateways, so each gateway receives its tests from one broker, and reports to it. */
+  watchReceiverTests: {
+    path: "/ringwatch.v1.AlertService/WatchReceiverTests" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: WatchReceiverTestsRequest): Buffer =>
+      Buffer.from(WatchReceiverTestsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): WatchReceiverTestsRequest => WatchReceiverTestsRequest.decode(value),
+    responseSerialize: (value: ReceiverTest): Buffer => Buffer.from(ReceiverTest.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ReceiverTest => ReceiverTest.decode(value),
+  },
+  reportReceiverTest: {
+    path: "/ringwatch.v1.AlertService/ReportReceiverTest" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ReportReceiverTestRequest): Buffer =>
+      Buffer.from(ReportReceiverTestRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ReportReceiverTestRequest => ReportReceiverTestRequest.decode(value),
+    responseSerialize: (value: ReportReceiverTestReply): Buffer =>
+      Buffer.from(ReportReceiverTestReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ReportReceiverTestReply => ReportReceiverTestReply.decode(value),
+  },
   listAlertmanagers: {
     path: "/ringwatch.v1.AlertService/ListAlertmanagers" as const,
     requestStream: false as const,
@@ -7971,6 +8444,9 @@ export interface AlertServiceServer extends UntypedServiceImplementation {
   /** Idempotent. The response has the changed silence. */
   changeSilence: handleUnaryCall<ChangeSilenceRequest, SilencesReply>;
   testReceivers: handleUnaryCall<TestReceiversRequest, TestReceiversReply>;
+  /** Brokers cannot call gateways, so each gateway receives its tests from one broker, and reports to it. */
+  watchReceiverTests: handleServerStreamingCall<WatchReceiverTestsRequest, ReceiverTest>;
+  reportReceiverTest: handleUnaryCall<ReportReceiverTestRequest, ReportReceiverTestReply>;
   listAlertmanagers: handleUnaryCall<ListAlertmanagersRequest, ListAlertmanagersReply>;
 }
 
@@ -8020,6 +8496,31 @@ export interface AlertServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: TestReceiversReply) => void,
+  ): ClientUnaryCall;
+  /** Brokers cannot call gateways, so each gateway receives its tests from one broker, and reports to it. */
+  watchReceiverTests(
+    request: WatchReceiverTestsRequest,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<ReceiverTest>;
+  watchReceiverTests(
+    request: WatchReceiverTestsRequest,
+    metadata?: Metadata,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<ReceiverTest>;
+  reportReceiverTest(
+    request: ReportReceiverTestRequest,
+    callback: (error: ServiceError | null, response: ReportReceiverTestReply) => void,
+  ): ClientUnaryCall;
+  reportReceiverTest(
+    request: ReportReceiverTestRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ReportReceiverTestReply) => void,
+  ): ClientUnaryCall;
+  reportReceiverTest(
+    request: ReportReceiverTestRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ReportReceiverTestReply) => void,
   ): ClientUnaryCall;
   listAlertmanagers(
     request: ListAlertmanagersRequest,

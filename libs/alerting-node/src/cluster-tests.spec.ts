@@ -1,0 +1,54 @@
+import type { Receiver } from '@ringwatch/alerting';
+import { LabelFilter, listTestWarnings, ReceiverTester } from '@ringwatch/alerting/internal';
+import { Fault } from '@ringwatch/kernel';
+import { FakeClock } from '@ringwatch/kernel/fake';
+import { expect, test } from 'vitest';
+import { ClusterTests } from './cluster-tests.ts';
+import { GATEWAY_TIMEOUT_MS, GatewayTests } from './gateway-tests.ts';
+
+const CHAT: Receiver = { kind: 'webhook', name: 'chat', url: 'http://localhost/secret' };
+const PAGER: Receiver = { ...CHAT, name: 'pager' };
+const BEAT: Receiver = { ...CHAT, kind: 'heartbeat', name: 'beat' };
+const { signal } = new AbortController();
+
+function testerOf(role: 'broker' | 'gateway', receivers: readonly Receiver[]): ReceiverTester {
+  const notifier = { test: async () => receivers.map(({ name }) => ({ name, problem: undefined })) };
+  return new ReceiverTester({ role, name: () => 'a', evaluateRules: true, receivers, notifier });
+}
+
+test.each([
+  ['broker', 'another order', [BEAT, PAGER, CHAT], 0],
+  ['broker', 'another secret', [{ ...CHAT, url: 'http://localhost/rotated' }, PAGER, BEAT], 0],
+  ['gateway', 'no heartbeat', [CHAT, PAGER], 0],
+  ['broker', 'no heartbeat', [CHAT, PAGER], 1],
+  ['gateway', 'other matchers', [CHAT, { ...PAGER, filter: new LabelFilter('a=b') }], 1],
+  ['gateway', 'other recipients', [CHAT, { ...PAGER, destination: 'other' }], 1],
+] as const)('a %s with %s is compared with the leader', async (role, _difference, receivers, warnings) => {
+  const leader = await testerOf('broker', [CHAT, PAGER, BEAT]).test('', signal);
+  const other = await testerOf(role, receivers).test('', signal);
+  expect(listTestWarnings([leader, other])).toHaveLength(warnings);
+});
+
+test('a hanging gateway, a stopped broker and a failure of an older broker are warnings', async () => {
+  const clock = new FakeClock();
+  const gateways = new GatewayTests(clock);
+  gateways.watch({ process: 'gateway/hanging', send: () => undefined });
+  const cluster = new ClusterTests({
+    tester: testerOf('broker', [CHAT]),
+    gateways,
+    peers: () => ['old', 'stopped'].map((id) => ({ id, addresses: { grpc: id } })),
+    async callPeer(address) {
+      if (address === 'stopped') throw new Fault('unavailable', 'connection refused');
+      return { results: [{ name: 'chat', problem: 'status 403' }] };
+    },
+  });
+  const running = cluster.run({ name: '', scope: 'cluster' }, signal);
+  await clock.advance(GATEWAY_TIMEOUT_MS);
+  const { results, tests } = await running;
+  expect(results).toEqual([{ name: 'chat' }]);
+  expect(listTestWarnings(tests?.processes ?? [])).toEqual([
+    'broker/old cannot send to chat: status 403',
+    'broker/stopped sent no test message: connection refused',
+    'gateway/hanging sent no test message: no response within 21000 ms',
+  ]);
+});
