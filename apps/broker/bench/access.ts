@@ -2,6 +2,9 @@
  * Measures the cost of authentication: ingest with mutual TLS, with a token and with neither; the latency of
  * a token check; the memory of many tokens; and the latency of other clients while one client floods.
  *
+ * One broker with the embedded store runs with and without each feature, in alternating rounds. The latency
+ * during the flood needs at least 25 rounds, because occasional slow disk syncs dominate its p99.
+ *
  * usage: npm run bench -- access [MiB of reports per run, default 400] [rounds, default 5]
  */
 import { randomBytes } from 'node:crypto';

@@ -9,6 +9,8 @@
  * 4. The published rules are so cheap that JIT compilation dominates their first minutes. All servers
  *    therefore run them at a short interval first, unless --cold is given.
  *
+ * With few targets, the result is a small difference of large figures; `published 200 2 --cold` is steadier.
+ *
  * usage: npm run bench -- alerts [hosts, default 1000] [rules, 200] [measured intervals, 4] [flags]
  *        npm run bench -- alerts published [targets, default 30] [measured intervals, 3] [flags]
  *        flags: --redis or --both-stores, --brokers N (1), --warm-up SECONDS (30), --cold,

@@ -6,6 +6,7 @@
  * - `stalled`: the memory of a WebSocket viewer that stops reading.
  * - `connects`: the memory of the WebTransport child process after 20,000 sessions.
  *
+ * In `delay`, the p95 of all updates becomes the delay of a repair once more than 5% of them need one.
  * `viewers` needs a limit of open files (`ulimit -n`) of at least 11,000.
  *
  * usage: npm run bench -- live [scale of counts and durations, default 1] [parts, default all, with commas]

@@ -2,6 +2,8 @@
  * Runs one broker with many hosts that report every ten seconds. Measures event-loop stalls and
  * acknowledgement latency, with and without a snapshot in progress.
  *
+ * The broker uses the embedded store, and a batch has 20 reports.
+ *
  * usage: npm run bench -- many-hosts [hosts, default 100000] [seconds, default 120]
  */
 import { mkdtempSync, readdirSync, watch } from 'node:fs';

@@ -2,6 +2,9 @@
  * Measures a point-in-time query of the fleet one hour ago: the last two CPU samples of every host, where
  * hosts report every second. It runs after the reports are flushed to the store.
  *
+ * Each host reports 8 cores and 50 other series for ten minutes. With --redis-url, the query reads raw
+ * reports from Redis.
+ *
  * usage: npm run bench -- past [hosts, default 1000] [queries, default 30] [more flags of the broker]
  */
 import { mkdtempSync } from 'node:fs';

@@ -8,6 +8,7 @@
  * 4. The run fails unless ringwatch returns the same results as Prometheus.
  *
  * The part `redis` waits until a 10-minute window has ended after loading, and two more minutes.
+ * The part `acks` sends 4,000 reports/s, and alternates between spans with and without query 4.
  *
  * usage: npm run bench -- query [hosts, default 200] [hours, 6] [days of one host, 15] [rounds, 9] [parts]
  *        parts: some of kernels,redis,victoria,scale,moving,acks (default: all), or none

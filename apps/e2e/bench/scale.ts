@@ -7,6 +7,9 @@
  * 3. Disk is the bytes that a broker writes. Network is the bytes that it sends and receives.
  * 4. The full-load figures come from the `ingest` benchmark, which prints its own lines.
  *
+ * The steady load is 1,000 hosts at 1 s, on 16 partitions and without rules. Brokers that saturate a shared
+ * machine batch more entries per sync, which understates their cost on separate machines.
+ *
  * usage: npm run bench -- scale [rounds, default 3] [sizes, default 3,6,9]
  *        [scenarios, default load,replication]
  */

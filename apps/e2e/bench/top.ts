@@ -7,6 +7,9 @@
  * 2. Every query has a different range, so no result cache can serve it. Servers take turns.
  * 3. The run fails unless ringwatch returns the same ranking as Prometheus.
  *
+ * Hosts have different levels, which favours the pruning of the range's edges. The current window has no
+ * summary, so the last hour needs a scan of every host.
+ *
  * usage: npm run bench -- top [hosts, default 10000] [rounds, 9]
  */
 import { reportOf } from '@ringwatch/broker-client';

@@ -2,6 +2,8 @@
  * Measures Redis writes and reads without a broker. The baseline is `redis-cli --pipe` with exactly the
  * bytes that the store sends, against the same server in the same round.
  *
+ * Identical concurrent reads share one result, so reads of one host and of different hosts are both measured.
+ *
  * usage: npm run bench -- store [reports a round, default 50000] [rounds, default 5]
  */
 import { spawn } from 'node:child_process';
