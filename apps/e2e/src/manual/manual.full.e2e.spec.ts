@@ -20,6 +20,7 @@ describe('on a system that the launcher started', () => {
     ['guides/agent.md', 1],
     ['guides/live-updates.md', 0],
     ['guides/configuration.md', 5],
+    ['guides/saved-dashboards.md', 0],
     ['guides/alerts.md', 0],
     ['operations/backup-and-restore.md', 0],
     ['guides/scraping.md', 1],
