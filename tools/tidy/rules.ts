@@ -1,4 +1,5 @@
 import { deadFiles } from './dead-files.ts';
+import { docAnchors } from './doc-anchors.ts';
 import { docPaths } from './doc-paths.ts';
 import { leftovers } from './leftovers.ts';
 import { length } from './length.ts';
@@ -16,6 +17,7 @@ export const RULES: readonly ((workspace: Workspace) => Iterable<Finding>)[] = [
   ownFolder,
   deadFiles,
   docPaths,
+  docAnchors,
   packedLinks,
   leftovers,
 ];

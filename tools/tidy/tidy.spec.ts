@@ -45,6 +45,7 @@ const FIXTURES: readonly { rule: string; files: Record<string, string> }[] = [
   { rule: 'doc-path', files: { 'libs/raft-node/README.md': 'See `libs/raft-node/src/gone.ts`.' } },
   { rule: 'doc-path', files: { 'libs/raft-node/README.md': 'See [this](./gone.md).' } },
   { rule: 'doc-path', files: { [core]: ['/** Tested by gone.spec', '.ts. */\n'].join('') } },
+  { rule: 'doc-path', files: { 'libs/raft-node/README.md': 'See [this](../partition/README.md#gone).' } },
   { rule: 'packed-link', files: { 'README.md': 'See [the runner](tools/run.mjs).' } },
   { rule: 'readme', files: { 'libs/raft-node/README.md': '' } },
   { rule: 'note-to-self', files: { 'libs/raft-node/README.md': ['TO', 'DO: write'].join('') } },
