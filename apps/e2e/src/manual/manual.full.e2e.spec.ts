@@ -22,6 +22,7 @@ describe('on a system that the launcher started', () => {
     ['guides/configuration.md', 5],
     ['guides/saved-dashboards.md', 0],
     ['guides/alerts.md', 0],
+    ['guides/import-and-export.md', 1],
     ['operations/backup-and-restore.md', 0],
     ['guides/scraping.md', 1],
     ['getting-started.md', 3],
