@@ -30,6 +30,7 @@ const NOT_EVALUATING =
 export interface ListingParts {
   /** Undefined if evaluation is turned off. */
   readonly evaluator: RuleEvaluator | undefined;
+  readonly source: { readonly isValidating: boolean };
   readonly control: ControlGroup;
   readonly leader: LeaderClient;
   readonly silences: SilenceIndex;
@@ -69,10 +70,13 @@ export class RuleListing {
     const { evaluator, control, silences, clock } = this.parts;
     const mayRead = scope.isAll ? undefined : (hostId: string): boolean => scope.has(hostId);
     const options = { mayRead, bytesMax, clock, omitsAlerts, overview: isOverview ? silences : undefined };
-    const { data, omitted, omittedRules } = await encodeRules(evaluator?.statuses ?? [], options);
+    const statuses = evaluator?.statuses ?? [];
+    const { isValidating } = this.parts.source;
+    const { data, omitted, omittedRules } = await encodeRules(statuses, options);
     if (evaluator === undefined) return { data, warnings: [TURNED_OFF] };
     const warnings = [
       !evaluator.isEvaluating && NOT_EVALUATING,
+      isValidating && 'the broker is still validating rules, so some are missing or outdated',
       control.state.clusterVersion < ALERTING_VERSION && NOT_DURABLE,
       omittedRules > 0 &&
         `${omittedRules} rules are omitted, inactive rules first; "ringwatch rules list" shows all`,

@@ -22,3 +22,4 @@ export {
   type InputPolicy,
 } from './isolation/input-filter.ts';
 export { listTestWarnings, ReceiverTester, untested, type ProcessTest } from './delivery/receiver-tests.ts';
+export { describeProblems } from './rule-document.ts';

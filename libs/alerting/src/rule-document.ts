@@ -1,6 +1,7 @@
 /** Turns the documents of the family `alert-rules` into rules, and checks their expressions and templates. */
 import { Fault } from '@ringwatch/kernel';
-import { METRIC_NAME, parse, ParseError, selectorsOf, typeOf, type Position } from '@ringwatch/promql';
+import { METRIC_NAME, ParseError, typeOf, type Position } from '@ringwatch/promql';
+import { listSelectors, parseBounded } from '@ringwatch/promql/internal';
 import type { AlertLabels, Rule } from './rule.ts';
 import { compileTemplate, TemplateError } from './template/template.ts';
 
@@ -64,7 +65,7 @@ const SEVERITIES = ['info', 'warning', 'critical'] as const;
 const checked = new WeakMap<RuleDocument, string>();
 
 function checkExpression(text: string): void {
-  const type = typeOf(parse(text));
+  const type = typeOf(parseBounded(text));
   if (type === 'vector' || type === 'scalar') return;
   const name = type === 'string' ? 'string' : 'range vector';
   throw new ParseError(START, `a rule needs an instant vector or a scalar, not a ${name}`);
@@ -101,6 +102,13 @@ export function problemsOf(document: RuleDocument): RuleProblem[] {
 const describe = (problems: readonly RuleProblem[]): string =>
   problems.map(({ path, detail }) => `${path.join('.')}: ${detail}`).join('; ');
 
+/** Returns '' for a valid document. The result is cached. */
+export function describeProblems(document: RuleDocument): string {
+  const text = checked.get(document) ?? describe(problemsOf(document));
+  checked.set(document, text);
+  return text;
+}
+
 /** Checks a document before it is written. @throws {Fault} `invalid_argument`, with fields and positions. */
 export function checkRuleDocument(document: RuleDocument): void {
   const problems = problemsOf(document);
@@ -116,7 +124,7 @@ function inheritIsolation(expression: string, replaced: Rule | undefined): Rule[
 }
 
 function listSources(expression: string): string[] {
-  return selectorsOf(parse(expression)).map(({ matchers }) =>
+  return listSelectors(expression).map(({ matchers }) =>
     JSON.stringify(matchers.filter(({ name }) => SOURCE_LABELS.includes(name))),
   );
 }
@@ -127,8 +135,7 @@ export function ruleOf(key: string, document: RuleDocument, defaults: RuleDefaul
   const isRecording = record !== undefined;
   const replaced = isRecording ? undefined : defaults.builtIn.find((rule) => rule.key === key);
   const { severity = document.severity, ...labels } = document.labels ?? {};
-  const broken = checked.get(document) ?? describe(problemsOf(document));
-  checked.set(document, broken);
+  const broken = describeProblems(document);
   const isolation = broken === '' ? inheritIsolation(document.expression, replaced) : undefined;
   return {
     key,

@@ -171,7 +171,7 @@ export class ConfigWriter {
 
   /** Computes the changes that lead to the given documents, or all their errors. Writes nothing. */
   plan(request: PlanRequest): Promise<Plan> {
-    return plan(this.#authority, this.#checks, request);
+    return plan(this.#authority, this.#checks, request, this.#clock);
   }
 
   /**
@@ -188,7 +188,10 @@ export class ConfigWriter {
       const results = await Promise.all(copied.map((document) => this.#copied(document)));
       isCopying &&= results.every((result) => result === COPY_APPLIED || result === COPY_LATER);
     };
-    return apply({ authority: this.#authority, checks: this.#checks, stamp, onCommit }, request);
+    return apply(
+      { authority: this.#authority, checks: this.#checks, clock: this.#clock, stamp, onCommit },
+      request,
+    );
   }
 
   async #write(

@@ -1,11 +1,28 @@
 /** A document's regular expressions run in every viewer's browser, so they use RE2, which is linear. */
 import { toFault } from '@ringwatch/kernel';
-import { compileRegex } from '@ringwatch/promql/internal/notation';
+import { compileRegex, probeRegex, RegexBudget } from '@ringwatch/promql/internal/notation';
 
 /** Returns why `pattern` is invalid, or undefined. */
 export function patternError(pattern: string): string | undefined {
   try {
-    compileRegex(pattern);
+    new RegexBudget().charge(pattern);
+    probeRegex(pattern);
+    return undefined;
+  } catch (error) {
+    return toFault(error).detail;
+  }
+}
+
+/** Returns why the fields named `pattern` of an unvalidated value are too costly together, or undefined. */
+export function patternBudgetError(value: unknown): string | undefined {
+  const budget = new RegexBudget();
+  const pending = [value];
+  try {
+    for (const item of pending) {
+      if (typeof item !== 'object' || item === null) continue;
+      if ('pattern' in item && typeof item.pattern === 'string') budget.charge(item.pattern);
+      for (const child of Object.values(item)) pending.push(child);
+    }
     return undefined;
   } catch (error) {
     return toFault(error).detail;

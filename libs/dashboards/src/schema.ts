@@ -12,7 +12,7 @@ import {
   ROWS_MAX,
   VARIABLES_MAX,
 } from './limits.ts';
-import { patternError } from './pattern.ts';
+import { patternBudgetError, patternError } from './pattern.ts';
 import { COLOURS, PANEL_TYPES, REDUCERS } from './vocabulary.ts';
 
 const ITEMS_MAX = 500;
@@ -254,6 +254,8 @@ export type Transform<Type = string> = Extract<z.infer<typeof transform>, { type
 
 /** Describes the first violations of a schema. Returns undefined for a valid value. */
 export function schemaError(schema: z.ZodType, value: unknown): string | undefined {
+  const budgetError = patternBudgetError(value);
+  if (budgetError !== undefined) return `pattern: ${budgetError}`;
   const issues = schema.safeParse(value).error?.issues.slice(0, 3);
   return issues
     ?.map(({ path, message }) => `${path.join('.') || 'document'}: ${message.slice(0, 200)}`)

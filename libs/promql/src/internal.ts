@@ -22,3 +22,5 @@ export type { RangeReduction } from './series-source.ts';
 export { withoutMarkers } from './engine/select.ts';
 export { expandTemplate } from './regex-template.ts';
 export { treeJsonOf } from './syntax/tree-json.ts';
+export { listSelectors, parseBounded } from './syntax/bounded-parse.ts';
+export { RegexBudget } from './regex-budget.ts';

@@ -24,6 +24,8 @@ const FLAT_EXPANSIONS_MAX = 16;
 /** Alternatives without special characters, which is how dashboards send a list of values. */
 const LITERALS = /^(?:[^\\.+*?()[\]{}^$]|\\[\\.+*?()[\]{}^$-])*$/;
 const PREFIX = /^[\w:/-]*\.\*$/;
+/** This alternative keeps re2js from optimizing an anchored pattern, which can take cubic time. */
+const UNANCHORED = 'x|';
 const SPECIAL = /[\\.+*?()[\]{}^$]/g;
 
 /**
@@ -81,6 +83,26 @@ function compilePattern(pattern: string): (text: string) => boolean {
 /** @throws {Fault} `invalid_argument` for an invalid or too long pattern. */
 export function compileRegex(pattern: string): RE2JS {
   return compileWithin(pattern, REGEX_LENGTH_MAX);
+}
+
+/**
+ * Validates a pattern, and returns whether it matches the empty text.
+ * @throws {Fault} as {@link compileMatcher}.
+ */
+export function probeRegex(pattern: string): boolean {
+  const lengthMax = isFlat(pattern) ? FLAT_REGEX_LENGTH_MAX : REGEX_LENGTH_MAX;
+  try {
+    return compileWithin(UNANCHORED + pattern, UNANCHORED.length + lengthMax).matches('');
+  } catch {
+    // The error must quote the original pattern.
+    return compileWithin(pattern, lengthMax).matches('');
+  }
+}
+
+/** Whether a matcher accepts an absent label. @throws {Fault} as {@link compileMatcher}. */
+export function acceptsAbsent(matcher: Matcher): boolean {
+  if (!needsRegex(matcher)) return compileMatcher(matcher)('');
+  return probeRegex(matcher.value) === (matcher.type === '=~');
 }
 
 function isFlat(pattern: string): boolean {

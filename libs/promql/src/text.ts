@@ -3,7 +3,7 @@ import { UNITS } from '@ringwatch/kernel/internal/duration';
 
 export { parseDuration } from '@ringwatch/kernel/internal/duration';
 
-const FLOAT = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
+const FLOAT = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
 const SURROGATE = /[\ud800-\udfff]/;
 const ESCAPES: Readonly<Record<string, string>> = {
   '\u0007': 'a',

@@ -79,6 +79,7 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
   lifecycle.on('close', 'evaluating broker', () => leader.close());
   const ruleListing = new RuleListing({
     evaluator: config.evaluateRules ? evaluator : undefined,
+    source,
     control,
     leader,
     silences,

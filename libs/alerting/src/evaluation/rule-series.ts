@@ -1,6 +1,6 @@
 /** Decides which series the rules write during one leadership term: recorded series, and `ALERTS`. */
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
-import { parse, selectorsOf } from '@ringwatch/promql';
+import { listSelectors } from '@ringwatch/promql/internal';
 import { alertSeries, recordedSeries } from '../derived-series.ts';
 import type { Rule } from '../rule.ts';
 import type { AlertStore } from './alert-store.ts';
@@ -90,6 +90,6 @@ export class RuleSeries {
 /** Returns a gap for each metric that the expression reads and whose recording rule has just failed. */
 export function unrecordedGaps(expression: string, failed: ReadonlySet<string>): string[] {
   if (failed.size === 0) return [];
-  const names = new Set(selectorsOf(parse(expression)).map(({ name = '' }) => name));
+  const names = new Set(listSelectors(expression).map(({ name = '' }) => name));
   return [...names].filter((name) => failed.has(name)).map((name) => `the recording rule ${name} failed`);
 }

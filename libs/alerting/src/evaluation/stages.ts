@@ -2,7 +2,7 @@
  * Divides the steps of a task into stages. All queries of a stage precede all its writes, which then share
  * log entries. The results equal those of one step after another.
  */
-import { parse, selectorsOf } from '@ringwatch/promql';
+import { listSelectors } from '@ringwatch/promql/internal';
 import type { Rule } from '../rule.ts';
 import type { Step } from './rule-schedule.ts';
 
@@ -32,7 +32,7 @@ function mayJoin([rule]: Step, stage: readonly Step[]): boolean {
 }
 
 function metricsOf(rule: Rule): readonly (string | undefined)[] {
-  const metrics = metricsByRule.get(rule) ?? selectorsOf(parse(rule.expression)).map(({ name }) => name);
+  const metrics = metricsByRule.get(rule) ?? listSelectors(rule.expression).map(({ name }) => name);
   metricsByRule.set(rule, metrics);
   return metrics;
 }

@@ -1,7 +1,7 @@
 /** The label matchers of silences and receivers: `severity=critical, instance=~"web-.*"`. */
 import { Fault } from '@ringwatch/kernel';
 import { compileMatcher, type Matcher, type MatchType } from '@ringwatch/promql';
-import { compileRegex, needsRegex } from '@ringwatch/promql/internal';
+import { compileRegex, needsRegex, type RegexBudget } from '@ringwatch/promql/internal';
 import type { AlertLabels } from '../rule.ts';
 
 export interface LabelTest extends Matcher {
@@ -27,9 +27,12 @@ export class LabelFilter {
   /** Never empty. */
   readonly tests: readonly LabelTest[];
 
-  /** @throws {Fault} `invalid_argument`, reason `matchers_invalid`. */
-  constructor(text: string) {
-    this.tests = parseMatchers(text).map(compileTest);
+  /**
+   * @param budget for new matchers. Stored silences must compile without it.
+   * @throws {Fault} `invalid_argument`, reason `matchers_invalid`.
+   */
+  constructor(text: string, budget?: RegexBudget) {
+    this.tests = parseMatchers(text).map((matcher) => compileTest(matcher, budget));
   }
 
   matches(labels: AlertLabels): boolean {
@@ -73,17 +76,19 @@ function unquote(text: string): string {
   return text.slice(1, -1).replaceAll(/\\(?:["'\\fnrt]|u[\da-fA-F]{4})/g, resolve);
 }
 
-function compileTest(matcher: Matcher): LabelTest {
+function compileTest(matcher: Matcher, budget: RegexBudget | undefined): LabelTest {
+  const isRegex = needsRegex(matcher);
   const subject = `the regular expression of ${JSON.stringify(matcher.name)}`;
   let size = 0;
   try {
-    if (needsRegex(matcher)) size = compileRegex(matcher.value).programSize();
+    if (isRegex) budget?.charge(matcher.value);
+    if (isRegex) size = compileRegex(matcher.value).programSize();
   } catch (error) {
     throw invalid(`${subject}: ${(error as Fault).detail}`);
   }
   if (size > REGEX_INSTRUCTIONS_MAX)
     throw invalid(`${subject} has ${size} instructions (limit ${REGEX_INSTRUCTIONS_MAX}); shorten it`);
-  return { ...matcher, accepts: compileMatcher(matcher), isRegex: needsRegex(matcher) };
+  return { ...matcher, accepts: compileMatcher(matcher), isRegex };
 }
 
 function invalid(problem: string): Fault {

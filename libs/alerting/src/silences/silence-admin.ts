@@ -9,6 +9,7 @@ import {
 } from '@ringwatch/cluster/internal';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { Holdings, Shares, UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
+import { RegexBudget } from '@ringwatch/promql/internal';
 import { LabelFilter } from './label-filter.ts';
 
 /** The leader's replica of the control group. */
@@ -116,7 +117,7 @@ function checkSilence(silence: Silence, nowMs: number): void {
   if (!(endsAtMs > startsAtMs)) throw invalid('its end must be in the future, and after its start');
   if (endsAtMs > nowMs + DAYS_MAX * DAY_MS)
     throw invalid(`it must end within ${DAYS_MAX} days; disable the rule instead`);
-  if (new LabelFilter(silence.matchers).matches({}))
+  if (new LabelFilter(silence.matchers, new RegexBudget()).matches({}))
     throw invalid('one matcher must require a label; to silence all alerts, use alertname=~".+"');
 }
 

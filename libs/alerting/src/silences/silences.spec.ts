@@ -68,6 +68,7 @@ test('a limited caller silences, lists and expires only within its hosts', async
 
 test.each([
   [{ matchers: 'a!=b' }, 'must require a label'],
+  [{ matchers: `a=~"${'(.?){1000}'.repeat(300)}"` }, 'limit 50000'],
   [{ comment: ' ' }, 'comment is empty'],
   [{ endsAtMs: 1 }, 'in the future'],
   [{ endsAtMs: 1e14 }, '366 days'],

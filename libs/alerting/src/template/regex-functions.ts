@@ -1,6 +1,6 @@
 /** The functions with regular expressions, which have RE2's syntax and are not anchored. */
 import { toFault } from '@ringwatch/kernel';
-import { compileRegex } from '@ringwatch/promql/internal';
+import { compileRegex, RegexBudget } from '@ringwatch/promql/internal';
 import type { CallContext, Functions } from './call-context.ts';
 import { bounded, ExpansionError, stringOf } from './value.ts';
 
@@ -41,6 +41,7 @@ function regexFor(pattern: string, text: string, context: CallContext): Regex {
 
 function compile(pattern: string): Regex {
   try {
+    new RegexBudget().charge(pattern);
     return compileRegex(`(?-s)${pattern}`);
   } catch (error) {
     throw new ExpansionError(toFault(error).detail);

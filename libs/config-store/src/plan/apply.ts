@@ -5,7 +5,7 @@
  *
  * Tested by plan.suite.ts.
  */
-import { Fault, toFault } from '@ringwatch/kernel';
+import { Fault, toFault, type Clock } from '@ringwatch/kernel';
 import { idOf, type ConfigDocument, type Stamp } from '../document.ts';
 import type { SourceOfTruth } from '../source-of-truth.ts';
 import { abbreviateList } from '../source-status.ts';
@@ -43,6 +43,7 @@ export interface ApplyResult {
 export interface ApplyContext {
   readonly authority: SourceOfTruth;
   readonly checks: WriteChecks;
+  readonly clock: Clock;
   readonly stamp: Stamp;
   /** Called after each batch. It must not reject. */
   readonly onCommit: (documents: readonly ConfigDocument[]) => Promise<void>;
@@ -51,7 +52,7 @@ export interface ApplyContext {
 /** @throws {Fault} `version_mismatch`, `changes_invalid`, or a fault of the source of truth. */
 export async function apply(context: ApplyContext, request: ApplyRequest): Promise<ApplyResult> {
   const { authority, checks, stamp, onCommit } = context;
-  const draft = new Draft(authority);
+  const draft = new Draft(authority, context.clock);
   const stale: string[] = [];
   for (const change of request.changes) {
     const read = await draft.propose(change, change.value);

@@ -4,7 +4,7 @@
  *
  * Tested by plan.suite.ts.
  */
-import { Fault, toFault } from '@ringwatch/kernel';
+import { Fault, TimeSlices, toFault, type Clock } from '@ringwatch/kernel';
 import { checkDashboardBytes } from '../dashboards/dashboard-quota.ts';
 import { idOf } from '../document.ts';
 import { ALL_FAMILIES, checkFamily, checkKey, checkValue, schemaIssues, type Family } from '../families.ts';
@@ -51,8 +51,15 @@ export class Draft {
   /** The ids of all proposed documents, valid or not, and whether each is to exist. */
   readonly #proposed = new Map<string, boolean>();
   readonly #stored = new Map<Family, ReadonlyMap<string, Read>>();
+  /** Lets the process serve other requests between the documents of a large plan. */
+  readonly #slices: TimeSlices;
 
-  constructor(private readonly authority: SourceOfTruth) {}
+  constructor(
+    private readonly authority: SourceOfTruth,
+    clock: Clock,
+  ) {
+    this.#slices = new TimeSlices(clock, () => true);
+  }
 
   /** The changes in the order of writing. No route precedes its storage or outlives it. */
   get changes(): readonly Change[] {
@@ -77,6 +84,7 @@ export class Draft {
 
   /** Proposes a value, or a deletion if it is undefined. Returns the stored state if the name is valid. */
   async propose(named: Named, value: unknown): Promise<Read | undefined> {
+    await this.#slices.pause();
     const family = this.attempt(named, () => this.#checkName(named));
     if (family === undefined) return undefined;
     const { key } = named;
@@ -100,6 +108,7 @@ export class Draft {
     };
     let unavailable: Fault | undefined;
     for (const change of this.#changes) {
+      await this.#slices.pause();
       await checkChange(change, { alertRules: cached, checkDashboard }, allowBroken).catch(
         (error: unknown) => {
           if (toFault(error).code === 'unavailable') unavailable = toFault(error);

@@ -1,5 +1,5 @@
 /** Compares a desired set of documents with the stored ones. Tested by plan.suite.ts. */
-import { Fault } from '@ringwatch/kernel';
+import { Fault, type Clock } from '@ringwatch/kernel';
 import { checkFamily, checkKey, type Family } from '../families.ts';
 import type { SourceOfTruth } from '../source-of-truth.ts';
 import type { ConfigVersion } from '../version.ts';
@@ -45,8 +45,9 @@ export async function plan(
   authority: SourceOfTruth,
   checks: WriteChecks,
   { documents, prune = [], force = false, allowBroken = false }: PlanRequest,
+  clock: Clock,
 ): Promise<Plan> {
-  const draft = new Draft(authority);
+  const draft = new Draft(authority, clock);
   // A document without a value is invalid, not a deletion.
   for (const document of documents) await draft.propose(document, document.value ?? null);
   for (const name of new Set(prune)) {

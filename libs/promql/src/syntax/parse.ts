@@ -1,6 +1,6 @@
 /** A recursive-descent parser. Its result has passed the type rules. */
 import { ParseError } from '../errors.ts';
-import type { Matcher } from '../matcher.ts';
+import { acceptsAbsent, type Matcher } from '../matcher.ts';
 import { quote } from '../text.ts';
 import {
   AGGREGATIONS,
@@ -49,7 +49,12 @@ const AGGREGATION_BODY = /\(|(?:by|without)(?![\w:])/iy;
 
 /** @throws {ParseError} with the position of the first syntax or type error. */
 export function parse(text: string): Expression {
-  const scanner = scannerOf(text);
+  return parseWith(text, acceptsAbsent);
+}
+
+/** As {@link parse}, with the caller's validation of matchers. */
+export function parseWith(text: string, checkMatcher: Scanner['checkMatcher']): Expression {
+  const scanner = scannerOf(text, checkMatcher);
   if (scanner.isAtEnd) throw scanner.error('no expression found in input');
   const expression = new Parser(scanner).expression(1);
   if (!scanner.isAtEnd) throw scanner.unexpected();
@@ -58,14 +63,14 @@ export function parse(text: string): Expression {
 
 /** Parses a series selector without a range or modifiers, as in `match[]`. @throws {ParseError} */
 export function parseSelector(text: string): readonly Matcher[] {
-  const scanner = scannerOf(text);
+  const scanner = scannerOf(text, acceptsAbsent);
   const { matchers } = parseSelectorBody(scanner, scanner.position(), scanner.read(IDENTIFIER));
   if (!scanner.isAtEnd) throw scanner.unexpected('series selector');
   return matchers;
 }
 
-function scannerOf(text: string): Scanner {
-  if (text.length <= EXPRESSION_LENGTH_MAX) return new Scanner(text);
+function scannerOf(text: string, checkMatcher: Scanner['checkMatcher']): Scanner {
+  if (text.length <= EXPRESSION_LENGTH_MAX) return new Scanner(text, checkMatcher);
   const message = `the expression has ${text.length} characters, and the limit is ${EXPRESSION_LENGTH_MAX}`;
   throw new ParseError({ line: 1, column: 1 }, message);
 }

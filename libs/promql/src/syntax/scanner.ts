@@ -1,5 +1,6 @@
 /** Reads the tokens of an expression on demand. The parser says which token it expects. */
 import { ParseError } from '../errors.ts';
+import { acceptsAbsent, type Matcher } from '../matcher.ts';
 import { parseDuration, quote, RAW_BYTE } from '../text.ts';
 import type { Position } from './ast.ts';
 
@@ -8,7 +9,7 @@ export const NESTING_MAX = 500;
 
 const SPACE = /(?:\s+|#[^\n]*)*/y;
 const NUMBER = /(?:0x[\da-f_]+|(?:\d[\d_]*\.?[\d_]*|\.\d[\d_]*)(?:e[+-]?\d[\d_]*)?)[\w.]*/iy;
-const DECIMAL = /^(?:\d+(?:_\d+)*\.?(?:\d+(?:_\d+)*)?|\.\d+(?:_\d+)*)(?:e[+-]?\d+(?:_\d+)*)?$/i;
+const DECIMAL = /^(?:\d+(?:_\d+)*(?:\.(?:\d+(?:_\d+)*)?)?|\.\d+(?:_\d+)*)(?:e[+-]?\d+(?:_\d+)*)?$/i;
 const HEXADECIMAL = /^0x(?:_?[\da-f])+$/i;
 const ESCAPE = /\\(?:([abfnrtv\\"'])|x([\da-fA-F]{2})|([0-3][0-7]{2})|u([\da-fA-F]{4})|U([\da-fA-F]{8}))/y;
 const ESCAPED: Readonly<Record<string, string>> = {
@@ -30,7 +31,11 @@ export class Scanner {
   /** The last position that was computed. Positions are requested in ascending order. */
   #known = { at: 0, line: 1, column: 1 };
 
-  constructor(private readonly text: string) {}
+  /** @param checkMatcher validates each matcher, and returns whether it accepts an absent label. */
+  constructor(
+    private readonly text: string,
+    readonly checkMatcher: (matcher: Matcher) => boolean = acceptsAbsent,
+  ) {}
 
   get isAtEnd(): boolean {
     this.#skipSpace();

@@ -1,7 +1,7 @@
 /** Parses series selectors, and the ranges and time modifiers that may follow an expression. */
 import { toFault } from '@ringwatch/kernel';
 import { ParseError } from '../errors.ts';
-import { compileMatcher, METRIC_NAME, type Matcher, type MatchType } from '../matcher.ts';
+import { METRIC_NAME, type Matcher, type MatchType } from '../matcher.ts';
 import { quote } from '../text.ts';
 import {
   typeOf,
@@ -32,7 +32,7 @@ export function parseSelectorBody(scanner: Scanner, position: Position, name: st
         `metric name must not be set twice: ${quote(name)} or ${quote(matcher.value)}`,
       );
     try {
-      needsValue = !compileMatcher(matcher)('') || needsValue;
+      needsValue = !scanner.checkMatcher(matcher) || needsValue;
     } catch (error) {
       throw new ParseError(at, toFault(error).detail);
     }
