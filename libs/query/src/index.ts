@@ -1,17 +1,19 @@
-export { ChunkCache } from './cache/chunk-cache.ts';
-export { LocalReader, type HostedPartitions } from './port/local-reader.ts';
+export { ChunkCache } from './port/local/chunk-cache.ts';
+export { LocalReader } from './port/local/local-reader.ts';
+export type { HostedPartitions } from './port/read-barrier.ts';
 export type { PartitionReader } from './port/partition-reader.ts';
-export { RemoteReader, serveRead, type ReadCall } from './port/remote-reader.ts';
-export { readPartitionStatus, type PartitionStatus, type PartitionStatuses } from './port/status-reads.ts';
-export { queryEvents, resultEvents } from './promql/query-events.ts';
-export { callRuleQuery, serveRuleQuery } from './routing/peer-rule-query.ts';
-export { servePeerRead } from './routing/peer-source.ts';
-export { RoutedReader, type RoutedReaderOptions } from './routing/routed-reader.ts';
-export { StatusCache } from './routing/status-cache.ts';
-export { checkReachable } from './routing/unreachable.ts';
-export { batchEvents } from './stream/batch-events.ts';
-export { withHeartbeats } from './stream/heartbeats.ts';
-export { metricsEvents } from './stream/metrics-events.ts';
+export { RemoteReader, serveRead } from './port/legacy/remote-reader.ts';
+export type { ReadCall } from './port/read-frames.ts';
+export { readPartitionStatus, type PartitionStatus, type PartitionStatuses } from './port/status-batch.ts';
+export { queryEvents, resultEvents } from './service/query-events.ts';
+export { callRuleQuery, serveRuleQuery } from './port/routing/peer-rule-query.ts';
+export { servePeerRead } from './port/routing/peer-source.ts';
+export { RoutedReader, type RoutedReaderOptions } from './port/routing/routed-reader.ts';
+export { StatusCache } from './port/routing/status-cache.ts';
+export { checkReachable } from './port/routing/unreachable.ts';
+export { batchEvents } from './service/batch-events.ts';
+export { withHeartbeats } from './runtime/heartbeats.ts';
+export { metricsEvents } from './service/metrics-events.ts';
 export { relayEvents, relaySamples } from './subscription/relay-events.ts';
 export {
   serveSubscription,
@@ -19,7 +21,7 @@ export {
   type SubscriptionSource,
 } from './subscription/subscription-stream.ts';
 export { QueryThread, workerAt } from './thread/query-thread.ts';
-export { Monitor } from './typed/monitor.ts';
-export { RetentionHistory } from './retention/retention-history.ts';
-export { DEFAULT_QUERY_LIMITS } from './query-limits.ts';
-export { SlowQueryLog, type FinishedQuery } from './slow-query-log.ts';
+export { Monitor } from './service/monitor.ts';
+export { RetentionHistory } from './port/local/retention-history.ts';
+export { DEFAULT_QUERY_LIMITS } from './runtime/query-limits.ts';
+export { SlowQueryLog, type FinishedQuery } from './thread/slow-query-log.ts';

@@ -3,12 +3,12 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { toPlain } from '@ringwatch/metrics';
 import { formatLabels, parseSelector } from '@ringwatch/promql';
 import { describe, expect, test } from 'vitest';
-import { scanColumns } from '../columns/scan-tables.ts';
-import { StoredSeries } from '../promql/select-series.ts';
+import { StoredSeries } from '../consumers/promql/select-series.ts';
 import { QueryBench, reportOf, RETENTION_SECONDS, type StoreKind } from '../query-bench.suite.ts';
+import { scanColumns } from '../sources/windows/scan-tables.ts';
 import type { PartitionReader } from './partition-reader.ts';
 import type { ScanBatch } from './scan-batch.ts';
-import { readPartitionStatus } from './status-reads.ts';
+import { readPartitionStatus } from './status-batch.ts';
 
 /** Two hosts in each partition. */
 const HOSTS = ['web-1', 'web-4', 'db-1', 'db-4'];

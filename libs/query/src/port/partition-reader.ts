@@ -8,13 +8,13 @@
  * 4. Reads are pulled: a reader works only while its consumer waits, and stops when the signal aborts.
  */
 import type { Missing } from '@ringwatch/replica';
-import type { FragmentBatch, FragmentRequest } from '../push-down/fragment-reads.ts';
-import type { CohortsBatch, CohortsRequest, HostsBatch, HostsRequest } from './host-reads.ts';
+import type { FragmentBatch, FragmentRequest } from './fragment-batch.ts';
+import type { CohortsBatch, CohortsRequest, HostsBatch, HostsRequest } from './host-batch.ts';
 import type { ReadBarrier } from './read-barrier.ts';
-import type { ReportsBatch, ReportsRequest } from './report-reads.ts';
-import type { RevisionsBatch, RevisionsRequest } from './revision-reads.ts';
+import type { ReportsBatch, ReportsRequest } from './report-batch.ts';
+import type { RevisionsBatch, RevisionsRequest } from './revision-batch.ts';
 import type { ScanBatch, ScanRequest } from './scan-batch.ts';
-import type { StatusBatch, StatusRequest } from './status-reads.ts';
+import type { StatusBatch, StatusRequest } from './status-batch.ts';
 import type { SummaryBatch, SummaryRequest } from './summary-batch.ts';
 
 /** The fields of every batch. */
@@ -38,6 +38,22 @@ export interface Reads {
 }
 
 export type ReadKind = keyof Reads;
+
+const READ_KINDS: Record<ReadKind, true> = {
+  scan: true,
+  hosts: true,
+  cohorts: true,
+  reports: true,
+  revisions: true,
+  summaries: true,
+  rollups: true,
+  partitions: true,
+  fragment: true,
+};
+
+export function isReadKind(kind: string): kind is ReadKind {
+  return Object.hasOwn(READ_KINDS, kind);
+}
 
 export interface Read<K extends ReadKind = ReadKind> {
   readonly kind: K;

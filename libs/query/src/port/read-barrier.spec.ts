@@ -1,6 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import type { HostedPartitions } from './local-reader.ts';
-import { ReadBarrier } from './read-barrier.ts';
+import { ReadBarrier, type HostedPartitions } from './read-barrier.ts';
 
 test('queries share a passed barrier, but not after a failure or a change of the replica', async () => {
   const gap = { what: 'recent', why: 'no leader' } as const;

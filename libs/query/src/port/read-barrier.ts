@@ -1,5 +1,25 @@
-import type { Missing } from '@ringwatch/replica';
-import type { HostedPartitions } from './local-reader.ts';
+import type { Missing, Replica } from '@ringwatch/replica';
+import type { ReplicaHosting } from './status-batch.ts';
+
+/** The partitions that a broker hosts. */
+export interface HostedPartitions {
+  /** @throws {Fault} if the partition has stopped. */
+  replica(partition: number): Replica;
+  /**
+   * Waits until the replica has applied every report that was acknowledged before the call.
+   * @returns a gap if that cannot be confirmed, or if the partition has stopped.
+   */
+  catchUp(partition: number): Promise<readonly Missing[]>;
+  /** True if no partition needs {@link catchUp}, because this broker is the only voter of each. */
+  areCurrent?(): boolean;
+  /**
+   * Returns an object that stays the same while this broker serves the partition without interruption, and
+   * undefined while it does not serve it. Without this method, every partition is always served.
+   */
+  tenureOf?(partition: number): object | undefined;
+  /** Without it, the read `partitions` reports zeros. */
+  hostingOf?(partition: number): ReplicaHosting;
+}
 
 /** Lets all reads of one query wait for a replica's read index only once. */
 export class ReadBarrier {

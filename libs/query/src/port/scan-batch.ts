@@ -3,8 +3,8 @@ import type { Labels } from '@ringwatch/metrics';
 import type { Matcher } from '@ringwatch/promql';
 import type { RowRank } from '@ringwatch/replica/internal';
 import type { TimeSpan } from '@ringwatch/series-index';
-import type { ImportedPart } from '../imported/imported-part.ts';
-import type { RollupPart, RollupRequest } from '../rollups/rollup-request.ts';
+import type { RollupPart, RollupRequest } from '../model/rollup-request.ts';
+import type { ImportedPart } from './imported-part.ts';
 import type { BatchCompleteness } from './partition-reader.ts';
 
 export interface ScanRequest {

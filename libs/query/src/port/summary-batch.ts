@@ -1,6 +1,6 @@
 /** The request and the batches of the reads `summaries` and `rollups`. */
 import type { SummarisedHosts } from '@ringwatch/metrics';
-import type { Expiry, TimeRange } from '../retention/expiry.ts';
+import type { Expiry, TimeRange } from '../model/expiry.ts';
 import type { BatchCompleteness } from './partition-reader.ts';
 
 export interface SummaryRequest extends TimeRange {

@@ -2,9 +2,9 @@
 import { AggregateHostsRequest, TopHostsRequest, type QueryRequest } from '@ringwatch/contracts';
 import { formatSeriesKey } from '@ringwatch/metrics';
 import { describe, expect, test, vi } from 'vitest';
-import { submitSamples } from '../imported/sample-bench.suite.ts';
+import { TypedBench } from '../consumers/typed/typed-bench.suite.ts';
 import { ask, reportOf } from '../query-bench.suite.ts';
-import { TypedBench } from '../typed/typed-bench.suite.ts';
+import { submitSamples } from '../sample-bench.suite.ts';
 
 const HOSTS = ['a-1', 'a-2', 'b-3', 'b-4'];
 const MINUTES = 30;

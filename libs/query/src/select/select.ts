@@ -4,23 +4,23 @@
  */
 import type { SeriesKey } from '@ringwatch/metrics';
 import type { Matcher, SelectRequest } from '@ringwatch/promql';
-import type { ColumnScan, HostColumns } from '../columns/host-decoder.ts';
+import type { TimeRange } from '../model/expiry.ts';
+import { parseStoredKey, seriesLabels, targetLabels } from '../model/host-labels.ts';
+import { SeriesFilter } from '../model/series-filter.ts';
+import { scanRangeOf, type ScannedHost } from '../port/scan-batch.ts';
+import { HeadCursor } from '../sources/head/head-cursor.ts';
+import { ReadPlan, type PlanRequest } from '../sources/head/read-plan.ts';
+import type { QueryContext } from '../sources/query-context.ts';
+import type { ColumnScan, HostColumns } from '../sources/windows/host-decoder.ts';
+import { RegexMatchers } from '../sources/windows/regex-matchers.ts';
+import { scanMatchersOf } from '../sources/windows/scan-matchers.ts';
 import {
   columnsOf,
   scanTables,
   type Decoded,
   type DecodedTable,
   type HostSeries,
-} from '../columns/scan-tables.ts';
-import { HeadCursor } from '../head/head-cursor.ts';
-import { ReadPlan, type PlanRequest } from '../head/read-plan.ts';
-import { parseStoredKey, seriesLabels, targetLabels } from '../port/host-labels.ts';
-import { scanRangeOf, type ScannedHost } from '../port/scan-batch.ts';
-import { SeriesFilter } from '../port/series-filter.ts';
-import type { QueryContext } from '../query-context.ts';
-import type { TimeRange } from '../retention/expiry.ts';
-import { RegexMatchers } from './regex-matchers.ts';
-import { scanMatchersOf } from './scan-matchers.ts';
+} from '../sources/windows/scan-tables.ts';
 
 export interface SeriesRequest
   extends Omit<PlanRequest, 'needs'>, Pick<SelectRequest, 'steps' | 'firstInstantMs'> {

@@ -1,8 +1,8 @@
 import { EventEmitter } from 'node:events';
 import type { SubscribeRequest } from '@ringwatch/contracts';
 import { describe, expect, test } from 'vitest';
-import { submitSamples } from '../imported/sample-bench.suite.ts';
 import { QueryBench, reportOf } from '../query-bench.suite.ts';
+import { submitSamples } from '../sample-bench.suite.ts';
 import { soleSource } from './feed-source.suite.ts';
 import { serveSubscription } from './subscription-stream.ts';
 

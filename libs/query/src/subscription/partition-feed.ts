@@ -14,8 +14,8 @@ import { Fault, sleep, type Clock } from '@ringwatch/kernel';
 import { decodeBlock, LIMITS_CEILING, SchemaTable, type Report } from '@ringwatch/metrics';
 import type { FeedCursor, FeedEvent, Replica } from '@ringwatch/replica';
 import type { SampleSelection } from '@ringwatch/replica/internal';
-import type { ReplicaAddress } from '../routing/replica-choice.ts';
-import { untilSilent } from '../routing/silence.ts';
+import type { ReplicaAddress } from '../port/routing/replica-choice.ts';
+import { untilSilent } from '../port/routing/silence.ts';
 import { compileSelection } from './sample-selection.ts';
 
 export const FROM_RESET: FeedCursor = { logId: '', fromIndex: 0 };

@@ -1,15 +1,15 @@
 /** The query thread's side of the protocol: runs queries, and reads partitions through the main thread. */
 import { Fault, type Clock } from '@ringwatch/kernel';
-import { ResultCache } from '../cache/result-cache.ts';
-import type { Barrier, FeedBatch } from '../head/feed-protocol.ts';
-import { HeadEvicted, HeadSession } from '../head/head-session.ts';
-import { Head } from '../head/head.ts';
-import { Pacer } from '../pacer.ts';
+import { ResultCache } from '../consumers/cache/result-cache.ts';
 import type { PartitionReader, Read, ReadContext, ReadKind, Reads } from '../port/partition-reader.ts';
-import { QueryContext, type QueryContextOptions } from '../query-context.ts';
-import { runQuery, type QueryKind } from '../query-kinds.ts';
-import { QueryProfile } from '../query-profile.ts';
-import { QueryScheduler, SMALL_WORK_MAX } from '../query-scheduler.ts';
+import { Pacer } from '../runtime/pacer.ts';
+import { QueryScheduler, SMALL_WORK_MAX } from '../runtime/query-scheduler.ts';
+import type { Barrier, FeedBatch } from '../sources/head/feed-protocol.ts';
+import { HeadEvicted, HeadSession } from '../sources/head/head-session.ts';
+import { Head } from '../sources/head/head.ts';
+import { QueryContext, type QueryContextOptions } from '../sources/query-context.ts';
+import { QueryProfile } from '../sources/query-profile.ts';
+import { runQuery, type QueryKind } from './query-kinds.ts';
 import {
   fromPlainFault,
   LOADER_QUERY,

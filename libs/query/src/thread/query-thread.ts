@@ -8,16 +8,16 @@
  */
 import { Worker } from 'node:worker_threads';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
-import type { CacheUsage } from '../cache/cache-usage.ts';
-import type { FeedBatch } from '../head/feed-protocol.ts';
-import { HeadFeed, type HeadSources } from '../head/head-feed.ts';
-import type { HeadUsage } from '../head/head.ts';
 import type { PartitionReader } from '../port/partition-reader.ts';
-import type { QueryCost } from '../query-context.ts';
-import type { Queries, QueryKind } from '../query-kinds.ts';
-import { limitFault } from '../query-limits.ts';
-import type { FinishedQuery } from '../slow-query-log.ts';
+import type { CacheUsage } from '../runtime/cache-usage.ts';
+import { limitFault } from '../runtime/query-limits.ts';
+import type { FeedBatch } from '../sources/head/feed-protocol.ts';
+import { HeadFeed, type HeadSources } from '../sources/head/head-feed.ts';
+import type { HeadUsage } from '../sources/head/head.ts';
+import type { QueryCost } from '../sources/query-context.ts';
+import type { Queries, QueryKind } from './query-kinds.ts';
 import { ReadRelay } from './read-relay.ts';
+import type { FinishedQuery } from './slow-query-log.ts';
 import {
   fromPlainFault,
   LOADER_QUERY,

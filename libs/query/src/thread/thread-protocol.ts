@@ -1,12 +1,12 @@
 /** The messages between the main thread and the query thread. */
 import { Fault, toFault, type FaultCode } from '@ringwatch/kernel';
-import type { CacheUsage } from '../cache/cache-usage.ts';
-import type { Barrier, FeedBatch, FeedCommand } from '../head/feed-protocol.ts';
-import type { HeadUsage } from '../head/head.ts';
 import type { Read } from '../port/partition-reader.ts';
-import type { QueryCost } from '../query-context.ts';
-import type { QueryKind } from '../query-kinds.ts';
-import type { QueryLimits } from '../query-limits.ts';
+import type { CacheUsage } from '../runtime/cache-usage.ts';
+import type { QueryLimits } from '../runtime/query-limits.ts';
+import type { Barrier, FeedBatch, FeedCommand } from '../sources/head/feed-protocol.ts';
+import type { HeadUsage } from '../sources/head/head.ts';
+import type { QueryCost } from '../sources/query-context.ts';
+import type { QueryKind } from './query-kinds.ts';
 
 export interface ThreadSettings {
   readonly partitionCount: number;

@@ -9,8 +9,8 @@ const DUTIES = 'libs/cluster/src/duties.ts';
 const DETECTOR = 'libs/cluster/src/failure-detector.ts';
 const COPIES = 'libs/cluster/src/copy-table.ts';
 const REPLICAS = 'libs/cluster-node/src/hosting/replica-reconciler.ts';
-const FAN_OUT = 'libs/query/src/routing/fan-out.ts';
-const LOCAL_READER = 'libs/query/src/port/local-reader.ts';
+const FAN_OUT = 'libs/query/src/port/routing/fan-out.ts';
+const LOCAL_READER = 'libs/query/src/port/local/local-reader.ts';
 const MULTI_RAFT = 'libs/raft-node/src/multi-raft.ts';
 
 export const CLUSTER_BUGS: readonly PlantedBug[] = [

@@ -1,0 +1,220 @@
+/**
+ * Keeps the evaluated steps of PromQL range queries, in one entry per query and hour.
+ *
+ * 1. A query first reads the current revisions through the read port. A cached step is reused only if none of
+ *    the windows that it read has changed or expired, so the result has every report and sample that was
+ *    acknowledged before the query began.
+ * 2. Revisions are read before the data. A concurrent write therefore invalidates the new entry.
+ * 3. The key includes the caller's scope.
+ * 4. A result with gaps, staleness, warnings or infos is never cached, because those describe a whole range.
+ *
+ * Tested against uncached queries in cache-model.spec.ts.
+ */
+import { Fault, type Clock } from '@ringwatch/kernel';
+import type { QueryResult, Series } from '@ringwatch/promql';
+import { LRUCache } from 'lru-cache';
+import type { RevisionsBatch } from '../../port/revision-batch.ts';
+import { ENTRY_AGE_MS_MAX, type CacheUsage } from '../../runtime/cache-usage.ts';
+import type { QueryContext } from '../../sources/query-context.ts';
+import { RangePlan, type RangeQuery, type Segment, type StepRange, type Steps } from './range-plan.ts';
+import {
+  blockOf,
+  joinSeries,
+  seriesIn,
+  withKeys,
+  type KeyedSeries,
+  type SeriesBlock,
+} from './series-block.ts';
+
+/** The estimated size of an entry's key and objects. */
+const ENTRY_BYTES = 1_000;
+/** One query may fill this fraction of the cache, so that it cannot evict all other queries. */
+const QUERY_FRACTION_MAX = 1 / 2;
+
+interface Entry {
+  /** The times of the first and the last step. */
+  readonly firstMs: number;
+  readonly lastMs: number;
+  readonly block: SeriesBlock;
+  readonly base: string;
+  /** The revisions of the windows that the steps read, from `firstWindow` on. */
+  readonly firstWindow: number;
+  readonly revisions: Float64Array;
+  /** The monotonic time at which the oldest step was evaluated. */
+  readonly evaluatedMs: number;
+}
+
+/** The state of one query. */
+interface Lookup {
+  readonly plan: RangePlan;
+  readonly current: RevisionsBatch;
+  readonly context: QueryContext;
+  readonly nowMs: number;
+  /** 1 for each step that comes from the cache. */
+  readonly isCached: Uint8Array;
+  readonly segments: readonly (Segment & { readonly entry: Entry | undefined })[];
+}
+
+export type EvaluateRange = (range: StepRange) => Promise<QueryResult>;
+
+export class ResultCache {
+  readonly #entries: LRUCache<string, Entry>;
+  #counts = { hits: 0, misses: 0 };
+
+  /** @param bytesMax at least 1. */
+  constructor(
+    private readonly bytesMax: number,
+    private readonly clock: Pick<Clock, 'monotonicMs'>,
+  ) {
+    const sizeCalculation = ({ block, revisions }: Entry): number =>
+      ENTRY_BYTES + block.bytes + revisions.byteLength;
+    this.#entries = new LRUCache({ maxSize: bytesMax, sizeCalculation });
+  }
+
+  /** Returns the current size, and the steps that were reused or evaluated since the previous call. */
+  takeUsage(): CacheUsage {
+    const usage = { ...this.#counts, bytes: this.#entries.calculatedSize };
+    this.#counts = { hits: 0, misses: 0 };
+    return usage;
+  }
+
+  /** Returns the result of `evaluate(query)`, and calls it only for the steps that are not cached. */
+  async evaluate(query: RangeQuery, context: QueryContext, evaluate: EvaluateRange): Promise<QueryResult> {
+    const bypass = (reason: string): Promise<QueryResult> => {
+      context.profile?.bypassResultCache(reason);
+      return evaluate(query);
+    };
+    const plan = RangePlan.of(query, context.limits.stepsMax);
+    if (typeof plan === 'string') return bypass(plan);
+    const current = await readRevisions(plan, context);
+    if (current === undefined) return bypass('a partition or store is unavailable or has a gap');
+    const lookup = this.#lookUp(plan, current, context);
+    const evaluated = new Map<number, Iterable<KeyedSeries>>();
+    for (const { first, last } of plan.missingRanges(lookup.isCached)) {
+      lookup.isCached.fill(0, first, last + 1);
+      const range = { startMs: plan.timeOf(first), endMs: plan.timeOf(last), stepMs: query.stepMs };
+      const result = await evaluate(range);
+      context.resetSeries();
+      if (result.warnings.length + result.infos.length > 0) {
+        this.#count(lookup, 0);
+        if (first === 0 && last === plan.steps - 1) return result;
+        context.resetSamples();
+        return evaluate(query);
+      }
+      evaluated.set(first, withKeys((result.value as { readonly series: readonly Series[] }).series));
+    }
+    const series = await joinSeries(piecesOf(lookup, evaluated), context);
+    this.#count(
+      lookup,
+      lookup.isCached.reduce((sum, flag) => sum + flag, 0),
+    );
+    if (context.gaps.length === 0 && context.stalenessMs === 0) await this.#store(lookup, series);
+    return { value: { type: 'matrix', series }, warnings: [], infos: [] };
+  }
+
+  #count({ plan, context }: Lookup, cachedSteps: number): void {
+    this.#counts.hits += cachedSteps;
+    this.#counts.misses += plan.steps - cachedSteps;
+    context.profile?.useResultCache(cachedSteps, plan.steps - cachedSteps);
+  }
+
+  #lookUp(plan: RangePlan, current: RevisionsBatch, context: QueryContext): Lookup {
+    const [nowMs, isCached] = [this.clock.monotonicMs(), new Uint8Array(plan.steps)];
+    const segments = plan.segments().map((segment) => {
+      const entry = this.#entries.get(segment.key);
+      if (entry?.base !== current.base || nowMs - entry.evaluatedMs >= ENTRY_AGE_MS_MAX)
+        return { ...segment, entry: undefined };
+      markValidSteps(isCached, segment, entry, plan, current);
+      return { ...segment, entry };
+    });
+    const lastExpired = plan.stepAt(current.expiredUntil * 1_000 - plan.fromMs);
+    isCached.fill(0, 0, Math.max(0, lastExpired + 1));
+    return { plan, current, context, nowMs, isCached, segments };
+  }
+
+  async #store(lookup: Lookup, series: readonly KeyedSeries[]): Promise<void> {
+    const { plan, current, context, nowMs, isCached } = lookup;
+    const offset = plan.revisionsRequest.firstWindow;
+    let bytes = 0;
+    for (const { key, first, last, entry } of lookup.segments) {
+      const flags = isCached.subarray(first, last + 1);
+      const [firstMs, lastMs] = [plan.timeOf(first), plan.timeOf(last)];
+      const isUnchanged = entry !== undefined && !flags.includes(0);
+      const block = isUnchanged ? entry.block : await blockOf(series, firstMs, lastMs, context);
+      if ((bytes += block.bytes) > this.bytesMax * QUERY_FRACTION_MAX) return;
+      if (isUnchanged) continue;
+      const [firstWindow, endWindow] = plan.windowsOf({ first, last });
+      const revisions = current.revisions.slice(firstWindow - offset, endWindow - offset);
+      const evaluatedMs = entry !== undefined && flags.includes(1) ? entry.evaluatedMs : nowMs;
+      const { base } = current;
+      this.#entries.set(key, { firstMs, lastMs, block, base, firstWindow, revisions, evaluatedMs });
+    }
+  }
+}
+
+/** @returns undefined if the revisions cannot vouch for any entry. */
+async function readRevisions(
+  { revisionsRequest: request }: RangePlan,
+  context: QueryContext,
+): Promise<RevisionsBatch | undefined> {
+  let all: RevisionsBatch | undefined;
+  const bases: string[] = [];
+  try {
+    const hostIds = request.addsSampleHosts === true ? undefined : request.hostIds;
+    for await (const batch of context.probe('revisions', request, hostIds)) {
+      if (batch.gaps.length > 0) return undefined;
+      // Each broker that serves some of the partitions sends one batch, in any order. A base names the
+      // replicas that it covers, so the revisions of another replica never validate an entry.
+      bases.push(batch.base);
+      const { expiredUntil = -Infinity, revisions } = all ?? {};
+      all = {
+        ...batch,
+        expiredUntil: Math.max(expiredUntil, batch.expiredUntil),
+        revisions: batch.revisions.map((revision, i) => revision + (revisions?.[i] ?? 0)),
+      };
+    }
+  } catch (error) {
+    if (error instanceof Fault && error.code === 'unimplemented') return undefined; // An older broker.
+    throw error;
+  }
+  return all && { ...all, base: bases.sort().join() };
+}
+
+function markValidSteps(
+  isCached: Uint8Array,
+  segment: Steps,
+  entry: Entry,
+  plan: RangePlan,
+  current: RevisionsBatch,
+): void {
+  const first = Math.max(segment.first, plan.stepAt(entry.firstMs));
+  const last = Math.min(segment.last, plan.stepAt(entry.lastMs));
+  if (first > last) return;
+  isCached.fill(1, first, last + 1);
+  const [firstWindow, endWindow] = plan.windowsOf({ first, last });
+  for (let window = firstWindow; window < endWindow; window++) {
+    const revision = current.revisions[window - plan.revisionsRequest.firstWindow];
+    if (revision === entry.revisions[window - entry.firstWindow]) continue;
+    const readers = plan.readersOf(window);
+    isCached.fill(0, Math.max(first, readers.first), Math.min(last, readers.last) + 1);
+  }
+}
+
+/** The cached and the evaluated parts of the result, in time order. `evaluated` is keyed by first step. */
+function piecesOf(
+  { plan, isCached, segments }: Lookup,
+  evaluated: ReadonlyMap<number, Iterable<KeyedSeries>>,
+): Iterable<KeyedSeries>[] {
+  const pieces: Iterable<KeyedSeries>[] = [];
+  for (const { first, last, entry } of segments) {
+    for (let step = first; step <= last; step++) {
+      const fresh = evaluated.get(step);
+      if (fresh !== undefined) pieces.push(fresh);
+      if (entry === undefined || isCached[step] === 0) continue;
+      const fromMs = plan.timeOf(step);
+      while (step < last && isCached[step + 1] === 1) step++;
+      pieces.push(seriesIn(entry.block, fromMs, plan.timeOf(step)));
+    }
+  }
+  return pieces;
+}

@@ -1,0 +1,141 @@
+/** The statistics of `/status/tsdb`, computed from the keys of the active imported series. */
+import { Fault } from '@ringwatch/kernel';
+import { compareText, METRIC_NAME } from '@ringwatch/promql';
+import { labelsOfKey } from '../../model/key-labels.ts';
+import type { ImportedPart } from '../../port/imported-part.ts';
+import type { QueryContext } from '../../sources/query-context.ts';
+
+/** The default and the maximum length of each list, as in Prometheus. */
+const LIMIT_DEFAULT = 10;
+const LIMIT_MAX = 10_000;
+const KEY_WORK = 100;
+const PAIR_WORK = 10;
+/** The estimated size of a counted label value, without its text. */
+const PAIR_BYTES = 64;
+
+interface Stat {
+  readonly name: string;
+  readonly value: number;
+}
+
+/** @param limit 0 for the default. @returns the `data` of the response. */
+export async function tsdbStatus(
+  context: QueryContext,
+  scope: readonly string[] | undefined,
+  limit: number,
+): Promise<object> {
+  if (limit > LIMIT_MAX) {
+    const detail = `the limit of the TSDB status is ${limit}, and the maximum is ${LIMIT_MAX}`;
+    throw new Fault('invalid_argument', detail, { reason: 'query_invalid' });
+  }
+  const counts = new LabelCounts(context);
+  const request = {
+    start: 0,
+    end: Infinity,
+    scope,
+    matchers: [],
+    content: 'latest',
+    sources: 'samples',
+  } as const;
+  let parts: ImportedPart[] = [];
+  for await (const batch of context.read('scan', request)) {
+    if (batch.discardsOpenHost === true) parts = [];
+    for (const { hostId, imported, isLast } of batch.hosts) {
+      if (imported !== undefined) parts.push(imported);
+      if (isLast) for (const part of parts.splice(0)) await counts.add(hostId, part);
+    }
+  }
+  return counts.status(limit || LIMIT_DEFAULT);
+}
+
+class LabelCounts {
+  /** The number of series, by label name and value. */
+  readonly #byLabel = new Map<string, Map<string, number>>();
+  readonly #byHost = new Map<string, number>();
+  readonly #head = { numSeries: 0, numLabelPairs: 0, chunkCount: 0, minTime: 0, maxTime: 0 };
+  #bytes = 0;
+
+  constructor(private readonly context: QueryContext) {}
+
+  async add(hostId: string, { keys, span }: ImportedPart): Promise<void> {
+    const head = this.#head;
+    if (span !== undefined) {
+      head.minTime = head.numSeries === 0 ? span.firstMs : Math.min(head.minTime, span.firstMs);
+      head.maxTime = Math.max(head.maxTime, span.lastMs);
+    }
+    head.numSeries += keys.length;
+    this.#byHost.set(hostId, (this.#byHost.get(hostId) ?? 0) + keys.length);
+    for (const key of keys) {
+      const labels = labelsOfKey(key);
+      for (const name in labels) this.#count(name, labels[name] as string);
+      const pause = this.context.checkpoint(KEY_WORK);
+      if (pause !== undefined) await pause;
+    }
+    this.context.checkMemory(this.#bytes);
+  }
+
+  async status(limit: number): Promise<object> {
+    const largest = (): Largest => new Largest(limit);
+    const [metrics, valueCounts, bytes, pairs, hosts] = [
+      largest(),
+      largest(),
+      largest(),
+      largest(),
+      largest(),
+    ];
+    for (const [name, values] of this.#byLabel) {
+      let size = 0;
+      for (const [value, series] of values) {
+        if (name === METRIC_NAME) metrics.add(value, series);
+        pairs.add(`${name}=${value}`, series);
+        size += (Buffer.byteLength(name) + Buffer.byteLength(value)) * series;
+        const pause = this.context.checkpoint(PAIR_WORK);
+        if (pause !== undefined) await pause;
+      }
+      valueCounts.add(name, values.size);
+      bytes.add(name, size);
+    }
+    for (const [hostId, series] of this.#byHost) hosts.add(hostId, series);
+    return {
+      headStats: this.#head,
+      seriesCountByMetricName: metrics.sorted(),
+      labelValueCountByLabelName: valueCounts.sorted(),
+      memoryInBytesByLabelName: bytes.sorted(),
+      seriesCountByLabelValuePair: pairs.sorted(),
+      seriesCountByHost: hosts.sorted(),
+    };
+  }
+
+  #count(name: string, value: string): void {
+    let values = this.#byLabel.get(name);
+    if (values === undefined) this.#byLabel.set(name, (values = new Map()));
+    const series = values.get(value) ?? 0;
+    values.set(value, series + 1);
+    if (series > 0) return;
+    this.#head.numLabelPairs++;
+    this.#bytes += PAIR_BYTES + value.length;
+  }
+}
+
+/** Keeps the `limit` largest entries. Equal values are ordered by name. */
+class Largest {
+  readonly #stats: Stat[] = [];
+  #threshold: Stat | undefined;
+
+  constructor(private readonly limit: number) {}
+
+  add(name: string, value: number): void {
+    const stat = { name, value };
+    if (this.#threshold !== undefined && compareStats(stat, this.#threshold) > 0) return;
+    if (this.#stats.push(stat) >= 2 * this.limit) this.#threshold = this.sorted().at(-1);
+  }
+
+  sorted(): readonly Stat[] {
+    this.#stats.sort(compareStats).splice(this.limit);
+    return this.#stats;
+  }
+}
+
+function compareStats(a: Stat, b: Stat): number {
+  return b.value - a.value || compareText(a.name, b.name);
+}

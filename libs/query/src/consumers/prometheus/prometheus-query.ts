@@ -1,0 +1,143 @@
+/** Runs a request of the Prometheus API in the query thread. */
+import { PATTERNS_MAX } from '@ringwatch/access';
+import type { QueryEnd, QueryRequest } from '@ringwatch/contracts';
+import { Fault } from '@ringwatch/kernel';
+import { format, parse, parseSelector, type QueryResult } from '@ringwatch/promql';
+import { treeJsonOf } from '@ringwatch/promql/internal';
+import type { Missing } from '@ringwatch/replica';
+import type { QueryContext } from '../../sources/query-context.ts';
+import type { StepRange } from '../cache/range-plan.ts';
+import { tsdbStatus } from '../listings/cardinality.ts';
+import { listMetadata } from '../listings/metadata-listing.ts';
+import { listLabelNames, listLabelValues, listSeries } from '../listings/series-listings.ts';
+import { evaluateStored, LOOKBACK_MS } from '../promql/evaluate-stored.ts';
+import { parseCached } from '../promql/parse-cache.ts';
+import { JsonWriter } from './result-json.ts';
+import { listSampleHosts, writeSamples } from './sample-export.ts';
+
+export interface PrometheusResult {
+  /** The JSON of the response's `data`, in pieces of at most 256 KiB. */
+  readonly data: readonly Uint8Array[];
+  readonly end: QueryEnd;
+}
+
+export const SELECTORS_MAX = 100;
+/** The end of an unbounded range, in Unix seconds. */
+const END_OF_TIME = 2 ** 40;
+const TRUNCATED = 'results truncated due to limit';
+const ROLLUP_REMEDY =
+  'older data has only hourly rollups, for selectors, rate, increase and simple _over_time functions';
+
+interface Run {
+  readonly request: QueryRequest;
+  readonly context: QueryContext;
+  readonly out: JsonWriter;
+  readonly warnings: string[];
+  readonly infos: string[];
+}
+
+/** @throws {Fault} as the rpc `MonitorService.Query` describes. */
+export async function runPrometheusQuery(
+  request: QueryRequest,
+  context: QueryContext,
+): Promise<PrometheusResult> {
+  const patterns = request.onlyHosts?.patterns.length ?? 0;
+  if (patterns > PATTERNS_MAX)
+    throw invalid(`the query has ${patterns} host patterns, and the limit is ${PATTERNS_MAX}`);
+  for (const time of [request.startMs, request.endMs, request.stepMs, request.lookbackMs])
+    if (time !== undefined && !Number.isFinite(time)) throw invalid(`a time of the query is ${time}`);
+  const run: Run = { request, context, out: new JsonWriter(context), warnings: [], infos: [] };
+  if (request.kind === 'query' || request.kind === 'query_range') await runExpression(run);
+  else if (request.kind === 'format_query') run.out.write(JSON.stringify(format(parse(request.expression))));
+  else if (request.kind === 'parse_query')
+    run.out.write(JSON.stringify(treeJsonOf(parse(request.expression))));
+  else await runListing(run);
+  const { gaps, stalenessMs } = context;
+  const completeness = { partial: gaps.length > 0, missing: gaps, stalenessMs };
+  const warnings = [...gaps.map(describeGap), ...run.warnings];
+  const { out, infos } = run;
+  return { data: out.finish(), end: { warnings, infos, completeness } };
+}
+
+async function runExpression(run: Run): Promise<void> {
+  const { value, warnings, infos } = await evaluateRequest(run.request, run.context);
+  run.warnings.push(...warnings);
+  run.infos.push(...infos);
+  const shown = 'series' in value ? { ...value, series: truncate(run, value.series) } : value;
+
+  const encode = (): Promise<void> => run.out.writeValue(shown);
+  await (run.context.profile?.encoding(encode) ?? encode());
+}
+
+function evaluateRequest(request: QueryRequest, context: QueryContext): Promise<QueryResult> {
+  const { resultCache, hasAliases } = context;
+  const scope = request.onlyHosts?.patterns;
+  const lookbackMs = request.lookbackMs > 0 ? Math.round(request.lookbackMs) : LOOKBACK_MS;
+  const evaluateAt = (time: number | StepRange): Promise<QueryResult> =>
+    evaluateStored({ text: request.expression, time, lookbackMs, scope }, context);
+  const endMs = Math.round(request.endMs ?? Date.now());
+  if (request.kind === 'query') return evaluateAt(endMs);
+  const range = { startMs: Math.round(request.startMs ?? endMs), endMs, stepMs: Math.round(request.stepMs) };
+  if (resultCache !== undefined && request.noCache !== true) {
+    const expression = parseCached(request.expression);
+    const query = { ...range, text: request.expression, expression, lookbackMs, scope, hasAliases };
+    return resultCache.evaluate(query, context, evaluateAt);
+  }
+  context.profile?.bypassResultCache(resultCache ? 'the request disables caching' : 'the cache is off');
+  return evaluateAt(range);
+}
+
+async function runListing(run: Run): Promise<void> {
+  const { request, context, out } = run;
+  const { kind, name, limit } = request;
+  const scope = request.onlyHosts?.patterns;
+  if (request.selectors.length > SELECTORS_MAX)
+    throw invalid(`the query has ${request.selectors.length} selectors, and the limit is ${SELECTORS_MAX}`);
+  const selectors = request.selectors.map(parseSelector);
+  const query = {
+    selectors: selectors.length === 0 ? [[]] : selectors,
+    startMs: Math.max(0, request.startMs ?? 0),
+    endMs: Math.min(END_OF_TIME * 1_000, request.endMs ?? Infinity),
+    scope,
+    sources: 'all',
+  } as const;
+  switch (kind) {
+    case 'series':
+      if (selectors.length === 0) throw invalid('no match[] parameter provided');
+      return out.writeList(truncate(run, await listSeries(context, query, limit || Infinity)));
+    case 'labels':
+      return out.writeList(truncate(run, await listLabelNames(context, query)));
+    case 'label_values':
+      return out.writeList(truncate(run, await listLabelValues(context, query, name)));
+    case 'metadata': {
+      const entries = await listMetadata(context, { name, scope, endMs: END_OF_TIME * 1_000 });
+      return out.write(JSON.stringify(Object.fromEntries(entries.slice(0, limit || undefined))));
+    }
+    case 'sample_hosts':
+      return out.write(JSON.stringify(await listSampleHosts(request, context)));
+    case 'samples':
+      return writeSamples(request, context, out);
+    case 'tsdb_status':
+      return out.write(JSON.stringify(await tsdbStatus(context, scope, limit)));
+  }
+  if (kind === '') throw new Fault('invalid_argument', 'the query has no kind; set `kind`');
+  throw new Fault('unimplemented', `this broker has no query of the kind ${JSON.stringify(kind)}`);
+}
+
+function truncate<T>({ request: { limit }, warnings }: Run, items: readonly T[]): readonly T[] {
+  if (limit === 0 || items.length <= limit) return items;
+  warnings.push(TRUNCATED);
+  return items.slice(0, limit);
+}
+
+function describeGap({ from = 0, to = END_OF_TIME, why, cause }: Missing): string {
+  const iso = (seconds: number): string => new Date(seconds * 1_000).toISOString();
+  const since = from > 0 && from < END_OF_TIME ? ` from ${iso(from)}` : '';
+  const until = to > 0 && to < END_OF_TIME ? ` until ${iso(to)}` : '';
+  const remedy = cause === 'expired' ? `; ${ROLLUP_REMEDY}` : '';
+  return `partial response: data${since}${until} may be missing: ${why}${remedy}`;
+}
+
+function invalid(detail: string): Fault {
+  return new Fault('invalid_argument', detail, { reason: 'query_invalid' });
+}

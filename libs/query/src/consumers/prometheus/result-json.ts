@@ -1,0 +1,109 @@
+/** Encodes results as the JSON of the Prometheus HTTP API, in pieces that fit a gRPC message. */
+import {
+  formatDecimal,
+  formatSampleValue,
+  type Labels,
+  type QueryValue,
+  type Series,
+} from '@ringwatch/promql';
+import { derivedOf, intern } from '@ringwatch/promql/internal';
+import type { Steps } from '@ringwatch/series-index';
+import { pointText } from '@ringwatch/top-k/internal';
+import type { QueryContext } from '../../sources/query-context.ts';
+import { PieceBuffer } from './piece-buffer.ts';
+import { formatValues } from './sample-text.ts';
+
+/** The work that encoding one sample counts as. */
+const SAMPLE_WORK = 10;
+const SAMPLES_PER_STEP = 4_096;
+const ITEMS_PER_STEP = 256;
+
+export class JsonWriter {
+  readonly #buffer = new PieceBuffer((bytes) => this.context.checkMemory(bytes));
+
+  constructor(private readonly context: QueryContext) {}
+
+  /** @throws {Fault} when the result passes the query's memory limit. */
+  write(text: string): void {
+    this.#buffer.writeText(text);
+  }
+
+  /** @param items all strings, or all label sets. */
+  async writeList(items: readonly unknown[]): Promise<void> {
+    this.write('[');
+    for (let from = 0; from < items.length; from += ITEMS_PER_STEP) {
+      const some = items.slice(from, from + ITEMS_PER_STEP);
+      const text =
+        typeof some[0] === 'string'
+          ? JSON.stringify(some).slice(1, -1)
+          : (some as Labels[]).map(labelsJson).join(',');
+      this.write(from === 0 ? text : `,${text}`);
+      await this.context.checkpoint(some.length * SAMPLE_WORK);
+    }
+    this.write(']');
+  }
+
+  async writeValue(value: QueryValue): Promise<void> {
+    this.write(`{"resultType":"${value.type}","result":`);
+    if (value.type === 'string') this.write(`[${value.timestamp / 1_000},${JSON.stringify(value.value)}]`);
+    else if (value.type === 'scalar')
+      this.write(`[${value.timestamp / 1_000},"${formatDecimal(value.value)}"]`);
+    else
+      await this.context.run(
+        value.type === 'vector' ? this.#vector(value.series) : this.#matrix(value.series),
+      );
+    this.write('}');
+  }
+
+  finish(): Uint8Array[] {
+    return this.#buffer.finish();
+  }
+
+  *#vector(all: readonly Series[]): Steps<void> {
+    const prefix = `,"value":[${(all[0]?.timestamps[0] ?? 0) / 1_000},"`;
+    this.write('[');
+    for (let from = 0; from < all.length; from += ITEMS_PER_STEP) {
+      const some = all.slice(from, from + ITEMS_PER_STEP);
+      const texts = formatValues(some.map(({ values }) => values[0] as number));
+      let work = 0;
+      some.forEach(({ labels }, i) => {
+        const opening = from + i === 0 ? '{"metric":' : ',{"metric":';
+        const text = `${opening}${labelsJson(labels)}${prefix}${texts[i]}"]}`;
+        this.write(text);
+        work += 2 * SAMPLE_WORK + (text.length >> 4);
+      });
+      yield work;
+    }
+    this.write(']');
+  }
+
+  *#matrix(all: readonly Series[]): Steps<void> {
+    this.write('[');
+    for (const [i, series] of all.entries()) {
+      const labels = labelsJson(series.labels);
+      this.write(`${i === 0 ? '' : ','}{"metric":${labels},"values":[`);
+      for (let from = 0; from < series.values.length; from += SAMPLES_PER_STEP) {
+        const timestamps = series.timestamps.subarray(from, from + SAMPLES_PER_STEP);
+        const values = series.values.subarray(from, from + SAMPLES_PER_STEP);
+        const points = pointText(timestamps, values, formatSampleValue);
+        // The first pair needs no comma.
+        this.#buffer.writeBytes(from === 0 ? points.subarray(1) : points);
+        yield (1 + values.length) * SAMPLE_WORK + (labels.length >> 4);
+      }
+      this.write(']}');
+    }
+    this.write(']');
+  }
+}
+
+/** Prometheus writes labels in the order of their names. */
+function labelsJson(labels: Labels): string {
+  const derived = derivedOf(labels);
+  if (derived?.json !== undefined) return derived.json;
+  const pairs = Object.keys(labels)
+    .sort()
+    .map((name) => `${JSON.stringify(name)}:${JSON.stringify(labels[name])}`);
+  const json = `{${pairs.join(',')}}`;
+  if (derived !== undefined) derived.json = intern(json);
+  return json;
+}

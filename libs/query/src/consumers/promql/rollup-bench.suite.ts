@@ -1,0 +1,129 @@
+/** A {@link TypedBench} over a real store, whose replicas build the rollups of reports and samples. */
+import { randomUUID } from 'node:crypto';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { systemClock } from '@ringwatch/kernel/system';
+import { EmbeddedStore, RedisHistory } from '@ringwatch/metrics-store';
+import { tablesOf } from '@ringwatch/metrics-store/internal';
+import { formatLabels, type Series } from '@ringwatch/promql';
+import type { StorageTarget } from '@ringwatch/replica';
+import { onTestFinished } from 'vitest';
+import { testServer } from '../../../../../tools/services/index.mjs';
+import type { PartitionReader } from '../../port/partition-reader.ts';
+import type { StepRange } from '../cache/range-plan.ts';
+import { TypedBench } from '../typed/typed-bench.suite.ts';
+import { evaluateStored, LOOKBACK_MS } from './evaluate-stored.ts';
+
+/** The replicas are idle when no write has been in flight for this many of their maintenance ticks. */
+const IDLE_TICKS = 4;
+
+const redis = testServer('redis');
+export const STORES = [
+  { name: 'the embedded store', url: undefined },
+  ...(redis.available ? [{ name: 'Redis', url: redis.url }] : []),
+];
+
+export class RollupBench extends TypedBench {
+  /** Reads as release 0eb16cb does, which ignores the request for rollups. */
+  readonly withoutRollups: PartitionReader = {
+    read: (read, context) =>
+      this.local.read({ ...read, request: { ...read.request, rollups: undefined } }, context),
+  };
+  /** While set, writes of samples wait for it. */
+  flushGate: Promise<void> | undefined;
+  history: EmbeddedStore | RedisHistory | undefined;
+  #inFlight = 0;
+  #calls = 0;
+
+  /** @param redisUrl undefined for the embedded store. */
+  static async open(redisUrl: string | undefined): Promise<RollupBench> {
+    const folder = await mkdtemp(join(tmpdir(), 'ringwatch-rollups-'));
+    const bench = new RollupBench(false, redisUrl === undefined ? 'local' : 'shared');
+    const clock = { ...systemClock, nowMs: () => bench.now * 1_000 };
+    const store =
+      redisUrl === undefined
+        ? await EmbeddedStore.open({ folder, clock })
+        : RedisHistory.open({ url: redisUrl, prefix: randomUUID(), clock });
+    onTestFinished(() => store.close().then(() => rm(folder, { recursive: true })));
+    await store.identity();
+    bench.hasSampleRollups = true;
+    bench.history = store;
+    for (const [partition, { replica }] of bench.benches.entries())
+      Object.assign(
+        replica.targets.soleHistoryOf('')?.target as StorageTarget,
+        bench.#methodsOf(store, partition),
+      );
+    return bench;
+  }
+
+  /** Waits until everything is flushed and rolled up, and has left the log. */
+  async settle(): Promise<void> {
+    for (let idle = 0; idle < IDLE_TICKS;) {
+      const calls = this.#calls;
+      await this.advance(idle === IDLE_TICKS - 2 ? 130 : 1);
+      do await delay(5);
+      while (this.#inFlight > 0);
+      idle = calls === this.#calls ? idle + 1 : 0;
+    }
+  }
+
+  /** Returns each series as pairs of time and value, by its labels. */
+  async query(
+    text: string,
+    time: number | StepRange,
+    reader: PartitionReader = this.local,
+    scope?: string[],
+  ) {
+    const context = this.context(reader, undefined, { hasAliases: true });
+    const { value, infos } = await evaluateStored({ text, time, lookbackMs: LOOKBACK_MS, scope }, context);
+    const entries = (value as { readonly series: readonly Series[] }).series.map(
+      ({ labels, timestamps, values }) =>
+        [
+          formatLabels(labels),
+          Array.from(values, (one, i) => [timestamps[i] as number, one] as const),
+        ] as const,
+    );
+    return {
+      result: { series: Object.fromEntries(entries), infos, gaps: context.gaps },
+      samples: context.samplesRead,
+    };
+  }
+
+  #methodsOf(store: EmbeddedStore | RedisHistory, partition: number): Partial<StorageTarget> {
+    const summaries = store.summariesOf(partition, 'log');
+    const { sampleRollups } = store instanceof EmbeddedStore ? tablesOf(store) : store;
+    sampleRollups.build = this.#tracked(sampleRollups.build.bind(sampleRollups));
+    summaries.make = this.#tracked(summaries.make.bind(summaries));
+    summaries.makeHour = this.#tracked(summaries.makeHour.bind(summaries));
+    summaries.missing = this.#tracked(summaries.missing.bind(summaries));
+    summaries.missingHours = this.#tracked(summaries.missingHours.bind(summaries));
+    const writeSamples = this.#tracked(store.writeSamples.bind(store));
+    return {
+      summaries,
+      sampleRollups,
+      write: this.#tracked(async (reports, { retentionMs }) => {
+        const outcomes = await store.write(reports, { retentionMs });
+        await summaries.changed(reports);
+        return outcomes;
+      }),
+      writeSamples: async (hosts, { retentionMs }) => {
+        await this.flushGate;
+        return writeSamples(hosts, { retentionMs });
+      },
+      forget: this.#tracked((hostIds) => store.forget(hostIds)),
+      range: this.#tracked(store.range.bind(store)),
+      chunks: store.chunks.bind(store),
+      pages: store.pages.bind(store),
+    };
+  }
+
+  #tracked<A extends unknown[], R>(call: (...args: A) => Promise<R>): (...args: A) => Promise<R> {
+    return (...args) => {
+      this.#calls++;
+      this.#inFlight++;
+      return call(...args).finally(() => this.#inFlight--);
+    };
+  }
+}

@@ -1,0 +1,119 @@
+/** A sender's series must not change the built-in alerts about ringwatch or about other hosts. */
+import { BUILT_IN_RULES, stepRule, type Rule } from '@ringwatch/alerting';
+import { builtInRule, digestAlert, type RuleQuery, type RuleQueryResult } from '@ringwatch/alerting/internal';
+import { toFault } from '@ringwatch/kernel';
+import { expect, test } from 'vitest';
+import { seedList } from '../../../../../tools/services/seeds.mjs';
+import type { QueryThread } from '../../thread/query-thread.ts';
+import { PushingCluster } from '../push-down/pushing-cluster.suite.ts';
+import { DISRUPTIONS, IsolationScenario, SENDER } from './rule-isolation.suite.ts';
+
+const SEEDS = seedList('ISOLATION_SEEDS', { quick: 1, full: 12 });
+/** Low enough for a small flood to exceed it. */
+const LIMIT = 20;
+const OFFLINE = builtInRule('HostOffline')!;
+const { signal } = new AbortController();
+
+function run(
+  thread: QueryThread,
+  rule: Rule,
+  time: number,
+  more: Partial<RuleQuery> = {},
+): Promise<RuleQueryResult> {
+  const { expression, isolation } = rule;
+  return thread.run(
+    'rule',
+    { expression, isolation, timeMs: time * 1_000, samplesMax: LIMIT, templates: [], ...more },
+    signal,
+  );
+}
+
+/** By rule: its error, or the alerts that do not describe the sender's own hosts. */
+async function evaluateAll(
+  thread: QueryThread,
+  time: number,
+  rules = BUILT_IN_RULES,
+): Promise<Record<string, string[]>> {
+  const outcomes: Record<string, string[]> = {};
+  for (const rule of rules) {
+    const isAboutHosts = builtInRule(rule.key)?.isolation === 'hosts';
+    try {
+      const { samples } = await run(thread, rule, time);
+      const alerts = stepRule(rule, new Map(), { timeMs: 0, samples, expand: (text) => text });
+      const lines = Array.from(alerts, ([id, { value }]) => `${id} ${value}`);
+      outcomes[rule.key] = lines.filter((line) => !isAboutHosts || !line.includes(SENDER)).sort();
+    } catch (error) {
+      outcomes[rule.key] = [`error: ${toFault(error).detail}`];
+    }
+  }
+  return outcomes;
+}
+
+/** The seed selects scans, the head or push-down. */
+function openThread({ bench }: IsolationScenario, seed: number): QueryThread {
+  if (seed % 3 === 2) return new PushingCluster(bench).threadOf('a');
+  const thread = seed % 3 === 1 ? bench.headThread() : bench.thread();
+  thread.prepare();
+  return thread;
+}
+
+test.each(SEEDS)('no sender changes the alerts of others (seed %i)', { timeout: 60_000 }, async (seed) => {
+  const scenario = new IsolationScenario(seed);
+  const thread = openThread(scenario, seed);
+  await scenario.fill();
+  const expected = await evaluateAll(thread, scenario.time);
+  const firing = BUILT_IN_RULES.filter(({ key }) => expected[key]?.[0]?.includes('alertname'));
+  expect(firing).toEqual(
+    expect.arrayContaining(BUILT_IN_RULES.filter(({ isolation }) => isolation === 'hosts')),
+  );
+  expect(firing.filter(({ isolation }) => isolation === 'system').length).toBeGreaterThan(15);
+  for (const disruption of DISRUPTIONS) await scenario.disrupt(disruption);
+  expect(await evaluateAll(thread, scenario.time)).toEqual(expected);
+});
+
+test.each([
+  ['forgery', 'RingwatchAccessRulesStale'],
+  ['forgery', 'RingwatchTargetDown'],
+  ['forgery', 'HostOffline'],
+  ['collisions', 'HostOffline'],
+  ['collisions', 'HostMemoryLow'],
+  ['many series', 'RingwatchScrapeConfigInvalid'],
+] as const)(
+  'without isolation, the fuzzer finds that %s affect(s) %s',
+  { tags: ['full'] },
+  async (disruption, key) => {
+    const { isolation: _, ...exposed } = builtInRule(key)!;
+    const scenario = new IsolationScenario(1);
+    const thread = scenario.bench.thread();
+    await scenario.fill();
+    const expected = await evaluateAll(thread, scenario.time, [exposed]);
+    await scenario.disrupt(disruption);
+    expect(await evaluateAll(thread, scenario.time, [exposed])).not.toEqual(expected);
+  },
+);
+
+test('the ALERTS series of a real alert sustains it', async () => {
+  const scenario = new IsolationScenario(1);
+  const labels = { alertname: 'HostOffline', severity: 'critical', job: 'node', instance: 'db-3' };
+  await scenario.write([{ ...labels, __name__: 'ALERTS', alertstate: 'firing' }]);
+  const { samples } = await run(scenario.bench.thread(), OFFLINE, scenario.time, {
+    alertDigests: [digestAlert(labels)],
+  });
+  expect(samples).toMatchObject([{ hostId: 'db-3' }]);
+});
+
+test.each(['a', 'b'])(
+  "hosts that exceed the query's series limit are truncated and named at broker %s",
+  async (id) => {
+    const scenario = new IsolationScenario(1);
+    const thread = new PushingCluster(scenario.bench, { limits: { seriesMax: 1_000 } }).threadOf(id);
+    const hostIds = [1, 2, 3, 4].map((i) => `${SENDER}-${i}`);
+    const labels = { __name__: 'agent_problem', kind: 'data_dropped', job: 'node' };
+    for (const instance of hostIds)
+      await scenario.write(Array.from({ length: 300 }, (_, n) => ({ ...labels, instance, n: `${n}` })));
+    await scenario.write([{ ...labels, instance: 'db-1' }]);
+    const result = await run(thread, builtInRule('RingwatchAgentDataDropped')!, scenario.time);
+    expect(result.samples.map(({ hostId }) => hostId)).toContain('db-1');
+    expect(result.truncatedHosts?.toSorted()).toEqual(hostIds);
+  },
+);

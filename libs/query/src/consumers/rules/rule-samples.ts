@@ -1,0 +1,65 @@
+/** Evaluates the expression of a rule, with the rule's isolation. */
+import type { RuleSample } from '@ringwatch/alerting';
+import {
+  INPUT_QUOTA,
+  REDUCED_INPUT_QUOTA,
+  shareAmongHosts,
+  type InputPolicy,
+  type RuleQuery,
+  type RuleQueryResult,
+} from '@ringwatch/alerting/internal';
+import { Fault } from '@ringwatch/kernel';
+import type { Series } from '@ringwatch/promql';
+import { QUERY_LIMIT } from '../../runtime/query-limits.ts';
+import { SeriesOwners } from '../../select/series-owners.ts';
+import type { QueryContext } from '../../sources/query-context.ts';
+import { evaluateStored, LOOKBACK_MS } from '../promql/evaluate-stored.ts';
+
+type RuleExpression = Omit<RuleQuery, 'templates'>;
+type RuleSamples = Pick<RuleQueryResult, 'samples' | 'truncatedHosts'>;
+
+export async function evaluateRule(query: RuleExpression, context: QueryContext): Promise<RuleSamples> {
+  if (query.isolation !== 'hosts') return evaluateInstant(query, context);
+  const { alertDigests = [] } = query;
+  try {
+    return await evaluateInstant(query, context, { alertDigests, quota: INPUT_QUOTA });
+  } catch (error) {
+    if (!(error instanceof Fault) || error.reason !== QUERY_LIMIT) throw error;
+    context.resetSeries();
+    context.resetSamples();
+    return evaluateInstant(query, context, { alertDigests, quota: REDUCED_INPUT_QUOTA });
+  }
+}
+
+async function evaluateInstant(
+  { expression, timeMs, queryOffsetMs = 0, samplesMax, isolation }: RuleExpression,
+  context: QueryContext,
+  inputPolicy?: InputPolicy,
+): Promise<RuleSamples> {
+  const owners = new SeriesOwners();
+  const query = {
+    text: expression,
+    time: Math.round(timeMs - queryOffsetMs),
+    lookbackMs: LOOKBACK_MS,
+    scope: undefined,
+    onlySelfReports: isolation === 'system',
+    inputPolicy,
+  };
+  const { value } = await evaluateStored(query, context, owners);
+  if (value.type === 'scalar') return { samples: [{ labels: {}, value: value.value }] };
+  if (value.type !== 'vector')
+    throw new Fault('invalid_argument', `the result is a ${value.type}; use an instant vector or a scalar`);
+  const toSample = ({ labels, values }: Series): RuleSample => ({
+    labels,
+    value: values[0] as number,
+    isReported: owners.isReported(labels),
+  });
+  if (isolation !== 'hosts') return { samples: value.series.slice(0, samplesMax).map(toSample) };
+  const all = value.series.map((series) => ({
+    ...toSample(series),
+    hostId: owners.selectedHostOf(series.labels),
+  }));
+  const { kept, truncatedHosts } = shareAmongHosts(all, samplesMax);
+  for (const hostId of owners.truncatedHosts) truncatedHosts.add(hostId);
+  return { samples: kept, truncatedHosts: [...truncatedHosts] };
+}

@@ -1,0 +1,205 @@
+/**
+ * Reduces each series to one value per step. Stepped queries and aggregates across hosts both use it.
+ *
+ * 1. Steps start at multiples of their length. Only samples in the query's range count in a step.
+ * 2. A sample's increase is measured from the previous sample of its series, even one before the range.
+ *    So the value of a whole step does not depend on the start of the query.
+ * 3. A previous sample counts only if it is at most {@link BASELINE_DAYS} UTC days older. This bounds the
+ *    search for it. The limit also holds inside the range, because of rule 2.
+ */
+import { isCounter, summarisedAs, type AggregationName } from '@ringwatch/metrics';
+import { AGGREGATIONS, type Aggregation } from '@ringwatch/metrics/internal';
+import { expiredGaps, type TimeRange } from '../../model/expiry.ts';
+import { DAY_SECONDS, HOUR_SECONDS } from '../../model/hours.ts';
+import type { Cohort } from '../../port/host-batch.ts';
+import type { QueryContext } from '../../sources/query-context.ts';
+import { HistoryReader, type SeriesSink, type Tiers } from '../../sources/summaries/history-reader.ts';
+import { SeriesTable } from './series-table.ts';
+
+export const BASELINE_DAYS = 15;
+/** The search for previous samples widens in these rounds: seconds before the range, and their alignment. */
+const LOOK_BACKS = [
+  [600, 600],
+  [2 * HOUR_SECONDS, HOUR_SECONDS],
+  [DAY_SECONDS, HOUR_SECONDS],
+  [BASELINE_DAYS * DAY_SECONDS, DAY_SECONDS],
+] as const;
+/** Up to this number of hosts, the search reads their rollups instead of the summaries of all hosts. */
+const FEW_HOSTS = 256;
+/** Offsets in the statistics of a summary. */
+const FIRST_OF_COUNTER = 1;
+const LAST = 4;
+const SERIES_WORK = 20;
+
+export interface StepQuery extends TimeRange, Pick<SeriesSink, 'addReports' | 'addHours' | 'isFull'> {
+  readonly cohort: Cohort;
+  readonly metrics: readonly string[];
+  readonly stepSeconds: number;
+  /** Each step must consist of whole windows or hours of these tiers. */
+  readonly tiers: Tiers;
+  readonly aggregationOf: (key: string) => AggregationName;
+  /** Receives each series' value in each step in which it has one, once, in no particular order. */
+  readonly emit: (key: string, step: number, value: number, hostId: string) => void;
+}
+
+/** Runs the query, and records expired ranges as gaps of the context. */
+export async function reduceSteps(
+  context: QueryContext,
+  query: StepQuery,
+): Promise<{ readonly hasUsedRollups: boolean }> {
+  const all = new SeriesTable<SeriesSteps>();
+  const seriesOf = (hostId: string, key: string): SeriesSteps => {
+    const known = all.get(hostId, key);
+    if (known !== undefined) return known;
+    context.countSeries(1);
+    return all.add(new SeriesSteps(hostId, key, query));
+  };
+  const reader = new HistoryReader(context, query.cohort, query.metrics, {
+    ...(query.addReports && { addReports: query.addReports }),
+    ...(query.addHours && { addHours: query.addHours }),
+    ...(query.isFull && { isFull: query.isFull }),
+    addSamples: (hostId, key, times, values) => seriesOf(hostId, key).addSamples(times, values),
+    addSummary: (hostId, key, time, stats, at) => seriesOf(hostId, key).addSummary(time, stats, at),
+    acceptsRollups: (key) => summarisedAs(isCounter(key)).includes(query.aggregationOf(key)),
+  });
+  await reader.read(query.tiers, query);
+  for (const range of reader.uncovered) context.addGaps(expiredGaps(query.cohort.expiry, range));
+  const open = all.values().flatMap((series) => series.finish() ?? []);
+  await findBaselines(context, query, open);
+  for (const first of open) {
+    query.emit(first.key, first.step, first.increase(), first.hostId);
+    await context.checkpoint(SERIES_WORK);
+  }
+  return { hasUsedRollups: reader.hasUsedRollups };
+}
+
+/** Passes each first step the samples that precede the range, searching back until it has one. */
+async function findBaselines(context: QueryContext, query: StepQuery, all: FirstStep[]): Promise<void> {
+  let [open, end] = [all, query.start];
+  for (const [seconds, alignment] of LOOK_BACKS) {
+    const before = end;
+    open = open.filter((first) => !first.hasBaseline && first.oldestBaseline < before);
+    if (open.length === 0) return;
+    const wanted = new SeriesTable<FirstStep>();
+    for (const first of open) wanted.add(first);
+    const hostIds = [...new Set(open.map(({ hostId }) => hostId))];
+    const reader = new HistoryReader(context, { ...query.cohort, hostIds }, query.metrics, {
+      isOptional: true,
+      wants: (hostId, key) => wanted.get(hostId, key) !== undefined,
+      addSamples: (hostId, key, times, values) => wanted.get(hostId, key)?.addSamples(times, values),
+      addSummary: (hostId, key, time, stats, at) => wanted.get(hostId, key)?.addSummary(time, stats, at),
+    });
+    const start = Math.max(0, Math.floor((query.start - seconds) / alignment) * alignment);
+    // Whole hours can come from rollups, so a round ends at the full hour after the previous round's start.
+    const aligned = Math.min(Math.ceil(end / HOUR_SECONDS) * HOUR_SECONDS, query.start);
+    const ofReports = hostIds.length <= FEW_HOSTS ? 'rollups' : 'summaries+rollups';
+    const isImported = query.tiers === 'imported' || query.tiers === 'imported+rollups';
+    await reader.read(isImported ? 'imported+rollups' : ofReports, { start, end: aligned });
+    end = start;
+  }
+}
+
+/** The state of one series. Its data must arrive in time order. */
+class SeriesSteps {
+  readonly #name: AggregationName;
+  #aggregation: Aggregation;
+  #step = Number.NaN;
+  /** A sample from this time on is in another step or on another day. */
+  #boundary = Number.NEGATIVE_INFINITY;
+  #day = Number.NaN;
+  /** The current step's increase before a silence that ended the baseline. */
+  #carried = 0;
+  #first: FirstStep | undefined;
+
+  constructor(
+    readonly hostId: string,
+    readonly key: string,
+    private readonly query: StepQuery,
+  ) {
+    this.#name = query.aggregationOf(key);
+    this.#aggregation = new AGGREGATIONS[this.#name]();
+  }
+
+  /** Hot path. */
+  addSamples(times: Float64Array, values: Float64Array): void {
+    for (let row = 0; row < times.length; row++) {
+      const value = values[row] as number;
+      if (Number.isNaN(value)) continue;
+      if ((times[row] as number) >= this.#boundary) this.#advance(times[row] as number, value);
+      this.#aggregation.add(value);
+    }
+  }
+
+  addSummary(time: number, stats: Float64Array, at: number): void {
+    if (time >= this.#boundary) this.#advance(time, stats[at + FIRST_OF_COUNTER] as number);
+    this.#aggregation.join(stats, at);
+  }
+
+  /** Emits the last step. @returns the first step of an increase, which is emitted once it has a baseline. */
+  finish(): FirstStep | undefined {
+    this.#closeStep();
+    return this.#first;
+  }
+
+  #advance(time: number, value: number): void {
+    const { stepSeconds } = this.query;
+    const [index, day] = [Math.floor(time / stepSeconds), Math.floor(time / DAY_SECONDS)];
+    const step = index * stepSeconds;
+    const isSameStep = step === this.#step;
+    if (!isSameStep) this.#closeStep();
+    if (this.#name === 'increase') {
+      this.#first ??= new FirstStep(this.hostId, this.key, step, value, (day - BASELINE_DAYS) * DAY_SECONDS);
+      if (day - this.#day > BASELINE_DAYS) {
+        if (isSameStep) this.#carried += this.#aggregation.take();
+        this.#aggregation = new AGGREGATIONS.increase();
+      }
+    }
+    [this.#step, this.#day] = [step, day];
+    // The margin covers the rounding of a fractional step; crossing the boundary early is harmless.
+    this.#boundary = Math.min(step + stepSeconds - 1e-3, (day + 1) * DAY_SECONDS);
+  }
+
+  #closeStep(): void {
+    if (Number.isNaN(this.#step)) return;
+    const value = this.#aggregation.take() + this.#carried;
+    this.#carried = 0;
+    if (this.#first?.step === this.#step) this.#first.withinStep = value;
+    else if (!Number.isNaN(value)) this.query.emit(this.key, this.#step, value, this.hostId);
+  }
+}
+
+/** The first step of a series' increase, which lacks the increase from the last sample before the range. */
+class FirstStep {
+  withinStep = 0;
+  hasBaseline = false;
+  readonly #before: Aggregation = new AGGREGATIONS.increase();
+
+  /** @param oldestBaseline a sample before this time, in Unix seconds, is too old to be the baseline. */
+  constructor(
+    readonly hostId: string,
+    readonly key: string,
+    readonly step: number,
+    private readonly firstValue: number,
+    readonly oldestBaseline: number,
+  ) {}
+
+  addSamples(times: Float64Array, values: Float64Array): void {
+    const row = values.findLastIndex((value) => !Number.isNaN(value));
+    if (row < 0 || (times[row] as number) < this.oldestBaseline) return;
+    this.#before.add(values[row] as number);
+    this.hasBaseline = true;
+  }
+
+  addSummary(time: number, stats: Float64Array, at: number): void {
+    if (time < this.oldestBaseline) return;
+    if (isCounter(this.key)) this.#before.join(stats, at);
+    else this.#before.add(stats[at + LAST] as number);
+    this.hasBaseline = true;
+  }
+
+  increase(): number {
+    this.#before.take();
+    this.#before.add(this.firstValue);
+    return this.#before.take() + this.withinStep;
+  }
+}

@@ -1,0 +1,190 @@
+/** The history of one host, downsampled to one report per step that has any report. */
+import type {
+  Aggregation,
+  GetMetricsReply,
+  GetMetricsRequest,
+  Range,
+  Steps,
+  StepSample,
+} from '@ringwatch/contracts';
+import {
+  isAggregation,
+  isCounter,
+  metricName,
+  packValues,
+  PAGE_BYTES_MAX,
+  schemaOf,
+  type AggregationName,
+  type Report,
+} from '@ringwatch/metrics';
+import { SeriesSelector } from '@ringwatch/metrics/internal';
+import { HOUR_SECONDS } from '../../model/hours.ts';
+import type { Cohort } from '../../port/host-batch.ts';
+import { checkReachable } from '../../port/routing/unreachable.ts';
+import type { HoursPiece } from '../../port/summary-batch.ts';
+import type { QueryContext } from '../../sources/query-context.ts';
+import {
+  checkMetrics,
+  checkQueriedHost,
+  checkRange,
+  checkStepCount,
+  hostNotFound,
+  invalid,
+  pageSize,
+} from './query-checks.ts';
+import { metricsReply } from './replies.ts';
+import { reduceSteps } from './step-engine.ts';
+
+/** A report's interval is a 32-bit field. */
+const INTERVAL_MS_MAX = 2 ** 32 - 1;
+/** The estimated memory of one value in a {@link StepTable}. */
+const VALUE_BYTES = 40;
+
+export interface SteppedRequest extends GetMetricsRequest {
+  readonly range: Range;
+  readonly steps: Steps;
+}
+
+/**
+ * @throws {Fault} `invalid_argument` with the reason `step_invalid`, `too_many_steps` or
+ *   `aggregation_unknown`; `not_found` for an unknown host.
+ */
+export async function steppedReports(
+  request: SteppedRequest,
+  context: QueryContext,
+): Promise<GetMetricsReply> {
+  const { hostId, metrics, range, steps } = request;
+  const { stepsMax } = context.limits;
+  await checkQueriedHost(hostId, context);
+  checkMetrics(metrics);
+  checkRange(range);
+  const stepSeconds = steps.seconds;
+  if (!(stepSeconds >= 1) || !Number.isFinite(stepSeconds))
+    throw invalid('step_invalid', `the step is ${stepSeconds} s; use a finite step of at least 1 s`);
+  checkStepCount(range, Math.ceil((range.end - range.start) / stepSeconds), stepsMax);
+  const aggregationOf = aggregationChoice(steps.aggregations);
+  let cohort: Cohort | undefined;
+  for await (const { cohorts } of context.read('cohorts', { hostIds: [hostId], metrics }, [hostId]))
+    cohort ??= cohorts[0];
+  checkReachable(context.gaps);
+  if (cohort === undefined && context.gaps.length === 0) throw hostNotFound(hostId);
+  const table = new StepTable(context, stepSeconds, pageSize(request.limit, stepsMax));
+  const result =
+    cohort &&
+    (await reduceSteps(context, {
+      ...range,
+      cohort,
+      metrics,
+      stepSeconds,
+      aggregationOf,
+      tiers: stepSeconds % HOUR_SECONDS === 0 ? 'rollups' : 'reports',
+      addReports: (times) => table.addReports(times),
+      addHours: (hours) => table.addHours(hours),
+      isFull: () => table.isFull,
+      emit: (key, step, value) => table.set(key, step, value),
+    }));
+  const { reports, nextStart } = table.page(hostId);
+  const tier = result?.hasUsedRollups === true ? 'hours' : 'reports';
+  const reply = metricsReply(context, request, reports, nextStart);
+  return { ...reply, tier, stepSamples: { steps: table.samplesBefore(reply.nextStart) } };
+}
+
+/** Collects the values of the steps of one page. */
+class StepTable {
+  /** The steps that have a report, by their start, ascending. */
+  readonly #rows = new Map<
+    number,
+    { readonly position: number; reports: number; lastTimestamp: number | undefined }
+  >();
+  readonly #columns = new Map<string, Map<number, number>>();
+  #values = 0;
+
+  constructor(
+    private readonly context: QueryContext,
+    private readonly stepSeconds: number,
+    private readonly limit: number,
+  ) {}
+
+  /** The steps of the page: the limit, or fewer if more would not fit into a message. */
+  get #pageSteps(): number {
+    return Math.min(this.limit, Math.ceil(PAGE_BYTES_MAX / (this.#columns.size * 8)));
+  }
+
+  /** True once a step beyond the page has begun, so that all steps of the page are complete. */
+  get isFull(): boolean {
+    return this.#rows.size > this.#pageSteps;
+  }
+
+  addReports(times: Float64Array): void {
+    for (const time of times) this.#count(time, 1, time);
+  }
+
+  addHours(hours: HoursPiece['hours']): void {
+    for (const { start, reports } of hours) this.#count(start, reports, undefined);
+  }
+
+  /** The reports behind each step that starts before `end`. */
+  samplesBefore(end = Infinity): StepSample[] {
+    const rows = [...this.#rows].filter(([step]) => step < end);
+    return rows.map(([, { reports, lastTimestamp }]) => ({ reports, lastTimestamp }));
+  }
+
+  #count(time: number, reports: number, lastTimestamp: number | undefined): void {
+    const step = Math.floor(time / this.stepSeconds) * this.stepSeconds;
+    const row = this.#rows.get(step);
+    if (row === undefined) this.#rows.set(step, { position: this.#rows.size, reports, lastTimestamp });
+    else {
+      row.reports += reports;
+      row.lastTimestamp = lastTimestamp;
+    }
+  }
+
+  set(key: string, step: number, value: number): void {
+    if ((this.#rows.get(step)?.position ?? Infinity) >= this.#pageSteps) return;
+    this.#columns.set(key, (this.#columns.get(key) ?? new Map<number, number>()).set(step, value));
+    this.context.checkMemory(++this.#values * VALUE_BYTES);
+  }
+
+  page(hostId: string): { readonly reports: Report[]; readonly nextStart: number | undefined } {
+    const steps = [...this.#rows.keys()];
+    const schema = schemaOf([...this.#columns.keys()]);
+    const columns = schema.keys.map((key) => this.#columns.get(key));
+    const intervalMs = Math.min(Math.round(this.stepSeconds * 1_000), INTERVAL_MS_MAX);
+    const reports = steps.slice(0, this.#pageSteps).map((timestamp) => {
+      const values = packValues(columns.map((column) => column?.get(timestamp) ?? Number.NaN));
+      return { hostId, timestamp, intervalMs, labels: undefined, schema, values, late: false };
+    });
+    return { reports, nextStart: steps[reports.length] };
+  }
+}
+
+/**
+ * Returns the aggregation of a series. The most specific entry wins: its exact key, then a selector with some
+ * of its labels, its metric name, the entry for all metrics, and last the default of its type.
+ */
+function aggregationChoice(aggregations: readonly Aggregation[]): (key: string) => AggregationName {
+  checkMetrics(aggregations);
+  const byMetric = new Map<string, AggregationName>();
+  for (const { metric, function: name } of aggregations) {
+    if (!isAggregation(name)) {
+      const detail = `unknown aggregation ${JSON.stringify(name)}; use avg, min, max, last or increase`;
+      throw invalid('aggregation_unknown', detail);
+    }
+    byMetric.set(metric, name);
+  }
+  const labelled = [...byMetric]
+    .map(([metric, name]) => ({ selector: new SeriesSelector(metric), name }))
+    .filter(({ selector }) => selector.hasLabels);
+  const chosen = new Map<string, AggregationName>();
+  return (key) => {
+    const name =
+      chosen.get(key) ??
+      byMetric.get(key) ??
+      labelled.find(({ selector }) => selector.select([key]).length > 0)?.name ??
+      byMetric.get(metricName(key)) ??
+      byMetric.get('') ??
+      (isCounter(key) ? 'last' : 'avg');
+    chosen.set(key, name);
+    return name;
+  };
+}

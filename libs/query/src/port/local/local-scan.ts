@@ -1,0 +1,227 @@
+/** The scan of partitions that this broker hosts. It runs on the main thread and only copies bytes. */
+import type { HostRecord } from '@ringwatch/partition';
+import { MissingParts, type Replica } from '@ringwatch/replica';
+import type { HostPart, Scan, ScanPart } from '@ringwatch/replica/internal';
+import { expiredGaps, expiredUntil, type Expiry } from '../../model/expiry.ts';
+import { isRollupUse } from '../../model/rollup-request.ts';
+import { sortHosts } from '../../model/scan-order.ts';
+import { SeriesFilter } from '../../model/series-filter.ts';
+import type { ScanBatch, ScanRequest } from '../scan-batch.ts';
+import { ImportedRollups } from './imported-rollups.ts';
+import { ImportedScan, type ImportedScanPart } from './imported-scan.ts';
+import type { LocalRead } from './local-reader.ts';
+import { ReportRollups } from './report-rollups.ts';
+import { evictedUntilOf, RollupScan, type RollupScanOptions, type RollupSource } from './rollup-scan.ts';
+import { newestOf, ScanBatcher } from './scan-batcher.ts';
+import { HOSTS_PER_STEP, ScanHosts } from './scan-hosts.ts';
+
+/** Partitions that are started ahead of their turn, to hide the latency of a shared store. */
+const PARTITIONS_AHEAD = 3;
+
+export async function* scanLocally(request: ScanRequest, read: LocalRead): AsyncGenerator<ScanBatch> {
+  const { byPartition, pause, clock } = read;
+  const scan = new LocalScan(request, read);
+  const { batcher, chunkCache } = scan;
+  batcher.addGaps(read.gaps);
+  const sources = Array.from(byPartition, async function* ([partition, replica]) {
+    yield* scan.partsOf(replica);
+    if (read.isRouted) yield { kind: 'partition', partition } as const;
+  });
+  for await (const part of concatAhead(sources)) {
+    if (part.kind === 'partition') {
+      const isLast = part.partition === read.partitions.at(-1);
+      yield { ...batcher.take(clock.nowMs()), completes: part.partition, ...(isLast && { chunkCache }) };
+    } else if (part.kind === 'end') batcher.addGaps(part.gaps, part.stalenessMs);
+    else if (part.kind === 'imported') batcher.addImported(part.host, part.imported);
+    else if (part.kind === 'rollups') batcher.addRollups(part.host, part.rollups);
+    else if (part.kind === 'close') batcher.closeHost(part.host);
+    else if (request.content === 'latest') batcher.addSchemas(part.host, part.schemas, true);
+    else batcher.add(part);
+    if (batcher.isFull) yield batcher.take(clock.nowMs());
+    await pause();
+  }
+  if (!read.isRouted) yield { ...batcher.take(clock.nowMs()), chunkCache };
+}
+
+class LocalScan {
+  readonly batcher: ScanBatcher;
+  readonly chunkCache = { hits: 0, misses: 0 };
+  readonly #filter: SeriesFilter;
+  readonly #hosts: ScanHosts;
+  readonly #wants: Scan['wants'];
+
+  constructor(
+    private readonly request: ScanRequest,
+    private readonly read: LocalRead,
+  ) {
+    this.#filter = new SeriesFilter(request.matchers);
+    this.batcher = new ScanBatcher(this.#filter, request.content);
+    this.#hosts = new ScanHosts(request, this.#filter, read.pause);
+    this.#wants = request.steps && isTouchedBy(request.steps);
+  }
+
+  async *partsOf(replica: Replica): AsyncGenerator<ImportedScanPart> {
+    const { request } = this;
+    const { content, start } = request;
+    const reporting = await this.#hosts.withReports(replica);
+    if (request.sortsHosts === true) sortHosts(reporting);
+    const ofReports = await this.#rollupScan(replica, reporting, ReportRollups);
+    // `up` needs the hosts that went silent before the range, too.
+    const active = content === 'samples' ? reporting.filter((host) => newestOf(host) >= start) : reporting;
+    const reports = this.#reportParts(replica, active, ofReports);
+    const importing = await this.#hosts.withSamples(replica);
+    yield* importing.length === 0 ? reports : this.#withImported(replica, importing, active, reports);
+    // A host that went silent before the range has no rollups in it.
+    const hasRollups = ({ hostId }: HostRecord): boolean =>
+      ofReports !== undefined && replica.targets.soleHistoryOf(hostId)?.target.summaries !== undefined;
+    await this.#addExpiry(
+      replica,
+      reporting,
+      ofReports,
+      (host) => newestOf(host) >= start || !hasRollups(host),
+    );
+  }
+
+  async *#withImported(
+    replica: Replica,
+    importing: readonly HostRecord[],
+    active: readonly HostRecord[],
+    reports: AsyncGenerator<ImportedScanPart>,
+  ): AsyncGenerator<ImportedScanPart> {
+    const { request, read } = this;
+    const { start, sources } = request;
+    const rollups = await this.#rollupScan(replica, importing, ImportedRollups);
+    const expiryOf = (host: HostRecord): Expiry => read.expiryOf(replica, host, replica.nowMs);
+    const imported = new ImportedScan({
+      replica,
+      request,
+      filter: this.#filter,
+      rollups,
+      expiryOf,
+      wants: this.#wants,
+      pause: read.pause,
+    });
+    const recent = importing.filter(({ samples }) => (samples?.lastMs ?? 0) / 1_000 >= start);
+    yield* imported.interleave(recent, active, reports);
+    // With `samples`, the caller may have rollups of the metric, so other hosts' samples are no gap of it.
+    const hasExpired = (host: HostRecord): boolean =>
+      (host.samples?.firstMs ?? 0) / 1_000 < expiredUntil(expiryOf(host));
+    await this.#addExpiry(replica, sources === 'samples' ? imported.matched : importing, rollups, hasExpired);
+  }
+
+  async #rollupScan(
+    replica: Replica,
+    [host]: readonly HostRecord[],
+    Source: new (options: RollupScanOptions) => RollupSource,
+  ): Promise<RollupScan | undefined> {
+    const { request, read } = this;
+    if (host === undefined || request.rollups === undefined || !isRollupUse(request.rollups.use))
+      return undefined;
+    const evictedUntil = await evictedUntilOf(replica, host, request.start);
+    const options = {
+      ...request.rollups,
+      evictedUntil,
+      replica,
+      request,
+      read,
+      filter: this.#filter,
+      wants: this.#wants,
+    };
+    return new RollupScan(options, new Source(options));
+  }
+
+  async *#reportParts(
+    replica: Replica,
+    hosts: readonly HostRecord[],
+    rollups: RollupScan | undefined,
+  ): AsyncGenerator<ImportedScanPart> {
+    const { request, read } = this;
+    if (request.content === 'latest') return yield* latestParts(hosts, request);
+    const cached = read.chunkCache?.begin(replica, this.chunkCache);
+    const parts = replica.scan({
+      hosts,
+      start: request.start,
+      end: request.end,
+      wants: this.#wants,
+      wantsOf: rollups?.wantsOf,
+      columnsOf: request.content === 'schemas' ? () => [] : (schema) => this.#filter.columnsOf(schema),
+      pause: read.pause,
+      cacheOf: cached?.cacheOf,
+    });
+    for await (const part of cached?.confirming(parts) ?? parts) {
+      if (part.kind === 'host' && part.isLast && rollups?.concerns(part.host) === true)
+        yield* this.#rollupParts(part, rollups);
+      yield part;
+    }
+  }
+
+  async *#rollupParts(last: HostPart, scan: RollupScan): AsyncGenerator<ImportedScanPart> {
+    const { host } = last;
+    if (this.request.content === 'schemas')
+      for await (const schema of scan.schemasOf(host)) yield { ...last, schemas: [schema], isLast: false };
+    else for await (const rollups of scan.partsOf(host)) yield { kind: 'rollups', host, rollups };
+  }
+
+  /** Reports the parts of the scanned range in which data of any of the hosts may have expired. */
+  async #addExpiry(
+    replica: Replica,
+    hosts: readonly HostRecord[],
+    rollups: RollupScan | undefined,
+    counts: (host: HostRecord) => boolean,
+  ): Promise<void> {
+    this.batcher.addGaps(rollups?.gaps ?? []);
+    const { request, read } = this;
+    if (request.content === 'latest' || request.content === 'schemas' || request.ignoresExpiry === true)
+      return;
+    const { nowMs } = replica;
+    const gaps = new MissingParts();
+    for (const [i, host] of hosts.entries()) {
+      if (i % HOSTS_PER_STEP === 0) await read.pause();
+      if (counts(host))
+        gaps.add(rollups?.uncoveredOf(host) ?? expiredGaps(read.expiryOf(replica, host, nowMs), request));
+    }
+    this.batcher.addGaps(gaps.all);
+  }
+}
+
+function* latestParts(hosts: readonly HostRecord[], { start, end }: ScanRequest): Generator<ScanPart> {
+  for (const host of hosts) {
+    const { latestSchema, latestTimestamp } = host;
+    const schemas = latestSchema && latestTimestamp >= start && latestTimestamp < end ? [latestSchema] : [];
+    yield {
+      kind: 'host',
+      host,
+      schemas,
+      chunks: [],
+      runs: [],
+      storeEnd: 0,
+      mayConflict: false,
+      isLast: true,
+    };
+  }
+}
+
+/** Returns whether any step needs data of the window [from, to). */
+function isTouchedBy({ last, every, width }: NonNullable<ScanRequest['steps']>): Scan['wants'] {
+  // A millisecond covers the rounding of timestamps.
+  return (from, to) => last - Math.floor((last - from + 0.001) / every) * every - width <= to + 0.001;
+}
+
+/** Yields the items of all sources in order, while the next few sources produce their first item. */
+async function* concatAhead<T>(sources: readonly AsyncGenerator<T>[]): AsyncGenerator<T> {
+  const firsts: Promise<IteratorResult<T>>[] = [];
+  for (const [i, source] of sources.entries()) {
+    for (const ahead of sources.slice(firsts.length, i + 1 + PARTITIONS_AHEAD)) {
+      const first = ahead.next();
+      first.catch(() => undefined); // It is awaited below, unless the scan is cancelled first.
+      firsts.push(first);
+    }
+    const first = await (firsts[i] as Promise<IteratorResult<T>>);
+    firsts[i] = DONE;
+    if (first.done === true) continue;
+    yield first.value;
+    yield* source;
+  }
+}
+
+const DONE = Promise.resolve({ done: true, value: undefined } as const);

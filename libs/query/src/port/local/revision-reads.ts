@@ -1,0 +1,111 @@
+/** The read `revisions`, which validates cached results without reading any report. */
+import { createHash, randomUUID } from 'node:crypto';
+import { HostScope } from '@ringwatch/access';
+import { xxh32 } from '@ringwatch/hash-ring';
+import { hasReports } from '@ringwatch/partition/internal';
+import type { Missing, Replica } from '@ringwatch/replica';
+import { HistoryCheck, REVISION_SECONDS, type History } from '@ringwatch/replica/internal';
+import { expiredUntil, type TimeRange } from '../../model/expiry.ts';
+import { REVISION_WINDOWS_MAX, type RevisionsBatch, type RevisionsRequest } from '../revision-batch.ts';
+import type { LocalRead } from './local-reader.ts';
+
+const HOSTS_PER_STEP = 128;
+const WINDOWS_PER_STEP = 8_192;
+
+const generationIds = new WeakMap<object, string>();
+
+/** Names the replica's current revisions, uniquely across brokers and restarts. */
+export function generationOf({ revisions: { generation } }: Replica): string {
+  let id = generationIds.get(generation);
+  if (id === undefined) generationIds.set(generation, (id = randomUUID()));
+  return id;
+}
+
+export async function* readRevisions(
+  request: RevisionsRequest,
+  read: LocalRead,
+): AsyncGenerator<RevisionsBatch> {
+  const revisions = new Float64Array(Math.min(request.windows, REVISION_WINDOWS_MAX));
+  const partitions = await Promise.all(
+    read.replicas.map(async (replica) => {
+      const generation = generationOf(replica);
+      // Each partition's revisions only increase, so their sum changes whenever one of them does.
+      for (let i = 0; i < revisions.length; i++) {
+        const start = (request.firstWindow + i) * REVISION_SECONDS;
+        (revisions[i] as number) += replica.revisions.revisionOf(start, start + REVISION_SECONDS);
+        if (i % WINDOWS_PER_STEP === 0) await read.pause();
+      }
+      return { generation, ...(await describeHosts(replica, request, read)) };
+    }),
+  );
+  const bases = partitions.map(({ generation, base }) => [generation, base]);
+  yield {
+    base: createHash('sha256').update(JSON.stringify(bases)).digest('base64'),
+    revisions,
+    expiredUntil: Math.max(-Infinity, ...partitions.map((partition) => partition.expiredUntil)),
+    gaps: [...read.gaps, ...partitions.flatMap(({ gaps }) => gaps)],
+    stalenessMs: 0,
+  };
+}
+
+async function describeHosts(
+  replica: Replica,
+  { scope: patterns, hostIds, addsSampleHosts, firstWindow, windows }: RevisionsRequest,
+  { expiryOf, pause }: LocalRead,
+): Promise<{ base: unknown; expiredUntil: number; gaps: Missing[] }> {
+  const { state, targets, refused, nowMs } = replica;
+  const scope = patterns === undefined ? HostScope.ALL : new HostScope(patterns);
+  const hosts = hostIds?.flatMap((hostId) => state.hosts.get(hostId) ?? []) ?? [];
+  const addsHosts = hostIds === undefined || addsSampleHosts === true;
+  // An old host can join this set while a deletion keeps the set's size, so the base covers the ids.
+  let addedIds = 0;
+  for (const host of addsHosts ? state.hosts.activeSince(firstWindow * REVISION_SECONDS * 1_000) : []) {
+    if ((hostIds !== undefined && host.samples === undefined) || !scope.has(host.hostId)) continue;
+    hosts.push(host);
+    if (hostIds !== undefined || !hasReports(host)) addedIds += xxh32(host.hostId);
+  }
+  const stores = new Map<History['target'], readonly [History, hostId: string]>();
+  // A new host or a change of labels raises `lastChange`. Without those, a deletion lowers `count`.
+  let [count, lastChange, until] = [0, 0, -Infinity];
+  for (const [i, host] of hosts.entries()) {
+    if (i % HOSTS_PER_STEP === 0) await pause();
+    if (!scope.has(host.hostId)) continue;
+    count++;
+    lastChange = Math.max(lastChange, state.labelledIndexOf(host));
+    until = Math.max(until, expiredUntil(expiryOf(replica, host, nowMs)));
+    for (const history of targets.historiesOf(host.hostId))
+      if (!stores.has(history.target)) stores.set(history.target, [history, host.hostId]);
+  }
+  const range = { start: firstWindow * REVISION_SECONDS, end: (firstWindow + windows) * REVISION_SECONDS };
+  const marks = Array.from(stores.values(), ([history]) => storeStamp(history));
+  const checks = Array.from(stores.values(), (store) => checkStore(replica, ...store, range));
+  return {
+    base: [count, lastChange, addedIds, state.routes.since, refused.count, marks],
+    expiredUntil: until,
+    gaps: (await Promise.all(checks)).flat(),
+  };
+}
+
+/** Changes when the store is replaced, or is found to have lost data. */
+export function storeStamp({ target, mark }: History): string {
+  const { identity, lostUntil, ends } = mark() ?? {};
+  return JSON.stringify([target.id, identity?.server, identity?.data, lostUntil, ends]);
+}
+
+/** Returns the gaps that a scan of the range would report for the store as a whole. */
+async function checkStore(
+  { state }: Replica,
+  history: History,
+  hostId: string,
+  { start, end }: TimeRange,
+): Promise<Missing[]> {
+  const check = new HistoryCheck(history, state);
+  try {
+    // An empty read shows whether a full embedded store has dropped the start of the range.
+    if (history.target.scope === 'local') check.add(await history.target.range(hostId, start, start, 0));
+    await check.finish(start, end);
+  } catch (error) {
+    check.fail(start, end, error);
+  }
+  return check.gaps;
+}

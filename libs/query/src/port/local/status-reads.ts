@@ -1,0 +1,37 @@
+/** The read `partitions`, which returns the status of one replica of each partition. */
+import type { MetricMetadata } from '@ringwatch/samples';
+import type { PartitionStatus, StatusBatch, StatusRequest } from '../status-batch.ts';
+import type { LocalRead } from './local-reader.ts';
+
+export async function* readStatuses(request: StatusRequest, read: LocalRead): AsyncGenerator<StatusBatch> {
+  const statuses: PartitionStatus[] = [];
+  for (const [partition, { state, hostRetention, retainedBytes, lostUntil }] of read.byPartition) {
+    await read.pause();
+    statuses.push({
+      partition,
+      ...read.hostingOf(partition),
+      appliedIndex: state.appliedIndex,
+      timeMs: state.timeMs,
+      hosts: hostRetention.listedCount,
+      logBytes: retainedBytes,
+      lostUntil,
+      deletions: request.needsDeletions === true ? state.deletions : undefined,
+    });
+  }
+  const { metadataOf } = request;
+  const metadata = metadataOf === undefined ? undefined : await distinctMetadata(metadataOf, read);
+  yield { statuses, ...(metadata && { metadata }), gaps: read.gaps, stalenessMs: 0 };
+}
+
+async function distinctMetadata(name: string, { replicas, pause }: LocalRead): Promise<MetricMetadata[]> {
+  const byName = new Map<string, MetricMetadata[]>();
+  for (const { state } of replicas) {
+    await pause();
+    for (const one of name === '' ? state.metadata.values() : [state.metadata.get(name) ?? []].flat()) {
+      const known = byName.get(one.name) ?? [];
+      if (!known.some(({ type, help, unit }) => type === one.type && help === one.help && unit === one.unit))
+        byName.set(one.name, [...known, one]);
+    }
+  }
+  return [...byName.values()].flat();
+}

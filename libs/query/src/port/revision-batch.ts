@@ -1,0 +1,29 @@
+/** The request and the batches of the read `revisions`. */
+import type { BatchCompleteness } from './partition-reader.ts';
+
+export interface RevisionsRequest {
+  /** The number of the first window: its start in Unix seconds, divided by `REVISION_SECONDS`. */
+  readonly firstWindow: number;
+  readonly windows: number;
+  /** As in a scan. */
+  readonly scope?: readonly string[] | undefined;
+  readonly hostIds?: readonly string[] | undefined;
+  /** Adds every host that has imported series to `hostIds`. */
+  readonly addsSampleHosts?: boolean;
+}
+
+/**
+ * If two reads of the same hosts have no gaps, the same `base` and the same revision of a window, then scans
+ * of that window return the same data from `expiredUntil` on.
+ */
+export interface RevisionsBatch extends BatchCompleteness {
+  /** Changes with the set of hosts, their labels, their stores, and the replicas that served the read. */
+  readonly base: string;
+  /** One per window. */
+  readonly revisions: Float64Array;
+  /** Earlier reports of some host may have expired. Unix seconds. */
+  readonly expiredUntil: number;
+}
+
+/** 416 days. */
+export const REVISION_WINDOWS_MAX = 60_000;

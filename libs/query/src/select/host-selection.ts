@@ -1,0 +1,81 @@
+/** The hosts that a query across hosts reads, and the labels of their series. */
+import type { Range } from '@ringwatch/contracts';
+import type { SeriesKey } from '@ringwatch/metrics';
+import type { Labels } from '@ringwatch/promql';
+import { invalid } from '../consumers/typed/query-checks.ts';
+import { parseStoredKey, seriesLabels, targetLabels } from '../model/host-labels.ts';
+import { HOUR_SECONDS, ROLLUP_SECONDS } from '../model/hours.ts';
+import { CohortSet, type Cohort, type CohortsBatch, type CohortsRequest } from '../port/host-batch.ts';
+import type { QueryContext } from '../sources/query-context.ts';
+
+/** The summaries and rollups of one query, counted once per host: some seconds of work. */
+const HOST_SUMMARIES_MAX = 10_000_000;
+/** The window width that is assumed while no partition can be read. */
+const WINDOW_SECONDS = 600;
+
+export async function selectHosts(context: QueryContext, request: CohortsRequest): Promise<HostSelection> {
+  const batches: CohortsBatch[] = [];
+  for await (const batch of context.read('cohorts', request, request.hostIds)) batches.push(batch);
+  return new HostSelection(batches);
+}
+
+export class HostSelection {
+  readonly cohorts: readonly Cohort[];
+  readonly windowSeconds: number;
+  /** Unix seconds. */
+  readonly now: number;
+  /** Whether any of the hosts has imported series. */
+  readonly hasSamples: boolean;
+  readonly #hostLabels: ReadonlyMap<string, Labels>;
+  readonly #importing: ReadonlySet<string>;
+  readonly #keys = new Map<string, SeriesKey>();
+
+  constructor(batches: readonly CohortsBatch[]) {
+    const cohorts = new CohortSet();
+    for (const cohort of batches.flatMap((batch) => batch.cohorts)) cohorts.add(cohort);
+    this.cohorts = cohorts.all;
+    this.windowSeconds = batches.find((batch) => batch.windowSeconds)?.windowSeconds ?? WINDOW_SECONDS;
+    this.now = (batches[0]?.nowMs ?? 0) / 1_000;
+    this.hasSamples = batches.some((batch) => batch.hasSamples === true);
+    this.#importing = new Set(
+      batches.flatMap((batch) => batch.sampleSpans ?? []).map(({ hostId }) => hostId),
+    );
+    this.#hostLabels = new Map(batches.flatMap((batch) => batch.hostLabels ?? []));
+  }
+
+  /** The hosts that have imported series. The request must have set `needsSampleSpans`. */
+  get importingCohorts(): Cohort[] {
+    return this.cohorts
+      .map((cohort) => ({
+        ...cohort,
+        hostIds: cohort.hostIds.filter((hostId) => this.#importing.has(hostId)),
+      }))
+      .filter(({ hostIds }) => hostIds.length > 0);
+  }
+
+  /** The labels that PromQL gives a series. The request must have set `needsLabels`. */
+  labelsOf(hostId: string, key: string): Labels {
+    let parsed = this.#keys.get(key);
+    if (parsed === undefined) this.#keys.set(key, (parsed = parseStoredKey(key)));
+    return seriesLabels(targetLabels(hostId, this.#hostLabels.get(hostId) ?? {}), parsed);
+  }
+
+  /**
+   * Refuses a query before the work, if the stored part of its range has too many summaries.
+   * @throws {Fault} `invalid_argument` with the reason `range_too_long`.
+   */
+  checkCost(range: Range, usesRollups: boolean): void {
+    const { now, windowSeconds } = this;
+    const overlap = (start: number, end: number): number =>
+      Math.max(0, Math.min(end, range.end) - Math.max(start, range.start));
+    const summaries = this.cohorts.reduce((sum, { hostIds, expiry: [{ end: keptSince }] }) => {
+      const hours = usesRollups ? overlap(now - ROLLUP_SECONDS, keptSince) / HOUR_SECONDS : 0;
+      return sum + hostIds.length * Math.floor(hours + overlap(keptSince, now) / windowSeconds);
+    }, 0);
+    if (summaries <= HOST_SUMMARIES_MAX) return;
+    const detail =
+      `the query would read ${summaries} summaries of hosts (limit ${HOST_SUMMARIES_MAX}); ` +
+      'use a shorter range or select fewer hosts by their labels';
+    throw invalid('range_too_long', detail);
+  }
+}

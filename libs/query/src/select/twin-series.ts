@@ -1,0 +1,71 @@
+/**
+ * An imported series can have the same labels as a series of its host's reports: its twin. PromQL needs
+ * distinct label sets, so twins are merged, and the report wins a shared timestamp.
+ */
+import { formatLabels, METRIC_NAME, type Series } from '@ringwatch/promql';
+import { REPORT_JOBS } from '@ringwatch/samples/internal';
+import { INSTANCE } from '../model/host-labels.ts';
+import { bytesOfSeries, joinSeries } from '../model/rolled-series.ts';
+import { UP } from '../model/up-series.ts';
+import type { ScannedHost } from '../port/scan-batch.ts';
+
+export class TwinSeries {
+  /** The imported series of the current host that may have a twin, by their labels. */
+  readonly #ofHost = new Map<string, Series>();
+  /** `up` is computed after all other series, so its possible twins are held until the end. */
+  readonly #ups = new Map<string, Series>();
+  #hostId: string | undefined;
+  #hostBytes = 0;
+
+  constructor(private readonly checkMemory: (bytes: number) => void) {}
+
+  /** Whether the report series of the current host must pass through {@link merge}. */
+  get isHolding(): boolean {
+    return this.#ofHost.size > 0;
+  }
+
+  /** Moves on to a host. @returns the series of the previous host that had no twin. */
+  enter(hostId: string | undefined): Series[] {
+    if (hostId === this.#hostId) return [];
+    this.#hostId = hostId;
+    this.#hostBytes = 0;
+    if (this.#ofHost.size === 0) return [];
+    const released = [...this.#ofHost.values()];
+    this.#ofHost.clear();
+    return released;
+  }
+
+  /** Holds the imported series that may have a twin, and returns the others. */
+  hold(
+    { hostId, skipsReports }: Pick<ScannedHost, 'hostId' | 'skipsReports'>,
+    imported: readonly Series[],
+  ): readonly Series[] {
+    return imported.filter((series) => {
+      const { labels } = series;
+      if (labels[INSTANCE] !== hostId || !REPORT_JOBS.includes(labels['job'] ?? '')) return true;
+      if (labels[METRIC_NAME] === UP) this.#ups.set(formatLabels(labels), series);
+      else if (skipsReports === true) return true;
+      else this.#ofHost.set(formatLabels(labels), series);
+      this.#hostBytes += bytesOfSeries(series);
+      this.checkMemory(this.#hostBytes);
+      return false;
+    });
+  }
+
+  merge(reported: readonly Series[]): readonly Series[] {
+    if (this.#ofHost.size === 0 && this.#ups.size === 0) return reported;
+    return reported.map((series) => {
+      const held = series.labels[METRIC_NAME] === UP ? this.#ups : this.#ofHost;
+      const key = held.size === 0 ? '' : formatLabels(series.labels);
+      const twin = held.get(key);
+      if (twin === undefined) return series;
+      held.delete(key);
+      return joinSeries(series, twin);
+    });
+  }
+
+  /** The imported `up` series that had no twin. */
+  remainingUps(): Series[] {
+    return [...this.#ups.values()];
+  }
+}

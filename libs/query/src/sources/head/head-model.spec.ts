@@ -1,0 +1,126 @@
+import { PartitionState } from '@ringwatch/partition';
+import { Origin, PartitionHead } from '@ringwatch/series-index';
+import { afterEach, expect, test, vi } from 'vitest';
+import { seedCount } from '../../../../../tools/services/seeds.mjs';
+import type { FeedEvent } from './feed-protocol.ts';
+import { FeedWriter } from './feed-writer.ts';
+import { HeadFeed } from './head-feed.ts';
+import { HeadModel } from './head-model.suite.ts';
+import { HostOrigin } from './host-origin.ts';
+import { HostPages } from './host-pages.ts';
+import { ReadPlan } from './read-plan.ts';
+
+const SEEDS = seedCount('HEAD_MODEL_SEEDS', { quick: 2, full: 120 });
+const OPERATIONS = 25;
+const TIMEOUT = { timeout: 120_000 + SEEDS * 5_000 };
+
+afterEach(() => void vi.restoreAllMocks());
+
+test('the head gives the results of the scan', TIMEOUT, async () => {
+  const counts = { head: 0, mixed: 0 };
+  for (let seed = 0; seed < SEEDS; seed++) {
+    const model = new HeadModel(seed);
+    expect(await model.run(OPERATIONS), `seed ${seed}`).toBeUndefined();
+    counts.head += model.counts.head;
+    counts.mixed += model.counts.mixed;
+  }
+  expect(counts.head).toBeGreaterThan(20 * SEEDS);
+  expect(counts.mixed).toBeGreaterThan(15 * SEEDS);
+});
+
+function changeEvents(change: (event: FeedEvent) => FeedEvent | undefined): void {
+  const send = Reflect.get(FeedWriter.prototype, 'event');
+  vi.spyOn(FeedWriter.prototype, 'event').mockImplementation(function (this: FeedWriter, event) {
+    const changed = change(event);
+    if (changed !== undefined) send.call(this, changed);
+  });
+}
+
+const BUGS: Record<string, () => unknown> = {
+  'late data invalidates nothing': () => vi.spyOn(Origin.prototype, 'invalidate').mockReturnValue(),
+  'a load hides the late data that overtook it': () => {
+    const endLoad = Reflect.get(Origin.prototype, 'endLoad');
+    vi.spyOn(Origin.prototype, 'endLoad').mockImplementation(function (this: Origin, ...args) {
+      this.beginLoad();
+      endLoad.apply(this, args);
+    });
+  },
+  'the last value of a timestamp wins': () =>
+    vi.spyOn(PartitionHead.prototype, 'append').mockImplementation(function (
+      this: PartitionHead,
+      id,
+      timeMs,
+      value,
+      isStale,
+    ) {
+      const stale = Uint8Array.of(Number(isStale));
+      this.load(id, { timestamps: Float64Array.of(timeMs), values: Float64Array.of(value), stale });
+    }),
+  'staleness markers become values': () => {
+    const append = Reflect.get(PartitionHead.prototype, 'append');
+    vi.spyOn(PartitionHead.prototype, 'append').mockImplementation(function (
+      this: PartitionHead,
+      id,
+      timeMs,
+      value,
+    ) {
+      append.call(this, id, timeMs, value, false);
+    });
+  },
+  'label changes go unnoticed': () =>
+    vi.spyOn(PartitionState.prototype, 'labelledIndexOf').mockImplementation((host) => host.sinceIndex),
+  'deleted hosts stay': () => changeEvents((event) => (event.type === 'remove' ? undefined : event)),
+  'a series number keeps its key after a trim': () => {
+    const firstKeys = new Map<string, string>();
+    changeEvents((event) => {
+      if (event.type === 'attach') firstKeys.clear();
+      if (event.type !== 'keys') return event;
+      const keys = event.keys.map((key, i) => {
+        const number = `${event.origin} ${event.numbers[i]}`;
+        firstKeys.set(number, firstKeys.get(number) ?? key);
+        return firstKeys.get(number) as string;
+      });
+      return { ...event, keys };
+    });
+  },
+  'nothing expires': () => vi.spyOn(HostOrigin.prototype, 'expiredUntilMs').mockReturnValue(-Infinity),
+  'evicted samples count as present': () =>
+    vi.spyOn(PartitionHead.prototype, 'coveredFromMs').mockImplementation((origin) => origin.completeFromMs),
+  'the index forgets series that are older than the head': () =>
+    vi.spyOn(PartitionHead.prototype, 'observeEarlier').mockReturnValue(),
+  'a restarted head counts as complete': () =>
+    changeEvents((event) =>
+      event.type === 'origin' ? { ...event, fromMs: event.retention.firstSeenMs } : event,
+    ),
+  'a partition that has moved away counts as current': () => {
+    changeEvents((event) => (event.type === 'detach' ? undefined : event));
+    const barrier = Reflect.get(HeadFeed.prototype, 'barrier');
+    vi.spyOn(HeadFeed.prototype, 'barrier').mockImplementation(async function (this: HeadFeed, ...args) {
+      return { ...(await barrier.apply(this, args)), remote: [] };
+    });
+  },
+  'cached pages miss a late sample': () => vi.spyOn(HostPages.prototype, 'invalidateFrom').mockReturnValue(),
+  'cached pages hide the samples of the head': () => {
+    const read = Reflect.get(HostPages.prototype, 'read');
+    vi.spyOn(HostPages.prototype, 'read').mockImplementation(function (this: HostPages, key, span) {
+      return read.call(this, key, span, undefined);
+    });
+  },
+  'a query overtakes the feed': () => vi.spyOn(HeadFeed.prototype, 'flush').mockReturnValue(),
+  'scopes do not apply': () =>
+    vi.spyOn(ReadPlan.prototype, 'admits').mockImplementation(({ isRemoved }) => !isRemoved),
+};
+
+test.each(Object.entries(BUGS))(
+  'the model finds a planted bug: %s',
+  { ...TIMEOUT, tags: ['full'] },
+  async (_, plant) => {
+    let failure: string | undefined;
+    for (let seed = 0; seed < 40 && failure === undefined; seed++) {
+      vi.restoreAllMocks();
+      plant();
+      failure = await new HeadModel(seed).run(OPERATIONS);
+    }
+    expect(failure).toBeDefined();
+  },
+);

@@ -1,0 +1,115 @@
+/** Decodes the rollups that a scan has returned for a host, and attaches them to its series. */
+import { isCounter } from '@ringwatch/metrics';
+import type { Labels } from '@ringwatch/promql';
+import { HOUR_MS, mergeRollups, RollupPage } from '@ringwatch/samples/internal';
+import {
+  estimateFirstValues,
+  rollupOfCounter,
+  rollupOfGauge,
+  type SeriesRollup,
+} from '../../model/rolled-series.ts';
+import { ROW_CELLS, type RollupPart } from '../../model/rollup-request.ts';
+import type { ScanRequest } from '../../port/scan-batch.ts';
+import type { QueryContext } from '../query-context.ts';
+import type { KeyedSeries } from './page-decoder.ts';
+
+/** The work that decoding a rollup counts as, in samples. */
+const ROLLUP_WORK = 30;
+
+const NO_SAMPLES = new Float64Array(0);
+
+export interface AttachOptions extends Pick<ScanRequest, 'rollups'> {
+  /** All of one kind. */
+  readonly parts: readonly RollupPart[];
+  /** Returns undefined for a series that is not selected. */
+  readonly labelsOf: (key: string) => Labels | undefined;
+  readonly countsSeries?: boolean;
+}
+
+type Decode = () => SeriesRollup[];
+
+/**
+ * Yields the series of `groups`, and between them, in the order of the keys, those that have only rollups.
+ */
+export async function* attachRollups(
+  context: QueryContext,
+  groups: AsyncIterable<readonly KeyedSeries[]>,
+  options: AttachOptions,
+): AsyncGenerator<KeyedSeries> {
+  const { parts, labelsOf, countsSeries = true } = options;
+  const decoders = await indexParts(context, parts);
+  const expired = parts[0]?.expired ?? [];
+  const attach = async (series: KeyedSeries): Promise<KeyedSeries> => {
+    const rollups = decodeSeries(decoders.get(series.key) ?? []);
+    decoders.delete(series.key);
+    if (rollups.length === 0) return series;
+    if (parts[0]?.isImported === false && !isCounter(series.key))
+      estimateFirstValues(rollups, options.rollups?.use ?? 'instant');
+    context.countSamples(rollups.length);
+    await context.checkpoint(rollups.length * ROLLUP_WORK);
+    return { ...series, rolled: { rollups, expired } };
+  };
+  const descending = [...decoders.keys()].sort().reverse();
+  async function* seriesBefore(bound: string | undefined): AsyncGenerator<KeyedSeries> {
+    while (descending.length > 0) {
+      if (bound !== undefined && (descending.at(-1) as string) >= bound) return;
+      const key = descending.pop() as string;
+      const labels = decoders.has(key) ? labelsOf(key) : undefined;
+      const series = labels && (await attach({ key, labels, timestamps: NO_SAMPLES, values: NO_SAMPLES }));
+      if (series?.rolled === undefined) continue;
+      if (countsSeries) context.countSeries(1);
+      yield series;
+    }
+  }
+  for await (const group of groups) {
+    for (const series of group) {
+      // The series of reports are in the order of their first appearance, so a smaller key may still follow.
+      if (parts[0]?.isImported === true) yield* seriesBefore(series.key);
+      yield await attach(series);
+    }
+  }
+  yield* seriesBefore(undefined);
+}
+
+/** The parts are in time order, unless they come from several stores. */
+function decodeSeries(decoders: readonly Decode[]): SeriesRollup[] {
+  const rollups: SeriesRollup[] = [];
+  for (const decode of decoders) rollups.push(...decode());
+  const isOrdered = rollups.every(
+    ({ firstMs }, i) => i === 0 || (rollups[i - 1] as SeriesRollup).lastMs < firstMs,
+  );
+  return isOrdered ? rollups : mergeRollups(rollups, []);
+}
+
+async function indexParts(
+  context: QueryContext,
+  parts: readonly RollupPart[],
+): Promise<Map<string, Decode[]>> {
+  const byKey = new Map<string, Decode[]>();
+  for (const part of parts) {
+    const decoders = part.isImported ? pageDecoders(part) : summaryDecoders(part);
+    for (const [position, key] of part.keys.entries()) {
+      const known = byKey.get(key) ?? [];
+      known.push(decoders[position] as Decode);
+      byKey.set(key, known);
+    }
+    await context.checkpoint(part.keys.length * ROLLUP_WORK);
+  }
+  return byKey;
+}
+
+function pageDecoders({ keys, page: bytes, hours }: RollupPart & { isImported: true }): Decode[] {
+  const page = new RollupPage(bytes);
+  const counts = ({ firstMs }: SeriesRollup): boolean =>
+    (hours & (1 << Math.floor((firstMs - page.dayMs) / HOUR_MS))) !== 0;
+  return keys.map((_, column) => () => page.rollupsOf(column).filter(counts));
+}
+
+function summaryDecoders({ keys, cells }: RollupPart & { isImported: false }): Decode[] {
+  const rows = keys.map((): number[] => []);
+  for (let at = 0; at < cells.length; at += ROW_CELLS) rows[cells[at] as number]?.push(at);
+  return keys.map((key, position) => {
+    const convert = isCounter(key) ? rollupOfCounter : rollupOfGauge;
+    return () => (rows[position] as number[]).map((at) => convert(cells[at + 1] as number, cells, at + 2));
+  });
+}
