@@ -3,6 +3,7 @@
  * counts like a dependency in package.json.
  */
 import { createProjectGraphAsync, type ProjectGraph } from 'nx/src/devkit-exports.js';
+import { checkFolders, FOLDER_RULES, readSources } from './folder-layers.ts';
 
 export const LAYERS = ['core', 'contract', 'adapter', 'edge', 'test', 'app', 'system-test', 'tool'] as const;
 export type Layer = (typeof LAYERS)[number];
@@ -59,6 +60,9 @@ function layerOf(tags: readonly string[]): Layer | undefined {
 
 if (import.meta.main) {
   const violations = violationsOf(await createProjectGraphAsync({ exitOnError: true }));
+  for (const [root, rules] of Object.entries(FOLDER_RULES))
+    for (const message of checkFolders(readSources(root), rules))
+      violations.push({ from: root, to: root, message });
   for (const { from, to, message } of violations) console.error(`boundaries: ${from} → ${to}: ${message}`);
   console.log(`boundaries: ${violations.length} violations`);
   process.exit(violations.length === 0 ? 0 : 1);

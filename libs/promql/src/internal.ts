@@ -15,6 +15,7 @@ export {
   extrapolate,
   findResets,
   firstAbove,
+  isCounterReset,
   WINDOW_FUNCTIONS,
   type WindowFunction,
 } from './functions/window-functions.ts';

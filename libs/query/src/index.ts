@@ -2,7 +2,6 @@ export { ChunkCache } from './port/local/chunk-cache.ts';
 export { LocalReader } from './port/local/local-reader.ts';
 export type { HostedPartitions } from './port/read-barrier.ts';
 export type { PartitionReader } from './port/partition-reader.ts';
-export { RemoteReader, serveRead } from './port/legacy/remote-reader.ts';
 export type { ReadCall } from './port/read-frames.ts';
 export { readPartitionStatus, type PartitionStatus, type PartitionStatuses } from './port/status-batch.ts';
 export { queryEvents, resultEvents } from './service/query-events.ts';
@@ -10,7 +9,7 @@ export { callRuleQuery, serveRuleQuery } from './port/routing/peer-rule-query.ts
 export { servePeerRead } from './port/routing/peer-source.ts';
 export { RoutedReader, type RoutedReaderOptions } from './port/routing/routed-reader.ts';
 export { StatusCache } from './port/routing/status-cache.ts';
-export { checkReachable } from './port/routing/unreachable.ts';
+export { checkReachable } from './port/unreachable.ts';
 export { batchEvents } from './service/batch-events.ts';
 export { withHeartbeats } from './runtime/heartbeats.ts';
 export { metricsEvents } from './service/metrics-events.ts';

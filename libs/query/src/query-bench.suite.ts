@@ -11,7 +11,8 @@ import type { FlushMark, Missing, StorageTarget } from '@ringwatch/replica';
 import { MemoryTarget, ReplicaBench } from '@ringwatch/replica/fake';
 import { MemoryPages } from '@ringwatch/samples';
 import { onTestFinished } from 'vitest';
-import { RemoteReader, serveRead } from './port/legacy/remote-reader.ts';
+import { RemoteReader } from './port/legacy/remote-reader.suite.ts';
+import { serveRead } from './port/legacy/unrouted-read.ts';
 import type { ChunkCache } from './port/local/chunk-cache.ts';
 import { LocalReader } from './port/local/local-reader.ts';
 import { RetentionHistory } from './port/local/retention-history.ts';
@@ -20,6 +21,7 @@ import type { HostedPartitions } from './port/read-barrier.ts';
 import { servePeerRead } from './port/routing/peer-source.ts';
 import { RoutedReader } from './port/routing/routed-reader.ts';
 import { DEFAULT_QUERY_LIMITS, type QueryLimits } from './runtime/query-limits.ts';
+import { createSources } from './select/source-list.ts';
 import { QueryContext, type QueryContextOptions } from './sources/query-context.ts';
 import { QueryServer } from './thread/query-server.ts';
 import { QueryThread, type QueryThreadOptions, type QueryWorker } from './thread/query-thread.ts';
@@ -130,6 +132,7 @@ export class QueryBench {
       reader,
       partitionCount: PARTITIONS,
       limits: DEFAULT_QUERY_LIMITS,
+      sources: createSources(),
       signal,
       ticket,
       ...options,

@@ -201,6 +201,16 @@ export class PartitionHead<T extends Origin = Origin> {
     return (times[at + TIMES.firstMs] as number) <= endMs && this.#lastMsOf(id) >= startMs;
   }
 
+  /** Contains all samples of the series from the origin's `indexedFromMs` on. */
+  lifetimeOf(id: number): TimeSpan {
+    const at = id * TIMES.width;
+    const unseenUntilMs = this.#times[at + TIMES.unseenUntilMs] as number;
+    return {
+      startMs: unseenUntilMs > -Infinity ? -Infinity : (this.#times[at + TIMES.firstMs] as number),
+      endMs: Math.max(unseenUntilMs, this.#lastMsOf(id)),
+    };
+  }
+
   /** True only if the series certainly has a sample in the span. */
   hasSampleIn(id: number, span: TimeSpan): boolean {
     const isInSpan = (timeMs: number): boolean => timeMs >= span.startMs && timeMs <= span.endMs;

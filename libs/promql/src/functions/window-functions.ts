@@ -86,14 +86,19 @@ export function firstAbove(ascending: ArrayLike<number>, bound: number): number 
 export function findResets(values: Float64Array): number[] {
   const resets: number[] = [];
   for (let i = 1; i < values.length; i++)
-    if ((values[i] as number) < (values[i - 1] as number)) resets.push(i);
+    if (isCounterReset(values[i - 1] as number, values[i] as number)) resets.push(i);
   return resets;
+}
+
+/** Prometheus' rule: every fall is a reset. Typed queries have the rule in libs/metrics/src/counter.ts. */
+export function isCounterReset(previous: number, value: number): boolean {
+  return value < previous;
 }
 
 function instantRate({ timestamps, values, to }: Window): number {
   const [previous, last] = [values[to - 2] as number, values[to - 1] as number];
   const seconds = ((timestamps[to - 1] as number) - (timestamps[to - 2] as number)) / 1_000;
-  return (last < previous ? last : last - previous) / seconds;
+  return (isCounterReset(previous, last) ? last : last - previous) / seconds;
 }
 
 /** The highest value for the sign 1, and the lowest for -1. The result is NaN only if all values are. */
@@ -139,7 +144,7 @@ export const WINDOW_FUNCTIONS: Readonly<Record<string, WindowFunction>> = {
   },
   deriv: { reduce: (w) => lineOf(w, w.timestamps[w.from] as number).slope, samplesMin: 2, cost: 10 },
   predict_linear: { reduce: predictLinear, samplesMin: 2, cost: 10 },
-  resets: { reduce: (w) => countPairs(w, (previous, value) => value < previous) },
+  resets: { reduce: (w) => countPairs(w, isCounterReset) },
   changes: {
     reduce: (w) => countPairs(w, (previous, value) => value !== previous && !Object.is(value, previous)),
   },

@@ -6,6 +6,7 @@
  * from `a - r` to the earlier of `b` and `now - r`.
  */
 import type { Missing } from '@ringwatch/replica';
+import { ceilHour } from './hours.ts';
 
 /** A retention that is no longer in force. All fields are milliseconds. */
 export interface PastRetention {
@@ -77,4 +78,9 @@ function durationText(durationMs: number): string {
   const [unit, unitMs] = UNITS.find(([, length]) => durationMs >= length) ?? UNITS[3];
   const count = Number((durationMs / unitMs).toFixed(2));
   return `${count} ${unit}${count === 1 ? '' : 's'}`;
+}
+
+/** The end of the last hour in which reports may have expired. Only rollups cover the earlier hours. */
+export function rollupsUntil(expiry: Expiry): number {
+  return ceilHour(expiredUntil(expiry));
 }

@@ -27,6 +27,11 @@ export interface RolledSeries extends Series {
     | undefined;
 }
 
+/** `key` is the stored key, which lacks the host's labels in a report. */
+export interface KeyedSeries extends RolledSeries {
+  readonly key: string;
+}
+
 /** The first and the last millisecond whose samples a rollup has. */
 export function coveredFromMs({ firstMs, isWholeHour }: SeriesRollup): number {
   return isWholeHour ? hourStartMs(firstMs) : firstMs;
@@ -41,16 +46,17 @@ export function bytesOfSeries({ values, rolled }: RolledSeries): number {
 }
 
 /** Joins two series with equal labels. The first wins a shared timestamp. */
-export function joinSeries(first: RolledSeries, second: RolledSeries): RolledSeries {
-  const { timestamps, values, stale } = mergeSeries(
-    [first, second].map((series) => ({ ...series, key: '' })),
-  );
+export function joinSeries(first: KeyedSeries, second: KeyedSeries): KeyedSeries {
+  // Parts in time order need no sorting.
+  const isSecondEarlier = (second.timestamps.at(-1) ?? Infinity) < (first.timestamps[0] ?? -Infinity);
+  const { timestamps, values, stale } = mergeSeries(isSecondEarlier ? [second, first] : [first, second]);
   const both = first.rolled &&
     second.rolled && {
       rollups: mergeRollups(first.rolled.rollups, second.rolled.rollups),
       expired: [...first.rolled.expired, ...second.rolled.expired],
     };
-  return { labels: first.labels, timestamps, values, stale, rolled: both ?? first.rolled ?? second.rolled };
+  const { key, labels } = first;
+  return { key, labels, timestamps, values, stale, rolled: both ?? first.rolled ?? second.rolled };
 }
 
 /** Converts the summary of a counter. A dip counts as no increase, as in typed queries. */

@@ -76,16 +76,12 @@ export function supportOf(use: RollupUse): Support {
   return ROLLUP_USES[use];
 }
 
-/** @param allowsExact false if the selected series are joined with others sample by sample. */
-export function rollupRequestOf(
-  reduction: RangeReduction | undefined,
-  allowsExact: boolean,
-): RollupRequest | undefined {
+export function rollupRequestOf(reduction: RangeReduction | undefined): RollupRequest | undefined {
   if (reduction === undefined || !isRollupUse(reduction.function)) return undefined;
   const { ends, rangeMs } = reduction;
   return {
     use: reduction.function,
-    ranges: allowsExact && rangeMs >= HOUR_MS ? { ends, rangeMs } : undefined,
+    ranges: rangeMs >= HOUR_MS ? { ends, rangeMs } : undefined,
   };
 }
 

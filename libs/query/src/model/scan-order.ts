@@ -12,25 +12,6 @@ export function sortHosts(hosts: { readonly hostId: string }[]): void {
   hosts.sort((a, b) => compareCodeUnits(a.hostId, b.hostId));
 }
 
-/** Merges two ordered streams. */
-export async function* mergeOrdered<T>(
-  first: AsyncGenerator<T>,
-  second: AsyncGenerator<T>,
-  compare: (a: T, b: T) => number,
-): AsyncGenerator<T> {
-  try {
-    let other = await second.next();
-    for await (const item of first) {
-      for (; other.done !== true && compare(other.value, item) < 0; other = await second.next())
-        yield other.value;
-      yield item;
-    }
-    for (; other.done !== true; other = await second.next()) yield other.value;
-  } finally {
-    await second.return(undefined);
-  }
-}
-
 /** Orders host ids by their UTF-8 bytes, which is the order of their code points. */
 export function compareHostIds(a: string, b: string): number {
   let at = 0;

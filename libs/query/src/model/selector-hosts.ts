@@ -52,8 +52,16 @@ export function importHostsOf(matchers: readonly Matcher[]): HostIds {
   return [...hostIds];
 }
 
-export function hostsOfSelector(matchers: readonly Matcher[]): HostIds {
-  return unionOf([reportHostsOf(matchers), sampleHostsOf(matchers)]);
+/** Parsed expressions are cached, so their matchers recur. */
+const possibleHosts = new WeakMap<readonly Matcher[], Record<'all' | 'reported', HostIds>>();
+
+export function possibleHostsOf(matchers: readonly Matcher[]): Record<'all' | 'reported', HostIds> {
+  const known = possibleHosts.get(matchers);
+  if (known !== undefined) return known;
+  const reported = reportHostsOf(matchers);
+  const hosts = { reported, all: unionOf([reported, sampleHostsOf(matchers)]) };
+  possibleHosts.set(matchers, hosts);
+  return hosts;
 }
 
 export function unionOf(lists: readonly HostIds[]): HostIds {

@@ -4,7 +4,7 @@ import { compileMatcher, parseSelector, type Matcher, type MatchType } from '@ri
 import { hostOfSeries } from '@ringwatch/samples';
 import { expect, test } from 'vitest';
 import { labelsOfKey } from './key-labels.ts';
-import { hostsOfSelector, sampleHostsOf } from './selector-hosts.ts';
+import { possibleHostsOf, sampleHostsOf } from './selector-hosts.ts';
 import { SeriesFilter } from './series-filter.ts';
 
 const NAMES = ['host_name', 'instance', 'host', 'job', 'a.b', 'constructor'];
@@ -53,5 +53,5 @@ test.each([
   ['{instance="a:9100", host_name=""}', ['a:9100', 'a']],
   ['{host="a", job="node"}', undefined],
 ])('the hosts of %s are %j', (selector, hostIds) => {
-  expect(hostsOfSelector(parseSelector(selector))).toEqual(hostIds);
+  expect(possibleHostsOf(parseSelector(selector)).all).toEqual(hostIds);
 });

@@ -5,7 +5,7 @@ import { formatLabels, parseSelector } from '@ringwatch/promql';
 import { describe, expect, test } from 'vitest';
 import { StoredSeries } from '../consumers/promql/select-series.ts';
 import { QueryBench, reportOf, RETENTION_SECONDS, type StoreKind } from '../query-bench.suite.ts';
-import { scanColumns } from '../sources/windows/scan-tables.ts';
+import { scanTables } from '../sources/windows/scan-tables.ts';
 import type { PartitionReader } from './partition-reader.ts';
 import type { ScanBatch } from './scan-batch.ts';
 import { readPartitionStatus } from './status-batch.ts';
@@ -54,13 +54,14 @@ async function compareWithReports(bench: QueryBench, reader: PartitionReader, se
       end,
       matchers: parseSelector('{__name__=~"a|b"}'),
       content: 'samples',
-      selectorOf: () => () => true,
+      unit: 's',
     } as const;
-    for await (const { host, times, columns } of scanColumns(context, scan)) {
-      expect([...times]).toEqual([...new Set(times)].sort((a, b) => a - b));
-      for (const { key, values } of columns)
+    for await (const { host, series } of scanTables(context, scan)) {
+      for (const { key, timestamps: times, values } of series) {
+        expect([...times]).toEqual([...new Set(times)].sort((a, b) => a - b));
         for (const [row, value] of values.entries())
-          if (!Number.isNaN(value)) found.push(`${host.hostId} ${times[row]} ${key} ${value}`);
+          found.push(`${host.hostId} ${times[row]} ${key} ${value}`);
+      }
     }
     for (const hostId of HOSTS)
       for (const report of (await bench.benchOf(hostId).replica.query.range(hostId, start, end, 10_000))

@@ -1,4 +1,6 @@
 /** The request and the batches of the read `revisions`. */
+import type { Matcher } from '@ringwatch/promql';
+import { reportHostsOf, sampleHostsOf, unionOf } from '../model/selector-hosts.ts';
 import type { BatchCompleteness } from './partition-reader.ts';
 
 export interface RevisionsRequest {
@@ -27,3 +29,12 @@ export interface RevisionsBatch extends BatchCompleteness {
 
 /** 416 days. */
 export const REVISION_WINDOWS_MAX = 60_000;
+
+/** Returns the hosts whose revisions cover all series of the selectors. */
+export function revisionHostsOf(
+  selectors: readonly (readonly Matcher[])[],
+): Pick<RevisionsRequest, 'hostIds' | 'addsSampleHosts'> {
+  const ofSamples = unionOf(selectors.map(sampleHostsOf));
+  const hostIds = unionOf([...selectors.map(reportHostsOf), ofSamples ?? []]);
+  return { hostIds, addsSampleHosts: ofSamples === undefined };
+}

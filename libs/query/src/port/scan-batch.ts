@@ -44,6 +44,12 @@ export interface ScanRequest {
   readonly rollups?: RollupRequest | undefined;
 }
 
+/** @param origin undefined for both origins. */
+export function toScanSources(origin: 'imported' | 'reported' | undefined): ScanRequest['sources'] {
+  if (origin === undefined) return 'all';
+  return origin === 'imported' ? 'samples' : undefined;
+}
+
 /** The part of the cluster that a scan reads. */
 export interface ScanTarget extends Pick<ScanRequest, 'hostIds'> {
   /** Ascending. Undefined: all partitions. */

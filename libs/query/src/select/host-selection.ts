@@ -1,12 +1,14 @@
 /** The hosts that a query across hosts reads, and the labels of their series. */
 import type { Range } from '@ringwatch/contracts';
+import { Fault } from '@ringwatch/kernel';
 import type { SeriesKey } from '@ringwatch/metrics';
 import type { Labels } from '@ringwatch/promql';
-import { invalid } from '../consumers/typed/query-checks.ts';
 import { parseStoredKey, seriesLabels, targetLabels } from '../model/host-labels.ts';
 import { HOUR_SECONDS, ROLLUP_SECONDS } from '../model/hours.ts';
-import { CohortSet, type Cohort, type CohortsBatch, type CohortsRequest } from '../port/host-batch.ts';
+import { labelsOfKey } from '../model/key-labels.ts';
+import { CohortSet, type CohortsBatch, type CohortsRequest, type SampleSpan } from '../port/host-batch.ts';
 import type { QueryContext } from '../sources/query-context.ts';
+import type { SeriesGroup } from './select-metrics.ts';
 
 /** The summaries and rollups of one query, counted once per host: some seconds of work. */
 const HOST_SUMMARIES_MAX = 10_000_000;
@@ -15,46 +17,48 @@ const WINDOW_SECONDS = 600;
 
 export async function selectHosts(context: QueryContext, request: CohortsRequest): Promise<HostSelection> {
   const batches: CohortsBatch[] = [];
-  for await (const batch of context.read('cohorts', request, request.hostIds)) batches.push(batch);
-  return new HostSelection(batches);
+  for (const source of context.sources.stored)
+    for await (const batch of source.hosts?.(context, request) ?? []) batches.push(batch);
+  return new HostSelection(batches, request.scope);
 }
 
 export class HostSelection {
-  readonly cohorts: readonly Cohort[];
+  /** The series of all hosts' reports. */
+  readonly cohorts: readonly SeriesGroup[];
+  /** The request must have set `needsSampleSpans`. */
+  readonly sampleSpans: readonly SampleSpan[];
   readonly windowSeconds: number;
   /** Unix seconds. */
   readonly now: number;
   /** Whether any of the hosts has imported series. */
   readonly hasSamples: boolean;
   readonly #hostLabels: ReadonlyMap<string, Labels>;
-  readonly #importing: ReadonlySet<string>;
   readonly #keys = new Map<string, SeriesKey>();
 
-  constructor(batches: readonly CohortsBatch[]) {
+  constructor(batches: readonly CohortsBatch[], scope: SeriesGroup['scope']) {
     const cohorts = new CohortSet();
     for (const cohort of batches.flatMap((batch) => batch.cohorts)) cohorts.add(cohort);
-    this.cohorts = cohorts.all;
+    this.cohorts = cohorts.all.map((cohort) => ({ ...cohort, scope, origin: 'reported' }));
     this.windowSeconds = batches.find((batch) => batch.windowSeconds)?.windowSeconds ?? WINDOW_SECONDS;
-    this.now = (batches[0]?.nowMs ?? 0) / 1_000;
+    this.now = (batches.find((batch) => batch.nowMs)?.nowMs ?? 0) / 1_000;
     this.hasSamples = batches.some((batch) => batch.hasSamples === true);
-    this.#importing = new Set(
-      batches.flatMap((batch) => batch.sampleSpans ?? []).map(({ hostId }) => hostId),
-    );
+    this.sampleSpans = batches.flatMap((batch) => batch.sampleSpans ?? []);
     this.#hostLabels = new Map(batches.flatMap((batch) => batch.hostLabels ?? []));
   }
 
-  /** The hosts that have imported series. The request must have set `needsSampleSpans`. */
-  get importingCohorts(): Cohort[] {
-    return this.cohorts
-      .map((cohort) => ({
-        ...cohort,
-        hostIds: cohort.hostIds.filter((hostId) => this.#importing.has(hostId)),
-      }))
-      .filter(({ hostIds }) => hostIds.length > 0);
+  /** All series of the hosts. It has the imported series only if the request has set `needsSampleSpans`. */
+  get groups(): SeriesGroup[] {
+    const importing = new Set(this.sampleSpans.map(({ hostId }) => hostId));
+    const imported = this.cohorts.map((cohort): SeriesGroup => {
+      const hostIds = cohort.hostIds.filter((hostId) => importing.has(hostId));
+      return { ...cohort, hostIds, origin: 'imported' };
+    });
+    return [...this.cohorts, ...imported.filter(({ hostIds }) => hostIds.length > 0)];
   }
 
   /** The labels that PromQL gives a series. The request must have set `needsLabels`. */
-  labelsOf(hostId: string, key: string): Labels {
+  labelsOf({ origin }: SeriesGroup, hostId: string, key: string): Labels {
+    if (origin === 'imported') return labelsOfKey(key);
     let parsed = this.#keys.get(key);
     if (parsed === undefined) this.#keys.set(key, (parsed = parseStoredKey(key)));
     return seriesLabels(targetLabels(hostId, this.#hostLabels.get(hostId) ?? {}), parsed);
@@ -76,6 +80,6 @@ export class HostSelection {
     const detail =
       `the query would read ${summaries} summaries of hosts (limit ${HOST_SUMMARIES_MAX}); ` +
       'use a shorter range or select fewer hosts by their labels';
-    throw invalid('range_too_long', detail);
+    throw new Fault('invalid_argument', detail, { reason: 'range_too_long' });
   }
 }

@@ -1,105 +1,96 @@
-/**
- * `select` reads the stored series of one selector, from the head where it can and from scans elsewhere.
- * PromQL, rules, typed queries and exports all read their samples through it.
- */
-import type { SeriesKey } from '@ringwatch/metrics';
-import type { Matcher, SelectRequest } from '@ringwatch/promql';
-import type { TimeRange } from '../model/expiry.ts';
-import { parseStoredKey, seriesLabels, targetLabels } from '../model/host-labels.ts';
-import { SeriesFilter } from '../model/series-filter.ts';
-import { scanRangeOf, type ScannedHost } from '../port/scan-batch.ts';
-import { HeadCursor } from '../sources/head/head-cursor.ts';
-import { ReadPlan, type PlanRequest } from '../sources/head/read-plan.ts';
+/** The entry points through which every consumer reads series. */
+import { Fault } from '@ringwatch/kernel';
+import type { Labels, Matcher } from '@ringwatch/promql';
+import { UP } from '../model/up.ts';
+import type { RevisionsBatch, RevisionsRequest } from '../port/revision-batch.ts';
+import { ALIAS_SOURCE } from '../sources/aliases/alias-source.ts';
+import { createBatch, type Batch } from '../sources/batch.ts';
 import type { QueryContext } from '../sources/query-context.ts';
-import type { ColumnScan, HostColumns } from '../sources/windows/host-decoder.ts';
-import { RegexMatchers } from '../sources/windows/regex-matchers.ts';
-import { scanMatchersOf } from '../sources/windows/scan-matchers.ts';
-import {
-  columnsOf,
-  scanTables,
-  type Decoded,
-  type DecodedTable,
-  type HostSeries,
-} from '../sources/windows/scan-tables.ts';
+import type { BatchStream, Listing, ListRequest, Reach, SeriesRequest } from '../sources/source.ts';
+import { Planner } from './planner.ts';
+import { SeriesJoiner, type SelectionObserver } from './series-joiner.ts';
 
-export interface SeriesRequest
-  extends Omit<PlanRequest, 'needs'>, Pick<SelectRequest, 'steps' | 'firstInstantMs'> {
-  /** The range in seconds. With it, tables have their stored timestamps instead of milliseconds. */
-  readonly exactRange?: TimeRange;
-  /** Returns false for a series of reports that a scan must not decode. */
-  readonly decodes?: (hostId: string, key: string) => boolean;
-  /** Only scans have the rows and schemas of reports, so it requires `fromHead: 'none'`. */
-  readonly rows?: Pick<ColumnScan<SeriesKey>, 'content' | 'keysOf'> | undefined;
+export interface DistinctRequest extends SeriesRequest, SelectionObserver {
+  /** Returns false for a stored series that the query must not see. It does not count towards the limit. */
+  readonly filter?: ((hostId: string, labels: Labels) => boolean) | undefined;
 }
 
-export type Selected = DecodedTable<SeriesKey> | HostColumns<SeriesKey> | readonly HostSeries[];
+/** Yields the series as they are stored. The caller counts them, if it holds them. */
+export function select(context: QueryContext, request: SeriesRequest): BatchStream {
+  return new Planner(context, request).select(context.sources.stored);
+}
 
-/** Yields the series by partition and host. A host's imported series precede its reports. */
-export async function* select(context: QueryContext, request: SeriesRequest): AsyncGenerator<Selected> {
-  const plan = await ReadPlan.of(context, { ...request, needs: 'samples' });
-  const cursor = new HeadCursor(context, plan, request.firstInstantMs);
-  if (plan.targets.length > 0) {
-    const regexes = new RegexMatchers(context, request.matchers);
-    const scan = scanOf(request, await scanMatchersOf(context, plan, regexes));
-    const unit = request.exactRange === undefined ? 'ms' : 's';
-    const isFiltered = regexes.names.length > 0;
-    for await (const decoded of plan.scan((target) => scanTables(context, { ...scan, ...target }, unit))) {
-      yield* cursor.batches(decoded.host.hostId);
-      const { kept, rejected } = isFiltered
-        ? await applyRegexes(decoded, regexes, unit)
-        : { kept: decoded, rejected: 0 };
-      if (request.countsSeries !== false) context.countSeries(-rejected);
-      yield 'series' in kept ? [kept] : kept;
+/**
+ * Yields the stored series and then the derived series, with each label set once. Timestamps are
+ * milliseconds.
+ * @throws {Fault} when the query passes one of its limits.
+ */
+export async function* selectDistinct(context: QueryContext, request: DistinctRequest): BatchStream {
+  const { matchers, filter } = request;
+  const derived = context.sources.derived.filter((source) => source.reachOf(context, matchers) !== undefined);
+  const joiner = new SeriesJoiner(context, derived.includes(ALIAS_SOURCE), request);
+  // A reported `up` is only an input of the computed `up`.
+  const planner = new Planner<SeriesRequest>(context, { ...request, wants: (_, key) => key !== UP });
+  for await (const batches of planner.select(context.sources.stored))
+    yield joiner.addStored(
+      filter === undefined ? batches : batches.map((batch) => filterBatch(batch, filter)),
+    );
+  for (const source of request.origin === 'imported' ? [] : derived)
+    for await (const batches of planner.select([source])) yield joiner.addDerived(batches);
+  const held = joiner.finish();
+  if (held.length > 0) yield held;
+}
+
+/** Lists the series that match any of the requests: the stored series, and then the derived series. */
+export async function list(
+  context: QueryContext,
+  requests: readonly ListRequest[],
+  listing: Listing,
+): Promise<void> {
+  const { stored, derived } = context.sources;
+  const planners = requests.map((request) => new Planner(context, request));
+  for (const planner of planners) await planner.list(stored, listing);
+  for (const source of derived) for (const planner of planners) await planner.list([source], listing);
+}
+
+/** Returns the reach of each derived source that has series of the selector. */
+export function derivedReaches(context: QueryContext, matchers: readonly Matcher[]): Reach[] {
+  return context.sources.derived.flatMap((source) => source.reachOf(context, matchers) ?? []);
+}
+
+/** Sums the revisions of all sources. @returns undefined if they cannot vouch for any cached result. */
+export async function readRevisions(
+  context: QueryContext,
+  request: RevisionsRequest,
+): Promise<RevisionsBatch | undefined> {
+  const batches: RevisionsBatch[] = [];
+  try {
+    for (const source of context.sources.stored) {
+      for await (const batch of source.revisions?.(context, request) ?? []) {
+        if (batch.gaps.length > 0) return undefined;
+        batches.push(batch);
+      }
     }
+  } catch (error) {
+    if (error instanceof Fault && error.code === 'unimplemented') return undefined; // An older broker.
+    throw error;
   }
-  yield* cursor.batches();
-}
-
-function scanOf(request: SeriesRequest, matchers: readonly Matcher[]): ColumnScan<SeriesKey> {
-  const { steps, endMs, scope, sources, decodes, countsSeries = true, ignoresExpiry = false } = request;
-  const filter = new SeriesFilter(matchers);
-  const parsedKeys = new Map<string, SeriesKey>();
-  const selectorOf = ({ hostId, labels }: ScannedHost) => {
-    const target = filter.hasLabelMatchers ? targetLabels(hostId, labels) : undefined;
-    return (key: string): SeriesKey | undefined => {
-      if (decodes?.(hostId, key) === false) return undefined;
-      const parsed = parsedKeys.get(key) ?? parseStoredKey(key);
-      parsedKeys.set(key, parsed);
-      return target === undefined || filter.matchesKey(target, parsed) ? parsed : undefined;
-    };
-  };
+  const [first] = batches;
+  if (first === undefined) return undefined;
+  // Each broker that serves some of the partitions sends one batch, in any order. A base names the replicas
+  // that it covers, so the revisions of another replica never validate an entry.
+  const bases = batches.map(({ base }) => base).sort();
   return {
-    ...(request.exactRange ?? scanRangeOf(request)),
-    ...(request.rows ?? { content: 'samples' }),
-    matchers,
-    scope,
-    sources: sources === 'reports' ? undefined : sources,
-    steps: steps && { last: endMs / 1_000, every: steps.everyMs / 1_000, width: steps.widthMs / 1_000 },
-    sortsHosts: true,
-    rollups: request.rollups,
-    countsSeries,
-    ignoresExpiry,
-    selectorOf,
+    ...first,
+    base: bases.join(),
+    expiredUntil: Math.max(...batches.map((batch) => batch.expiredUntil)),
+    revisions: first.revisions.map((_, i) =>
+      batches.reduce((sum, { revisions }) => sum + (revisions[i] ?? 0), 0),
+    ),
   };
 }
 
-async function applyRegexes(
-  decoded: Decoded<SeriesKey>,
-  regexes: RegexMatchers,
-  unit: 'ms' | 's',
-): Promise<{ kept: Decoded<SeriesKey>; rejected: number }> {
-  if ('series' in decoded) {
-    const series = await regexes.filter(decoded.series, ({ labels }) => labels);
-    return { kept: { ...decoded, series }, rejected: decoded.series.length - series.length };
-  }
-  const target = targetLabels(decoded.host.hostId, decoded.host.labels);
-  const tags = new Set(await regexes.filter(decoded.tags, (tag) => seriesLabels(target, tag)));
-  const rejected = decoded.tags.length - tags.size;
-  if (rejected === 0) return { kept: decoded, rejected };
-  const all = columnsOf(decoded);
-  const times = 'table' in decoded && unit === 'ms' ? all.times.map((timeMs) => timeMs / 1_000) : all.times;
-  const columns = function* (): HostColumns<SeriesKey>['columns'] {
-    for (const column of all.columns) if (tags.has(column.tag)) yield column;
-  };
-  return { kept: { ...all, times, tags: [...tags], columns: columns() }, rejected };
+function filterBatch(batch: Batch, filter: NonNullable<DistinctRequest['filter']>): Batch {
+  const series = batch.series.filter(({ labels }) => filter(batch.host.hostId, labels));
+  return series.length === batch.series.length ? batch : createBatch(batch, series);
 }

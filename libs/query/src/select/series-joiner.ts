@@ -1,66 +1,103 @@
-/** Makes the label sets of one selector distinct, by merging the series that are stored more than once. */
-import type { Labels, Series } from '@ringwatch/promql';
+/**
+ * Counts the series of one selector, and makes their label sets distinct by joining the series that are
+ * stored under two keys or hosts. A report wins over an imported series, and both win over an alias.
+ */
+import type { Labels, SeriesTable } from '@ringwatch/promql';
 import { mayBeReportJob } from '@ringwatch/samples/internal';
 import { mayEqualAlias } from '../model/alias-selector.ts';
+import type { KeyedSeries } from '../model/rolled-series.ts';
 import { mayBeSplit } from '../model/selector-hosts.ts';
-import type { ScannedHost } from '../port/scan-batch.ts';
+import { countSeriesIn, createBatch, SEVERAL_HOSTS, type Batch } from '../sources/batch.ts';
+import type { QueryContext } from '../sources/query-context.ts';
 import { SplitSeries } from './split-series.ts';
 import { TwinSeries } from './twin-series.ts';
 
-/** Each method returns the series that are complete. A host's imported series must precede its reports. */
+export interface SelectionObserver {
+  /** Called with the host of each batch, and with the labels of each target of imported series. */
+  readonly onSelected?: ((hostId: string, imported?: Labels) => void) | undefined;
+  /** Called with each selected series that may also be stored under another host. */
+  readonly onSplittable?: ((labels: Labels) => void) | undefined;
+}
+
+const JOINED = { host: SEVERAL_HOSTS, origin: 'imported', unit: 'ms' } as const;
+
+/** Each method returns the series that are complete. */
 export class SeriesJoiner {
   readonly #twins: TwinSeries;
   readonly #splits: SplitSeries;
 
   constructor(
-    checkMemory: (bytes: number) => void,
-    private readonly hasAliases = false,
-    private readonly onSplittable?: (labels: Labels) => void,
+    private readonly context: QueryContext,
+    private readonly hasAliases: boolean,
+    private readonly observer: SelectionObserver,
   ) {
     this.#splits = new SplitSeries((labels) => mayBeSplit(labels) || (hasAliases && mayEqualAlias(labels)));
-    this.#twins = new TwinSeries(checkMemory);
+    this.#twins = new TwinSeries((bytes) => context.checkMemory(bytes));
   }
 
-  /** Moves on to a host, or past the last host. */
-  enter(hostId: string | undefined): readonly Series[] {
-    return this.#splits.hold(this.#twins.enter(hostId));
-  }
-
-  /** @param targets the label sets of `series`, or one for each of their targets. */
-  addImported(
-    host: Pick<ScannedHost, 'hostId' | 'skipsReports'>,
-    series: readonly Series[],
-    targets: readonly Labels[],
-  ): readonly Series[] {
-    if (!targets.some(({ job }) => mayBeReportJob(job))) return series;
-    this.#reportSplittable(series);
-    return this.#splits.hold(this.#twins.hold(host, series));
-  }
-
-  /** False if a reported series of the current host may bypass {@link addReported}. */
-  mayJoin(labels: Labels): boolean {
-    return this.hasAliases || this.#twins.isHolding || mayBeSplit(labels);
-  }
-
-  addReported(series: readonly Series[]): readonly Series[] {
-    this.#reportSplittable(series);
-    return this.#splits.hold(this.#twins.merge(series), 'reported');
+  addStored(batches: readonly Batch[]): Batch[] {
+    const complete: Batch[] = [];
+    for (const batch of batches) {
+      this.#enter(batch.host.hostId, complete);
+      complete.push(this.#add(batch));
+    }
+    return complete;
   }
 
   /** Call it after all stored series. */
-  addAliases(series: readonly Series[]): readonly Series[] {
-    this.#reportSplittable(series);
-    return this.#splits.extend(series);
+  addDerived(batches: readonly Batch[]): Batch[] {
+    const complete: Batch[] = [];
+    this.#enter(undefined, complete);
+    for (const batch of batches) complete.push(this.#add(batch));
+    return complete;
   }
 
-  /** Call it after the computed `up`. */
-  finish(): readonly Series[] {
-    const ups = this.#splits.hold(this.#twins.remainingUps());
-    return [...ups, ...this.#splits.release()];
+  finish(): Batch[] {
+    const complete = this.addDerived([]);
+    const held = [...this.#splits.hold(this.#twins.remainingUps()), ...this.#splits.release()];
+    if (held.length > 0) complete.push(createBatch(JOINED, held));
+    return complete;
   }
 
-  #reportSplittable(series: readonly Series[]): void {
-    if (this.onSplittable === undefined) return;
-    for (const { labels } of series) if (mayBeSplit(labels)) this.onSplittable(labels);
+  #enter(hostId: string | undefined, complete: Batch[]): void {
+    const unpaired = this.#twins.enter(hostId);
+    if (unpaired.length > 0) complete.push(createBatch(JOINED, this.#splits.hold(unpaired)));
+  }
+
+  #add(batch: Batch): Batch {
+    const { host, origin, table } = batch;
+    const { onSelected, onSplittable } = this.observer;
+    this.context.countSeries(countSeriesIn(batch));
+    if (origin === 'imported') {
+      const { targets = batch.series.map(({ labels }) => labels) } = batch;
+      if (onSelected !== undefined) for (const labels of targets) onSelected(host.hostId, labels);
+      if (!targets.some(({ job }) => mayBeReportJob(job))) return batch;
+    } else {
+      onSelected?.(host.hostId);
+      if (table !== undefined && !this.#mayJoin(table)) return batch;
+    }
+    if (onSplittable !== undefined)
+      for (const { labels } of batch.series) if (mayBeSplit(labels)) onSplittable(labels);
+    const complete = this.#join(batch);
+    return complete === batch.series ? batch : createBatch(batch, complete);
+  }
+
+  #join({ host, origin, series }: Batch): readonly KeyedSeries[] {
+    switch (origin) {
+      case 'imported':
+        return this.#splits.hold(this.#twins.hold(host, series));
+      case 'reported':
+        return this.#splits.hold(this.#twins.merge(series), 'reported');
+      case 'alias':
+        return this.#splits.extend(series);
+    }
+  }
+
+  #mayJoin(table: SeriesTable): boolean {
+    if (this.hasAliases || this.#twins.isHolding || mayBeSplit(table.labels(0))) return true;
+    const hostName = table.label(0, 'host_name');
+    for (let column = 1; column < table.size; column++)
+      if (table.label(column, 'host_name') !== hostName) return true;
+    return false;
   }
 }

@@ -3,8 +3,8 @@
  * imported series with the same labels belongs to its `host_name`, or to its `instance` without the port.
  * Release 0eb16cb also stored the results of rules over reports under that second host.
  */
-import { formatLabels, type Labels, type Series } from '@ringwatch/promql';
-import { bytesOfSeries, joinSeries } from '../model/rolled-series.ts';
+import { formatLabels, type Labels } from '@ringwatch/promql';
+import { bytesOfSeries, joinSeries, type KeyedSeries } from '../model/rolled-series.ts';
 
 /** Beyond this size, further series of a selector pass through without being joined. */
 const HELD_BYTES_MAX = 16 * 1024 * 1024;
@@ -12,15 +12,15 @@ const HELD_BYTES_MAX = 16 * 1024 * 1024;
 const SERIES_BYTES = 1_000;
 
 export class SplitSeries {
-  readonly #held = new Map<string, Series>();
+  readonly #held = new Map<string, KeyedSeries>();
   #bytes = 0;
 
   constructor(private readonly mayContinue: (labels: Labels) => boolean) {}
 
   /** Holds the series that may continue under another host, and returns the others. Reports win ties. */
-  hold(stored: readonly Series[], kind?: 'reported'): readonly Series[] {
+  hold(stored: readonly KeyedSeries[], kind?: 'reported'): readonly KeyedSeries[] {
     if (!stored.some(({ labels }) => this.mayContinue(labels))) return stored;
-    const others: Series[] = [];
+    const others: KeyedSeries[] = [];
     for (const series of stored) {
       const isHeld = this.mayContinue(series.labels) && this.#add(series, kind === 'reported');
       if (!isHeld) others.push(series);
@@ -29,9 +29,9 @@ export class SplitSeries {
   }
 
   /** Joins the series that continue a held series, and returns the others. */
-  extend(all: readonly Series[]): readonly Series[] {
+  extend(all: readonly KeyedSeries[]): readonly KeyedSeries[] {
     if (this.#held.size === 0) return all;
-    const others: Series[] = [];
+    const others: KeyedSeries[] = [];
     for (const series of all) {
       if (this.#held.has(formatLabels(series.labels))) this.#add(series, false);
       else others.push(series);
@@ -40,11 +40,11 @@ export class SplitSeries {
   }
 
   /** Call it after the last host. */
-  release(): Series[] {
+  release(): KeyedSeries[] {
     return [...this.#held.values()];
   }
 
-  #add(series: Series, winsTies: boolean): boolean {
+  #add(series: KeyedSeries, winsTies: boolean): boolean {
     const { labels } = series;
     const key = formatLabels(labels);
     const known = this.#held.get(key);

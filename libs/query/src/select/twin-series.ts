@@ -2,18 +2,18 @@
  * An imported series can have the same labels as a series of its host's reports: its twin. PromQL needs
  * distinct label sets, so twins are merged, and the report wins a shared timestamp.
  */
-import { formatLabels, METRIC_NAME, type Series } from '@ringwatch/promql';
+import { formatLabels, METRIC_NAME } from '@ringwatch/promql';
 import { REPORT_JOBS } from '@ringwatch/samples/internal';
 import { INSTANCE } from '../model/host-labels.ts';
-import { bytesOfSeries, joinSeries } from '../model/rolled-series.ts';
-import { UP } from '../model/up-series.ts';
+import { bytesOfSeries, joinSeries, type KeyedSeries } from '../model/rolled-series.ts';
+import { UP } from '../model/up.ts';
 import type { ScannedHost } from '../port/scan-batch.ts';
 
 export class TwinSeries {
   /** The imported series of the current host that may have a twin, by their labels. */
-  readonly #ofHost = new Map<string, Series>();
+  readonly #ofHost = new Map<string, KeyedSeries>();
   /** `up` is computed after all other series, so its possible twins are held until the end. */
-  readonly #ups = new Map<string, Series>();
+  readonly #ups = new Map<string, KeyedSeries>();
   #hostId: string | undefined;
   #hostBytes = 0;
 
@@ -25,7 +25,7 @@ export class TwinSeries {
   }
 
   /** Moves on to a host. @returns the series of the previous host that had no twin. */
-  enter(hostId: string | undefined): Series[] {
+  enter(hostId: string | undefined): KeyedSeries[] {
     if (hostId === this.#hostId) return [];
     this.#hostId = hostId;
     this.#hostBytes = 0;
@@ -38,8 +38,8 @@ export class TwinSeries {
   /** Holds the imported series that may have a twin, and returns the others. */
   hold(
     { hostId, skipsReports }: Pick<ScannedHost, 'hostId' | 'skipsReports'>,
-    imported: readonly Series[],
-  ): readonly Series[] {
+    imported: readonly KeyedSeries[],
+  ): readonly KeyedSeries[] {
     return imported.filter((series) => {
       const { labels } = series;
       if (labels[INSTANCE] !== hostId || !REPORT_JOBS.includes(labels['job'] ?? '')) return true;
@@ -52,7 +52,7 @@ export class TwinSeries {
     });
   }
 
-  merge(reported: readonly Series[]): readonly Series[] {
+  merge(reported: readonly KeyedSeries[]): readonly KeyedSeries[] {
     if (this.#ofHost.size === 0 && this.#ups.size === 0) return reported;
     return reported.map((series) => {
       const held = series.labels[METRIC_NAME] === UP ? this.#ups : this.#ofHost;
@@ -65,7 +65,7 @@ export class TwinSeries {
   }
 
   /** The imported `up` series that had no twin. */
-  remainingUps(): Series[] {
+  remainingUps(): KeyedSeries[] {
     return [...this.#ups.values()];
   }
 }

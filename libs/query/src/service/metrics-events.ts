@@ -23,7 +23,7 @@ import {
   scopeOf,
 } from '../consumers/typed/query-checks.ts';
 import { compareHostIds } from '../model/scan-order.ts';
-import { PARTITION_UNREACHABLE } from '../port/routing/unreachable.ts';
+import { PARTITION_UNREACHABLE } from '../port/unreachable.ts';
 import type { Monitor } from './monitor.ts';
 import { StreamStatus } from './stream-status.ts';
 

@@ -10,6 +10,7 @@ import { getHost, latestReports, listHosts, readHostPage } from '../consumers/ty
 import { withImportWarning } from '../consumers/typed/import-warnings.ts';
 import { rawReports } from '../consumers/typed/raw-reports.ts';
 import { asBuffer } from '../port/packed-reports.ts';
+import { createSources } from '../select/source-list.ts';
 import { QueryContext, type QueryContextOptions } from '../sources/query-context.ts';
 import { QueryProfile } from '../sources/query-profile.ts';
 import { runQuery } from '../thread/query-kinds.ts';
@@ -112,7 +113,9 @@ export class Monitor {
       },
     };
     try {
-      return await query(new QueryContext({ ...this.options, signal, ticket, profile }));
+      return await query(
+        new QueryContext({ ...this.options, sources: createSources(), signal, ticket, profile }),
+      );
     } catch (error) {
       throw signal.aborted ? new Fault('cancelled', 'the caller cancelled the query') : error;
     }

@@ -1,14 +1,16 @@
-/** Everything that a running query uses: the read port, its limits, its gaps and its cancellation. */
+/**
+ * Everything that a running query uses: its sources, the read port, its limits, its gaps and its
+ * cancellation.
+ */
 import { xxh32 } from '@ringwatch/hash-ring';
 import type { EvaluateOptions } from '@ringwatch/promql';
 import { MissingParts, type Missing } from '@ringwatch/replica';
 import type { Steps } from '@ringwatch/series-index';
-import type { ResultCache } from '../consumers/cache/result-cache.ts';
 import type { PartitionReader, ReadKind, Reads } from '../port/partition-reader.ts';
 import { limitFault, type QueryLimits } from '../runtime/query-limits.ts';
 import { SMALL_WORK_MAX, type QueryTicket } from '../runtime/query-scheduler.ts';
-import type { HeadSession } from './head/head-session.ts';
 import type { QueryProfile } from './query-profile.ts';
+import type { Sources } from './source.ts';
 
 /** The work that one batch counts as, besides its content: two messages and a time slice. */
 const BATCH_WORK = 50_000;
@@ -29,9 +31,10 @@ export interface QueryContextOptions {
   readonly limits: QueryLimits;
   readonly signal: AbortSignal;
   readonly ticket: Pick<QueryTicket, 'work' | 'checkpoint'>;
-  readonly resultCache?: ResultCache | undefined;
+  readonly sources: Sources;
   readonly profile?: QueryProfile | undefined;
-  readonly head?: HeadSession | undefined;
+  /** The broker's time in Unix milliseconds. Default: the system's time. */
+  readonly nowMs?: () => number;
   readonly hasAliases?: boolean | undefined;
   readonly remotePartitions?: readonly number[] | undefined;
   /** Called with the description of each gap that corrupt data causes. */
@@ -44,12 +47,10 @@ export class QueryContext {
   readonly limits: QueryLimits;
   /** Aborts when the caller leaves or the query times out. */
   readonly signal: AbortSignal;
-  /** Undefined if the cache is off. */
-  readonly resultCache: ResultCache | undefined;
+  readonly sources: Sources;
   /** Undefined unless the request has `explain`. */
   readonly profile: QueryProfile | undefined;
-  /** Undefined if the query must scan everything. */
-  readonly head: HeadSession | undefined;
+  readonly nowMs: () => number;
   /** Whether the agent's series also have node exporter's names. */
   readonly hasAliases: boolean;
   /** The partitions that other brokers evaluate. Empty if push-down is off. */
@@ -65,9 +66,9 @@ export class QueryContext {
     this.#cost = options.cost ?? { series: 0, samples: 0 };
     this.limits = options.limits;
     this.signal = options.signal;
-    this.resultCache = options.resultCache;
+    this.sources = options.sources;
     this.profile = options.profile;
-    this.head = options.head;
+    this.nowMs = options.nowMs ?? Date.now;
     this.hasAliases = options.hasAliases ?? false;
     this.remotePartitions = options.remotePartitions ?? [];
   }

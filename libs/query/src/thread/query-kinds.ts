@@ -9,6 +9,7 @@ import type {
   TopHostsReply,
   TopHostsRequest,
 } from '@ringwatch/contracts';
+import type { ResultCache } from '../consumers/cache/result-cache.ts';
 import { runPrometheusQuery, type PrometheusResult } from '../consumers/prometheus/prometheus-query.ts';
 import { runFragmentQuery } from '../consumers/promql/fragment-query.ts';
 import { runRuleQuery } from '../consumers/rules/rule-query.ts';
@@ -36,6 +37,7 @@ const RUNNERS: {
   readonly [K in QueryKind]: (
     request: Queries[K]['request'],
     context: QueryContext,
+    resultCache?: ResultCache,
   ) => Promise<Queries[K]['result']>;
 } = {
   prometheus: runPrometheusQuery,
@@ -51,6 +53,7 @@ export function runQuery<K extends QueryKind>(
   kind: K,
   request: unknown,
   context: QueryContext,
+  resultCache?: ResultCache,
 ): Promise<Queries[K]['result']> {
-  return RUNNERS[kind](request as Queries[K]['request'], context);
+  return RUNNERS[kind](request as Queries[K]['request'], context, resultCache);
 }

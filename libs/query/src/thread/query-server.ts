@@ -4,8 +4,10 @@ import { ResultCache } from '../consumers/cache/result-cache.ts';
 import type { PartitionReader, Read, ReadContext, ReadKind, Reads } from '../port/partition-reader.ts';
 import { Pacer } from '../runtime/pacer.ts';
 import { QueryScheduler, SMALL_WORK_MAX } from '../runtime/query-scheduler.ts';
+import { createSources } from '../select/source-list.ts';
 import type { Barrier, FeedBatch } from '../sources/head/feed-protocol.ts';
-import { HeadEvicted, HeadSession } from '../sources/head/head-session.ts';
+import { HeadEvicted } from '../sources/head/head-cursor.ts';
+import { HeadSource } from '../sources/head/head-source.ts';
 import { Head } from '../sources/head/head.ts';
 import { QueryContext, type QueryContextOptions } from '../sources/query-context.ts';
 import { QueryProfile } from '../sources/query-profile.ts';
@@ -104,6 +106,7 @@ export class QueryServer {
     };
     return new QueryContext({
       partitionCount,
+      sources: createSources(),
       limits: { ...limits, seriesMax: Infinity, samplesMax: Infinity },
       reader: { read: (what, context) => this.#read(LOADER_QUERY, what, context) },
       signal: new AbortController().signal,
@@ -132,17 +135,17 @@ export class QueryServer {
       const profile = QueryProfile.of(request, this.clock);
       const head =
         this.head &&
-        new HeadSession(this.head, (partitions) => this.#barrier(query, partitions, signal), barrier);
-      const plain = await runWithFallback(kind, request, {
+        new HeadSource(this.head, (partitions) => this.#barrier(query, partitions, signal), barrier);
+      const plain = await runWithFallback(kind, request, resultCache, {
         partitionCount,
         limits,
         reader,
         signal,
         ticket,
-        resultCache,
         profile,
         cost,
-        head,
+        sources: createSources(head),
+        nowMs: () => head?.nowMs || Date.now(),
         hasAliases,
         remotePartitions,
         onCorrupt: (detail) => this.port.postMessage({ type: 'corrupt', detail }),
@@ -228,14 +231,15 @@ export class QueryServer {
 async function runWithFallback(
   kind: QueryKind,
   request: unknown,
+  resultCache: ResultCache | undefined,
   options: QueryContextOptions,
 ): Promise<object> {
   const context = new QueryContext(options);
   await context.checkpoint(0);
   try {
-    return await runQuery(kind, request, context);
+    return await runQuery(kind, request, context, resultCache);
   } catch (error) {
     if (!(error instanceof HeadEvicted)) throw error;
-    return runQuery(kind, request, new QueryContext({ ...options, head: undefined }));
+    return runQuery(kind, request, context.with({ sources: createSources() }), resultCache);
   }
 }

@@ -54,7 +54,9 @@ const BUGS: Record<string, (model: CacheModel) => void> = {
     }),
   'nothing distinguishes scopes': () => {
     const of = RangePlan.of.bind(RangePlan);
-    vi.spyOn(RangePlan, 'of').mockImplementation((query, max) => of({ ...query, scope: undefined }, max));
+    vi.spyOn(RangePlan, 'of').mockImplementation((query, context) =>
+      of({ ...query, scope: undefined }, context),
+    );
   },
   'chunks outlive their revision': (model) => {
     for (const { replica } of model.bench.benches)

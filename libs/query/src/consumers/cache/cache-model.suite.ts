@@ -3,7 +3,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { QueryRequest } from '@ringwatch/contracts';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import type { Report } from '@ringwatch/metrics';
-import { RemoteReader, serveRead } from '../../port/legacy/remote-reader.ts';
+import { RemoteReader } from '../../port/legacy/remote-reader.suite.ts';
+import { serveRead } from '../../port/legacy/unrouted-read.ts';
 import { ChunkCache } from '../../port/local/chunk-cache.ts';
 import type { PartitionReader } from '../../port/partition-reader.ts';
 import { PARTITIONS, QueryBench, reportOf, type StoreKind } from '../../query-bench.suite.ts';
@@ -168,8 +169,8 @@ export class CacheModel {
   }
 
   async #ask(request: QueryRequest, reader: PartitionReader, resultCache?: ResultCache): Promise<unknown> {
-    const context = this.bench.context(reader, undefined, { resultCache });
-    const { data, end } = await runPrometheusQuery(request, context);
+    const context = this.bench.context(reader);
+    const { data, end } = await runPrometheusQuery(request, context, resultCache);
     return { data: Buffer.concat(data).toString(), partial: end.completeness?.partial, infos: end.infos };
   }
 

@@ -2,12 +2,9 @@
 import { createHash } from 'node:crypto';
 import { reachOf, type Expression } from '@ringwatch/promql';
 import { REVISION_SECONDS } from '@ringwatch/replica/internal';
-import { aliasSelectorsOf } from '../../model/alias-selector.ts';
-import { reportHostsOf, sampleHostsOf, unionOf } from '../../model/selector-hosts.ts';
-import { SeriesFilter } from '../../model/series-filter.ts';
-import { UP } from '../../model/up-series.ts';
-import { REVISION_WINDOWS_MAX, type RevisionsRequest } from '../../port/revision-batch.ts';
-import { PRECEDENCE_MS } from '../../sources/aliases/select-aliases.ts';
+import { REVISION_WINDOWS_MAX, revisionHostsOf, type RevisionsRequest } from '../../port/revision-batch.ts';
+import { derivedReaches } from '../../select/select.ts';
+import type { QueryContext } from '../../sources/query-context.ts';
 
 export interface StepRange {
   readonly startMs: number;
@@ -59,27 +56,23 @@ export class RangePlan {
   }
 
   /** @returns the plan, or the reason why the query bypasses the cache. */
-  static of(query: RangeQuery, stepsMax: number): RangePlan | string {
+  static of(query: RangeQuery, context: QueryContext): RangePlan | string {
     const { startMs, endMs, stepMs } = query;
-    if (!(stepMs > 0 && endMs >= startMs) || Math.floor((endMs - startMs) / stepMs) > stepsMax)
+    if (!(stepMs > 0 && endMs >= startMs) || Math.floor((endMs - startMs) / stepMs) > context.limits.stepsMax)
       return 'the range is invalid';
     const reaches = reachOf(query.expression, query.lookbackMs);
     if (reaches === undefined) return 'the expression uses @, step() or range()';
     if (reaches.length === 0) return 'the expression has no selector';
-    // `up` depends on the host's current interval, and on reports long before the lookback.
-    if (reaches.some(({ matchers }) => new SeriesFilter(matchers).matchesName(UP)))
-      return 'the expression selects the computed series up';
-    const ofSamples = unionOf(reaches.map(({ matchers }) => sampleHostsOf(matchers)));
-    const hostIds = unionOf([...reaches.map(({ matchers }) => reportHostsOf(matchers)), ofSamples ?? []]);
-    const isAliased =
-      query.hasAliases === true && reaches.some(({ matchers }) => aliasSelectorsOf(matchers).length > 0);
+    let derivedMs = 0;
+    for (const reach of reaches.flatMap(({ matchers }) => derivedReaches(context, matchers))) {
+      if (typeof reach === 'string') return reach;
+      derivedMs = Math.max(derivedMs, reach);
+    }
     const plan = new RangePlan(
       query,
-      reaches.reduce((least, { fromMs }) => Math.min(least, fromMs), Infinity) -
-        MARGIN_MS -
-        (isAliased ? PRECEDENCE_MS : 0),
+      reaches.reduce((least, { fromMs }) => Math.min(least, fromMs), Infinity) - MARGIN_MS - derivedMs,
       reaches.reduce((most, { toMs }) => Math.max(most, toMs), -Infinity) + MARGIN_MS,
-      { hostIds, addsSampleHosts: ofSamples === undefined },
+      revisionHostsOf(reaches.map(({ matchers }) => matchers)),
     );
     const { windows } = plan.revisionsRequest;
     return windows > 0 && windows <= REVISION_WINDOWS_MAX ? plan : 'the query reads too long a range';

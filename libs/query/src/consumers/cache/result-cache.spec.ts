@@ -33,8 +33,8 @@ async function setUp(bytesMax = 1_000_000) {
     const empty = QueryRequest.decode(Buffer.alloc(0));
     const request = { ...empty, kind: 'query_range', expression: 'sum(load)', ...range, ...changes };
     const profile = new QueryProfile(clock);
-    const context = bench.context(reader, undefined, { resultCache, profile, limits });
-    const result = profile.attachTo(await runPrometheusQuery(request, context));
+    const context = bench.context(reader, undefined, { profile, limits });
+    const result = profile.attachTo(await runPrometheusQuery(request, context, resultCache));
     return JSON.parse(result.end.explanation ?? '') as Explanation;
   };
   return { bench, end, clock, resultCache, explain };

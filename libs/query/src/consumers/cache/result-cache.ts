@@ -10,11 +10,12 @@
  *
  * Tested against uncached queries in cache-model.spec.ts.
  */
-import { Fault, type Clock } from '@ringwatch/kernel';
+import type { Clock } from '@ringwatch/kernel';
 import type { QueryResult, Series } from '@ringwatch/promql';
 import { LRUCache } from 'lru-cache';
 import type { RevisionsBatch } from '../../port/revision-batch.ts';
 import { ENTRY_AGE_MS_MAX, type CacheUsage } from '../../runtime/cache-usage.ts';
+import { readRevisions } from '../../select/select.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import { RangePlan, type RangeQuery, type Segment, type StepRange, type Steps } from './range-plan.ts';
 import {
@@ -84,9 +85,9 @@ export class ResultCache {
       context.profile?.bypassResultCache(reason);
       return evaluate(query);
     };
-    const plan = RangePlan.of(query, context.limits.stepsMax);
+    const plan = RangePlan.of(query, context);
     if (typeof plan === 'string') return bypass(plan);
-    const current = await readRevisions(plan, context);
+    const current = await readRevisions(context, plan.revisionsRequest);
     if (current === undefined) return bypass('a partition or store is unavailable or has a gap');
     const lookup = this.#lookUp(plan, current, context);
     const evaluated = new Map<number, Iterable<KeyedSeries>>();
@@ -150,34 +151,6 @@ export class ResultCache {
       this.#entries.set(key, { firstMs, lastMs, block, base, firstWindow, revisions, evaluatedMs });
     }
   }
-}
-
-/** @returns undefined if the revisions cannot vouch for any entry. */
-async function readRevisions(
-  { revisionsRequest: request }: RangePlan,
-  context: QueryContext,
-): Promise<RevisionsBatch | undefined> {
-  let all: RevisionsBatch | undefined;
-  const bases: string[] = [];
-  try {
-    const hostIds = request.addsSampleHosts === true ? undefined : request.hostIds;
-    for await (const batch of context.probe('revisions', request, hostIds)) {
-      if (batch.gaps.length > 0) return undefined;
-      // Each broker that serves some of the partitions sends one batch, in any order. A base names the
-      // replicas that it covers, so the revisions of another replica never validate an entry.
-      bases.push(batch.base);
-      const { expiredUntil = -Infinity, revisions } = all ?? {};
-      all = {
-        ...batch,
-        expiredUntil: Math.max(expiredUntil, batch.expiredUntil),
-        revisions: batch.revisions.map((revision, i) => revision + (revisions?.[i] ?? 0)),
-      };
-    }
-  } catch (error) {
-    if (error instanceof Fault && error.code === 'unimplemented') return undefined; // An older broker.
-    throw error;
-  }
-  return all && { ...all, base: bases.sort().join() };
 }
 
 function markValidSteps(

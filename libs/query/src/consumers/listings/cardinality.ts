@@ -1,14 +1,13 @@
 /** The statistics of `/status/tsdb`, computed from the keys of the active imported series. */
 import { Fault } from '@ringwatch/kernel';
 import { compareText, METRIC_NAME } from '@ringwatch/promql';
-import { labelsOfKey } from '../../model/key-labels.ts';
-import type { ImportedPart } from '../../port/imported-part.ts';
+import { list } from '../../select/select.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
+import type { ListedSeries, ListRequest } from '../../sources/source.ts';
 
 /** The default and the maximum length of each list, as in Prometheus. */
 const LIMIT_DEFAULT = 10;
 const LIMIT_MAX = 10_000;
-const KEY_WORK = 100;
 const PAIR_WORK = 10;
 /** The estimated size of a counted label value, without its text. */
 const PAIR_BYTES = 64;
@@ -29,22 +28,16 @@ export async function tsdbStatus(
     throw new Fault('invalid_argument', detail, { reason: 'query_invalid' });
   }
   const counts = new LabelCounts(context);
-  const request = {
-    start: 0,
-    end: Infinity,
+  const request: ListRequest = {
+    startMs: 0,
+    endMs: Infinity,
     scope,
     matchers: [],
-    content: 'latest',
-    sources: 'samples',
-  } as const;
-  let parts: ImportedPart[] = [];
-  for await (const batch of context.read('scan', request)) {
-    if (batch.discardsOpenHost === true) parts = [];
-    for (const { hostId, imported, isLast } of batch.hosts) {
-      if (imported !== undefined) parts.push(imported);
-      if (isLast) for (const part of parts.splice(0)) await counts.add(hostId, part);
-    }
-  }
+    origin: 'imported',
+    isActiveOnly: true,
+    isDurable: true,
+  };
+  await list(context, [request], { of: 'series', isFull: () => false, add: (series) => counts.add(series) });
   return counts.status(limit || LIMIT_DEFAULT);
 }
 
@@ -57,20 +50,13 @@ class LabelCounts {
 
   constructor(private readonly context: QueryContext) {}
 
-  async add(hostId: string, { keys, span }: ImportedPart): Promise<void> {
+  add({ hostId, labels, lifetime }: ListedSeries): void {
     const head = this.#head;
-    if (span !== undefined) {
-      head.minTime = head.numSeries === 0 ? span.firstMs : Math.min(head.minTime, span.firstMs);
-      head.maxTime = Math.max(head.maxTime, span.lastMs);
-    }
-    head.numSeries += keys.length;
-    this.#byHost.set(hostId, (this.#byHost.get(hostId) ?? 0) + keys.length);
-    for (const key of keys) {
-      const labels = labelsOfKey(key);
-      for (const name in labels) this.#count(name, labels[name] as string);
-      const pause = this.context.checkpoint(KEY_WORK);
-      if (pause !== undefined) await pause;
-    }
+    head.minTime = head.numSeries === 0 ? lifetime.startMs : Math.min(head.minTime, lifetime.startMs);
+    head.maxTime = Math.max(head.maxTime, lifetime.endMs);
+    head.numSeries++;
+    this.#byHost.set(hostId, (this.#byHost.get(hostId) ?? 0) + 1);
+    for (const name in labels) this.#count(name, labels[name] as string);
     this.context.checkMemory(this.#bytes);
   }
 

@@ -2,9 +2,8 @@
 import { isCounter } from '@ringwatch/metrics';
 import { compareText, METRIC_NAME, type Matcher } from '@ringwatch/promql';
 import type { MetricMetadata } from '@ringwatch/samples';
-import type { Sources } from '../../sources/head/read-plan.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
-import { listLabelValues } from './series-listings.ts';
+import { listLabelValues, type ListingQuery } from './series-listings.ts';
 
 /** `/metadata` has no range. It looks at the series of the last hour. */
 const METADATA_MS = 3_600_000;
@@ -26,21 +25,21 @@ export async function listMetadata(
   context: QueryContext,
   { name, scope, endMs }: MetadataQuery,
 ): Promise<[string, Description[]][]> {
-  const namesOf = (suffixes: readonly string[], sources: Sources): Promise<string[]> => {
+  const namesOf = (suffixes: readonly string[], origin: ListingQuery['origin']): Promise<string[]> => {
     const named = (suffix: string): Matcher[] => [{ name: METRIC_NAME, type: '=', value: name + suffix }];
     const selectors = name === '' ? [[]] : suffixes.map(named);
     const startMs = Date.now() - METADATA_MS;
-    return listLabelValues(context, { selectors, startMs, endMs, scope, sources }, METRIC_NAME);
+    return listLabelValues(context, { selectors, startMs, endMs, scope, origin }, METRIC_NAME);
   };
   const described = await readMetadata(context, name);
   if (scope !== undefined && described.size > 0) {
     // Metadata belongs to no host, so a limited token sees only the families of its own series.
-    const visible = new Set(await namesOf(SUFFIXES, 'samples'));
+    const visible = new Set(await namesOf(SUFFIXES, 'imported'));
     for (const family of described.keys())
       if (!SUFFIXES.some((suffix) => visible.has(family + suffix))) described.delete(family);
   }
   // Reports carry no help text or unit. The type follows from the name.
-  for (const metric of await namesOf([''], 'reports'))
+  for (const metric of await namesOf([''], 'reported'))
     if (!described.has(metric))
       described.set(metric, [{ type: isCounter(metric) ? 'counter' : 'gauge', help: '', unit: '' }]);
   return [...described].sort(([a], [b]) => compareText(a, b));

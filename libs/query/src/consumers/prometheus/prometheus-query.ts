@@ -7,6 +7,7 @@ import { treeJsonOf } from '@ringwatch/promql/internal';
 import type { Missing } from '@ringwatch/replica';
 import type { QueryContext } from '../../sources/query-context.ts';
 import type { StepRange } from '../cache/range-plan.ts';
+import type { ResultCache } from '../cache/result-cache.ts';
 import { tsdbStatus } from '../listings/cardinality.ts';
 import { listMetadata } from '../listings/metadata-listing.ts';
 import { listLabelNames, listLabelValues, listSeries } from '../listings/series-listings.ts';
@@ -31,6 +32,7 @@ const ROLLUP_REMEDY =
 interface Run {
   readonly request: QueryRequest;
   readonly context: QueryContext;
+  readonly resultCache: ResultCache | undefined;
   readonly out: JsonWriter;
   readonly warnings: string[];
   readonly infos: string[];
@@ -40,13 +42,14 @@ interface Run {
 export async function runPrometheusQuery(
   request: QueryRequest,
   context: QueryContext,
+  resultCache?: ResultCache,
 ): Promise<PrometheusResult> {
   const patterns = request.onlyHosts?.patterns.length ?? 0;
   if (patterns > PATTERNS_MAX)
     throw invalid(`the query has ${patterns} host patterns, and the limit is ${PATTERNS_MAX}`);
   for (const time of [request.startMs, request.endMs, request.stepMs, request.lookbackMs])
     if (time !== undefined && !Number.isFinite(time)) throw invalid(`a time of the query is ${time}`);
-  const run: Run = { request, context, out: new JsonWriter(context), warnings: [], infos: [] };
+  const run: Run = { request, context, resultCache, out: new JsonWriter(context), warnings: [], infos: [] };
   if (request.kind === 'query' || request.kind === 'query_range') await runExpression(run);
   else if (request.kind === 'format_query') run.out.write(JSON.stringify(format(parse(request.expression))));
   else if (request.kind === 'parse_query')
@@ -60,7 +63,7 @@ export async function runPrometheusQuery(
 }
 
 async function runExpression(run: Run): Promise<void> {
-  const { value, warnings, infos } = await evaluateRequest(run.request, run.context);
+  const { value, warnings, infos } = await evaluateRequest(run);
   run.warnings.push(...warnings);
   run.infos.push(...infos);
   const shown = 'series' in value ? { ...value, series: truncate(run, value.series) } : value;
@@ -69,8 +72,8 @@ async function runExpression(run: Run): Promise<void> {
   await (run.context.profile?.encoding(encode) ?? encode());
 }
 
-function evaluateRequest(request: QueryRequest, context: QueryContext): Promise<QueryResult> {
-  const { resultCache, hasAliases } = context;
+function evaluateRequest({ request, context, resultCache }: Run): Promise<QueryResult> {
+  const { hasAliases } = context;
   const scope = request.onlyHosts?.patterns;
   const lookbackMs = request.lookbackMs > 0 ? Math.round(request.lookbackMs) : LOOKBACK_MS;
   const evaluateAt = (time: number | StepRange): Promise<QueryResult> =>
@@ -99,7 +102,6 @@ async function runListing(run: Run): Promise<void> {
     startMs: Math.max(0, request.startMs ?? 0),
     endMs: Math.min(END_OF_TIME * 1_000, request.endMs ?? Infinity),
     scope,
-    sources: 'all',
   } as const;
   switch (kind) {
     case 'series':

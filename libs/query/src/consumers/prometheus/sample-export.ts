@@ -6,6 +6,7 @@ import { toSampleLines } from '@ringwatch/samples';
 import { compareHostIds } from '../../model/scan-order.ts';
 import type { SampleSpan } from '../../port/host-batch.ts';
 import { QUERY_LIMIT } from '../../runtime/query-limits.ts';
+import { selectHosts } from '../../select/host-selection.ts';
 import { select } from '../../select/select.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import type { JsonWriter } from './result-json.ts';
@@ -18,9 +19,8 @@ const SAMPLE_WORK = 10;
 /** Lists the hosts that have imported series, in id order, with their oldest and newest timestamps. */
 export async function listSampleHosts(request: QueryRequest, context: QueryContext): Promise<SampleSpan[]> {
   const read = { scope: request.onlyHosts?.patterns, metrics: [], needsSampleSpans: true };
-  const spans: (readonly SampleSpan[])[] = [];
-  for await (const { sampleSpans = [] } of context.read('cohorts', read)) spans.push(sampleSpans);
-  return spans.flat().sort((a, b) => compareHostIds(a.hostId, b.hostId));
+  const { sampleSpans } = await selectHosts(context, read);
+  return sampleSpans.toSorted((a, b) => compareHostIds(a.hostId, b.hostId));
 }
 
 /**
@@ -44,19 +44,15 @@ export async function writeSamples(
     scope: onlyHosts?.patterns,
     hostIds: [hostId],
     matchers: selectors.flatMap(parseSelector),
-
-    sources: 'samples',
+    origin: 'imported',
     ignoresExpiry: true,
     // A backup must contain the stored data, and report its gaps.
-    fromHead: 'none',
-    // The limit on series bounds the memory of an evaluation, but a series is released once it is written.
-    countsSeries: false,
+    isDurable: true,
   });
   let samples = 0;
   out.write('[');
-  for await (const selected of selection) {
-    if ('host' in selected) continue;
-    for (const series of selected.flatMap((host) => host.series)) {
+  for await (const batches of selection) {
+    for (const series of batches.flatMap((batch) => batch.series)) {
       for (const line of toSampleLines(series)) {
         out.write((samples === 0 ? '' : ',') + JSON.stringify(line));
         samples += line.values.length;

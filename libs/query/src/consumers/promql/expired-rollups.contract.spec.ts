@@ -150,7 +150,7 @@ describe.each(STORES)('with $name', ({ url }) => {
     const list = (name: string, selector: string, scope?: string[]) =>
       listLabelValues(
         bench.context(bench.routed),
-        { selectors: [parseSelector(selector)], startMs: at(0), endMs: at(HOURS), scope, sources: 'all' },
+        { selectors: [parseSelector(selector)], startMs: at(0), endMs: at(HOURS), scope },
         name,
       );
     const cache = new ResultCache(2 ** 20, systemClock);

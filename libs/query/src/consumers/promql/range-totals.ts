@@ -1,7 +1,7 @@
 /** Accumulates the samples and rollups of one range, in time order, and computes a function of them. */
 import { Sum } from '@ringwatch/metrics/internal';
 import type { Series } from '@ringwatch/promql';
-import { extrapolate, firstAbove } from '@ringwatch/promql/internal';
+import { extrapolate, firstAbove, isCounterReset } from '@ringwatch/promql/internal';
 import type { Rollup } from '@ringwatch/samples/internal';
 import type { RollupUse } from '../../model/rollup-request.ts';
 
@@ -85,7 +85,7 @@ export class RangeTotals {
   }
 
   #open(timeMs: number, value: number): void {
-    if (value < this.#last) this.#addLoss(this.#last);
+    if (isCounterReset(this.#last, value)) this.#addLoss(this.#last);
     if (this.count > 0) return;
     this.#firstMs = timeMs;
     this.#first = value;

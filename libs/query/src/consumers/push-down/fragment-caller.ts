@@ -6,7 +6,7 @@ import { Fault } from '@ringwatch/kernel';
 import { causeOfGap } from '@ringwatch/metrics/internal';
 import type { FragmentResults, RunFragment } from '@ringwatch/promql/internal';
 import type { Missing } from '@ringwatch/replica';
-import { hostsOfSelector, intersectionOf, type HostIds } from '../../model/selector-hosts.ts';
+import { intersectionOf, possibleHostsOf, type HostIds } from '../../model/selector-hosts.ts';
 import {
   TOO_LARGE,
   type FragmentRequest,
@@ -40,7 +40,7 @@ export class FragmentCaller {
 
   readonly run: RunFragment = async (fragment, matchers) => {
     const { query, context } = this;
-    const hostIds = intersectionOf(hostsOfSelector(matchers), query.hostIds);
+    const hostIds = intersectionOf(possibleHostsOf(matchers).all, query.hostIds);
     if (!context.partitionsOf(hostIds).some((one) => context.remotePartitions.includes(one)))
       return undefined;
     const largeBytes = context.limits.memoryBytesMax * CALL_MEMORY_PART;

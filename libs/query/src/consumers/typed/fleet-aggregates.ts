@@ -7,12 +7,10 @@ import {
   summarisedAs,
   type AggregationName,
 } from '@ringwatch/metrics';
+import type { Labels } from '@ringwatch/promql';
 import { HOUR_SECONDS } from '../../model/hours.ts';
-import { labelsOfKey } from '../../model/key-labels.ts';
-import type { Cohort } from '../../port/host-batch.ts';
-import { selectHosts, type HostSelection } from '../../select/host-selection.ts';
+import { selectHosts } from '../../select/host-selection.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
-import type { Tiers } from '../../sources/summaries/history-reader.ts';
 import { parseQuantile } from './quantiles.ts';
 import { checkRange, checkStepCount, choiceOf, invalid, scopeOf } from './query-checks.ts';
 import { completenessOf, warningsOf } from './replies.ts';
@@ -21,7 +19,7 @@ import { SeriesTable } from './series-table.ts';
 import { reduceSteps, type StepQuery } from './step-engine.ts';
 import { StepTotals } from './step-totals.ts';
 
-type LabelsOf = HostSelection['labelsOf'];
+type LabelsOf = (hostId: string, key: string) => Labels;
 
 /**
  * @throws {Fault} `invalid_argument` with the reason `metric_missing`, `time_missing`, `range_empty`,
@@ -39,30 +37,30 @@ export async function aggregateHosts(
   const metrics = [metric];
   const needsLabels = by !== '';
   const scope = scopeOf(onlyHosts);
-  const hosts = await selectHosts(context, { scope, labels, metrics, needsLabels, needsSampleSpans: true });
+  const hosts = await selectHosts(context, {
+    scope,
+    labels,
+    metrics,
+    needsLabels,
+    needsSampleSpans: !onlyReports,
+  });
   const stepSeconds = stepOf(request.stepSeconds, range, hosts.windowSeconds, context.limits.stepsMax);
   const totals = new StepTotals(context, combination);
   const needsSamples = reduction === 'rate' || typeof reduction === 'object';
-  const reduce = async (cohorts: readonly Cohort[], tiers: Tiers, labelsOf: LabelsOf): Promise<void> => {
+  const intervals = {
+    windows: stepSeconds % hosts.windowSeconds === 0,
+    hours: stepSeconds % HOUR_SECONDS === 0,
+  };
+  if (!needsSamples && intervals.windows) hosts.checkCost(range, intervals.hours);
+  for (const group of hosts.groups) {
+    const labelsOf: LabelsOf = (hostId, key) => hosts.labelsOf(group, hostId, key);
     const groupOf = needsLabels ? grouperOf(labelsOf, by) : undefined;
     const emit: StepQuery['emit'] = (key, step, value, hostId) =>
       totals.add(step, value, groupOf?.(hostId, key));
-    for (const cohort of cohorts) {
-      const query = { ...range, metrics, stepSeconds, emit, cohort, tiers };
-      if (needsSamples) await reduceSamples(context, query, reduction);
-      else await reduceSteps(context, { ...query, aggregationOf: () => reduction });
-    }
-  };
-  const isHourly = stepSeconds % HOUR_SECONDS === 0;
-  const summaries = isHourly ? 'summaries+rollups' : 'summaries';
-  const tiers = !needsSamples && stepSeconds % hosts.windowSeconds === 0 ? summaries : 'reports';
-  if (tiers !== 'reports') hosts.checkCost(range, isHourly);
-  await reduce(hosts.cohorts, tiers, (hostId, key) => hosts.labelsOf(hostId, key));
-  await reduce(
-    onlyReports ? [] : hosts.importingCohorts,
-    isHourly && !needsSamples ? 'imported+rollups' : 'imported',
-    (_, key) => labelsOfKey(key),
-  );
+    const query = { ...range, metrics, stepSeconds, emit, group };
+    if (needsSamples) await reduceSamples(context, query, reduction);
+    else await reduceSteps(context, { ...query, intervals, aggregationOf: () => reduction });
+  }
   const steps = await totals.overall();
   return {
     steps,

@@ -12,7 +12,7 @@ import { toWire, type Report } from '@ringwatch/metrics';
 import { compareHostIds } from '../../model/scan-order.ts';
 import type { HostsRequest } from '../../port/host-batch.ts';
 import { unpackReports } from '../../port/packed-reports.ts';
-import { checkReachable } from '../../port/routing/unreachable.ts';
+import { checkReachable } from '../../port/unreachable.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import { withImportWarning } from './import-warnings.ts';
 import {

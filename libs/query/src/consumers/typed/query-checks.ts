@@ -3,7 +3,7 @@ import { PATTERNS_MAX } from '@ringwatch/access';
 import type { HostPatterns, Range } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { checkHostId, LIMITS_CEILING, timeUnitFault } from '@ringwatch/metrics';
-import { checkReachable } from '../../port/routing/unreachable.ts';
+import { checkReachable } from '../../port/unreachable.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 
 export const REPORTS_MAX = 10_000;

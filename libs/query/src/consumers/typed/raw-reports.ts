@@ -5,7 +5,7 @@ import { justAfter } from '@ringwatch/metrics';
 import { expiredGaps, type TimeRange } from '../../model/expiry.ts';
 import { unpackReports } from '../../port/packed-reports.ts';
 import type { RangeResult } from '../../port/report-batch.ts';
-import { checkReachable } from '../../port/routing/unreachable.ts';
+import { checkReachable } from '../../port/unreachable.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import {
   checkMetrics,

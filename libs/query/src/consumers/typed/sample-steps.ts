@@ -3,9 +3,8 @@
  * times of samples, and a quantile needs all of their values.
  */
 import { increaseBetween } from '@ringwatch/metrics';
-import { expiredGaps } from '../../model/expiry.ts';
+import { ONLY_SAMPLES, selectMetrics } from '../../select/select-metrics.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
-import { HistoryReader } from '../../sources/summaries/history-reader.ts';
 import { quantileOf } from './quantiles.ts';
 import { SeriesTable } from './series-table.ts';
 import type { StepQuery } from './step-engine.ts';
@@ -16,7 +15,7 @@ const RATE_LOOKBACK_SECONDS = 600;
 export const HELD_VALUE_BYTES = 12;
 
 export type SampleFunction = 'rate' | { readonly quantile: number };
-type SampleQuery = Pick<StepQuery, 'start' | 'end' | 'cohort' | 'metrics' | 'stepSeconds' | 'tiers' | 'emit'>;
+type SampleQuery = Pick<StepQuery, 'start' | 'end' | 'group' | 'metrics' | 'stepSeconds' | 'emit'>;
 
 /** The state of one series. Samples arrive in time order. */
 interface Reducer {
@@ -41,7 +40,7 @@ export async function reduceSamples(
   query: SampleQuery,
   reduction: SampleFunction,
 ): Promise<void> {
-  const { start, end, cohort, stepSeconds } = query;
+  const { start, stepSeconds } = query;
   const all = new SeriesTable<SeriesState>();
   const closeStep = ({ hostId, key, reducer, step }: SeriesState): void => {
     const value = reducer.take();
@@ -67,10 +66,9 @@ export async function reduceSamples(
     held += series.reducer.held;
     context.checkMemory(held * HELD_VALUE_BYTES);
   };
-  const reader = new HistoryReader(context, cohort, query.metrics, { addSamples });
   const from = reduction === 'rate' ? Math.max(0, start - RATE_LOOKBACK_SECONDS) : start;
-  await reader.read(query.tiers, { start: from, end });
-  if (reader.uncovered.length > 0) context.addGaps(expiredGaps(cohort.expiry, { start, end }));
+  const request = { ...query, start: from, intervals: ONLY_SAMPLES, needed: query };
+  await selectMetrics(context, request, { addSamples });
   for (const series of all.values()) {
     const pause = context.checkpoint(1 + series.reducer.held);
     closeStep(series);

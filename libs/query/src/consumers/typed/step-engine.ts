@@ -9,11 +9,12 @@
  */
 import { isCounter, summarisedAs, type AggregationName } from '@ringwatch/metrics';
 import { AGGREGATIONS, type Aggregation } from '@ringwatch/metrics/internal';
-import { expiredGaps, type TimeRange } from '../../model/expiry.ts';
-import { DAY_SECONDS, HOUR_SECONDS } from '../../model/hours.ts';
-import type { Cohort } from '../../port/host-batch.ts';
+import type { TimeRange } from '../../model/expiry.ts';
+import { ceilHour, DAY_SECONDS, HOUR_SECONDS } from '../../model/hours.ts';
+import { selectMetrics, type MetricsRequest } from '../../select/select-metrics.ts';
+import type { SeriesSink } from '../../select/series-sink.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
-import { HistoryReader, type SeriesSink, type Tiers } from '../../sources/summaries/history-reader.ts';
+import type { Intervals } from '../../sources/source.ts';
 import { SeriesTable } from './series-table.ts';
 
 export const BASELINE_DAYS = 15;
@@ -31,22 +32,21 @@ const FIRST_OF_COUNTER = 1;
 const LAST = 4;
 const SERIES_WORK = 20;
 
-export interface StepQuery extends TimeRange, Pick<SeriesSink, 'addReports' | 'addHours' | 'isFull'> {
-  readonly cohort: Cohort;
-  readonly metrics: readonly string[];
+export interface StepQuery
+  extends
+    TimeRange,
+    Pick<SeriesSink, 'addReports' | 'addIntervals'>,
+    Pick<MetricsRequest, 'group' | 'metrics' | 'isFull'> {
   readonly stepSeconds: number;
-  /** Each step must consist of whole windows or hours of these tiers. */
-  readonly tiers: Tiers;
+  /** Each step must consist of whole intervals. */
+  readonly intervals: Intervals;
   readonly aggregationOf: (key: string) => AggregationName;
   /** Receives each series' value in each step in which it has one, once, in no particular order. */
   readonly emit: (key: string, step: number, value: number, hostId: string) => void;
 }
 
 /** Runs the query, and records expired ranges as gaps of the context. */
-export async function reduceSteps(
-  context: QueryContext,
-  query: StepQuery,
-): Promise<{ readonly hasUsedRollups: boolean }> {
+export async function reduceSteps(context: QueryContext, query: StepQuery): Promise<void> {
   const all = new SeriesTable<SeriesSteps>();
   const seriesOf = (hostId: string, key: string): SeriesSteps => {
     const known = all.get(hostId, key);
@@ -54,23 +54,21 @@ export async function reduceSteps(
     context.countSeries(1);
     return all.add(new SeriesSteps(hostId, key, query));
   };
-  const reader = new HistoryReader(context, query.cohort, query.metrics, {
-    ...(query.addReports && { addReports: query.addReports }),
-    ...(query.addHours && { addHours: query.addHours }),
-    ...(query.isFull && { isFull: query.isFull }),
+  const acceptsRollups = (key: string): boolean =>
+    summarisedAs(isCounter(key)).includes(query.aggregationOf(key));
+  const request = { ...query, needed: query, acceptsRollups };
+  await selectMetrics(context, request, {
+    addReports: query.addReports,
+    addIntervals: query.addIntervals,
     addSamples: (hostId, key, times, values) => seriesOf(hostId, key).addSamples(times, values),
     addSummary: (hostId, key, time, stats, at) => seriesOf(hostId, key).addSummary(time, stats, at),
-    acceptsRollups: (key) => summarisedAs(isCounter(key)).includes(query.aggregationOf(key)),
   });
-  await reader.read(query.tiers, query);
-  for (const range of reader.uncovered) context.addGaps(expiredGaps(query.cohort.expiry, range));
   const open = all.values().flatMap((series) => series.finish() ?? []);
   await findBaselines(context, query, open);
   for (const first of open) {
     query.emit(first.key, first.step, first.increase(), first.hostId);
     await context.checkpoint(SERIES_WORK);
   }
-  return { hasUsedRollups: reader.hasUsedRollups };
 }
 
 /** Passes each first step the samples that precede the range, searching back until it has one. */
@@ -83,18 +81,21 @@ async function findBaselines(context: QueryContext, query: StepQuery, all: First
     const wanted = new SeriesTable<FirstStep>();
     for (const first of open) wanted.add(first);
     const hostIds = [...new Set(open.map(({ hostId }) => hostId))];
-    const reader = new HistoryReader(context, { ...query.cohort, hostIds }, query.metrics, {
-      isOptional: true,
+    const start = Math.max(0, Math.floor((query.start - seconds) / alignment) * alignment);
+    const request = {
+      start,
+      // Whole hours can come from rollups, so a round ends at the full hour after the previous round's start.
+      end: Math.min(ceilHour(end), query.start),
+      group: { ...query.group, hostIds },
+      metrics: query.metrics,
+      intervals: { hours: true, windows: hostIds.length > FEW_HOSTS },
+      needed: undefined,
+    };
+    await selectMetrics(context, request, {
       wants: (hostId, key) => wanted.get(hostId, key) !== undefined,
       addSamples: (hostId, key, times, values) => wanted.get(hostId, key)?.addSamples(times, values),
       addSummary: (hostId, key, time, stats, at) => wanted.get(hostId, key)?.addSummary(time, stats, at),
     });
-    const start = Math.max(0, Math.floor((query.start - seconds) / alignment) * alignment);
-    // Whole hours can come from rollups, so a round ends at the full hour after the previous round's start.
-    const aligned = Math.min(Math.ceil(end / HOUR_SECONDS) * HOUR_SECONDS, query.start);
-    const ofReports = hostIds.length <= FEW_HOSTS ? 'rollups' : 'summaries+rollups';
-    const isImported = query.tiers === 'imported' || query.tiers === 'imported+rollups';
-    await reader.read(isImported ? 'imported+rollups' : ofReports, { start, end: aligned });
     end = start;
   }
 }

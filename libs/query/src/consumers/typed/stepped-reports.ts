@@ -19,9 +19,9 @@ import {
 } from '@ringwatch/metrics';
 import { SeriesSelector } from '@ringwatch/metrics/internal';
 import { HOUR_SECONDS } from '../../model/hours.ts';
-import type { Cohort } from '../../port/host-batch.ts';
-import { checkReachable } from '../../port/routing/unreachable.ts';
-import type { HoursPiece } from '../../port/summary-batch.ts';
+import { checkReachable } from '../../port/unreachable.ts';
+import { selectHosts } from '../../select/host-selection.ts';
+import type { SummaryColumns } from '../../sources/batch.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import {
   checkMetrics,
@@ -63,34 +63,32 @@ export async function steppedReports(
     throw invalid('step_invalid', `the step is ${stepSeconds} s; use a finite step of at least 1 s`);
   checkStepCount(range, Math.ceil((range.end - range.start) / stepSeconds), stepsMax);
   const aggregationOf = aggregationChoice(steps.aggregations);
-  let cohort: Cohort | undefined;
-  for await (const { cohorts } of context.read('cohorts', { hostIds: [hostId], metrics }, [hostId]))
-    cohort ??= cohorts[0];
+  const [group] = (await selectHosts(context, { hostIds: [hostId], metrics })).cohorts;
   checkReachable(context.gaps);
-  if (cohort === undefined && context.gaps.length === 0) throw hostNotFound(hostId);
+  if (group === undefined && context.gaps.length === 0) throw hostNotFound(hostId);
   const table = new StepTable(context, stepSeconds, pageSize(request.limit, stepsMax));
-  const result =
-    cohort &&
-    (await reduceSteps(context, {
+  if (group !== undefined)
+    await reduceSteps(context, {
       ...range,
-      cohort,
+      group,
       metrics,
       stepSeconds,
       aggregationOf,
-      tiers: stepSeconds % HOUR_SECONDS === 0 ? 'rollups' : 'reports',
+      intervals: { windows: false, hours: stepSeconds % HOUR_SECONDS === 0 },
       addReports: (times) => table.addReports(times),
-      addHours: (hours) => table.addHours(hours),
+      addIntervals: (hours) => table.addHours(hours),
       isFull: () => table.isFull,
       emit: (key, step, value) => table.set(key, step, value),
-    }));
+    });
   const { reports, nextStart } = table.page(hostId);
-  const tier = result?.hasUsedRollups === true ? 'hours' : 'reports';
+  const tier = table.hasHours ? 'hours' : 'reports';
   const reply = metricsReply(context, request, reports, nextStart);
   return { ...reply, tier, stepSamples: { steps: table.samplesBefore(reply.nextStart) } };
 }
 
 /** Collects the values of the steps of one page. */
 class StepTable {
+  hasHours = false;
   /** The steps that have a report, by their start, ascending. */
   readonly #rows = new Map<
     number,
@@ -119,8 +117,9 @@ class StepTable {
     for (const time of times) this.#count(time, 1, time);
   }
 
-  addHours(hours: HoursPiece['hours']): void {
-    for (const { start, reports } of hours) this.#count(start, reports, undefined);
+  addHours(hours: readonly SummaryColumns[]): void {
+    this.hasHours = true;
+    for (const { start, reports = 0 } of hours) this.#count(start, reports, undefined);
   }
 
   /** The reports behind each step that starts before `end`. */

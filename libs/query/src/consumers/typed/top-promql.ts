@@ -2,7 +2,7 @@
 import { isSystemHost } from '@ringwatch/kernel';
 import { format, METRIC_NAME, type Matcher } from '@ringwatch/promql';
 import { hostOfSeries } from '@ringwatch/samples';
-import { UP } from '../../model/up-series.ts';
+import { UP } from '../../model/up.ts';
 import { selectHosts } from '../../select/host-selection.ts';
 import { SeriesOwners } from '../../select/series-owners.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
@@ -61,7 +61,7 @@ async function labelledHosts(
   const span = { startMs: Math.floor(range.start * 1_000), endMs: Math.ceil(range.end * 1_000) };
   const targets = await listSeries(
     context,
-    { ...span, selectors: [matchers], scope, sources: 'samples' },
+    { ...span, selectors: [matchers], scope, origin: 'imported' },
     Infinity,
   );
   const scraped = targets.map((target) => hostOfSeries((name) => target[name]));

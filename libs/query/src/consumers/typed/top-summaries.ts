@@ -13,15 +13,14 @@
 import { formatSeriesKey, isCounter, summarisedAs } from '@ringwatch/metrics';
 import { METRIC_NAME } from '@ringwatch/promql';
 import { rank } from '@ringwatch/top-k';
-import { aliasSelectorsOf } from '../../model/alias-selector.ts';
-import { expiredGaps, type TimeRange } from '../../model/expiry.ts';
+import { rollupsUntil, type TimeRange } from '../../model/expiry.ts';
 import { INSTANCE } from '../../model/host-labels.ts';
 import { listedValues, SeriesFilter } from '../../model/series-filter.ts';
-import { UP } from '../../model/up-series.ts';
-import type { Cohort } from '../../port/host-batch.ts';
 import { selectHosts } from '../../select/host-selection.ts';
+import { ONLY_SAMPLES, selectMetrics, type SeriesGroup } from '../../select/select-metrics.ts';
+import { derivedReaches } from '../../select/select.ts';
+import type { SeriesSink } from '../../select/series-sink.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
-import { HistoryReader, rollupsUntil, type SeriesSink } from '../../sources/summaries/history-reader.ts';
 import { SeriesBounds, type SummarisedFunction } from './series-bounds.ts';
 import type { TopQuery } from './top-request.ts';
 import { ValueSet } from './value-set.ts';
@@ -30,7 +29,7 @@ const HOST_WORK = 20;
 
 interface HostSeries {
   readonly hostId: string;
-  readonly cohort: Cohort;
+  readonly cohort: SeriesGroup;
   readonly series: SeriesBounds[];
   /** The edges that have a summary of the host. Its other edges are empty, or have been scanned. */
   hasHead: boolean;
@@ -42,7 +41,7 @@ interface Selection {
   /** The whole windows of the range. */
   readonly inner: TimeRange;
   readonly windowSeconds: number;
-  readonly selects: (hostId: string, key: string) => boolean;
+  readonly selects: (cohort: SeriesGroup, hostId: string, key: string) => boolean;
 }
 
 interface TopSink {
@@ -61,10 +60,10 @@ export async function reduceSummaries(
   { add, addImported }: TopSink,
 ): Promise<number | undefined> {
   const { source, range, labels, scope } = query;
-  // PromQL computes `up` from the times of reports.
-  if ('expression' in source || source.name === undefined || source.name === UP) return undefined;
+  if ('expression' in source || source.name === undefined) return undefined;
   const { name, matchers } = source;
-  if (context.hasAliases && aliasSelectorsOf(matchers).length > 0) return undefined;
+  // Derived series have no summaries.
+  if (derivedReaches(context, matchers).length > 0) return undefined;
   const filter = new SeriesFilter(matchers);
   const isSummarised = summarisedAs(isCounter(name)).some((known) => known === query.function);
   if (!isSummarised || !filter.matchesName(name)) return undefined;
@@ -79,8 +78,8 @@ export async function reduceSummaries(
   };
   if (inner.start >= inner.end) return undefined;
   hosts.checkCost(range, true);
-  const selects = (hostId: string, key: string) =>
-    !needsLabels || filter.matches(hosts.labelsOf(hostId, key));
+  const selects = (cohort: SeriesGroup, hostId: string, key: string): boolean =>
+    !needsLabels || filter.matches(hosts.labelsOf(cohort, hostId, key));
   const fleet = new FleetBounds(context, query, { metrics, inner, windowSeconds, selects });
   for (const cohort of hosts.cohorts) await fleet.readSummaries(cohort);
   // The host of an imported series need not be its `instance`.
@@ -109,11 +108,11 @@ class FleetBounds {
     return this.#hosts.size;
   }
 
-  async readSummaries(cohort: Cohort): Promise<void> {
+  async readSummaries(cohort: SeriesGroup): Promise<void> {
     const { range } = this.query;
     const { metrics, inner, windowSeconds } = this.selection;
     // An edge among the rollups is scanned, because a wider read could include an hour outside the range.
-    const boundary = rollupsUntil(cohort);
+    const boundary = rollupsUntil(cohort.expiry);
     const widensHead = range.start < inner.start && inner.start > boundary;
     const widensTail = range.end > inner.end && inner.end >= boundary;
     const start = widensHead ? inner.start - windowSeconds : range.start;
@@ -125,13 +124,9 @@ class FleetBounds {
       series.addEdge(time, stats, at);
       (this.#hosts.get(hostId) as HostSeries)[time < inner.start ? 'hasHead' : 'hasTail'] = true;
     };
-    const sink = { ...this.#sampleSink(cohort), addSummary, sampleRange: range };
-    const reader = new HistoryReader(this.context, cohort, metrics, sink);
-    await reader.read('summaries+rollups', { start, end });
-    for (const uncovered of reader.uncovered) {
-      const part = { start: Math.max(uncovered.start, range.start), end: Math.min(uncovered.end, range.end) };
-      if (part.start < part.end) this.context.addGaps(expiredGaps(cohort.expiry, part));
-    }
+    const intervals = { windows: true, hours: true };
+    const request = { start, end, group: cohort, metrics, intervals, sampleRange: range, needed: range };
+    await selectMetrics(this.context, request, { ...this.#sampleSink(cohort), addSummary });
   }
 
   /** Includes every host without finite bounds, so each host that is left out has a finite value. */
@@ -153,7 +148,7 @@ class FleetBounds {
     return hosts.filter((_, i) => (best[i] as number) >= threshold);
   }
 
-  async scanEdges(cohort: Cohort, candidates: readonly HostSeries[]): Promise<void> {
+  async scanEdges(cohort: SeriesGroup, candidates: readonly HostSeries[]): Promise<void> {
     const { range } = this.query;
     const { metrics, inner } = this.selection;
     const edges = [
@@ -163,13 +158,14 @@ class FleetBounds {
     for (const [has, edge] of edges) {
       const hostIds = candidates.flatMap((host) => (host.cohort === cohort && host[has] ? host.hostId : []));
       if (hostIds.length === 0) continue;
-      const reader = new HistoryReader(
-        this.context,
-        { ...cohort, hostIds },
+      const request = {
+        ...edge,
+        group: { ...cohort, hostIds },
         metrics,
-        this.#sampleSink(cohort),
-      );
-      await reader.read('reports', edge);
+        intervals: ONLY_SAMPLES,
+        needed: undefined,
+      };
+      await selectMetrics(this.context, request, this.#sampleSink(cohort));
     }
   }
 
@@ -181,7 +177,7 @@ class FleetBounds {
     return bounds.combine(this.query.together);
   }
 
-  #sampleSink(cohort: Cohort): SeriesSink {
+  #sampleSink(cohort: SeriesGroup): SeriesSink {
     return {
       wants: (hostId, key) => this.#series.get(key)?.get(hostId) !== null,
       addSamples: (hostId, key, times, values) =>
@@ -189,12 +185,12 @@ class FleetBounds {
     };
   }
 
-  #seriesOf(cohort: Cohort, hostId: string, key: string): SeriesBounds | null {
+  #seriesOf(cohort: SeriesGroup, hostId: string, key: string): SeriesBounds | null {
     let byHost = this.#series.get(key);
     if (byHost === undefined) this.#series.set(key, (byHost = new Map()));
     const known = byHost.get(hostId);
     if (known !== undefined) return known;
-    const isSelected = this.selection.selects(hostId, key);
+    const isSelected = this.selection.selects(cohort, hostId, key);
     const series = isSelected ? new SeriesBounds(this.query.function as SummarisedFunction) : null;
     byHost.set(hostId, series);
     if (series === null) return null;

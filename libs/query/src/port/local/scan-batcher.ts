@@ -7,7 +7,7 @@ import type { HostPart, RowRun } from '@ringwatch/replica/internal';
 import { cachedLabelsOf } from '../../model/host-labels.ts';
 import { sizeOfRollups, type RollupPart } from '../../model/rollup-request.ts';
 import type { SeriesFilter } from '../../model/series-filter.ts';
-import { UP } from '../../model/up-series.ts';
+import { UP } from '../../model/up.ts';
 import { sizeOfPart, type ImportedPart } from '../imported-part.ts';
 import type { ScanBatch, ScannedHost, ScannedSchema, ScanRequest } from '../scan-batch.ts';
 

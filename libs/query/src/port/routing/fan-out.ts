@@ -19,7 +19,7 @@ import { ReplicaChoice, type Choice, type ReplicaAddress, type ReplicaDirectory 
 import { RequestSplitter } from './request-splitter.ts';
 import { ROUTED_KINDS, type RoutedKind } from './routed-kinds.ts';
 import { isSilence } from './silence.ts';
-import { unreachableGap } from './unreachable.ts';
+import { unreachableGap } from '../unreachable.ts';
 
 /** The concurrent calls of one read. A scan may exceed it for the partition that its consumer waits for. */
 export const CALLS_MAX = 16;

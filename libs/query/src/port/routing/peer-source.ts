@@ -2,7 +2,7 @@
 import type { ReadFrame, ReadRequest } from '@ringwatch/contracts';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { withHeartbeats } from '../../runtime/heartbeats.ts';
-import { serveRead } from '../legacy/remote-reader.ts';
+import { serveRead } from '../legacy/unrouted-read.ts';
 import type { PartitionReader, ReadContext, ReadKind } from '../partition-reader.ts';
 import { checkedRead, framesOf, messagesOf, type ReadCall } from '../read-frames.ts';
 import type { ReplicaSource, RoutedRead, SourceMessage } from '../replica-source.ts';

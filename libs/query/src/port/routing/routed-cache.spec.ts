@@ -48,8 +48,8 @@ test('the cache neither hides an unreachable partition nor keeps the partial res
     ...range,
   };
   const query = async () => {
-    const context = model.bench.context(model.reader, undefined, { resultCache: model.results });
-    const { data, end } = await runPrometheusQuery(request, context);
+    const context = model.bench.context(model.reader);
+    const { data, end } = await runPrometheusQuery(request, context, model.results);
     const isCached = model.results.takeUsage().hits > 0;
     return { data: Buffer.concat(data).toString(), partial: end.completeness?.partial, isCached };
   };

@@ -12,7 +12,7 @@ import { PARTITIONS, reportOf } from '../../query-bench.suite.ts';
 import { selectHosts } from '../../select/host-selection.ts';
 import { metricsEvents } from '../../service/metrics-events.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
-import { scanColumns } from '../../sources/windows/scan-tables.ts';
+import { scanTables } from '../../sources/windows/scan-tables.ts';
 import { LocalReader } from '../local/local-reader.ts';
 import type { PartitionReader, Read } from '../partition-reader.ts';
 import type { ScanBatch } from '../scan-batch.ts';
@@ -129,11 +129,8 @@ const scanWith =
   async (context, range) => {
     const rows: Row[] = [];
     const request = { ...range, matchers: parseSelector('load'), content };
-    for await (const { host, times, columns } of scanColumns(context, {
-      ...request,
-      selectorOf: () => (key) => key,
-    }))
-      rows.push([host.hostId, [...times], Array.from(columns, ({ values }) => [...values])]);
+    for await (const { host, series } of scanTables(context, { ...request, unit: 's' }))
+      rows.push([host.hostId, series.map(({ timestamps, values }) => [[...timestamps], [...values]])]);
     return rows;
   };
 
@@ -143,9 +140,10 @@ const stepsOf =
     const rows: Row[] = [];
     const emit = (_: string, step: number, value: number, hostId: string) =>
       void rows.push([hostId, step, value]);
-    const query = { ...range, tiers, metrics: ['load'], stepSeconds: HOUR, emit };
-    for (const cohort of (await selectHosts(context, { metrics: ['load'] })).cohorts)
-      await reduceSteps(context, { ...query, cohort, aggregationOf: () => 'avg' });
+    const intervals = { windows: tiers === 'summaries', hours: tiers === 'rollups' };
+    const query = { ...range, intervals, metrics: ['load'], stepSeconds: HOUR, emit };
+    for (const group of (await selectHosts(context, { metrics: ['load'] })).cohorts)
+      await reduceSteps(context, { ...query, group, aggregationOf: () => 'avg' });
     return sorted(rows);
   };
 

@@ -5,14 +5,19 @@
 import type { ExporterAlias } from '@ringwatch/metrics/internal';
 import type { Series } from '@ringwatch/promql';
 import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
-import { joinSeries, type RolledSeries, type SeriesRollup } from '../../model/rolled-series.ts';
+import {
+  joinSeries,
+  type KeyedSeries,
+  type RolledSeries,
+  type SeriesRollup,
+} from '../../model/rolled-series.ts';
 
 type Convert = NonNullable<ExporterAlias['convert']>;
 
-export function withPlaceholders(series: RolledSeries): Series {
+export function withPlaceholders(series: KeyedSeries): Series {
   if (series.rolled === undefined) return series;
   const timestamps = Float64Array.from(series.rolled.rollups, placeholderMs);
-  return joinSeries(series, { labels: series.labels, timestamps, values: timestamps });
+  return joinSeries(series, { key: series.key, labels: series.labels, timestamps, values: timestamps });
 }
 
 /** Replaces the placeholders in `alias` with the rollups of `source`. */

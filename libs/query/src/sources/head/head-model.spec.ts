@@ -2,13 +2,13 @@ import { PartitionState } from '@ringwatch/partition';
 import { Origin, PartitionHead } from '@ringwatch/series-index';
 import { afterEach, expect, test, vi } from 'vitest';
 import { seedCount } from '../../../../../tools/services/seeds.mjs';
+import { Planner } from '../../select/planner.ts';
 import type { FeedEvent } from './feed-protocol.ts';
 import { FeedWriter } from './feed-writer.ts';
 import { HeadFeed } from './head-feed.ts';
 import { HeadModel } from './head-model.suite.ts';
 import { HostOrigin } from './host-origin.ts';
 import { HostPages } from './host-pages.ts';
-import { ReadPlan } from './read-plan.ts';
 
 const SEEDS = seedCount('HEAD_MODEL_SEEDS', { quick: 2, full: 120 });
 const OPERATIONS = 25;
@@ -107,8 +107,7 @@ const BUGS: Record<string, () => unknown> = {
     });
   },
   'a query overtakes the feed': () => vi.spyOn(HeadFeed.prototype, 'flush').mockReturnValue(),
-  'scopes do not apply': () =>
-    vi.spyOn(ReadPlan.prototype, 'admits').mockImplementation(({ isRemoved }) => !isRemoved),
+  'scopes do not apply': () => vi.spyOn(Planner.prototype, 'admits').mockReturnValue(true),
 };
 
 test.each(Object.entries(BUGS))(

@@ -4,7 +4,7 @@ import { METRIC_NAME, type Labels } from '@ringwatch/promql';
 import { Origin, PartitionHead } from '@ringwatch/series-index';
 import { expiredUntil, expiryOf, type HostRetention } from '../../model/expiry.ts';
 import { seriesLabels, targetLabels } from '../../model/host-labels.ts';
-import { UP_KEY } from '../../model/up-series.ts';
+import { UP_KEY } from '../../model/up.ts';
 import type { OriginEvent } from './feed-protocol.ts';
 import type { HostPages } from './host-pages.ts';
 
@@ -16,6 +16,7 @@ const NO_LABELS: Labels = Object.create(null);
 
 export class HostOrigin extends Origin {
   readonly hostId: string;
+  readonly kind: 'imported' | 'reported';
   /** The labels that all series of the reports carry. Undefined for imported series. */
   readonly target: Labels | undefined;
   readonly retention: HostRetention;
@@ -46,6 +47,7 @@ export class HostOrigin extends Origin {
   ) {
     super(fromMs);
     this.hostId = hostId;
+    this.kind = labels === undefined ? 'imported' : 'reported';
     this.target = labels && targetLabels(hostId, labels);
     this.oldestMs = oldestMs;
     this.retention = retention;

@@ -1,87 +1,77 @@
 /**
  * Serves a listing from the index. If the index cannot tell whether a series existed in the range, its host
- * is added to the plan's scans.
+ * is left to later sources.
  */
 import type { Labels } from '@ringwatch/promql';
 import { listValues, type Steps } from '@ringwatch/series-index';
-import { upReachMs } from '../../model/up-series.ts';
+import { upReachMs } from '../../model/up.ts';
+import { isListingFull } from '../listings.ts';
+import type { Listing } from '../source.ts';
+import type { HeadPlan } from './head-plan.ts';
 import type { HostedHead, HostOrigin } from './host-origin.ts';
-import type { ReadPlan } from './read-plan.ts';
 
 const SERIES_PER_STEP = 512;
 const SERIES_WORK = 20;
 
 export class IndexListing {
   constructor(
-    private readonly plan: ReadPlan,
+    private readonly plan: HeadPlan,
+    private readonly listing: Listing,
     private readonly nowMs: number,
   ) {}
 
-  /** Calls `visit` with each matching series, until it returns false. */
-  series(visit: (labels: Labels) => boolean): Steps<void> {
-    return this.#forEachMatch(
-      (origin, id) => !this.#isListed(origin, id) || visit(origin.head.index.labelsOf(id)),
-    );
-  }
-
-  *values(name: string, found: Set<string>): Steps<void> {
-    const wants = (value: string): boolean => !found.has(value);
-    if (this.plan.request.needs === 'postings') {
-      for (const { head } of this.plan.heads)
-        yield* this.#walk(head, name, wants, (value) => found.add(value));
-      return;
+  *run(): Steps<void> {
+    const { plan, listing } = this;
+    if (listing.of === 'series' || plan.needs !== 'postings') return yield* this.#addMatches();
+    const { found } = listing;
+    for (const { head } of plan.heads) {
+      if (listing.of === 'values') yield* this.#walk(head, listing.name, (value) => !found.has(value));
+      else
+        for (const name of head.index.names())
+          if (!found.has(name)) yield* this.#walk(head, name, () => !found.has(name));
     }
-    yield* this.#forEachMatch((origin, id) => {
-      const value = origin.head.index.labelOf(id, name);
-      if (value !== '' && wants(value) && this.#isListed(origin, id)) found.add(value);
-      return true;
-    });
   }
 
-  *names(found: Set<string>): Steps<void> {
-    if (this.plan.request.needs !== 'postings')
-      return yield* this.series((labels) => {
-        for (const name in labels) found.add(name);
-        return true;
-      });
-    for (const { head } of this.plan.heads)
-      for (const name of head.index.names())
-        if (!found.has(name))
-          yield* this.#walk(
-            head,
-            name,
-            () => !found.has(name),
-            () => found.add(name),
-          );
-  }
-
-  #walk(
-    head: HostedHead,
-    name: string,
-    wants: (value: string) => boolean,
-    add: (value: string) => void,
-  ): Steps<void> {
+  #walk(head: HostedHead, name: string, wants: (value: string) => boolean): Steps<void> {
     const accepts = (id: number, value: string): boolean => {
       const origin = head.originOf(id);
       if (!this.plan.admits(origin) || !this.#isListed(origin, id)) return false;
-      add(value);
+      this.#add(origin, id, { [name]: value });
       return true;
     };
     return listValues(head.index, name, { wants, accepts });
   }
 
-  *#forEachMatch(visit: (origin: HostOrigin, id: number) => boolean): Steps<void> {
+  *#addMatches(): Steps<void> {
     let visited = 0;
     for (const { matches } of this.plan.heads) {
       for (const { origin, ids, matchesUp } of matches) {
         for (const id of matchesUp ? [origin.upId, ...ids] : ids) {
-          const continues = visit(origin, id);
-          if (!continues) return;
+          if (isListingFull(this.listing)) return;
+          this.#addMatch(origin, id);
           visited++;
           if (visited % SERIES_PER_STEP === 0) yield SERIES_PER_STEP * SERIES_WORK;
         }
       }
     }
+  }
+
+  #addMatch(origin: HostOrigin, id: number): void {
+    const { listing } = this;
+    const { index } = origin.head;
+    if (listing.of !== 'values') {
+      if (this.#isListed(origin, id)) this.#add(origin, id, index.labelsOf(id));
+      return;
+    }
+    const value = index.labelOf(id, listing.name);
+    if (value !== '' && !listing.found.has(value) && this.#isListed(origin, id))
+      this.#add(origin, id, { [listing.name]: value });
+  }
+
+  #add({ hostId, kind, head, upId }: HostOrigin, id: number, labels: Labels): void {
+    // The computed `up` outlives the reports.
+    const lifetime = id === upId ? this.plan.request : head.lifetimeOf(id);
+    this.listing.add({ hostId, origin: kind, labels, lifetime });
   }
 
   #isListed(origin: HostOrigin, id: number): boolean {
@@ -93,7 +83,7 @@ export class IndexListing {
     if (!head.mayHaveSamples(id, startMs, endMs)) return false;
     const keptFromMs = Math.max(startMs, origin.expiredUntilMs(startMs, this.nowMs) + 1);
     if (head.hasSampleIn(id, { startMs: keptFromMs, endMs })) return true;
-    this.plan.scannedHosts.add(origin.hostId);
+    this.plan.omittedHosts.add(origin.hostId);
     return false;
   }
 }

@@ -3,12 +3,12 @@ import type { SeriesKey } from '@ringwatch/metrics';
 import type { SampleBuffer, Samples, TimeSpan } from '@ringwatch/series-index';
 import { parseStoredKey } from '../../model/host-labels.ts';
 import { labelsOfKey } from '../../model/key-labels.ts';
-import { UP } from '../../model/up-series.ts';
+import type { KeyedSeries } from '../../model/rolled-series.ts';
+import { UP } from '../../model/up.ts';
 import { scanRangeOf, type ScanRequest } from '../../port/scan-batch.ts';
+import { alignValues, presentSamples, REPORTS_KEY, roundToMs, type Batch } from '../batch.ts';
 import type { QueryContext } from '../query-context.ts';
-import type { HostColumns } from '../windows/host-decoder.ts';
-import { presentSamples } from '../windows/host-series.ts';
-import { scanColumns, scanTables } from '../windows/scan-tables.ts';
+import { scanTables } from '../windows/scan-tables.ts';
 import { UNREPORTED_UP, type HostOrigin } from './host-origin.ts';
 
 const SERIES_WORK = 300;
@@ -58,9 +58,8 @@ export async function loadKeys(load: Load): Promise<void> {
 
 async function loadImported(load: Load): Promise<void> {
   const { context } = load;
-  const scan = { ...requestOf(load), content: 'samples', selectorOf: () => () => undefined } as const;
+  const scan = { ...requestOf(load), content: 'samples', unit: 'ms' } as const;
   for await (const decoded of scanTables(context, scan)) {
-    if (!('series' in decoded)) continue;
     const origin = originOf(load, decoded.host.hostId);
     for (const series of decoded.series) {
       const pause = store(load, origin, origin.head.intern(origin, series.labels), series);
@@ -71,22 +70,24 @@ async function loadImported(load: Load): Promise<void> {
 }
 
 async function loadReports(load: Load): Promise<void> {
-  const keys = new Map<string, SeriesKey>();
-  const parse = (key: string): SeriesKey => {
-    const parsed = keys.get(key) ?? parseStoredKey(key);
-    keys.set(key, parsed);
-    return parsed;
-  };
-  const scan = { ...requestOf(load), content: 'reports', selectorOf: () => parse } as const;
-  for await (const columns of scanColumns(load.context, scan)) {
-    await storeReports(load, originOf(load, columns.host.hostId), columns);
-    load.onGrown();
+  const scan = { ...requestOf(load), content: 'reports', unit: 's' } as const;
+  let ofHost: Batch[] = [];
+  for await (const batch of scanTables(load.context, scan)) {
+    if (ofHost.length > 0 && batch.series[0]?.key === REPORTS_KEY) {
+      await storeReports(load, ofHost);
+      ofHost = [];
+    }
+    ofHost.push(batch);
   }
+  if (ofHost.length > 0) await storeReports(load, ofHost);
 }
 
-async function storeReports(load: Load, origin: HostOrigin, reports: HostColumns<SeriesKey>): Promise<void> {
-  const timestamps = reports.times.map((time) => Math.round(time * 1_000));
-  if (timestamps.some((timeMs, row) => timeMs / 1_000 !== reports.times[row])) origin.isVerbatim = false;
+/** @param batches all batches of one host. */
+async function storeReports(load: Load, batches: readonly Batch[]): Promise<void> {
+  const origin = originOf(load, (batches[0] as Batch).host.hostId);
+  const [reports, ...all] = batches.flatMap(({ series }) => series) as [KeyedSeries, ...KeyedSeries[]];
+  const timestamps = roundToMs(reports.timestamps);
+  if (timestamps.some((timeMs, row) => timeMs / 1_000 !== reports.timestamps[row])) origin.isVerbatim = false;
   let ups: Float64Array = new Float64Array(timestamps.length).fill(UNREPORTED_UP);
   // An earlier load with a gap may have stored a report that loses its timestamp to a stored report.
   const retain = (id: number, kept: Float64Array): void =>
@@ -94,12 +95,14 @@ async function storeReports(load: Load, origin: HostOrigin, reports: HostColumns
   // Most keys are in the host's current schema, and need no lookup of their labels.
   const currentIds = new Map(origin.schema?.texts.map((key, column) => [key, origin.ids[column]]));
   const absent = new Set(origin.reportedIds.filter((id) => id !== origin.upId));
-  for (const { key, tag, values } of reports.columns) {
+  for (const series of all) {
+    const { key } = series;
+    const values = alignValues(series, reports.timestamps);
     if (key === UP) {
       ups = values.map((value) => (Number.isNaN(value) ? UNREPORTED_UP : value));
       continue;
     }
-    const id = currentIds.get(key) ?? origin.internReported(tag);
+    const id = currentIds.get(key) ?? origin.internReported(parseStoredKey(key));
     const samples = presentSamples(timestamps, values);
     if (absent.has(id)) retain(id, samples.timestamps);
     absent.delete(id);
@@ -110,12 +113,13 @@ async function storeReports(load: Load, origin: HostOrigin, reports: HostColumns
   // The last of several reports within one millisecond decides `up`. Both series must keep the same rows.
   const isLast = (_: number, row: number): boolean => timestamps[row] !== timestamps[row + 1];
   const distinct = timestamps.filter(isLast);
-  const intervals = (reports.intervals as Float64Array).filter(isLast);
+  const intervals = reports.values.filter(isLast);
   const pauses = [
     store(load, origin, origin.upId, { timestamps: distinct, values: ups.filter(isLast) }),
     store(load, origin, origin.intervalId, { timestamps: distinct, values: intervals }),
   ];
   for (const pause of pauses) await pause;
+  load.onGrown();
 }
 
 /** Leaves the complete part of the origin alone, because the scan may turn out to have a gap. */

@@ -8,9 +8,7 @@ import { markReused } from '@ringwatch/promql/internal';
 import { Selector, type Steps } from '@ringwatch/series-index';
 import { LRUCache } from 'lru-cache';
 import { compareCodeUnits } from '../../model/scan-order.ts';
-import { hasSameTarget, hostsOfSelector, reportHostsOf, type HostIds } from '../../model/selector-hosts.ts';
-import { SeriesFilter } from '../../model/series-filter.ts';
-import { UP } from '../../model/up-series.ts';
+import { hasSameTarget } from '../../model/selector-hosts.ts';
 import type { HostedHead, HostOrigin } from './host-origin.ts';
 
 /** Estimated sizes. A label set includes the keys and the JSON that queries derive from it. */
@@ -55,10 +53,6 @@ interface PartitionMatches {
 }
 
 export class Selection {
-  /** The only hosts that can have matching series, and matching reports. Undefined: any host. */
-  readonly hostIds: HostIds;
-  readonly reportHostIds: HostIds;
-  readonly mayMatchUp: boolean;
   readonly #selector: Selector;
   readonly #partitions = new WeakMap<HostedHead, PartitionMatches>();
 
@@ -67,9 +61,6 @@ export class Selection {
     private readonly onGrown: (bytes: number) => void,
   ) {
     this.#selector = new Selector(matchers);
-    this.hostIds = hostsOfSelector(matchers);
-    this.reportHostIds = reportHostsOf(matchers);
-    this.mayMatchUp = new SeriesFilter(matchers.filter(({ name }) => name === METRIC_NAME)).matchesName(UP);
   }
 
   /** The matches. Undefined if they need an {@link update}. */

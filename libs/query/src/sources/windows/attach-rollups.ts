@@ -6,12 +6,13 @@ import {
   estimateFirstValues,
   rollupOfCounter,
   rollupOfGauge,
+  type KeyedSeries,
   type SeriesRollup,
 } from '../../model/rolled-series.ts';
 import { ROW_CELLS, type RollupPart } from '../../model/rollup-request.ts';
 import type { ScanRequest } from '../../port/scan-batch.ts';
+import type { Batch } from '../batch.ts';
 import type { QueryContext } from '../query-context.ts';
-import type { KeyedSeries } from './page-decoder.ts';
 
 /** The work that decoding a rollup counts as, in samples. */
 const ROLLUP_WORK = 30;
@@ -23,20 +24,19 @@ export interface AttachOptions extends Pick<ScanRequest, 'rollups'> {
   readonly parts: readonly RollupPart[];
   /** Returns undefined for a series that is not selected. */
   readonly labelsOf: (key: string) => Labels | undefined;
-  readonly countsSeries?: boolean;
 }
 
 type Decode = () => SeriesRollup[];
 
 /**
- * Yields the series of `groups`, and between them, in the order of the keys, those that have only rollups.
+ * Yields the series of `batches`, and between them, in the order of the keys, those that have only rollups.
  */
 export async function* attachRollups(
   context: QueryContext,
-  groups: AsyncIterable<readonly KeyedSeries[]>,
+  batches: AsyncIterable<Batch>,
   options: AttachOptions,
 ): AsyncGenerator<KeyedSeries> {
-  const { parts, labelsOf, countsSeries = true } = options;
+  const { parts, labelsOf } = options;
   const decoders = await indexParts(context, parts);
   const expired = parts[0]?.expired ?? [];
   const attach = async (series: KeyedSeries): Promise<KeyedSeries> => {
@@ -56,15 +56,12 @@ export async function* attachRollups(
       const key = descending.pop() as string;
       const labels = decoders.has(key) ? labelsOf(key) : undefined;
       const series = labels && (await attach({ key, labels, timestamps: NO_SAMPLES, values: NO_SAMPLES }));
-      if (series?.rolled === undefined) continue;
-      if (countsSeries) context.countSeries(1);
-      yield series;
+      if (series?.rolled !== undefined) yield series;
     }
   }
-  for await (const group of groups) {
-    for (const series of group) {
-      // The series of reports are in the order of their first appearance, so a smaller key may still follow.
-      if (parts[0]?.isImported === true) yield* seriesBefore(series.key);
+  for await (const batch of batches) {
+    for (const series of batch.series) {
+      yield* seriesBefore(series.key);
       yield await attach(series);
     }
   }

@@ -3,60 +3,39 @@ import { Fault } from '@ringwatch/kernel';
 import { chunkSchemaHash, justAfter, openChunk } from '@ringwatch/metrics';
 import { declaredRows } from '@ringwatch/metrics/internal';
 import type { Missing } from '@ringwatch/replica';
-import type {
-  ScanBatch,
-  ScannedHost,
-  ScannedSchema,
-  ScanRequest,
-  ScanTarget,
-} from '../../port/scan-batch.ts';
+import { seriesLabels, targetLabels } from '../../model/host-labels.ts';
+import type { KeyedSeries } from '../../model/rolled-series.ts';
+import { UP_KEY } from '../../model/up.ts';
+import type { ScanBatch, ScannedHost, ScannedSchema } from '../../port/scan-batch.ts';
+import { createBatch, presentSamples, REPORTS_KEY, roundToMs, type Batch } from '../batch.ts';
 import type { QueryContext } from '../query-context.ts';
 import { Column, HostTable, type ColumnMap } from './host-table.ts';
+import type { ColumnScan, ScanSelection } from './scan-selection.ts';
 
 /** The work that a host and a chunk count as, besides their samples. */
 export const HOST_WORK = 500;
 export const CHUNK_WORK = 300;
-
-export interface ColumnScan<T> extends ScanRequest, ScanTarget {
-  readonly content: 'samples' | 'reports';
-  /** Returns the function that accepts a series key of the host, with a tag for it, or returns undefined. */
-  readonly selectorOf: (host: ScannedHost) => (key: string) => T | undefined;
-  /** Narrows the keys of a schema, for a selection that depends on which other keys the schema has. */
-  readonly keysOf?: (schema: ScannedSchema) => readonly string[];
-  /** False if the caller counts series itself, because it scans the same series several times. */
-  readonly countsSeries?: boolean;
-}
-
-export interface HostColumns<T> {
-  readonly host: ScannedHost;
-  /** The timestamp of each report in Unix seconds, strictly ascending. */
-  readonly times: Float64Array;
-  /** For the content `reports`: the interval of each report in milliseconds, or 0 if it states none. */
-  readonly intervals: Float64Array | undefined;
-  /** The tags of all selected series, including those without a column. */
-  readonly tags: readonly T[];
-  /** A column has a value for each report; NaN means absent. Columns are made one at a time, on demand. */
-  readonly columns: Iterable<{ readonly key: string; readonly tag: T; readonly values: Float64Array }>;
-}
+/** A batch has about this many cells, which bounds the time and memory of one decoding step. */
+export const BATCH_CELLS = 256 * 1024;
 
 export function corruptChunkGap(hostId: string, { detail }: Fault): Missing {
   return { what: 'report', why: `packed reports of ${hostId} cannot be read: ${detail}`, cause: 'corrupt' };
 }
 
-export class HostDecoder<T> {
+export class HostDecoder {
   readonly #table: HostTable;
-  /** By series key; undefined for a key that the selector rejects. */
-  readonly #series = new Map<string, { readonly tag: T; readonly column: Column } | undefined>();
+  /** By series key. */
+  readonly #columns = new Map<string, Column>();
   readonly #maps = new Map<string, ColumnMap>();
+  readonly #scan: ColumnScan;
 
   constructor(
     private readonly context: QueryContext,
-    private readonly request: ColumnScan<T>,
-    private readonly schemas: ReadonlyMap<string, ScannedSchema>,
+    private readonly selection: ScanSelection,
     private readonly host: ScannedHost,
-    private readonly select: (key: string) => T | undefined,
   ) {
-    this.#table = new HostTable({ intervals: request.content === 'reports', ranks: host.mayConflict });
+    this.#scan = selection.scan;
+    this.#table = new HostTable({ intervals: this.#scan.content === 'reports', ranks: host.mayConflict });
   }
 
   /** Decodes one part, and advances the cursor past its data. @returns the number of samples. */
@@ -65,14 +44,14 @@ export class HostDecoder<T> {
     const chunks = part.chunkBytes.map((size) => bytes.subarray(cursor.byte, (cursor.byte += size)));
     const chunkRows = chunks.reduce((sum, chunk) => sum + declaredRows(chunk), 0);
     // Chunks cover whole windows, so most of their rows may follow the range.
-    const storedRows = this.request.end > part.newest ? chunkRows : 0;
+    const storedRows = this.#scan.end > part.newest ? chunkRows : 0;
     this.#table.expect(part.runs.reduce((sum, { rows }) => sum + rows, storedRows));
     for (const chunk of chunks) {
       samples += this.#addChunk(chunk, part.storeEnd, nowMs);
       this.context.checkMemory(this.#table.memory.bytes);
     }
     for (const { schema: hash, rank, rows } of part.runs) {
-      const schema = this.schemas.get(hash) as ScannedSchema;
+      const schema = this.selection.schemas.get(hash) as ScannedSchema;
       const [map, stride] = [this.#mapOf(schema), 2 + schema.columns.length];
       this.#table.addRows(cells, cursor.cell, rows, stride, map, rank);
       cursor.cell += rows * stride;
@@ -83,37 +62,43 @@ export class HostDecoder<T> {
     return samples;
   }
 
-  finish(): HostColumns<T> {
+  /** Call it after the last part. */
+  *batches(): Generator<Batch> {
     const table = this.#table;
+    const { unit, content } = this.#scan;
+    const { hostId, labels: hostLabels } = this.host;
+    const head = { host: { hostId, latest: this.host }, origin: 'reported', unit } as const;
+    const target = targetLabels(hostId, hostLabels);
     const order = table.order();
-    const series = this.#series;
-    const columns = function* (): Generator<{ key: string; tag: T; values: Float64Array }> {
-      for (const [key, selected] of series) {
-        if (selected === undefined || selected.column.length === 0) continue;
-        yield { key, tag: selected.tag, values: table.valuesOf(selected.column, order) };
-      }
-    };
-    const intervals = this.request.content === 'reports' ? table.valuesOf(table.intervals, order) : undefined;
-    const tags = [...series.values()].flatMap((selected) => (selected ? [selected.tag] : []));
-    return {
-      host: this.host,
-      times: table.valuesOf(table.times, order),
-      intervals,
-      tags,
-      columns: columns(),
-    };
+    const times = table.valuesOf(table.times, order);
+    const timestamps = unit === 'ms' ? roundToMs(times) : times;
+    let series: KeyedSeries[] = [];
+    if (content === 'reports') {
+      const values = table.valuesOf(table.intervals, order);
+      series.push({ key: REPORTS_KEY, labels: seriesLabels(target, UP_KEY), timestamps, values });
+    }
+    for (const key of [...this.#columns.keys()].sort()) {
+      const column = this.#columns.get(key) as Column;
+      if (column.length === 0) continue;
+      const labels = seriesLabels(target, this.selection.parse(key));
+      series.push({ key, labels, ...presentSamples(timestamps, table.valuesOf(column, order)) });
+      if (series.length * times.length < BATCH_CELLS) continue;
+      yield createBatch(head, series);
+      series = [];
+    }
+    if (series.length > 0) yield createBatch(head, series);
   }
 
   #addChunk(bytes: Uint8Array, storeEnd: number, nowMs: number): number {
-    const schema = this.schemas.get(chunkSchemaHash(bytes));
+    const schema = this.selection.schemas.get(chunkSchemaHash(bytes));
     const map = schema && this.#mapOf(schema);
-    if (map?.targets.length === 0 && this.request.content === 'samples' && !this.host.mayConflict) return 0;
+    if (map?.targets.length === 0 && this.#scan.content === 'samples' && !this.host.mayConflict) return 0;
     try {
       const chunk = openChunk(bytes);
       if (map === undefined || chunk.columns !== schema?.width)
         throw new Fault('data_loss', `schema ${chunk.schemaHash} is not in the store`);
-      const start = Math.max(this.request.start, justAfter(nowMs / 1_000 - chunk.lifetimeSeconds));
-      const rows = this.#table.addChunk(chunk, map, start, Math.min(this.request.end, storeEnd));
+      const start = Math.max(this.#scan.start, justAfter(nowMs / 1_000 - chunk.lifetimeSeconds));
+      const rows = this.#table.addChunk(chunk, map, start, Math.min(this.#scan.end, storeEnd));
       return rows * Math.max(1, map.targets.length);
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
@@ -123,23 +108,13 @@ export class HostDecoder<T> {
   }
 
   #mapOf(schema: ScannedSchema): ColumnMap {
-    const { hash, keys, columns } = schema;
+    const { hash, columns } = schema;
     const known = this.#maps.get(hash);
     if (known !== undefined) return known;
     const map = { sources: [] as number[], positions: [] as number[], targets: [] as Column[] };
-    const mapped = new Set<Column>();
-    const narrowed = this.request.keysOf && new Set(this.request.keysOf(schema));
-    for (const [position, key] of keys.entries()) {
-      if (narrowed?.has(key) === false) continue;
-      if (!this.#series.has(key)) {
-        const tag = this.select(key);
-        this.#series.set(key, tag === undefined ? undefined : { tag, column: new Column() });
-        if (tag !== undefined && this.request.countsSeries !== false) this.context.countSeries(1);
-      }
-      const column = this.#series.get(key)?.column;
-      // Two keys of release 529322a may have become one key.
-      if (column === undefined || mapped.has(column)) continue;
-      mapped.add(column);
+    for (const [key, position] of this.selection.positionsIn(schema, this.selection.selectorOf(this.host))) {
+      const column = this.#columns.get(key) ?? new Column();
+      this.#columns.set(key, column);
       map.sources.push(columns[position] as number);
       map.positions.push(position);
       map.targets.push(column);

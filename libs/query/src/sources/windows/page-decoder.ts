@@ -7,12 +7,12 @@ import { declaredRows } from '@ringwatch/metrics/internal';
 import { mergeSeries, type SampleSeries, type StoredPage } from '@ringwatch/samples';
 import { decodePage } from '@ringwatch/samples/internal';
 import { ChunkTable } from '@ringwatch/top-k/internal';
+import type { TimeRange } from '../../model/expiry.ts';
 import { labelsOfKey } from '../../model/key-labels.ts';
-import type { RolledSeries } from '../../model/rolled-series.ts';
+import type { KeyedSeries } from '../../model/rolled-series.ts';
 import { unflushedSeries, type ImportedPart, type PageLayout } from '../../port/imported-part.ts';
 import type { ScannedHost } from '../../port/scan-batch.ts';
 import type { QueryContext } from '../query-context.ts';
-import type { ColumnScan } from './host-decoder.ts';
 
 /** A group of series has about this many samples, judging by the previous group. */
 const GROUP_SAMPLES = 500_000;
@@ -21,11 +21,6 @@ const GROUP_SERIES = { first: 32, max: 1_024 };
 const PAGE_WORK = 1_000;
 const SERIES_WORK = 200;
 const SAMPLE_BYTES = 16;
-
-/** `key` is the stored key, which lacks the host's labels in a report. */
-export interface KeyedSeries extends RolledSeries {
-  readonly key: string;
-}
 
 /** All imported parts of a host. */
 interface ImportedHost {
@@ -52,7 +47,7 @@ export class PageDecoder {
   constructor(
     private readonly context: QueryContext,
     private readonly source: ImportedHost,
-    private readonly scan: Pick<ColumnScan<unknown>, 'start' | 'end' | 'countsSeries'>,
+    private readonly scan: TimeRange,
   ) {
     this.#keys = source.imported.flatMap(({ keys }) => keys);
   }
@@ -60,7 +55,7 @@ export class PageDecoder {
   /**
    * Yields the series that have a sample or a staleness marker in the range. They are ordered by key, because
    * replicas cut their pages differently. A corrupt page becomes a gap of the context.
-   * @throws {Fault} when the query passes its limit of series, samples or memory, or is cancelled.
+   * @throws {Fault} when the query passes its limit of samples or memory, or is cancelled.
    */
   async *groups(): AsyncGenerator<KeyedSeries[]> {
     await this.#index();
@@ -72,7 +67,6 @@ export class PageDecoder {
       const group = await this.#decode(order.slice(from, from + size));
       from += size;
       const samples = group.reduce((sum, { values }) => sum + values.length, 0);
-      if (this.scan.countsSeries !== false) this.context.countSeries(group.length);
       this.context.countSamples(samples);
       size = Math.min(GROUP_SERIES.max, 4 * size, Math.ceil((GROUP_SAMPLES * size) / (samples + 1)));
       if (group.length > 0) yield group;

@@ -2,12 +2,11 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { evaluate, parse, type SeriesSource } from '@ringwatch/promql';
 import { expect, test } from 'vitest';
 import { StoredSeries } from '../../consumers/promql/select-series.ts';
-import { parseStoredKey } from '../../model/host-labels.ts';
 import { SeriesFilter } from '../../model/series-filter.ts';
 import { QueryBench, reportOf } from '../../query-bench.suite.ts';
+import { REPORTS_KEY } from '../batch.ts';
 import type { QueryContext } from '../query-context.ts';
-import { seriesOf } from './host-series.ts';
-import { scanColumns, scanTables } from './scan-tables.ts';
+import { scanTables } from './scan-tables.ts';
 
 const QUERIES = [
   'a',
@@ -23,9 +22,9 @@ function oracleOf(context: QueryContext): SeriesSource {
   return {
     async *select({ matchers, startMs, endMs }) {
       const [filter, start, end] = [new SeriesFilter(matchers), startMs / 1_000 - 1, endMs / 1_000 + 1];
-      const scan = { matchers, start, end, content: 'reports', selectorOf: () => parseStoredKey } as const;
-      for await (const columns of scanColumns(context, { ...scan, sortsHosts: true }))
-        yield [...seriesOf(columns)].filter(({ labels }) => filter.matches(labels));
+      const scan = { matchers, start, end, content: 'reports', unit: 'ms' } as const;
+      for await (const { series } of scanTables(context, { ...scan, sortsHosts: true }))
+        yield series.filter(({ key, labels }) => key !== REPORTS_KEY && filter.matches(labels));
     },
   };
 }
@@ -94,11 +93,11 @@ test('a wide host is decoded in several tables, and each series is counted once'
     start: 0,
     end: bench.now,
     content: 'samples',
-    selectorOf: () => String,
+    unit: 'ms',
   } as const;
   const sizes: number[] = [];
   for await (const decoded of scanTables(bench.context(), scan))
-    if ('tags' in decoded) sizes.push(decoded.tags.length);
+    if (decoded.table) sizes.push(decoded.table.size);
   expect(sizes).toEqual([1_872, 128]);
   await expectSameResults(bench, 'increase(b_total[1m])', 'wide');
 }, 120_000);

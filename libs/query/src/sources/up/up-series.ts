@@ -3,13 +3,9 @@
  * then 0 for 24 hours, then absent. A report that contains `up` contributes that sample and no computed
  * samples.
  */
-import type { SeriesKey } from '@ringwatch/metrics';
 import type { Labels, Series } from '@ringwatch/promql';
+import { DOWN_MS, UP_INTERVALS } from '../../model/up.ts';
 
-export const UP = 'up';
-export const UP_KEY: SeriesKey = { name: UP, labels: [] };
-const UP_INTERVALS = 3;
-const DOWN_MS = 86_400_000;
 /** Computed samples are at most this far apart, so that every lookback finds one. */
 const SPACING_MS_MAX = 60_000;
 /** And at least this far, to bound their number. */
@@ -20,11 +16,6 @@ export interface UpReport {
   readonly intervalMs: number;
   /** The reported value of `up`, or NaN. */
   readonly reported: number;
-}
-
-/** How long a report affects the series. */
-export function upReachMs(intervalMs: number): number {
-  return UP_INTERVALS * intervalMs + DOWN_MS;
 }
 
 /** The samples from `startMs` to `endMs`, both inclusive. `reports` must be in time order. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { ask, QueryBench, reportOf } from '../query-bench.suite.ts';
+import { ask, QueryBench, reportOf } from '../../query-bench.suite.ts';
 
 describe.each(['local', 'routed'] as const)(
   'with the %s reader and a shared store that has failed',

@@ -1,11 +1,12 @@
-/** One query's access to the head. The query passes the read barrier of each partition once. */
+/** The head as a source of one query. The query passes the read barrier of each partition once. */
 import type { Missing } from '@ringwatch/replica';
+import type { Claim, Listing, ListRequest, SeriesRequest, Slice, Source, SourceRead } from '../source.ts';
 import type { Barrier } from './feed-protocol.ts';
+import { HeadCursor } from './head-cursor.ts';
+import { HeadPlan } from './head-plan.ts';
 import type { Head } from './head.ts';
 import type { HostedHead } from './host-origin.ts';
-
-/** Thrown when samples that a paused query was about to read are evicted. The query restarts with scans. */
-export class HeadEvicted extends Error {}
+import { IndexListing } from './index-listing.ts';
 
 const NO_GAPS: readonly Missing[] = [];
 
@@ -15,7 +16,7 @@ interface Passed {
   readonly gaps: readonly Missing[];
 }
 
-export class HeadSession {
+export class HeadSource implements Source {
   /** The broker's time at the last barrier. */
   nowMs: number;
   /** By partition. */
@@ -30,6 +31,31 @@ export class HeadSession {
   ) {
     this.#passedAll = immediate && { serialMax: head.serial, gaps: NO_GAPS };
     this.nowMs = immediate?.nowMs ?? 0;
+  }
+
+  async select(read: SourceRead<SeriesRequest>): Promise<Claim> {
+    const { isDurable = false, keysOf, reportTimes } = read.request;
+    // The head has no schemas, and finds the times of reports only through the series `up`.
+    if (isDurable || keysOf !== undefined || reportTimes === 'all')
+      return { streams: [], remaining: read.slices };
+    const plan = await HeadPlan.of(this, read, reportTimes ?? 'samples');
+    const hasMatches = plan.heads.some(({ matches }) => matches.length > 0);
+    return {
+      streams: hasMatches ? [new HeadCursor(read.context, plan).batches()] : [],
+      remaining: plan.remaining,
+    };
+  }
+
+  async list(read: SourceRead<ListRequest>, listing: Listing): Promise<readonly Slice[]> {
+    const { isDurable = false, matchers } = read.request;
+    if (isDurable) return read.slices;
+    const plan = await HeadPlan.of(
+      this,
+      read,
+      matchers.length === 0 && listing.of !== 'series' ? 'postings' : 'labels',
+    );
+    await read.context.run(new IndexListing(plan, listing, this.nowMs).run());
+    return plan.remaining;
   }
 
   /** Waits until the heads have all data that was acknowledged before the query began. */

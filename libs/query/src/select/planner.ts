@@ -1,0 +1,87 @@
+/** Splits a request among the sources: each source receives the slices that the earlier sources have left. */
+import { HostScope } from '@ringwatch/access';
+import { intersectionOf, possibleHostsOf } from '../model/selector-hosts.ts';
+import { isEmptyBatch, SEVERAL_HOSTS, type Batch, type SeriesOrigin } from '../sources/batch.ts';
+import { isListingFull } from '../sources/listings.ts';
+import type { QueryContext } from '../sources/query-context.ts';
+import type {
+  BatchStream,
+  ListedSeries,
+  Listing,
+  Selector,
+  SeriesRequest,
+  Slice,
+  Source,
+  SourceRead,
+} from '../sources/source.ts';
+import { mergeStreams } from './merge.ts';
+
+export class Planner<R extends Selector> {
+  readonly #whole: Slice;
+  readonly #hosts: ReadonlySet<string> | undefined;
+  readonly #scope: HostScope | undefined;
+
+  constructor(
+    private readonly context: QueryContext,
+    private readonly request: R,
+  ) {
+    const { startMs, endMs, matchers, origin, scope } = request;
+    const possible = possibleHostsOf(matchers);
+    const hostIds = intersectionOf(origin === 'reported' ? possible.reported : possible.all, request.hostIds);
+    this.#whole = { startMs, endMs, hostIds };
+    this.#hosts = hostIds && new Set(hostIds);
+    this.#scope = scope && new HostScope(scope);
+  }
+
+  admits(hostId: string, origin: SeriesOrigin): boolean {
+    const isRequested = this.#hosts?.has(hostId) ?? true;
+    const isPermitted = this.#scope?.has(hostId) ?? true;
+    return isRequested && isPermitted && origin === (this.request.origin ?? origin);
+  }
+
+  /** Yields the merged batches of the sources, without empty batches and those that are not admitted. */
+  async *select(this: Planner<SeriesRequest>, sources: readonly Source[]): BatchStream {
+    const streams: BatchStream[] = [];
+    let slices = this.#initialSlices();
+    for (const source of sources) {
+      if (slices.length === 0) break;
+      const claim = await source.select(this.#readOf(source, slices));
+      streams.push(...claim.streams);
+      slices = claim.remaining;
+    }
+    if (streams.length === 0) return;
+    // Summaries have only the hosts of a cohort, whose choice has applied the scope.
+    const isKept = (batch: Batch): boolean =>
+      batch.host === SEVERAL_HOSTS || (!isEmptyBatch(batch) && this.admits(batch.host.hostId, batch.origin));
+    for await (const batches of mergeStreams(this.context, streams))
+      yield batches.every(isKept) ? batches : batches.filter(isKept);
+  }
+
+  async list(sources: readonly Source[], listing: Listing): Promise<void> {
+    const add = (series: ListedSeries): void => {
+      if (this.admits(series.hostId, series.origin)) listing.add(series);
+    };
+    let slices = this.#initialSlices();
+    for (const source of sources) {
+      if (slices.length === 0 || isListingFull(listing)) return;
+      slices = (await source.list?.(this.#readOf(source, slices), { ...listing, add })) ?? slices;
+    }
+  }
+
+  #initialSlices(): readonly Slice[] {
+    return this.#hosts?.size === 0 ? [] : [this.#whole];
+  }
+
+  #readOf(source: Source, slices: readonly Slice[]): SourceRead<R> {
+    const { context, request } = this;
+    const { stored } = context.sources;
+    return {
+      context,
+      request,
+      slices,
+      admits: (hostId, origin) => this.admits(hostId, origin),
+      selectWrapped: (inner) => new Planner(context, inner).select(stored.slice(stored.indexOf(source) + 1)),
+      listStored: (inner, listing) => new Planner(context, inner).list(stored, listing),
+    };
+  }
+}

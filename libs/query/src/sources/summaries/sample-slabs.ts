@@ -1,0 +1,55 @@
+/** Selects the samples between summaries in bounded memory. */
+import { toSpan } from '../../model/hours.ts';
+import type { RawPiece } from '../../port/summary-batch.ts';
+import type { QueryContext } from '../query-context.ts';
+import type { BatchStream, SeriesRequest, SourceRead, SummaryHints } from '../source.ts';
+
+/** One scan holds at most this many samples of a host, so that a long range needs little memory. */
+const SLAB_SAMPLES_MAX = 2_000_000;
+/** The bytes that a sample may take in a growing column, with a margin for a wrong estimate. */
+const SLAB_BYTES_PER_SAMPLE = 64;
+const SLAB_SECONDS_MIN = 60;
+
+type Slab = Omit<RawPiece, 'kind'>;
+
+/** Selects a range in slabs, and jumps over the stretches without reports. */
+export async function* selectSlabs(
+  read: SourceRead<SeriesRequest>,
+  hints: SummaryHints,
+  { hostIds, ...piece }: Slab,
+): BatchStream {
+  const { sampleRange = piece, cohort, metrics, isFull = () => false } = hints;
+  const { context, request } = read;
+  const end = Math.min(piece.end, sampleRange.end);
+  const samples = Math.min(SLAB_SAMPLES_MAX, context.limits.memoryBytesMax / SLAB_BYTES_PER_SAMPLE);
+  const slabSeconds = Math.max(SLAB_SECONDS_MIN, samples / cohort.samplesPerSecond);
+  for (let start = Math.max(piece.start, sampleRange.start); start < end && !isFull();) {
+    const exactRange = { start, end: Math.min(end, start + slabSeconds) };
+    let hasSamples = false;
+    for await (const batches of read.selectWrapped({
+      ...request,
+      ...toSpan(exactRange),
+      exactRange,
+      hostIds,
+    })) {
+      hasSamples ||= batches.some(({ series }) => series.some(({ values }) => values.length > 0));
+      yield batches;
+    }
+    start = exactRange.end;
+    if (!hasSamples && start < end)
+      start = await findFirstTimestamp(context, metrics, { start, end, hostIds });
+  }
+}
+
+/** The timestamp of the first report of any of the hosts in the range, or its end if there is none. */
+async function findFirstTimestamp(
+  context: QueryContext,
+  metrics: readonly string[],
+  { start, end, hostIds }: Slab,
+): Promise<number> {
+  const ranges = hostIds.map((hostId) => ({ hostId, partition: context.partitionOf(hostId), start, end }));
+  let first = end;
+  for await (const batch of context.read('reports', { ranges, metrics, pick: 'first', limit: 1 }, hostIds))
+    for (const { reports } of batch.results) first = Math.min(first, reports.rows[0]?.timestamp ?? end);
+  return first;
+}

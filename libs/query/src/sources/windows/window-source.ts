@@ -1,0 +1,99 @@
+/**
+ * The stored windows with their rollups, and the log. It scans them through the read port, at this broker or
+ * at a peer, and so covers every slice.
+ */
+import type { Matcher } from '@ringwatch/promql';
+import type { KeyedSeries } from '../../model/rolled-series.ts';
+import { unionOf } from '../../model/selector-hosts.ts';
+import { SeriesFilter } from '../../model/series-filter.ts';
+import { scanRangeOf, toScanSources } from '../../port/scan-batch.ts';
+import { countSeriesIn, createBatch, type Batch } from '../batch.ts';
+import { collectValues } from '../listings.ts';
+import type { BatchStream, SeriesRequest, Slice, Source, SourceRead } from '../source.ts';
+import { LabelScan } from './label-scan.ts';
+import { RegexMatchers } from './regex-matchers.ts';
+import type { ColumnScan } from './scan-selection.ts';
+import { scanTables } from './scan-tables.ts';
+
+export const WINDOW_SOURCE: Source = {
+  async select(read) {
+    const regexes = new RegexMatchers(read.context, read.request.matchers);
+    const matchers = await narrowMatchers(read, regexes);
+    return { streams: read.slices.map((slice) => scanSlice(read, slice, matchers, regexes)), remaining: [] };
+  },
+
+  async list({ context, request, slices }, listing) {
+    for (const slice of slices) await new LabelScan(context, { ...request, ...slice }, listing).run();
+    return [];
+  },
+
+  hosts: (context, request) => context.read('cohorts', request, request.hostIds),
+
+  revisions: (context, request) =>
+    context.probe('revisions', request, request.addsSampleHosts === true ? undefined : request.hostIds),
+};
+
+async function* scanSlice(
+  { context, request }: SourceRead<SeriesRequest>,
+  slice: Slice,
+  matchers: readonly Matcher[],
+  regexes: RegexMatchers,
+): BatchStream {
+  const upFilter = request.reportTimes === 'up' ? new SeriesFilter(regexes.plain) : undefined;
+  const hasRegexes = regexes.names.length > 0;
+  for await (const batch of scanTables(context, toScan(request, slice, matchers))) {
+    if (upFilter !== undefined && !batch.series.some(({ labels }) => upFilter.matches(labels))) continue;
+    yield [hasRegexes ? await applyRegexes(batch, regexes) : batch];
+  }
+}
+
+function toScan(request: SeriesRequest, slice: Slice, matchers: readonly Matcher[]): ColumnScan {
+  const { steps, scope, rollups, keysOf, wants, exactRange, reportTimes, ignoresExpiry = false } = request;
+  const rounded = scanRangeOf(slice);
+  return {
+    start: exactRange && slice.startMs === request.startMs ? exactRange.start : rounded.start,
+    end: exactRange && slice.endMs === request.endMs ? exactRange.end : rounded.end,
+    partitions: slice.partitions,
+    hostIds: slice.hostIds,
+    content: reportTimes === undefined ? 'samples' : 'reports',
+    unit: exactRange === undefined && reportTimes === undefined ? 'ms' : 's',
+    sources: toScanSources(request.origin),
+    steps: steps && {
+      last: request.endMs / 1_000,
+      every: steps.everyMs / 1_000,
+      width: steps.widthMs / 1_000,
+    },
+    sortsHosts: true,
+    matchers,
+    scope,
+    rollups,
+    keysOf,
+    wants,
+    ignoresExpiry,
+  };
+}
+
+/**
+ * Narrows a scan without sending it a regular expression: the query thread tests the label values that are
+ * cheap to find, and the scan skips the rejected values. A value that is not found only costs time.
+ */
+async function narrowMatchers(
+  read: SourceRead<SeriesRequest>,
+  regexes: RegexMatchers,
+): Promise<readonly Matcher[]> {
+  const { names, plain } = regexes;
+  if (names.length === 0) return plain;
+  const hostIds = unionOf(read.slices.map((slice) => slice.hostIds));
+  const request = { ...read.request, matchers: plain, hostIds, isActiveOnly: true };
+  const known = new Map(names.map((name) => [name, new Set([''])]));
+  for (const [name, values] of known) await read.listStored(request, collectValues(name, values));
+  return [...plain, ...(await regexes.exclusions(known))];
+}
+
+/** A table stays in the kernel's memory if all of its series match. */
+async function applyRegexes(batch: Batch, regexes: RegexMatchers): Promise<Batch> {
+  const all = Array.from({ length: countSeriesIn(batch) }, (_, i) => i);
+  const seriesAt = (i: number): KeyedSeries => batch.series[i] as KeyedSeries;
+  const kept = await regexes.filter(all, (i) => batch.table?.labels(i) ?? seriesAt(i).labels);
+  return kept.length === all.length ? batch : createBatch(batch, kept.map(seriesAt));
+}
