@@ -157,6 +157,10 @@ describe('a healthy system', () => {
     writeFileSync(rules, JSON.stringify({ version: 1, roles: {}, tokens: {} }));
     const { brokers } = await BrokerCluster.start(1, newFolder(), ['--partitions', '1']);
     const embedded = brokers[0] as ChildApp;
+    // The gauge about senders has a series only after a refusal.
+    expect((await fetch(`${embedded.http}/api/v1/write`, { method: 'POST', body: 'invalid' })).ok).toBe(
+      false,
+    );
     const gateway = await startApp('visualization-gateway', '--brokers', embedded.grpc);
     const flags = ['--access', rules, '--webhook-url', embedded.http, '--process-name', 'guarded'];
     const guarded = await startApp('visualization-gateway', '--brokers', embedded.grpc, ...flags);
@@ -176,8 +180,9 @@ describe('a healthy system', () => {
     expect(promtool(['check', 'metrics'], await scrape(embedded))).toEqual({ status: 0, output: '' });
     const used = [RULE_FILE, DASHBOARD].flatMap(metricsUsedBy);
     expect(used).toEqual(expect.arrayContaining(['ringwatch_brokers_down', 'ringwatch_store_bytes']));
-    // This metric has series only during a failure, which silent-failures.full.e2e.spec.ts causes.
-    const permanent = used.filter((name) => name !== 'ringwatch_rule_failing');
+    // These metrics have series only during failures, which the specs silent-failures and losses cause.
+    const transient = ['ringwatch_rule_failing', 'ringwatch_history_loss_timestamp_seconds'];
+    const permanent = used.filter((name) => !transient.includes(name));
     const missing = async (): Promise<readonly string[]> => {
       const apis = [apiOf(cluster), apiOf(single), `${gateway.http}/prometheus`];
       const names = await Promise.all(apis.map((api) => get<string[]>(api, 'label/__name__/values')));
