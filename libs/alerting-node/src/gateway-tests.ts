@@ -18,8 +18,10 @@ export class GatewayTests {
 
   constructor(private readonly clock: Clock) {}
 
-  /** @returns a function that ends the watch. @throws {Fault} `resource_exhausted`. */
+  /** @returns a function that ends the watch. @throws {Fault} `invalid_argument`, `resource_exhausted`. */
   watch(gateway: WatchingGateway): () => void {
+    if (gateway.process === '')
+      throw new Fault('invalid_argument', 'cannot watch tests without a name; set `process`');
     if (this.#gateways.size >= GATEWAYS_MAX) {
       const detail = `cannot watch tests: the broker has its limit of ${GATEWAYS_MAX} gateways; use another`;
       throw new Fault('resource_exhausted', detail, { reason: 'too_many_streams' });
