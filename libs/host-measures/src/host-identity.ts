@@ -11,8 +11,10 @@ export const HOST_KEY = '__host__';
 export const IMPORTED = 'job!="ringwatch"';
 
 const PORT = String.raw`(?::\d{1,5})?`;
+/** A host id omits control characters. Patterns cover the usual place: a line end after the value. */
+const LINE_END = String.raw`[\r\n]*`;
 /** Matches the host labels, one per line: `instance` without its port, or else the first line with text. */
-const HOST_ID = String.raw`(?s)\n(?:\[([^\n]+)\]|([^:\n]+))${PORT}\n.*|\n*([^\n]*).*`;
+const HOST_ID = String.raw`(?s)\n(?:\[([^\n]+)\]|([^:\r\n]+))${PORT}\r?\n.*|\n*([^\r\n]*).*`;
 
 /** Sets `label` of each imported series to its host id. The series also get {@link HOST_KEY}. */
 export function withHostId(expr: string, label = 'instance'): string {
@@ -42,6 +44,6 @@ export function importMatchers({ operator, pattern }: HostFilter): string[][] {
   return HOST_LABELS.map((label, i) => {
     const absent = HOST_LABELS.slice(0, i).map((earlier) => `${earlier}=""`);
     const values = label === 'instance' ? String.raw`\[?(?:${pattern})\]?${PORT}` : pattern;
-    return [...absent, `${label}!=""`, `${label}${operator}${promqlString(values)}`];
+    return [...absent, `${label}!=""`, `${label}${operator}${promqlString(`(?:${values})${LINE_END}`)}`];
   });
 }

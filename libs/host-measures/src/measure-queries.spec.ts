@@ -126,6 +126,9 @@ test.each<Labels>([
   { instance: 'https://db:9100' },
   { instance: 'other:9100', host_name: 'a|"$1\\:80' },
   { host: 'db:80' },
+  { instance: 'db\n' },
+  { instance: 'db:9100\r\n' },
+  { host_name: 'db\r' },
 ])('the host of %o is that of hostOfSeries, also in a filter', async (labels) => {
   const hostId = hostOfSeries((name) => labels[name]);
   const targets: Target[] = [

@@ -19,7 +19,7 @@ export { SeriesSelector } from './series-selector.ts';
 export { AGGREGATIONS, type Aggregation } from './aggregations/aggregation.ts';
 export { Sum } from './sum.ts';
 export { addGaugeSum } from './summary/gauge-stats.ts';
-export { hasControls, preview } from './plain-text.ts';
+export { hasControls, preview, removeControls } from './plain-text.ts';
 export { causeOfGap, GAP_CAUSES, isRetentionGap, type GapCause } from './gap-cause.ts';
 export { readColumn } from './chunk/read-column.ts';
 export { writeColumn } from './chunk/write-column.ts';

@@ -14,6 +14,10 @@ export function hasControls(text: string): boolean {
   return false;
 }
 
+export function removeControls(text: string): string {
+  return text.replaceAll(/[\p{Cc}\u2028\u2029]/gu, '');
+}
+
 /** Quotes `text` for an error message: truncated to `charsMax`, with control characters escaped. */
 export function preview(text: string, charsMax = 80): string {
   const shown = JSON.stringify(text.length > charsMax ? `${text.slice(0, charsMax)}…` : text);

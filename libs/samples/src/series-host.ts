@@ -2,6 +2,7 @@
  * Assigns a series to a host. The host determines the partition, the rights, the routes and the retention of
  * the series, so this rule must never change.
  */
+import { hasControls, removeControls } from '@ringwatch/metrics/internal';
 import { shortenHost } from './shorten-host.ts';
 
 /** Returns the value of a series' label, or undefined or '' if the series lacks it. */
@@ -25,7 +26,8 @@ export function ownerOfSeries(label: LabelLookup, isReported?: boolean): string 
   const instance = label('instance');
   const job = label('job') ?? '';
   if (!instance || (label('host_name') && !mayBeReportJob(job))) return hostOfSeries(label);
-  return (isReported ?? REPORT_JOBS.includes(job)) ? instance : hostOfSeries(label);
+  const isOfReports = isReported ?? REPORT_JOBS.includes(job);
+  return isOfReports && isPlain(instance) ? instance : hostOfSeries(label);
 }
 
 /** True for the `job` of reports, and for an absent `job`, which an aggregation may have dropped. */
@@ -35,9 +37,21 @@ export function mayBeReportJob(job = ''): boolean {
 
 /**
  * The owner of an imported series: `host_name`, else `instance` without its port, else `host`, else `job:`
- * and the label `job`. A value that is too long for a host id is shortened.
+ * and the label `job`. A value that is too long for a host id is shortened, and control characters are
+ * omitted.
  */
 export function hostOfSeries(label: LabelLookup): string {
+  const hostId = selectHost(label);
+  // The id is tested, not the label: a stored, shortened id may hash control characters.
+  if (isPlain(hostId)) return hostId;
+  return selectHost((name) => removeControls(label(name) ?? '').toWellFormed());
+}
+
+function isPlain(text: string): boolean {
+  return !hasControls(text) && text.isWellFormed();
+}
+
+function selectHost(label: LabelLookup): string {
   const instance = label('instance') ?? '';
   return shortenHost(
     label('host_name') || withoutPort(instance) || label('host') || PSEUDO_HOST_PREFIX + (label('job') ?? ''),

@@ -72,7 +72,6 @@ test.each([
   ['', {}, 'expected host:port'],
   ['db-1:1', { __scheme__: 'ftp' }, 'use http or https'],
   ['db-1:1', { __scrape_interval__: '15' }, 'such as 30s'],
-  ['db-1:1', { instance: 'a\nb' }, 'control character'],
   ['db-1:1', { '': 'x' }, 'label name is empty'],
 ])('the address %j with %j is refused', (address, labels, message) => {
   expect(() => targetOfAddress(address, labels, DEFAULTS)).toThrow(message);
@@ -83,4 +82,13 @@ test('messages contain no credentials and no query', () => {
   expect(() => targetOfUrl('ftp://user:sec/ret@db-1', DEFAULTS)).toThrow(
     'target "ftp://db-1": expected a URL',
   );
+});
+
+test('a line break stays in the label, and not in the host id', () => {
+  const target = targetOfAddress(
+    'db-1:1',
+    { instance: 'db-1\n' },
+    { hostId: 'a', intervalMs: 100, timeoutMs: 100 },
+  );
+  expect(target).toMatchObject({ hostId: 'db-1', labels: { instance: 'db-1\n' } });
 });

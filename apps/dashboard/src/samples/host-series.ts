@@ -16,11 +16,11 @@ export interface HostMetrics {
 
 const PSEUDO_HOST_PREFIX = 'job:';
 
-/** Matches each `instance` that names the host: with any port or none, and in brackets as for IPv6. */
+/** Matches each `instance` that names the host: with any port or line end, and in brackets as for IPv6. */
 export function instancePattern(hostId: string): string {
   const escaped = literalPattern(hostId);
   const port = String.raw`(:\d{1,5})?`;
-  return String.raw`${escaped}${hostId.includes(':') ? '' : port}|\[${escaped}\]${port}`;
+  return String.raw`(${escaped}${hostId.includes(':') ? '' : port}|\[${escaped}\]${port})[\r\n]*`;
 }
 
 /**
