@@ -10,13 +10,13 @@ groups:
           job!="ringwatch-system"} == 0 and on (job, host_name, instance, host)
           last_over_time(node_load1{job!="ringwatch"}[10m]) or timestamp(node_load1{job!="ringwatch"})) > bool
           time() - 180, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
-          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\n]+))(?::\\d{1,5})?\\n.*|\\n*([^\\n]*).*"))) or on (instance) (0 *
-          max without (alertname, alertstate, severity) (ALERTS{alertname="HostOffline", alertstate="firing",
-          job!="ringwatch"}) unless on (job, instance)
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))) or on
+          (instance) (0 * max without (alertname, alertstate, severity) (ALERTS{alertname="HostOffline",
+          alertstate="firing", job!="ringwatch"}) unless on (job, instance)
           label_replace(label_join(last_over_time(up{job!="ringwatch", job!="ringwatch-system"}[4m]) unless
           up{job!="ringwatch", job!="ringwatch-system"}, "__host__", "\n", "host_name", "instance", "host"),
           "instance", "$1$2$3", "__host__",
-          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\n]+))(?::\\d{1,5})?\\n.*|\\n*([^\\n]*).*"))) == 0
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))) == 0
         for: 30s
         labels:
           severity: critical
@@ -29,8 +29,9 @@ groups:
         expr: up{job!="ringwatch", job!="ringwatch-system"} == 0 and up{job!="ringwatch", job!="ringwatch-system"}
           offset 30s == 0 unless ignoring (__host__) (label_replace(label_join(up{job!="ringwatch",
           job!="ringwatch-system"} == 0, "__host__", "\n", "host_name", "instance", "host"), "__host__",
-          "$1$2$3", "__host__", "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\n]+))(?::\\d{1,5})?\\n.*|\\n*([^\\n]*).*")
-          and on (__host__) label_join(ALERTS{alertname="HostOffline"}, "__host__", "", "instance"))
+          "$1$2$3", "__host__",
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*") and on
+          (__host__) label_join(ALERTS{alertname="HostOffline"}, "__host__", "", "instance"))
         for: 30s
         labels:
           severity: warning
@@ -66,7 +67,7 @@ groups:
           unless node_filesystem_readonly{job!="ringwatch",
           fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
           == 1, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
-          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\n]+))(?::\\d{1,5})?\\n.*|\\n*([^\\n]*).*"))) < 0.1
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))) < 0.1
         for: 2m
         labels:
           severity: critical
@@ -86,7 +87,7 @@ groups:
           offset 9m unless node_filesystem_readonly{job!="ringwatch",
           fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
           == 1, "__host__", "\n", "host_name", "instance", "host"), "instance", "$1$2$3", "__host__",
-          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\n]+))(?::\\d{1,5})?\\n.*|\\n*([^\\n]*).*"))) < 86400
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))) < 86400
         for: 30m
         keep_firing_for: 10m
         labels:
@@ -101,7 +102,7 @@ groups:
           (label_replace(label_join(node_memory_MemAvailable_bytes{job!="ringwatch"} /
           (node_memory_MemTotal_bytes{job!="ringwatch"} > 0), "__host__", "\n", "host_name", "instance",
           "host"), "instance", "$1$2$3", "__host__",
-          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\n]+))(?::\\d{1,5})?\\n.*|\\n*([^\\n]*).*"))) < 0.1
+          "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))) < 0.1
         for: 5m
         labels:
           severity: warning

@@ -14,13 +14,21 @@ export interface PushedSamples {
   readonly firstFault: Fault | undefined;
 }
 
+interface SampleClientOptions extends Pick<
+  IngestStreamOptions,
+  'brokers' | 'credentials' | 'key' | 'ackTimeoutMs'
+> {
+  /** See `PushSamplesRequest`. */
+  readonly renamesForeignHosts?: boolean;
+}
+
 /** A broker may throttle a request for 5 s, and then search for a leader for 6.5 s. */
 const TIMEOUT_MS = 15_000;
 
 export class SampleClient {
   readonly #caller: FailoverCaller<IngestServiceClient>;
 
-  constructor(options: Pick<IngestStreamOptions, 'brokers' | 'credentials' | 'key' | 'ackTimeoutMs'>) {
+  constructor(private readonly options: SampleClientOptions) {
     const { brokers, key, credentials = ChannelCredentials.createInsecure() } = options;
     this.#caller = new FailoverCaller(
       () => orderBrokers(brokersIn(brokers), key),
@@ -36,8 +44,9 @@ export class SampleClient {
    *   corrupt. After any other fault, keep the batch and retry.
    */
   async send(batch: Buffer, signal: AbortSignal): Promise<PushedSamples> {
+    const { renamesForeignHosts } = this.options;
     const { written, refused, firstFault } = await this.#caller.call<PushSamplesReply>(
-      (client, ...rest) => client.pushSamples({ batch }, ...rest),
+      (client, ...rest) => client.pushSamples({ batch, renamesForeignHosts }, ...rest),
       signal,
     );
     if (firstFault === undefined) return { written, refused, firstFault };

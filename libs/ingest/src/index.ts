@@ -1,5 +1,6 @@
 export { createIngest, type CreateIngestOptions, type WritePath } from './create-ingest.ts';
 export { bytesOf, FairIngest } from './fair-ingest.ts';
+export { renameForeignHosts } from './foreign-hosts.ts';
 export { SURPLUS_FACTOR, surplusFault, type IngestResult } from './ingest.ts';
 export { toItemFault } from './item-fault.ts';
 export { LeaderCheck, submitChecked, submitSamplesChecked } from './leader-checks.ts';

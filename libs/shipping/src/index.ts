@@ -2,5 +2,4 @@ export { DiskBuffer } from './buffer/disk-buffer.ts';
 export { SampleBuffer } from './buffer/sample-buffer.ts';
 export { SampleShipper } from './sample-shipper.ts';
 export { Shipper, type ReportSink } from './shipper.ts';
-export { HostFallback } from './host-fallback.ts';
 export { RecentIncrease } from './recent-increase.ts';

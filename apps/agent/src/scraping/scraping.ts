@@ -5,7 +5,7 @@ import type { IngestStreamOptions } from '@ringwatch/broker-client';
 import { SampleClient, TargetClient } from '@ringwatch/broker-client/internal';
 import { ConsulWatches, type ConsulOptions } from '@ringwatch/consul-client';
 import { Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { HostFallback, SampleBuffer, SampleShipper } from '@ringwatch/shipping';
+import { SampleBuffer, SampleShipper } from '@ringwatch/shipping';
 import {
   discoverConsul,
   discoverFiles,
@@ -57,8 +57,8 @@ export class Scraping {
       ageMaxMs: config.bufferAgeMaxMs,
       clock,
     });
-    this.#client = new SampleClient({ brokers, credentials, key: hostId });
-    this.#shipper = new SampleShipper(this.#buffer, new HostFallback(this.#client, clock), clock, logger);
+    this.#client = new SampleClient({ brokers, credentials, key: hostId, renamesForeignHosts: true });
+    this.#shipper = new SampleShipper(this.#buffer, this.#client, clock, logger);
     this.#batcher = new ScrapeBatcher(clock, (batch) => this.#bufferSamples(batch));
     this.#scraper = new Scraper({
       bytesMax: config.scrapeBytesMax,

@@ -14,7 +14,7 @@ import type {
   PushSamplesRequest,
   UploadReply,
 } from '@ringwatch/contracts';
-import { FairIngest, toItemFault } from '@ringwatch/ingest';
+import { FairIngest, renameForeignHosts, toItemFault } from '@ringwatch/ingest';
 import { Fault } from '@ringwatch/kernel';
 import { decodeSampleBatch } from '@ringwatch/samples';
 import { Lifecycle } from '@ringwatch/service';
@@ -59,12 +59,14 @@ export class IngestController {
 
   @GrpcMethod('IngestService', 'PushSamples')
   async pushSamples(
-    { batch }: PushSamplesRequest,
+    { batch, renamesForeignHosts = false }: PushSamplesRequest,
     _metadata: Metadata,
     call: ServerUnaryCall<PushSamplesRequest, PushSamplesReply>,
   ): Promise<PushSamplesReply> {
     const caller = this.reporters.ofCall(call);
-    const { written, refused, firstFault } = await this.ingest.storeSamples(decodeSampleBatch(batch), caller);
+    const decoded = decodeSampleBatch(batch);
+    const request = renamesForeignHosts ? renameForeignHosts(decoded, caller.scope) : decoded;
+    const { written, refused, firstFault } = await this.ingest.storeSamples(request, caller);
     return { written, refused, firstFault: firstFault && toItemFault({ index: 0, fault: firstFault }) };
   }
 }

@@ -100,6 +100,11 @@ export interface UploadReply {
 export interface PushSamplesRequest {
   /** Samples and metadata, encoded as docs/internals/formats/sample-batch.md describes. */
   readonly batch: Buffer;
+  /**
+   * Renames a label `host_name` outside the client's host scope to `exported_host_name`, instead of refusing
+   * its series.
+   */
+  readonly renamesForeignHosts?: boolean | undefined;
 }
 
 export interface PushSamplesReply {
@@ -580,13 +585,16 @@ export const UploadReply: MessageFns<UploadReply> = {
 };
 
 function createBasePushSamplesRequest(): PushSamplesRequest {
-  return { batch: Buffer.alloc(0) };
+  return { batch: Buffer.alloc(0), renamesForeignHosts: undefined };
 }
 
 export const PushSamplesRequest: MessageFns<PushSamplesRequest> = {
   encode(message: PushSamplesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.batch.length !== 0) {
       writer.uint32(10).bytes(message.batch);
+    }
+    if (message.renamesForeignHosts !== undefined) {
+      writer.uint32(16).bool(message.renamesForeignHosts);
     }
     return writer;
   },
@@ -610,6 +618,14 @@ export const PushSamplesRequest: MessageFns<PushSamplesRequest> = {
             }
 
             message.batch = Buffer.from(reader.bytes());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.renamesForeignHosts = reader.bool();
             continue;
           }
         }
