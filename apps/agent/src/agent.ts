@@ -5,6 +5,7 @@ import { BrokerQueries, IngestStream, type IngestStreamOptions } from '@ringwatc
 import { HostCollector, ReportBuilder } from '@ringwatch/host-collector';
 import { sleep, type Clock, type Logger } from '@ringwatch/kernel';
 import { formatSeriesKey, type Labels, type Report } from '@ringwatch/metrics';
+import { ALIASES_OFF_METRIC } from '@ringwatch/metrics/internal';
 import { DiskBuffer, RecentIncrease, Shipper } from '@ringwatch/shipping';
 import type { Metrics, Readiness } from '@ringwatch/service';
 import { publishConnection } from '@ringwatch/service/internal';
@@ -19,7 +20,7 @@ type Link = Pick<IngestStreamOptions, 'brokers' | 'credentials'>;
 
 export interface AgentOptions extends Link {
   readonly config: AgentConfig;
-  readonly scraping?: Pick<Scraping, 'delivery'> | undefined;
+  readonly scraping?: Pick<Scraping, 'delivery' | 'replacesAliases'> | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -102,8 +103,10 @@ export class Agent {
       const problems = this.#listProblems().map(
         ([labels, value]) => [formatSeriesKey(PROBLEM_METRIC, labels), value] as const,
       );
+      const status = new Map(problems);
+      if (!this.#hasAliases()) status.set(ALIASES_OFF_METRIC, 1);
       const reports = [
-        this.#own.build(timestamp, await this.#collector.collect(new Map(problems))),
+        this.#own.build(timestamp, await this.#collector.collect(status)),
         ...this.#demo.map(({ host, builder }) => builder.build(timestamp, host.advance(seconds))),
       ];
       for (let i = 0; i < reports.length; i += RECORD_REPORTS)
@@ -164,6 +167,12 @@ export class Agent {
     readiness.watch('buffer', () =>
       this.#diskFault === undefined ? { state: 'ok' } : { state: 'degraded', detail: this.#diskFault },
     );
+  }
+
+  #hasAliases(): boolean {
+    const { config, scraping } = this.#options;
+    const isReplaced = scraping?.replacesAliases ?? false;
+    return config.aliases === 'auto' ? !isReplaced : config.aliases === 'on';
   }
 
   #listProblems(): [{ kind: string }, number][] {

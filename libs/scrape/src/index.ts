@@ -9,3 +9,4 @@ export { targetOfUrl, type Discovery, type Target, type TargetDefaults } from '.
 export { fileTargetsOf } from './discovery/target-file.ts';
 export { ScrapeBatcher } from './scrape-batcher.ts';
 export { reportScrapeStatus } from './scrape-status.ts';
+export { NodeExporterWatch } from './node-exporter-watch.ts';

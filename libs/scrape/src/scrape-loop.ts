@@ -34,7 +34,7 @@ export interface ScrapeOptions {
   /** Maximum samples in a response. */
   readonly samplesMax: number;
   /** Receives the samples of every scrape. It must not throw. */
-  readonly onScrape: (scrape: Scrape) => void;
+  readonly onScrape: (scrape: Scrape, target: Target) => void;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Replaces the HTTP client. */
@@ -97,7 +97,7 @@ export class ScrapeLoop {
     this.#wait.abort();
     if (this.#removal === undefined) return;
     const markers = this.#series.end(this.#removal.missedMs ?? Math.floor(this.#options.clock.nowMs()));
-    if (markers !== undefined) this.#options.onScrape(markers);
+    if (markers !== undefined) this.#options.onScrape(markers, this.#target);
     this.#removal.onEnded();
   }
 
@@ -148,7 +148,7 @@ export class ScrapeLoop {
     this.#last = { timeMs, durationMs, failure };
     this.#setHealth(failure);
     this.#recordSkips(reading?.skipped ?? {});
-    onScrape(this.#series.commit(reading, timeMs, durationMs));
+    onScrape(this.#series.commit(reading, timeMs, durationMs), this.#target);
   }
 
   #recordSkips(skipped: Reading['skipped']): void {

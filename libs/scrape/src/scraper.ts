@@ -42,6 +42,19 @@ export class Scraper {
     return this.#revision;
   }
 
+  /** Whether a target of a `prometheus.yml` has not been scraped yet. */
+  get awaitsFirstJobScrape(): boolean {
+    const targets = [...this.#sources.values()].flatMap((discovery) => discovery.targets);
+    return targets.some(
+      (target) => target.origin !== undefined && this.#loops.get(loopId(target))?.health === 'unknown',
+    );
+  }
+
+  /** @param id a source, or the id of a target that has no job. */
+  isConfigured(id: string): boolean {
+    return this.#sources.has(id) || this.#loops.has(id);
+  }
+
   report(): TargetReport {
     return {
       active: [...this.#loops.values()].flatMap((loop) => (loop.isRemoved ? [] : loop.describe())),
@@ -98,6 +111,10 @@ export class Scraper {
     this.#isClosed = true;
     for (const loop of this.#loops.values()) loop.stop();
   }
+}
+
+export function formatJobSource(job: string): string {
+  return `job ${job}`;
 }
 
 /** Prometheus scrapes every URL, even under equal labels. */

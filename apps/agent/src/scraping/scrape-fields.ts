@@ -16,6 +16,10 @@ export function scrapeFields() {
       .min(1)
       .optional()
       .describe('prometheus.yml whose jobs are scraped; SIGHUP reloads it'),
+    aliases: z
+      .enum(['auto', 'on', 'off'])
+      .default('auto')
+      .describe("Node exporter's names for this host's series; auto yields to a scraped node exporter"),
     // A URL can contain a password or a token.
     scrape: texts
       .optional()

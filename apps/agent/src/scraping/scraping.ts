@@ -1,5 +1,5 @@
 /** The agent's pipeline for exporters: discover targets, scrape them, buffer the samples and send them. */
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { IngestStreamOptions } from '@ringwatch/broker-client';
 import { SampleClient, TargetClient } from '@ringwatch/broker-client/internal';
@@ -10,6 +10,7 @@ import {
   discoverConsul,
   discoverFiles,
   fileTargetsOf,
+  NodeExporterWatch,
   reportScrapeStatus,
   reportTargets,
   ScrapeBatcher,
@@ -37,6 +38,7 @@ export class Scraping {
   readonly #shipper: SampleShipper;
   readonly #batcher: ScrapeBatcher;
   readonly #scraper: Scraper;
+  readonly #nodeExporters: NodeExporterWatch;
   readonly #stop = new AbortController();
   #watches: ConsulWatches | undefined;
   #reloader: ConfigReloader | undefined;
@@ -63,10 +65,15 @@ export class Scraping {
     this.#scraper = new Scraper({
       bytesMax: config.scrapeBytesMax,
       samplesMax: config.scrapeSamplesMax,
-      onScrape: this.#batcher.add,
+      onScrape: (scrape, target) => {
+        this.#nodeExporters.observe(scrape, target);
+        this.#batcher.add(scrape);
+      },
       clock,
       logger,
     });
+    const file = join(config.dataDir, 'node-exporters.json');
+    this.#nodeExporters = new NodeExporterWatch({ file, hostId, scraper: this.#scraper, clock, logger });
     this.#scraper.setTargets('--scrape', { targets, problems: [], mayBeEmpty: true });
     this.#discover(options, defaults);
     void this.#reportTargets(options);
@@ -81,6 +88,10 @@ export class Scraping {
       isUnwritable: this.#diskFault !== undefined,
       isFailing: this.#shipper.isFailing,
     };
+  }
+
+  get replacesAliases(): boolean {
+    return this.#nodeExporters.replacesAliases;
   }
 
   /** Starts the jobs of `prometheus.yml` and the status series. @throws {Fault} if the file is invalid. */
@@ -148,6 +159,7 @@ export class Scraping {
     this.#batcher.close();
     this.#watches?.close();
     await this.#shipper.close();
+    await this.#nodeExporters.close();
     this.#client.close();
     this.#buffer.close();
   }

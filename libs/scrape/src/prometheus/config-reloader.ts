@@ -1,6 +1,6 @@
 /** Applies a `prometheus.yml` to a scraper. An invalid file at a reload keeps the running jobs. */
 import { toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import type { Scraper } from '../scraper.ts';
+import { formatJobSource, type Scraper } from '../scraper.ts';
 import { JobManager } from './job-manager.ts';
 import {
   checkAccepted,
@@ -29,7 +29,7 @@ export class ConfigReloader {
 
   constructor(private readonly options: ConfigReloaderOptions) {
     const { scraper, clock, env, signal } = options;
-    this.#jobs = new JobManager(clock, env, (job, found) => scraper.setTargets(`job ${job}`, found));
+    this.#jobs = new JobManager(clock, env, (job, found) => scraper.setTargets(formatJobSource(job), found));
     signal.addEventListener('abort', () => this.#jobs.close());
   }
 
