@@ -382,6 +382,42 @@ groups:
           summary: Brokers discard acknowledged values that conflict with stored values
           description: The first value is kept, and the broker's log names the series or the host. Give each sender its
             own labels or host id.
+  - name: ringwatch-prometheus
+    interval: 30s
+    limit: 1000
+    rules:
+      - alert: RingwatchHaReplicaBehind
+        expr: max by (job, pair, problem) (last_over_time(ringwatch_ha_pair_problem{problem!="series_missing"}[1m])) >
+          0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'The elected replica of HA pair {{ $labels.pair }} is behind its standby: {{ $labels.problem }}'
+          description: Its samples are late or all its scrapes fail, while the standby's current samples are dropped.
+            Compare the replicas with `ringwatch ha-pairs`, and run `ringwatch ha-pairs failover PAIR
+            REPLICA`.
+      - alert: RingwatchHaSeriesDropped
+        expr: max by (job, pair) (last_over_time(ringwatch_ha_pair_problem{problem="series_missing"}[1m])) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The elected replica of HA pair {{ $labels.pair }} lacks series that a standby sends
+          description: These series are acknowledged and dropped. Give servers with different targets different values
+            of haPairs.clusterLabel, and choose a label that no exporter sets. If the elected replica cannot
+            reach its targets, run `ringwatch ha-pairs failover PAIR REPLICA`.
+      - alert: RingwatchMachineCountedTwice
+        expr: max by (job, instance) (node_uname_info{job="ringwatch"} and on (nodename, release)
+          node_uname_info{job!="ringwatch", nodename!~"localhost.*"})
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Queries of node exporter's metrics count the machine {{ $labels.instance }} twice
+          description: Its agent and its node exporter have different host ids. Start the agent with --aliases off, or
+            the launcher with RINGWATCH_ALIASES=off, or set the target's label `host_name` to the agent's host
+            id.
   - name: ringwatch-cluster
     interval: 15s
     limit: 1000

@@ -15,6 +15,7 @@ import { EXIT } from './exit-codes.ts';
 import { addHostsCommands } from './hosts/hosts-commands.ts';
 import { addImportCommand } from './import/import-command.ts';
 import { ListAwareCommand } from './list-aware-command.ts';
+import { addHaPairsCommands } from './ha-pairs-commands.ts';
 import { addLossesCommands } from './losses-commands.ts';
 import { PROCESS_COMMANDS } from './process-commands.ts';
 import { pauseProgress, startProgress } from './progress.ts';
@@ -78,6 +79,7 @@ export function createProgram(): Command {
   addConfigCommands(program, context);
   addStatusCommands(program, context);
   addLossesCommands(program, context);
+  addHaPairsCommands(program, context);
   addClusterCommands(program, context);
   addStoreCommands(program, context);
   addCertificateCommands(program, context);

@@ -168,6 +168,19 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['RingwatchSenderRejected', dropping('http_413', END)],
   ['RingwatchValuesConflict', { ringwatch_samples_conflicting_total: counter(0, 1) }],
   ['RingwatchValuesConflict', { ringwatch_store_refused_reports: step(0, 1) }],
+  ['RingwatchHaReplicaBehind', { 'ringwatch_ha_pair_problem{pair="eu",problem="late"}': step(0, 1) }],
+  [
+    'RingwatchHaSeriesDropped',
+    { 'ringwatch_ha_pair_problem{pair="eu",problem="series_missing"}': step(0, 1) },
+  ],
+  [
+    'RingwatchMachineCountedTwice',
+    {
+      'node_uname_info{job="ringwatch",nodename="a"}': flat(1),
+      'node_uname_info{job="node",nodename="b"}': flat(1),
+      'node_uname_info{job="node",nodename="a"}': (t) => (t < FAULT ? undefined : 1),
+    },
+  ],
   ['RingwatchBrokerDown', { [BROKER_DOWN]: step(0, 1) }],
   ['RingwatchNoLeader', { [LEADERLESS]: step(0, 1) }],
   ['RingwatchUnderReplicated', { [MISSING_VOTES]: step(0, 16) }],

@@ -4,7 +4,7 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import type { AlertsChange } from './alert-table.ts';
-import type { HaClaim } from './ha-table.ts';
+import type { HaChange } from './ha-table.ts';
 import type { Loss } from './loss-table.ts';
 import type { SettingsChange } from './settings-table.ts';
 import type { Silence } from './silence-table.ts';
@@ -109,8 +109,8 @@ type ControlChange =
   | { readonly kind: 'silence'; readonly silence: Silence; readonly atMs: number }
   /** Ends a silence at `atMs`. */
   | { readonly kind: 'unsilence'; readonly id: string; readonly atMs: number }
-  /** Elects or renews the accepted replica of a Prometheus HA pair. */
-  | ({ readonly kind: 'elect' } & HaClaim)
+  /** Elects the accepted replica of a Prometheus HA pair, or records a standby's activity. */
+  | HaChange
   /** Records that an operator has accepted permanent losses. */
   | { readonly kind: 'accept'; readonly losses: readonly Loss[] }
   /** Records changed configuration documents that affect stored data. Only the leader proposes it. */
@@ -156,6 +156,8 @@ const SILENCES_VERSION = 8;
 export const SILENCE_SHARES_VERSION = 9;
 /** The first version that deduplicates Prometheus HA pairs. */
 const HA_PAIRS_VERSION = 8;
+/** The first version with leases, shares, replica activity and manual failovers of HA pairs. */
+export const HA_LEASES_VERSION = 9;
 /** The first version in which an operator can accept a loss. */
 const ACCEPTED_LOSSES_VERSION = 9;
 
@@ -180,6 +182,8 @@ const KINDS: Readonly<Record<ControlEntry['kind'], number>> = {
   silence: SILENCES_VERSION,
   unsilence: SILENCES_VERSION,
   elect: HA_PAIRS_VERSION,
+  standby: HA_LEASES_VERSION,
+  failover: HA_LEASES_VERSION,
   accept: ACCEPTED_LOSSES_VERSION,
 };
 
@@ -188,6 +192,7 @@ export function versionFor(entry: ControlEntry): number {
   if (entry.kind === 'alerts' && entry.set.some(({ queried }) => queried !== undefined))
     return RULE_FILES_VERSION;
   if (entry.kind === 'silence' && entry.silence.client !== undefined) return SILENCE_SHARES_VERSION;
+  if (entry.kind === 'elect' && entry.lease !== undefined) return HA_LEASES_VERSION;
   if (entry.kind === 'join' && entry.member.name !== undefined) return MEMBER_NAMES_VERSION;
   if (entry.kind === 'moved' && entry.learners !== undefined) return PARTIAL_PLACEMENT_VERSION;
   if (entry.kind === 'moved' && entry.rising !== undefined) return 2;

@@ -331,7 +331,9 @@ export class ControlState {
       case 'unsilence':
         return this.#silences.expire(entry.id, entry.atMs);
       case 'elect':
-        return this.#elections.apply(this.#appliedIndex, entry);
+      case 'standby':
+      case 'failover':
+        return this.#elections.apply(this.#appliedIndex, entry, timeMs);
       case 'accept':
         this.#acceptedLosses = mergeLosses([...this.#acceptedLosses, ...entry.losses]);
         return undefined;

@@ -1,16 +1,27 @@
 import { expect, test } from 'vitest';
-import { encodeControl } from './control-entry.ts';
-import { ControlState } from './control-state.ts';
+import { readControl, versionFor } from './control-entry.ts';
+import { HaTable, type HaChange } from './ha-table.ts';
 
-test('an election survives a snapshot, and a takeover must name its last renewal', () => {
-  const claim = (replica: string, afterIndex: number) =>
-    encodeControl({ kind: 'elect', pair: 'p', replica, afterIndex }, 0);
-  const first = ControlState.founded({ clusterId: 'c', partitions: 1, members: [], replicas: [[]] });
-  first.apply(1, claim('a', 0));
-  first.apply(2, claim('a', 0));
-  expect(first.snapshot().elections).toEqual([{ pair: 'p', replica: 'a', index: 2 }]);
-  const restored = new ControlState(first.snapshot());
-  expect(restored.apply(3, claim('b', 1))?.reason).toBe('other_replica');
-  expect(restored.apply(4, claim('b', 2))).toBeUndefined();
-  expect(restored.elections.get('p')?.replica).toBe('b');
+/** As brokers store them. Do not change these texts. */
+const ENTRIES = [
+  `{"v":1,"timeMs":100,"kind":"elect","pair":"p","replica":"a","afterIndex":0,"lease":{"afterMs":0,
+    "untilMs":110,"oldestMs":90,"failoverMs":30,"client":"c",
+    "activity":{"newestMs":99,"upMs":0,"hashes":[7]}}}`,
+  `{"v":1,"timeMs":101,"kind":"standby","pair":"p","replica":"b",
+    "activity":{"newestMs":98,"upMs":97,"hashes":[8]}}`,
+  '{"v":1,"timeMs":102,"kind":"failover","pair":"p","replica":"b","marginMs":10}',
+];
+const SNAPSHOT = `[{"pair":"p","replica":"b","index":3,"first":{"replica":"a","timeMs":90},
+  "lease":{"afterMs":120,"untilMs":120,"client":"c","renewedMs":102},
+  "replicas":[{"name":"b","seenMs":101,"newestMs":98,"upMs":97,"series":[[8,101]]},
+    {"name":"a","seenMs":100,"newestMs":99,"upMs":0,"series":[[7,100]]}]}]`;
+
+test('the stored entries need version 9, and give the stored snapshot', () => {
+  const table = new HaTable();
+  for (const [i, text] of ENTRIES.entries()) {
+    const entry = readControl(Buffer.from(text));
+    expect(versionFor(entry)).toBe(9);
+    expect(table.apply(i + 1, entry as HaChange, entry.timeMs)).toBeUndefined();
+  }
+  expect(table.byPair).toEqual(new HaTable(JSON.parse(SNAPSHOT)).byPair);
 });

@@ -35,5 +35,16 @@ export {
   type BalanceThresholds,
   type LoadSample,
 } from './leader-balance.ts';
-export { HA_PAIRS_MAX, HaTable, OTHER_REPLICA, type HaClaim, type HaElection } from './ha-table.ts';
+export { HA_LEASES_VERSION } from './control-entry.ts';
+export { HA_HASHES_MAX, HA_REPLICAS_MAX, type ReplicaActivity, type ReplicaStatus } from './ha-replicas.ts';
+export {
+  admitsPair,
+  HA_PAIRS_MAX,
+  HaTable,
+  OTHER_REPLICA,
+  STALE_LEASE,
+  TOO_MANY_PAIRS,
+  type HaChange,
+  type HaElection,
+} from './ha-table.ts';
 export { isAccepted, LOSS_CAUSES, mergeLosses, type Loss } from './loss-table.ts';

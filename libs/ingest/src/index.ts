@@ -15,5 +15,6 @@ export {
   type Reporter,
 } from './reporter-limits.ts';
 export { HaFilter } from './ha/ha-filter.ts';
+export { HaPairs, PAIR_PROBLEMS } from './ha/ha-pairs.ts';
 export { ReplicaElection } from './ha/replica-election.ts';
 export { RecentDrops, shortenLabel } from './recent-drops.ts';

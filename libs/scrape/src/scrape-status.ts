@@ -5,6 +5,7 @@ import { HostSamples } from '@ringwatch/samples';
 import type { ConfigReloader } from './prometheus/config-reloader.ts';
 import type { ScrapeOptions } from './scrape-loop.ts';
 import type { SourceStatus } from './scraper.ts';
+import type { Scrape } from './target-series.ts';
 import { labelsOfHost } from './target.ts';
 
 export interface ScrapeStatusOptions extends Pick<ScrapeOptions, 'onScrape'> {

@@ -6,6 +6,7 @@ import {
   createIngest,
   FairIngest,
   HaFilter,
+  HaPairs,
   RecentDrops,
   ReplicaElection,
   ReporterLimits,
@@ -17,6 +18,7 @@ import { publishLimitUses, type ServiceProcess } from '@ringwatch/service';
 import type { RouteRights } from '@ringwatch/service/nest';
 import type { SettingsHolder } from '../settings.ts';
 import { BackfillController } from './backfill.controller.ts';
+import { HaPairsController } from './ha-pairs.controller.ts';
 import { IngestController } from './ingest.controller.ts';
 import { IngestMetrics } from './ingest-metrics.ts';
 import { OTLP_BYTES_MAX, OtlpController } from './otlp.controller.ts';
@@ -25,7 +27,7 @@ import { ReportsController } from './reports.controller.ts';
 import { RoutingController } from './routing.controller.ts';
 import { sampleCounter } from './sample-metrics.ts';
 import { SelfReportController } from './self-report.controller.ts';
-import { publishSenders } from './sender-metrics.ts';
+import { publishHaPairs, publishSenders } from './sender-metrics.ts';
 
 /** The right that each gRPC method of this module requires. */
 export const INGEST_RIGHTS: RouteRights = {
@@ -71,9 +73,13 @@ export class IngestModule {
       'ringwatch_samples_deduplicated_total',
       'Dropped samples of standby replicas of HA pairs',
     );
-    const haPairs = new HaFilter({
+    const haPairs = new HaPairs(control, () => settings.haPairs, clock);
+    publishHaPairs(process.metrics, haPairs);
+    const haFilter = new HaFilter({
       election: new ReplicaElection(control, clock, process.logger),
       settings: () => settings.haPairs,
+      futureMaxMs: () => settings.current.limits.futureMaxMs,
+      clock,
       onDropped: (samples) => dropped.inc(samples),
     });
     const isSupported = (): boolean => control.state.clusterVersion >= ALERTING_VERSION;
@@ -81,6 +87,7 @@ export class IngestModule {
       module: IngestModule,
       controllers: [
         BackfillController,
+        HaPairsController,
         IngestController,
         OtlpController,
         RemoteWriteController,
@@ -94,7 +101,8 @@ export class IngestModule {
         { provide: RecentDrops, useValue: drops },
         { provide: FairIngest, useValue: ingest },
         { provide: OTLP_BYTES_MAX, useValue: otlpBytesMax },
-        { provide: HaFilter, useValue: haPairs },
+        { provide: HaFilter, useValue: haFilter },
+        { provide: HaPairs, useValue: haPairs },
         { provide: ReporterLimits, useValue: limits },
         { provide: SystemIngest, useValue: new SystemIngest({ partitions, settings, clock, isSupported }) },
       ],

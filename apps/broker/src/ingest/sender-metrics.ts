@@ -1,11 +1,13 @@
 /** Exports the series budget, and the senders that use it or lose data. */
 import type { INestApplication } from '@nestjs/common';
-import { RecentDrops, senderNameOf, shortenLabel } from '@ringwatch/ingest';
+import { RecentDrops, senderNameOf, shortenLabel, type HaPairs } from '@ringwatch/ingest';
 import type { SeriesBudget } from '@ringwatch/replica/internal';
 import type { Metrics } from '@ringwatch/service';
 import type { FastifyInstance } from 'fastify';
 import type { Reporters } from './reporters.ts';
 
+const NAMED_PAIRS_PER_CLIENT_MAX = 5;
+const NAMED_PAIRS_MAX = 30;
 const WRITE_ROUTES = /\/(reports|write|v1\/metrics)$/;
 /**
  * Below this use of the budget no sender is named, because each new name changes the self-report's schema.
@@ -36,6 +38,24 @@ export function publishSenders(metrics: Metrics, budget: SeriesBudget, drops: Re
     'When data of a sender was last refused or unsupported',
     ['reason', 'sender', 'metric'],
     () => drops.list().map(({ lastMs, ...labels }) => [labels, lastMs / 1_000]),
+  );
+}
+
+export function publishHaPairs(metrics: Metrics, pairs: HaPairs): void {
+  metrics.gauges(
+    'ringwatch_ha_pair_problem',
+    '1 while the elected replica of an HA pair is worse than a standby',
+    ['pair', 'problem'],
+    () => {
+      const named: { pair: string; problem: string; client: string | undefined }[] = [];
+      for (const { name, problem, client } of pairs.list()) {
+        if (problem === undefined || named.length === NAMED_PAIRS_MAX) continue;
+        const ofClient = named.filter((other) => other.client === client);
+        if (ofClient.length < NAMED_PAIRS_PER_CLIENT_MAX)
+          named.push({ pair: shortenLabel(name), problem, client });
+      }
+      return named.map(({ pair, problem }) => [{ pair, problem }, 1]);
+    },
   );
 }
 

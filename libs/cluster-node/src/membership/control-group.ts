@@ -48,6 +48,7 @@ export class ControlGroup implements ControlPort {
   readonly leaving: AbortSignal;
   /** The wall and monotonic times at which this broker became the leader. */
   #ledSince: { readonly wallMs: number; readonly monotonicMs: number } | undefined;
+  #roleChangedMs = 0;
 
   private constructor(options: ControlGroupOptions) {
     this.#options = options;
@@ -114,6 +115,11 @@ export class ControlGroup implements ControlPort {
   get leaderTerm(): number | undefined {
     const isLeading = this.#group.lead === this.#options.membership.nodeId && this.#failed === undefined;
     return isLeading ? this.#group.term : undefined;
+  }
+
+  /** How long this broker has known the current leader, or 0 without a leader. */
+  get stableForMs(): number {
+    return this.#group.lead === 0 ? 0 : this.#options.clock.monotonicMs() - this.#roleChangedMs;
   }
 
   /** The leader, or undefined if this broker leads or no leader is known. */
@@ -190,6 +196,7 @@ export class ControlGroup implements ControlPort {
 
   #roleChanged(isLeading: boolean): void {
     const { clock } = this.#options;
+    this.#roleChangedMs = clock.monotonicMs();
     if (!isLeading) this.#ledSince = undefined;
     else this.#ledSince ??= { wallMs: clock.nowMs(), monotonicMs: clock.monotonicMs() };
   }

@@ -3,7 +3,7 @@
  * because a control log entry of a later release may have them.
  */
 import type { ControlEntry, Greeting, MemberProfile } from '@ringwatch/cluster';
-import { LOSS_CAUSES } from '@ringwatch/cluster/internal';
+import { HA_HASHES_MAX, LOSS_CAUSES } from '@ringwatch/cluster/internal';
 import { Fault } from '@ringwatch/kernel';
 import { REPORTED_SENDERS_MAX } from '@ringwatch/replica/internal';
 import { z } from 'zod';
@@ -49,6 +49,21 @@ const asker = z.looseObject({
   isRolledBack: z.boolean().optional(),
 });
 
+const haReplica = z.looseObject({ pair: z.string().max(2_000), replica: id });
+const activity = z.looseObject({
+  newestMs: z.number(),
+  upMs: z.number(),
+  hashes: z.array(count).max(HA_HASHES_MAX),
+});
+const lease = z.looseObject({
+  afterMs: z.number(),
+  untilMs: z.number(),
+  oldestMs: z.number(),
+  failoverMs: count,
+  client: z.string().max(255),
+  activity,
+});
+
 const entry = z.discriminatedUnion('kind', [
   z.looseObject({ kind: z.literal('join'), member }),
   z.looseObject({
@@ -87,7 +102,9 @@ const entry = z.discriminatedUnion('kind', [
     kind: z.literal('accept'),
     losses: z.array(loss.extend({ cause: z.enum(LOSS_CAUSES) })).max(1_024),
   }),
-  z.looseObject({ kind: z.literal('elect'), pair: z.string().max(2_000), replica: id, afterIndex: count }),
+  haReplica.extend({ kind: z.literal('elect'), afterIndex: count, lease: lease.optional() }),
+  haReplica.extend({ kind: z.literal('standby'), activity }),
+  haReplica.extend({ kind: z.literal('failover'), marginMs: z.number().min(0) }),
   z.looseObject({ kind: z.literal('version'), version: count }),
 ]) satisfies z.ZodType<ControlEntry>;
 

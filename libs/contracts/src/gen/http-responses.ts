@@ -329,6 +329,39 @@ export interface BrokerResponses {
       readonly detail: string;
     };
   };
+  readonly listHaPairs: {
+    readonly settings?: {
+      readonly clusterLabel: string;
+      readonly replicaLabel: string;
+      readonly failoverMs?: number;
+    };
+    readonly pairs: ReadonlyArray<{
+      readonly name: string;
+      readonly elected: string;
+      readonly client?: string;
+      readonly first?: {
+        readonly replica: string;
+        /** The first accepted sample, in Unix milliseconds */
+        readonly timeMs: number;
+      };
+      /** How the elected replica is worse than a standby */
+      readonly problem?: "late" | "targets_down" | "series_missing";
+      /** Empty before cluster version 9 */
+      readonly replicas: ReadonlyArray<{
+        readonly name: string;
+        /** The last recorded request, in Unix milliseconds */
+        readonly seenMs: number;
+        /** The newest sample, in Unix milliseconds */
+        readonly newestMs: number;
+        /** The newest successful scrape or 0, in Unix milliseconds */
+        readonly upMs: number;
+      }>;
+    }>;
+  };
+  readonly failOverHaPair: {
+    readonly pair: string;
+    readonly replica: string;
+  };
   readonly exportOtlp: {
     readonly [key: string]: unknown;
   };

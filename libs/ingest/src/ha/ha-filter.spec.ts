@@ -1,99 +1,16 @@
 import { HostScope } from '@ringwatch/access';
-import { HA_PAIRS_MAX, HaTable, type HaClaim } from '@ringwatch/cluster/internal';
-import { randomBelow, silentLogger } from '@ringwatch/kernel';
-import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
-import { SampleBatch } from '@ringwatch/samples';
+import { HA_PAIRS_MAX } from '@ringwatch/cluster/internal';
 import { expect, test } from 'vitest';
-import { importWithBug, type PlantedBug } from '../../../../tools/services/planted-bug.mjs';
-import { HaFilter } from './ha-filter.ts';
-import { ReplicaElection } from './replica-election.ts';
+import { createCluster, type Sample } from './ha-cluster.suite.ts';
 
-/** A control log whose brokers apply entries only when told to. */
-function createCluster(Election = ReplicaElection) {
-  const clock = new FakeClock();
-  const entries: HaClaim[] = [];
-  const leader = new HaTable();
-  const control = { isDown: false };
-  const propose = async (claim: HaClaim): Promise<void> => {
-    if (control.isDown) throw new Error('no leader');
-    const refusal = leader.apply(entries.push(claim), claim);
-    if (refusal !== undefined) throw refusal;
-  };
-  const addBroker = () => {
-    const table = new HaTable([...leader.byPair.values()]);
-    const listeners: (() => void)[] = [];
-    let applied = entries.length;
-    const log = {
-      state: { elections: table.byPair },
-      propose,
-      onChange: (listener: () => void) => listeners.push(listener),
-    };
-    const catchUp = (): void => {
-      for (const claim of entries.slice(applied)) table.apply(++applied, claim);
-      for (const listener of listeners) listener();
-    };
-    return { election: new Election(log, clock, silentLogger), catchUp };
-  };
-  return { clock, control, addBroker };
-}
-
-/** Both replicas send every second. The elected one dies at 100 s, and returns at 200 s. */
-async function findViolation(Election: typeof ReplicaElection): Promise<string | undefined> {
-  for (let seed = 1; seed <= 10; seed++) {
-    const random = new SeededRandom(seed);
-    const { clock, addBroker } = createCluster(Election);
-    const brokers = [addBroker(), addBroker(), addBroker()];
-    for (let second = 0; second < 300; second++) {
-      let accepted = '';
-      for (const replica of second >= 100 && second < 200 ? 'b' : 'ab')
-        if ((await brokers[randomBelow(random, 3)]?.election.decide('p', replica, 30_000)) === 'elected')
-          accepted += replica;
-      const mayHaveGap = second >= 100 && second < 135;
-      if (accepted !== (second < 100 ? 'a' : 'b') && !mayHaveGap)
-        return `seed ${seed}, ${second} s: "${accepted}"`;
-      // The first broker is cut off for longer than the failover time.
-      for (const [i, broker] of brokers.entries())
-        if ((second % 3 === 2 || random.next() < 0.3) && (i > 0 || second < 20 || second > 80))
-          broker.catchUp();
-      if (second === 90 || second === 250) brokers[1] = addBroker();
-      clock.jumpWall(randomBelow(random, 200_000) - 100_000);
-      await clock.advance(1_000);
-    }
-  }
-  return undefined;
-}
-
-test('exactly one replica is accepted through lag, restarts and clock jumps', async () => {
-  expect(await findViolation(ReplicaElection)).toBeUndefined();
-});
-
-test.for<PlantedBug>([
-  ['ha/replica-election.ts', 'RENEWALS_PER_FAILOVER = 6', 'RENEWALS_PER_FAILOVER = 0.5'],
-  ['ha/replica-election.ts', 'current?.index ?? 0', '0'],
-  ['ha/replica-election.ts', "OTHER_REPLICA) return 'standby'", "OTHER_REPLICA) return 'elected'"],
-])('the simulation finds a bug in %s: %s', { timeout: 60_000 }, async (bug) => {
-  const planted = await importWithBug<{ ReplicaElection: typeof ReplicaElection }>(
-    new URL('..', import.meta.url),
-    bug,
-  );
-  expect(await findViolation(planted.ReplicaElection)).toMatch(/^seed/);
-});
-
-function createFilter() {
-  const cluster = createCluster();
-  const { election, catchUp } = cluster.addBroker();
-  const filter = new HaFilter({
-    election,
-    settings: () => ({ clusterLabel: 'c', replicaLabel: '__r__' }),
-    onDropped: () => undefined,
-  });
-  const send = async (keys: string[], scope = HostScope.ALL) => {
-    const batch = new SampleBatch();
-    for (const key of keys) batch.of('h').add(key, 1, 1);
-    const { request, dropped } = await filter.filter(
-      { batch, metadata: [], invalid: undefined, unsupported: {} },
-      scope,
+function createFilter(clusterVersion?: number) {
+  const cluster = createCluster(clusterVersion);
+  const { write, catchUp } = cluster.addBroker();
+  const send = async (given: readonly (string | Sample)[], scope = HostScope.ALL, client?: string) => {
+    const samples = given.map((one): Sample =>
+      typeof one === 'string' ? [one, cluster.clock.nowMs(), 1] : one,
     );
+    const { request, dropped } = await write(samples, client, scope);
     catchUp();
     return {
       keys: request.batch.hosts.flatMap((host) => host.keys),
@@ -128,17 +45,90 @@ test('a client with a host scope does not displace the replica of another client
 test('without the control group, the elected replica writes and the other must retry', async () => {
   const { send, control, clock } = createFilter();
   await send(['m{__r__="a",c="1"}']);
-  control.isDown = true;
+  control.downUntilMs = Infinity;
   await clock.advance(30_000);
   expect(await send(['m{__r__="a",c="1"}'])).toMatchObject({ keys: ['m{c="1"}'] });
   await expect(send(['m{__r__="b",c="1"}'])).rejects.toMatchObject({ code: 'unavailable' });
 });
 
-test('a pair over the limit costs only itself, until another pair is silent', async () => {
+test.each([8, 9])(
+  'version %i: a pair over the limit costs only itself, until another is silent',
+  async (version) => {
+    const { send, clock } = createFilter(version);
+    await send(Array.from({ length: HA_PAIRS_MAX }, (_, i) => `m{__r__="a",c="${i}"}`));
+    const keys = ['m{__r__="a",c="new"}', 'm{__r__="a",c="5"}'];
+    expect(await send(keys)).toMatchObject({ keys: ['m{c="5"}'], reason: 'too_many_ha_pairs' });
+    await clock.advance(30_000);
+    expect((await send(keys)).keys).toHaveLength(2);
+  },
+);
+
+test('a client cannot take the reserve, through several brokers or with returning pairs', async () => {
+  const { send, clock, addBroker } = createFilter();
+  const flood = (prefix: string) =>
+    addBroker().write(
+      Array.from({ length: HA_PAIRS_MAX }, (_, i) => [`m{__r__="a",c="${prefix}${i}"}`, clock.nowMs(), 1]),
+    );
+  await flood('x');
+  await clock.advance(31_000);
+  await send([]);
+  await clock.advance(31_000);
+  const results = await Promise.all([
+    send(Array.from({ length: HA_PAIRS_MAX }, (_, i) => `m{__r__="a",c="y${i}"}`)),
+    flood('x'),
+  ]);
+  expect(results[0].keys.length + results[1].request.batch.size).toBe(HA_PAIRS_MAX);
+  expect(await send(['m{__r__="a",c="own"}'], HostScope.ALL, 'other')).toMatchObject({
+    keys: ['m{c="own"}'],
+  });
+});
+
+test('before version 9, the table is that of release 0.2.0', async () => {
+  const { send, leader, pairs } = createFilter(8);
+  await send(['m{__r__="a",c="1"}']);
+  await send(['m{__r__="b",c="1"}']);
+  expect(JSON.stringify([...leader.byPair.values()])).toBe(
+    String.raw`[{"pair":"\"1\"","replica":"a","index":1}]`,
+  );
+  await expect(pairs.failOver('1', 'b', undefined)).rejects.toThrow('run ringwatch finalise');
+});
+
+test('a refused timestamp in the future does not delay a takeover', async () => {
   const { send, clock } = createFilter();
-  await send(Array.from({ length: HA_PAIRS_MAX }, (_, i) => `m{__r__="a",c="${i}"}`));
-  const keys = ['m{__r__="a",c="new"}', 'm{__r__="a",c="5"}'];
-  expect(await send(keys)).toMatchObject({ keys: ['m{c="5"}'], reason: 'too_many_ha_pairs' });
+  await send(['m{__r__="a",c="1"}', ['up{__r__="a",c="1"}', clock.nowMs() + 3_600_000, 1]]);
   await clock.advance(30_000);
-  expect((await send(keys)).keys).toHaveLength(2);
+  expect(await send(['m{__r__="b",c="1"}'])).toMatchObject({ dropped: 0 });
+});
+
+test.each([
+  [undefined, {}],
+  [undefined, { firstSeries: 20, lateMs: 30_000 }],
+  ['late', { lateMs: 600_000 }],
+  ['targets_down', { up: 0 }],
+  ['series_missing', { firstSeries: 200 }],
+])('the problem is %s for an elected replica with %o, and a failover sticks', async (problem, fault) => {
+  const { send, clock, pairs } = createFilter();
+  const scrape = (replica: string, { lateMs = 0, up = 1, firstSeries = 0 }) =>
+    send(
+      Array.from({ length: 200 }, (_, i): Sample => [
+        `up{__r__="${replica}",c="eu",i="${firstSeries + i}"}`,
+        clock.nowMs() - lateMs,
+        up,
+      ]),
+    );
+  const run = async (): Promise<void> => {
+    for (let i = 0; i < 8; i++) {
+      await scrape('a', fault);
+      await scrape('b', {});
+      await clock.advance(15_000);
+    }
+  };
+  await run();
+  const replicas = [{ name: 'a' }, { name: 'b', newestMs: clock.nowMs() - 15_000 }];
+  expect(pairs.list()).toMatchObject([{ name: 'eu', elected: 'a', problem, replicas }]);
+  await expect(pairs.failOver('eu', 'typo', undefined)).rejects.toThrow('the replica is unknown');
+  await pairs.failOver('eu', 'b', undefined);
+  await run();
+  expect(await scrape('a', fault)).toMatchObject({ dropped: 200 });
+  expect(await scrape('b', {})).toMatchObject({ dropped: 0 });
 });

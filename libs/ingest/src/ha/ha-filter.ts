@@ -1,12 +1,13 @@
 /** Keeps the samples of the elected replica of each HA pair, and removes their replica label. */
 import { hash } from 'node:crypto';
-import type { HostScope } from '@ringwatch/access';
 import { HA_PAIRS_MAX } from '@ringwatch/cluster/internal';
-import { Fault } from '@ringwatch/kernel';
+import { Fault, type Clock } from '@ringwatch/kernel';
 import { preview } from '@ringwatch/metrics/internal';
 import { SampleBatch, type SampleRequest } from '@ringwatch/samples';
 import { labelLookupOf, withoutLabel } from '@ringwatch/samples/internal';
+import { senderNameOf, type Reporter } from '../reporter-limits.ts';
 import type { ReplicaElection, Verdict } from './replica-election.ts';
+import { SampleSummary } from './sample-summary.ts';
 
 export interface HaSettings {
   readonly clusterLabel: string;
@@ -18,22 +19,32 @@ export interface HaFilterOptions {
   readonly election: Pick<ReplicaElection, 'decide'>;
   /** Undefined turns the filter off. */
   readonly settings: () => HaSettings | undefined;
+  readonly futureMaxMs: () => number;
+  readonly clock: Pick<Clock, 'nowMs'>;
   readonly onDropped: (samples: number) => void;
 }
 
 export interface FilteredRequest {
   readonly request: SampleRequest;
-  /** The samples of standby replicas. */
+  /** The samples of standby replicas, and those whose time another replica has covered. */
   readonly dropped: number;
 }
 
 interface Sender {
   readonly cluster: string;
   readonly replica: string;
+  readonly samples: SampleSummary;
   verdict?: Verdict;
 }
 
-const FAILOVER_MS = 30_000;
+/** One element per sample. */
+interface Attribution {
+  readonly bySample: readonly (Sender | undefined)[];
+  /** Without the replica label. */
+  readonly keys: readonly string[];
+}
+
+export const FAILOVER_MS = 30_000;
 /** A longer label value enters the control log as its hash. */
 const NAME_LENGTH_MAX = 200;
 
@@ -41,25 +52,46 @@ export class HaFilter {
   constructor(private readonly options: HaFilterOptions) {}
 
   /** A series that lacks either label passes unchanged. @throws {Fault} as `ReplicaElection.decide`. */
-  async filter(request: SampleRequest, scope: HostScope): Promise<FilteredRequest> {
+  async filter(request: SampleRequest, reporter: Reporter): Promise<FilteredRequest> {
     const settings = this.options.settings();
     if (settings === undefined) return { request, dropped: 0 };
     const { senders, bySample } = findSenders(request.batch, settings);
     if (senders.length === 0) return { request, dropped: 0 };
+    const keys = this.#summarise(request.batch, bySample, settings.replicaLabel);
+    const { scope } = reporter;
+    const client = bounded(senderNameOf(reporter));
     // A client must not displace the replica of hosts for which it may not report.
     const suffix = scope.isAll ? '' : ` (scope ${digestOf(JSON.stringify(scope.patterns.toSorted()))})`;
     const decide = async (sender: Sender): Promise<void> => {
       const pair = JSON.stringify(bounded(sender.cluster)) + suffix;
-      sender.verdict = await this.options.election.decide(
+      sender.verdict = await this.options.election.decide({
         pair,
-        bounded(sender.replica),
-        settings.failoverMs ?? FAILOVER_MS,
-      );
+        client,
+        replica: bounded(sender.replica),
+        failoverMs: settings.failoverMs ?? FAILOVER_MS,
+        samples: sender.samples,
+      });
     };
     await Promise.all(senders.slice(0, HA_PAIRS_MAX).map(decide));
-    const filtered = keepElected(request, bySample, settings.replicaLabel);
+    const filtered = keepElected(request, { bySample, keys });
     this.options.onDropped(filtered.dropped);
     return filtered;
+  }
+
+  /** Adds each sample to the summary of its sender. @returns the keys without the replica label. */
+  #summarise(batch: SampleBatch, bySample: Attribution['bySample'], replicaLabel: string): string[] {
+    const nowMs = Math.floor(this.options.clock.nowMs());
+    const refusedAfterMs = nowMs + this.options.futureMaxMs();
+    const keys: string[] = [];
+    for (const host of batch.hosts)
+      for (const [i, sent] of host.keys.entries()) {
+        const sender = bySample[keys.length];
+        const key = sender === undefined ? sent : withoutLabel(sent, replicaLabel);
+        const timeMs = host.timesMs[i] as number;
+        if (timeMs <= refusedAfterMs) sender?.samples.add(key, timeMs, host.values[i] as number, nowMs);
+        keys.push(key);
+      }
+    return keys;
   }
 }
 
@@ -77,7 +109,7 @@ function findSenders(
     if (!replica || !cluster) return undefined;
     if (last?.cluster === cluster && last.replica === replica) return last;
     const id = JSON.stringify([cluster, replica]);
-    last = byId.get(id) ?? { cluster, replica };
+    last = byId.get(id) ?? { cluster, replica, samples: new SampleSummary() };
     byId.set(id, last);
     return last;
   };
@@ -85,28 +117,27 @@ function findSenders(
   return { senders: [...byId.values()], bySample };
 }
 
-function keepElected(
-  request: SampleRequest,
-  bySample: readonly (Sender | undefined)[],
-  replicaLabel: string,
-): FilteredRequest {
+function keepElected(request: SampleRequest, { bySample, keys }: Attribution): FilteredRequest {
   const batch = new SampleBatch();
   let { invalid } = request;
   let dropped = 0;
   let position = 0;
   for (const host of request.batch.hosts) {
-    for (const [i, key] of host.keys.entries()) {
-      const sender = bySample[position++];
-      if (sender === undefined || sender.verdict === 'elected') {
-        const kept = sender === undefined ? key : withoutLabel(key, replicaLabel);
-        batch
-          .of(host.hostId)
-          .add(kept, host.timesMs[i] as number, host.values[i] as number, host.isStaleAt(i));
-      } else if (sender.verdict === 'standby') dropped++;
+    for (const [i, timeMs] of host.timesMs.entries()) {
+      const sender = bySample[position];
+      const key = keys[position] as string;
+      position++;
+      if (sender === undefined || accepts(sender.verdict, timeMs))
+        batch.of(host.hostId).add(key, timeMs, host.values[i] as number, host.isStaleAt(i));
+      else if (sender.verdict !== undefined && sender.verdict.kind !== 'full') dropped++;
       else invalid = { count: (invalid?.count ?? 0) + 1, first: invalid?.first ?? tooManyPairs(sender) };
     }
   }
   return { request: { ...request, batch, invalid }, dropped };
+}
+
+function accepts(verdict: Verdict | undefined, timeMs: number): boolean {
+  return verdict?.kind === 'elected' && (verdict.afterMs === 0 || timeMs > verdict.afterMs);
 }
 
 function bounded(value: string): string {
@@ -118,7 +149,8 @@ function digestOf(text: string): string {
 }
 
 function tooManyPairs({ cluster }: Sender): Fault {
+  const problem = `the client has used its share of the limit of ${HA_PAIRS_MAX}`;
   const remedy = 'set haPairs.clusterLabel to a label that only external_labels sets';
-  const detail = `cannot add the HA pair ${preview(cluster)}: the limit is ${HA_PAIRS_MAX}; ${remedy}`;
+  const detail = `cannot add the HA pair ${preview(cluster)}: ${problem}; ${remedy}`;
   return new Fault('invalid_argument', detail, { reason: 'too_many_ha_pairs' });
 }

@@ -1,29 +1,76 @@
 /**
- * Decides which replica of a Prometheus HA pair is accepted.
+ * Decides which replica of a Prometheus HA pair is accepted, and from which timestamp.
  *
  * 1. Elections are in the control log, so all brokers agree. A takeover is a compare-and-swap on the last
  *    renewal, and each broker times that renewal on its own monotonic clock.
- * 2. The elected replica never waits for the control group.
- * 3. A request whose outcome is unknown fails, so that its sender keeps the samples.
+ * 2. A sample beyond the committed lease waits for a renewal, so a lagging broker cannot interleave replicas.
+ * 3. If the control group does not respond, the elected replica writes anyway. Its broker repeats the
+ *    renewal, and takeovers wait until a leader has had time to commit it.
+ * 4. Any other request whose outcome is unknown fails, so that its sender keeps the samples.
  */
-import { HA_PAIRS_MAX, OTHER_REPLICA, type HaClaim, type HaElection } from '@ringwatch/cluster/internal';
-import { Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import {
+  admitsPair,
+  HA_LEASES_VERSION,
+  HA_PAIRS_MAX,
+  HA_REPLICAS_MAX,
+  OTHER_REPLICA,
+  STALE_LEASE,
+  TOO_MANY_PAIRS,
+  type HaChange,
+  type HaElection,
+  type ReplicaActivity,
+} from '@ringwatch/cluster/internal';
+import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { Holdings } from '@ringwatch/kernel/internal/shares';
+import { LRUCache } from 'lru-cache';
+import { SampleSummary } from './sample-summary.ts';
 
 export interface ElectionLog {
-  readonly state: { readonly elections: ReadonlyMap<string, HaElection> };
-  propose(entry: { readonly kind: 'elect' } & HaClaim): Promise<void>;
+  readonly state: { readonly clusterVersion: number; readonly elections: ReadonlyMap<string, HaElection> };
+  readonly stableForMs: number;
+  propose(entry: HaChange & { readonly by?: string | undefined }): Promise<void>;
   onChange(listener: () => void): void;
 }
 
-/** `full`: the pair is new, and the limit of pairs is reached. */
-export type Verdict = 'elected' | 'standby' | 'full';
+/** The samples of one replica in one request. */
+export interface Offer {
+  readonly pair: string;
+  readonly replica: string;
+  readonly client: string;
+  readonly failoverMs: number;
+  readonly samples: SampleSummary;
+}
+
+export type Verdict =
+  /** Another replica has covered the time up to `afterMs`. It is 0 before the first failover. */
+  | { readonly kind: 'elected'; readonly afterMs: number }
+  /** `full`: the pair exceeds its client's share. */
+  | { readonly kind: 'standby' | 'full' };
+
+/** This broker's state for one replica. */
+interface Sender {
+  /** The samples since the last entry. */
+  unreported: SampleSummary;
+  reportedMs: number;
+  claim?: { readonly untilMs: number; readonly verdict: Promise<Verdict> } | undefined;
+  /** The newest offer that was accepted beyond the lease. */
+  unleased?: Offer | undefined;
+}
 
 const RENEWALS_PER_FAILOVER = 6;
+const SLACK_MS_MAX = 10_000;
+const RENEWAL_WAIT_MS = 2_000;
+const RENEWAL_RETRY_MS = 1_000;
+const STABLE_LEADER_MS = 10_000;
+const STANDBY_REPORT_MS = 10_000;
+const CLAIMS_PER_CLIENT_MAX = 2 * HA_PAIRS_MAX;
+const SENDERS_MAX = 20_000;
 
 export class ReplicaElection {
-  /** When this broker applied each election. */
-  readonly #appliedMs = new WeakMap<HaElection, number>();
-  readonly #claims = new Map<string, Promise<Verdict>>();
+  /** When this broker applied each election, by its log index. */
+  #appliedMs = new Map<number, number>();
+  readonly #senders = new LRUCache<string, Sender>({ maxSize: SENDERS_MAX, sizeCalculation: () => 1 });
+  readonly #claimsInFlight = new Holdings();
 
   constructor(
     private readonly log: ElectionLog,
@@ -35,53 +82,183 @@ export class ReplicaElection {
   }
 
   /** @throws {Fault} `unavailable` if an election is due, and the control group does not confirm it. */
-  async decide(pair: string, replica: string, failoverMs: number): Promise<Verdict> {
-    const current = this.log.state.elections.get(pair);
-    if (current === undefined) return this.#hasRoom(failoverMs) ? this.#claim(pair, replica) : 'full';
-    const ageMs = this.#ageOf(current);
-    if (current.replica !== replica) return ageMs < failoverMs ? 'standby' : this.#claim(pair, replica);
-    // The next request repeats a failed renewal.
-    if (ageMs >= failoverMs / RENEWALS_PER_FAILOVER) this.#claim(pair, replica).catch(() => undefined);
-    return 'elected';
+  async decide(offer: Offer): Promise<Verdict> {
+    const current = this.log.state.elections.get(offer.pair);
+    if (current === undefined && !this.#hasCapacity(offer)) return { kind: 'full' };
+    const id = JSON.stringify([offer.pair, offer.replica]);
+    const sender = this.#senders.get(id) ?? { unreported: new SampleSummary(), reportedMs: -Infinity };
+    this.#senders.set(id, sender);
+    sender.unreported.merge(offer.samples.activity);
+    if (current === undefined) return this.#claim(sender, offer, undefined, 0);
+    if (current.replica === offer.replica) return this.#decideElected(sender, offer, current);
+    return this.#decideStandby(sender, offer, current);
+  }
+
+  get #hasLeases(): boolean {
+    return this.log.state.clusterVersion >= HA_LEASES_VERSION;
+  }
+
+  async #decideElected(sender: Sender, offer: Offer, current: HaElection): Promise<Verdict> {
+    const { afterMs = 0, untilMs = 0 } = current.lease ?? {};
+    const renew = (): Promise<Verdict> => this.#claim(sender, offer, current, afterMs);
+    if (!this.#hasLeases || offer.samples.newestMs <= untilMs) {
+      const isDue = this.#ageOf(current) >= offer.failoverMs / RENEWALS_PER_FAILOVER;
+      // The next request repeats a failed renewal.
+      if (isDue && sender.claim === undefined) renew().catch(() => undefined);
+      return { kind: 'elected', afterMs };
+    }
+    const verdict = await this.#awaitRenewal(renew());
+    if (verdict !== undefined) return verdict;
+    void this.#leaseLater(sender, offer);
+    return { kind: 'elected', afterMs };
+  }
+
+  /** Returns undefined if the control group does not respond. */
+  async #awaitRenewal(renewal: Promise<Verdict>): Promise<Verdict | undefined> {
+    const timer = new AbortController();
+    try {
+      return await Promise.race([
+        renewal,
+        sleep(this.clock, RENEWAL_WAIT_MS, timer.signal).then(() => undefined),
+      ]);
+    } catch (error) {
+      if (toFault(error).reason === STALE_LEASE) throw error;
+      return undefined;
+    } finally {
+      timer.abort();
+    }
+  }
+
+  /** See invariant 3. It ends when the control group responds, or the replica is no longer elected. */
+  async #leaseLater(sender: Sender, accepted: Offer): Promise<void> {
+    const waiting = sender.unleased;
+    if (accepted.samples.newestMs > (waiting?.samples.newestMs ?? 0)) sender.unleased = accepted;
+    if (waiting !== undefined) return;
+    while (sender.unleased !== undefined) {
+      await sleep(this.clock, RENEWAL_RETRY_MS);
+      const offer: Offer = sender.unleased;
+      const current = this.log.state.elections.get(offer.pair);
+      if (current?.replica !== offer.replica) break;
+      const renewal = this.#claim(sender, offer, current, current.lease?.afterMs ?? 0);
+      const verdict = await renewal.catch(() => undefined);
+      if (verdict !== undefined && sender.unleased === offer) break;
+    }
+    sender.unleased = undefined;
+  }
+
+  async #decideStandby(sender: Sender, offer: Offer, current: HaElection): Promise<Verdict> {
+    const { failoverMs, samples } = offer;
+    const marginMs = computeMarginMs(failoverMs, samples.newestMs - this.clock.nowMs());
+    const afterMs = current.lease === undefined ? 0 : current.lease.untilMs + marginMs;
+    if (this.#ageOf(current) < failoverMs || samples.newestMs <= afterMs) {
+      if (this.#hasLeases) this.#reportStandby(sender, offer, current);
+      return { kind: 'standby' };
+    }
+    if (this.log.stableForMs < STABLE_LEADER_MS)
+      throw electionFault(offer, { reason: 'no_leader', detail: 'the control group has no stable leader' });
+    return this.#claim(sender, offer, current, afterMs);
+  }
+
+  #reportStandby(sender: Sender, { pair, replica }: Offer, { replicas = [] }: HaElection): void {
+    if (this.clock.monotonicMs() - sender.reportedMs < STANDBY_REPORT_MS) return;
+    const recent = replicas.filter(({ seenMs }) => Math.abs(this.clock.nowMs() - seenMs) < STANDBY_REPORT_MS);
+    if (recent.length === HA_REPLICAS_MAX || recent.some(({ name }) => name === replica)) return;
+    // A later request repeats a failed report.
+    this.log
+      .propose({ kind: 'standby', pair, replica, activity: this.#takeActivity(sender) })
+      .catch(() => undefined);
+  }
+
+  #takeActivity(sender: Sender): ReplicaActivity {
+    const { activity } = sender.unreported;
+    sender.unreported = new SampleSummary();
+    sender.reportedMs = this.clock.monotonicMs();
+    return activity;
   }
 
   #observe(): void {
     const nowMs = this.clock.monotonicMs();
-    for (const election of this.log.state.elections.values())
-      if (!this.#appliedMs.has(election)) this.#appliedMs.set(election, nowMs);
+    const appliedMs = new Map<number, number>();
+    for (const { index } of this.log.state.elections.values())
+      appliedMs.set(index, this.#appliedMs.get(index) ?? nowMs);
+    this.#appliedMs = appliedMs;
   }
 
-  #ageOf(election: HaElection): number {
-    const nowMs = this.clock.monotonicMs();
-    return nowMs - (this.#appliedMs.get(election) ?? nowMs);
+  #ageOf({ index }: HaElection, nowMs = this.clock.monotonicMs()): number {
+    return nowMs - (this.#appliedMs.get(index) ?? nowMs);
   }
 
-  /** A full table evicts its oldest pair, which must be silent. */
-  #hasRoom(failoverMs: number): boolean {
+  #hasCapacity({ client, failoverMs }: Offer): boolean {
+    if ((this.#claimsInFlight.get(client) ?? 0) >= CLAIMS_PER_CLIENT_MAX) return false;
     const { elections } = this.log.state;
+    const nowMs = this.clock.monotonicMs();
+    const isLive = (election: HaElection): boolean => this.#ageOf(election, nowMs) < failoverMs;
+    if (this.#hasLeases) return admitsPair(elections, isLive, client);
+    // Without a reserve, a full table evicts its oldest pair, which must be silent.
     const [oldest] = elections.values();
-    if (this.#claims.size >= 2 * HA_PAIRS_MAX) return false;
-    return oldest === undefined || elections.size < HA_PAIRS_MAX || this.#ageOf(oldest) >= failoverMs;
+    return oldest === undefined || elections.size < HA_PAIRS_MAX || !isLive(oldest);
   }
 
-  #claim(pair: string, replica: string): Promise<Verdict> {
-    const id = JSON.stringify([pair, replica]);
-    const claim = this.#claims.get(id) ?? this.#propose(pair, replica).finally(() => this.#claims.delete(id));
-    this.#claims.set(id, claim);
-    return claim;
-  }
-
-  async #propose(pair: string, replica: string): Promise<Verdict> {
-    const current = this.log.state.elections.get(pair);
+  /** Joins the claim in flight if its lease covers the offer. */
+  async #claim(
+    sender: Sender,
+    offer: Offer,
+    current: HaElection | undefined,
+    afterMs: number,
+  ): Promise<Verdict> {
+    const { newestMs } = offer.samples;
+    if (sender.claim !== undefined && newestMs <= sender.claim.untilMs) return sender.claim.verdict;
+    const untilMs = newestMs + computeSlackMs(offer.failoverMs);
+    const claim = {
+      untilMs,
+      verdict: this.#propose(offer, current, { afterMs, untilMs, activity: this.#takeActivity(sender) }),
+    };
+    sender.claim = claim;
+    this.#claimsInFlight.add(offer.client, 1);
     try {
-      await this.log.propose({ kind: 'elect', pair, replica, afterIndex: current?.index ?? 0 });
+      return await claim.verdict;
+    } finally {
+      this.#claimsInFlight.add(offer.client, -1);
+      if (sender.claim === claim) sender.claim = undefined;
+    }
+  }
+
+  async #propose(
+    offer: Offer,
+    current: HaElection | undefined,
+    terms: { readonly afterMs: number; readonly untilMs: number; readonly activity: ReplicaActivity },
+  ): Promise<Verdict> {
+    const { pair, replica, client, failoverMs, samples } = offer;
+    const oldestMs = Math.min(samples.oldestMs, Math.floor(this.clock.nowMs()));
+    const lease = this.#hasLeases ? { ...terms, client, failoverMs, oldestMs } : undefined;
+    try {
+      await this.log.propose({ kind: 'elect', pair, replica, afterIndex: current?.index ?? 0, lease });
     } catch (error) {
-      const { reason, detail } = toFault(error);
-      if (reason === OTHER_REPLICA) return 'standby';
-      throw new Fault('unavailable', `cannot elect a replica of the HA pair ${pair}: ${detail}`, { reason });
+      const fault = toFault(error);
+      if (fault.reason === OTHER_REPLICA) return { kind: 'standby' };
+      if (fault.reason === TOO_MANY_PAIRS) return { kind: 'full' };
+      throw electionFault(offer, fault);
     }
     if (current?.replica !== replica)
       this.logger.info({ pair, replica, previous: current?.replica }, 'elected a replica of an HA pair');
-    return 'elected';
+    return { kind: 'elected', afterMs: terms.afterMs };
   }
+}
+
+/**
+ * The distance between two leases. A replica whose clock is ahead gives an older value a later timestamp,
+ * which would look like a counter reset.
+ * @param aheadMs how far the new replica's samples are known to lie in the future.
+ */
+export function computeMarginMs(failoverMs: number, aheadMs: number): number {
+  return computeSlackMs(failoverMs) + Math.max(0, Math.ceil(aheadMs));
+}
+
+/** A lease and a margin each take this long, so both fit into the silence that precedes a takeover. */
+function computeSlackMs(failoverMs: number): number {
+  return Math.min(SLACK_MS_MAX, Math.floor(failoverMs / 3));
+}
+
+function electionFault({ pair }: Offer, { reason, detail }: Pick<Fault, 'reason' | 'detail'>): Fault {
+  return new Fault('unavailable', `cannot elect a replica of the HA pair ${pair}: ${detail}`, { reason });
 }

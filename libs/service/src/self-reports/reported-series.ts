@@ -31,6 +31,7 @@ export const LABEL_VALUES: Readonly<Record<string, LabelValues>> = {
 const SUBJECT_METRICS: ReadonlySet<string> = new Set([
   'ringwatch_broker_down',
   'ringwatch_broker_missing_votes',
+  'ringwatch_ha_pair_problem',
   'ringwatch_history_loss_timestamp_seconds',
   'ringwatch_notification_receiver_failing',
   'ringwatch_partition_leaderless',
