@@ -5,6 +5,7 @@ import type { Command } from 'commander';
 import { Failure } from './broker-api.ts';
 import type { CommandContext } from './command-context.ts';
 import { plural } from './plural.ts';
+import { listMatcherWarnings } from './rules/outdated-matchers.ts';
 import { readRuleFiles } from './rules/rule-file.ts';
 import { asLines } from './terminal.ts';
 
@@ -47,9 +48,14 @@ async function checkConfig(path: string, print: CommandContext['print']): Promis
     plural(config.alertmanagers.length, 'Alertmanager'),
   ];
   const counts = VERDICTS.map((verdict) => `${having(verdict).length} ${verdict}`);
+  const warnings = listMatcherWarnings(rules);
   print(
-    { jobs: config.jobs.map(({ name }) => name), rules: rules.length, findings },
-    asLines([...listed.map(formatFinding), `${contents.join(', ')}; settings: ${counts.join(', ')}`]),
+    { jobs: config.jobs.map(({ name }) => name), rules: rules.length, findings, warnings },
+    asLines([
+      ...listed.map(formatFinding),
+      ...warnings,
+      `${contents.join(', ')}; settings: ${counts.join(', ')}`,
+    ]),
   );
   if (having('refused').length > 0)
     throw new Failure(`cannot use ${path}: correct or remove the refused settings`);

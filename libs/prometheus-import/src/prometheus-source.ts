@@ -5,6 +5,7 @@ import { parseSelector, type Matcher } from '@ringwatch/promql';
 import { hostOfSeries, mergeSeries, type MetricMetadata, type SampleSeries } from '@ringwatch/samples';
 import { samplesWithin } from '@ringwatch/samples/internal';
 import { YamlTree } from '@ringwatch/yaml-tree';
+import { BOUND_LABELS, BoundSpellings, type ListLiveMetrics } from './bound-spellings.ts';
 import { encodeReadRequest, readSeries, type ChunkedSeries, type TimeRange } from './remote-read.ts';
 import { SourceClient } from './source-client.ts';
 import { decodeXorChunk } from './xor-chunk.ts';
@@ -17,6 +18,12 @@ export interface SourceOptions {
   readonly match?: string | undefined;
   /** The external labels that become labels of the series. */
   readonly keptLabels?: readonly string[] | undefined;
+  /** As in remote_write, a series that gets the cluster label loses the replica label. */
+  readonly readHaSettings?: () => Promise<
+    { readonly clusterLabel: string; readonly replicaLabel: string } | undefined
+  >;
+  /** Without it, `le` and `quantile` keep the source's spelling. */
+  readonly listLiveMetrics?: ListLiveMetrics | undefined;
 }
 
 export interface SourceSeries extends SampleSeries {
@@ -41,10 +48,13 @@ export class PrometheusSource {
   private constructor(
     private readonly client: SourceClient,
     private readonly selections: readonly Selection[],
+    private readonly bounds: BoundSpellings | undefined,
+    readonly externalLabels: ReadonlyMap<string, string>,
   ) {}
 
   /** @throws {Fault} if an option is invalid, or the server does not respond as Prometheus does. */
-  static async open({ url, token, match, keptLabels = [] }: SourceOptions): Promise<PrometheusSource> {
+  static async open(options: SourceOptions): Promise<PrometheusSource> {
+    const { url, token, match, keptLabels = [], readHaSettings, listLiveMetrics } = options;
     const client = new SourceClient(url, token);
     const matchers = match === undefined ? [] : matchersOf(match);
     const external = await externalLabelsOf(client);
@@ -56,18 +66,20 @@ export class PrometheusSource {
         `cannot keep the label "${unknown}": the external labels are ${known}`,
       );
     }
+    const haPairs = await readHaSettings?.();
+    const isPaired = haPairs !== undefined && keptLabels.includes(haPairs.clusterLabel);
+    const replicaLabel = isPaired ? haPairs.replicaLabel : undefined;
     let selections: Selection[] = [{ matchers, added: [] }];
     for (const [name, value] of external) {
-      if (keptLabels.includes(name)) continue;
-      const stored = await client.get<string[] | null>(`label/${encodeURIComponent(name)}/values`);
-      selections = selections.flatMap((one) =>
-        splitByLabel(one, name, value, stored?.includes(value) === true),
-      );
+      if (keptLabels.includes(name) && name !== replicaLabel) continue;
+      const stored = await listValues(client, name);
+      selections = selections.flatMap((one) => splitByLabel(one, name, value, stored.includes(value)));
       if (selections.length <= 2 ** AMBIGUOUS_LABELS_MAX) continue;
       const problem = `more than ${AMBIGUOUS_LABELS_MAX} external labels also occur in stored series`;
       throw new Fault('out_of_range', `cannot import: ${problem}; pass --keep-label ${name}`);
     }
-    return new PrometheusSource(client, selections);
+    const bounds = listLiveMetrics && (await openBounds(client, listLiveMetrics));
+    return new PrometheusSource(client, selections, bounds, external);
   }
 
   /** Without credentials. */
@@ -81,18 +93,16 @@ export class PrometheusSource {
     return ['', ...((await this.client.get<string[] | null>(path)) ?? [])];
   }
 
-  async metadata(): Promise<MetricMetadata[]> {
-    const byName = await this.client.get<Record<string, Omit<MetricMetadata, 'name'>[]>>('metadata');
-    return Object.entries(byName).flatMap(([name, all]) =>
-      all.map((description) => ({ ...description, name })),
-    );
+  metadata(): Promise<MetricMetadata[]> {
+    return readMetadata(this.client);
   }
 
   /** A long series spans consecutive items. @throws {Fault} */
   async *read(instance: string, range: TimeRange): AsyncGenerator<SourceSeries> {
     for (const { matchers, added } of this.selections) {
       const request = encodeReadRequest([storedValueMatcher('instance', instance), ...matchers], range);
-      for await (const chunked of readSeries(this.client.read(request))) {
+      const stored = readSeries(this.client.read(request));
+      for await (const chunked of this.bounds?.join(stored) ?? stored) {
         for (const [name, value] of added)
           if (chunked.labels.get(name) === value) chunked.labels.delete(name);
         const series = this.#decode(chunked, range);
@@ -117,6 +127,22 @@ export class PrometheusSource {
     const series = parts.length === 0 ? undefined : samplesWithin(mergeSeries(parts), range);
     return series && { ...series, hostId: hostOfSeries((label) => labels.get(label)) };
   }
+}
+
+async function listValues(client: SourceClient, label: string): Promise<string[]> {
+  return (await client.get<string[] | null>(`label/${encodeURIComponent(label)}/values`)) ?? [];
+}
+
+async function readMetadata(client: SourceClient): Promise<MetricMetadata[]> {
+  const byName = await client.get<Record<string, Omit<MetricMetadata, 'name'>[]>>('metadata');
+  return Object.entries(byName).flatMap(([name, all]) =>
+    all.map((description) => ({ ...description, name })),
+  );
+}
+
+async function openBounds(client: SourceClient, listLive: ListLiveMetrics): Promise<BoundSpellings> {
+  const stored = await Promise.all(BOUND_LABELS.map((label) => listValues(client, label)));
+  return new BoundSpellings(stored, await readMetadata(client), listLive);
 }
 
 function matchersOf(selector: string): readonly Matcher[] {

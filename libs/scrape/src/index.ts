@@ -10,3 +10,4 @@ export { fileTargetsOf } from './discovery/target-file.ts';
 export { ScrapeBatcher } from './scrape-batcher.ts';
 export { reportScrapeStatus } from './scrape-status.ts';
 export { NodeExporterWatch } from './node-exporter-watch.ts';
+export { normalizeBound } from './series-labels.ts';

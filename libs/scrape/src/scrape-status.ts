@@ -3,12 +3,12 @@ import { sleep, type Clock } from '@ringwatch/kernel';
 import { formatSeriesKey, type Labels } from '@ringwatch/metrics';
 import { HostSamples } from '@ringwatch/samples';
 import type { ConfigReloader } from './prometheus/config-reloader.ts';
-import type { ScrapeOptions } from './scrape-loop.ts';
 import type { SourceStatus } from './scraper.ts';
 import type { Scrape } from './target-series.ts';
 import { labelsOfHost } from './target.ts';
 
-export interface ScrapeStatusOptions extends Pick<ScrapeOptions, 'onScrape'> {
+export interface ScrapeStatusOptions {
+  readonly onScrape: (scrape: Scrape) => void;
   readonly hostId: string;
   readonly listSources: () => readonly SourceStatus[];
   /** Undefined without a `prometheus.yml`. */

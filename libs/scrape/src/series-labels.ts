@@ -86,7 +86,7 @@ function detach(text: string): string {
 }
 
 /** Writes a bound in the canonical form of OpenMetrics, so that both formats yield the same series. */
-function normalizeBound(text: string): string {
+export function normalizeBound(text: string): string {
   const value = parseNumber(text);
   if (value === undefined) return text;
   if (Number.isNaN(value)) return 'NaN';

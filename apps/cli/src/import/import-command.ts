@@ -15,10 +15,11 @@ export function addImportCommand(program: Command, { api, print }: CommandContex
     .option('--since <time>', 'the start: an age such as 90d, or a time', '400d')
     .option(
       '--until <time>',
-      'the end; default: when ringwatch began to scrape a prometheus.yml, or else now',
+      'the end; default: when its HA pair began to write, or ringwatch to scrape a prometheus.yml, or now',
     )
     .option('--match <selector>', 'copy only the matching series')
     .option('--keep-label <name>', 'add this external label to the series; repeatable', appendTo)
+    .option('--keep-bounds', 'keep the spelling of le and quantile, instead of that of the live series')
     .option('--rate <samples>', 'maximum samples per second')
     .option('--source-token-file <file>', 'file with a bearer token for Prometheus')
     .action(async (url: string, flags: ImportFlags) => {

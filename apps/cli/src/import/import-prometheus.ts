@@ -1,8 +1,8 @@
 /** Connects `ringwatch import prometheus` to the source, the brokers and the terminal. */
-import { BrokerQueries } from '@ringwatch/broker-client';
 import { systemClock as clock } from '@ringwatch/kernel/system';
 import { rollupRecordToJson } from '@ringwatch/metrics/internal';
 import {
+  findPairStartMs,
   importHistory,
   ImportWriter,
   PrometheusSource,
@@ -10,21 +10,23 @@ import {
   type ImportPosition,
   type ImportProgress,
   type ImportTarget,
+  type PairMember,
 } from '@ringwatch/prometheus-import';
 import { parseDuration } from '@ringwatch/promql';
 import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 import { BackupRoutes, retentionOf } from '../backup/backup-routes.ts';
 import { EXIT, Failure, readTokenFile, type BrokerApi } from '../broker-api.ts';
 import { throttleProgress } from '../progress.ts';
-import { retryQuery } from '../retry-query.ts';
 import { unixSeconds } from '../unix-seconds.ts';
 import { ImportCheckpoint } from './import-checkpoint.ts';
+import { findPairMember, LiveSeries } from './live-series.ts';
 
 export interface ImportFlags {
   readonly since: string;
   readonly until?: string;
   readonly match?: string;
   readonly keepLabel?: readonly string[];
+  readonly keepBounds?: boolean;
   readonly rate?: string;
   readonly sourceTokenFile?: string;
 }
@@ -47,12 +49,8 @@ export async function importPrometheus(
   const samplesPerSecond = Number(flags.rate ?? Infinity);
   if (!(samplesPerSecond >= 1))
     throw new Failure(`--rate is "${flags.rate}"; use a number from 1`, EXIT.usage);
-  const source = await PrometheusSource.open({
-    url,
-    match,
-    keptLabels,
-    token: readTokenFile(flags.sourceTokenFile),
-  });
+  const live = new LiveSeries(broker);
+  const { source, member } = await openSource(live, url, flags);
   const routes = new BackupRoutes(broker);
   const { retention, hasImportedRollups } = await routes.describe();
   if (hasImportedRollups !== true)
@@ -68,7 +66,7 @@ export async function importPrometheus(
   const { id } = await broker.cluster();
   const checkpoint = new ImportCheckpoint([id, source.url, since, until, match, keptLabels]);
   const saved = checkpoint.load();
-  const from = saved?.position ?? (await firstPosition(broker, flags));
+  const from = saved?.position ?? (await firstPosition(live, member, flags));
   if (saved !== undefined) log(`resuming at ${isoOf(from.doneMs)}; delete ${checkpoint.path} to start again`);
   Object.assign(totals, saved?.totals);
   const save = (position: ImportPosition): void => checkpoint.save({ position, totals });
@@ -95,11 +93,38 @@ export async function importPrometheus(
   };
 }
 
-async function firstPosition(broker: BrokerApi, { since, until }: ImportFlags): Promise<ImportPosition> {
+/** `member` is set if the imported series join those of an HA pair. */
+async function openSource(
+  live: LiveSeries,
+  url: string,
+  { match, keepLabel: keptLabels = [], keepBounds = false, sourceTokenFile }: ImportFlags,
+): Promise<{ source: PrometheusSource; member?: PairMember }> {
+  const options = { url, match, keptLabels, token: readTokenFile(sourceTokenFile) };
+  const source = await PrometheusSource.open({
+    ...options,
+    readHaSettings: async () => (await live.listPairs())?.settings,
+    listLiveMetrics: keepBounds ? undefined : live.listMetrics,
+  });
+  const listing = await live.listPairs();
+  if (listing === undefined && keptLabels.length > 0)
+    log('warning: cannot list HA pairs; for a member of one, omit its replica label and pass --until');
+  const member = listing && findPairMember(listing, source.externalLabels);
+  if (member === undefined) return { source };
+  for (const name of source.externalLabels.keys())
+    if (name !== listing?.settings?.replicaLabel && !keptLabels.includes(name))
+      log(`warning: the history joins the series of its HA pair only with --keep-label ${name}`);
+  return keptLabels.includes(member.clusterLabel) ? { source, member } : { source };
+}
+
+async function firstPosition(
+  live: LiveSeries,
+  member: PairMember | undefined,
+  { since, until }: ImportFlags,
+): Promise<ImportPosition> {
   const nowMs = Math.floor(clock.nowMs());
   const startMs = timeMsOf(since, nowMs);
   const endMs =
-    until === undefined ? await defaultEndMs(broker, nowMs) : Math.min(nowMs, timeMsOf(until, nowMs));
+    until === undefined ? await defaultEndMs(live, member, nowMs) : Math.min(nowMs, timeMsOf(until, nowMs));
   if (startMs < endMs) return { phase: 'samples', startMs, endMs, doneMs: endMs };
   throw new Failure(
     `cannot import ${isoOf(startMs)} to ${isoOf(endMs)}: use a range within the last 400 days`,
@@ -107,20 +132,19 @@ async function firstPosition(broker: BrokerApi, { since, until }: ImportFlags): 
   );
 }
 
-async function defaultEndMs(broker: BrokerApi, nowMs: number): Promise<number> {
-  const queries = new BrokerQueries(await broker.link());
-  try {
-    const startMs = await scrapingStartMs(async (query) => {
-      const response = await retryQuery(() => queries.query({ kind: 'query_range', ...query }));
-      const { result } = response.json() as { result: { values: [number, string][] }[] };
-      return result[0]?.values.map(([seconds]) => Math.round(seconds * 1_000)) ?? [];
-    }, nowMs);
-    if (startMs !== undefined)
-      log(`the import ends at ${isoOf(startMs)}, when ringwatch began to scrape; --until overrides that`);
-    return startMs ?? nowMs;
-  } finally {
-    queries.close();
-  }
+async function defaultEndMs(
+  { stepsOf }: LiveSeries,
+  member: PairMember | undefined,
+  nowMs: number,
+): Promise<number> {
+  const startMs =
+    member === undefined
+      ? await scrapingStartMs(stepsOf, nowMs)
+      : await findPairStartMs(member, stepsOf, nowMs);
+  if (startMs === undefined) return nowMs;
+  const event = member === undefined ? 'ringwatch began to scrape' : "the HA pair's remote_write began";
+  log(`the import ends at ${isoOf(startMs)}, when ${event}; --until overrides that`);
+  return startMs;
 }
 
 function timeMsOf(text: string, nowMs: number): number {

@@ -9,6 +9,7 @@ import {
   loadPrometheusConfig,
 } from '@ringwatch/scrape/internal/prometheus';
 import { readValidFiles, syncRules } from '../rules/import-rules.ts';
+import { listMatcherWarnings } from '../rules/outdated-matchers.ts';
 import { asLines } from '../terminal.ts';
 import type { StartOptions } from './start-options.ts';
 
@@ -25,7 +26,7 @@ export async function withPrometheusConfig(
   checkAccepted(config);
   for (const missing of config.ruleFiles.filter((path) => !existsSync(path)))
     process.stderr.write(asLines([`warning: the rule file ${missing} does not exist, and is skipped`]));
-  await readValidFiles(
+  const { rules } = await readValidFiles(
     config.ruleFiles.filter(existsSync),
     (_, text) => process.stderr.write(text),
     ' in the rule files',
@@ -33,6 +34,7 @@ export async function withPrometheusConfig(
   process.stderr.write(
     asLines(config.findings.filter(({ verdict }) => verdict === 'ignored').map(formatFinding)),
   );
+  process.stderr.write(asLines(listMatcherWarnings(rules)));
   const urls = await Promise.all(config.alertmanagers.map(alertmanagerUrlOf));
   return {
     ...options,
