@@ -48,6 +48,7 @@ const BRACES = String.raw`\{[^"{}]*(?:${QUOTED}[^"{}]*)*\}`;
 const SERIES = new RegExp(String.raw`^(?:(?:${NAME}[ \t]*)?${BRACES}|${NAME}(?=[ \t]|[+.-]\S+$))`, 's');
 const WHOLE_LABELS = new RegExp(String.raw`^[^"{}\n]*\{[^"{}\n]*(?:${QUOTED}[^"{}\n]*)*\}`, 's');
 const QUOTED_AND_NEXT = new RegExp(String.raw`(${QUOTED}) *(?=([\w"])?)`, 'gs');
+const STRICT_LABELS = /^\{(?:\w+="[^"\\\t\n]*",)*(?:\w+="[^"\\\t\n]*")?\}$/;
 const DESCRIPTOR = new RegExp(String.raw`^#[ \t]+(HELP|TYPE|UNIT)[ \t]+(${NAME}|${QUOTED})(?:[ \t]|$)`, 's');
 const EXEMPLAR = new RegExp(String.raw`^#[ \t]+${BRACES}[ \t]+\S+(?:[ \t]+\S+)?$`, 's');
 const QUOTED_OR_TAB = new RegExp(String.raw`${QUOTED}|\t`, 'gs');
@@ -75,8 +76,16 @@ export function* parseExposition(
   let isEnded = false;
   let number = 0;
   for (let start = 0; start < text.length;) {
-    const end = endOfEntry(text, start);
-    const line = text.slice(start, end).trim();
+    let end = endOfLine(text, start);
+    let line = text.slice(start, end).trim();
+    const isSample = line[0] !== '#' && line.length <= LINE_LENGTH_MAX;
+    let series = isSample ? SERIES.exec(line)?.[0] : undefined;
+    const maySpanLines = isSample && series?.at(-1) !== '}' && line.includes('"');
+    if (maySpanLines) {
+      end = endOfEntry(text, start);
+      line = text.slice(start, end).trim();
+      series = undefined;
+    }
     number++;
     start = end + 1;
     if (line[0] === '\0') break;
@@ -84,13 +93,13 @@ export function* parseExposition(
     if (isEnded) throw malformedLine(number, 'there is data after "# EOF"');
     if (line.length > LINE_LENGTH_MAX) {
       if (line[0] !== '#') yield { kind: 'oversized', excerpt: excerpt(line) };
-    } else if (line[0] !== '#') yield parseSample(line, number, format);
+    } else if (line[0] !== '#') yield parseSample(line, number, format, series);
     else if (format === 'openmetrics' && line === '# EOF') isEnded = true;
     else {
       const descriptor = parseDescriptor(line, number, format);
       if (descriptor !== undefined) yield descriptor;
     }
-    if (line.includes('\n')) number += line.split('\n').length - 1;
+    if (maySpanLines) number += line.split('\n').length - 1;
   }
   if (format === 'openmetrics' && !isEnded)
     throw malformedLine(number, 'OpenMetrics must end with "# EOF"; the response may be truncated');
@@ -98,12 +107,6 @@ export function* parseExposition(
 
 /** Returns the end of the line at `start`, or of a later line if a label value contains a line feed. */
 function endOfEntry(text: string, start: number): number {
-  const end = endOfLine(text, start);
-  const line = text.slice(start, end);
-  const lastQuote = line.lastIndexOf('"');
-  // Hot path: a quote after a letter or a digit can only close a value.
-  if (lastQuote < 0 || /\w/.test(line[lastQuote - 1] ?? '')) return end;
-  if (line.length > LINE_LENGTH_MAX || line.trimStart()[0] === '#') return end;
   const series = WHOLE_LABELS.exec(text.slice(start, start + LINE_LENGTH_MAX))?.[0] ?? '';
   return endOfLine(text, start + series.length);
 }
@@ -119,15 +122,20 @@ export function parseSeries({ series, line }: ExposedSample): SeriesKey {
   if (brace < 0 && series !== '__proto__') return { name: series, labels: [] };
   const cut = brace < 0 ? series.length : brace;
   const braces = series.slice(cut);
-  const escaped = /[\t\n\\]/.test(braces) ? braces.replace(QUOTED_OR_TAB, toKeySyntax) : braces;
-  const strict = escaped.replace(QUOTED_AND_NEXT, (_, quoted: string, next?: string) =>
-    next === undefined ? quoted : `${quoted},`,
-  );
+  const strict = STRICT_LABELS.test(braces) ? braces : toStrictLabels(braces);
   try {
     return parseSeriesKey(series.slice(0, cut).trimEnd() + strict);
   } catch (error) {
     throw error instanceof Fault ? malformedLine(line, error.detail) : error;
   }
+}
+
+/** Adds the escapes and commas that a series key requires. */
+function toStrictLabels(braces: string): string {
+  const escaped = braces.replace(QUOTED_OR_TAB, toKeySyntax);
+  return escaped.replace(QUOTED_AND_NEXT, (_, quoted: string, next?: string) =>
+    next === undefined ? quoted : `${quoted},`,
+  );
 }
 
 /** The names of the labels with an empty value, which {@link parseSeries} omits. */
@@ -157,8 +165,12 @@ function toKeySyntax(token: string): string {
 }
 
 /** Parses a trimmed line that is no comment. @throws {Fault} as {@link parseExposition}. */
-export function parseSample(text: string, line: number, format: ExpositionFormat): ExposedSample {
-  const series = SERIES.exec(text)?.[0];
+export function parseSample(
+  text: string,
+  line: number,
+  format: ExpositionFormat,
+  series = SERIES.exec(text)?.[0],
+): ExposedSample {
   if (series === undefined) {
     const cause = text.includes('{') && !text.includes('}') ? 'a closing brace is missing: ' : '';
     throw malformedLine(

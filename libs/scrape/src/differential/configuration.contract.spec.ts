@@ -5,6 +5,7 @@ import { spawnSync } from 'node:child_process';
 import { parseYamlValues, YamlTree } from '@ringwatch/yaml-tree';
 import { expect, test } from 'vitest';
 import { ensurePrometheusPrograms } from '../../../../tools/services/index.mjs';
+import { importWithBug, type PlantedBug } from '../../../../tools/services/planted-bug.mjs';
 import { formatFinding, loadPrometheusConfig } from '../prometheus/prometheus-config.ts';
 import { tempFile } from '../prometheus/side-by-side.suite.ts';
 import { seededChoice, SEEDS } from './choices.suite.ts';
@@ -70,10 +71,13 @@ async function filterAccepted(kind: 'config' | 'rules', texts: readonly string[]
   return inputs.filter(({ file }) => passed.some((report) => report.startsWith(file)));
 }
 
-async function listRefusals(inputs: readonly { text: string; file: string }[]): Promise<string[]> {
+async function listRefusals(
+  inputs: readonly { text: string; file: string }[],
+  load = loadPrometheusConfig,
+): Promise<string[]> {
   const refusals: string[] = [];
   for (const { text, file } of inputs) {
-    const { findings } = await loadPrometheusConfig(file, 'all');
+    const { findings } = await load(file, 'all');
     const refusal = findings.find(({ verdict }) => verdict === 'refused');
     if (refusal !== undefined) refusals.push(`${text.slice(0, 1_000)} => ${formatFinding(refusal)}`);
   }
@@ -123,4 +127,18 @@ test.each(SEEDS)('the rule files of seed %i keep their values', async (seed) => 
     const { errors } = new YamlTree(text);
     expect({ text, errors, ...parseYamlValues(text, 'text') }).toEqual({ text, errors: [], values: [rules] });
   }
+});
+
+test.for<PlantedBug>([
+  ['prometheus/section.ts', 'true|yes|on|y', 'true'],
+  ['prometheus/section.ts', 'if (!ms) return', 'return'],
+])('the spellings find a bug in %s: %s', { tags: ['full'] }, async (bug) => {
+  const planted = await importWithBug<{ loadPrometheusConfig: typeof loadPrometheusConfig }>(
+    new URL('..', import.meta.url),
+    bug,
+    'prometheus/index.ts',
+  );
+  expect(
+    await listRefusals(await filterAccepted('config', SPELLINGS), planted.loadPrometheusConfig),
+  ).not.toEqual([]);
 });

@@ -4,16 +4,26 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { importWithBug, type PlantedBug } from '../../../../tools/services/planted-bug.mjs';
 import { runOurs, runPrometheus, tempFile, WAIT } from '../prometheus/side-by-side.suite.ts';
 import { seededChoice, SEEDS, type Choose } from './choices.suite.ts';
 import { FRAMINGS, randomExposition } from './responses.suite.ts';
 import { randomYaml, type Value } from './yaml-layouts.suite.ts';
 
+type Parts = Parameters<typeof runOurs>[2];
+
 interface Case {
   readonly kind: 'framing' | 'exposition' | 'file' | 'pattern';
   readonly input: string;
   readonly job: object;
+}
+
+interface Difference {
+  readonly input: string;
+  readonly expected: object;
+  readonly actual: object;
 }
 
 const CASES_PER_KIND = 60;
@@ -80,52 +90,73 @@ function seriesOfJob(series: Record<string, number>, index: number): Record<stri
   return Object.fromEntries(Object.entries(series).filter(([key]) => key.includes(`job="case-${index}"`)));
 }
 
+/** Starts both programs. The returned function throws until both have scraped all their targets. */
+async function startComparison(seed: number, run = runOurs): Promise<() => Promise<Difference[]>> {
+  const choose = seededChoice(seed);
+  const responses = [
+    ...FRAMINGS.map((frame) => frame('a 1\n')),
+    ...Array.from({ length: CASES_PER_KIND }, () => choose(FRAMINGS)(randomExposition(choose))),
+  ];
+  const address = await serveRaw(responses);
+  const cases: Case[] = [
+    ...responses.map((response, i): Case => ({
+      kind: i < FRAMINGS.length ? 'framing' : 'exposition',
+      input: response.slice(-500),
+      job: { metrics_path: `/${i}`, static_configs: [{ targets: [address] }] },
+    })),
+    ...fileCases(address, choose),
+    ...patternCases(address, choose),
+  ];
+  const jobs = cases.map(({ job }, i) => ({ job_name: `case-${i}`, ...job }));
+  const configuration = JSON.stringify({ global: { scrape_interval: '2s' }, scrape_configs: jobs });
+  const theirs = await runPrometheus(configuration);
+  const ours = await run(configuration);
+
+  return async () => {
+    expect(ours.scraper.countTargets('unknown')).toBe(0);
+    const stored = await theirs.series();
+    const targets = await theirs.targets();
+    expect(Object.keys(stored).filter((key) => key.startsWith('up{'))).toHaveLength(targets.length);
+    const results = cases.map(({ kind, input }, i) => ({
+      kind,
+      input,
+      expected: seriesOfJob(stored, i),
+      actual: seriesOfJob(ours.series, i),
+    }));
+    const accepted = results.filter(
+      ({ kind, expected }) =>
+        kind === 'pattern' ||
+        Object.entries(expected).some(([key, value]) => key.startsWith('up{') && value === 1),
+    );
+    const countAccepted = (wanted: Case['kind']): number =>
+      accepted.filter(({ kind }) => kind === wanted).length;
+    expect(countAccepted('framing')).toBe(FRAMINGS.length);
+    expect(countAccepted('exposition')).toBeGreaterThan(CASES_PER_KIND / 2);
+    expect(countAccepted('file')).toBeGreaterThan(CASES_PER_KIND / 2);
+    return accepted.filter(({ expected, actual }) => !isDeepStrictEqual(actual, expected));
+  };
+}
+
 test.each(SEEDS)(
   'the inputs of seed %i give the series that Prometheus stores',
   { timeout: 120_000 },
   async (seed) => {
-    const choose = seededChoice(seed);
-    const responses = [
-      ...FRAMINGS.map((frame) => frame('a 1\n')),
-      ...Array.from({ length: CASES_PER_KIND }, () => choose(FRAMINGS)(randomExposition(choose))),
-    ];
-    const address = await serveRaw(responses);
-    const cases: Case[] = [
-      ...responses.map((response, i): Case => ({
-        kind: i < FRAMINGS.length ? 'framing' : 'exposition',
-        input: response.slice(-500),
-        job: { metrics_path: `/${i}`, static_configs: [{ targets: [address] }] },
-      })),
-      ...fileCases(address, choose),
-      ...patternCases(address, choose),
-    ];
-    const jobs = cases.map(({ job }, i) => ({ job_name: `case-${i}`, ...job }));
-    const configuration = JSON.stringify({ global: { scrape_interval: '2s' }, scrape_configs: jobs });
-    const theirs = await runPrometheus(configuration);
-    const ours = await runOurs(configuration);
-
-    await vi.waitFor(async () => {
-      const stored = await theirs.series();
-      const targets = await theirs.targets();
-      expect(Object.keys(stored).filter((key) => key.startsWith('up{'))).toHaveLength(targets.length);
-      const results = cases.map(({ kind, input }, i) => ({
-        kind,
-        input,
-        expected: seriesOfJob(stored, i),
-        actual: seriesOfJob(ours.series, i),
-      }));
-      const accepted = results.filter(
-        ({ kind, expected }) =>
-          kind === 'pattern' ||
-          Object.entries(expected).some(([key, value]) => key.startsWith('up{') && value === 1),
-      );
-      const countAccepted = (wanted: Case['kind']): number =>
-        accepted.filter(({ kind }) => kind === wanted).length;
-      expect(countAccepted('framing')).toBe(FRAMINGS.length);
-      expect(countAccepted('exposition')).toBeGreaterThan(CASES_PER_KIND / 2);
-      expect(countAccepted('file')).toBeGreaterThan(CASES_PER_KIND / 2);
-      for (const { input, expected, actual } of accepted)
-        expect({ input, series: actual }).toEqual({ input, series: expected });
-    }, WAIT);
+    const listDifferences = await startComparison(seed);
+    await expect.poll(listDifferences, WAIT).toEqual([]);
   },
 );
+
+test.for<PlantedBug>([
+  ['exposition.ts', 'end = endOfEntry(text, start);', ''],
+  ['exposition.ts', 'next === undefined ? quoted', 'true ? quoted'],
+  ['lenient-response.ts', 'HEADER_ERRORS.has(code)', 'false'],
+  ['prometheus/job-manager.ts', 'matchesHidden: true', 'matchesHidden: false'],
+])('the comparison finds a bug in %s: %s', { tags: ['full'], timeout: 120_000 }, async (bug) => {
+  const planted = await importWithBug<Parts>(
+    new URL('..', import.meta.url),
+    bug,
+    'differential/parts.suite.ts',
+  );
+  const listDifferences = await startComparison(1, (configuration) => runOurs(configuration, {}, planted));
+  expect(await vi.waitFor(listDifferences, WAIT)).not.toEqual([]);
+});

@@ -37,7 +37,11 @@ export async function serve(listener: RequestListener, server: Server = createSe
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-export async function runOurs(configuration: string, env: NodeJS.ProcessEnv = {}) {
+export async function runOurs(
+  configuration: string,
+  env: NodeJS.ProcessEnv = {},
+  parts = { Scraper, ConfigReloader },
+) {
   const file = tempFile('prometheus.yml', configuration);
   const stop = new AbortController();
   const series: Record<string, number> = {};
@@ -50,12 +54,12 @@ export async function runOurs(configuration: string, env: NodeJS.ProcessEnv = {}
       }
   };
   const shared = { onScrape, clock: systemClock, logger: silentLogger };
-  const scraper = new Scraper({ ...shared, bytesMax: 1e6, samplesMax: 1e4 });
+  const scraper = new parts.Scraper({ ...shared, bytesMax: 1e6, samplesMax: 1e4 });
   const setTargets = (job: string, found: Discovery | undefined): void => {
     jobs.set(job, found);
     scraper.setTargets(job, found);
   };
-  const reloader = new ConfigReloader({
+  const reloader = new parts.ConfigReloader({
     ...shared,
     file,
     env,
