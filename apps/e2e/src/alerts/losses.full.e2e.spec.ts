@@ -10,22 +10,18 @@ import { expect, test, vi } from 'vitest';
 import { askRedis } from '../../../../tools/services/index.mjs';
 import { launchChromium } from '../browser.ts';
 import { scrape } from '../scrape.ts';
+import { AGENT_ROWS } from './agent-losses.ts';
 import { promql } from './instant-query.ts';
-import { WatchedBroker } from './watched-broker.ts';
+import { PROMETHEUS_ROWS } from './prometheus-losses.ts';
+import { WatchedBroker, type Row } from './watched-broker.ts';
 
-const WAIT = { timeout: 330_000, interval: 2_000 };
+/** The slowest rules are pending for five minutes. */
+const WAIT = { timeout: 420_000, interval: 2_000 };
 const TEST = { timeout: 900_000 };
 const MIB = 2 ** 20;
 const HOUR_MS = 3_600_000;
 /** Data reaches the store and leaves the log within seconds, instead of 15 minutes. */
 const SHORT_LOG = ['--retained-ms=1000', '--trim-delay-ms=1000', '--history-window-seconds=10'];
-
-interface Row {
-  readonly when: string;
-  readonly warning: RegExp;
-  /** Returns the remedy, unless the alert only ends some minutes after the last loss. */
-  readonly provoke: (system: WatchedBroker) => Promise<(() => unknown) | void>;
-}
 
 const sample = (name: string, value = 1, timeMs = Date.now()) => ({
   labels: { __name__: name, instance: 'db-1' },
@@ -287,7 +283,7 @@ function sendDelta(system: WatchedBroker, name: string) {
   });
 }
 
-test.concurrent.for(ROWS)(
+test.concurrent.for([...ROWS, ...AGENT_ROWS, ...PROMETHEUS_ROWS])(
   'health warns when $when',
   TEST,
   async ({ warning, provoke }, { expect, onTestFinished }) => {

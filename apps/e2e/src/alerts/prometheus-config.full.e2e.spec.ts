@@ -9,8 +9,11 @@ import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { startNodeExporter } from '../../../../tools/services/index.mjs';
 import { launch, stopLaunchers } from '../launcher.ts';
+import { required } from '../prometheus/reference-programs.ts';
 import { appMain } from '../system.ts';
+import { promql } from './instant-query.ts';
 
 const WAIT = { timeout: 90_000, interval: 500 };
 
@@ -73,3 +76,31 @@ test('a missing rule file is skipped with a warning, and the other rules apply',
   expect(system.output()).toContain('missing.yml does not exist');
   await expect.poll(() => system.output(), WAIT).toContain('1 created');
 }, 300_000);
+
+test(
+  'a machine with a node exporter counts once, and is absent without it',
+  { tags: ['node-exporter'], timeout: 300_000 },
+  async () => {
+    const exporter = await required(startNodeExporter());
+    onTestFinished(() => exporter.stop());
+    const folder = mkdtempSync(join(tmpdir(), 'ringwatch-prometheus-yml-'));
+    const file = join(folder, 'prometheus.yml');
+    const targets = [`localhost:${exporter.port}`];
+    const job = { job_name: 'node', scrape_interval: '5s', static_configs: [{ targets }] };
+    writeFileSync(file, JSON.stringify({ rule_files: ['a.yml'], scrape_configs: [job] }));
+    writeFileSync(join(folder, 'a.yml'), `groups: [{name: g, rules: [{alert: Slow, expr: 'h{le="1"}'}]}]`);
+    const { stdout } = await promisify(execFile)(process.execPath, [appMain('cli'), 'check-config', file]);
+    expect(stdout).toContain('a.yml:1: warning: rule Slow: le="1" no longer matches');
+
+    const system = await launch('--prometheus-config', file);
+    const query = (text: string) => promql(system.url, text);
+    await expect
+      .poll(() => query('count_over_time(node_load1{job="node"}[5m]) > 2 and on () load1'), WAIT)
+      .toHaveLength(1);
+    expect(await query('last_over_time(node_memory_MemTotal_bytes[10m])')).toMatchObject([
+      { metric: { instance: targets[0] } },
+    ]);
+    await exporter.kill();
+    await expect.poll(() => query('absent(node_load1) and on () load1'), WAIT).toHaveLength(1);
+  },
+);

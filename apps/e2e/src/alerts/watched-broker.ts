@@ -1,6 +1,8 @@
 /** A broker with the built-in rules, and the means by which senders and operators reach it. */
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtempSync } from 'node:fs';
+import type { AddressInfo, Server as NetServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ChildApp } from '@ringwatch/testing';
@@ -12,6 +14,14 @@ export interface Health {
   readonly healthy: boolean;
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
+}
+
+/** A loss in the table of losses.full.e2e.spec.ts. */
+export interface Row {
+  readonly when: string;
+  readonly warning: RegExp;
+  /** Returns the remedy, unless the alert only ends some minutes after the last loss. */
+  readonly provoke: (system: WatchedBroker) => Promise<(() => unknown) | void>;
 }
 
 export class WatchedBroker {
@@ -35,6 +45,13 @@ export class WatchedBroker {
     const child = await ChildApp.start({ main: appMain(app), args });
     this.onClose(() => child.kill());
     return child;
+  }
+
+  /** @returns the server's `host:port`. */
+  async listen(server: NetServer): Promise<string> {
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    this.onClose(() => server.close());
+    return `127.0.0.1:${(server.address() as AddressInfo).port}`;
   }
 
   async startRedis(): Promise<Server> {

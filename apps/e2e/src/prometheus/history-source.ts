@@ -3,10 +3,10 @@ import { startPrometheus, type Server } from '../../../../tools/services/index.m
 import { required } from './reference-programs.ts';
 
 /** Its head spans the whole history, so that series can be written one after another. */
-export function startHistorySource(): Promise<Server> {
+export function startHistorySource(externalLabels: object = { site: 'a' }): Promise<Server> {
   return required(
     startPrometheus({
-      configuration: 'global: {external_labels: {site: a}}',
+      configuration: JSON.stringify({ global: { external_labels: externalLabels } }),
       args: ['--storage.tsdb.min-block-duration=200d', '--storage.tsdb.retention.time=200d'],
     }),
   );
