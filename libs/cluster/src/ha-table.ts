@@ -1,8 +1,8 @@
 /**
  * The accepted replica of each Prometheus HA pair: a part of the control group's state.
  *
- * 1. From cluster version 9, the elected replica leases a range of sample timestamps. The leases of successive
- *    replicas do not overlap.
+ * 1. From cluster version 9, the elected replica leases a range of sample timestamps. The leases of
+ *    successive replicas do not overlap.
  * 2. A claim without a lease applies as in release 0.2.0.
  */
 import { Fault } from '@ringwatch/kernel';

@@ -27,10 +27,8 @@ export function describeOutdatedMatchers({ expression }: Rule, all: readonly Rul
       const bound = findOutdatedBound(matcher);
       if (bound === undefined) continue;
       if (all.some(({ record, labels }) => record === metric && labels?.[name] !== undefined)) continue;
-      const cause = `histograms and summaries are stored with ${name}="${normalizeBound(bound)}"`;
-      messages.add(
-        `${name}${type}${JSON.stringify(value)} no longer matches the bound ${bound}: ${cause}; use that spelling`,
-      );
+      const remedy = `write ${name}="${normalizeBound(bound)}", as histograms and summaries are stored`;
+      messages.add(`${name}${type}${JSON.stringify(value)} no longer matches the bound ${bound}; ${remedy}`);
     }
   }
   return [...messages];

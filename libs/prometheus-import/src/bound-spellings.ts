@@ -1,5 +1,5 @@
 /**
- * Spells the values of `le` and `quantile` as the live series do. Scraping stores `1.0`, as Prometheus 3 does,
+ * Spells `le` and `quantile` as the live series do. Scraping stores `1.0`, as Prometheus 3 does,
  * whereas Prometheus 2 stores and forwards `1`.
  */
 import type { MetricMetadata } from '@ringwatch/samples';
@@ -34,8 +34,8 @@ export class BoundSpellings {
   }
 
   /**
-   * Respells a sorted stream, and joins the spellings of each series, so that an hour gets one rollup. It holds
-   * the compressed chunks of one metric's ambiguous bounds.
+   * Respells a sorted stream, and joins the spellings of each series, so that an hour gets one rollup. It
+   * holds the compressed chunks of one metric's ambiguous bounds.
    */
   async *join(stream: AsyncIterable<ChunkedSeries>): AsyncGenerator<ChunkedSeries> {
     const held = new Map<string, ChunkedSeries>();

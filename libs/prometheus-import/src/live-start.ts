@@ -1,7 +1,7 @@
 /**
  * Finds the time since which ringwatch has the source's series from another scraper: its own agent, or either
- * replica of an HA pair. Scrapers have different timestamps, so an import beyond that time would store a second
- * sample for each interval.
+ * replica of an HA pair. Scrapers have different timestamps, so an import beyond that time would store a
+ * second sample for each interval.
  */
 import { formatSeriesKey } from '@ringwatch/metrics';
 import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';

@@ -81,7 +81,10 @@ export const AGENT_ROWS: readonly Row[] = [
   {
     when: 'an agent has too many series',
     warning: /RingwatchAgentSeriesOmitted: .* web-1/,
-    provoke: withTextFile(Array.from({ length: 1_990 }, (_, i) => `m${i} 1\n`).join('')),
+    async provoke(system) {
+      await system.configure('brokers/settings', { limits: { metricsPerReportMax: 900 } });
+      return withTextFile(Array.from({ length: 900 }, (_, i) => `m${i} 1\n`).join(''))(system);
+    },
   },
   {
     when: 'an agent scrapes a series twice',

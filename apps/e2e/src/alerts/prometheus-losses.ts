@@ -1,6 +1,6 @@
 /** The rows of losses.full.e2e.spec.ts in which results differ from those of the sending Prometheus. */
 import { hostname, release } from 'node:os';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { startAgent } from './agent-losses.ts';
 import type { Row, WatchedBroker } from './watched-broker.ts';
 
@@ -11,10 +11,16 @@ const sample = (labels: Record<string, string>, ageMs = 0) => ({
 });
 
 async function startWithPairs(system: WatchedBroker): Promise<void> {
-  await system.configure('brokers/settings', {
-    haPairs: { clusterLabel: 'cluster', replicaLabel: 'replica' },
-  });
+  // config-sync accepts this setting only when a broker has reported the cluster version.
+  await system.configure('alert-rules/Unused', { expression: 'unused', severity: 'info' });
   await system.start();
+  await vi.waitFor(
+    () =>
+      system.configure('brokers/settings', {
+        haPairs: { clusterLabel: 'cluster', replicaLabel: 'replica' },
+      }),
+    { timeout: 60_000, interval: 1_000 },
+  );
 }
 
 export const PROMETHEUS_ROWS: readonly Row[] = [

@@ -37,7 +37,7 @@ test('neither a backlog, a manual failover nor an import interleaves the replica
     const response = await send(`${system.url}prometheus`, { path: 'query', params: { query: text } });
     return resultOf(response).map(({ value }) => Number(value?.[1]));
   };
-  /** Each replica sends its whole backlog to every broker, until the newest sample is that of the last one. */
+  /** Each replica sends its backlog to every broker, until the newest sample is that of the last one. */
   const sendUntilAccepted = (...replicas: ('a' | 'b')[]) =>
     vi.waitFor(async () => {
       for (const url of urls)

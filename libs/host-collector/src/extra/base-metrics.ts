@@ -14,7 +14,7 @@ const BASE_NAME = new RegExp(
 );
 
 /** Text files could use these names before the agent did, and still may. */
-const UNRESERVED_NAME = /^(filesystem_(readonly|device_error)|agent_problem)\{/;
+const UNRESERVED_NAME = /^(filesystem_(readonly|device_error)|agent_problem)\{|^agent_aliases_off$/;
 
 /** Whether a text file must not have the series. */
 export function isReservedSeries(key: string): boolean {

@@ -49,7 +49,7 @@ export class HaPairs {
     return pairs.sort(compareNames);
   }
 
-  /** Idempotent. @throws {Fault} `not_found`, `unavailable`, or `failed_precondition` before cluster version 9. */
+  /** Idempotent. @throws {Fault} `not_found`, `unavailable`, or `failed_precondition` before version 9. */
   async failOver(name: string, replica: string, by: string | undefined): Promise<void> {
     const { elections, clusterVersion } = this.log.state;
     const operation = `cannot fail the HA pair ${preview(name)} over to ${preview(replica)}`;
