@@ -382,8 +382,8 @@ groups:
           summary: Brokers discard acknowledged values that conflict with stored values
           description: The first value is kept, and the broker's log names the series or the host. Give each sender its
             own labels or host id.
-  - name: ringwatch-prometheus
-    interval: 30s
+  - name: ringwatch-ha-pairs
+    interval: 15s
     limit: 1000
     rules:
       - alert: RingwatchHaReplicaBehind
@@ -407,6 +407,10 @@ groups:
           description: These series are acknowledged and dropped. Give servers with different targets different values
             of haPairs.clusterLabel, and choose a label that no exporter sets. If the elected replica cannot
             reach its targets, run `ringwatch ha-pairs failover PAIR REPLICA`.
+  - name: ringwatch-aliases
+    interval: 1m
+    limit: 10000
+    rules:
       - alert: RingwatchMachineCountedTwice
         expr: max by (job, instance) (node_uname_info{job="ringwatch"} and on (nodename, release)
           node_uname_info{job!="ringwatch", nodename!~"localhost.*"})

@@ -23,7 +23,7 @@ import { HISTORY } from './built-in/history.ts';
 import { HOST_RESOURCES, HOSTS } from './built-in/hosts.ts';
 import { PERFORMANCE } from './built-in/performance.ts';
 import { PROCESSES } from './built-in/processes.ts';
-import { PROMETHEUS } from './built-in/prometheus.ts';
+import { ALIASES, HA_PAIRS } from './built-in/prometheus.ts';
 import { SENDERS } from './built-in/senders.ts';
 import { STORAGE } from './built-in/storage.ts';
 import type { Rule } from './rule.ts';
@@ -71,7 +71,8 @@ export const BUILT_IN_RULES: readonly Rule[] = [
   ...groupOf('ringwatch-connection', CONNECTION),
   ...groupOf('ringwatch-performance', PERFORMANCE),
   ...groupOf('ringwatch-senders', SENDERS),
-  ...groupOf('ringwatch-prometheus', PROMETHEUS, { intervalMs: 30 * SECOND }),
+  ...groupOf('ringwatch-ha-pairs', HA_PAIRS),
+  ...groupOf('ringwatch-aliases', ALIASES, { intervalMs: MINUTE, isolation: 'hosts' }),
   ...groupOf('ringwatch-cluster', CLUSTER),
   ...groupOf('ringwatch-storage', STORAGE),
   ...groupOf('ringwatch-history', HISTORY),

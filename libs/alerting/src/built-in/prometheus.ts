@@ -4,7 +4,7 @@ import { INSTANCE, MINUTE, worstOf, type Definition } from './definition.ts';
 const ELECTED = 'The elected replica of HA pair {{ $labels.pair }}';
 const FAILOVER = 'run `ringwatch ha-pairs failover PAIR REPLICA`';
 
-export const PROMETHEUS: readonly Definition[] = [
+export const HA_PAIRS: readonly Definition[] = [
   {
     name: 'RingwatchHaReplicaBehind',
     expression: `${worstOf('ringwatch_ha_pair_problem{problem!="series_missing"}', 'pair', 'problem')} > 0`,
@@ -26,6 +26,9 @@ export const PROMETHEUS: readonly Definition[] = [
       'haPairs.clusterLabel, and choose a label that no exporter sets. If the elected replica cannot ' +
       `reach its targets, ${FAILOVER}.`,
   },
+];
+
+export const ALIASES: readonly Definition[] = [
   {
     name: 'RingwatchMachineCountedTwice',
     expression:
