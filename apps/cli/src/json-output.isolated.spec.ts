@@ -55,6 +55,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'dashboards import': '@/dashboard.json --replace',
   'dashboards list': '',
   targets: '',
+  'ha-pairs failover': 'eu b',
   'import prometheus': 'http://unused',
   'rules list': '',
   'rules delete': 'mine',
