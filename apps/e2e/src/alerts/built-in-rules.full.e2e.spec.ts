@@ -181,7 +181,11 @@ describe('a healthy system', () => {
     const used = [RULE_FILE, DASHBOARD].flatMap(metricsUsedBy);
     expect(used).toEqual(expect.arrayContaining(['ringwatch_brokers_down', 'ringwatch_store_bytes']));
     // These metrics have series only during failures, which the specs silent-failures and losses cause.
-    const transient = ['ringwatch_rule_failing', 'ringwatch_history_loss_timestamp_seconds'];
+    const transient = [
+      'ringwatch_ha_pair_problem',
+      'ringwatch_rule_failing',
+      'ringwatch_history_loss_timestamp_seconds',
+    ];
     const permanent = used.filter((name) => !transient.includes(name));
     const missing = async (): Promise<readonly string[]> => {
       const apis = [apiOf(cluster), apiOf(single), `${gateway.http}/prometheus`];
