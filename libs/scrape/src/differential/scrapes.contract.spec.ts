@@ -27,6 +27,8 @@ interface Difference {
 }
 
 const CASES_PER_KIND = 60;
+/** Both programs scrape about 300 targets of this process, each on a new connection. */
+const SCRAPE_INTERVAL = '5s';
 const FILE_NAMES = ['k1', 'k22', 'n', '.k', 'é1', '😀', '!1', '{k,n}', '(k)', 'k-', 'a/k1', 'b/n'];
 const TERMS = ['*', '*', '?', '?', 'k', '1', '[0-9]', '[^k]', '[!k]', '[k\\-é]', '\\k', '{k,n}', '(k)'];
 
@@ -86,8 +88,15 @@ function patternCases(address: string, choose: Choose): Case[] {
   }));
 }
 
-function seriesOfJob(series: Record<string, number>, index: number): Record<string, number> {
-  return Object.fromEntries(Object.entries(series).filter(([key]) => key.includes(`job="case-${index}"`)));
+/** This event loop also serves the targets, so a pass over the series for each case would fail scrapes. */
+function groupByCase(series: Record<string, number>): Record<string, number>[] {
+  const groups: Record<string, number>[] = [];
+  for (const [key, value] of Object.entries(series)) {
+    const index = Number(/job="case-(\d+)"/.exec(key)?.[1]);
+    groups[index] ??= {};
+    groups[index][key] = value;
+  }
+  return groups;
 }
 
 /** Starts both programs. The returned function throws until both have scraped all their targets. */
@@ -108,7 +117,7 @@ async function startComparison(seed: number, run = runOurs): Promise<() => Promi
     ...patternCases(address, choose),
   ];
   const jobs = cases.map(({ job }, i) => ({ job_name: `case-${i}`, ...job }));
-  const configuration = JSON.stringify({ global: { scrape_interval: '2s' }, scrape_configs: jobs });
+  const configuration = JSON.stringify({ global: { scrape_interval: SCRAPE_INTERVAL }, scrape_configs: jobs });
   const theirs = await runPrometheus(configuration);
   const ours = await run(configuration);
 
@@ -117,11 +126,13 @@ async function startComparison(seed: number, run = runOurs): Promise<() => Promi
     const stored = await theirs.series();
     const targets = await theirs.targets();
     expect(Object.keys(stored).filter((key) => key.startsWith('up{'))).toHaveLength(targets.length);
+    const expectedByCase = groupByCase(stored);
+    const actualByCase = groupByCase(ours.series);
     const results = cases.map(({ kind, input }, i) => ({
       kind,
       input,
-      expected: seriesOfJob(stored, i),
-      actual: seriesOfJob(ours.series, i),
+      expected: expectedByCase[i] ?? {},
+      actual: actualByCase[i] ?? {},
     }));
     const accepted = results.filter(
       ({ kind, expected }) =>
