@@ -37,7 +37,7 @@ describe('a broker argument', () => {
         id: 'bbbbbbbb-1',
       });
     const { stdout } = await run('health', '--without', 'broker-2', '--json');
-    expect(JSON.parse(stdout)).toEqual({ healthy: true, problems: [] });
+    expect(JSON.parse(stdout)).toEqual({ healthy: true, problems: [], warnings: [] });
   });
 
   test("is rejected if it is one broker's name and another's id prefix", async () => {

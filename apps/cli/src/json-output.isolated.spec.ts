@@ -76,6 +76,8 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   members: '',
   partitions: '',
   health: '',
+  losses: '',
+  'losses accept': '',
   debug: '',
   plan: 'bb leave',
   weight: 'bb 2',
@@ -143,6 +145,8 @@ function anyResponse({ pathname }: URL, address: string): object {
     versions: [RULE],
     results: [],
     silences: [],
+    losses: [],
+    settings: { historyRetentionMs: 86_400_000 },
     dashboards: [],
     groups: [],
     start: 0,
@@ -164,9 +168,9 @@ function leavesOf(command: Command): string[] {
 }
 
 test('every command of the tree has a case here', () => {
-  // `alerts` is both a command and a group.
+  // `alerts` and `losses` are both commands and groups.
   expect([...Object.keys(ARGUMENTS), ...STREAMING].sort()).toEqual(
-    ['alerts', ...leavesOf(createProgram())].sort(),
+    ['alerts', 'losses', ...leavesOf(createProgram())].sort(),
   );
 });
 

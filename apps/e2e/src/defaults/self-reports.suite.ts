@@ -14,11 +14,11 @@ const HOSTS = [
 
 let system: Launched;
 
-/** True if `metric` has the name and all labels of a series key. */
+/** True if `metric` has the name and all labels of a series key. PromQL omits an empty label. */
 function matches(key: string, metric: Series['metric']): boolean {
   const labels = [...key.matchAll(/(\w+)="([^"]*)"/g)];
   return (
-    key.startsWith(`${metric['__name__']}{`) && labels.every(([, name = '', value]) => metric[name] === value)
+    key.startsWith(`${metric['__name__']}{`) && labels.every(([, name = '', value]) => (metric[name] ?? '') === value)
   );
 }
 

@@ -27,6 +27,8 @@ const MACHINE_CONDITIONS: Readonly<Record<string, string>> = {
   RingwatchDiskNearlyFull: LOW_DISK,
   HostDiskFullWithinADay: `predict_linear(node_filesystem_avail_bytes${REAL}[10m], 2 * 86400) < 0`,
   HostMemoryLow: `node_memory_MemAvailable_bytes${REAL} / node_memory_MemTotal_bytes < 0.11`,
+  // The agent and the node exporter describe the same machine under different host ids.
+  RingwatchMachineCountedTwice: `node_uname_info{nodename=${JSON.stringify(hostname())}}`,
 };
 /** Prometheus would confirm these rules because of the failing target, whose only alert is provoked. */
 const NEVER = new Set(['HostOffline', 'RingwatchTargetDown']);
