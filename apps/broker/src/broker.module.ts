@@ -1,28 +1,17 @@
 import { Module, type DynamicModule } from '@nestjs/common';
 import { ClusterLoads, ControlGroup, HistoryMover, Partitions } from '@ringwatch/cluster-node';
 import { Clients, Lifecycle, Readiness, type ServiceProcess } from '@ringwatch/service';
-import type { RouteRights } from '@ringwatch/service/nest';
-import { ALERTING_RIGHTS, AlertingModule, type AlertingParts } from './alerting/alerting.module.ts';
+import { AlertingModule, type AlertingParts } from './alerting/alerting.module.ts';
 import { BackupModule, type BackupParts } from './backup/backup.module.ts';
 import { ClusterView } from './cluster/cluster-view.ts';
-import { CLUSTER_RIGHTS, ClusterModule, type ClusterModuleParts } from './cluster/cluster.module.ts';
-import { INGEST_RIGHTS, IngestModule, type IngestParts } from './ingest/ingest.module.ts';
+import { ClusterModule, type ClusterModuleParts } from './cluster/cluster.module.ts';
+import { IngestModule, type IngestParts } from './ingest/ingest.module.ts';
 import { Reporters } from './ingest/reporters.ts';
-import { QUERY_RIGHTS, QueryModule, type QueryParts } from './query/query.module.ts';
+import { QueryModule, type QueryParts } from './query/query.module.ts';
 import { SettingsHolder } from './settings.ts';
-import { SIGN_OUT_RIGHTS, SignOutsModule, type SignOutParts } from './sign-outs.module.ts';
+import { SignOutsModule, type SignOutParts } from './sign-outs.module.ts';
 import { StatusModule, type StatusParts } from './status/status.module.ts';
-import { TARGET_RIGHTS, TargetsModule } from './targets.module.ts';
-
-/** The right that each gRPC method of a broker requires. */
-export const ROUTE_RIGHTS: RouteRights = {
-  ...INGEST_RIGHTS,
-  ...QUERY_RIGHTS,
-  ...ALERTING_RIGHTS,
-  ...CLUSTER_RIGHTS,
-  ...SIGN_OUT_RIGHTS,
-  ...TARGET_RIGHTS,
-};
+import { TargetsModule } from './targets.module.ts';
 
 export interface BrokerParts
   extends IngestParts, QueryParts, ClusterModuleParts, StatusParts, BackupParts, AlertingParts, SignOutParts {

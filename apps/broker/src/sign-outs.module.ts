@@ -7,10 +7,8 @@ import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { ServiceProcess } from '@ringwatch/service';
 import { respondToExchange, SignOutExchange, type SignOutMessage } from '@ringwatch/service/internal';
-import { UnaryClients, type RouteRights } from '@ringwatch/service/nest';
+import { UnaryClients } from '@ringwatch/service/nest';
 import type { ClusterView } from './cluster/cluster-view.ts';
-
-export const SIGN_OUT_RIGHTS: RouteRights = { 'CALL /ringwatch.v1.SignOutService/*': 'member' };
 
 export interface SignOutParts {
   readonly process: Pick<ServiceProcess, 'lifecycle'>;

@@ -22,7 +22,7 @@ import { acquireFileLock, systemClock } from '@ringwatch/kernel/system';
 import { LIMITS_CEILING } from '@ringwatch/metrics';
 import { hasRawReports } from '@ringwatch/metrics-store/internal';
 import { inspectLegacyFolder, migrationGap, type LegacyFolder, type Migration } from '@ringwatch/migration';
-import { METRICS_SERVICE, otlpDefinition } from '@ringwatch/otlp';
+import { otlpDefinition } from '@ringwatch/otlp';
 import { openReceivers } from '@ringwatch/receivers';
 import { parseRedisUrl } from '@ringwatch/redis-client';
 import {
@@ -44,11 +44,12 @@ import {
   startSelfReports,
 } from '@ringwatch/service/internal';
 import { bootstrap, tokenInterceptor, type RunningApp } from '@ringwatch/service/nest';
-import { httpsOf, processCertificates, ROLES, type Certificates, type Role } from '@ringwatch/tls';
+import { httpsOf, processCertificates, type Certificates } from '@ringwatch/tls';
 import { channelCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
 import { authorizeMemberSocket } from '@ringwatch/tls/internal/calls';
 import { prepareEvaluation } from './alerting/start-evaluation.ts';
-import { BrokerModule, ROUTE_RIGHTS } from './broker.module.ts';
+import { BrokerModule } from './broker.module.ts';
+import { enforcesHostLimit, rolesOf, ROUTE_RIGHTS } from './call-access.ts';
 import { recordRejectedWrites } from './ingest/sender-metrics.ts';
 import { releaseAfterDeletions } from './release-memory.ts';
 import { BrokerStatus } from './status/broker-status.ts';
@@ -70,26 +71,6 @@ import { Reporters } from './ingest/reporters.ts';
 import { startVersionReports } from './report-versions.ts';
 import { commitSettings, SettingsHolder } from './settings.ts';
 import { openBackup } from './backup/open-backup.ts';
-
-/** Returns the certificate roles that may call a gRPC method. */
-function rolesOf(path: string): readonly Role[] {
-  if (path.startsWith(`/${PACKAGE}.PeerService/`)) return ['broker'];
-  if (path.startsWith(`/${PACKAGE}.RuleService/`)) return ['broker'];
-  if (path.startsWith(`/${PACKAGE}.AlertService/`)) return ['broker', 'gateway'];
-  if (path.startsWith(`/${PACKAGE}.SignOutService/`)) return ['broker', 'gateway'];
-  if (path === `/${PACKAGE}.TargetService/ListTargets`) return ['broker', 'gateway'];
-  if (path.startsWith(`/${PACKAGE}.SelfReportService/`)) return ['gateway', 'config-sync'];
-  return /\/(DeleteHost|GetClientUses)$/.test(path) ? ['gateway', 'operator'] : ROLES;
-}
-
-/**
- * The methods that agents and other senders need. They apply a certificate's host limit through `Reporters`.
- */
-const enforcesHostLimit = (path: string): boolean =>
-  /\.(IngestService\/(Push|PushSamples|Upload)|RoutingService\/GetLeaders)$/.test(path) ||
-  /\.MonitorService\/(GetMetrics|GetLatest)$/.test(path) ||
-  path === `/${PACKAGE}.TargetService/ReportTargets` ||
-  path === `/${METRICS_SERVICE}/Export`;
 
 /** The readiness check that fails until the broker accepts reports. */
 const STARTING = 'start';

@@ -12,14 +12,9 @@ import type {
 import type { Clock } from '@ringwatch/kernel';
 import { TargetDirectory } from '@ringwatch/scrape/internal/listing';
 import type { ServiceProcess } from '@ringwatch/service';
-import { UnaryClients, type RouteRights } from '@ringwatch/service/nest';
+import { UnaryClients } from '@ringwatch/service/nest';
 import type { ClusterView } from './cluster/cluster-view.ts';
 import { Reporters } from './ingest/reporters.ts';
-
-export const TARGET_RIGHTS: RouteRights = {
-  'CALL /ringwatch.v1.TargetService/ReportTargets': 'report',
-  'CALL /ringwatch.v1.TargetService/ListTargets': 'member',
-};
 
 interface TargetParts {
   readonly process: Pick<ServiceProcess, 'lifecycle'>;

@@ -2,16 +2,9 @@ import { Module, type DynamicModule } from '@nestjs/common';
 import { ClusterTests, GatewayTests, LeaderClient, PeerQueries, RuleListing } from '@ringwatch/alerting-node';
 import { Notifier } from '@ringwatch/alerting';
 import { SilenceAdmin } from '@ringwatch/alerting/internal';
-import type { RouteRights } from '@ringwatch/service/nest';
 import { NotificationsController } from './notifications.controller.ts';
 import { ReceiverTestsController } from './receiver-tests.controller.ts';
 import { RulesController } from './rules.controller.ts';
-
-/** Only gateways and brokers may call these methods, because the requests name a client and its scope. */
-export const ALERTING_RIGHTS: RouteRights = {
-  'CALL /ringwatch.v1.AlertService/*': 'member',
-  'CALL /ringwatch.v1.RuleService/*': 'member',
-};
 
 export interface AlertingParts {
   readonly ruleListing: RuleListing;

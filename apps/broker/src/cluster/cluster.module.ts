@@ -1,17 +1,11 @@
 import { Module, type DynamicModule } from '@nestjs/common';
 import { ClusterLosses, Recovery } from '@ringwatch/cluster-node';
-import type { RouteRights } from '@ringwatch/service/nest';
 import { ClusterController } from './cluster.controller.ts';
 import { HistoryController } from './history.controller.ts';
 import { LoadController } from './load.controller.ts';
 import { LossesController } from './losses.controller.ts';
 import { PeerController } from './peer.controller.ts';
 import { RecoveryController, RecoveryPeerController } from './recovery.controller.ts';
-
-/** The right that each gRPC method of this module requires. */
-export const CLUSTER_RIGHTS: RouteRights = {
-  'CALL /ringwatch.v1.PeerService/*': 'member',
-};
 
 export interface ClusterModuleParts {
   readonly recovery: Recovery;

@@ -15,7 +15,6 @@ import {
 import type { Clock } from '@ringwatch/kernel';
 import { SeriesBudget } from '@ringwatch/replica/internal';
 import { publishLimitUses, type ServiceProcess } from '@ringwatch/service';
-import type { RouteRights } from '@ringwatch/service/nest';
 import type { SettingsHolder } from '../settings.ts';
 import { BackfillController } from './backfill.controller.ts';
 import { HaPairsController } from './ha-pairs.controller.ts';
@@ -28,14 +27,6 @@ import { RoutingController } from './routing.controller.ts';
 import { sampleCounter } from './sample-metrics.ts';
 import { SelfReportController } from './self-report.controller.ts';
 import { publishHaPairs, publishSenders } from './sender-metrics.ts';
-
-/** The right that each gRPC method of this module requires. */
-export const INGEST_RIGHTS: RouteRights = {
-  'CALL /opentelemetry.proto.collector.metrics.v1.MetricsService/Export': 'report',
-  'CALL /ringwatch.v1.IngestService/*': 'report',
-  'CALL /ringwatch.v1.RoutingService/*': 'report',
-  'CALL /ringwatch.v1.SelfReportService/*': 'member',
-};
 
 export interface IngestParts {
   readonly process: Pick<ServiceProcess, 'metrics' | 'logger'>;

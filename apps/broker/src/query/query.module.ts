@@ -1,21 +1,12 @@
 import { Module, type DynamicModule } from '@nestjs/common';
 import type { Partitions } from '@ringwatch/cluster-node';
 import { Monitor } from '@ringwatch/query';
-import type { RouteRights } from '@ringwatch/service/nest';
 import { HostAdmin } from './host-admin.ts';
 import { HostsController } from './hosts.controller.ts';
 import { MonitorController, SUBSCRIPTION_SOURCE } from './monitor.controller.ts';
 import { QueryController } from './query.controller.ts';
 import { ReadPath } from './read-path.ts';
 import { StreamController } from './stream.controller.ts';
-
-/** The right that each gRPC method of this module requires. */
-export const QUERY_RIGHTS: RouteRights = {
-  // Clients that are restricted to a subset of hosts must query a gateway.
-  'CALL /ringwatch.v1.MonitorService/*': 'read:*',
-  'CALL /ringwatch.v1.MonitorService/DeleteHost': 'operate',
-  'CALL /ringwatch.v1.MonitorService/GetClientUses': 'operate',
-};
 
 export interface QueryParts {
   readonly partitions: Partitions;

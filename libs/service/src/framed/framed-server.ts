@@ -94,12 +94,13 @@ export class FramedServer extends Server implements CustomTransportStrategy {
     signal: AbortSignal,
     authorize: AuthorizeCall,
   ): Promise<Outcome> {
-    const refusal = authorize(path);
-    if (refusal !== undefined) return serviceError(refusal.code, refusal.details);
     const method = this.#methods.get(path);
     const handler = this.messageHandlers.get(path);
     if (method === undefined || handler === undefined)
       return faultToGrpc(new Fault('unimplemented', `the framed transport does not serve ${path}; use gRPC`));
+    // As in gRPC, an unknown method is reported first, so that a newer client can fall back.
+    const refusal = authorize(path);
+    if (refusal !== undefined) return serviceError(refusal.code, refusal.details);
     const request = method.requestDeserialize(message);
     if (request instanceof Undecodable) return faultToGrpc(request.fault);
     let messages: unknown;
