@@ -28,6 +28,7 @@ export interface StepSamples {
   readonly lastTimestamp: number | undefined;
 }
 
+/** @deprecated No route uses this class. Call `GetMetrics` with a step, or use PromQL. */
 export class ReportAggregator {
   readonly #options: AggregateOptions;
   /** Aggregation state by series key, in order of first appearance. */

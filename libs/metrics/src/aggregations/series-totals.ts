@@ -69,6 +69,7 @@ export interface SeriesTotalsOptions {
   readonly isCounter: boolean;
 }
 
+/** @deprecated No route uses this class. Query `/api/v1/aggregate`, or use PromQL. */
 export class SeriesTotals {
   /** Series by key, then by host. */
   readonly #series = new Map<string, Map<string, Aggregation>>();

@@ -73,6 +73,7 @@ interface Group {
 
 type Add = (span: SeriesSpan) => void;
 
+/** @deprecated No route uses this class. Query `/api/v1/aggregate` or `/api/v1/top`. */
 export class FleetQuery {
   constructor(private readonly options: FleetQueryOptions) {}
 
