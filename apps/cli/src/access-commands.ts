@@ -16,8 +16,8 @@ import {
   type TokenRule,
 } from '@ringwatch/access';
 import { decodeText } from '@ringwatch/kernel/internal/text';
+import { EXIT, Failure, type GlobalFlags } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
-import { EXIT, Failure, type GlobalFlags } from './broker-api.ts';
 import { table } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
 import { withFileLock, replace, withRules, type RulesStore } from './rules-store.ts';

@@ -1,11 +1,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { exportReports } from '@ringwatch/backup';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { clusterAt, ringwatch, serve } from './command-line.suite.ts';
-import { exportReports } from './report-transfer.ts';
 
-vi.mock('./report-transfer.ts', () => ({
+vi.mock('@ringwatch/backup', () => ({
   exportReports: vi.fn<() => Promise<object>>(async () => ({ hosts: 0, reports: 0, lacking: 0 })),
 }));
 

@@ -2,6 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { EXIT, Failure, plural } from '@ringwatch/operator-client';
 import {
   addressesIn,
   CERTIFICATE_FILES,
@@ -13,9 +14,7 @@ import {
 } from '@ringwatch/tls';
 import type { CertificateSubject, RotationStep } from '@ringwatch/tls/authority';
 import { Option, type Command } from 'commander';
-import { EXIT, Failure } from './broker-api.ts';
 import type { CommandContext } from './command-context.ts';
-import { plural } from './plural.ts';
 
 interface Flags {
   readonly authority: string;

@@ -1,13 +1,11 @@
 /** `ringwatch check-config`: reports how ringwatch treats each setting of a `prometheus.yml`. */
 import { toFault } from '@ringwatch/kernel';
+import { asLines, Failure, plural } from '@ringwatch/operator-client';
 import { formatFinding, loadPrometheusConfig, type Finding } from '@ringwatch/scrape/internal/prometheus';
 import type { Command } from 'commander';
-import { Failure } from './broker-api.ts';
 import type { CommandContext } from './command-context.ts';
-import { plural } from './plural.ts';
 import { listMatcherWarnings } from './rules/outdated-matchers.ts';
 import { readRuleFiles } from './rules/rule-file.ts';
-import { asLines } from './terminal.ts';
 
 const VERDICTS = ['supported', 'ignored', 'refused'] as const;
 /** The text lists supported settings down to those of a job. */

@@ -1,15 +1,12 @@
 /** The commands that change a cluster's members, placement and version, or recover it. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster, ClusterPartition } from '@ringwatch/contracts';
+import { EXIT, Failure, logProgress, plural, type BrokerApi } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
-import { Failure, type BrokerApi } from './broker-api.ts';
 import { nameOf, recoveryText } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
-import { EXIT } from './exit-codes.ts';
 import { findMember } from './find-member.ts';
 import { addPlanCommand } from './plan-command.ts';
-import { plural } from './plural.ts';
-import { logProgress } from './progress.ts';
 
 const POLL_INTERVAL_MS = 1_000;
 

@@ -1,20 +1,14 @@
 /** Formats the state of a cluster as text. The functions are pure. */
 import type { ClusterPlan } from '@ringwatch/cluster';
-import { ID_PREFIX_CHARS, isReplaced } from '@ringwatch/cluster/internal';
+import { isReplaced } from '@ringwatch/cluster/internal';
 import type { Cluster, ClusterLoad, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
+import { Failure, shortId, tableCell, type Recovery } from '@ringwatch/operator-client';
 import type { Build } from '@ringwatch/service/internal';
-import { Failure, type Recovery } from './broker-api.ts';
-import { tableCell } from './terminal.ts';
 
 type Members = readonly ClusterMember[];
 
 /** Brokers exchange heartbeats every second. */
 const SILENT_MS = 3_000;
-
-/** Returns a prefix of an id that is long enough to distinguish brokers. Commands accept it as an id. */
-export function shortId(id: string | undefined): string {
-  return id === undefined ? '-' : id.slice(0, ID_PREFIX_CHARS);
-}
 
 /** Returns a broker's name, or its {@link shortId} if the cluster has no name for it. */
 export function nameOf(members: Members, id: string | undefined): string {

@@ -1,4 +1,4 @@
-import type { BrokerApi } from './broker-api.ts';
+import type { BrokerApi } from '@ringwatch/operator-client';
 
 /** The global flags, as each command uses them. */
 export interface CommandContext {

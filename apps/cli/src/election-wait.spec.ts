@@ -1,7 +1,7 @@
 import { FakeClock } from '@ringwatch/kernel/fake';
+import { ElectionWait } from '@ringwatch/operator-client';
 import { expect, test } from 'vitest';
 import { ringwatch, serve } from './command-line.suite.ts';
-import { ElectionWait } from './election-wait.ts';
 
 test.each([
   ['no_leader', 2],

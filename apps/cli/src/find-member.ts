@@ -1,8 +1,8 @@
 /** Resolves a broker argument: an id prefix, an address, or a process name such as `broker-2`. */
 import { isReplaced } from '@ringwatch/cluster/internal';
 import type { Cluster, ClusterMember } from '@ringwatch/contracts';
-import { Failure, type BrokerApi } from './broker-api.ts';
-import { memberOf, shortId } from './cluster-view.ts';
+import { Failure, shortId, type BrokerApi } from '@ringwatch/operator-client';
+import { memberOf } from './cluster-view.ts';
 
 /** @throws {Failure} unless exactly one member matches. */
 export async function findMember(api: BrokerApi, cluster: Cluster, given: string): Promise<ClusterMember> {

@@ -1,9 +1,9 @@
 /** `ringwatch ha-pairs`: lists Prometheus HA pairs, and fails them over. */
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
+import { asLines, tableCell } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
 import { table } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
-import { asLines, tableCell } from './terminal.ts';
 
 type Listing = BrokerResponses['listHaPairs'];
 

@@ -21,14 +21,14 @@ const { totals } = vi.hoisted(() => {
   };
   return { totals: async () => ({ ...counts, ...lists, configuration: { restored: [], kept: [] } }) };
 });
-vi.mock('./report-transfer.ts', () => ({
+vi.mock('@ringwatch/backup', () => ({
+  takeBackup: totals,
+  restoreBackup: totals,
   exportReports: totals,
   importFile: totals,
   send: totals,
   log: totals,
 }));
-vi.mock('./backup/take-backup.ts', () => ({ takeBackup: totals }));
-vi.mock('./backup/restore-backup.ts', () => ({ restoreBackup: totals }));
 vi.mock('./import/import-prometheus.ts', () => ({ importPrometheus: totals }));
 vi.mock('./store-move.ts', () => ({ moveHosts: totals }));
 vi.mock('./redis-commands.ts', async (original) => ({ ...(await original<object>()), scanRedis: totals }));

@@ -1,9 +1,9 @@
 /** `ringwatch losses`: lists and accepts permanent losses of history. */
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
+import { tableCell } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
 import { table } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
-import { tableCell } from './terminal.ts';
 
 type Losses = BrokerResponses['listLosses'];
 

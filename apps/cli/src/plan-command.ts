@@ -1,9 +1,8 @@
 /** `ringwatch plan`: previews the moves of a join, a leave or a new weight. */
+import { EXIT, Failure, type BrokerApi } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
-import { Failure, type BrokerApi } from './broker-api.ts';
 import { planText, type Plan } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
-import { EXIT } from './exit-codes.ts';
 import { findMember } from './find-member.ts';
 
 interface JoinFlags {

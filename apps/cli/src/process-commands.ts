@@ -1,7 +1,7 @@
 /** The commands that run ringwatch itself: the whole system, or one of its processes. */
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { escapeWrites } from '@ringwatch/operator-client';
 import { mainOf, type App } from './launcher/app-bundles.ts';
-import { escapeWrites } from './terminal.ts';
 
 interface ProcessCommand {
   readonly description: string;

@@ -1,24 +1,30 @@
 /** The command line of `ringwatch`: global flags, commands and the mapping of errors to exit codes. */
 import { Fault } from '@ringwatch/kernel';
+import {
+  BrokerApi,
+  escapeWrites,
+  EXIT,
+  Failure,
+  pauseProgress,
+  startProgress,
+  type GlobalFlags,
+} from '@ringwatch/operator-client';
 import { describeBuild, unknownVariableWarnings } from '@ringwatch/service/internal';
 import { CommanderError, Option, type Command } from 'commander';
 import { addAccessCommands } from './access-commands.ts';
-import { LOCAL_BROKERS, prependBrokers } from './broker-addresses.ts';
-import { BrokerApi, Failure, type GlobalFlags } from './broker-api.ts';
+import { LOCAL_BROKERS, prependBrokers } from './broker-flag.ts';
 import { addCertificateCommands } from './certificate-commands.ts';
 import { addCheckConfigCommand } from './check-config-command.ts';
 import { addClusterCommands } from './cluster-commands.ts';
 import type { CommandContext } from './command-context.ts';
 import { addConfigCommands } from './config/config-commands.ts';
 import { addDashboardsCommands } from './dashboards/dashboards-commands.ts';
-import { EXIT } from './exit-codes.ts';
 import { addHostsCommands } from './hosts/hosts-commands.ts';
 import { addImportCommand } from './import/import-command.ts';
 import { ListAwareCommand } from './list-aware-command.ts';
 import { addHaPairsCommands } from './ha-pairs-commands.ts';
 import { addLossesCommands } from './losses-commands.ts';
 import { PROCESS_COMMANDS } from './process-commands.ts';
-import { pauseProgress, startProgress } from './progress.ts';
 import { addAlertsCommand } from './query/alerts-command.ts';
 import { addQueryCommand } from './query/query-command.ts';
 import { addSilenceCommands } from './query/silence-commands.ts';
@@ -28,7 +34,6 @@ import { addWatchCommand } from './query/watch-command.ts';
 import { addRulesCommands } from './rules/rules-commands.ts';
 import { addStatusCommands } from './status-commands.ts';
 import { addStoreCommands } from './store-commands.ts';
-import { escapeWrites } from './terminal.ts';
 
 export function createProgram(): Command {
   const program = new ListAwareCommand('ringwatch')

@@ -1,5 +1,6 @@
 /** The commands that inspect Redis keys directly, without a broker. */
 import { auditRedis, type RedisAudit } from '@ringwatch/metrics-store';
+import { Failure, plural, showProgress } from '@ringwatch/operator-client';
 import { parseRedisUrl, RedisClient } from '@ringwatch/redis-client';
 import {
   DEFAULT_RETENTION,
@@ -11,10 +12,7 @@ import {
 } from '@ringwatch/redis-keyspace';
 import { DAY_MS, ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 import { toFault } from '@ringwatch/kernel';
-import { Failure } from './broker-api.ts';
 import { table } from './cluster-view.ts';
-import { plural } from './plural.ts';
-import { showProgress } from './progress.ts';
 
 const PROFILES: readonly KeyProfile[] = ['bare', 'tagged', 'tagged-day'];
 /** Approximate Redis memory for a raw report with its index entry, and for each of its metrics. */

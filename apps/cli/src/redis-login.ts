@@ -1,8 +1,7 @@
 /** Lets the commands that open Redis log in with the credentials that a storage cluster names. */
 import { toFault } from '@ringwatch/kernel';
+import { EXIT, Failure } from '@ringwatch/operator-client';
 import { Option } from 'commander';
-import { Failure } from './broker-api.ts';
-import { EXIT } from './exit-codes.ts';
 
 export const credentialsDirOption = (): Option =>
   new Option('--credentials-dir <dir>', 'the directory of the credentials files').env(

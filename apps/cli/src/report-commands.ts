@@ -1,12 +1,9 @@
 import process from 'node:process';
+import type { ExportOptions, Imported, ReadOptions } from '@ringwatch/backup';
 import { toFault } from '@ringwatch/kernel';
+import { EXIT, Failure, plural } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
-import { EXIT, Failure } from './broker-api.ts';
 import type { CommandContext } from './command-context.ts';
-import type { ReadOptions } from './report-files/text-file.ts';
-import type { ExportOptions } from './report-transfer.ts';
-import type { Imported } from './store-import.ts';
-import { plural } from './plural.ts';
 
 interface SendOptions {
   readonly format?: string;
@@ -30,7 +27,7 @@ export function addReportCommands(store: Command, { api, print }: CommandContext
     .option('--format <name>', 'ndjson, csv or parquet; default: from the file extension')
     .option('--no-samples', 'leave out imported series, which only ndjson can hold')
     .action(async (file: string, options: ExportOptions) => {
-      const { exportReports } = await import('./report-transfer.ts');
+      const { exportReports } = await import('@ringwatch/backup');
       const exported = await withFailures(exportReports(api(), file, options));
       const { hosts, reports, samples, gaps } = exported;
       const series = samples === undefined ? '' : `, and ${plural(samples, 'sample')}`;
@@ -56,7 +53,7 @@ export function addReportCommands(store: Command, { api, print }: CommandContext
       ]),
     )
     .action(async (file: string, { rate, ...options }: SendOptions & ReadOptions) => {
-      const { importFile } = await import('./report-transfer.ts');
+      const { importFile } = await import('@ringwatch/backup');
       printImported(await withFailures(importFile(api(), file, rateOf(rate), options)));
     });
 }

@@ -2,8 +2,8 @@
 import { chmodSync, chownSync, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { readAccess, type AccessDocument } from '@ringwatch/access';
 import { acquireFileLock, replaceFile } from '@ringwatch/kernel/system';
-import { BrokerApi, Failure, type GlobalFlags } from './broker-api.ts';
 import { decodeText } from '@ringwatch/kernel/internal/text';
+import { BrokerApi, Failure, type GlobalFlags } from '@ringwatch/operator-client';
 
 export interface RulesStore {
   /** Returns undefined if there are no rules. */

@@ -1,14 +1,11 @@
 /** The commands that show the state of a cluster and change nothing. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster } from '@ringwatch/contracts';
+import { EXIT, plural, tableCell, type BrokerApi, type Status } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
-import type { BrokerApi, Status } from './broker-api.ts';
 import { memberRows, movesText, nameOf, partitionRows, table, listProblems } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
-import { EXIT } from './exit-codes.ts';
 import { findZoneOrMember } from './find-member.ts';
-import { plural } from './plural.ts';
-import { tableCell } from './terminal.ts';
 
 const DAY_MS = 86_400_000;
 const WATCH_EVERY_MS = 1_000;

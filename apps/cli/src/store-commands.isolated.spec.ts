@@ -1,6 +1,6 @@
+import { EXIT } from '@ringwatch/operator-client';
 import { afterEach, expect, test, vi } from 'vitest';
 import { ringwatch } from './command-line.suite.ts';
-import { EXIT } from './exit-codes.ts';
 
 afterEach(() => void vi.unstubAllEnvs());
 

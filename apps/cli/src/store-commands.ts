@@ -1,16 +1,13 @@
 /** The commands that inspect and change stored data. */
 import { toFault } from '@ringwatch/kernel';
+import { EXIT, Failure, logProgress, plural } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
-import { Failure } from './broker-api.ts';
 import { table } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
-import { EXIT } from './exit-codes.ts';
-import { addBackupCommands } from './backup/backup-commands.ts';
+import { addBackupCommands } from './backup-commands.ts';
 import { credentialsDirOption, loginUrl } from './redis-login.ts';
 import { addReportCommands } from './report-commands.ts';
 import type { MoveOptions } from './store-move.ts';
-import { plural } from './plural.ts';
-import { logProgress } from './progress.ts';
 
 type MoveFlags = Omit<MoveOptions, 'broker' | 'onProgress' | 'rate' | 'windowSeconds'> & {
   readonly rate: string;

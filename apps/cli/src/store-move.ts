@@ -11,8 +11,7 @@ import {
   type MovedStore,
   type MoveHostOptions,
 } from '@ringwatch/metrics-store';
-import { EXIT, Failure, type BrokerApi, type HostStorage } from './broker-api.ts';
-import { plural } from './plural.ts';
+import { EXIT, Failure, plural, type BrokerApi, type HostStorage } from '@ringwatch/operator-client';
 
 export interface MoveOptions {
   /** The URLs of the source and destination Redis. */

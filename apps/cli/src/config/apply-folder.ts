@@ -1,10 +1,15 @@
 /** `ringwatch config apply`, and `ringwatch config diff` for a folder. */
 import { join } from 'node:path';
-import { Failure } from '../broker-api.ts';
+import {
+  asLines,
+  Failure,
+  idOf,
+  plural,
+  type ApplyResponse,
+  type ConfigApi,
+  type Plan,
+} from '@ringwatch/operator-client';
 import type { CommandContext } from '../command-context.ts';
-import { plural } from '../plural.ts';
-import { asLines } from '../terminal.ts';
-import { idOf, type ApplyResponse, type ConfigApi, type Plan } from './config-api.ts';
 import { diffLines, type Outcome } from './config-output.ts';
 import { readFolder, type FileError } from './document-folder.ts';
 

@@ -1,12 +1,19 @@
 /** `ringwatch config`: declares the commands and their flags. */
 import { systemClock } from '@ringwatch/kernel/system';
+import {
+  asLines,
+  ConfigApi,
+  EXIT,
+  Failure,
+  isFamily,
+  parseId,
+  type ConfigSyncFlags,
+  type WriteFlags,
+} from '@ringwatch/operator-client';
 import { parseDuration } from '@ringwatch/promql';
 import { Argument, InvalidArgumentError, Option, type Command } from 'commander';
-import { EXIT, Failure } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
-import { asLines } from '../terminal.ts';
 import { applyFolder, type ApplyFlags } from './apply-folder.ts';
-import { ConfigApi, isFamily, parseId, type WriteFlags } from './config-api.ts';
 import { formatStatus, type Outcome } from './config-output.ts';
 import {
   describeWrite,
@@ -19,7 +26,6 @@ import {
 } from './document-commands.ts';
 import { isFolder } from './document-folder.ts';
 import { exportFolder, type ExportFlags } from './export-folder.ts';
-import type { ConfigSyncFlags } from './find-config-sync.ts';
 import { waitForConsumers } from './wait-for-consumers.ts';
 
 interface Flags extends ConfigSyncFlags, WriteFlags, ApplyFlags, ExportFlags {

@@ -1,9 +1,14 @@
 /** The text output of `ringwatch config`. Reasons, authors and error details are untrusted text. */
 import { abbreviateList } from '@ringwatch/config-store';
 import { jsonDiff } from '@ringwatch/kernel/internal/text';
+import {
+  asLines,
+  tableCell,
+  type Consumer,
+  type StoreStatus,
+  type SyncStatus,
+} from '@ringwatch/operator-client';
 import { table } from '../cluster-view.ts';
-import { asLines, tableCell } from '../terminal.ts';
-import type { Consumer, StoreStatus, SyncStatus } from './config-api.ts';
 
 /** The result of a command that writes: `response` for `--json`, and `lines` otherwise. */
 export interface Outcome {

@@ -1,5 +1,5 @@
+import type { ConfigApi } from '@ringwatch/operator-client';
 import { expect, test, vi } from 'vitest';
-import type { ConfigApi } from './config-api.ts';
 import { rollBack } from './document-commands.ts';
 
 test('a rollback to a malformed version names the history command, and sends no request', async () => {

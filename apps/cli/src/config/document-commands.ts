@@ -2,11 +2,11 @@
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { ALL_FAMILIES, parseVersion } from '@ringwatch/config-store';
-import { EXIT, Failure } from '../broker-api.ts';
-import type { CommandContext } from '../command-context.ts';
-import { asLines } from '../terminal.ts';
 import {
+  asLines,
   describeUnknownFamily,
+  EXIT,
+  Failure,
   idOf,
   isFamily,
   type ConfigApi,
@@ -14,7 +14,8 @@ import {
   type HistoryRecord,
   type WriteFlags,
   type WriteResponse,
-} from './config-api.ts';
+} from '@ringwatch/operator-client';
+import type { CommandContext } from '../command-context.ts';
 import { diffLines, formatTable, formatTime, type Outcome } from './config-output.ts';
 import { FILE_BYTES_MAX, formatDocument, formatOf, parseDocument } from './document-file.ts';
 import { listFamilies } from './list-families.ts';

@@ -2,8 +2,8 @@
 import { canonicalJson } from '@ringwatch/config-store';
 import { Fault } from '@ringwatch/kernel';
 import { decodeText } from '@ringwatch/kernel/internal/text';
+import { Failure } from '@ringwatch/operator-client';
 import { parseYamlValues } from '@ringwatch/yaml-tree';
-import { Failure } from '../broker-api.ts';
 
 export type DocumentFormat = 'json' | 'yaml';
 

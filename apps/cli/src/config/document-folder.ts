@@ -5,8 +5,15 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { ALL_FAMILIES } from '@ringwatch/config-store';
-import { EXIT, Failure } from '../broker-api.ts';
-import { describeUnknownFamily, idOf, isFamily, type Document, type DocumentId } from './config-api.ts';
+import {
+  describeUnknownFamily,
+  EXIT,
+  Failure,
+  idOf,
+  isFamily,
+  type Document,
+  type DocumentId,
+} from '@ringwatch/operator-client';
 import { FILE_BYTES_MAX, formatOf, parseDocument } from './document-file.ts';
 
 export interface FileError {

@@ -16,11 +16,8 @@ import { join } from 'node:path';
 import { ALL_FAMILIES, familySchema, type Family } from '@ringwatch/config-store';
 import { normalizeDocument } from '@ringwatch/config-store/internal';
 import { Fault } from '@ringwatch/kernel';
-import { Failure } from '../broker-api.ts';
+import { asLines, Failure, idOf, plural, type ConfigApi, type Document } from '@ringwatch/operator-client';
 import type { CommandContext } from '../command-context.ts';
-import { plural } from '../plural.ts';
-import { asLines } from '../terminal.ts';
-import { idOf, type ConfigApi, type Document } from './config-api.ts';
 import { formatDocument } from './document-file.ts';
 import {
   describeFileError,

@@ -1,9 +1,9 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
+import { idOf, type ConfigApi } from '@ringwatch/operator-client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { applyFolder } from './apply-folder.ts';
-import { idOf, type ConfigApi } from './config-api.ts';
 import { formatDocument } from './document-file.ts';
 import { readFolder } from './document-folder.ts';
 import { writeFolder } from './export-folder.ts';

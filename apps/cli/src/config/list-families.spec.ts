@@ -1,5 +1,5 @@
+import { EXIT, Failure } from '@ringwatch/operator-client';
 import { expect, test } from 'vitest';
-import { EXIT, Failure } from '../broker-api.ts';
 import { listFamilies } from './list-families.ts';
 
 test.each([

@@ -1,6 +1,5 @@
 import type { Family } from '@ringwatch/config-store';
-import { Failure } from '../broker-api.ts';
-import type { ConfigApi, Listing } from './config-api.ts';
+import { Failure, type ConfigApi, type Listing } from '@ringwatch/operator-client';
 
 export interface FamilyListings extends Listing {
   /** The families that were listed. */

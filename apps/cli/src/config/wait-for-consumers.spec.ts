@@ -1,7 +1,6 @@
 import type { Clock } from '@ringwatch/kernel';
+import { EXIT, Failure, type Consumer } from '@ringwatch/operator-client';
 import { expect, test } from 'vitest';
-import { EXIT, Failure } from '../broker-api.ts';
-import type { Consumer } from './config-api.ts';
 import { formatStatus } from './config-output.ts';
 import { waitForConsumers } from './wait-for-consumers.ts';
 

@@ -1,9 +1,13 @@
 /** `--wait`: polls config-sync until the brokers and gateways have applied the configuration. */
 import { sleep, type Clock } from '@ringwatch/kernel';
-import { EXIT, Failure } from '../broker-api.ts';
-import { plural } from '../plural.ts';
-import { showProgress } from '../progress.ts';
-import type { ConfigApi, Consumer } from './config-api.ts';
+import {
+  EXIT,
+  Failure,
+  plural,
+  showProgress,
+  type ConfigApi,
+  type Consumer,
+} from '@ringwatch/operator-client';
 import { describeConsumer } from './config-output.ts';
 
 export interface WaitResult {

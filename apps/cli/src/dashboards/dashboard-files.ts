@@ -4,8 +4,8 @@ import { stat } from 'node:fs/promises';
 import { extname, join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { FILE_BYTES_MAX, readDashboardFile } from '@ringwatch/dashboards';
+import { Failure } from '@ringwatch/operator-client';
 import { glob } from 'tinyglobby';
-import { Failure } from '../broker-api.ts';
 
 const FILES_MAX = 10_000;
 const SNIFFED_BYTES = 1_024;

@@ -8,7 +8,7 @@
 import { canonicalJson, hashOf } from '@ringwatch/config-store';
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { Fault } from '@ringwatch/kernel';
-import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
+import { EXIT, Failure, type BrokerApi } from '@ringwatch/operator-client';
 import { describeFileError } from '../config/document-folder.ts';
 import { requestGateway } from '../query/gateway-flag.ts';
 import { convertFile, type ConvertedFile } from './dashboard-files.ts';

@@ -1,14 +1,11 @@
 /** `ringwatch dashboards`: imports and lists saved dashboards. */
 import { checkKey } from '@ringwatch/config-store/internal';
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
+import { asLines, EXIT, Failure, plural, showProgress } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
-import { EXIT, Failure } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
 import { formatTable } from '../config/config-output.ts';
-import { plural } from '../plural.ts';
-import { showProgress } from '../progress.ts';
 import { gatewayOf, gatewayOption, requestGateway, type GatewayFlags } from '../query/gateway-flag.ts';
-import { asLines } from '../terminal.ts';
 import { findDashboardFiles } from './dashboard-files.ts';
 import {
   DashboardImport,

@@ -1,9 +1,7 @@
 /** Lists and deletes hosts through a gateway. */
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { compileGlob } from '@ringwatch/kernel';
-import { Failure, type BrokerApi } from '../broker-api.ts';
-import { plural } from '../plural.ts';
-import { showProgress } from '../progress.ts';
+import { Failure, plural, showProgress, type BrokerApi } from '@ringwatch/operator-client';
 import { gatewayFailure, RESPONSE_MS_MAX, throwUnreachable, UPGRADE_REMEDY } from '../query/gateway-flag.ts';
 
 export type Host = Pick<GatewayResponses['getHost'], 'hostId' | 'status' | 'lastSeen' | 'labels' | 'kind'>;

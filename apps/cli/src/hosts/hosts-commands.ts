@@ -1,14 +1,20 @@
 /** `ringwatch hosts`: lists, filters and deletes hosts. */
 import { createInterface } from 'node:readline';
+import {
+  asLines,
+  EXIT,
+  Failure,
+  pauseProgress,
+  plural,
+  showProgress,
+  tableCell,
+  type BrokerApi,
+} from '@ringwatch/operator-client';
 import { parseDuration } from '@ringwatch/promql';
 import { InvalidArgumentError, type Command } from 'commander';
-import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
-import { plural } from '../plural.ts';
-import { pauseProgress, showProgress } from '../progress.ts';
 import { appendTo, gatewayOf, gatewayOption, type GatewayFlags } from '../query/gateway-flag.ts';
-import { asLines, tableCell } from '../terminal.ts';
 import { deleteHost, getHost, listHosts, type Host, type HostFilter } from './hosts-api.ts';
 
 interface Flags extends GatewayFlags, HostFilter {

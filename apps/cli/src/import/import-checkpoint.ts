@@ -1,9 +1,8 @@
 /** The position of an interrupted import: a file in the current folder, named after its arguments. */
 import { hash } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { Failure, tryParseJson } from '@ringwatch/operator-client';
 import type { ImportPosition, ImportWriter } from '@ringwatch/prometheus-import';
-import { Failure } from '../broker-api.ts';
-import { tryParseJson } from '../http-request.ts';
 
 interface Saved {
   readonly position: ImportPosition;

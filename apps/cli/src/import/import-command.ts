@@ -1,9 +1,7 @@
+import { asLines, EXIT, plural } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
 import type { CommandContext } from '../command-context.ts';
-import { EXIT } from '../exit-codes.ts';
-import { plural } from '../plural.ts';
 import { appendTo } from '../query/gateway-flag.ts';
-import { asLines } from '../terminal.ts';
 import type { Imported, ImportFlags } from './import-prometheus.ts';
 
 export function addImportCommand(program: Command, { api, print }: CommandContext): void {

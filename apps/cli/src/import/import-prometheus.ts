@@ -2,6 +2,16 @@
 import { systemClock as clock } from '@ringwatch/kernel/system';
 import { rollupRecordToJson } from '@ringwatch/metrics/internal';
 import {
+  BackupRoutes,
+  EXIT,
+  Failure,
+  readTokenFile,
+  retentionOf,
+  throttleProgress,
+  unixSeconds,
+  type BrokerApi,
+} from '@ringwatch/operator-client';
+import {
   findPairStartMs,
   importHistory,
   ImportWriter,
@@ -14,10 +24,6 @@ import {
 } from '@ringwatch/prometheus-import';
 import { parseDuration } from '@ringwatch/promql';
 import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
-import { BackupRoutes, retentionOf } from '../backup/backup-routes.ts';
-import { EXIT, Failure, readTokenFile, type BrokerApi } from '../broker-api.ts';
-import { throttleProgress } from '../progress.ts';
-import { unixSeconds } from '../unix-seconds.ts';
 import { ImportCheckpoint } from './import-checkpoint.ts';
 import { findPairMember, LiveSeries } from './live-series.ts';
 

@@ -1,9 +1,8 @@
 /** Asks the cluster about the live series that an import must join. */
 import { BrokerQueries } from '@ringwatch/broker-client';
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
+import { retryQuery, type BrokerApi } from '@ringwatch/operator-client';
 import type { PairMember, StepsOf } from '@ringwatch/prometheus-import';
-import type { BrokerApi } from '../broker-api.ts';
-import { retryQuery } from '../retry-query.ts';
 
 type HaListing = BrokerResponses['listHaPairs'];
 

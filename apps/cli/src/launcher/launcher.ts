@@ -8,9 +8,9 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { toFault } from '@ringwatch/kernel';
+import { EXIT } from '@ringwatch/operator-client';
 import { openReceivers } from '@ringwatch/receivers';
 import { describeBuild, unknownVariableWarnings } from '@ringwatch/service/internal';
-import { EXIT } from '../exit-codes.ts';
 import { mainOf } from './app-bundles.ts';
 import { awaitLeaders } from './await-leaders.ts';
 import { folderRefusal, migrationRefusal } from './data-folder.ts';

@@ -1,6 +1,7 @@
 /** Applies the rules and the Alertmanagers of `--prometheus-config`. The agent reads the jobs itself. */
 import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
+import { asLines } from '@ringwatch/operator-client';
 import {
   alertmanagerUrlOf,
   checkAccepted,
@@ -10,7 +11,6 @@ import {
 } from '@ringwatch/scrape/internal/prometheus';
 import { readValidFiles, syncRules } from '../rules/import-rules.ts';
 import { listMatcherWarnings } from '../rules/outdated-matchers.ts';
-import { asLines } from '../terminal.ts';
 import type { StartOptions } from './start-options.ts';
 
 /** A new config-sync may not know the cluster's version yet. */

@@ -7,7 +7,7 @@
  * 3. When the launcher is killed, the apps stop by themselves (`launcher-watch.ts`).
  */
 import { join } from 'node:path';
-import { EXIT } from '../exit-codes.ts';
+import { EXIT } from '@ringwatch/operator-client';
 import { startApp, type AppProcess } from './app-process.ts';
 import { StartDeadline } from './start-deadline.ts';
 import type { PlannedApp } from './system-plan.ts';

@@ -1,11 +1,9 @@
 /** `ringwatch alerts`: lists the pending and firing alerts through a gateway, and tests the receivers. */
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
+import { asLines, EXIT, Failure, tableCell, type BrokerApi } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
-import { Failure, type BrokerApi } from '../broker-api.ts';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
-import { EXIT } from '../exit-codes.ts';
-import { asLines, tableCell } from '../terminal.ts';
 import {
   gatewayFailure,
   gatewayOf,

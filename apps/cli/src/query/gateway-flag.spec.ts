@@ -1,5 +1,5 @@
+import { BrokerApi } from '@ringwatch/operator-client';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { BrokerApi } from '../broker-api.ts';
 import { ringwatch, serve } from '../command-line.suite.ts';
 import { checkSameCluster } from './gateway-flag.ts';
 

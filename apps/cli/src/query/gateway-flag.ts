@@ -1,7 +1,7 @@
 /** The flag `--gateway` of the commands that query a gateway. */
+import { BrokerApi, EXIT, Failure, type GlobalFlags } from '@ringwatch/operator-client';
 import { Option } from 'commander';
-import { LOCAL_BROKERS } from '../broker-addresses.ts';
-import { BrokerApi, EXIT, Failure, type GlobalFlags } from '../broker-api.ts';
+import { LOCAL_BROKERS } from '../broker-flag.ts';
 import type { CommandContext } from '../command-context.ts';
 import { standardBrokerPorts } from '../launcher/ports.ts';
 

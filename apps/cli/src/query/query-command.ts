@@ -1,10 +1,9 @@
 /** `ringwatch query`: evaluates PromQL through a gateway's Prometheus API. */
 import { resultCsvLines, type QueryData } from '@ringwatch/kernel/internal/text';
 import { pipeline } from 'node:stream/promises';
+import { dataForOutput, Failure, type BrokerApi } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
-import { Failure, type BrokerApi } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
-import { dataForOutput } from '../terminal.ts';
 import {
   gatewayFailure,
   gatewayOf,

@@ -6,8 +6,8 @@ import {
   seriesOfResult,
   type QueryData,
 } from '@ringwatch/kernel/internal/text';
+import { tableCell } from '@ringwatch/operator-client';
 import { table } from '../cluster-view.ts';
-import { tableCell } from '../terminal.ts';
 
 export function tableText(data: QueryData): string {
   const series = seriesOfResult(data);

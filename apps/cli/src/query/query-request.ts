@@ -1,6 +1,5 @@
 /** Converts the flags of `ringwatch query` to a Prometheus API request. */
-import { EXIT, Failure } from '../broker-api.ts';
-import { unixSeconds } from '../unix-seconds.ts';
+import { EXIT, Failure, unixSeconds } from '@ringwatch/operator-client';
 
 export interface QueryFlags {
   readonly time?: string;

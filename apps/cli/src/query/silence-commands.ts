@@ -2,13 +2,11 @@
 import { LabelFilter } from '@ringwatch/alerting/internal';
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { parseTime } from '@ringwatch/kernel/internal/text';
+import { EXIT, Failure, tableCell, type BrokerApi } from '@ringwatch/operator-client';
 import { parseDuration } from '@ringwatch/promql';
 import { Option, type Command } from 'commander';
-import { Failure, type BrokerApi } from '../broker-api.ts';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
-import { EXIT } from '../exit-codes.ts';
-import { tableCell } from '../terminal.ts';
 import { gatewayOf, gatewayOption, requestGateway, type GatewayFlags } from './gateway-flag.ts';
 
 type Silence = GatewayResponses['createSilence'];

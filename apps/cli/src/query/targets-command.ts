@@ -1,11 +1,10 @@
 /** `ringwatch targets`: lists the scrape targets of all agents through a gateway. */
 import type { Labels } from '@ringwatch/metrics';
+import { asLines, Failure, tableCell, type BrokerApi } from '@ringwatch/operator-client';
 import type { TargetList } from '@ringwatch/scrape/internal/listing';
 import { Option, type Command } from 'commander';
-import { Failure, type BrokerApi } from '../broker-api.ts';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
-import { asLines, tableCell } from '../terminal.ts';
 import {
   gatewayFailure,
   gatewayOf,

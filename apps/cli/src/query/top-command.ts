@@ -1,11 +1,10 @@
 /** `ringwatch top`: ranks hosts through a gateway's `/api/v1/top`, which also validates the flags. */
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { findMeasure, measureExpr, MEASURES, type Measure } from '@ringwatch/host-measures';
+import { EXIT, Failure, tableCell, type BrokerApi } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
-import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
-import { tableCell } from '../terminal.ts';
 import {
   appendTo,
   gatewayFailure,

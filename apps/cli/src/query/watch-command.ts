@@ -2,10 +2,9 @@
 import { once } from 'node:events';
 import { Fault } from '@ringwatch/kernel';
 import { LiveClient, type ConnectionState } from '@ringwatch/live-client';
+import { EXIT, Failure, tableCell, type GlobalFlags } from '@ringwatch/operator-client';
 import { InvalidArgumentError, Option, type Command } from 'commander';
-import { EXIT, Failure, type GlobalFlags } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
-import { tableCell } from '../terminal.ts';
 import { appendTo, gatewayFailure, gatewayOf } from './gateway-flag.ts';
 import { filtersOf, ReportLines, type FilterFlags } from './watch-lines.ts';
 

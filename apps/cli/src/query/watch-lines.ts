@@ -1,7 +1,7 @@
 /** The filters and the output of `ringwatch watch`. */
 import { jsonText } from '@ringwatch/live';
 import type { Filters, LiveEvent, ReceivedReport } from '@ringwatch/live-client';
-import { EXIT, Failure } from '../broker-api.ts';
+import { EXIT, Failure } from '@ringwatch/operator-client';
 
 export interface FilterFlags {
   readonly host?: readonly string[];

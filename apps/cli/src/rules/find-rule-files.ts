@@ -3,8 +3,8 @@ import { execFile } from 'node:child_process';
 import { stat } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { promisify } from 'node:util';
+import { EXIT, Failure } from '@ringwatch/operator-client';
 import { glob, isDynamicPattern } from 'tinyglobby';
-import { EXIT, Failure } from '../broker-api.ts';
 
 /** `rules sync` names a file `rule_files:CONFIGURATION:FILE`. */
 export const SYNC_PREFIX = 'rule_files:';

@@ -2,12 +2,9 @@
 import { existsSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
 import { builtInRule, planImport, type ImportPlan, type PlannedRule } from '@ringwatch/alerting/internal';
+import { asLines, Failure, plural, type ConfigSyncFlags } from '@ringwatch/operator-client';
 import { checkAccepted, loadPrometheusConfig } from '@ringwatch/scrape/internal/prometheus';
-import { Failure } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
-import { plural } from '../plural.ts';
-import type { ConfigSyncFlags } from '../config/find-config-sync.ts';
-import { asLines } from '../terminal.ts';
 import { listCopyWarnings } from './copy-warnings.ts';
 import { findRuleFiles, findVanished, OwnerNames, SYNC_PREFIX } from './find-rule-files.ts';
 import { readRuleFiles, titleOf, type RuleFiles } from './rule-file.ts';

@@ -2,16 +2,21 @@
 import { existsSync } from 'node:fs';
 import { BUILT_IN_RULES, previewRule, ruleOf, type Firing, type Rule } from '@ringwatch/alerting';
 import { seriesOfResult } from '@ringwatch/kernel/internal/text';
+import {
+  asLines,
+  EXIT,
+  Failure,
+  plural,
+  tableCell,
+  unixSeconds,
+  type BrokerApi,
+  type ConfigSyncFlags,
+} from '@ringwatch/operator-client';
 import { format, formatLabels, parse, parseDuration, parseSampleValue, selectorsOf } from '@ringwatch/promql';
-import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
-import { plural } from '../plural.ts';
 import { gatewayOf, RESPONSE_MS_MAX, throwUnreachable, type GatewayFlags } from '../query/gateway-flag.ts';
 import { sendQuery } from '../query/query-command.ts';
-import type { ConfigSyncFlags } from '../config/find-config-sync.ts';
-import { unixSeconds } from '../unix-seconds.ts';
-import { asLines, tableCell } from '../terminal.ts';
 import { readValidFiles } from './import-rules.ts';
 import { StoredRules } from './stored-rules.ts';
 

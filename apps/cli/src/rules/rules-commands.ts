@@ -1,11 +1,10 @@
 /** `ringwatch rules`: manages alerting and recording rules. */
 import { builtInRule } from '@ringwatch/alerting/internal';
+import { asLines, tableCell, type ConfigSyncFlags } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
 import { gatewayOption } from '../query/gateway-flag.ts';
-import type { ConfigSyncFlags } from '../config/find-config-sync.ts';
-import { asLines, tableCell } from '../terminal.ts';
 import { checkRules, importRules, syncRules } from './import-rules.ts';
 import { previewRules, type PreviewFlags } from './preview-rules.ts';
 import { StoredRules } from './stored-rules.ts';

@@ -2,9 +2,17 @@
 import { isDeepStrictEqual } from 'node:util';
 import { BUILT_IN_RULES, documentOf, ruleOf, type Rule, type RuleDocument } from '@ringwatch/alerting';
 import { builtInRule, type StoredRule } from '@ringwatch/alerting/internal';
-import { Failure, type BrokerApi } from '../broker-api.ts';
-import { ConfigApi, type Change, type Document, type Plan } from '../config/config-api.ts';
-import { CONFIG_SYNC_REMEDY, configSyncOf, type ConfigSyncFlags } from '../config/find-config-sync.ts';
+import {
+  CONFIG_SYNC_REMEDY,
+  ConfigApi,
+  configSyncOf,
+  Failure,
+  type BrokerApi,
+  type Change,
+  type ConfigSyncFlags,
+  type Document,
+  type Plan,
+} from '@ringwatch/operator-client';
 
 type RuleWrite = Omit<StoredRule, 'version'>;
 

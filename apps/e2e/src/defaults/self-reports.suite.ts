@@ -18,7 +18,8 @@ let system: Launched;
 function matches(key: string, metric: Series['metric']): boolean {
   const labels = [...key.matchAll(/(\w+)="([^"]*)"/g)];
   return (
-    key.startsWith(`${metric['__name__']}{`) && labels.every(([, name = '', value]) => (metric[name] ?? '') === value)
+    key.startsWith(`${metric['__name__']}{`) &&
+    labels.every(([, name = '', value]) => (metric[name] ?? '') === value)
   );
 }
 

@@ -1,0 +1,179 @@
+/**
+ * `ringwatch store restore`. Configuration goes first, since it sets retention and routes; then rollups,
+ * reports, samples, their rollups and metadata. Every step is idempotent, so an interrupted restore can be
+ * repeated.
+ */
+import type { PlainReport } from '@ringwatch/metrics';
+import {
+  BackupRoutes,
+  EXIT,
+  Failure,
+  findConfigSync,
+  plural,
+  retentionOf,
+  type BrokerApi,
+  type HostRollups,
+  type SystemDescription,
+} from '@ringwatch/operator-client';
+import type { SampleLine } from '@ringwatch/samples';
+import type { Imported } from '../transfer/store-import.ts';
+import { openBackup, readPart, type Backup } from './backup-folder.ts';
+import {
+  restoreConfiguration,
+  type ConfigDocument,
+  type ConfigurationFlags,
+  type RestoredConfiguration,
+} from './configuration-copy.ts';
+import { restoreMetadata } from './metadata-copy.ts';
+import { ReportReplay } from './report-replay.ts';
+import { RollupAnchors } from './rollup-anchors.ts';
+import { SampleReplay } from './sample-replay.ts';
+import { RestoreSession } from './restore-session.ts';
+
+type Pages = AsyncIterable<readonly (PlainReport | SampleLine)[]>;
+
+export interface RestoreOptions extends ConfigurationFlags {
+  /** Restores storage clusters even though the brokers use Redis. */
+  readonly sameRedis?: boolean;
+  /** Sends reports and samples to the brokers. */
+  readonly send: (pages: Pages) => Promise<Imported>;
+  /** Receives notes for the operator. */
+  readonly log: (line: string) => void;
+}
+
+export interface Restored extends Imported {
+  /** Reports older than the retention. Their hourly rollups are restored. */
+  readonly expired: number;
+  /** Samples older than the retention, of which only rollups remain. Absent if the backup has no samples. */
+  readonly expiredSamples?: number;
+  /** The hosts whose imported series got their rollups back. Absent if the backup has no such rollups. */
+  readonly rollupHosts?: number;
+  readonly configuration: RestoredConfiguration;
+  /** One sentence for each part of the backup that was not restored. */
+  readonly lacks: readonly string[];
+}
+
+const NO_CONFIGURATION: RestoredConfiguration = { restored: [], kept: [] };
+
+/** @throws {Failure} before any write when the backup is corrupt or its configuration has nowhere to go. */
+export async function restoreBackup(
+  broker: BrokerApi,
+  folder: string,
+  options: RestoreOptions,
+): Promise<Restored> {
+  const backup = await openBackup(folder);
+  if (backup.parts === undefined)
+    options.log('this backup has version 1: it has no configuration and no rollups older than its reports');
+  for (const gap of backup.lacks) options.log(gap);
+  const system = await new BackupRoutes(broker).describe().catch((error: unknown) => {
+    if (!(error instanceof Failure) || error.exitCode === EXIT.unavailable) throw error;
+    return error;
+  });
+  if (system instanceof Failure) return restoreWithinLimits(folder, backup, system, options);
+  const documents = options.configuration
+    ? await readAll<ConfigDocument>(folder, backup.parts?.configuration)
+    : [];
+  const configuration = await restoreDocuments(broker, system, documents, options);
+  const session = await RestoreSession.open(broker, system);
+  try {
+    const keptMs = retentionOf(await session.ready(system.hasConfiguration ? configuration.restored : []));
+    for await (const page of readPart<HostRollups>(folder, backup.parts?.rollups))
+      for (const rollups of page) await session.mergeRollups(rollups);
+
+    const hosts = await readAll<PlainReport>(folder, backup.parts?.hosts);
+    // Version 1 does not record the retention, so any of its expired reports may have been wanted.
+    const ages = { keptMs, originalKeptMs: retentionOf(backup.retention ?? []), nowMs: () => Date.now() };
+    const replay = new ReportReplay({
+      ...ages,
+      hosts: new Map(hosts.map((host) => [host.hostId, host])),
+      mergeRollups: (rollups) => session.mergeRollups(rollups),
+    });
+    const samples = new SampleReplay(ages);
+    const sampleFiles = backup.parts?.samples;
+    const imported = await options.send(
+      concat(replay.pages(readPart(folder, backup.files)), samples.pages(readPart(folder, sampleFiles))),
+    );
+    const rollupFiles = backup.parts?.sampleRollups;
+    const rollupHosts = await restoreSampleRollups(readPart(folder, rollupFiles), session, options);
+    await restoreMetadata(broker, await readAll(folder, backup.parts?.metadata));
+    const { expired, cutShort } = replay;
+    const note = retentionNote(cutShort, 'report');
+    if (cutShort > 0 && backup.retention === undefined) options.log(note);
+    else if (cutShort > 0) session.gaps.add(note);
+    if (samples.cutShort > 0) session.gaps.add(retentionNote(samples.cutShort, 'sample'));
+    const ofSamples = sampleFiles && { expiredSamples: samples.expired };
+    const ofRollups = rollupFiles && { rollupHosts };
+    return { ...imported, expired, ...ofSamples, ...ofRollups, configuration, lacks: [...session.gaps] };
+  } finally {
+    await session.close();
+  }
+}
+
+/** Returns the number of hosts that have rollups. */
+async function restoreSampleRollups(
+  stored: AsyncIterable<readonly HostRollups[]>,
+  session: RestoreSession,
+  { send }: RestoreOptions,
+): Promise<number> {
+  const anchors = new RollupAnchors();
+  for await (const page of stored) {
+    for (const rollups of page) {
+      await session.mergeRollups(rollups);
+      anchors.add(rollups);
+    }
+  }
+  if (anchors.hostCount === 0) return 0;
+  const sent = await send(anchors.pages());
+  if (sent.refused > 0)
+    session.gaps.add(
+      'brokers rejected some hosts of imported series, so queries cannot find their rollups; restore again',
+    );
+  return anchors.hostCount;
+}
+
+function retentionNote(count: number, noun: 'report' | 'sample'): string {
+  const remedy = `to keep older ${noun}s, raise historyRetentionMs and restore again`;
+  return `skipped ${plural(count, noun)} older than the retention of this system; ${remedy}`;
+}
+
+async function* concat(first: Pages, second: Pages): Pages {
+  yield* first;
+  yield* second;
+}
+
+async function restoreDocuments(
+  broker: BrokerApi,
+  system: SystemDescription,
+  documents: readonly ConfigDocument[],
+  options: RestoreOptions,
+): Promise<RestoredConfiguration> {
+  if (documents.length === 0) return NO_CONFIGURATION;
+  const configSync = await findConfigSync(broker, system, options);
+  return restoreConfiguration(configSync, documents, !system.isShared || options.sameRedis === true);
+}
+
+/** For a broker of an older release, or a token without the right `operate`: the usual limits apply. */
+async function restoreWithinLimits(
+  folder: string,
+  { files, parts }: Backup,
+  cause: Failure,
+  { send, log }: RestoreOptions,
+): Promise<Restored> {
+  const needs = 'a full restore needs a current broker and the right "operate"';
+  const data = parts?.samples === undefined ? 'reports' : 'reports and samples';
+  const gap = `only ${data} within the ingest limits are restored; ${needs}: ${cause.message}`;
+  if (parts === undefined) log(gap);
+  const imported = await send(readPart(folder, [...files, ...(parts?.samples ?? [])]));
+  return {
+    ...imported,
+    expired: 0,
+    configuration: NO_CONFIGURATION,
+    lacks: parts === undefined ? [] : [gap],
+  };
+}
+
+async function readAll<Line>(folder: string, files: Parameters<typeof readPart>[1]): Promise<Line[]> {
+  const lines: Line[] = [];
+  for await (const page of readPart<Line>(folder, files)) lines.push(...page);
+  return lines;
+}

@@ -1,0 +1,95 @@
+/** Keeps all active brokers in restore mode, and sends rollups to each store. */
+import { isReplaced } from '@ringwatch/cluster/internal';
+import { setTimeout as delay } from 'node:timers/promises';
+import {
+  BackupRoutes,
+  EXIT,
+  Failure,
+  shortId,
+  type BrokerApi,
+  type HostRollups,
+  type Retention,
+  type SystemDescription,
+} from '@ringwatch/operator-client';
+
+/** A broker's lease lasts 60 s; a restarted broker is back in the mode after this time. */
+const RENEW_EVERY_MS = 2_000;
+const READY_POLL_MS = 200;
+const READY_POLLS_MAX = 300;
+
+export class RestoreSession {
+  /** One sentence for each part of the backup that could not be stored. */
+  readonly gaps = new Set<string>();
+  readonly #brokers: readonly BackupRoutes[];
+  /** The brokers that must receive the rollups. */
+  readonly #stores: readonly BackupRoutes[];
+  readonly #timer: NodeJS.Timeout;
+  #renewal: Promise<unknown> = Promise.resolve();
+
+  private constructor(brokers: readonly BackupRoutes[], isOneEnough: boolean) {
+    this.#brokers = brokers;
+    this.#stores = isOneEnough ? brokers.slice(0, 1) : brokers;
+    this.#timer = setInterval(() => {
+      const renewals = brokers.map((broker) => broker.renewRestoreMode());
+      this.#renewal = Promise.allSettled([this.#renewal, ...renewals]).then(() => undefined);
+    }, RENEW_EVERY_MS);
+  }
+
+  /** The caller must {@link close} the session. */
+  static async open(broker: BrokerApi, system: SystemDescription): Promise<RestoreSession> {
+    const { isShared, forwardsRollups = isShared } = system;
+    const { members } = await broker.cluster();
+    const active = members.filter(({ state }) => state === 'active');
+    // A single broker may be reachable only at the address that the operator gave.
+    const brokers = members.length === 1 ? [broker] : active.map((member) => broker.member(member));
+    const session = new RestoreSession(
+      brokers.map((one) => new BackupRoutes(one)),
+      forwardsRollups,
+    );
+    for (const member of isShared ? [] : members) {
+      if (member.state !== 'down' || isReplaced(member, members)) continue;
+      const remedy = 'restore again when it is back, or remove it with ringwatch leave';
+      const name = member.name ?? shortId(member.id);
+      session.gaps.add(`broker ${name} is down and gets no hourly rollups; ${remedy}`);
+    }
+    return session;
+  }
+
+  /**
+   * Waits until every broker has lifted its limits and applied `documents` (`family/key`).
+   * @returns the retention in force then.
+   */
+  async ready(documents: readonly string[]): Promise<Retention> {
+    const awaited = documents.filter((id) => /^(brokers|routes)\//.test(id));
+    for (let poll = 1; ; poll++) {
+      const states = await Promise.all(this.#brokers.map((broker) => broker.renewRestoreMode()));
+      const missing = awaited.filter((id) => states.some((state) => !state.documents.includes(id)));
+      if (missing.length === 0 && states.every(({ isReady }) => isReady)) return states[0]?.retention ?? [];
+      if (poll === READY_POLLS_MAX) {
+        const task = missing.length === 0 ? 'lift their quotas' : `apply ${missing.join(', ')}`;
+        const seconds = (READY_POLLS_MAX * READY_POLL_MS) / 1_000;
+        throw new Failure(
+          `the brokers did not ${task} in ${seconds} s; see ringwatch health`,
+          EXIT.unavailable,
+        );
+      }
+      await delay(READY_POLL_MS);
+    }
+  }
+
+  async mergeRollups(rollups: HostRollups): Promise<void> {
+    try {
+      await Promise.all(this.#stores.map((store) => store.mergeRollups(rollups)));
+    } catch (error) {
+      if (!(error instanceof Failure) || error.reason !== 'no_packed_history') throw error;
+      this.gaps.add('hosts whose route has the layout "raw" get no hourly rollups');
+    }
+  }
+
+  /** Never rejects: a lease that cannot be ended expires. */
+  async close(): Promise<void> {
+    clearInterval(this.#timer);
+    await this.#renewal;
+    await Promise.allSettled(this.#brokers.map((broker) => broker.endRestoreMode()));
+  }
+}

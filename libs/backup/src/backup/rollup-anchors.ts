@@ -1,0 +1,26 @@
+/** Rollups bypass the log, so a restore also sends the samples that recreate their hosts' records. */
+import { rollupRecordFromJson } from '@ringwatch/metrics/internal';
+import type { HostRollups } from '@ringwatch/operator-client';
+import { toSampleLines, type SampleLine } from '@ringwatch/samples';
+import { HostAnchors, pageOfRecord } from '@ringwatch/samples/internal';
+
+export class RollupAnchors {
+  readonly #byHost = new Map<string, HostAnchors>();
+
+  get hostCount(): number {
+    return this.#byHost.size;
+  }
+
+  add({ hostId, records }: HostRollups): void {
+    const anchors = this.#byHost.get(hostId) ?? new HostAnchors(hostId);
+    this.#byHost.set(hostId, anchors);
+    for (const record of records) anchors.add(pageOfRecord(rollupRecordFromJson(record)));
+  }
+
+  async *pages(): AsyncGenerator<readonly SampleLine[]> {
+    for (const anchors of this.#byHost.values())
+      yield anchors.all.flatMap(({ key, timeMs, value }) => [
+        ...toSampleLines({ key, timestamps: Float64Array.of(timeMs), values: Float64Array.of(value) }),
+      ]);
+  }
+}

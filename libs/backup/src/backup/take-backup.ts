@@ -1,0 +1,212 @@
+/** `ringwatch store backup`. A part that cannot be read is listed in `lacks`, and the rest is kept. */
+import { BrokerQueries } from '@ringwatch/broker-client';
+import type { GetLatestReply } from '@ringwatch/contracts';
+import { compileGlob } from '@ringwatch/kernel';
+import { reportsOfResponse, encodeJsonReport, type Report } from '@ringwatch/metrics';
+import {
+  BackupRoutes,
+  Failure,
+  findConfigSync,
+  plural,
+  retryRead,
+  showProgress,
+  type BrokerApi,
+  type HostRollups,
+  type SystemDescription,
+} from '@ringwatch/operator-client';
+import type { GapList } from '../transfer/gap-list.ts';
+import { StoredReports } from '../transfer/stored-reports.ts';
+import { StoredSamples } from '../transfer/stored-samples.ts';
+import { BACKUP_VERSIONS, createBackupFolder, writeIndex, writePart, type Backup } from './backup-folder.ts';
+import { readConfiguration, type ConfigurationFlags } from './configuration-copy.ts';
+import { readMetadata } from './metadata-copy.ts';
+
+export interface BackupOptions extends ConfigurationFlags {
+  /** Glob of host ids. */
+  readonly hosts: string;
+  /** Receives progress and gaps. */
+  readonly log: (line: string) => void;
+}
+
+/** For a whole call; an attempt gets a third. A broker may take seconds to read a page of the history. */
+const DEADLINE_MS = 60_000;
+/** Unix seconds, after every report. */
+const END_OF_TIME = 1e11;
+/** Gaps in the rollups that are listed one by one. */
+const ROLLUP_GAPS_MAX = 20;
+/** The configuration has token hashes and server addresses. */
+const OWNER_ONLY = { mode: 0o600 };
+
+/** Writes a backup of the system of `broker` into `folder`, which must be empty. */
+export async function takeBackup(broker: BrokerApi, folder: string, options: BackupOptions): Promise<Backup> {
+  const { hosts, log } = options;
+  const time = new Date().toISOString();
+  const queries = new BrokerQueries({ ...(await broker.link()), deadlineMs: DEADLINE_MS });
+  try {
+    await createBackupFolder(folder);
+    const source = new BackupSource(broker, queries, options);
+    const system = await source.describe();
+    const configuration = await writePart(folder, 'configuration', source.configuration(system), OWNER_ONLY);
+    const hostFiles = await writePart(folder, 'hosts', source.hosts());
+    const everything = { hosts, from: 0, to: END_OF_TIME, metrics: [] };
+    const stored = new StoredReports(queries, everything, log);
+    const reportFiles = await writePart(folder, 'reports', linesOf(stored.pages()));
+    const series = new StoredSamples(queries, everything, log);
+    const samples = await writePart(folder, 'samples', series.lines());
+    const metadata = await writePart(folder, 'metadata', readMetadata(queries, series));
+    const hasSamples = samples.length > 0;
+    // Rollups come last, so that they cover the reports that expired during the backup.
+    const rollups = system === undefined ? [] : await writePart(folder, 'rollups', source.rollups(system));
+    const importing = system?.hasImportedRollups === true ? await series.hosts() : [];
+    const sampleRollups =
+      system === undefined || importing.length === 0
+        ? []
+        : await writePart(
+            folder,
+            'sample-rollups',
+            source.rollups(
+              system,
+              importing.map(({ hostId }) => hostId),
+            ),
+          );
+    const hasSampleRollups = sampleRollups.length > 0;
+    const version = hasSamples ? BACKUP_VERSIONS.withSamples : BACKUP_VERSIONS.withoutSamples;
+    const backup: Backup = {
+      version: hasSampleRollups ? BACKUP_VERSIONS.withSampleRollups : version,
+      time,
+      hosts,
+      reports: stored.reports,
+      ...(hasSamples && { samples: series.samples }),
+      lacks: [...source.gaps, ...sentencesOf(stored.gaps, 'reports'), ...sentencesOf(series.gaps, 'samples')],
+      files: reportFiles.map(({ lines, ...file }) => ({ ...file, reports: lines })),
+      retention: system?.retention,
+      parts: {
+        hosts: hostFiles,
+        rollups,
+        configuration,
+        ...(hasSamples && { samples, metadata }),
+        ...(hasSampleRollups && { sampleRollups }),
+      },
+    };
+    await writeIndex(folder, backup);
+    return backup;
+  } finally {
+    queries.close();
+  }
+}
+
+/** Reads the parts other than reports and samples, and collects their gaps. */
+class BackupSource {
+  readonly gaps = new Set<string>();
+  readonly #hostIds: string[] = [];
+  readonly #broker: BrokerApi;
+  readonly #queries: BrokerQueries;
+  readonly #options: BackupOptions;
+
+  constructor(broker: BrokerApi, queries: BrokerQueries, options: BackupOptions) {
+    this.#broker = broker;
+    this.#queries = queries;
+    this.#options = options;
+  }
+
+  /** Undefined when the broker is of an older release, or the token lacks the right `operate`. */
+  async describe(): Promise<SystemDescription | undefined> {
+    try {
+      return await new BackupRoutes(this.#broker).describe();
+    } catch (error) {
+      this.#addFailure('all hourly rollups, which need a current broker and the right "operate"', error);
+      return undefined;
+    }
+  }
+
+  async *configuration(system: SystemDescription | undefined): AsyncGenerator<string[]> {
+    const { configuration, configSync } = this.#options;
+    if (!configuration || (system?.hasConfiguration === false && configSync === undefined)) return;
+    try {
+      const server = await findConfigSync(this.#broker, system, this.#options);
+      const documents = await readConfiguration(server, (gap) => this.#addGap(gap));
+      yield documents.map((document) => JSON.stringify(document));
+    } catch (error) {
+      this.#addFailure('the configuration', error);
+    }
+  }
+
+  /** The latest report of each host, with the host's current labels and interval. */
+  async *hosts(): AsyncGenerator<string[]> {
+    const isWanted = compileGlob(this.#options.hosts);
+    for (let after: string | undefined = ''; after !== undefined;) {
+      const request = { after, hostIds: [], metrics: [], limit: 0, includeUnlisted: true };
+      const reply: GetLatestReply = await retryRead(() => this.#queries.getLatest(request));
+      for (const { why } of reply.completeness?.missing ?? []) this.#addGap(`some hosts: ${why}`);
+      const reports = reportsOfResponse(reply).filter(({ hostId }) => isWanted(hostId));
+      this.#hostIds.push(...reports.map(({ hostId }) => hostId));
+      yield reports.map(lineOf);
+      after = reply.nextAfter || undefined;
+    }
+  }
+
+  /** The rollups of the hosts that {@link hosts} has listed, or of the imported series of `importing`. */
+  async *rollups({ isShared }: SystemDescription, importing?: readonly string[]): AsyncGenerator<string[]> {
+    const hostIds = importing ?? this.#hostIds;
+    let corrupt = 0;
+    try {
+      const routes = new BackupRoutes(isShared ? this.#broker : await this.#completeBroker());
+      for (const [done, hostId] of hostIds.entries()) {
+        showProgress(`rollups of ${done} of ${plural(hostIds.length, 'host')}`);
+        for (let start: number | undefined = 0; start !== undefined;) {
+          const { records, corruptDays, next } = await routes.readRollups(
+            hostId,
+            start,
+            importing !== undefined,
+          );
+          for (const day of corruptDays) {
+            const date = new Date(day * 1_000).toISOString().slice(0, 10);
+            if (++corrupt <= ROLLUP_GAPS_MAX) this.#addGap(`the corrupt rollups of ${hostId} on ${date}`);
+          }
+          if (records.length > 0) yield [JSON.stringify({ hostId, records } satisfies HostRollups)];
+          start = next;
+        }
+      }
+    } catch (error) {
+      this.#addFailure('the hourly rollups of some hosts', error);
+    }
+    if (corrupt > ROLLUP_GAPS_MAX)
+      this.#addGap(`${plural(corrupt - ROLLUP_GAPS_MAX, 'more day')} of corrupt rollups`);
+  }
+
+  /** A broker whose own store has the whole history: the given one, unless it is still copying. */
+  async #completeBroker(): Promise<BrokerApi> {
+    const { members } = await this.#broker.cluster();
+    const active = members.filter(({ state }) => state === 'active');
+    if (active.every(({ lacksUntil }) => lacksUntil === undefined)) return this.#broker;
+    const complete = active.find(({ lacksUntil }) => lacksUntil === undefined);
+    if (complete !== undefined) return this.#broker.member(complete);
+    this.#addGap('some hourly rollups: no broker has the whole history');
+    return this.#broker;
+  }
+
+  #addFailure(part: string, error: unknown): void {
+    if (!(error instanceof Failure)) throw error;
+    this.#addGap(`${part}: ${error.message}`);
+  }
+
+  #addGap(gap: string): void {
+    const sentence = `the backup lacks ${gap}`;
+    if (!this.gaps.has(sentence)) this.#options.log(sentence);
+    this.gaps.add(sentence);
+  }
+}
+
+function sentencesOf({ listed, count }: GapList, part: string): string[] {
+  return count > listed.length
+    ? [...listed, `${plural(count - listed.length, 'more gap')} in ${part}`]
+    : listed;
+}
+
+async function* linesOf(pages: AsyncIterable<readonly Report[]>): AsyncGenerator<string[]> {
+  for await (const page of pages) yield page.map(lineOf);
+}
+
+function lineOf(report: Report): string {
+  return encodeJsonReport(report).toString();
+}

@@ -1,0 +1,155 @@
+/**
+ * `ringwatch store import`: sends the reports and samples of a file to the brokers.
+ *
+ * 1. Reports are sent in the order of the pages, and each batch waits for the previous one's acknowledgement.
+ * 2. An import is idempotent: it can be interrupted and run again, and stored reports count as duplicates.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import { BATCH_REPORTS_MAX, type IngestStream } from '@ringwatch/broker-client';
+import { Fault } from '@ringwatch/kernel';
+import { JsonReportDecoder, LIMITS_CEILING, SchemaTable, type Report } from '@ringwatch/metrics';
+import { plural, throttleProgress } from '@ringwatch/operator-client';
+import { isSampleLine } from '@ringwatch/samples';
+import type { FilePage } from '../report-files/text-file.ts';
+import { SampleImport, type SampleImportOptions } from './sample-import.ts';
+
+export interface ImportOptions {
+  readonly ingest: Pick<IngestStream, 'send'>;
+  readonly pushSamples: SampleImportOptions['push'];
+  /** Returns the conflicting reports that count as duplicates, because their values are stored. */
+  readonly findDuplicates?: (conflicts: readonly Report[]) => Promise<ReadonlySet<Report>>;
+  /** Maximum reports, or lines of samples, per second. Default: unlimited. */
+  readonly rate?: number;
+  /** Receives a progress line every second, and remedies for refusals. */
+  readonly log: (line: string) => void;
+}
+
+export interface Imported {
+  /** Stored for the first time. */
+  readonly accepted: number;
+  readonly duplicates: number;
+  /** Stored in the history only, unless it already had a report with that time. */
+  readonly late: number;
+  /** Accepted samples, including those that were already stored. Absent if the input has none. */
+  readonly samples?: number;
+  /** Reports, samples and malformed lines of samples. */
+  readonly refused: number;
+  /** In order of first occurrence. */
+  readonly reasons: readonly RefusalReason[];
+}
+
+interface RefusalReason {
+  /** As docs/reference/ingest-api.md lists them. */
+  readonly reason: string;
+  readonly count: number;
+  /** The detail of the first refusal. */
+  readonly detail: string;
+}
+
+const YEAR_MS = 365 * 86_400_000;
+const A_MILLION = 1_000_000;
+/** The most permissive broker settings, by the refusal reason that they prevent. */
+const SETTINGS: Readonly<Record<string, object>> = {
+  timestamp_too_old: { historyRetentionMs: YEAR_MS, limits: { pastMaxMs: YEAR_MS } },
+  new_hosts_quota: { limits: { newHostsPerHourMax: A_MILLION } },
+  new_schemas_quota: { limits: { newSchemasPerHostHourMax: A_MILLION } },
+};
+
+/**
+ * @param pages unvalidated reports and lines of samples from a file.
+ * @returns the totals of the import.
+ */
+export async function importReports(
+  pages: AsyncIterable<FilePage>,
+  { ingest, pushSamples, findDuplicates, rate = Infinity, log }: ImportOptions,
+): Promise<Imported> {
+  const decoder = new JsonReportDecoder(new SchemaTable(), () => LIMITS_CEILING);
+  const refusals = new Refusals(log);
+  const progress = throttleProgress(log);
+  const sum = { accepted: 0, duplicates: 0, late: 0 };
+  const samples = new SampleImport({ push: pushSamples, rate, onRefused: (...all) => refusals.add(...all) });
+  const lines = new WeakMap<Report, number | undefined>();
+  const send = async (batch: readonly Report[]): Promise<void> => {
+    const [result] = await Promise.all([ingest.send(batch), delay((batch.length * 1_000) / rate)]);
+    sum.accepted += result.accepted - result.late;
+    sum.duplicates += result.duplicates;
+    sum.late += result.late;
+    const conflicts = result.refusals.filter(({ fault }) => fault.reason === 'conflict');
+    const stored = await findDuplicates?.(conflicts.map(({ report }) => report));
+    for (const { fault, report } of result.refusals) {
+      if (stored?.has(report) === true) sum.duplicates++;
+      else refusals.add(fault, lines.get(report));
+    }
+    progress(() => plural(sum.accepted + sum.duplicates + sum.late + refusals.count, 'report'));
+  };
+  const size = Math.min(Math.ceil(rate), BATCH_REPORTS_MAX);
+  let batch: Report[] = [];
+  for await (const page of pages) {
+    for (const [i, item] of page.entries()) {
+      if (isSampleLine(item)) {
+        await samples.add(item, page.lines?.[i]);
+        progress(() => plural(samples.accepted ?? 0, 'sample'));
+        continue;
+      }
+      const report = decoded(decoder, item);
+      if (report instanceof Fault) {
+        refusals.add(report, page.lines?.[i]);
+        continue;
+      }
+      lines.set(report, page.lines?.[i]);
+      if (batch.push(report) === size) {
+        await send(batch);
+        batch = [];
+      }
+    }
+  }
+  if (batch.length > 0) await send(batch);
+  await samples.flush();
+  const ofSamples = samples.accepted !== undefined && { samples: samples.accepted };
+  return { ...sum, ...ofSamples, refused: refusals.count, reasons: refusals.reasons };
+}
+
+function decoded(decoder: JsonReportDecoder, item: unknown): Report | Fault {
+  try {
+    return { ...decoder.decode(item), late: false }; // Only brokers mark a report as late.
+  } catch (error) {
+    if (error instanceof Fault) return error;
+    throw error;
+  }
+}
+
+/** Counts refusals by reason, and prints the remedy for each reason once. */
+class Refusals {
+  readonly #byReason = new Map<string, { count: number; readonly detail: string }>();
+  readonly #log: (line: string) => void;
+  count = 0;
+
+  constructor(log: (line: string) => void) {
+    this.#log = log;
+  }
+
+  get reasons(): readonly RefusalReason[] {
+    return Array.from(this.#byReason, ([reason, totals]) => ({ reason, ...totals }));
+  }
+
+  add({ reason, detail }: Fault, line: number | undefined, count = 1): void {
+    this.count += count;
+    const known = this.#byReason.get(reason);
+    if (known !== undefined) {
+      known.count += count;
+      return;
+    }
+    this.#byReason.set(reason, { count, detail: line === undefined ? detail : `line ${line}: ${detail}` });
+    const settings = SETTINGS[reason];
+    if (settings !== undefined) this.#log(`${reason}: ${detail}. ${settingText(settings)}`);
+  }
+}
+
+function settingText(settings: object): string {
+  return [
+    'To accept these reports, raise the broker limits, at most to:',
+    '  curl -X PUT CONFIG_SYNC_URL/api/v1/config/brokers/settings \\',
+    `    -H 'content-type: application/json' -d '${JSON.stringify(settings)}'`,
+    'This replaces the whole document, so include any existing settings. Then repeat the import.',
+  ].join('\n');
+}

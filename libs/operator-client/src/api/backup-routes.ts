@@ -1,0 +1,80 @@
+/** A client of a broker's routes for backups and imports. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
+import { compileGlob } from '@ringwatch/kernel';
+import type { JsonRollupRecord } from '@ringwatch/metrics/internal';
+import type { AddedLater } from './added-later.ts';
+import { Failure, type BrokerApi } from './broker-api.ts';
+import { EXIT } from './exit-codes.ts';
+
+/** Report retention by glob of host ids; the first match applies. */
+export type Retention = SystemDescription['retention'];
+
+export type SystemDescription = AddedLater<
+  BrokerResponses['describeBackup'],
+  'forwardsRollups' | 'hasImportedRollups'
+>;
+
+export type RestoreModeState = BrokerResponses['renewRestoreMode'];
+
+/** A line of the part `rollups`, and the body of a request that restores it. */
+export interface HostRollups {
+  readonly hostId: string;
+  readonly records: readonly JsonRollupRecord[];
+}
+
+type RollupPage = BrokerResponses['getRollups'];
+
+/** A restarting broker is waited for this long. */
+const ATTEMPTS_MAX = 30;
+const RETRY_MS = 2_000;
+
+export class BackupRoutes {
+  constructor(private readonly broker: BrokerApi) {}
+
+  async describe(): Promise<SystemDescription> {
+    return (await this.broker.request('GET', 'backup')) as SystemDescription;
+  }
+
+  async readRollups(hostId: string, start: number, isImported = false): Promise<RollupPage> {
+    const source = isImported ? '&source=imported' : '';
+    const path = `backup/rollups?hostId=${encodeURIComponent(hostId)}&start=${start}${source}`;
+    return (await withRetries(() => this.broker.request('GET', path))) as RollupPage;
+  }
+
+  async mergeRollups(value: HostRollups): Promise<void> {
+    await withRetries(() => this.broker.request('POST', 'backup/rollups', { headers: {}, value }));
+  }
+
+  async backfill(value: Buffer): Promise<BrokerResponses['backfill']> {
+    const response = await withRetries(() => this.broker.request('POST', 'backfill', { headers: {}, value }));
+    return response as BrokerResponses['backfill'];
+  }
+
+  async renewRestoreMode(): Promise<RestoreModeState> {
+    return (await this.broker.request('PUT', 'backup/restore-mode')) as RestoreModeState;
+  }
+
+  async endRestoreMode(): Promise<void> {
+    await this.broker.request('DELETE', 'backup/restore-mode');
+  }
+}
+
+/** @returns a function from a host id to its retention in milliseconds; Infinity where no glob matches. */
+export function retentionOf(retention: Retention): (hostId: string) => number {
+  const rules = retention.map(({ hosts, keptMs }) => ({ matches: compileGlob(hosts), keptMs }));
+  return (hostId) => rules.find(({ matches }) => matches(hostId))?.keptMs ?? Infinity;
+}
+
+async function withRetries(request: () => Promise<unknown>): Promise<unknown> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await request();
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      const isTransient = error.exitCode === EXIT.unavailable || error.reason === 'write_contended';
+      if (!isTransient || attempt === ATTEMPTS_MAX) throw error;
+      await delay(RETRY_MS);
+    }
+  }
+}
