@@ -22,7 +22,7 @@ function benches() {
       const manifest = join(root, group, folder, 'package.json');
       if (!existsSync(manifest)) continue;
       const { nx } = JSON.parse(readFileSync(manifest, 'utf8'));
-      for (const bench of Object.keys(nx.targets.bench?.configurations ?? {})) found.set(bench, nx.name);
+      for (const bench of Object.keys(nx.targets?.bench?.configurations ?? {})) found.set(bench, nx.name);
     }
   }
   return found;

@@ -12,6 +12,7 @@ import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { readConfiguration, type Configuration, type Field } from './configuration.ts';
+import { inferTargets } from './nx/targets.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
@@ -111,10 +112,8 @@ describe.each(apps)('docker/%s.Dockerfile', (app) => {
   });
 
   test('builds only its own bundle, and copies only the bundle and the health check', async () => {
-    const manifest = json(`apps/${app}/package.json`) as { nx: { targets: Record<string, unknown> } };
-    expect(manifest.nx.targets).toHaveProperty('bundle');
-    const nx = json('nx.json') as { targetDefaults: { bundle: { outputs: string[] } } };
-    expect(nx.targetDefaults.bundle.outputs).toEqual(['{projectRoot}/bundle']);
+    const targets = inferTargets(`apps/${app}`, readdirSync(join(root, 'apps', app)));
+    expect(targets['bundle']?.outputs).toEqual(['{projectRoot}/bundle']);
     const config = join(root, 'apps', app, 'rolldown.config.ts');
     const { default: options } = (await import(config)) as {
       default: { input: Record<string, string>; output: Record<string, string> };

@@ -1,26 +1,27 @@
-// The subjects of the system tests. Each is a folder of apps/e2e/src and a target `e2e-SUBJECT`, whose
-// `dependsOn` names the projects that its specs run.
-import { readFileSync } from 'node:fs';
+// The subjects of the system tests. Each is a folder of apps/e2e/src with specs, and a target `e2e-SUBJECT`.
+import { readdirSync } from 'node:fs';
+import { APPS } from './launch/bundles.mjs';
 
 /** A change below these paths can affect every subject. */
-const SHARED = ['apps/e2e/', 'libs/testing/', 'tools/'];
+const SHARED = ['apps/e2e/', 'docker/', 'libs/testing/', 'monitoring/', 'package.json', 'tools/'];
 
 /** These subjects run the examples of the manual. */
 const MANUAL_SUBJECTS = new Set(['defaults', 'manual']);
 
-/** Every subject builds these projects first. `^build` would also bundle the apps that it does not run. */
-const ALL_LIBRARIES = 'libs/*';
+/** The projects of the subjects that do not run all apps. */
+const NARROW_SUBJECTS = new Map([
+  ['durability', ['broker']],
+  ['ingest', ['broker']],
+  ['query', ['broker', 'cli', 'visualization-gateway']],
+  ['raft', ['raft-node']],
+]);
 
-/** The projects of each subject, by the subject's name. */
+/** The projects that each subject runs, by the subject's name. */
 export function e2eSubjects() {
-  const { nx } = JSON.parse(readFileSync(new URL('../apps/e2e/package.json', import.meta.url), 'utf8'));
-  const targets = Object.entries(nx.targets).filter(([name]) => name.startsWith('e2e-'));
-  return new Map(
-    targets.map(([name, { dependsOn }]) => [
-      name.slice('e2e-'.length),
-      dependsOn.flatMap((task) => task.projects).filter((project) => project !== ALL_LIBRARIES),
-    ]),
-  );
+  const sources = new URL('../apps/e2e/src', import.meta.url);
+  const files = readdirSync(sources, { recursive: true, encoding: 'utf8' }).toSorted();
+  const subjects = files.filter((file) => file.endsWith('.e2e.spec.ts')).map((file) => file.split('/')[0]);
+  return new Map(subjects.map((name) => [name, NARROW_SUBJECTS.get(name) ?? APPS]));
 }
 
 export function affectedSubjects(affectedProjects, changedFiles) {

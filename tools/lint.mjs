@@ -1,18 +1,33 @@
-// Runs all static checks in parallel, prints their output, and fails if any check fails.
+// Runs static checks in parallel, prints their output, and fails if any check fails.
+//
+// usage: node tools/lint.mjs [PROJECT_FOLDER]; default: the whole workspace.
 import { spawn } from 'node:child_process';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { GO_TOOL_ENV } from './go-tools.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
-const PARTS = [
-  ['oxlint', '--type-aware', '--deny-warnings', '.'],
-  ['oxfmt', '--check', '.'],
+const WORKSPACE_RULES = [
   ['node', 'tools/tidy/main.ts'],
   ['node', 'tools/boundaries.ts'],
   ['node', 'tools/sync-references.mjs', '--check'],
   ['node', 'tools/generate.mjs', '--check'],
 ];
+
+/** The project `tools` also checks the files outside all projects, and the rules that span projects. */
+function selectChecks(folder) {
+  if (folder === undefined) return [...fileChecks('.'), ...WORKSPACE_RULES];
+  if (folder !== 'tools') return fileChecks(folder);
+  return [...fileChecks('.', ['apps/**', 'libs/**', 'tools/services/**']), ...WORKSPACE_RULES];
+}
+
+function fileChecks(folder, excluded = []) {
+  const ignored = excluded.map((glob) => `--ignore-pattern=${glob}`);
+  return [
+    ['oxlint', '--type-aware', '--deny-warnings', ...ignored, folder],
+    ['oxfmt', '--check', folder, ...excluded.map((glob) => `!${glob}`)],
+  ];
+}
 
 /** Resolves with whether the command succeeded; its output is printed in one piece. */
 function run([command, ...args]) {
@@ -30,7 +45,8 @@ function run([command, ...args]) {
   });
 }
 
-const results = await Promise.all(PARTS.map(run));
-const failed = PARTS.filter((_, at) => !results[at]);
+const checks = selectChecks(process.argv[2]);
+const results = await Promise.all(checks.map(run));
+const failed = checks.filter((_, at) => !results[at]);
 for (const part of failed) console.error(`lint: ${part.join(' ')} failed`);
 process.exit(failed.length === 0 ? 0 : 1);

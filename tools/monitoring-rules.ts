@@ -22,7 +22,7 @@ interface RuleSources {
 }
 
 /** The rules by group, in their order. */
-export type RuleGroups = ReadonlyMap<string, readonly Rule[]>;
+export type RuleGroups = ReadonlyMap<string, readonly [Rule, ...Rule[]]>;
 
 const SOURCE = 'libs/alerting/src/built-in-rules.ts';
 
@@ -31,11 +31,12 @@ export async function readRuleGroups(): Promise<RuleGroups> {
     export { BUILT_IN_RULES } from './${SOURCE}';
     export { isWarningRule } from './libs/alerting/src/built-in/system-problems.ts';
   `)) as RuleSources;
-  const groups = new Map<string, Rule[]>();
+  const groups = new Map<string, [Rule, ...Rule[]]>();
   for (const rule of BUILT_IN_RULES) {
-    const group = groups.get(rule.group) ?? [];
-    group.push({ ...rule, isWarning: isWarningRule(rule.name) });
-    groups.set(rule.group, group);
+    const member = { ...rule, isWarning: isWarningRule(rule.name) };
+    const group = groups.get(rule.group);
+    if (group === undefined) groups.set(rule.group, [member]);
+    else group.push(member);
   }
   return groups;
 }

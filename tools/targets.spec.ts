@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -24,7 +24,7 @@ interface Manifest {
     readonly name: string;
     readonly tags: readonly string[];
     readonly implicitDependencies?: readonly string[];
-    readonly targets: Readonly<Record<string, { readonly configurations?: object }>>;
+    readonly targets?: Readonly<Record<string, { readonly configurations?: object }>>;
   };
 }
 
@@ -55,23 +55,42 @@ function withDependents(name: string): string[] {
   return [...found].toSorted();
 }
 
+/** These projects check the whole workspace. */
+const ALWAYS_AFFECTED = ['e2e', 'tools'];
+
+test('a change of a tested page affects the project that tests it', async () => {
+  expect(await affectedBy('docs/operations/sizing.md')).toContain('samples');
+});
+
+test('every project has the standard targets that apply to it', async () => {
+  const tasks = Object.keys(await readTaskGraph('lint', 'typecheck', 'test', 'e2e', 'build', 'contract'));
+  for (const path of [...projects.map((project) => project.path), 'tools', 'tools/services']) {
+    const name = basename(path);
+    const targets = ['lint', 'typecheck', name === 'e2e' ? 'e2e' : 'test'];
+    if (path.startsWith('libs/') || APPS.includes(name)) targets.push('build');
+    if (globSync(`${path}/src/**/*.contract.spec.ts`, { cwd: root }).length > 0) targets.push('contract');
+    for (const target of targets) expect(tasks).toContain(`${name}:${target}`);
+  }
+});
+
 describe('affected', { tags: ['full'] }, () => {
   test.each(['CHANGELOG.md', 'docs/benchmarks.md'])(
-    'by a change of %s is only the project that checks the docs',
+    'by a change of %s are only the projects that check the docs',
     async (file) => {
-      expect(await affectedBy(file)).toEqual(['docs']);
+      expect(await affectedBy(file)).toEqual(['docs', ...ALWAYS_AFFECTED]);
     },
   );
 
   test.each(['hash-ring', 'live', 'redis-keyspace'])(
     'by a change of %s is that library and its dependents',
     async (library) => {
-      expect(await affectedBy(`libs/${library}/src/index.ts`)).toEqual(withDependents(library));
+      const affected = await affectedBy(`libs/${library}/src/index.ts`);
+      expect(new Set(affected)).toEqual(new Set([...withDependents(library), ...ALWAYS_AFFECTED]));
     },
   );
 
   test('by a change of the lint rules is not a product project', async () => {
-    expect(await affectedBy('tools/tidy/main.ts')).toEqual(['tools']);
+    expect(await affectedBy('tools/tidy/main.ts')).toEqual(ALWAYS_AFFECTED);
   });
 });
 
@@ -111,6 +130,17 @@ test('the README lists the public libraries, and every other library is labelled
   }
 });
 
+test('packages.md lists every library under its domain, with its layer and scope', () => {
+  const sections = readFileSync(join(root, 'docs/internals/packages.md'), 'utf8').split(/^#+ /m);
+  for (const { path, nx } of projects.filter((project) => project.path.startsWith('libs/'))) {
+    const row = new RegExp(`${path}/README.md\\) \\| (\\w+) \\| (\\w+) `);
+    const section = sections.find((text) => row.test(text)) ?? '';
+    const [, layer, scope] = row.exec(section) ?? [];
+    const domain = section.split('\n')[0]?.toLowerCase();
+    expect(nx.tags, `tags of ${path}`).toEqual([`layer:${layer}`, `scope:${scope}`, `domain:${domain}`]);
+  }
+});
+
 test('every project has the name of its directory, by which `npm test -- --affected` selects it', () => {
   for (const { path, nx } of projects) expect(nx.name).toBe(basename(path));
 });
@@ -121,7 +151,7 @@ test('every program in a bench directory is a configuration of the bench target'
     const files = existsSync(folder) ? readdirSync(folder).filter((file) => file.endsWith('.ts')) : [];
     const imported = files.map((file) => readFileSync(join(folder, file), 'utf8')).join('\n');
     const names = files.filter((file) => !imported.includes(`'./${file}'`));
-    const configured = Object.keys(nx.targets['bench']?.configurations ?? {});
+    const configured = Object.keys(nx.targets?.['bench']?.configurations ?? {});
     expect(configured.toSorted()).toEqual(names.map((file) => file.replace(/\.ts$/, '')).toSorted());
   }
 });

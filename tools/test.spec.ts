@@ -12,7 +12,7 @@ let workspace: string;
 
 beforeEach(() => {
   workspace = mkdtempSync(join(tmpdir(), 'ringwatch-workspace-'));
-  for (const path of ['tools', 'package.json', 'vitest.config.ts', 'vitest.shared.ts'])
+  for (const path of ['tools', 'package.json', 'tsconfig.base.json', 'vitest.config.ts', 'vitest.shared.ts'])
     cpSync(join(root, path), join(workspace, path), { recursive: true, filter: isSource });
   for (const folder of ['libs', 'apps', 'bin', 'node_modules']) mkdirSync(join(workspace, folder));
   for (const path of ['node_modules/vitest', 'node_modules/fast-check'])

@@ -26,7 +26,7 @@ function listVersions(manifest: Manifest): string[] {
 test('every package has and requires the version of the workspace, also in the lockfile', () => {
   const { packages } = JSON.parse(read('package-lock.json')) as { packages: Record<string, Manifest> };
   for (const folder of folders) {
-    const versions = [readManifest(folder), packages[folder]].flatMap(listVersions);
+    const versions = [readManifest(folder), packages[folder] as Manifest].flatMap(listVersions);
     expect(new Set(versions), `versions in ./${folder}`).toEqual(new Set([version]));
   }
 });

@@ -48,7 +48,7 @@ export function planStages({ nxScope, folders, e2eFolders }, isFull) {
     commandPhase('chaos', ['nx', 'run', 'e2e:chaos', '--excludeTaskDependencies']),
   ];
   return [
-    [[{ name: 'static', steps: [{ command: ['nx', 'run', 'tools:lint'] }, ...typeCheckSteps(folders)] }]],
+    [[{ name: 'static', steps: [{ command: ['nx', 'run', 'tools:lint-all'] }, ...typeCheckSteps(folders)] }]],
     // Both phases of the second lane use the same keys of the shared Redis.
     [
       [unit, simulation],
@@ -63,10 +63,9 @@ function commandPhase(name, ...commands) {
   return { name, steps: commands.map((command) => ({ command })) };
 }
 
-/** All projects share one compiler. The folder `tools` is no TypeScript project. */
+/** All projects share one compiler. */
 function typeCheckSteps(folders) {
-  const projects = folders.filter((folder) => folder !== 'tools');
-  return projects.length === 0 ? [] : [{ command: ['tsc', '-b', ...projects], env: GO_TOOL_ENV }];
+  return folders.length === 0 ? [] : [{ command: ['tsc', '-b', ...folders], env: GO_TOOL_ENV }];
 }
 
 function oldestNodePhase(folders, isFull) {

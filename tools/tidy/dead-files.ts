@@ -12,6 +12,8 @@ const ENTRIES = [
   /^vitest\.shared\.ts$/,
   /^tools\/[^/]+\.(mjs|ts)$/,
   /\/bench\/[^/]+\.ts$/,
+  // The plugin that nx.json names.
+  /^tools\/nx\/plugin\.mjs$/,
   // A script that the images contain.
   /^docker\/[^/]+\.mjs$/,
   // A command that a package installs.

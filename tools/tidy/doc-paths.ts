@@ -8,7 +8,7 @@ const LINK = /\]\((?!https?:|#|mailto:)([^)#\s]+)(?:#[^)]*)?\)/g;
 
 /** Returns the files that the page at `path` links to, relative to the root. */
 export function listLinks(path: string, text: string): string[] {
-  return Array.from(text.matchAll(LINK), ([, target]) => posix.join(posix.dirname(path), target));
+  return Array.from(text.matchAll(LINK), ([, target = '']) => posix.join(posix.dirname(path), target));
 }
 
 export function* docPaths(workspace: Workspace): Generator<Finding> {
@@ -18,7 +18,10 @@ export function* docPaths(workspace: Workspace): Generator<Finding> {
   }
   for (const [path, text] of workspace.files) {
     if (!path.endsWith('.md')) continue;
-    const named = [...Array.from(text.matchAll(TICKED), ([, target]) => target), ...listLinks(path, text)];
+    const named = [
+      ...Array.from(text.matchAll(TICKED), ([, target = '']) => target),
+      ...listLinks(path, text),
+    ];
     for (const target of named) {
       if (known.has(target.replace(/\/$/, ''))) continue;
       yield { rule: 'doc-path', path, line: 0, message: `${target} does not exist` };
