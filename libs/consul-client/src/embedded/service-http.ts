@@ -77,21 +77,22 @@ const READS: Readonly<
     return Object.fromEntries(Array.from(tags, ([name, all]) => [name, [...all].sort()]));
   },
   'GET catalog/service': ({ services }, name, query) =>
-    services.filter((one) => one.name === name && hasTags(one, query)).map(catalogItem),
+    services.filter((one) => isSameName(one.name, name) && hasTags(one, query)).map(catalogItem),
   'GET catalog/node': ({ services }, name) =>
-    name === NODE
+    isSameName(name, NODE)
       ? { Node: NODE_ITEM, Services: Object.fromEntries(services.map((one) => [one.id, serviceOf(one)])) }
       : null,
   'GET health/service': (table, name, query) => {
     const entries = table.services
-      .filter((one) => one.name === name && hasTags(one, query))
+      .filter((one) => isSameName(one.name, name) && hasTags(one, query))
       .map((one) => ({ Node: NODE_ITEM, Service: serviceOf(one), Checks: checksOf(table, one.id) }));
     const isPassing = ({ Checks }: (typeof entries)[number]): boolean =>
       Checks.every(({ Status }) => Status === 'passing');
     return query.has('passing') ? entries.filter(isPassing) : entries;
   },
-  'GET health/checks': (table, name) => allChecks(table).filter((check) => check.ServiceName === name),
-  'GET health/node': (table, name) => (name === NODE ? allChecks(table) : []),
+  'GET health/checks': (table, name) =>
+    allChecks(table).filter((check) => isSameName(check.ServiceName, name)),
+  'GET health/node': (table, name) => (isSameName(name, NODE) ? allChecks(table) : []),
   'GET health/state': (table, state) =>
     allChecks(table).filter(({ Status }) => state === 'any' || Status === state),
 };
@@ -228,7 +229,12 @@ function isStatus(value: unknown): value is HealthStatus {
 }
 
 function hasTags({ tags }: StoredService, query: URLSearchParams): boolean {
-  return query.getAll('tag').every((tag) => tag === '' || tags.includes(tag));
+  return query.getAll('tag').every((tag) => tag === '' || tags.some((own) => isSameName(own, tag)));
+}
+
+/** Consul's catalog ignores case when it looks up a service, tag or node. */
+function isSameName(a: string, b: string): boolean {
+  return a.toLowerCase() === b.toLowerCase();
 }
 
 function serviceOf(service: StoredService): Item {

@@ -42,6 +42,25 @@ export function servicesContract({ name: title, options, ask, isAgent }: ConsulU
       expect(await healthy(name)).toEqual([]);
     });
 
+    test('lookups ignore the case of a service, tag and node', async () => {
+      const name = newName();
+      const checks: readonly CheckDefinition[] = [{ kind: 'ttl', ttlMs: 60_000 }];
+      await consul.services.register({ name, id: `${name}-a`, tags: ['blue'], checks });
+      await consul.services.register({ name: name.toUpperCase(), id: `${name}-b`, tags: ['BLUE'], checks });
+      const mixed = name.replace('s', 'S');
+      await expect.poll(() => healthy(mixed), soon).toHaveLength(2);
+      expect((await consul.discovery.find(mixed, { tags: ['Blue'] })).instances).toHaveLength(2);
+
+      const read = async (path: string): Promise<unknown> => (await ask('GET', `/v1/${path}`)).json();
+      const entries = (await read(`catalog/service/${mixed}?tag=Blue`)) as { Node: string }[];
+      expect(entries).toHaveLength(2);
+      expect(await read(`health/checks/${mixed}`)).toHaveLength(2);
+      const node = entries[0]?.Node.toUpperCase();
+      expect(await read(`catalog/node/${node}`)).toHaveProperty(['Services', `${name}-a`]);
+      const check = expect.objectContaining({ ServiceName: name });
+      expect(await read(`health/node/${node}`)).toContainEqual(check);
+    });
+
     test('the reported health decides which selections find a service', async () => {
       const name = newName();
       let status: HealthStatus = 'passing';
