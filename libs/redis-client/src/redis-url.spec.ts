@@ -98,3 +98,27 @@ test('an error never contains the password', () => {
     expect.objectContaining({ detail: expect.not.stringContaining('secret') }),
   );
 });
+
+test.each(['redis://u:p@s@s@a:1', 'redis-cluster://u:p@s@s@a:1', 'redis-sentinel://u:p@s@s@a:1#main'])(
+  'the password of %s ends at the last @',
+  (url) => {
+    expect(parseRedisUrl(url)).toMatchObject({
+      user: 'u',
+      password: 'p@s@s',
+      nodes: [{ host: 'a', port: 1 }],
+    });
+  },
+);
+
+test.each([
+  ['redis://u:x/secret@a', '/ as %2F'],
+  ['redis://u:x#secret@a', '# as %23'],
+  ['redis://u:x?secret@a', '? as %3F'],
+  ['redis://u:1?secret@a', '? as %3F'],
+  ['redis://u:%secret@a', '% as %25'],
+  ['u:secret@a:6379', 'the scheme is missing'],
+  ['unix:///nowhere/redis.sock', 'Unix sockets are not supported'],
+])('the refusal of %s names the cause without the password', (url, cause) => {
+  expect(() => parseRedisUrl(url)).toThrow(cause);
+  expect(() => parseRedisUrl(url)).not.toThrow('secret');
+});

@@ -54,12 +54,13 @@ export interface RedisAddress extends RedisCredentials {
 }
 
 const URL_FORM =
-  /^redis(s?)(?:-(sentinel|cluster))?:\/\/(?:([^@/?#]*)@)?([^@/?#]+)(?:\/(\d*))?(?:\?([^#]*))?(?:#(.+))?$/i;
+  /^redis(s?)(?:-(sentinel|cluster))?:\/\/(?:([^/?#]*)@)?([^@/?#]+)(?:\/(\d*))?(?:\?([^#]*))?(?:#(.+))?$/i;
 const NODE_FORM = /^(?:\[([0-9a-f:.]+)\]|([^:[\]\s]+))(?::(\d{1,5}))?$/i;
 const PORTS = { standalone: 6_379, sentinel: 26_379, cluster: 6_379 } as const;
 const PORT_MAX = 65_535;
 const EXPECTED =
   'expected redis://HOST:PORT, redis-sentinel://HOST:PORT,…#PRIMARY or redis-cluster://HOST:PORT,…';
+const ENCODE_LOGIN = 'in a user or password, write / as %2F, ? as %3F and # as %23';
 
 /**
  * @throws {Fault} `invalid_argument`, reason `redis_url_invalid`. The message never quotes the URL, which may
@@ -69,12 +70,12 @@ export function parseRedisUrl(url: string): RedisAddress {
   const [, secure = '', kind = 'standalone', login = '', hosts = '', database = '', query = '', primary] =
     URL_FORM.exec(url) ?? [];
   const mode = kind.toLowerCase() as RedisAddress['mode'];
-  const nodes = hosts.split(',').map((text) => nodeOf(text, PORTS[mode]));
+  const nodes = hosts.split(',').map((text) => nodeOf(text, PORTS[mode], url));
   const isWhole =
     (mode !== 'standalone' || nodes.length === 1) &&
     (mode === 'sentinel') === (primary !== undefined) &&
     (mode !== 'cluster' || Number(database) === 0);
-  if (hosts === '' || !isWhole) throw invalid(EXPECTED);
+  if (hosts === '' || !isWhole) throw malformed(url);
   const [user = '', ...password] = login.split(':');
   return {
     mode,
@@ -111,10 +112,10 @@ export function formatRedisUrl(address: RedisAddress): string {
   ].join('');
 }
 
-function nodeOf(text: string, defaultPort: number): RedisNode {
+function nodeOf(text: string, defaultPort: number, url: string): RedisNode {
   const [, inBrackets, name, port = String(defaultPort)] = NODE_FORM.exec(text) ?? [];
   const host = inBrackets ?? name;
-  if (host === undefined || Number(port) > PORT_MAX) throw invalid(EXPECTED);
+  if (host === undefined || Number(port) > PORT_MAX) throw malformed(url);
   return { host, port: Number(port) };
 }
 
@@ -139,6 +140,9 @@ function parametersOf(
   const tls = tlsOf(['ca-file', 'cert-file', 'key-file', 'tls-min-version'].map(take));
   if (tls !== undefined && !isTls) throw invalid('TLS parameters require the rediss scheme instead of redis');
   const [unknown] = parameters.keys();
+  // After an unencoded `?` in a password, the rest of the password looks like a parameter.
+  if (unknown !== undefined && query.includes('@'))
+    throw invalid(`unknown parameter in the Redis URL; ${ENCODE_LOGIN}`);
   if (unknown !== undefined) throw invalid(`unknown parameter "${unknown}" in the Redis URL`);
   const sentinel = { ...(user && { user }), ...(password && { password }) };
   return {
@@ -177,6 +181,13 @@ function decode(text: string): string {
   } catch {
     throw invalid('the Redis URL has invalid percent-encoding; encode its user and password (% as %25)');
   }
+}
+
+function malformed(url: string): Fault {
+  if (/^((redis\+)?unix:|\/)/i.test(url)) return invalid(`Unix sockets are not supported: ${EXPECTED}`);
+  if (!url.includes('://')) return invalid(`the scheme is missing: ${EXPECTED}`);
+  const hasDelimiterInLogin = /:\/\/[^/?#]*[/?#].*@/.test(url);
+  return invalid(hasDelimiterInLogin ? `${EXPECTED}; ${ENCODE_LOGIN}` : EXPECTED);
 }
 
 function invalid(detail: string): Fault {

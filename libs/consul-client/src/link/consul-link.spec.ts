@@ -135,6 +135,18 @@ test.each(['', ',', 'http://a:1,', 'http://a:1,b:2', 'ftp://a'])('%j is refused'
   expect(() => new ConsulKv({ url })).toThrow('not a Consul URL');
 });
 
+test.each([
+  ['127.0.0.1:8501', 'the scheme is missing: use http://127.0.0.1:8501,'],
+  ['[::1]', 'the scheme is missing: use http://[::1]:8500,'],
+  ['http://a:1,b:2', 'the scheme is missing: use http://b:2,'],
+  ['http://a:1, http://b:2', 'remove the white space'],
+  ['unix:///nowhere/consul.sock', 'Unix sockets are not supported'],
+  ['tcp://a:1', 'expected http://HOST:PORT'],
+  ['http://user:se/cret@a:1', /not a Consul URL: "http:\/\/a:1"; .* percent-encoded user and password$/],
+])('the refusal of %j gives the remedy', (url, remedy) => {
+  expect(() => new ConsulKv({ url })).toThrow(remedy);
+});
+
 test('onResult reports once per request whether it reached Consul', async () => {
   let listener = good;
   const { url } = await serverOf((request, response) => listener(request, response));

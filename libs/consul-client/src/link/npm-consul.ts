@@ -6,6 +6,7 @@ import { Fault } from '@ringwatch/kernel';
 import Consul from 'consul';
 import type { ConsulOptions } from './consul-options.ts';
 import type { Send } from './consul-link.ts';
+import { checkConsulUrl } from './consul-url.ts';
 
 export type ConsulHeaders = Readonly<Record<string, string | undefined>>;
 export type ConsulAnswer = readonly [response: { readonly headers: ConsulHeaders }, body: unknown];
@@ -90,8 +91,7 @@ export function emptyIfMissing(send: Send): Send {
 
 /** @throws {Fault} `invalid_argument` for an invalid `url`. */
 export function openConsul(url: string, maxSockets: number, tls: ConsulOptions['tls']): NpmConsul {
-  if (!/^https?:/.test(url) || !URL.canParse(url))
-    throw new Fault('invalid_argument', `not a Consul URL: ${url}`, { reason: 'consul_url_invalid' });
+  checkConsulUrl(url);
   const sockets = { keepAlive: true, maxSockets };
   const agent = url.startsWith('https:')
     ? tlsAgent({ ...sockets, minVersion: 'TLSv1.3' }, tls)

@@ -136,3 +136,9 @@ test('the printed configuration hides secrets and credentials in URLs', () => {
   });
   expect(JSON.stringify(printed)).not.toContain('hunter2');
 });
+
+test.each(['p@secret', 'p/secret'])('the unencoded password %s is cut out of a logged URL', (password) => {
+  const { url } = redactConfig(z.object({ url: z.string() }), { url: `redis://u:${password}@a:1` });
+  expect(url).not.toContain('secret');
+  expect(url).toContain('@a:1');
+});

@@ -85,10 +85,11 @@ export function redactConfig<S extends ConfigSchema>(
   );
 }
 
+/** Hides everything up to the last `@`, because a password may contain an unencoded `@` or `/`. */
 function redactUrls(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(redactUrls);
   return typeof value === 'string'
-    ? value.replace(/^([a-z][a-z0-9+.-]*:\/\/)[^/@]*@/i, `$1${REDACTED}@`)
+    ? value.replace(/^([a-z][a-z0-9+.-]*:\/\/).*@/is, `$1${REDACTED}@`)
     : value;
 }
 
