@@ -8,6 +8,7 @@ import {
   Module,
   type BeforeApplicationShutdown,
   type DynamicModule,
+  type FactoryProvider,
   type OnApplicationBootstrap,
 } from '@nestjs/common';
 import { Consul } from '../consul.ts';
@@ -22,6 +23,16 @@ export interface ConsulModuleOptions extends ConsulOptions {
   /** Gets the check `registration`, degraded, while Consul denies the registration. */
   readonly readiness?: ReadinessChecks;
 }
+
+export interface ConsulModuleAsyncOptions {
+  /** The modules that export the providers of `inject`. */
+  readonly imports?: DynamicModule['imports'];
+  /** The providers that `useFactory` receives as arguments. */
+  readonly inject?: FactoryProvider['inject'];
+  readonly useFactory: FactoryProvider<ConsulModuleOptions>['useFactory'];
+}
+
+const OPTIONS = Symbol('ConsulModuleOptions');
 
 type DiscoverOptions = Parameters<Consul['discovery']['follow']>[1];
 
@@ -60,17 +71,28 @@ export class ConsulModule {
    * deregistered at shutdown, which requires `enableShutdownHooks`.
    * @throws {Fault} `invalid_argument` for an invalid service definition.
    */
-  static register({ service, readiness, ...options }: ConsulModuleOptions): DynamicModule {
-    if (service !== undefined) registrationOf(service);
+  static register(options: ConsulModuleOptions): DynamicModule {
+    checkService(options);
+    return ConsulModule.registerAsync({ useFactory: () => options });
+  }
+
+  /**
+   * Like {@link register}, with options from other providers, such as a configuration service. Invalid
+   * options fail the start of the application.
+   */
+  static registerAsync({ imports = [], inject = [], useFactory }: ConsulModuleAsyncOptions): DynamicModule {
     return {
       module: ConsulModule,
       global: true,
+      imports,
       providers: [
-        { provide: Consul, useFactory: () => new Consul(options) },
+        { provide: OPTIONS, inject, useFactory },
+        { provide: Consul, inject: [OPTIONS], useFactory: createConsul },
         {
           provide: RegistrationLifecycle,
-          inject: [Consul],
-          useFactory: (consul: Consul) => new RegistrationLifecycle(consul, service, readiness),
+          inject: [Consul, OPTIONS],
+          useFactory: (consul: Consul, { service, readiness }: ConsulModuleOptions) =>
+            new RegistrationLifecycle(consul, service, readiness),
         },
       ],
       exports: [Consul],
@@ -97,6 +119,15 @@ export class ConsulModule {
 /** Injects the {@link ServiceGroup} of a service that `ConsulModule.discover` names. */
 export function InjectService(service: string): ParameterDecorator & PropertyDecorator {
   return Inject(groupToken(service));
+}
+
+function createConsul(options: ConsulModuleOptions): Consul {
+  checkService(options);
+  return new Consul(options);
+}
+
+function checkService({ service }: ConsulModuleOptions): void {
+  if (service !== undefined) registrationOf(service);
 }
 
 function groupToken(service: string): string {

@@ -1,1 +1,6 @@
-export { ConsulModule, InjectService, type ConsulModuleOptions } from './consul-module.ts';
+export {
+  ConsulModule,
+  InjectService,
+  type ConsulModuleAsyncOptions,
+  type ConsulModuleOptions,
+} from './consul-module.ts';
