@@ -18,6 +18,7 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { addCommonJsBuild } from './commonjs-build.ts';
 import { APPS } from './launch/bundles.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -27,6 +28,8 @@ const libraries = readdirSync(join(root, 'libs'))
   .map((name) => join(root, 'libs', name))
   .filter((folder) => readManifest(folder).private !== true);
 const manifests = new Map(libraries.map(readManifest).map((manifest) => [manifest.name, manifest]));
+const publicLibraries = [...manifests.values()].filter(({ nx }) => nx.tags.includes('scope:public'));
+const commonJsLibraries = new Set(publicLibraries.flatMap(({ name }) => [...listRequiredPackages(name)]));
 // The CLI's package is the root package, `ringwatch`, which also contains the other apps.
 const apps = APPS.map((app) => (app === 'cli' ? root : join(root, 'apps', app, 'bundle')));
 
@@ -38,7 +41,7 @@ for (const { name, filename, size } of pack([...apps, ...libraries], destination
 }
 const staging = mkdtempSync(join(tmpdir(), 'ringwatch-package-'));
 try {
-  pack([...manifests.keys()].map(stageWithPeers), staging);
+  pack(await Promise.all([...manifests.keys()].map(stageLibrary)), staging);
   for (const library of manifests.keys()) writeLibraryFolder(library);
 } finally {
   rmSync(staging, { recursive: true });
@@ -56,10 +59,10 @@ function pack(folders, target) {
 }
 
 /**
- * Unpacks a library, turns its ringwatch dependencies into optional peers, and returns its folder. npm
- * prefetches a regular dependency from the registry even if the same command installs its tarball.
+ * Unpacks a library, adds its CommonJS build, and returns its folder. Its ringwatch dependencies become
+ * optional peers, because npm prefetches a regular dependency even if the same command installs its tarball.
  */
-function stageWithPeers(library) {
+async function stageLibrary(library) {
   const folder = join(staging, basename(library));
   mkdirSync(folder);
   execFileSync('tar', [
@@ -76,6 +79,7 @@ function stageWithPeers(library) {
     manifest.peerDependencies = { ...manifest.peerDependencies, [name]: version };
     manifest.peerDependenciesMeta = { ...manifest.peerDependenciesMeta, [name]: { optional: true } };
   }
+  if (commonJsLibraries.has(library)) Object.assign(manifest, await addCommonJsBuild(folder, manifest));
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
   return folder;
 }

@@ -21,6 +21,7 @@ import { launch, stopLaunchers } from '../launcher.ts';
 import { ensureProgram, ROOT } from '../system.ts';
 import { ConsumerProject } from './consumer-project.ts';
 import { readLatest, sendReport } from './installed-package.ts';
+import { JestProject } from './jest-project.ts';
 
 const execute = promisify(execFile);
 
@@ -67,7 +68,24 @@ await kv.close();
 console.log(process.version);
 `;
 
+const REQUIRING_PROGRAM = `
+import { strictEqual } from 'node:assert';
+import { createRequire } from 'node:module';
+import { Fault } from '@ringwatch/kernel';
+strictEqual(createRequire(import.meta.url)('@ringwatch/consul-client').Fault, Fault);
+`;
+
+/** Continues the README's example of `registerAsync`. */
+const NEST_PROGRAM = `
+import { NestFactory } from '@nestjs/core';
+import { Consul } from '@ringwatch/consul-client';
+const app = await NestFactory.createApplicationContext(AppModule, { abortOnError: false, logger: false });
+checkClaim((await app.get(Consul).discovery.find('consul')).instances.length, 1);
+await app.close();
+`;
+
 const packages = mkdtempSync(join(tmpdir(), 'ringwatch-packages-'));
+const folderGlobs = LIBRARIES.map((library) => `${packages}/${library}/*.tgz`);
 let registryRequests: unknown[] = [];
 const registry = createServer((request, response) => {
   registryRequests.push(request.url);
@@ -82,9 +100,10 @@ function readInstallCommand(library: string): string {
   return command.replace('/path/to/clone/dist/packages', packages);
 }
 
+const registryUrl = (): string => `http://127.0.0.1:${(registry.address() as AddressInfo).port}`;
+
 async function createProject(): Promise<ConsumerProject> {
-  const { port } = registry.address() as AddressInfo;
-  return new ConsumerProject(await ensureProgram('oldest-node'), `http://127.0.0.1:${port}`);
+  return new ConsumerProject(await ensureProgram('oldest-node'), registryUrl());
 }
 
 beforeAll(async () => {
@@ -141,6 +160,19 @@ describe('a library in an empty project on the oldest Node', () => {
     expect(registryRequests).toEqual([]);
   });
 
+  test('the README examples of all libraries compile as CommonJS and pass under Jest', async () => {
+    const project = new JestProject(await ensureProgram('oldest-node'), registryUrl());
+    await project.runShell(`npm install --no-audit ${folderGlobs.join(' ')}`);
+    const readExamples = (library: string): string[] => readReadmeExamples(readmePath(library), addresses);
+    const examples = Object.entries(OUTPUTS).flatMap(([library, outputs]) =>
+      readExamples(library).filter((_, i) => i in outputs),
+    );
+    const nestModule = readExamples('consul-client').find((example) => example.includes('registerAsync'));
+    const setUrl = `process.env.CONSUL_URL = '${addresses['http://127.0.0.1:8500']}';`;
+    const programs = [...examples, COMBINED_PROGRAM, [setUrl, nestModule, NEST_PROGRAM].join('\n')];
+    expect(await project.runAsTests(programs)).toBe(programs.length);
+  });
+
   test('config-store alone runs the table-route consumer of its README', async () => {
     const project = await createProject();
     await project.runShell(readInstallCommand('config-store'));
@@ -160,8 +192,6 @@ describe('a library in an empty project on the oldest Node', () => {
   });
 });
 
-const folderGlobs = LIBRARIES.map((library) => `${packages}/${library}/*.tgz`);
-
 test.each([
   { method: 'in one command', commands: [`npm install --no-audit ${folderGlobs.join(' ')}`] },
   { method: 'one after another', commands: [...LIBRARIES.map(readInstallCommand), 'npm ci --no-audit'] },
@@ -169,6 +199,7 @@ test.each([
   const project = await createProject();
   for (const command of commands) await project.runShell(command);
   expect(await project.runPrograms([COMBINED_PROGRAM])).toEqual([expect.stringMatching(/^v20\.19\./)]);
+  expect(await project.runPrograms([REQUIRING_PROGRAM])).toEqual(['']);
   const lockfile = readFileSync(join(project.path, 'package-lock.json'), 'utf8');
   expect(lockfile).not.toContain('/node_modules/@ringwatch/');
   expect(registryRequests).toEqual([]);

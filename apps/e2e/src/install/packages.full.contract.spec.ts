@@ -18,7 +18,7 @@ import { ROOT } from '../system.ts';
 
 const run = promisify(execFile);
 
-/** Resolution modes for CommonJS, which do not apply because the libraries are ESM only. */
+/** Resolution modes for CommonJS, which only the library folders of `npm run package` support. */
 const NOT_FOR_MODULES: readonly string[] = ['node10', 'node16-cjs'];
 
 interface Manifest {
