@@ -31,6 +31,13 @@ test('the suites run on Debian 12, which has clang 14', () => {
     expect(typeof container === 'string' ? container : container.image).toMatch(/-bookworm$/);
 });
 
+test('both workflows fetch the conformance data before they test', () => {
+  for (const { steps } of [push, full]) {
+    const commands = steps.flatMap(({ run = '' }) => /fetch-test-data|\.ci\/run|test:full/.exec(run) ?? []);
+    expect(commands[0]).toBe('fetch-test-data');
+  }
+});
+
 test('the scheduled workflow runs every phase of the full suite once', () => {
   const stages: { name: string }[][][] = planStages({ nxScope: [], folders: [], e2eFolders: [] }, true);
   const phases = stages.flat(2).map(({ name }) => name);

@@ -32,6 +32,7 @@ jobs:
           restore-keys: npm-${{ runner.os }}-${{ runner.arch }}-
       # The checkout belongs to another user than the container's.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/fetch-test-data "$RUNNER_TEMP/test-data" >> "$GITHUB_ENV"
       - name: Lint, build and test what the pull request affects
         if: github.event_name == 'pull_request'
         env:

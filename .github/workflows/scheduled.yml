@@ -54,6 +54,7 @@ jobs:
           persist-credentials: false
       - if: matrix.phases == 'reference'
         run: echo "ECOSYSTEM_DIR=$PWD/.tmp/ecosystem" >> "$GITHUB_ENV"
+      - run: .ci/fetch-test-data "$RUNNER_TEMP/test-data" >> "$GITHUB_ENV"
       - run: npm run test:full -- ${{ matrix.phases }}
         env:
           PROPERTY_SEED: ${{ github.run_number }}
