@@ -8,13 +8,14 @@ const LONG = [
   'defaults.',
   'chaos/short.',
   'built-in-rules.',
+  'stored-data.',
   'members.',
   'failing-disk.',
   'notifications.',
   'durability.',
   'page.',
   'start.',
-  'stored-data.',
+  'access.',
   'tarball.',
 ];
 

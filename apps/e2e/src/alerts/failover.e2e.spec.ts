@@ -16,6 +16,7 @@ import { appMain } from '../system.ts';
 
 const WAIT = { timeout: 60_000, interval: 200 };
 const FOR_MS = 20_000;
+const FULL = { tags: ['full'], timeout: 180_000 };
 
 interface ListedRule {
   readonly name: string;
@@ -78,7 +79,7 @@ afterAll(async () => {
   webhook.close();
 });
 
-test('a successor keeps a firing alert firing, and completes the `for` of a pending alert', async () => {
+test('a successor keeps a firing alert firing, and completes the `for` of a pending alert', FULL, async () => {
   const rule = { expression: 'temperature > 80', severity: 'warning' };
   await configure(sync, 'alert-rules/Hot', rule);
   await configure(sync, 'alert-rules/StillHot', { ...rule, forMs: FOR_MS });
@@ -108,4 +109,20 @@ test('a successor keeps a firing alert firing, and completes the `for` of a pend
   expect([...receivedOf('Hot'), ...receivedOf('StillHot')].map(({ status }) => status)).not.toContain(
     'resolved',
   );
-}, 180_000);
+});
+
+test('a firing alert keeps its start and is not resolved when the evaluating broker is killed', async () => {
+  await configure(sync, 'alert-rules/Warm', { expression: 'max_over_time(temperature[1h]) > 50', severity: 'warning' });
+  await expect.poll(() => receivedOf('Warm').length, WAIT).toBeGreaterThan(0);
+  const since = await activeAtOf(cluster.brokers[0] as ChildApp, 'Warm', 'firing');
+  const leader = await vi.waitFor(async () => {
+    const own = await Promise.all(cluster.brokers.map((broker) => ruleAt(broker, 'Warm', { isLocal: true })));
+    expect(own.filter(({ health }) => health === 'ok')).toHaveLength(1);
+    return own.findIndex(({ health }) => health === 'ok');
+  }, WAIT);
+
+  await cluster.brokers[leader]?.kill();
+  const survivor = cluster.brokers[(leader + 1) % 3] as ChildApp;
+  expect(await activeAtOf(survivor, 'Warm', 'firing')).toBe(since);
+  expect(receivedOf('Warm').map(({ status }) => status)).not.toContain('resolved');
+});
