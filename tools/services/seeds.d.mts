@@ -6,3 +6,4 @@ export interface SeedCounts {
 
 export function seedCount(variable: string, counts: SeedCounts): number;
 export function seedList(variable: string, counts: SeedCounts): number[];
+export function caseCount(full: number): number;

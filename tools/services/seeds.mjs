@@ -11,3 +11,8 @@ export function seedCount(variable, { quick, full }) {
 export function seedList(variable, counts) {
   return Array.from({ length: seedCount(variable, counts) }, (_, i) => i + 1);
 }
+
+/** Returns the number of random cases: `full` in `npm run test:full`, and a quarter of it in `npm test`. */
+export function caseCount(full) {
+  return process.env.FULL_TESTS === 'true' ? full : Math.ceil(full / 4);
+}

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import {
   NONCE_BYTES,
   readSessionKeys,
@@ -38,7 +39,7 @@ test('text that the keys did not seal is rejected', () => {
     fc.property(fc.oneof(changed, strange, fc.string()), (text) => {
       expect(keys.open(text)).toEqual(text === sealed ? session : undefined);
     }),
-    { numRuns: 20_000 },
+    { numRuns: caseCount(20_000) },
   );
 });
 

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { SeededRandom } from '@ringwatch/kernel/fake';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import type { InitialCluster } from './control-state.ts';
 import { profileOf } from './fake.ts';
 import { Bootstrapper, type BootstrapOptions, type Greeting } from './bootstrap.ts';
@@ -72,7 +73,7 @@ test.each([
 });
 
 test('brokers form one cluster despite random start times and lost responses', () => {
-  for (let seed = 1; seed <= 1_000; seed++) {
+  for (let seed = 1; seed <= caseCount(1_000); seed++) {
     const random = new SeededRandom(seed);
     const ids = ['a', 'b', 'c', 'd', 'e', 'f', 'g'].slice(0, 3 + Math.floor(random.next() * 5));
     const brokers = new Brokers(random, 0.4 * random.next());

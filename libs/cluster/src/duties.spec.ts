@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { changesBetween } from '@ringwatch/hash-ring';
 import { SeededRandom } from '@ringwatch/kernel/fake';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import { encodeControl, type ControlEntry } from './control-entry.ts';
 import type { ControlState } from './control-state.ts';
 import { controlVotersOf, dutiesOf, withPreferredLeader, planOf } from './duties.ts';
@@ -90,7 +91,7 @@ test('a plan predicts the proposals and leaves the state unchanged', () => {
 });
 
 test('random joins and departures leave every partition on its assigned members', () => {
-  for (let seed = 1; seed <= 15; seed++) {
+  for (let seed = 1; seed <= caseCount(15); seed++) {
     const random = new SeededRandom(seed);
     const pick = <T>(of: readonly T[]): T => of[Math.floor(random.next() * of.length)] as T;
     const state = foundedState(['a', 'b', 'c']);

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { SeededRandom } from '@ringwatch/kernel/fake';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import { HashRing, MEMBERS_MAX, WEIGHT_MAX, type RingMember } from './hash-ring.ts';
 import { xxh32 } from './xxh32.ts';
 
@@ -62,7 +63,7 @@ test('replica sets match the brute-force reference for any members, weights, zon
     expect(idsOf(ring.replicasOf(key, n))).toEqual(replicasByDefinition(members, key, n));
     expect(ring.ownerOf(key)).toEqual(walkByDefinition(members, key)[0]);
   });
-  fc.assert(property, { numRuns: 500 });
+  fc.assert(property, { numRuns: caseCount(500) });
 });
 
 describe('determinism', () => {

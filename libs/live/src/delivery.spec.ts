@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import {
   compileFilter,
   CONFLATE_FROM_BYTES,
@@ -134,7 +135,7 @@ test('a viewer of any speed converges to the current hosts after any reports and
       expect(Object.fromEntries(reader.newest)).toEqual(Object.fromEntries(there));
       expect(reader.complete).toBe(true);
     }),
-    { numRuns: 500 },
+    { numRuns: caseCount(500) },
   );
 });
 

@@ -2,6 +2,7 @@
  * A model test. For any sequence of writes, late reports, duplicates, conflicts, deletions, clock jumps and
  * expiries, a store must return the same outcomes and reports as a plain map.
  */
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import type { MetricsStore, WriteOptions } from './index.ts';
 import { sameReport, type Report } from '@ringwatch/metrics';
 import fc from 'fast-check';
@@ -10,7 +11,7 @@ import { reportOf } from '@ringwatch/metrics/internal';
 
 const HOSTS = ['a', 'b', 'c'];
 const RETENTION_MS = 3_600_000;
-const RUNS = 25;
+const RUNS = caseCount(25);
 
 interface Sent {
   readonly host: number;

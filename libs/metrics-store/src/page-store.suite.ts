@@ -6,6 +6,7 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { Keyspace, type KeyProfile } from '@ringwatch/redis-keyspace';
 import { readPage, type HostSeries, type PageRange, type SampleSeries } from '@ringwatch/samples';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import { RedisHistory } from './redis/redis-history.ts';
 
 export interface TestedPageStore extends Pick<RedisHistory, 'pages' | 'close'> {
@@ -109,7 +110,7 @@ export function describePageStore(name: string, open: Open, seeds = 8): void {
       await store.writeSamples([{ hostId, series: keys.map((key) => seriesOf(key, [[T, 1]])) }], FOR_A_DAY);
       expect(Object.keys(await pointsOf(store, hostId, T)).sort()).toEqual(keys.sort());
     });
-    test.each(Array.from({ length: seeds }, (_, i) => i + 1))(
+    test.each(Array.from({ length: caseCount(seeds) }, (_, i) => i + 1))(
       'match the model with seed %i',
       async (seed) => {
         const { store, clock } = await start();

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import { NUMBER_BYTES_MAX, writeNumber } from './decimal-text.ts';
 
 function textOf(value: number): string {
@@ -17,7 +18,7 @@ test('a number is formatted exactly like String(value)', () => {
     fc.property(any, (value) => {
       expect(textOf(value)).toBe(Object.is(value, -0) ? '-0' : String(value));
     }),
-    { numRuns: 20_000 },
+    { numRuns: caseCount(20_000) },
   );
 });
 

@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import { DIGITS_MAX, roundToDigits } from './round.ts';
 
 const digits = fc.integer({ min: 1, max: DIGITS_MAX });
@@ -41,7 +42,7 @@ describe('rounding to significant digits', () => {
     const isExpected = fc.property(value, digits, (given, kept) => {
       expect(roundToDigits(given, kept)).toBe(expected(given, kept));
     });
-    fc.assert(isExpected, { numRuns: 20_000 });
+    fc.assert(isExpected, { numRuns: caseCount(20_000) });
   });
 
   test('is idempotent', () => {
@@ -49,6 +50,6 @@ describe('rounding to significant digits', () => {
       const once = roundToDigits(given, kept);
       expect(roundToDigits(once, kept)).toBe(once);
     });
-    fc.assert(isStable, { numRuns: 20_000 });
+    fc.assert(isStable, { numRuns: caseCount(20_000) });
   });
 });

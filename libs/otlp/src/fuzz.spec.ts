@@ -4,13 +4,14 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { canonicalSeriesKey, parseSeriesKey } from '@ringwatch/metrics';
 import { hostOfSeries, type SampleRequest } from '@ringwatch/samples';
 import { expect, test } from 'vitest';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import { decodeJson } from './decode-json.ts';
 import { decodeProtobuf } from './decode-protobuf.ts';
 import { isMessage, MESSAGES, type ExportRequest, type MessageName, type Scalar } from './messages.ts';
 import { linesOf, toJson, toProtobuf } from './requests.suite.ts';
 import { translate } from './translate.ts';
 
-const SEEDS = Array.from({ length: 600 }, (_, i) => i + 1);
+const SEEDS = Array.from({ length: caseCount(600) }, (_, i) => i + 1);
 const MUTATIONS_PER_SEED = 5;
 const LABELS = ['le', 'quantile', 'job', 'instance', 'host.name', 'service.name', 'service.instance.id'];
 const VALUES: Readonly<Record<Scalar, readonly unknown[]>> = {
@@ -90,7 +91,7 @@ test('both encodings of a random request give its samples, with canonical keys a
       expect({ ...actual, ...opaque }, `seed ${seed}`).toEqual({ ...expected, ...opaque });
     }
   }
-  expect(samples).toBeGreaterThan(1_000);
+  expect(samples).toBeGreaterThan(caseCount(1_000));
 });
 
 test('a corrupt request gives valid samples or an invalid_argument fault', () => {
@@ -117,5 +118,5 @@ test('a corrupt request gives valid samples or an invalid_argument fault', () =>
       attempt(seed, () => decodeJson(i % 3 === 0 ? mutateBytes(random, json) : mutateValue(random, json)));
     }
   }
-  expect(Math.min(outcomes.decoded, outcomes.refused)).toBeGreaterThan(1_000);
+  expect(Math.min(outcomes.decoded, outcomes.refused)).toBeGreaterThan(caseCount(1_000));
 });

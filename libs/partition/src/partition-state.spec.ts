@@ -2,6 +2,7 @@ import { Fault } from '@ringwatch/kernel';
 import { Block, encodeBlock, packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import { carriedEntry, controlEntry, reportsEntry, type ControlBodies, type ControlKind } from './entry.ts';
 import { labelsOf, latestOf, statusOf } from './host.ts';
 import { DeleteStatus, PartitionState, ReportStatus } from './partition-state.ts';
@@ -162,7 +163,7 @@ test('report outcomes match the model across trims, host deletions and clock cha
         if (step.kind === 'reports') for (const status of statuses) seen.add(status);
       }
     }),
-    { numRuns: 500 },
+    { numRuns: caseCount(500) },
   );
   expect([...seen].toSorted((a, b) => a - b)).toEqual([0, 1, 2, 3]);
 });
@@ -191,7 +192,7 @@ test('a replica restored from a snapshot written during other entries matches th
         expect(restored.apply(restored.appliedIndex + 1, entry).statuses).toEqual(statuses);
       expect(contentOf(restored)).toEqual(contentOf(state));
     }),
-    { numRuns: 500 },
+    { numRuns: caseCount(500) },
   );
 });
 

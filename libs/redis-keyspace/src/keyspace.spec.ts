@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import { BEACONS, Keyspace, SLOT_COUNT, slotOf, type KeyProfile, type KeyRef } from './index.ts';
 
 const PROFILES: readonly KeyProfile[] = ['bare', 'tagged', 'tagged-day'];
@@ -93,14 +94,14 @@ describe.each(PROFILES)('profile %s', (profile) => {
     const parsed = fc.property(refOf(profile), (one) => {
       expect(keys.parse(keys.build(one))).toEqual(one);
     });
-    fc.assert(parsed, { numRuns: 2_000 });
+    fc.assert(parsed, { numRuns: caseCount(2_000) });
   });
 
   test('distinct names never share a key', () => {
     const shared = fc.property(name, name, (a, b) => {
       expect(keys.host(a) === keys.host(b)).toBe(a === b);
     });
-    fc.assert(shared, { numRuns: 2_000 });
+    fc.assert(shared, { numRuns: caseCount(2_000) });
   });
 
   test('parse accepts no other spelling of a key', () => {

@@ -5,6 +5,7 @@ import { canonicalSeriesKey, parseSeriesKey } from '@ringwatch/metrics';
 import { hostOfSeries } from '@ringwatch/samples';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import { importWithBug, type PlantedBug } from '../../../tools/services/planted-bug.mjs';
 import { WriteDecoder } from './write-decoder.ts';
 import { encodeRequest, rowsOf, snappy, type Row, type TestSeries } from './write-requests.suite.ts';
@@ -94,7 +95,7 @@ function fuzz(
 }
 
 test('valid requests match the model, and corrupt ones yield only canonical keys or a fault', () => {
-  expect(() => fuzz(WriteDecoder, { numRuns: 1_000 })).not.toThrow();
+  expect(() => fuzz(WriteDecoder, { numRuns: caseCount(1_000) })).not.toThrow();
 });
 
 test.each<PlantedBug>([

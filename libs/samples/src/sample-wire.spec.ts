@@ -2,6 +2,7 @@ import { Fault } from '@ringwatch/kernel';
 import { canonicalSeriesKey, parseSeriesKey } from '@ringwatch/metrics';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import { importWithBug, type PlantedBug } from '../../../tools/services/planted-bug.mjs';
 import { HostSamples, SampleBatch } from './sample-batch.ts';
 import * as wire from './sample-wire.ts';
@@ -84,7 +85,7 @@ function fuzz(
 }
 
 test('batches survive a round trip, and corrupt ones yield only canonical keys or a fault', () => {
-  expect(() => fuzz(wire, { numRuns: 1_000 })).not.toThrow();
+  expect(() => fuzz(wire, { numRuns: caseCount(1_000) })).not.toThrow();
 });
 
 test.each<PlantedBug>([

@@ -14,6 +14,7 @@ import {
   type JWTPayload,
 } from 'jose';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import { SignedTokens } from './signed-tokens.ts';
 
 const ISSUER = 'https://id.example';
@@ -241,7 +242,7 @@ test('huge and deeply nested tokens are refused, with one request for keys and b
   const deepHeader = `${withField(header, 'jwk', deep)}.${payload}.${signature}`;
   const before = process.cpuUsage();
   const isRefused = async (text: string): Promise<boolean> => (await reasonOf(text)) === 'token_unknown';
-  await fc.assert(fc.asyncProperty(texts, isRefused), { numRuns: 150, examples: [[deepHeader]] });
+  await fc.assert(fc.asyncProperty(texts, isRefused), { numRuns: caseCount(150), examples: [[deepHeader]] });
   const { user, system } = process.cpuUsage(before);
   expect((user + system) / 1_000).toBeLessThan(CPU_MS_MAX);
   expect(asked).toBe(1);
@@ -271,6 +272,6 @@ test('no malformed token causes an exception, is accepted, or takes long', async
     fc.asyncProperty(texts, async (text) => {
       expect(await reasonOf(text)).toBe(text === token ? 'ada' : 'token_unknown');
     }),
-    { numRuns: 2_000 },
+    { numRuns: caseCount(2_000) },
   );
 });

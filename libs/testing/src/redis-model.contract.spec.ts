@@ -9,11 +9,12 @@ import fc from 'fast-check';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { reportOf } from '@ringwatch/metrics/internal';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import { VirtualTime } from './raft-simulation/virtual-time.ts';
 import { SimulatedStore } from './replica-simulation/simulated-target.ts';
 import { testServer } from '../../../tools/services/index.mjs';
 
-const RUNS = 150;
+const RUNS = caseCount(150);
 const RETENTION_MS = 900_000;
 const NOW = 1_700_000_000;
 const HOSTS = ['a', 'b'];

@@ -1,6 +1,7 @@
 import { encodeChunk, packValues, schemaOf } from '@ringwatch/metrics';
 import { declaredRows } from '@ringwatch/metrics/internal';
 import { expect, test } from 'vitest';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import { ChunkTable, type ChunkRun } from './chunk-table.ts';
 import { decodeInTypeScript, formsOf, hasPlainTimes, randomCases } from './random-chunks.suite.ts';
 import { rank } from './rank.ts';
@@ -38,7 +39,7 @@ function rowsOf(columns: ArrayLike<number>[]): number[][] {
 
 test(`C++ and TypeScript agree on random chunks of every form, intact and corrupt (seed ${SEED})`, () => {
   const seen = new Set<string>();
-  for (const one of randomCases(SEED, 9_000)) {
+  for (const one of randomCases(SEED, caseCount(9_000))) {
     const expected = decodeInTypeScript(one);
     if (!hasPlainTimes(expected)) continue;
     const table = new ChunkTable([runOf([one.bytes], one.columns)], one.columns);

@@ -41,10 +41,9 @@ describe('a synthetic host', () => {
       let before = host.advance(1);
       for (let i = 0; i < 500; i++) {
         const values = host.advance(1);
-        for (const [key, value] of values) {
-          expect(Number.isFinite(value)).toBe(true);
-          expect(isCounter(key) && value < (before.get(key) ?? 0)).toBe(false);
-        }
+        const entries = [...values];
+      expect(entries.filter(([, value]) => !Number.isFinite(value))).toEqual([]);
+      expect(entries.filter(([key, value]) => isCounter(key) && value < (before.get(key) ?? 0))).toEqual([]);
         before = values;
       }
       const cpuSeconds = [...before]

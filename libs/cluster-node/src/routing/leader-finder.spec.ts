@@ -3,12 +3,13 @@ import { PARTIAL_PLACEMENT_VERSION, type ClusterMember } from '@ringwatch/cluste
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { afterEach, expect, test, vi } from 'vitest';
+import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { LeaderFinder, Redirect } from './leader-finder.ts';
 import { PartitionDirectory } from './partition-directory.ts';
 
 const SELF = 1;
 const OTHERS = [2, 3, 4, 5, 6];
-const SEEDS = 40;
+const SEEDS = caseCount(40);
 const STEPS = 150;
 
 afterEach(() => void vi.restoreAllMocks());

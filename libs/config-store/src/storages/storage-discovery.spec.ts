@@ -2,6 +2,7 @@ import type { Health, ServiceDefinition } from '@ringwatch/consul-client';
 import { Fault, randomBelow, sleep } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, onTestFinished, test } from 'vitest';
+import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { MemoryDocuments } from './memory-documents.suite.ts';
 import type { Probe } from './probe.ts';
 import { PROBES_MAX } from './probe-schedule.ts';
@@ -107,7 +108,7 @@ async function simulate(seed: number, plant?: (world: World) => void): Promise<v
 }
 
 async function simulateSeeds(plant?: (world: World) => void): Promise<void> {
-  for (let seed = 1; seed <= 12; seed++) await simulate(seed, plant);
+  for (let seed = 1; seed <= caseCount(12); seed++) await simulate(seed, plant);
 }
 
 test('services converge after changes, outages, restarts and lost state', async () => {

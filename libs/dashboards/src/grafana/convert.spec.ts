@@ -298,7 +298,7 @@ test('a file with values of any type imports or is refused, and never crashes th
         expect(error).toBeInstanceOf(Fault);
       }
     }),
-    { numRuns: seedCount('CONVERT_RUNS', { quick: 300, full: 1_000 }) },
+    { numRuns: seedCount('CONVERT_RUNS', { quick: 100, full: 1_000 }) },
   );
 });
 

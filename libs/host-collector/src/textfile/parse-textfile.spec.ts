@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Fault } from '@ringwatch/kernel';
 import { checkSchemaKeys, DEFAULT_LIMITS, formatSeriesKey } from '@ringwatch/metrics';
+import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { parseTextfile } from './parse-textfile.ts';
 
 type Parse = (bytes: Buffer) => Map<string, number>;
@@ -60,7 +61,7 @@ function fuzz(parser: Parse): void {
     checkSchemaKeys([...parsed.keys()].sort(), DEFAULT_LIMITS);
     expect([...parsed.values()].filter((value) => Math.abs(value) === Infinity)).toEqual([]);
   });
-  fc.assert(property, { seed: SEED, numRuns: 2_000, endOnFailure: true });
+  fc.assert(property, { seed: SEED, numRuns: caseCount(2_000), endOnFailure: true });
 }
 
 test('valid files are read exactly, and truncated or corrupt files never yield invalid series', () => {

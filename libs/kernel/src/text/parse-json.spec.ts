@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { afterEach, describe, expect, test, vi } from 'vitest';
+import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { Fault } from '../fault.ts';
 import { DEFAULT_JSON_LIMITS, findExceededLimit } from './json-limits.ts';
 import { findSyntaxError } from './json-syntax.ts';
@@ -63,7 +64,7 @@ test('the record limit applies to a top-level array and to NDJSON lines', () => 
 });
 
 describe('fuzzing against JSON.parse', () => {
-  const RUNS = { seed: 20_260_131, numRuns: 4_000 };
+  const RUNS = { seed: 20_260_131, numRuns: caseCount(4_000) };
   const tricky = fc.string({ unit: fc.constantFrom(...'"\\[]{},: a\n'.split('')), maxLength: 5 });
   const validText = fc
     .tuple(

@@ -4,6 +4,7 @@
  */
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { afterEach, expect, test, vi } from 'vitest';
+import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { LiveChannel } from '../channel.ts';
 import type { Position, ServerFrame, SubscribeFrame } from '../frame.ts';
 import { CONFLATE_FROM_BYTES } from '../limits.ts';
@@ -161,7 +162,7 @@ async function simulate(seed: number): Promise<void> {
   }
 }
 
-const SEEDS = Array.from({ length: 25 }, (_, i) => i + 1);
+const SEEDS = Array.from({ length: caseCount(25) }, (_, i) => i + 1);
 afterEach(() => void vi.restoreAllMocks());
 
 test.each(SEEDS)('no report is duplicated or omitted without notice, seed %i', async (seed) => {

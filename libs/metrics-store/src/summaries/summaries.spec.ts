@@ -8,7 +8,7 @@ import { MemorySummaryValues } from './memory-summary-values.suite.ts';
 import { reportOf } from '@ringwatch/metrics/internal';
 import { checkSummaries } from './summaries-model.suite.ts';
 
-const SEEDS = seedCount('SUMMARY_SEEDS', { quick: 30, full: 100 });
+const SEEDS = seedCount('SUMMARY_SEEDS', { quick: 10, full: 100 });
 const HOUR_MS = 3_600_000;
 const HOSTS = ['brief', 'long'];
 

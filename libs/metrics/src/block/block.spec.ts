@@ -1,6 +1,7 @@
 import { Fault } from '@ringwatch/kernel';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { caseCount } from '../../../../tools/services/seeds.mjs';
 import type { Labels } from '../labels.ts';
 import { DEFAULT_LIMITS } from '../limits.ts';
 import { packValues, sameReport, type Report } from '../report.ts';
@@ -107,7 +108,7 @@ test('a record passes exactly when its report is valid, and a rejection has the 
         at = block.next(at);
       }
     }),
-    { numRuns: 1_000 },
+    { numRuns: caseCount(1_000) },
   );
   expect(seen).toEqual(
     new Set([
@@ -159,9 +160,9 @@ describe('untrusted blocks', () => {
           expect(again.bytes.subarray(again.start)).toEqual(record);
         }
       }),
-      { numRuns: 3_000 },
+      { numRuns: caseCount(3_000) },
     );
-    expect(opened).toBeGreaterThan(500);
+    expect(opened).toBeGreaterThan(caseCount(500));
   });
 
   test('are rejected when truncated or extended by one byte', () => {

@@ -16,7 +16,7 @@ import { encodeChunk } from './write-chunk.ts';
 
 const NOW = 1_800_000_000;
 const LIFETIME = 1_296_000;
-const FUZZED = seedCount('CHUNK_FUZZ_CASES', { quick: 200_000, full: 2_000_000 });
+const FUZZED = seedCount('CHUNK_FUZZ_CASES', { quick: 50_000, full: 2_000_000 });
 
 function reportsOf(columns: readonly (readonly number[])[], step = 10): Report[] {
   const schema = schemaOf(columns.map((_, i) => `m${String(i).padStart(4, '0')}`));
@@ -129,7 +129,7 @@ describe('a chunk', () => {
           expect({ ...same, labels: same.labels && { ...same.labels } }).toEqual(report);
         }
       }),
-      { numRuns: seedCount('CHUNK_RUNS', { quick: 500, full: 2_000 }) },
+      { numRuns: seedCount('CHUNK_RUNS', { quick: 200, full: 2_000 }) },
     );
   });
 

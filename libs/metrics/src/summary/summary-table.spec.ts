@@ -1,7 +1,7 @@
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { seedCount } from '../../../../tools/services/seeds.mjs';
+import { caseCount, seedCount } from '../../../../tools/services/seeds.mjs';
 import { madeUpReports } from '../fake.ts';
 import { packValues, type Report } from '../report.ts';
 import { schemaOf } from '../schema.ts';
@@ -92,7 +92,7 @@ test('a corrupt series is rejected, and a random head never crashes the parser',
     expect(() => table.readAll(changed, schema)).toThrow(/summary is corrupt/);
   }
   const random = new SeededRandom(1);
-  for (let run = 0; run < 20_000; run++) {
+  for (let run = 0; run < caseCount(20_000); run++) {
     const noise = Buffer.from(Array.from({ length: 40 }, () => Math.floor(random.next() * 256)));
     try {
       expect(new TableHead(noise, 0).rows).toBeGreaterThan(0);

@@ -3,6 +3,7 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { toPlain } from '@ringwatch/metrics';
 import { formatLabels, parseSelector } from '@ringwatch/promql';
 import { describe, expect, test } from 'vitest';
+import { seedList } from '../../../../tools/services/seeds.mjs';
 import { StoredSeries } from '../consumers/promql/select-series.ts';
 import { QueryBench, reportOf, RETENTION_SECONDS, type StoreKind } from '../query-bench.suite.ts';
 import { scanTables } from '../sources/windows/scan-tables.ts';
@@ -90,7 +91,7 @@ describe.each(['local', 'remote', 'routed'] as const)('the %s reader', (name) =>
   }
 
   test.each(STORES)('returns the same samples as the reports in the log and a %s store', async (kind) => {
-    for (const seed of [1, 2]) {
+    for (const seed of seedList('READER_SEEDS', { quick: 1, full: 2 })) {
       const bench = new QueryBench(kind);
       await expect(compareWithReports(bench, bench[name], seed)).resolves.toBeUndefined();
     }

@@ -7,12 +7,13 @@ import { decodeBlock, LIMITS_CEILING, SchemaTable } from '@ringwatch/metrics';
 import { loadReport, MemoryTarget, ReplicaBench } from '@ringwatch/replica/fake';
 import { HostSamples, type SampleCounts } from '@ringwatch/samples';
 import { expect, test } from 'vitest';
+import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { BROKERS, FaultyCluster } from '../port/routing/faulty-cluster.suite.ts';
 import { relayEvents, relaySamples } from './relay-events.ts';
 import { serveSubscription, type SubscriptionSource } from './subscription-stream.ts';
 
 const PARTITIONS = 3;
-const SEEDS = 20;
+const SEEDS = caseCount(20);
 const TIMEOUT = { timeout: 120_000 };
 const SAMPLES = { ...SampleFilter.decode(new Uint8Array()), scope: ['*'], metricNames: ['wanted'] };
 

@@ -2,6 +2,7 @@ import { Fault } from '@ringwatch/kernel';
 import { newMessage, type Message, type MessageType } from '@ringwatch/raft';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { ByteWriter } from '../byte-writer.ts';
 import { decodeMessages, encodeMessage } from './message-codec.ts';
 import type { GroupMessage } from './peer-transport.ts';
@@ -99,7 +100,7 @@ describe('message codec', () => {
           expect(plain(decoded)).toEqual(plain(messages.slice(0, decoded.length)));
         }
       }),
-      { numRuns: 50 },
+      { numRuns: caseCount(50) },
     );
   });
 
@@ -115,7 +116,7 @@ describe('message codec', () => {
         }
         expect((decodedOrFault(altered) ?? []).filter(isIllFormed)).toEqual([]);
       }),
-      { numRuns: 2_000 },
+      { numRuns: caseCount(2_000) },
     );
   });
 
@@ -124,7 +125,7 @@ describe('message codec', () => {
       fc.property(fc.uint8Array({ maxLength: 64 }), (noise) => {
         expect((decodedOrFault(Buffer.from(noise)) ?? []).filter(isIllFormed)).toEqual([]);
       }),
-      { numRuns: 2_000 },
+      { numRuns: caseCount(2_000) },
     );
   });
 

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
+import { seedList } from '../../../../tools/services/seeds.mjs';
 import { nodeLogDisk, Wal } from '../index.ts';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { SqliteGroups } from './sqlite-groups.suite.ts';
@@ -34,7 +35,7 @@ function open(random: SeededRandom): { wal: Wal; sqlite: SqliteGroups } {
 }
 
 describe('write-ahead log compared with SQLite', () => {
-  test.each([1, 2, 3, 4])(
+  test.each(seedList('WAL_DIFFERENTIAL_SEEDS', { quick: 1, full: 4 }))(
     'has the same state after the same changes, flushes and restarts, seed %i',
     (seed) => {
       const random = new SeededRandom(seed);

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { JobTargets } from './job-targets.ts';
 import {
   alertmanagerUrlOf,
@@ -71,7 +72,7 @@ test('an edited file is refused or yields jobs that run', { timeout: 60_000 }, a
     if (findings.some(({ verdict }) => verdict === 'refused')) return;
     for (const job of jobs) accepted += new JobTargets(job).update([{ __address__: 'a:1' }]).targets.length;
   });
-  await fc.assert(property, { numRuns: 500, seed: 1 });
+  await fc.assert(property, { numRuns: caseCount(500), seed: 1 });
   expect(accepted).toBeGreaterThan(10);
 });
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
+import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { commonFields, consulTokenFields, urlsField } from './common-fields.ts';
 import { configFileFields, readConfigFile } from './config-file.ts';
 import { parseConfig } from './load-config.ts';
@@ -101,7 +102,7 @@ describe('a configuration file', () => {
       fc.asyncProperty(key, separator, noise, noise, async (...[name, colon, before, after]) => {
         expect(await load(`${name}${colon}${before}hunter2${after}\nhttps: maybe`)).not.toContain('hunter2');
       }),
-      { numRuns: 1_000, seed: 1 },
+      { numRuns: caseCount(1_000), seed: 1 },
     );
   }, 60_000);
 });

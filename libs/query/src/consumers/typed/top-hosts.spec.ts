@@ -1,7 +1,7 @@
 import { TopHostsRequest } from '@ringwatch/contracts';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { describe, expect, test } from 'vitest';
-import { seedList } from '../../../../../tools/services/seeds.mjs';
+import { caseCount, seedList } from '../../../../../tools/services/seeds.mjs';
 import { reportOf } from '../../query-bench.suite.ts';
 import { DAY, HOUR, minutely, TypedBench } from './typed-bench.suite.ts';
 
@@ -103,7 +103,7 @@ test.each(SEEDS)('pruning never changes a ranking (seed %d)', async (seed) => {
   }).flat();
   await Promise.all([summarised.store(reports), raw.store(reports)]);
   [summarised.pagesRead, raw.pagesRead] = [0, 0];
-  for (let round = 0; round < 80; round++) {
+  for (let round = 0; round < caseCount(80); round++) {
     const from = start + below(1_500);
     const request = {
       ...EMPTY,
