@@ -4,6 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { defineConfig, type TestProjectConfiguration, type ViteUserConfig } from 'vitest/config';
 import type { Reporter } from 'vitest/node';
 import { programTags } from './tools/services/program-tags.mjs';
+import { progressReporter } from './tools/test-run/progress-reporter.ts';
+import { PROGRESS_VARIABLE, readPassed } from './tools/test-run/progress.mjs';
 
 const conditions = ['@ringwatch/source'];
 const tempRoot = fileURLToPath(new URL('tools/temp-root.ts', import.meta.url));
@@ -25,6 +27,16 @@ const WAIT_TIMEOUT_MS = 15_000;
 
 /** The default reporter needs `Map.groupBy` to print a failure, which Node 20 lacks. */
 const CONSOLE_REPORTERS = 'groupBy' in Map ? ['default'] : [];
+
+/**
+ * Node loads the libraries' sources itself, because Vitest turns each use of an import into a call of a
+ * getter, which slows hot loops. Vitest still loads the folders `nest`, whose decorators Node cannot parse.
+ */
+const LIBRARY_SOURCE = /\/libs\/[^/]+\/src\/(?!nest\/).*(?<!\.spec|\.suite)\.ts$/;
+const TRANSFORM_FLAG = '--experimental-transform-types';
+const NATIVE_LIBRARIES = process.allowedNodeEnvironmentFlags.has(TRANSFORM_FLAG)
+  ? { execArgv: [TRANSFORM_FLAG, '--disable-warning=ExperimentalWarning'], server: { deps: { external: [LIBRARY_SOURCE] } } }
+  : {};
 
 /** Writes errors outside any test, such as a crashed worker, to `*.errors.txt` beside the JSON report. */
 function outsideTests(): Reporter {
@@ -54,7 +66,7 @@ function unitProjects(): TestProjectConfiguration[] {
     { extends: true, test: { name: 'isolated', include: isolated } },
     {
       extends: true,
-      test: { name: 'shared', include: ['**/*.spec.{ts,tsx}'], exclude: isolated, isolate: false },
+      test: { name: 'shared', include: ['**/*.spec.{ts,tsx}'], exclude: isolated, isolate: false, ...NATIVE_LIBRARIES },
     },
   ];
 }
@@ -72,7 +84,7 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
       resolve: { conditions },
       ssr: { resolve: { conditions, externalConditions: conditions } },
       test: {
-        ...(suite === 'unit' ? { projects: unitProjects() } : { include: [`**/*.${suite}.spec.ts`] }),
+        ...(suite === 'unit' ? { projects: unitProjects() } : { include: [`**/*.${suite}.spec.ts`], ...NATIVE_LIBRARIES }),
         exclude: [
           '**/node_modules/**',
           '**/dist/**',
@@ -80,9 +92,12 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
           '.*/**',
           ...(suite === 'unit' ? special : []),
           ...(isFull ? [] : ['**/*.full.*.spec.ts']),
+          ...readPassed().map(({ name }) => name),
         ],
+        // A Vitest or chaos run that a spec starts is no part of this run's progress.
+        env: { [PROGRESS_VARIABLE]: '' },
         tags: [FULL_TAG, ...(await programTags(process.cwd(), suite))],
-        reporters: [...CONSOLE_REPORTERS, 'json', outsideTests()],
+        reporters: [...CONSOLE_REPORTERS, 'json', outsideTests(), progressReporter(isFull)],
         outputFile: { json: `test-results/${suite}.json` },
         passWithNoTests: true,
         testTimeout: timeoutMs,

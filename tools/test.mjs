@@ -13,18 +13,21 @@ import { findProgram } from './services/find-program.mjs';
 import { startServices } from './services/index.mjs';
 import { neededPrograms, providePrograms } from './services/program-tags.mjs';
 import { BUILD, planStages } from './test-run/phases.mjs';
+import * as progress from './test-run/progress.mjs';
 import { readReport } from './test-run/report.mjs';
-import { selectScope } from './test-run/scope.mjs';
+import { listSubjects, selectScope, selectSubjects } from './test-run/scope.mjs';
 import { mergeResults, printSummary } from './test-run/summary.mjs';
 
-const USAGE = `usage: npm test -- [--affected BASE] [PHASE ...]
+const USAGE = `usage: npm test -- [--affected BASE | --subject NAME ...] [--resume] [PHASE ...]
 
 Runs what CI runs and ends in "N passed, N failed". Phases: static unit contracts simulation oldest-node e2e;
 default all. With --affected, only projects that differ from the commit BASE, and their dependents, are
-tested.
+tested. --subject selects a project or a folder of apps/e2e/src, and may be repeated. --resume omits what
+has passed since the last run without it.
 
 npm run test:full adds the slow specs, and the phases benches, mutants, reference and chaos.`;
 const EXIT_USAGE = 64;
+const WHOLE_STEP = 'step';
 
 const finished = [];
 let services;
@@ -34,6 +37,8 @@ function readArguments() {
     const flags = {
       full: { type: 'boolean' },
       affected: { type: 'string' },
+      subject: { type: 'string', multiple: true },
+      resume: { type: 'boolean' },
       help: { type: 'boolean', short: 'h' },
     };
     const { values, positionals } = parseArgs({ allowPositionals: true, options: flags });
@@ -72,11 +77,25 @@ async function runStep({ command, env, report }) {
   return result;
 }
 
+/** Runs the parts of a step that have not passed yet. The result also counts the other parts. */
+async function resumeStep(step) {
+  const file = progress.progressFile(progressFolder, step.command);
+  const parts = progress.readPassed(file);
+  const whole = parts.find(({ name }) => name === WHOLE_STEP);
+  if (whole !== undefined) return whole;
+  const variables = step.hasParts ? { [progress.PROGRESS_VARIABLE]: file } : {};
+  const rest = await runStep({ ...step, env: { ...step.env, ...variables } });
+  const result = step.report === undefined ? rest : mergeResults([...parts, rest]);
+  const { passed, skipped, failures } = result;
+  if (failures.length === 0) progress.recordPassed({ name: WHOLE_STEP, passed, skipped }, file);
+  return result;
+}
+
 async function runPhase({ steps, program }) {
   if (program !== undefined && (await findProgram(program)).reason !== undefined)
     return [{ skipped: steps.length }];
   const results = [];
-  for (const step of steps) results.push(await runStep(step));
+  for (const step of steps) results.push(await resumeStep(step));
   return results;
 }
 
@@ -105,19 +124,32 @@ async function preparePrograms(phases) {
   return [process.env.CI === 'true' ? { failures: reasons } : { skipReasons: reasons }];
 }
 
+function readScope({ affected, subject: subjects }) {
+  if (subjects === undefined) return selectScope(affected);
+  if (affected !== undefined) refuse('cannot combine --affected with --subject: pass one of them');
+  const known = listSubjects();
+  const wrong = subjects.filter((name) => !known.includes(name));
+  if (wrong.length > 0) refuse(`unknown subject ${wrong.join(', ')}: expected one of ${known.join(', ')}`);
+  return selectSubjects(subjects);
+}
+
 const { options, wanted } = readArguments();
 process.chdir(dirname(import.meta.dirname));
 // Nx sets FORCE_COLOR. With both variables, every child process would print a warning.
 delete process.env.NO_COLOR;
 if (options.full) process.env.FULL_TESTS = 'true';
-const stages = planStages(selectScope(options.affected), options.full);
+const stages = planStages(readScope(options), options.full);
 const unknown = wanted.filter((name) => !stages.flat(2).some((phase) => phase.name === name));
 if (unknown.length > 0) refuse(`unknown phase ${unknown.join(', ')}`);
 const isWanted = ({ name, steps }) => steps.length > 0 && (wanted.length === 0 || wanted.includes(name));
+const progressFolder = `test-results/progress-${process.env.FULL_TESTS === 'true' ? 'full' : 'quick'}`;
+if (!options.resume) progress.resetProgress(progressFolder);
+else if (!progress.canResume(progressFolder))
+  refuse('cannot resume: no earlier run tested the current sources; run without --resume');
 
 try {
   await Promise.all([
-    runLane([BUILD]),
+    record(BUILD.name, () => Promise.all(BUILD.steps.map(runStep))),
     record('programs', () => preparePrograms(stages.flat(2).filter(isWanted))),
   ]);
   for (const lanes of stages) await Promise.all(lanes.map((lane) => runLane(lane.filter(isWanted))));

@@ -30,10 +30,11 @@ function addSpec(project: string, ...lines: string[]): void {
   );
 }
 
-/** Runs a phase with only `node` on PATH. */
-function runTests(phase: string, variables = {}): { status: number | null; lines: string[] } {
-  const env = { PATH: join(workspace, 'bin'), TMPDIR: tmpdir(), ...variables };
-  const { status, stdout } = spawnSync('node', ['tools/test.mjs', phase], {
+/** Runs the command line `words` with only `node` on PATH. */
+function runTests(words: string, variables = {}): { status: number | null; lines: string[] } {
+  const { NODE_COMPILE_CACHE } = process.env;
+  const env = { PATH: join(workspace, 'bin'), TMPDIR: tmpdir(), NODE_COMPILE_CACHE, ...variables };
+  const { status, stdout } = spawnSync('node', ['tools/test.mjs', ...words.split(' ')], {
     cwd: workspace,
     env,
     encoding: 'utf8',
@@ -63,6 +64,59 @@ test('a suite that ends without a report fails the run, even after a run that pa
   const { status, lines } = runTests('contracts');
   expect(status).toBe(1);
   expect(lines.at(-1)).toBe('1 passed, 1 failed');
+});
+
+describe('--resume', () => {
+  const FS = "import { appendFileSync, existsSync, readFileSync, readdirSync } from 'node:fs';";
+
+  test('omits the files that passed before an interruption, and counts their tests', () => {
+    addSpec('a', FS, "appendFileSync('attempts', 'once');", PASSES, "test.skip('is skipped', () => {});");
+    addSpec(
+      'b',
+      FS,
+      "test('interrupts the first run', async ({ expect }) => {",
+      "  if (existsSync('interrupted')) return;",
+      "  appendFileSync('interrupted', '');",
+      "  const read = (name) => readFileSync('test-results/progress-full/' + name);",
+      "  const readAll = () => readdirSync('test-results/progress-full').map(read).join();",
+      "  await expect.poll(readAll).toContain('libs/a');",
+      "  for (const pid of [process.ppid, process.pid]) process.kill(pid, 'SIGKILL');",
+      '});',
+    );
+    expect(runTests('--full contracts').status).toBe(1);
+    const summary = ['1 skipped', '3 passed, 0 failed'];
+    expect(runTests('--full --resume contracts').lines.slice(-2)).toEqual(summary);
+    expect(runTests('--full --resume contracts').lines.slice(-2)).toEqual(summary);
+    expect(readFileSync(join(workspace, 'attempts'), 'utf8')).toBe('once');
+  });
+
+  test.for([
+    ['a failed test', "test('fails', () => Promise.reject(new Error('failed')));"],
+    ['an error outside a test', "test('leaks', () => void Promise.reject(new Error('leaked')));"],
+  ] as const)('does not hide %s', { tags: ['full'] }, ([, line]) => {
+    addSpec('a', line, PASSES);
+    expect(runTests('contracts').status).toBe(1);
+    expect(runTests('--resume contracts').status).toBe(1);
+  });
+
+  test('is refused after a source has changed', { tags: ['full'] }, () => {
+    const withGit = { PATH: process.env['PATH'] };
+    spawnSync('git', ['init'], { cwd: workspace });
+    writeFileSync(join(workspace, '.gitignore'), 'bin\nnode_modules\ntest-results\n');
+    addSpec('a', PASSES);
+    runTests('contracts', withGit);
+    expect(runTests('--resume contracts', withGit).status).toBe(0);
+    writeFileSync(join(workspace, 'libs/a/one.contract.spec.ts'), '');
+    expect(runTests('--resume contracts', withGit).status).toBe(64);
+  });
+});
+
+test('--subject runs only the named project, and refuses an unknown name', () => {
+  cpSync(join(root, 'apps/e2e/package.json'), join(workspace, 'apps/e2e/package.json'));
+  addSpec('a', PASSES);
+  addSpec('b', "throw new Error('b is broken');");
+  expect(runTests('--full --subject a contracts e2e chaos').lines.at(-1)).toBe('2 passed, 0 failed');
+  expect(runTests('--subject c').status).toBe(64);
 });
 
 describe('a missing program', () => {

@@ -1,6 +1,6 @@
 // The phases of `npm test`. A phase has a `name` and `steps`, and is skipped if its `program` is unavailable.
 // A step has a `command`, and may add variables in `env`. A Vitest step also has a `suite`, the `folders` of
-// its specs, and the path of its `report`.
+// its specs, and the path of its `report`. A step that `hasParts` records its own progress (progress.mjs).
 import { availableParallelism } from 'node:os';
 import { GO_TOOL_ENV } from '../go-tools.mjs';
 import { CATALOG } from '../services/catalog.mjs';
@@ -35,17 +35,18 @@ const BENCHES = [
 export const BUILD = commandPhase('build', ['node', 'tools/build.mjs']);
 
 /** Returns stages, which run in sequence. A stage has lanes of phases, and its lanes run concurrently. */
-export function planStages({ nxScope, folders, e2eFolders }, isFull) {
+export function planStages({ nxScope, folders, e2eFolders, subjects }, isFull) {
   const nx = (...targets) => ['nx', ...nxScope, '-t', ...targets, ...NX_FLAGS];
   const unit = { name: 'unit', steps: vitestSteps('unit', folders) };
   const contracts = { name: 'contracts', steps: vitestSteps('contract', folders) };
   const simulation = { name: 'simulation', steps: vitestSteps('simulation', folders) };
   const benches = BENCHES.map((args) => ['node', 'tools/bench.mjs', '--no-build', ...args.split(' ')]);
+  const mutants = folders.length === 0 ? [] : [nx('mutants', 'soak-mutants')];
   const fullOnly = [
-    commandPhase('benches', ...benches),
-    commandPhase('mutants', nx('mutants', 'soak-mutants')),
-    commandPhase('reference', ['nx', 'run', 'e2e:reference', '--excludeTaskDependencies']),
-    commandPhase('chaos', ['nx', 'run', 'e2e:chaos', '--excludeTaskDependencies']),
+    commandPhase('benches', ...(subjects === undefined ? benches : [])),
+    commandPhase('mutants', ...mutants),
+    trialPhase('reference', subjects),
+    trialPhase('chaos', subjects),
   ];
   return [
     [[{ name: 'static', steps: [{ command: ['nx', 'run', 'tools:lint-all'] }, ...typeCheckSteps(folders)] }]],
@@ -68,6 +69,12 @@ function typeCheckSteps(folders) {
   return folders.length === 0 ? [] : [{ command: ['tsc', '-b', ...folders], env: GO_TOOL_ENV }];
 }
 
+/** A long trial belongs to the subject of the same name. */
+function trialPhase(name, subjects = [name]) {
+  const command = ['nx', 'run', `e2e:${name}`, '--excludeTaskDependencies'];
+  return { name, steps: subjects.includes(name) ? [{ command, hasParts: name === 'chaos' }] : [] };
+}
+
 function oldestNodePhase(folders, isFull) {
   const selected = OLDEST_NODE_FOLDERS.filter((folder) => folders.includes(folder));
   const flags = isFull ? [] : [`--exclude=${REDIS_DEPLOYMENT_SPECS}`];
@@ -81,7 +88,8 @@ function vitestSteps(suite, folders, node = 'node', extraFlags = []) {
   const report = `test-results/${suite}.${node}.json`;
   const flags = [`--mode=${suite}`, `--maxWorkers=${WORKERS[suite]}`, `--outputFile.json=${report}`];
   const filters = folders.map((folder) => `${folder}/`);
-  return [{ suite, folders, report, command: [node, VITEST, 'run', ...flags, ...extraFlags, ...filters] }];
+  const command = [node, VITEST, 'run', ...flags, ...extraFlags, ...filters];
+  return [{ suite, folders, report, command, hasParts: true }];
 }
 
 /** All subjects share one Vitest run, which overlaps their waiting times. */
@@ -89,5 +97,5 @@ function e2eSteps(e2eFolders) {
   if (e2eFolders.length === 0) return [];
   const command = ['nx', 'run', 'e2e:e2e', ...NX_FLAGS, '--', ...e2eFolders.map((folder) => `${folder}/`)];
   const folders = e2eFolders.map((folder) => `apps/e2e/${folder}`);
-  return [{ suite: 'e2e', folders, report: 'apps/e2e/test-results/e2e.json', command }];
+  return [{ suite: 'e2e', folders, report: 'apps/e2e/test-results/e2e.json', command, hasParts: true }];
 }

@@ -2,12 +2,11 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { basename } from 'node:path';
-import { affectedSubjects } from '../e2e-subjects.mjs';
+import { affectedSubjects, e2eSubjects } from '../e2e-subjects.mjs';
 
 /** Returns all projects, or the projects that differ from the commit `base` and their dependents. */
 export function selectScope(base) {
-  const projects = ['libs', 'apps'].flatMap((group) => readdirSync(group).map((name) => `${group}/${name}`));
-  const folders = [...projects, 'tools'];
+  const folders = listProjectFolders();
   if (base === undefined) return { nxScope: ['run-many'], folders, e2eFolders: ['src'] };
   const affected = JSON.parse(read('nx', 'show', 'projects', '--affected', `--base=${base}`, '--json'));
   const changed =
@@ -17,6 +16,28 @@ export function selectScope(base) {
     folders: folders.filter((folder) => affected.includes(basename(folder))),
     e2eFolders: affectedSubjects(affected, changed.split('\n')).map((subject) => `src/${subject}`),
   };
+}
+
+/** A subject is a project or a subject of the system tests. Some names, such as `query`, are both. */
+export function listSubjects() {
+  const projects = listProjectFolders().map((folder) => basename(folder));
+  return [...new Set([...projects, ...e2eSubjects().keys()])].toSorted();
+}
+
+export function selectSubjects(subjects) {
+  const folders = listProjectFolders().filter((folder) => subjects.includes(basename(folder)));
+  const projects = folders.map((folder) => basename(folder));
+  return {
+    subjects,
+    nxScope: ['run-many', `--projects=${projects.join(',')}`],
+    folders,
+    e2eFolders: subjects.filter((name) => e2eSubjects().has(name)).map((name) => `src/${name}`),
+  };
+}
+
+function listProjectFolders() {
+  const projects = ['libs', 'apps'].flatMap((group) => readdirSync(group).map((name) => `${group}/${name}`));
+  return [...projects, 'tools'];
 }
 
 function read(program, ...args) {

@@ -14,6 +14,7 @@
 import { argv, exit, getuid, stdout } from 'node:process';
 import { parseArgs } from 'node:util';
 import { SeededRandom } from '@ringwatch/kernel/fake';
+import { readPassed, recordPassed } from '../../../../tools/test-run/progress.mjs';
 import { guardAll } from '../certified.ts';
 import { turnOffSelfReports } from '../system.ts';
 import { clusterFullDisk, damagedLog } from './cluster-disks.ts';
@@ -167,6 +168,8 @@ async function attempt(name: string, store: StoreKind): Promise<void> {
   const say = (line: string): void => void stdout.write(`${name}, ${store}: ${line}\n`);
   if (scenario.needsRoot === true && getuid?.() !== 0) return say('skipped: only root can mount a disk');
   if (values.guarded && scenario.unguarded !== undefined) return say(`skipped: ${scenario.unguarded}`);
+  const part = `${name}, ${store}`;
+  if (readPassed().some((passed) => passed.name === part)) return say('passed before the run was resumed');
   const rounds = Number(values.rounds ?? (values.short ? 1 : scenario.rounds));
   let trial: Trial | undefined;
   let isFailed = false;
@@ -189,4 +192,5 @@ async function attempt(name: string, store: StoreKind): Promise<void> {
   }
   await trial?.end(isFailed);
   running = undefined;
+  if (!isFailed) recordPassed({ name: part, passed: 1 });
 }
