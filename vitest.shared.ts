@@ -2,10 +2,9 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type TestProjectConfiguration, type ViteUserConfig } from 'vitest/config';
-import type { Reporter } from 'vitest/node';
+import type { Reporter, Vitest } from 'vitest/node';
 import { programTags } from './tools/services/program-tags.mjs';
-import { progressReporter } from './tools/test-run/progress-reporter.ts';
-import { PROGRESS_VARIABLE, readPassed } from './tools/test-run/progress.mjs';
+import { discardPassed, PROGRESS_VARIABLE, readPassed, recordPassed } from './tools/services/test-progress.mjs';
 
 const conditions = ['@ringwatch/source'];
 const tempRoot = fileURLToPath(new URL('tools/temp-root.ts', import.meta.url));
@@ -35,7 +34,10 @@ const CONSOLE_REPORTERS = 'groupBy' in Map ? ['default'] : [];
 const LIBRARY_SOURCE = /\/libs\/[^/]+\/src\/(?!nest\/).*(?<!\.spec|\.suite)\.ts$/;
 const TRANSFORM_FLAG = '--experimental-transform-types';
 const NATIVE_LIBRARIES = process.allowedNodeEnvironmentFlags.has(TRANSFORM_FLAG)
-  ? { execArgv: [TRANSFORM_FLAG, '--disable-warning=ExperimentalWarning'], server: { deps: { external: [LIBRARY_SOURCE] } } }
+  ? {
+      execArgv: [TRANSFORM_FLAG, '--disable-warning=ExperimentalWarning'],
+      server: { deps: { external: [LIBRARY_SOURCE] } },
+    }
   : {};
 
 /** Writes errors outside any test, such as a crashed worker, to `*.errors.txt` beside the JSON report. */
@@ -57,6 +59,38 @@ function outsideTests(): Reporter {
 }
 
 /**
+ * Records each spec file that passes. An error outside a test may come from any file, so it discards the
+ * progress of the whole suite.
+ */
+function progressReporter(): Reporter {
+  let vitest: Vitest;
+  let isCancelled = false;
+  return {
+    onInit(instance) {
+      vitest = instance;
+    },
+    onTestRunStart() {
+      // A cancelled run reports the remaining tests of a file as skipped.
+      vitest.onCancel(() => {
+        isCancelled = true;
+      });
+    },
+    onTestModuleEnd(module) {
+      if (vitest.state.getUnhandledErrors().length > 0) return discardPassed();
+      if (isCancelled || module.state() !== 'passed') return;
+      const passed = [...module.children.allTests('passed')];
+      const skipped = [...module.children.allTests('skipped')].filter(
+        ({ tags }) => isFull || !tags.includes('full'),
+      );
+      recordPassed({ name: module.relativeModuleId, passed: passed.length, skipped: skipped.length });
+    },
+    onTestRunEnd(_modules, errors) {
+      if (errors.length > 0) discardPassed();
+    },
+  };
+}
+
+/**
  * Unit specs share their worker's modules, because loading them per spec costs a third of the run time. A
  * spec that mocks modules, or changes or measures the whole process, gets its own process.
  */
@@ -66,7 +100,13 @@ function unitProjects(): TestProjectConfiguration[] {
     { extends: true, test: { name: 'isolated', include: isolated } },
     {
       extends: true,
-      test: { name: 'shared', include: ['**/*.spec.{ts,tsx}'], exclude: isolated, isolate: false, ...NATIVE_LIBRARIES },
+      test: {
+        name: 'shared',
+        include: ['**/*.spec.{ts,tsx}'],
+        exclude: isolated,
+        isolate: false,
+        ...NATIVE_LIBRARIES,
+      },
     },
   ];
 }
@@ -84,7 +124,10 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
       resolve: { conditions },
       ssr: { resolve: { conditions, externalConditions: conditions } },
       test: {
-        ...(suite === 'unit' ? { projects: unitProjects() } : { include: [`**/*.${suite}.spec.ts`], ...NATIVE_LIBRARIES }),
+        ...(suite === 'unit'
+          ? { projects: unitProjects() }
+          : { include: [`**/*.${suite}.spec.ts`] }),
+...(suite === 'simulation' ? NATIVE_LIBRARIES : {}),
         exclude: [
           '**/node_modules/**',
           '**/dist/**',
@@ -97,7 +140,7 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
         // A Vitest or chaos run that a spec starts is no part of this run's progress.
         env: { [PROGRESS_VARIABLE]: '' },
         tags: [FULL_TAG, ...(await programTags(process.cwd(), suite))],
-        reporters: [...CONSOLE_REPORTERS, 'json', outsideTests(), progressReporter(isFull)],
+        reporters: [...CONSOLE_REPORTERS, 'json', outsideTests(), progressReporter()],
         outputFile: { json: `test-results/${suite}.json` },
         passWithNoTests: true,
         testTimeout: timeoutMs,

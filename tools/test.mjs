@@ -13,7 +13,7 @@ import { findProgram } from './services/find-program.mjs';
 import { startServices } from './services/index.mjs';
 import { neededPrograms, providePrograms } from './services/program-tags.mjs';
 import { BUILD, planStages } from './test-run/phases.mjs';
-import * as progress from './test-run/progress.mjs';
+import * as progress from './services/test-progress.mjs';
 import { readReport } from './test-run/report.mjs';
 import { listSubjects, selectScope, selectSubjects } from './test-run/scope.mjs';
 import { mergeResults, printSummary } from './test-run/summary.mjs';

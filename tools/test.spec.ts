@@ -32,8 +32,7 @@ function addSpec(project: string, ...lines: string[]): void {
 
 /** Runs the command line `words` with only `node` on PATH. */
 function runTests(words: string, variables = {}): { status: number | null; lines: string[] } {
-  const { NODE_COMPILE_CACHE } = process.env;
-  const env = { PATH: join(workspace, 'bin'), TMPDIR: tmpdir(), NODE_COMPILE_CACHE, ...variables };
+  const env = { PATH: join(workspace, 'bin'), TMPDIR: tmpdir(), ...variables };
   const { status, stdout } = spawnSync('node', ['tools/test.mjs', ...words.split(' ')], {
     cwd: workspace,
     env,

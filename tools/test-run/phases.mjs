@@ -1,6 +1,6 @@
 // The phases of `npm test`. A phase has a `name` and `steps`, and is skipped if its `program` is unavailable.
 // A step has a `command`, and may add variables in `env`. A Vitest step also has a `suite`, the `folders` of
-// its specs, and the path of its `report`. A step that `hasParts` records its own progress (progress.mjs).
+// its specs, and the path of its `report`. A step that `hasParts` records its own progress for `--resume`.
 import { availableParallelism } from 'node:os';
 import { GO_TOOL_ENV } from '../go-tools.mjs';
 import { CATALOG } from '../services/catalog.mjs';

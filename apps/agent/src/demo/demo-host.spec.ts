@@ -42,8 +42,10 @@ describe('a synthetic host', () => {
       for (let i = 0; i < 500; i++) {
         const values = host.advance(1);
         const entries = [...values];
-      expect(entries.filter(([, value]) => !Number.isFinite(value))).toEqual([]);
-      expect(entries.filter(([key, value]) => isCounter(key) && value < (before.get(key) ?? 0))).toEqual([]);
+        expect(entries.filter(([, value]) => !Number.isFinite(value))).toEqual([]);
+        expect(entries.filter(([key, value]) => isCounter(key) && value < (before.get(key) ?? 0))).toEqual(
+          [],
+        );
         before = values;
       }
       const cpuSeconds = [...before]

@@ -79,40 +79,49 @@ afterAll(async () => {
   webhook.close();
 });
 
-test('a successor keeps a firing alert firing, and completes the `for` of a pending alert', FULL, async () => {
-  const rule = { expression: 'temperature > 80', severity: 'warning' };
-  await configure(sync, 'alert-rules/Hot', rule);
-  await configure(sync, 'alert-rules/StillHot', { ...rule, forMs: FOR_MS });
-  const first = cluster.brokers[0] as ChildApp;
-  const hotSince = await activeAtOf(first, 'Hot', 'firing');
-  const pendingSince = await activeAtOf(first, 'StillHot', 'pending');
-  await expect.poll(() => receivedOf('Hot').length, WAIT).toBe(1);
-  const own = await Promise.all(cluster.brokers.map((broker) => ruleAt(broker, 'Hot', { isLocal: true })));
-  const leader = own.findIndex(({ health }) => health === 'ok');
-  expect(own.filter(({ health }) => health === 'ok')).toHaveLength(1);
-  expect(receivedOf('StillHot')).toEqual([]);
+test(
+  'a successor keeps a firing alert firing, and completes the `for` of a pending alert',
+  FULL,
+  async () => {
+    const rule = { expression: 'temperature > 80', severity: 'warning' };
+    await configure(sync, 'alert-rules/Hot', rule);
+    await configure(sync, 'alert-rules/StillHot', { ...rule, forMs: FOR_MS });
+    const first = cluster.brokers[0] as ChildApp;
+    const hotSince = await activeAtOf(first, 'Hot', 'firing');
+    const pendingSince = await activeAtOf(first, 'StillHot', 'pending');
+    await expect.poll(() => receivedOf('Hot').length, WAIT).toBe(1);
+    const own = await Promise.all(cluster.brokers.map((broker) => ruleAt(broker, 'Hot', { isLocal: true })));
+    const leader = own.findIndex(({ health }) => health === 'ok');
+    expect(own.filter(({ health }) => health === 'ok')).toHaveLength(1);
+    expect(receivedOf('StillHot')).toEqual([]);
 
-  await cluster.brokers[leader]?.kill();
-  const survivor = cluster.brokers[(leader + 1) % 3] as ChildApp;
-  expect(await ruleAt(survivor, 'Hot')).toMatchObject({ alerts: [{ state: 'firing', activeAt: hotSince }] });
-  expect(await activeAtOf(survivor, 'StillHot', 'firing')).toBe(pendingSince);
-  expect(await activeAtOf(survivor, 'Hot', 'firing')).toBe(hotSince);
-  await expect.poll(() => receivedOf('StillHot').length, WAIT).toBeGreaterThan(0);
-  const states = new Set(receivedOf('Hot').map(({ status, startsAt }) => `${status} ${startsAt}`));
-  expect([...states]).toEqual([`firing ${hotSince}`]);
-  expect((await ruleAt(survivor, 'Hot', { onlyHosts: { patterns: ['web-*'] } })).alerts).toHaveLength(1);
-  expect((await ruleAt(survivor, 'Hot', { onlyHosts: { patterns: ['db-*'] } })).alerts).toEqual([]);
+    await cluster.brokers[leader]?.kill();
+    const survivor = cluster.brokers[(leader + 1) % 3] as ChildApp;
+    expect(await ruleAt(survivor, 'Hot')).toMatchObject({
+      alerts: [{ state: 'firing', activeAt: hotSince }],
+    });
+    expect(await activeAtOf(survivor, 'StillHot', 'firing')).toBe(pendingSince);
+    expect(await activeAtOf(survivor, 'Hot', 'firing')).toBe(hotSince);
+    await expect.poll(() => receivedOf('StillHot').length, WAIT).toBeGreaterThan(0);
+    const states = new Set(receivedOf('Hot').map(({ status, startsAt }) => `${status} ${startsAt}`));
+    expect([...states]).toEqual([`firing ${hotSince}`]);
+    expect((await ruleAt(survivor, 'Hot', { onlyHosts: { patterns: ['web-*'] } })).alerts).toHaveLength(1);
+    expect((await ruleAt(survivor, 'Hot', { onlyHosts: { patterns: ['db-*'] } })).alerts).toEqual([]);
 
-  await Promise.all(cluster.brokers.filter((_, i) => i !== leader).map((broker) => broker.kill()));
-  const [restarted] = await Promise.all(cluster.brokers.map((_, i) => cluster.restart(i)));
-  expect(await activeAtOf(restarted as ChildApp, 'Hot', 'firing')).toBe(hotSince);
-  expect([...receivedOf('Hot'), ...receivedOf('StillHot')].map(({ status }) => status)).not.toContain(
-    'resolved',
-  );
-});
+    await Promise.all(cluster.brokers.filter((_, i) => i !== leader).map((broker) => broker.kill()));
+    const [restarted] = await Promise.all(cluster.brokers.map((_, i) => cluster.restart(i)));
+    expect(await activeAtOf(restarted as ChildApp, 'Hot', 'firing')).toBe(hotSince);
+    expect([...receivedOf('Hot'), ...receivedOf('StillHot')].map(({ status }) => status)).not.toContain(
+      'resolved',
+    );
+  },
+);
 
 test('a firing alert keeps its start and is not resolved when the evaluating broker is killed', async () => {
-  await configure(sync, 'alert-rules/Warm', { expression: 'max_over_time(temperature[1h]) > 50', severity: 'warning' });
+  await configure(sync, 'alert-rules/Warm', {
+    expression: 'max_over_time(temperature[1h]) > 50',
+    severity: 'warning',
+  });
   await expect.poll(() => receivedOf('Warm').length, WAIT).toBeGreaterThan(0);
   const since = await activeAtOf(cluster.brokers[0] as ChildApp, 'Warm', 'firing');
   const leader = await vi.waitFor(async () => {

@@ -14,7 +14,7 @@
 import { argv, exit, getuid, stdout } from 'node:process';
 import { parseArgs } from 'node:util';
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import { readPassed, recordPassed } from '../../../../tools/test-run/progress.mjs';
+import { readPassed, recordPassed } from '../../../../tools/services/test-progress.mjs';
 import { guardAll } from '../certified.ts';
 import { turnOffSelfReports } from '../system.ts';
 import { clusterFullDisk, damagedLog } from './cluster-disks.ts';

@@ -1,7 +1,6 @@
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { Totals } from '@ringwatch/top-k/internal';
 import { expect, test } from 'vitest';
-import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { emptySeries, type StepSeries } from '../engine/evaluation.ts';
 import { REDUCERS } from '../engine/reductions.ts';
 import { NO_LABELS } from '../labels.ts';
@@ -39,7 +38,7 @@ test.each(['sum', 'avg', 'min', 'max'] as const)(
   'a %s that is unique equals that of one broker',
   (operator) => {
     const outcomes = { unique: 0, different: 0, wrongSeeds: [] as number[] };
-    for (let seed = 1; seed <= caseCount(10_000); seed++) {
+    for (let seed = 1; seed <= 10_000; seed++) {
       const random = new SeededRandom(seed);
       const values = Array.from({ length: 2 + (seed % 9) }, () =>
         seed % 4 === 0 ? pick(SPECIAL, random) : pick([1, 1, -1], random) * 2 ** pick(EXPONENTS, random),
