@@ -4,7 +4,12 @@ import { fileURLToPath } from 'node:url';
 import { defineConfig, type TestProjectConfiguration, type ViteUserConfig } from 'vitest/config';
 import type { Reporter, Vitest } from 'vitest/node';
 import { programTags } from './tools/services/program-tags.mjs';
-import { discardPassed, PROGRESS_VARIABLE, readPassed, recordPassed } from './tools/services/test-progress.mjs';
+import {
+  discardPassed,
+  PROGRESS_VARIABLE,
+  readPassed,
+  recordPassed,
+} from './tools/services/test-progress.mjs';
 
 const conditions = ['@ringwatch/source'];
 const tempRoot = fileURLToPath(new URL('tools/temp-root.ts', import.meta.url));
@@ -124,10 +129,8 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
       resolve: { conditions },
       ssr: { resolve: { conditions, externalConditions: conditions } },
       test: {
-        ...(suite === 'unit'
-          ? { projects: unitProjects() }
-          : { include: [`**/*.${suite}.spec.ts`] }),
-...(suite === 'simulation' ? NATIVE_LIBRARIES : {}),
+        ...(suite === 'unit' ? { projects: unitProjects() } : { include: [`**/*.${suite}.spec.ts`] }),
+        ...(suite === 'simulation' ? NATIVE_LIBRARIES : {}),
         exclude: [
           '**/node_modules/**',
           '**/dist/**',

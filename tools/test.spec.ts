@@ -111,7 +111,7 @@ describe('--resume', () => {
 });
 
 test('--subject runs only the named project, and refuses an unknown name', () => {
-  cpSync(join(root, 'apps/e2e/package.json'), join(workspace, 'apps/e2e/package.json'));
+  mkdirSync(join(workspace, 'apps/e2e/src'), { recursive: true });
   addSpec('a', PASSES);
   addSpec('b', "throw new Error('b is broken');");
   expect(runTests('--full --subject a contracts e2e chaos').lines.at(-1)).toBe('2 passed, 0 failed');

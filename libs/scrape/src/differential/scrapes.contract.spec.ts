@@ -117,7 +117,10 @@ async function startComparison(seed: number, run = runOurs): Promise<() => Promi
     ...patternCases(address, choose),
   ];
   const jobs = cases.map(({ job }, i) => ({ job_name: `case-${i}`, ...job }));
-  const configuration = JSON.stringify({ global: { scrape_interval: SCRAPE_INTERVAL }, scrape_configs: jobs });
+  const configuration = JSON.stringify({
+    global: { scrape_interval: SCRAPE_INTERVAL },
+    scrape_configs: jobs,
+  });
   const theirs = await runPrometheus(configuration);
   const ours = await run(configuration);
 
