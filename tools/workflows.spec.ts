@@ -39,7 +39,8 @@ test('both workflows fetch the conformance data before they test', () => {
 });
 
 test('the scheduled workflow runs every phase of the full suite once', () => {
-  const stages: { name: string }[][][] = planStages({ nxScope: [], folders: [], e2eFolders: [] }, true);
+  const scope = { nxScope: [], folders: [], e2eFolders: [], subjects: undefined };
+  const stages: { name: string }[][][] = planStages(scope, true);
   const phases = stages.flat(2).map(({ name }) => name);
   const scheduled = full.strategy?.matrix.phases.flatMap((part) => part.split(' '));
   expect(scheduled?.toSorted()).toEqual(phases.toSorted());

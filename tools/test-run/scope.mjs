@@ -21,7 +21,7 @@ export function selectScope(base) {
 /** A subject is a project or a subject of the system tests. Some names, such as `query`, are both. */
 export function listSubjects() {
   const projects = listProjectFolders().map((folder) => basename(folder));
-  return [...new Set([...projects, ...e2eSubjects().keys()])].toSorted();
+  return [...new Set([...projects, ...e2eSubjects().keys()])].toSorted((a, b) => a.localeCompare(b));
 }
 
 export function selectSubjects(subjects) {
