@@ -51,7 +51,7 @@ import { scaleFullDisk } from './scale-full-disk.ts';
 import { scaleOut, scaleUpgrade } from './scale.ts';
 import { within, type Scenario } from './scenario.ts';
 import { deadCluster, routeChange, storeMove } from './storage-routes.ts';
-import { upgrade } from './upgrade.ts';
+import { olderUpgrade, upgrade } from './upgrade.ts';
 import { Trial, type StoreKind } from './trial.ts';
 
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
@@ -73,6 +73,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   renewal,
   'cluster-redis-outage': clusterRedisOutage,
   upgrade,
+  'older-upgrade': olderUpgrade,
   'rolling-restart': rollingRestart,
   resize,
   'scale-out': scaleOut,

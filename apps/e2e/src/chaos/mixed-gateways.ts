@@ -30,13 +30,13 @@ export async function startMixedGateways(
   return urls;
 }
 
-/** The old gateway lacks the transport, so each broker's one connection is that of the new gateway. */
-export async function waitForFramedTransport(brokers: readonly ChildApp[]): Promise<void> {
+/** Waits until each broker has a connection from each of the gateways that have the transport. */
+export async function waitForFramedTransport(brokers: readonly ChildApp[], gateways: number): Promise<void> {
   for (const { http } of brokers) {
     const isConnected = async (): Promise<boolean> => {
       const [connections] = await scrape(http, 'ringwatch_framed_connections');
-      return connections === 1;
+      return connections === gateways;
     };
-    await until(`one framed connection to ${http}`, isConnected, { timeoutMs: FRAMED_WITHIN_MS });
+    await until(`${gateways} framed connections to ${http}`, isConnected, { timeoutMs: FRAMED_WITHIN_MS });
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Two rolling upgrades from the last release, during which clients must see no failure: one at the full
+ * Two rolling upgrades from an earlier release, during which clients must see no failure: one at the full
  * report rate, and one with a gateway of that release and a current gateway.
  */
 import { execFileSync } from 'node:child_process';
@@ -20,8 +20,18 @@ import { NumberedWrites } from './numbered-writes.ts';
 import type { Scenario } from './scenario.ts';
 import type { Trial } from './trial.ts';
 
-const RELEASE = '0eb16cb';
-const RELEASE_CLUSTER_VERSION = 7;
+interface Release {
+  readonly commit: string;
+  readonly clusterVersion: number;
+  readonly hasFramedTransport: boolean;
+}
+
+/** A release with the paths of its programs. */
+interface BuiltRelease extends Release {
+  readonly brokerMain: string;
+  readonly gatewayMain: string;
+}
+
 const BROKERS = 3;
 /**
  * The report rate of the upgrade with gateways. A saturated broker of the release resumes one read per
@@ -32,30 +42,33 @@ const WITH_GATEWAYS_PER_SECOND = 1_000;
 const TOLD_WITHIN_MS = 30_000;
 const POLL_MS = 100;
 
-export const upgrade: Scenario = {
-  rounds: 1,
-  stores: ['embedded'],
-  async run(trial) {
-    trial.say(`building release ${RELEASE}`);
-    const checkout = join(trial.folder, 'before');
-    const brokerMain = buildBroker(RELEASE, checkout);
-    const gatewayMain = bundleApp(checkout, 'visualization-gateway');
-    await upgradeAtFullRate(trial, brokerMain);
-    await stopAll();
-    await upgradeWithGateways(trial, brokerMain, gatewayMain);
-  },
-};
+export const upgrade = upgradeFrom({ commit: '00242430', clusterVersion: 8, hasFramedTransport: true });
+export const olderUpgrade = upgradeFrom({ commit: '0eb16cb', clusterVersion: 7, hasFramedTransport: false });
 
-async function upgradeAtFullRate(trial: Trial, brokerMain: string): Promise<void> {
+function upgradeFrom(release: Release): Scenario {
+  const run = async (trial: Trial): Promise<void> => {
+    trial.say(`building release ${release.commit}`);
+    const checkout = join(trial.folder, 'before');
+    const brokerMain = buildBroker(release.commit, checkout);
+    const built = { ...release, brokerMain, gatewayMain: bundleApp(checkout, 'visualization-gateway') };
+    await upgradeAtFullRate(trial, built);
+    await stopAll();
+    await upgradeWithGateways(trial, built);
+  };
+  return { rounds: 1, stores: ['embedded'], run };
+}
+
+async function upgradeAtFullRate(trial: Trial, { brokerMain, clusterVersion }: BuiltRelease): Promise<void> {
   const cluster = await startRelease(join(trial.folder, 'full-rate'), brokerMain);
   const clients = await loadOf(cluster.brokers, trial.scaled(CLIENTS_PER_SECOND));
   for (let i = 0; i < BROKERS; i++) await upgradeBroker(cluster, i);
-  await finalise(cluster.brokers[0] as ChildApp, RELEASE_CLUSTER_VERSION);
+  await finalise(cluster.brokers[0] as ChildApp, clusterVersion);
   const { sent, asked } = await clients.undisturbed();
   trial.say(`at the full rate: none of ${sent} reports and ${asked} queries failed`);
 }
 
-async function upgradeWithGateways(trial: Trial, brokerMain: string, gatewayMain: string): Promise<void> {
+async function upgradeWithGateways(trial: Trial, release: BuiltRelease): Promise<void> {
+  const { brokerMain, gatewayMain, clusterVersion, hasFramedTransport } = release;
   const folder = join(trial.folder, 'with-gateways');
   const cluster = await startRelease(folder, brokerMain);
   const { brokers } = cluster;
@@ -66,7 +79,7 @@ async function upgradeWithGateways(trial: Trial, brokerMain: string, gatewayMain
   trial.onEnd(() => load.stop());
   await load.start();
   const checkStage = async (stage: string, upgraded: number): Promise<void> => {
-    await waitForUpgraded(brokers[0] as ChildApp, upgraded);
+    await waitForUpgraded(brokers[0] as ChildApp, upgraded, clusterVersion);
     const results = Object.entries(await load.served()).map(([name, count]) => `${count} from ${name}`);
     trial.say(`${stage}: correct results, ${results.join(' and ')}`);
   };
@@ -76,9 +89,9 @@ async function upgradeWithGateways(trial: Trial, brokerMain: string, gatewayMain
     await upgradeBroker(cluster, i);
     await checkStage(`${i + 1} of ${BROKERS} brokers upgraded`, i + 1);
   }
-  await finalise(brokers[0] as ChildApp, RELEASE_CLUSTER_VERSION);
-  await waitForFramedTransport(brokers);
-  await checkStage('finalised, with one framed connection per broker', BROKERS);
+  await finalise(brokers[0] as ChildApp, clusterVersion);
+  await waitForFramedTransport(brokers, hasFramedTransport ? 2 : 1);
+  await checkStage('finalised, with the framed transport', BROKERS);
 
   const queries = await load.undisturbed();
   const { sent, asked } = await clients.undisturbed();
@@ -104,11 +117,11 @@ async function upgradeBroker(cluster: BrokerCluster, index: number): Promise<voi
 }
 
 /** Waits until `count` members support the current cluster version, and the others that of the release. */
-async function waitForUpgraded(broker: ChildApp, count: number): Promise<void> {
+async function waitForUpgraded(broker: ChildApp, count: number, previous: number): Promise<void> {
   const hasVersions = async (): Promise<boolean> => {
     const { members } = await clusterAt(broker);
     const countOf = (wanted: number): number => members.filter(({ version }) => version === wanted).length;
-    return countOf(CLUSTER_VERSION) === count && countOf(RELEASE_CLUSTER_VERSION) === BROKERS - count;
+    return countOf(CLUSTER_VERSION) === count && countOf(previous) === BROKERS - count;
   };
   await until(`${count} upgraded members`, hasVersions, { timeoutMs: TOLD_WITHIN_MS });
 }
