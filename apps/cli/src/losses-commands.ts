@@ -17,7 +17,7 @@ export function addLossesCommands(program: Command, { api, print }: CommandConte
     .action(async () => {
       const response = (await api().request('GET', 'cluster/losses')) as Losses;
       const hint = response.losses.every(({ isAccepted }) => isAccepted) ? '' : HINT;
-      print(response, formatLosses(response, 'no losses') + hint);
+      print(response, formatLosses(response, 'no losses of stored history') + hint);
     });
 
   losses

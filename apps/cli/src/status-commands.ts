@@ -83,6 +83,8 @@ function addDiagnosticCommands(program: Command, { api, print }: CommandContext)
       const problems = strict ? [...findings.problems, ...warnings] : findings.problems;
       const healthy = problems.length === 0;
       print({ healthy, problems, warnings }, formatFindings(findings));
+      if (warnings.length > 0 && process.stderr.isTTY)
+        process.stderr.write("The dashboard's Alerts page shows the remedy for each warning.\n");
       if (!healthy) process.exitCode = EXIT.failed;
     });
 

@@ -192,7 +192,7 @@ function storage({ last }: Series): SystemChart[] {
       unit: 'seconds',
       queries: [
         { expr: `max(${last('ringwatch_retention_seconds')})`, legend: 'configured' },
-        { expr: `min(${last('ringwatch_retention_effective_seconds')})`, legend: 'fits the store' },
+        { expr: `min(${last('ringwatch_retention_effective_seconds')})`, legend: 'effective' },
       ],
     },
   ];
