@@ -1,7 +1,8 @@
 /** For ringwatch's own packages. This entry point carries no compatibility promise. */
-export { EmbeddedPartitions } from './embedded/embedded-partitions.ts';
+export { EmbeddedPartitions, spareBytesIn } from './embedded/embedded-partitions.ts';
 export {
   digestOf,
+  HistoryPieces,
   pieceBytes,
   type Piece,
   type PieceBatch,
@@ -14,5 +15,8 @@ export type { FormerCluster } from './policy/ports.ts';
 export { ReadFailureLog } from './policy/read-failure-log.ts';
 export { StorageClusters } from './policy/storage-clusters.ts';
 export { adoptMarks, rollupStoreOf, targetOf, WRITES_MAX, type TargetScope } from './policy/store-target.ts';
-export { tablesOf } from './embedded/embedded-tables.ts';
+export { tablesOf, type EmbeddedTables } from './embedded/embedded-tables.ts';
 export { estimateRetention, type EffectiveRetention } from './policy/effective-retention.ts';
+export { recordEviction } from './embedded/eviction.ts';
+export { compact } from './embedded/store-compaction.ts';
+export { packReports } from './packed-reports.ts';

@@ -8,8 +8,8 @@ export {
   type JsonRollupRecord,
   type RollupRecord,
 } from './summary/rollup-record.ts';
-export { upgradeMetrics, upgradeReport, upgradeSeriesKey } from './legacy-keys.ts';
-export type { ChunkRange, StoredChunks, WindowCache } from './chunk/stored-chunks.ts';
+export { isCanonicalSchema, upgradeMetrics, upgradeReport, upgradeSeriesKey } from './legacy-keys.ts';
+export type { BlockHint, BlockMark, ChunkRange, StoredChunks, WindowCache } from './chunk/stored-chunks.ts';
 export { ByteReader } from './chunk/byte-reader.ts';
 export { ByteWriter } from './chunk/byte-writer.ts';
 export { chunkSchemaHashes, chunkBytes, declaredRows, haveSameSchema, OWN_COLUMNS } from './chunk/chunk.ts';
@@ -18,8 +18,9 @@ export { ROWS_MAX } from './chunk/column-format.ts';
 export { SeriesSelector } from './series-selector.ts';
 export { AGGREGATIONS, type Aggregation } from './aggregations/aggregation.ts';
 export { Sum } from './sum.ts';
-export { addGaugeSum } from './summary/gauge-stats.ts';
 export { hasControls, preview, removeControls } from './plain-text.ts';
+export { summariseValues } from './summary/summary.ts';
+export { addGaugeSum, unscaledCount } from './summary/gauge-stats.ts';
 export { causeOfGap, GAP_CAUSES, isRetentionGap, type GapCause } from './gap-cause.ts';
 export { readColumn } from './chunk/read-column.ts';
 export { writeColumn } from './chunk/write-column.ts';

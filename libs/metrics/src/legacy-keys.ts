@@ -36,8 +36,7 @@ export function upgradeSeriesKey(key: string): string {
 
 /** A stored report with canonical series keys. Returns `report` itself if its keys are canonical. */
 export function upgradeReport(report: Report): Report {
-  let conversion = conversions.get(report.schema);
-  if (conversion === undefined) conversions.set(report.schema, (conversion = conversionOf(report.schema)));
+  const conversion = cachedConversionOf(report.schema);
   if (conversion === null) return report;
   const values = conversion.sources.map(
     (columns) =>
@@ -54,6 +53,15 @@ export function upgradeMetrics<V>(metrics: Readonly<Record<string, V>>): Record<
     if (key === stored || !(key in upgraded)) upgraded[key] = value;
   }
   return upgraded;
+}
+
+export function isCanonicalSchema(schema: Schema): boolean {
+  return cachedConversionOf(schema) === null;
+}
+
+function cachedConversionOf(schema: Schema): Conversion | null {
+  if (!conversions.has(schema)) conversions.set(schema, conversionOf(schema));
+  return conversions.get(schema) ?? null;
 }
 
 function conversionOf({ keys }: Schema): Conversion | null {

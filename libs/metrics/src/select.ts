@@ -28,6 +28,11 @@ export class MetricSelection {
     this.#selectors = [...new Set(names)].map((name) => new SeriesSelector(name));
   }
 
+  /** The selected metric names. Undefined: all. */
+  get names(): string[] | undefined {
+    return this.#selectors.length === 0 ? undefined : this.#selectors.map(({ name }) => name);
+  }
+
   /** Returns the projected schema and the original index of each of its columns. */
   of(schema: Schema): SelectedColumns {
     if (this.#selectors.length === 0) return { schema, columns: [...schema.keys.keys()] };

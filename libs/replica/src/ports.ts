@@ -10,7 +10,7 @@ import type {
   SummarisedHosts,
   SummarisedHour,
 } from '@ringwatch/metrics';
-import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
+import type { BlockHint, ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
 import type { StoreIdentity } from '@ringwatch/partition';
 import type { HostSeries, PageRange, SampleCounts, StoredPages } from '@ringwatch/samples';
 import type { SampleRollups } from '@ringwatch/samples/internal';
@@ -133,9 +133,15 @@ export interface WindowSummaries {
     select: MetricSelection,
   ): Promise<(readonly SummarisedHosts[] | undefined)[]>;
   /** Returns a host's rollups for the hours that start in [start, end). See {@link missingHours}. */
-  hours(hostId: string, start: number, end: number, select: MetricSelection): Promise<SummarisedHour[]>;
+  hours(
+    hostId: string,
+    start: number,
+    end: number,
+    select: MetricSelection,
+    blocks?: BlockHint,
+  ): Promise<SummarisedHour[]>;
   /** Returns the schemas of the rollups that {@link hours} would read. */
-  hourSchemas?(hostId: string, start: number, end: number): Promise<Schema[]>;
+  hourSchemas?(hostId: string, start: number, end: number, blocks?: BlockHint): Promise<Schema[]>;
   /** The rollups of a host on those of `days` that have any, by day; undefined for a corrupt day. */
   readRollups?(hostId: string, days: readonly number[]): Promise<ReadonlyMap<number, Hours | undefined>>;
   /** Adds rollups to a day of a host. Of two for the same hour, the one that covers more reports stays. */

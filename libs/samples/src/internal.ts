@@ -9,7 +9,7 @@ export {
 } from './series-host.ts';
 export { isShortenedHost } from './shorten-host.ts';
 export { labelLookupOf, withoutLabel } from './key-label.ts';
-export { decodePage, firstAfter, VerifiedPage } from './pages/page.ts';
+export { decodePage, encodePage, firstAfter, VerifiedPage } from './pages/page.ts';
 export { firstMsFrom, inTimeOrder, samplesWithin } from './sample-series.ts';
 export {
   appendSamples,
@@ -28,3 +28,5 @@ export { checkRollupKey, isPageRecord, pageOfRecord, recordOfPage } from './roll
 export { RollupStore, type SampleRollups } from './rollups/rollup-store.ts';
 export { pagesByDay, RollupDay } from './rollups/rollup-day.ts';
 export { HostAnchors } from './rollups/host-anchors.ts';
+export { layOutPages } from './pages/page-layout.ts';
+export { subtractSeries } from './pages/page-samples.ts';

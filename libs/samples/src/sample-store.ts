@@ -1,5 +1,6 @@
 /** The interface between a replica and a store of samples. */
 import type { Schema } from '@ringwatch/metrics';
+import type { BlockHint } from '@ringwatch/metrics/internal';
 
 /** The outcomes of the samples of one write. */
 export interface SampleCounts {
@@ -22,6 +23,7 @@ export interface PageRange {
   readonly selects?: ((schema: Schema) => boolean) | undefined;
   /** If true, the store returns no page bytes. */
   readonly isSchemasOnly?: boolean | undefined;
+  readonly blocks?: BlockHint | undefined;
 }
 
 export interface StoredPage {

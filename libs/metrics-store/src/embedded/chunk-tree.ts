@@ -13,6 +13,7 @@ import type { Clock } from '@ringwatch/kernel';
 import { openChunk, type Schema } from '@ringwatch/metrics';
 import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
 import { chunkWindowStart } from '@ringwatch/redis-keyspace';
+import type { WindowRef } from '@ringwatch/samples';
 import type { Database, RootDatabase } from 'lmdb';
 import { expirySecondsOf, PackedWindow, type PackedChunk } from '../packed-reports.ts';
 import { treeBytes } from './open-database.ts';
@@ -255,6 +256,13 @@ export class ChunkTree {
   /** Like {@link bytes}, including the indexes. */
   get fileBytes(): number {
     return treeBytes(this.#chunks, this.#unmerged, this.#expiries, this.#due);
+  }
+
+  /** Returns the first window and host that follows `after`, whose host id may be empty. */
+  nextWindow(after: WindowRef): WindowRef | undefined {
+    const start = after.hostId === '' ? [after.window] : [after.window, after.hostId, Number.MAX_VALUE];
+    const [key] = this.#chunks.getKeys({ start, limit: 1 });
+    return key && { window: key[0], hostId: key[1] };
   }
 
   get oldestWindow(): number | undefined {

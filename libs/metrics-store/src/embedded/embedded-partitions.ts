@@ -14,7 +14,7 @@ import {
 } from './history-pieces.ts';
 import { coversPages, importPages } from './page-pieces.ts';
 import { PartitionDrops } from './partition-drops.ts';
-import { importPieces, type ImportOptions } from './piece-import.ts';
+import { importPieces, storeFullFault, type ImportOptions } from './piece-import.ts';
 import { compact, COMPACTION_DUE } from './store-compaction.ts';
 
 export interface EmbeddedPartitionsOptions {
@@ -69,7 +69,7 @@ export class EmbeddedPartitions {
     const nowMs = this.#tables.clock.monotonicMs();
     if (this.#sizes === undefined || nowMs - this.#sizes.atMs > SIZES_FRESH_MS)
       this.#sizes = { atMs: nowMs, bytes: this.#estimateSizes() };
-    return this.#sizes.bytes.get(partition) ?? 0;
+    return (this.#sizes.bytes.get(partition) ?? 0) + (this.#tables.sealed?.bytesOf(partition) ?? 0);
   }
 
   /**
@@ -80,11 +80,7 @@ export class EmbeddedPartitions {
     const tables = this.#tables;
     const fence = tables.fences.of(options.partition);
     const bytes = batch.pieces.reduce((sum, piece) => sum + pieceBytes(piece), 0);
-    const shortBytes = Math.ceil(bytes - (await this.#spareBytes()));
-    if (shortBytes > 0) {
-      const detail = `the disk of ${tables.folder} is full; free more than ${shortBytes} bytes`;
-      throw new Fault('resource_exhausted', detail, { reason: 'disk_full' });
-    }
+    await this.checkRoom(bytes, false);
     const bytesMax = options.isMove ? Math.floor(tables.bytesMax * MOVE_FILL_MAX) : Infinity;
     const only = (isPages: boolean): PieceBatch => {
       return { ...batch, pieces: batch.pieces.filter((piece) => (piece.isPages === true) === isPages) };
@@ -94,6 +90,33 @@ export class EmbeddedPartitions {
       await importPieces(tables, { ...reports, schemas: reportSchemasOf(reports) }, { ...options, bytesMax });
       await importPages(tables, only(true), { ...options, bytesMax });
     });
+  }
+
+  /**
+   * @param isLimited whether the bytes are raw history of a move, which must not cause an eviction.
+   * @throws {Fault} as {@link write} does.
+   */
+  async checkRoom(bytes: number, isLimited: boolean): Promise<void> {
+    const tables = this.#tables;
+    const shortBytes = Math.ceil(bytes - (await this.#spareBytes()));
+    if (shortBytes > 0) {
+      const detail = `the disk of ${tables.folder} is full; free more than ${shortBytes} bytes`;
+      throw new Fault('resource_exhausted', detail, { reason: 'disk_full' });
+    }
+    const bytesMax = Math.floor(tables.bytesMax * MOVE_FILL_MAX);
+    if (isLimited && tables.historyBytes + bytes > bytesMax) throw storeFullFault(tables, bytesMax);
+  }
+
+  /** Makes the replica build the summaries of a range again. @returns its windows, in Unix seconds. */
+  async invalidateSummaries(partition: number, start: number, end: number): Promise<number[]> {
+    const { transactions, summaries, windowSeconds } = this.#tables;
+    const windows: number[] = [];
+    for (let window = start - (start % windowSeconds); window < end; window += windowSeconds)
+      windows.push(window);
+    await transactions.run(() => {
+      for (const window of windows) summaries.invalidate(partition, window, windowSeconds);
+    });
+    return windows;
   }
 
   /** Whether the store has the content of a piece. @throws {Fault} `data_loss` if the piece is corrupt. */
@@ -178,7 +201,8 @@ export class EmbeddedPartitions {
   }
 }
 
-async function spareBytesIn(folder: string): Promise<number> {
+/** The free space of the disk, less a reserve for the log. */
+export async function spareBytesIn(folder: string): Promise<number> {
   const { bavail, blocks, bsize } = await statfs(folder);
   const { fraction, bytesMin, bytesMax } = RESERVE;
   return bavail * bsize - Math.min(Math.max(blocks * bsize * fraction, bytesMin), bytesMax);

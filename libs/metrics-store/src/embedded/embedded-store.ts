@@ -292,6 +292,8 @@ export class EmbeddedStore implements MetricsStore {
   async copyTo(folder: string): Promise<void> {
     await this.#saveNotes();
     await this.#tables.withFile(() => this.#tables.root.backup(folder, true));
+    // A window that the copy lacks is in a block by now.
+    await this.#tables.sealed?.copyTo(folder);
   }
 
   async close(): Promise<void> {
@@ -307,25 +309,28 @@ export class EmbeddedStore implements MetricsStore {
   }
 
   /** Deletes expired reports and samples; resolves with the number of reports. */
-  async sweep(): Promise<number> {
+  async sweep(signal?: AbortSignal): Promise<number> {
     let swept = 0;
-    for (let isMore = this.#chunks.isSweepDue(); isMore && !this.#closed;) {
+    for (let isMore = this.#chunks.isSweepDue(); isMore && this.#continues(signal);) {
       const done = this.#transactions.run((isOver) => this.#chunks.sweep(isOver));
       void done.catch(() => this.#chunks.restartSweep());
       const step = await done;
       swept += step.swept;
       isMore = step.isMore;
     }
-    while (!this.#closed && (await sweepPages(this.#tables)));
+    while (this.#continues(signal) && (await sweepPages(this.#tables)));
     return swept;
   }
 
   /** Merges the chunks and pages of windows that have ended. */
-  async merge(): Promise<void> {
-    for (let isMore = this.#chunks.isMergeDue(); isMore && !this.#closed;)
+  async merge(signal?: AbortSignal): Promise<void> {
+    for (let isMore = this.#chunks.isMergeDue(); isMore && this.#continues(signal);)
       isMore = await this.#transactions.run((isOver) => this.#chunks.merge(isOver));
     // Merging the pages of a large store takes long, and must not suspend the size limit.
-    while (!this.#closed && (await this.#tables.samples.merge())) await this.makeRoom();
+    while (this.#continues(signal) && (await this.#tables.samples.merge())) {
+      if (this.#tables.isMaintained) await this.makeRoom();
+      else if (this.historyBytes > this.#tables.bytesMax) return;
+    }
   }
 
   /** Drops the oldest windows while the store exceeds its size limit. Safe to call concurrently. */
@@ -378,6 +383,10 @@ export class EmbeddedStore implements MetricsStore {
     return { until, hosts, schemas, marked, notesSaved: this.#tables.notes.save() };
   }
 
+  #continues(signal: AbortSignal | undefined): boolean {
+    return !this.#closed && !(signal?.aborted ?? false);
+  }
+
   async #saveNotes(): Promise<void> {
     this.#savedAtMs = this.#clock.monotonicMs();
     await this.#tables.saveNotes();
@@ -398,6 +407,7 @@ export class EmbeddedStore implements MetricsStore {
 
   async #maintain(): Promise<void> {
     if (this.#clock.monotonicMs() - this.#savedAtMs >= SAVE_EVERY_MS) await this.#saveNotes();
+    if (!this.#tables.isMaintained) return;
     await this.sweep();
     await this.merge();
     await this.makeRoom();

@@ -18,6 +18,10 @@ const HOUR_SECONDS = 3_600;
 const PAGE = 1_000;
 
 export class EmbeddedSummaries implements SummaryValues {
+  /** No day of rollups starts before this time, in Unix seconds. */
+  oldestDay = 0;
+  /** The oldest day that was written since {@link findFirstDay} began. */
+  #oldestWritten = Infinity;
   #summaries!: Database<Buffer, DatabaseKey>;
   #days!: Database<Buffer, DayKey>;
 
@@ -90,6 +94,30 @@ export class EmbeddedSummaries implements SummaryValues {
   /** Replaces a day of rollups. Must run inside a transaction. */
   putDay(hostId: string, day: number, value: Buffer): void {
     this.#days.putSync([hostId, day], value);
+    this.oldestDay = Math.min(this.oldestDay, day);
+    this.#oldestWritten = Math.min(this.#oldestWritten, day);
+  }
+
+  /** Must run inside a transaction. */
+  removeDay(hostId: string, day: number): void {
+    this.#days.removeSync([hostId, day]);
+  }
+
+  /** Finds the first day from `start` on that has rollups, and its hosts. Calls must not overlap. */
+  async findFirstDay(start: number, pause: () => Promise<void>): Promise<{ day: number; hostIds: string[] }> {
+    // The search sees every write that precedes this transaction.
+    await this.transactions.run(() => {
+      this.#oldestWritten = Infinity;
+    });
+    let first = { day: Infinity, hostIds: [] as string[] };
+    for (const hostId of this.hostIds()) {
+      const [key] = this.#days.getKeys({ start: [hostId, start], end: [hostId, Infinity], limit: 1 });
+      if (key !== undefined && key[1] < first.day) first = { day: key[1], hostIds: [] };
+      if (key?.[1] === first.day) first.hostIds.push(hostId);
+      await pause();
+    }
+    if (start === 0) this.oldestDay = Math.min(first.day, this.#oldestWritten);
+    return first;
   }
 
   /** Does what `Summaries.changed` does, for one window. Must run inside a transaction. */
@@ -135,7 +163,7 @@ export class EmbeddedSummaries implements SummaryValues {
     const value = Buffer.from(bytes);
     if ('hostId' in place) {
       const { hostId, day } = place;
-      this.#days.putSync([hostId, day], value);
+      this.putDay(hostId, day, value);
       removeRange(this.#days, [hostId, 0], [hostId, day - leftMs / 1_000]);
     } else {
       const { partition, window, part } = place;

@@ -26,6 +26,18 @@ export function tablesOf(store: { readonly kind: 'embedded' }): EmbeddedTables {
   return TABLES.get(store) as EmbeddedTables;
 }
 
+/** The history blocks beside a store. */
+export interface SealedTier {
+  /** The size of the raw blocks, and their oldest time in Unix seconds. */
+  readonly rawBytes: number;
+  readonly oldest: number;
+  /** The size of all blocks of a partition. */
+  bytesOf(partition: number): number;
+  drop(partition: number): Promise<void>;
+  /** Adds the blocks to a copy of the store. */
+  copyTo(folder: string): Promise<void>;
+}
+
 export class EmbeddedTables {
   readonly folder: string;
   readonly clock: Clock;
@@ -53,6 +65,9 @@ export class EmbeddedTables {
   evictedAtMs = -Infinity;
   /** The monotonic time before which expired samples are not removed. See `holdExpiredSamples`. */
   samplesHeldUntilMs = -Infinity;
+  sealed: SealedTier | undefined;
+  /** False if the owner of the blocks schedules the sweeps, merges and evictions. */
+  isMaintained = true;
   #fileUser: Promise<unknown> = Promise.resolve();
 
   constructor(store: { readonly kind: 'embedded' }, options: EmbeddedStoreOptions, root: Root) {
@@ -94,9 +109,14 @@ export class EmbeddedTables {
     TABLES.set(store, this);
   }
 
-  /** The disk space of the chunks, the pages and the pages' schemas, which {@link bytesMax} limits. */
+  /** The disk space of the raw history in windows and in blocks, which {@link bytesMax} limits. */
   get historyBytes(): number {
-    return this.chunks.bytes + this.pages.bytes;
+    return this.chunks.bytes + this.pages.bytes + (this.sealed?.rawBytes ?? 0);
+  }
+
+  /** Unix seconds; Infinity if there is no window. */
+  get oldestWindow(): number {
+    return Math.min(this.chunks.oldestWindow ?? Infinity, this.pages.oldestWindow ?? Infinity);
   }
 
   /** Switches to another database with the same content. No transaction may be running. */

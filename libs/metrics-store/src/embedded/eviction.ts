@@ -17,10 +17,10 @@ export async function sweepPages(tables: EmbeddedTables): Promise<boolean> {
 
 /** Drops a part of the oldest window. Returns false if the store fits, or that window is still open. */
 export async function evictOldest(tables: EmbeddedTables): Promise<boolean> {
-  const { chunks, pages, clock, logger, windowSeconds, bytesMax } = tables;
+  const { chunks, pages, clock, windowSeconds, bytesMax } = tables;
   if (tables.historyBytes <= bytesMax) return false;
   const keptSince = await tables.transactions.run((isOver) => {
-    const end = Math.min(chunks.oldestWindow ?? Infinity, pages.oldestWindow ?? Infinity) + windowSeconds;
+    const end = tables.oldestWindow + windowSeconds;
     if (tables.historyBytes <= bytesMax || end * 1_000 > clock.nowMs()) return undefined;
     chunks.dropBefore(end, isOver);
     pages.dropBefore(end, isOver);
@@ -30,9 +30,23 @@ export async function evictOldest(tables: EmbeddedTables): Promise<boolean> {
     return since;
   });
   if (keptSince === undefined) return false;
-  if (keptSince > tables.keptSince)
-    logger.warn({ keptSince }, 'the embedded store is full; dropping its oldest reports');
-  tables.keptSince = keptSince;
-  tables.evictedAtMs = clock.nowMs();
+  announceEviction(tables, keptSince);
   return true;
+}
+
+/** Makes queries report the history before `end` (Unix seconds) as evicted. Call it before deleting that. */
+export async function recordEviction(tables: EmbeddedTables, end: number): Promise<void> {
+  const keptSince = Math.max(end, tables.keptSince);
+  if (keptSince > tables.keptSince) {
+    await tables.transactions.run(() => tables.putKeptSince(keptSince));
+    await tables.sync();
+  }
+  announceEviction(tables, keptSince);
+}
+
+function announceEviction(tables: EmbeddedTables, keptSince: number): void {
+  if (keptSince > tables.keptSince)
+    tables.logger.warn({ keptSince }, 'the embedded store is full; dropping its oldest reports');
+  tables.keptSince = keptSince;
+  tables.evictedAtMs = tables.clock.nowMs();
 }

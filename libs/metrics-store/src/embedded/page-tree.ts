@@ -82,6 +82,13 @@ export class PageTree {
     return this.bytes + treeBytes(this.#hosts, this.#tasks);
   }
 
+  /** Returns the first window and host that follows `after`, whose host id may be empty. */
+  nextWindow(after: WindowRef): WindowRef | undefined {
+    const start = after.hostId === '' ? [after.window] : [after.window, after.hostId, Number.MAX_VALUE];
+    const [key] = this.#pages.getKeys({ start, limit: 1 });
+    return key && { window: key[0], hostId: key[1] };
+  }
+
   get oldestWindow(): number | undefined {
     const [first] = this.#pages.getKeys({ limit: 1 });
     return first?.[0];
@@ -176,7 +183,7 @@ export class PageTree {
   /** Removes a host's pages until `isOver`. Always makes at least one step. Returns true if work remains. */
   forget(hostId: string, isOver: () => boolean): boolean {
     for (const window of this.windowsOf(hostId, 0, Infinity)) {
-      this.#remove({ hostId, window }, true);
+      this.remove({ hostId, window }, true);
       if (isOver()) return true;
     }
     this.#removeHost(hostId);
@@ -188,7 +195,7 @@ export class PageTree {
     do {
       const [key] = this.#pages.getKeys({ end: [end], limit: 1 });
       if (key === undefined) return;
-      this.#remove({ window: key[0], hostId: key[1] }, true);
+      this.remove({ window: key[0], hostId: key[1] }, true);
     } while (!isOver());
   }
 
@@ -202,7 +209,7 @@ export class PageTree {
       const ref = { window: key[2], hostId: key[3] };
       // The task of a corrupt directory cannot be found and removed when the window is written again.
       if (entriesOf(this.directory(ref)).every((entry) => expiryMsOf(entry) <= nowMs))
-        this.#remove(ref, false);
+        this.remove(ref, false);
       this.#tasks.removeSync(key);
       if (isOver()) return;
     }
@@ -247,7 +254,7 @@ export class PageTree {
   }
 
   /** @param isFirst whether the host is known to have no earlier window. */
-  #remove(ref: WindowRef, isFirst: boolean): void {
+  remove(ref: WindowRef, isFirst: boolean): void {
     const { hostId, window } = ref;
     const stored = this.directory(ref);
     this.#removeSlices(ref);

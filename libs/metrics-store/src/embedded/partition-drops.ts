@@ -66,12 +66,16 @@ export class PartitionDrops {
       ...tables.rollupPages.hostIds(),
     ]);
     const hostIds = [...stored].filter((hostId) => this.partitionOf(hostId) === partition);
-    const isEmpty = marks.length === 0 && hostIds.length === 0 && !summaries.has(partition);
+    const hasBlocks = (tables.sealed?.bytesOf(partition) ?? 0) > 0;
+    const isEmpty = marks.length === 0 && hostIds.length === 0 && !hasBlocks && !summaries.has(partition);
     if (isEmpty && tables.recall(DROPPING + partition) === '') return;
     for (const key of marks) notes.set(key, '');
     notes.set(DROPPING + partition, '1');
     await tables.saveNotes();
+    // The flush marks must not outlive the blocks that they describe.
+    if (hasBlocks) await tables.sync();
     await this.#dropHosts(partition, hostIds);
+    await tables.sealed?.drop(partition);
     while (await tables.transactions.run((isOver) => summaries.removePartition(partition, isOver)))
       this.#checkRunning(partition);
     notes.set(DROPPING + partition, '');

@@ -17,15 +17,18 @@ import { COMPACTION_FOLDER, openRoot, treeBytes } from './open-database.ts';
 
 /** The note that requests a compaction: the number of drops since the last one. */
 export const COMPACTION_DUE = 'compaction due';
-/** A file is compacted only if this fraction of it is free. */
-const FREE_FRACTION_MIN = 0.1;
 
 /**
  * Compacts the store if enough of its file is free.
  * @param spareBytes returns the disk space that the copy may use.
+ * @param freeMin the file is compacted only if this much of it is free.
  * @throws {Fault} `resource_exhausted` / `disk_full` if the copy does not fit. The store is then unchanged.
  */
-export function compact(tables: EmbeddedTables, spareBytes: () => Promise<number>): Promise<void> {
+export function compact(
+  tables: EmbeddedTables,
+  spareBytes: () => Promise<number>,
+  freeMin: { readonly fraction: number; readonly bytes: number } = { fraction: 0.1, bytes: 0 },
+): Promise<void> {
   const { folder, clock, logger, transactions } = tables;
   return tables.withFile(async () => {
     if (isSingleFile(folder)) return;
@@ -34,7 +37,7 @@ export function compact(tables: EmbeddedTables, spareBytes: () => Promise<number
       (sum, table) => sum + table.fileBytes,
       treeBytes(tables.hosts),
     );
-    if (bytes > fileBytes * (1 - FREE_FRACTION_MIN)) return;
+    if (fileBytes - bytes < Math.max(fileBytes * freeMin.fraction, freeMin.bytes)) return;
     const spare = Math.max(0, await spareBytes());
     if (bytes > spare) {
       const detail = `compacting the embedded store needs ${bytes} bytes of disk space, ${spare} are spare`;

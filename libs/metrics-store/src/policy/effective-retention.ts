@@ -14,10 +14,10 @@ export interface EffectiveRetention {
 }
 
 export function estimateRetention(tables: EmbeddedTables, retentionMs: number): EffectiveRetention {
-  const { chunks, pages, historyBytes, bytesMax, keptSince, evictedAtMs } = tables;
+  const { historyBytes, bytesMax, keptSince, evictedAtMs } = tables;
   const nowMs = tables.clock.nowMs();
   const isEvicting = evictedAtMs > nowMs - EVICTING_MS && keptSince * 1_000 > nowMs - retentionMs;
-  const oldestMs = 1_000 * Math.min(chunks.oldestWindow ?? Infinity, pages.oldestWindow ?? Infinity);
+  const oldestMs = 1_000 * Math.min(tables.oldestWindow, tables.sealed?.oldest ?? Infinity);
   const usedFraction = historyBytes / bytesMax;
   if (oldestMs >= nowMs || usedFraction < ESTIMATED_FROM_FRACTION)
     return { effectiveMs: retentionMs, isEvicting };

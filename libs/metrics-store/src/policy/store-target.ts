@@ -4,7 +4,9 @@ import type { SampleRollups } from '@ringwatch/samples/internal';
 import { tablesOf } from '../embedded/embedded-tables.ts';
 import { MARKS } from '../embedded/partition-drops.ts';
 import type { PartitionFence } from '../embedded/partition-fences.ts';
-import { EmbeddedStore, type Summaries } from '../index.ts';
+import { EmbeddedStore } from '../index.ts';
+import type { MetricsStore } from '../metrics-store.ts';
+import { Summaries } from '../summaries/summaries.ts';
 import { ConfiguredStore } from './configured-store.ts';
 import type { FormerCluster, PartitionTarget, RetentionSettings, StoredMark } from './ports.ts';
 import type { OpenTier } from './storage-clusters.ts';
@@ -33,6 +35,8 @@ export interface TargetScope {
   /** The log limit of all partitions together. */
   readonly logBytesMax: number;
   readonly settings: RetentionSettings;
+  /** The reports from which summaries are built, if the store has only some of them. */
+  readonly reports?: Pick<MetricsStore, 'range'>;
   /** Present during the first start after a restore from a snapshot. */
   readonly before?: FormerCluster | undefined;
 }
@@ -50,10 +54,13 @@ const NO_FENCE: PartitionFence = { isDropped: false, run: (work) => work() };
 /** Returns the summary operations, and a `write` that invalidates the summaries of the written windows. */
 function withSummaries(
   store: SummarisedStore,
-  { partition, partitions, clusterId }: TargetScope,
+  { partition, partitions, clusterId, reports: history }: TargetScope,
   fence: PartitionFence,
 ): Required<Pick<PartitionTarget, 'write' | 'summaries'>> {
-  const summaries = (): Summaries => store.summariesOf(partition, `${clusterId}/${partitions}`);
+  const summaries = (): Summaries => {
+    const own = store.summariesOf(partition, `${clusterId}/${partitions}`);
+    return history === undefined ? own : new Summaries({ ...own.options, store: history });
+  };
   return {
     write: (reports, options) =>
       fence.run(async () => {

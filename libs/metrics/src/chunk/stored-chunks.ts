@@ -9,6 +9,24 @@ export interface ChunkRange {
   readonly wants?: ((from: number, to: number) => boolean) | undefined;
   /** A remote store consults this cache before it fetches a window. */
   readonly cache?: WindowCache | undefined;
+  readonly blocks?: BlockHint | undefined;
+}
+
+/** Names the history blocks that one process had listed at some moment. */
+export interface BlockMark {
+  readonly owner: string;
+  readonly generation: number;
+}
+
+/** Limits what a store reads from its history blocks. It carries no compatibility promise. */
+export interface BlockHint {
+  /** The blocks that the caller reads itself, or does not need. */
+  readonly skips?: BlockMark | 'all' | undefined;
+  /** The metric names that the caller needs. Undefined: all. */
+  readonly names?: readonly string[] | undefined;
+  readonly matchesKey?: ((key: string) => boolean) | undefined;
+  /** True if the caller needs only the schemas. */
+  readonly isSchemasOnly?: boolean | undefined;
 }
 
 /**

@@ -66,3 +66,8 @@ export function roundGaugeSum(stats: Float64Array, at: number, sum: number): num
   const error = 2 * Number.EPSILON * greatest * (stats[at] as number);
   return shortestDecimal(sum, Math.min(error, ROUNDING_MAX * Math.max(1, Math.abs(sum))));
 }
+
+/** Returns the number of values for a count as it is stored. */
+export function unscaledCount(count: number): number {
+  return count < 1 ? count / LARGE_SCALE : count;
+}

@@ -72,34 +72,42 @@ function summaryOfSameSchema(reports: readonly Report[], from: number, end: numb
   const { schema } = reports[from] as Report;
   const areCounters = countersOf(schema);
   const stats = new Float64Array(schema.keys.length * STATS);
-  for (let at = 0; at < stats.length; at += STATS) stats.fill(Number.NaN, at + 1, at + STATS);
-  const errors = new Float64Array(areCounters.length);
-  for (let row = from; row < end; row++) {
-    const { values } = reports[row] as Report;
-    for (let key = 0; key < areCounters.length; key++) {
-      const value = values.readDoubleLE(key * 8) + 0; // Adding 0 turns -0 into 0.
-      if (Number.isNaN(value)) continue;
-      if (areCounters[key] === true) addCounterValue(stats, key * STATS, value);
-      else errors[key] = (errors[key] as number) + addGaugeValue(stats, key * STATS, value);
-    }
-  }
-  for (let key = 0, at = 0; key < areCounters.length; key++, at += STATS) {
-    if (stats[at] === 0) continue;
-    const sum = (stats[at + 3] as number) + (errors[key] as number);
-    if (areCounters[key] === true) roundCounter(stats, at);
-    else if (Number.isFinite(sum)) stats[at + 3] = roundGaugeSum(stats, at, sum);
-    else setGaugeSum(stats, at, stats[at] as number, sumOfColumn(reports.slice(from, end), key));
+  const values = new Float64Array(end - from);
+  for (const [key, ofCounter] of areCounters.entries()) {
+    for (let row = from; row < end; row++)
+      values[row - from] = (reports[row] as Report).values.readDoubleLE(key * 8);
+    summariseValues(values, ofCounter, stats, key * STATS);
   }
   return { schema, reports: end - from, stats };
 }
 
-/** The slow path, for a sum that overflowed. */
-function sumOfColumn(reports: readonly Report[], column: number): Sum {
-  const sum = new Sum();
-  for (const { values } of reports) {
-    const value = values.readDoubleLE(column * 8);
-    if (!Number.isNaN(value)) sum.add(value);
+/** Writes the statistics of one series into `stats` at offset `at`. NaN means absent. */
+export function summariseValues(
+  values: Float64Array,
+  ofCounter: boolean,
+  stats: Float64Array = new Float64Array(STATS),
+  at = 0,
+): Float64Array {
+  stats.fill(Number.NaN, at + 1, at + STATS);
+  let error = 0;
+  for (let row = 0; row < values.length; row++) {
+    const value = (values[row] as number) + 0; // Adding 0 turns -0 into 0.
+    if (Number.isNaN(value)) continue;
+    if (ofCounter) addCounterValue(stats, at, value);
+    else error += addGaugeValue(stats, at, value);
   }
+  if (stats[at] === 0) return stats;
+  const sum = (stats[at + 3] as number) + error;
+  if (ofCounter) roundCounter(stats, at);
+  else if (Number.isFinite(sum)) stats[at + 3] = roundGaugeSum(stats, at, sum);
+  else setGaugeSum(stats, at, stats[at] as number, sumOfValues(values));
+  return stats;
+}
+
+/** The slow path, for a sum that overflowed. */
+function sumOfValues(values: Float64Array): Sum {
+  const sum = new Sum();
+  for (const value of values) if (!Number.isNaN(value)) sum.add(value);
   return sum;
 }
 

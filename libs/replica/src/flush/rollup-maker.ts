@@ -68,7 +68,8 @@ export class RollupMaker {
     const rollups = sampleRollupsOf(target);
     if (rollups === undefined || this.#pending === undefined || isShortLived(host)) return;
     if (!this.#known.has(host)) return this.#scheduleHost(host);
-    const dueMs = dueMsOf(cadenceOf(rollups, target.retentionMs(host.hostId)), firstMs);
+    const cadence = cadenceOf(rollups, target.retentionMs(host.hostId));
+    const dueMs = Math.max(dueMsOf(cadence, firstMs), this.#earliestMs(target, host));
     this.#schedule({ host, target, fromMs: firstMs, dueMs });
   }
 
@@ -157,7 +158,13 @@ export class RollupMaker {
   #scheduleHost(host: HostRecord): void {
     this.#known.add(host);
     for (const { target } of this.options.historiesOf(host.hostId))
-      if (sampleRollupsOf(target)) this.#schedule({ host, target, fromMs: 0, dueMs: 0 });
+      if (sampleRollupsOf(target))
+        this.#schedule({ host, target, fromMs: 0, dueMs: this.#earliestMs(target, host) });
+  }
+
+  #earliestMs(target: StorageTarget, { hostId }: HostRecord): number {
+    const postponedMs = target.sampleRollups?.postponedMs?.(target.retentionMs(hostId)) ?? 0;
+    return postponedMs === 0 ? 0 : this.options.nowMs() + postponedMs;
   }
 
   #schedule(task: Task): void {
@@ -178,10 +185,13 @@ interface Cadence {
   readonly delayMs: number;
 }
 
-function cadenceOf({ windowSeconds }: SampleRollups, retentionMs: number): Cadence {
+function cadenceOf({ windowSeconds, postponedMs }: SampleRollups, retentionMs: number): Cadence {
   const windowMs = windowSeconds * 1_000;
   if (retentionMs < HOURLY_RETENTION_MS_MIN) return { periodMs: windowMs, delayMs: 0 };
-  return { periodMs: HOUR_MS, delayMs: SETTLED_WINDOWS * windowMs };
+  return {
+    periodMs: HOUR_MS,
+    delayMs: Math.max(SETTLED_WINDOWS * windowMs, postponedMs?.(retentionMs) ?? 0),
+  };
 }
 
 function dueMsOf({ periodMs, delayMs }: Cadence, sampleMs: number): number {

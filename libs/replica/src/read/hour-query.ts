@@ -4,6 +4,7 @@
  * Tested by hour-query.spec.ts.
  */
 import type { MetricSelection, SummarisedHour } from '@ringwatch/metrics';
+import type { BlockHint } from '@ringwatch/metrics/internal';
 import type { LoggedSpans } from '../log/logged-spans.ts';
 import type { History } from '../ports.ts';
 
@@ -44,6 +45,7 @@ export class HourQuery {
     end: number,
     select: MetricSelection,
     expiredUntil = 0,
+    blocks?: BlockHint,
   ): Promise<HourSpan[]> {
     const nowSeconds = this.options.nowMs() / 1_000;
     const first = Math.ceil(Math.max(start, nowSeconds - KEPT_SECONDS) / HOUR_SECONDS) * HOUR_SECONDS;
@@ -53,7 +55,7 @@ export class HourQuery {
     const unknown = { start, end, hours: undefined };
     if (place === undefined || summaries === undefined || first >= last) return [unknown];
     try {
-      const hours = await summaries.hours(hostId, first, last, select);
+      const hours = await summaries.hours(hostId, first, last, select, blocks);
       const lacking = await this.#lacking(hostId, place, hours, expiredUntil);
       const certain = hours.filter((hour) => !lacking.has(hour.start));
       return spansOf({ start, end }, certain);

@@ -42,14 +42,16 @@ export function scanReports(
 
 async function readSegment(
   scan: Scan,
-  { host }: Tail,
+  { host, rows: logged }: Tail,
   { history, check, start, end }: SegmentRead,
 ): Promise<Segment> {
   const { target } = history;
   if (target.chunks !== undefined) {
     const wants = scan.wantsOf ? await scan.wantsOf(host) : scan.wants;
     const cache = scan.cacheOf?.(host, history);
-    const packed = await target.chunks(host.hostId, { start, end, wants, cache });
+    // A late report loses to a sealed report as a whole, so the decoder must see both.
+    const blocks = hasLateRows(logged) ? { ...scan.blocks, skips: undefined } : scan.blocks;
+    const packed = await target.chunks(host.hostId, { start, end, wants, cache, blocks });
     check.add(packed);
     return { ...packed, runs: [] };
   }
@@ -63,7 +65,11 @@ async function readSegment(
 
 function partOf({ host, histories, storeEnd, rows }: Tail, segment: Segment, isLast: boolean): HostPart {
   const { chunks, schemas } = segment;
-  const mayConflict = histories.length > 1 || rows.runs.some(({ rank }) => rank === RowRank.logLate);
+  const mayConflict = histories.length > 1 || hasLateRows(rows);
   const runs = isLast ? [...segment.runs, ...rows.runs] : segment.runs;
   return { kind: 'host', host, chunks, schemas, runs, storeEnd, mayConflict, isLast };
+}
+
+function hasLateRows({ runs }: RowRuns): boolean {
+  return runs.some(({ rank }) => rank === RowRank.logLate);
 }

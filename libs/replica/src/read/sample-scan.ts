@@ -48,7 +48,7 @@ export function scanSamples(
   replica: SampleSources,
   scan: SampleScan,
 ): AsyncGenerator<SamplePart, void, undefined> {
-  const { selects, isSchemasOnly } = scan;
+  const { selects, isSchemasOnly, blocks } = scan;
   const ofSampleHosts = { ...scan, hosts: scan.hosts.filter(({ samples }) => samples !== undefined) };
   const scanner = new HostScanner<HostRecord, HostSampleTail, Segment, HostSamplePart>(
     replica.state,
@@ -66,6 +66,7 @@ export function scanSamples(
           wants,
           selects,
           isSchemasOnly,
+          blocks,
         });
         check.add(stored ?? {});
         return stored ?? EMPTY;

@@ -12,6 +12,7 @@ export const REVISION_SECONDS = 600;
 const WINDOWS_MAX = 8_192;
 
 interface WindowState {
+  readonly window: number;
   revision: number;
   /** The last log entry that has reports in the window. */
   index: number;
@@ -86,6 +87,14 @@ export class WindowRevisions {
     return Math.max(this.unseenIndex, this.#highest('index', start, end));
   }
 
+  /** The retained entries after `index` have no data before the returned time, in Unix seconds. */
+  oldestAfter(index: number): number {
+    if (index < this.unseenIndex) return 0;
+    let oldest = Infinity;
+    for (const state of this.#retained) if (state.index > index) oldest = Math.min(oldest, state.window);
+    return oldest * REVISION_SECONDS;
+  }
+
   #highest(field: keyof WindowState, start: number, end: number): number {
     let highest = 0;
     for (let window = Math.floor(start / REVISION_SECONDS); window * REVISION_SECONDS < end; window++)
@@ -97,7 +106,7 @@ export class WindowRevisions {
     let state = this.#windows.get(window);
     if (state === undefined) {
       if (this.#windows.size >= WINDOWS_MAX) this.#startGeneration();
-      this.#windows.set(window, (state = { revision: 0, index: 0 }));
+      this.#windows.set(window, (state = { window, revision: 0, index: 0 }));
     }
     state.revision = ++this.#changes;
     return state;

@@ -57,7 +57,10 @@ export type SampleRollups = Pick<
   RollupStore,
   'windowSeconds' | 'build' | 'pages' | 'firstMs' | 'exactHours' | 'merge'
 > &
-  Partial<Pick<RollupStore, 'unbuiltDays'>>;
+  Partial<Pick<RollupStore, 'unbuiltDays'>> & {
+    /** How long a build may wait after a write, because history blocks normally provide the rollups. */
+    readonly postponedMs?: (retentionMs: number) => number;
+  };
 
 export class RollupStore {
   /** The window width of the samples. Rollups are built only if it divides an hour. */

@@ -1,0 +1,34 @@
+/** The blocks of one partition, for a query that reads them itself. */
+import type { BlockMark } from '@ringwatch/metrics/internal';
+import { hourStartMs } from '@ringwatch/samples/internal';
+import type { BucketAddress } from '../bucket/bucket.ts';
+import type { Resolution } from '../format/block-index.ts';
+import type { LiveBlock } from './catalogue.ts';
+
+/** An hour is sealed this long after its end, so its windows have been over for about two hours. */
+const SETTLED_MS = 90 * 60_000;
+
+/** The windows that end by the returned time are settled. */
+export function settledUntilMs(nowMs: number): number {
+  return hourStartMs(nowMs - SETTLED_MS);
+}
+
+export interface BlockView {
+  readonly bucket: BucketAddress;
+  readonly blocks: readonly LiveBlock[];
+  /** With it, a later read of the store omits these blocks, and includes the blocks that follow. */
+  readonly mark: BlockMark;
+  /** The store has no earlier window now, in any partition. Unix seconds. */
+  readonly unsealedFrom: (resolution: Resolution) => number;
+  /** The store has evicted raw history before this time, in Unix seconds. */
+  readonly keptSince: number;
+}
+
+/** A storage target whose settled history is in blocks. */
+export interface WithBlocks {
+  readonly viewBlocks: () => BlockView;
+}
+
+export function blockViewOf(target: object): BlockView | undefined {
+  return (target as Partial<WithBlocks>).viewBlocks?.();
+}

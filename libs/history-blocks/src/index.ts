@@ -1,0 +1,47 @@
+export type { Bucket, BucketAddress, StoredObject } from './bucket/bucket.ts';
+export { FolderBucket, PARTIAL_SUFFIX } from './bucket/folder-bucket.ts';
+export { openBucket } from './bucket/open-bucket.ts';
+export { runBlockJob, type BlockJob, type JobResult } from './build/jobs.ts';
+export type { StoredWindow } from './build/window-series.ts';
+export { blockViewOf, settledUntilMs, type BlockView, type WithBlocks } from './catalogue/block-view.ts';
+export { toLiveBlock, type Catalogue, type CatalogueChange, type LiveBlock } from './catalogue/catalogue.ts';
+export {
+  blocksSharingHours,
+  expiresAtMs,
+  isRemovable,
+  planMerge,
+  planRollUp,
+  totalBytes,
+  type CompactionState,
+} from './catalogue/compaction-plan.ts';
+export { createLostBlock, LocalCatalogue } from './catalogue/local-catalogue.ts';
+export {
+  createBlockName,
+  parseBlockName,
+  type BlockInfo,
+  type Resolution,
+  type Segment,
+  type SpanMs,
+} from './format/block-index.ts';
+export { toRollups, toSampleSeries, toSummaries } from './format/rollup-rows.ts';
+export {
+  columnOf,
+  compareByHost,
+  createSeriesId,
+  REPORTS_KEY,
+  type BlockOrigin,
+  type BlockSeries,
+  type RangeSeconds,
+  type SeriesId,
+} from './format/series.ts';
+export { BlockReader } from './read/block-reader.ts';
+export {
+  BlockScan,
+  type FoundSeries,
+  type LocatedSegment,
+  type ScanOptions,
+  type SeriesQuery,
+} from './read/block-scan.ts';
+export { findPages, type PageQuery } from './read/find-pages.ts';
+export { tombstonesOf, type ReadableBlock, type Tombstone } from './read/tombstone.ts';
+export { isCorruption, type ByteRange } from './format/part.ts';

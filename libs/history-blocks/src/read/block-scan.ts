@@ -1,0 +1,305 @@
+/**
+ * Reads series from several blocks of one resolution. It applies the range, the expiry and the tombstones,
+ * and joins the segments of each series. Queries and compaction both read through it.
+ */
+import { Fault } from '@ringwatch/kernel';
+import { justAfter } from '@ringwatch/metrics';
+import { hourStartMs } from '@ringwatch/samples/internal';
+import type { BlockInfo, Segment } from '../format/block-index.ts';
+import { decodeClock, decodeValues, overlaps, type DecodedClock, type RowRange } from '../format/chunks.ts';
+import { decoding } from '../format/part.ts';
+import { joinRows } from '../format/rollup-rows.ts';
+import { compareByHost, concatRows, type BlockSeries, type Rows, type SeriesId } from '../format/series.ts';
+import type { BlockReader } from './block-reader.ts';
+import { findPages, type PageQuery } from './find-pages.ts';
+import { isUnbounded, tombstonesOf, withoutDeleted, type ReadableBlock } from './tombstone.ts';
+
+/** One step fetches about this many bytes, and one batch has about this many rows. */
+const FETCH_BYTES = 2 * 1024 * 1024;
+const BATCH_ROWS = 100_000;
+const PAGES_PER_STEP = 32;
+/** The rows of the decoded clocks that a scan keeps. */
+const CLOCK_ROWS_MAX = 4_000_000;
+/** The work that a segment counts as, in rows. */
+const SEGMENT_WORK = 50;
+
+export interface ScanOptions extends RowRange {
+  /** The time at which rows are tested for expiry, in Unix milliseconds. Undefined: none has expired. */
+  readonly nowMs?: number | undefined;
+  /** With it, an unreadable part is skipped. Without it, the scan throws the fault. */
+  readonly onFault?: ((block: BlockInfo, fault: Fault) => void) | undefined;
+  /** Called between steps, with their work in rows. */
+  readonly pause?: ((work: number) => Promise<void> | undefined) | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface SeriesQuery extends PageQuery {
+  /** Called once for each series that has one of the hosts and names. */
+  readonly accepts?: ((id: SeriesId) => boolean) | undefined;
+}
+
+export interface LocatedSegment {
+  readonly block: ReadableBlock;
+  readonly segment: Segment;
+}
+
+export interface FoundSeries {
+  readonly id: SeriesId;
+  readonly segments: LocatedSegment[];
+}
+
+interface Fetched extends LocatedSegment {
+  readonly clock: NumberedClock;
+  readonly part: Uint8Array;
+}
+
+interface NumberedClock extends DecodedClock {
+  readonly number: number;
+}
+
+export class BlockScan {
+  readonly blocks: readonly ReadableBlock[];
+  bytesRead = 0;
+  /** By block and offset. */
+  readonly #clocks = new Map<BlockInfo, Map<number, NumberedClock>>();
+  /** By the numbers of consecutive clocks. Series with the same clocks get the same array of times. */
+  readonly #joinedClocks = new Map<string, Rows>();
+  #clockRows = 0;
+  #clockCount = 0;
+
+  constructor(
+    readonly reader: BlockReader,
+    blocks: readonly ReadableBlock[],
+    private readonly options: ScanOptions,
+  ) {
+    this.blocks = blocks.filter((block) => overlaps(this.rangeIn(block), block.startMs, block.endMs));
+  }
+
+  /** The requested range without its expired part. */
+  rangeIn({ lifetimeSeconds }: BlockInfo): RowRange {
+    const { start, end, wants, nowMs } = this.options;
+    if (nowMs === undefined) return this.options;
+    return { start: Math.max(start, justAfter((nowMs - lifetimeSeconds * 1_000) / 1_000)), end, wants };
+  }
+
+  /** Runs a read of one block. @returns undefined after a fault that `onFault` has received. */
+  async attempt<T>(block: BlockInfo, read: () => T | Promise<T>): Promise<T | undefined> {
+    try {
+      return await read();
+    } catch (error) {
+      this.#report(block, error);
+      return undefined;
+    }
+  }
+
+  /** Returns the series that may have rows, in the order of `compareByHost`. */
+  async find(query: SeriesQuery): Promise<FoundSeries[]> {
+    const names = query.names && new Set(query.names);
+    /** By origin, host id and key. Null for a series that the query rejects. */
+    const known = { imported: mapHosts(query.hostIds.imported), reported: mapHosts(query.hostIds.reported) };
+    const found: FoundSeries[] = [];
+    const add = (block: ReadableBlock, segment: Segment): void => {
+      const ofHost = known[segment.origin].get(segment.hostId);
+      if (ofHost === undefined) return;
+      if (!ofHost.has(segment.key)) {
+        const series = (query.accepts?.(segment) ?? true) ? { id: segment, segments: [] } : null;
+        ofHost.set(segment.key, series);
+        if (series !== null) found.push(series);
+      }
+      ofHost.get(segment.key)?.segments.push({ block, segment });
+    };
+    const search = async (block: ReadableBlock): Promise<void> => {
+      const numbers = await findPages(this.reader, block, query);
+      for (let from = 0; from < numbers.length; from += PAGES_PER_STEP)
+        for (const segment of await this.segmentsIn(block, numbers.slice(from, from + PAGES_PER_STEP), names))
+          add(block, segment);
+    };
+    await Promise.all(this.blocks.map((block) => this.attempt(block, () => search(block))));
+    return found.sort((a, b) => compareByHost(a.id, b.id));
+  }
+
+  /** Returns the segments of some pages that may have rows, in the block's order. */
+  async segmentsIn(
+    block: ReadableBlock,
+    numbers: readonly number[],
+    names?: ReadonlySet<string>,
+  ): Promise<Segment[]> {
+    await this.options.pause?.(numbers.length * SEGMENT_WORK);
+    const { pages } = await this.reader.contents(block);
+    const range = this.rangeIn(block);
+    const segments: Segment[] = [];
+    for (const page of await this.reader.pages(
+      block,
+      numbers.flatMap((number) => pages[number] ?? []),
+    )) {
+      for (const segment of page) {
+        if (names !== undefined && !names.has(segment.name)) continue;
+        if (!overlaps(range, segment.clock.firstMs, segment.clock.lastMs)) continue;
+        if (!tombstonesOf(block, segment).some(isUnbounded)) segments.push(segment);
+      }
+    }
+    return segments;
+  }
+
+  /** Yields the series that have rows, in the given order. */
+  async *read(found: readonly FoundSeries[]): AsyncGenerator<BlockSeries[]> {
+    for (const step of splitIntoSteps(found)) {
+      const fetched = await this.#fetch(step);
+      let batch: BlockSeries[] = [];
+      let work = 0;
+      for (const one of step) {
+        const series = this.#decode(
+          one.id,
+          one.segments.flatMap((located) => fetched.get(located) ?? []),
+        );
+        if (series.times.length > 0) batch.push(series);
+        work += series.times.length + SEGMENT_WORK * one.segments.length;
+        if (work < BATCH_ROWS && one !== step.at(-1)) continue;
+        if (batch.length > 0) yield batch;
+        await this.options.pause?.(work);
+        batch = [];
+        work = 0;
+      }
+    }
+  }
+
+  async readAll(found: readonly FoundSeries[]): Promise<BlockSeries[]> {
+    const all: BlockSeries[] = [];
+    for await (const batch of this.read(found)) all.push(...batch);
+    return all;
+  }
+
+  async #fetch(step: readonly FoundSeries[]): Promise<Map<LocatedSegment, Fetched>> {
+    if (this.#clockRows > CLOCK_ROWS_MAX) {
+      this.#clocks.clear();
+      this.#joinedClocks.clear();
+      this.#clockRows = 0;
+    }
+    const byBlock = new Map<ReadableBlock, LocatedSegment[]>();
+    for (const { segments } of step) {
+      for (const located of segments) {
+        const ofBlock = byBlock.get(located.block) ?? [];
+        ofBlock.push(located);
+        byBlock.set(located.block, ofBlock);
+      }
+    }
+    const fetched = new Map<LocatedSegment, Fetched>();
+    await Promise.all(
+      Array.from(byBlock, ([block, all]) => this.attempt(block, () => this.#fetchFrom(block, all, fetched))),
+    );
+    return fetched;
+  }
+
+  async #fetchFrom(
+    block: ReadableBlock,
+    all: readonly LocatedSegment[],
+    fetched: Map<LocatedSegment, Fetched>,
+  ): Promise<void> {
+    const clocks = this.#clocks.get(block) ?? new Map<number, NumberedClock>();
+    this.#clocks.set(block, clocks);
+    const segments = all.map(({ segment }) => segment);
+    const lacking = new Map<number, Segment>();
+    for (const segment of segments)
+      if (!clocks.has(segment.clock.offset)) lacking.set(segment.clock.offset, segment);
+    const ranges = [...segments, ...Array.from(lacking.values(), ({ clock }) => clock)];
+    const parts = await this.reader.parts(block, ranges, this.options.signal);
+    for (const { size } of ranges) this.bytesRead += size;
+    for (const [i, segment] of [...lacking.values()].entries()) {
+      const part = parts[all.length + i] as Uint8Array;
+      const clock = this.#decoding(block, () => decodeClock(part, segment, this.rangeIn(block)));
+      if (clock === undefined) continue;
+      clocks.set(segment.clock.offset, { ...clock, number: this.#clockCount++ });
+      this.#clockRows += SEGMENT_WORK + clock.times.length;
+    }
+    for (const [i, located] of all.entries()) {
+      const { segment } = located;
+      const clock = clocks.get(segment.clock.offset);
+      if (clock !== undefined && clock.times.length > 0)
+        fetched.set(located, { block, segment, clock, part: parts[i] as Uint8Array });
+    }
+  }
+
+  #decode(id: SeriesId, all: Fetched[]): BlockSeries {
+    all.sort((a, b) => a.segment.clock.firstMs - b.segment.clock.firstMs);
+    const isPlain = all.every(
+      (one, i) => follows(one, all[i - 1]) && tombstonesOf(one.block, id).length === 0,
+    );
+    const plain = isPlain ? this.#decodeRun(id, all) : undefined;
+    if (plain !== undefined) return plain;
+    all.sort((a, b) => a.block.rank - b.block.rank);
+    const parts = all.flatMap((one) => {
+      const rows = this.#decodeRun(id, [one]);
+      return rows === undefined ? [] : [withoutDeleted(one.block, id, rows)];
+    });
+    return { ...joinRows(id.valueType, parts), id };
+  }
+
+  /** Hot path. Decodes consecutive segments into their final place. @returns undefined after a fault. */
+  #decodeRun(id: SeriesId, run: readonly Fetched[]): BlockSeries | undefined {
+    const { times, columns } = this.#joinClocks(run.map(({ clock }) => clock));
+    const target = { length: times.length, columns: [...columns] };
+    const texts: string[][] = [];
+    let row = 0;
+    for (const { block, clock, part } of run) {
+      const own = this.#decoding(block, () => decodeValues(part, id.valueType, clock, target, row) ?? null);
+      if (own === undefined) return undefined;
+      if (own !== null) texts.push(own);
+      row += clock.times.length;
+    }
+    return { id, times, columns: target.columns, texts: texts.length === 0 ? undefined : texts.flat() };
+  }
+
+  #joinClocks(clocks: readonly NumberedClock[]): Rows {
+    if (clocks.length === 1) return clocks[0] as Rows;
+    const key = clocks.map(({ number }) => number).join();
+    const known = this.#joinedClocks.get(key);
+    if (known !== undefined) return known;
+    const joined = concatRows(clocks);
+    this.#joinedClocks.set(key, joined);
+    this.#clockRows += joined.times.length;
+    return joined;
+  }
+
+  #decoding<T>(block: BlockInfo, decode: () => T): T | undefined {
+    try {
+      return decoding(block.name, decode);
+    } catch (error) {
+      this.#report(block, error);
+      return undefined;
+    }
+  }
+
+  /** Rethrows the caller's own faults, such as a limit or a cancellation. */
+  #report(block: BlockInfo, error: unknown): void {
+    const { onFault, signal } = this.options;
+    signal?.throwIfAborted();
+    const isOfBlock =
+      error instanceof Fault && ['data_loss', 'unavailable', 'unimplemented'].includes(error.code);
+    if (!isOfBlock || onFault === undefined) throw error;
+    onFault(block, error);
+  }
+}
+
+function mapHosts(hostIds: readonly string[] = []): Map<string, Map<string, FoundSeries | null>> {
+  return new Map(hostIds.map((hostId) => [hostId, new Map()]));
+}
+
+/** Two aggregates of one hour must be joined. */
+function follows({ block, segment }: LocatedSegment, previous: LocatedSegment | undefined): boolean {
+  const { firstMs } = segment.clock;
+  const startMs = block.resolution === 'hourly' ? hourStartMs(firstMs) : firstMs;
+  return previous === undefined || previous.segment.clock.lastMs < startMs;
+}
+
+/** A row counts as a byte at least, because the clocks of a step are decoded together. */
+function* splitIntoSteps(found: readonly FoundSeries[]): Generator<readonly FoundSeries[]> {
+  let from = 0;
+  let bytes = 0;
+  for (const [i, { segments }] of found.entries()) {
+    for (const { segment } of segments) bytes += SEGMENT_WORK + Math.max(segment.size, segment.clock.rows);
+    if (bytes < FETCH_BYTES && i + 1 < found.length) continue;
+    yield found.slice(from, i + 1);
+    from = i + 1;
+    bytes = 0;
+  }
+}

@@ -1,0 +1,204 @@
+/**
+ * The background work of an embedded store with blocks, one task at a time.
+ *
+ * 1. Expired windows are swept only when no settled window waits, so every sample gets its rollups.
+ * 2. The size limit applies after sealing, which shrinks the history. So a conversion evicts nothing.
+ * 3. While sealing is not allowed, or fails, the store keeps its windows as it does without blocks.
+ */
+import { settledUntilMs, type BlockJob, type JobResult } from '@ringwatch/history-blocks';
+import { Fault, toFault } from '@ringwatch/kernel';
+import type { EmbeddedStore } from '@ringwatch/metrics-store';
+import { compact, recordEviction, tablesOf, type EmbeddedTables } from '@ringwatch/metrics-store/internal';
+import type { EmbeddedWindows } from '../embedded-windows.ts';
+import { Compactor } from './compactor.ts';
+import type { JobRunner } from './job-thread.ts';
+import { Scrubber } from './scrubber.ts';
+import { Sealer, type JobContext } from './sealer.ts';
+
+const PASS_EVERY_MS = 10_000;
+/** While every pass finds windows, as during a backfill, blocks are compacted only this often. */
+const COMPACT_EVERY_MS = 600_000;
+/** A block has at most this size, and this part of its partition's share of the size limit. */
+const BLOCK_MAX = { bytes: 512 * 1024 * 1024, part: 0.1 };
+/** Sealing an hour frees less of the database file than this. A conversion or a backfill frees more. */
+const FREE_MIN = { fraction: 0.5, bytes: 2 * 1024 * 1024 };
+/** A pass that starts further behind logs its progress. */
+const CONVERSION_SECONDS = 86_400;
+
+export interface MaintenanceOptions extends Omit<JobContext, 'run'> {
+  readonly store: EmbeddedStore;
+  readonly windows: EmbeddedWindows;
+  readonly runner: JobRunner;
+  readonly isAllowed: () => boolean;
+  /** The disk space that blocks may use. */
+  readonly spareBytes: () => Promise<number>;
+}
+
+export class Maintenance {
+  /** The first fault of the latest pass. */
+  problem: Fault | undefined;
+  readonly scrubber: Scrubber;
+  readonly #tables: EmbeddedTables;
+  readonly #sealer: Sealer;
+  readonly #compactor: Compactor;
+  /** Monotonic times. */
+  #passedMs = -Infinity;
+  #compactedMs: number;
+  #hasLeftovers = true;
+  #hasFreePages = true;
+  readonly #stop = new AbortController();
+
+  constructor(private readonly options: MaintenanceOptions) {
+    const context: JobContext = { ...options, run: (job, bytes) => this.#run(job, bytes) };
+    this.#tables = tablesOf(options.store);
+    this.scrubber = new Scrubber(context);
+    this.#sealer = new Sealer(context, options.windows);
+    this.#compactor = new Compactor(context, options.store.windowSeconds);
+    this.#compactedMs = this.#tables.clock.monotonicMs();
+  }
+
+  /** The windows that end by this time are settled. Unix seconds. */
+  get settledUntil(): number {
+    return settledUntilMs(this.#tables.clock.nowMs()) / 1_000;
+  }
+
+  get isDue(): boolean {
+    const isUrgent = this.problem === undefined && (this.#isOverLimit || !this.options.isAllowed());
+    return isUrgent || this.#tables.clock.monotonicMs() - this.#passedMs >= PASS_EVERY_MS;
+  }
+
+  /** Runs each task once, also after a failed one, because a later task may free space. Never rejects. */
+  async pass(): Promise<void> {
+    const { store, runner, logger } = this.options;
+    const faults: Fault[] = [];
+    const attempt = async <T>(task: () => Promise<T>): Promise<T | undefined> => {
+      if (this.#stop.signal.aborted || this.#tables.transactions.isBroken) return undefined;
+      try {
+        return await task();
+      } catch (error) {
+        faults.push(toFault(error));
+        this.#hasLeftovers = true;
+        // A failed read also reveals a disk failure, and sooner than a transaction that hangs.
+        if (!(error instanceof Fault)) await this.#tables.transactions.checkFailure(error);
+        return undefined;
+      }
+    };
+    await attempt(() => this.#deleteLeftovers());
+    const hasSealed = await attempt(() => this.#sealSettled());
+    await attempt(() => this.#compactor.rollUpExpiring());
+    // The rollups of late rows need the other blocks of their hours, so expiry comes after them.
+    await attempt(() => this.#compactor.expire());
+    await attempt(() => this.#enforceLimit());
+    await attempt(() => this.scrubber.scrub());
+    if (hasSealed !== true) {
+      await attempt(() => store.sweep(this.#stop.signal));
+      await attempt(() => store.merge(this.#stop.signal));
+      await attempt(() => this.#compact());
+      await attempt(() => this.#shrinkDatabase());
+      await runner.release();
+    }
+    if (faults[0] !== undefined && faults[0].reason !== this.problem?.reason && !this.#stop.signal.aborted)
+      logger.warn({ error: faults[0].message }, 'maintenance of the embedded store failed; retrying');
+    this.problem = faults[0];
+    this.#passedMs = this.#tables.clock.monotonicMs();
+  }
+
+  /** Makes a running pass end soon. */
+  async interrupt(): Promise<void> {
+    this.#stop.abort();
+    await this.options.runner.interrupt();
+  }
+
+  get #isOverLimit(): boolean {
+    return this.#tables.historyBytes > this.#tables.bytesMax;
+  }
+
+  /** The time that holds about {@link BLOCK_MAX} of the size limit, because eviction removes whole blocks. */
+  get #blockSecondsMax(): number {
+    const { clock, oldestWindow, sealed, bytesMax, historyBytes } = this.#tables;
+    const storedSeconds = clock.nowMs() / 1_000 - Math.min(oldestWindow, sealed?.oldest ?? Infinity);
+    return (BLOCK_MAX.part * storedSeconds * bytesMax) / historyBytes;
+  }
+
+  async #deleteLeftovers(): Promise<void> {
+    const { history } = this.options;
+    if (this.#hasLeftovers)
+      for (const partition of history.partitions) await history.deleteUnlisted(partition);
+    this.#hasLeftovers = false;
+  }
+
+  /** @returns whether there was anything to seal. */
+  async #sealSettled(): Promise<boolean> {
+    const { windows, logger, isAllowed } = this.options;
+    const end = this.settledUntil;
+    let hasSealed = false;
+    for (const resolution of isAllowed() ? (['hourly', 'raw'] as const) : []) {
+      const start = windows.oldest(resolution);
+      for await (const reached of this.#sealer.seal(resolution, end, this.#blockSecondsMax)) {
+        hasSealed = true;
+        this.#hasFreePages = true;
+        if (resolution === 'raw' && end - start > CONVERSION_SECONDS) {
+          const percent = Math.round((100 * (reached - start)) / (end - start));
+          logger.info(
+            { until: new Date(reached * 1_000).toISOString(), percent },
+            'converting history into blocks',
+          );
+        }
+        await this.#compactor.rollUpExpiring();
+        if (this.#tables.clock.monotonicMs() - this.#compactedMs >= COMPACT_EVERY_MS) await this.#compact();
+      }
+    }
+    return hasSealed;
+  }
+
+  async #compact(): Promise<void> {
+    const { history, spareBytes } = this.options;
+    const { clock, bytesMax } = this.#tables;
+    const shareBytes = (BLOCK_MAX.part * bytesMax) / history.partitions.length;
+    const blockBytesMax = Math.min(BLOCK_MAX.bytes, shareBytes, (await spareBytes()) / 2);
+    this.#compactedMs = clock.monotonicMs();
+    await this.#compactor.compact({
+      nowMs: clock.nowMs(),
+      sealedUntilMs: this.settledUntil * 1_000,
+      blockBytesMax,
+    });
+  }
+
+  /** Evicts the oldest raw blocks. Without any, windows are sealed early, so that they get rollups. */
+  async #enforceLimit(): Promise<void> {
+    const { history, store } = this.options;
+    while (this.#isOverLimit && !this.#stop.signal.aborted) {
+      const [oldest] = history.rawBlocks.sort((a, b) => a.endMs - b.endMs);
+      if (oldest !== undefined)
+        await this.#compactor.evict(oldest, () => recordEviction(this.#tables, oldest.endMs / 1_000));
+      else if (!(await this.#sealEarly())) return store.makeRoom();
+    }
+  }
+
+  async #sealEarly(): Promise<boolean> {
+    if (!this.options.isAllowed() || this.problem !== undefined) return false;
+    const spans = this.#sealer.seal('raw', this.#tables.clock.nowMs() / 1_000, this.#blockSecondsMax);
+    const { done = false } = await spans.next();
+    this.#hasFreePages = true;
+    return !done;
+  }
+
+  async #shrinkDatabase(): Promise<void> {
+    const { isAllowed, spareBytes } = this.options;
+    if (!this.#hasFreePages || !isAllowed()) return;
+    await compact(this.#tables, spareBytes, FREE_MIN);
+    this.#hasFreePages = false;
+  }
+
+  async #run(job: BlockJob, bytes: number): Promise<JobResult> {
+    const shortBytes = Math.ceil(bytes - (await this.options.spareBytes()));
+    if (this.#stop.signal.aborted) throw new Fault('cancelled', 'the broker is stopping');
+    if (bytes > 0 && shortBytes > 0) {
+      const detail =
+        `cannot write a history block in ${this.#tables.folder}: ` +
+        `free more than ${shortBytes} bytes of its disk`;
+      throw new Fault('resource_exhausted', detail, { reason: 'disk_full' });
+    }
+    return this.options.runner.run(job);
+  }
+}

@@ -1,0 +1,192 @@
+/** An embedded store with its history blocks, which lie in the store's folder. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  openBucket,
+  runBlockJob,
+  totalBytes,
+  type BlockView,
+  type Bucket,
+  type BucketAddress,
+} from '@ringwatch/history-blocks';
+import { Semaphore, type Fault } from '@ringwatch/kernel';
+import type { EmbeddedStore } from '@ringwatch/metrics-store';
+import {
+  spareBytesIn,
+  tablesOf,
+  targetOf,
+  type EmbeddedTables,
+  type TargetScope,
+} from '@ringwatch/metrics-store/internal';
+import { BlockTransfer } from './block-transfer.ts';
+import { EmbeddedWindows } from './embedded-windows.ts';
+import { JobThread, type JobRunner } from './jobs/job-thread.ts';
+import { Maintenance } from './jobs/maintenance.ts';
+import { expectsBlocks, openCatalogues } from './open-catalogues.ts';
+import { SealedHistory } from './sealed-history.ts';
+import type { PackedTarget } from './target/host-blocks.ts';
+import { withBlocks } from './target/sealed-target.ts';
+
+export const BLOCKS_FOLDER = 'blocks';
+const TICK_MS = 1_000;
+
+type PartitionTarget = ReturnType<typeof targetOf>;
+
+export interface SealedStoreOptions {
+  readonly store: EmbeddedStore;
+  readonly partitionCount: number;
+  /** A module that imports `@ringwatch/sealing/worker`. Without it, jobs run on the calling thread. */
+  readonly workerUrl?: URL;
+  readonly onCorrupt?: (detail: string) => void;
+  /** Default: the free space of the disk, less a reserve for the log. */
+  readonly spareBytes?: () => Promise<number>;
+  /** Lets tests inject faults. */
+  readonly wrapBucket?: (bucket: Bucket) => Bucket;
+}
+
+export class SealedStore {
+  /** Whether new blocks may be written. Earlier releases cannot read them. */
+  isAllowed = (): boolean => false;
+  readonly transfer: BlockTransfer;
+  readonly #tables: EmbeddedTables;
+  readonly #windows: EmbeddedWindows;
+  readonly #maintenance: Maintenance;
+  readonly #turn = new Semaphore(1);
+  readonly #pauses = new Set<{ readonly partition: number }>();
+  #cancelTick: (() => void) | undefined;
+  #isStopped = false;
+
+  private constructor(
+    private readonly options: SealedStoreOptions,
+    private readonly address: BucketAddress,
+    readonly history: SealedHistory,
+  ) {
+    const { store, workerUrl, onCorrupt = () => undefined } = options;
+    const tables = tablesOf(store);
+    const inline: JobRunner = {
+      run: (job) => runBlockJob(history.reader.bucket, job),
+      release: async () => undefined,
+      interrupt: async () => undefined,
+    };
+    const runner = workerUrl === undefined ? inline : new JobThread(workerUrl, address);
+    this.transfer = new BlockTransfer(history, address.path, (job) => runner.run(job));
+    this.#tables = tables;
+    this.#windows = new EmbeddedWindows(tables);
+    this.#maintenance = new Maintenance({
+      store,
+      history,
+      onCorrupt,
+      windows: this.#windows,
+      logger: tables.logger,
+      runner,
+      spareBytes: options.spareBytes ?? (() => spareBytesIn(tables.folder)),
+      isAllowed: () => this.isAllowed(),
+      isPaused: (partition) => [...this.#pauses].some((pause) => pause.partition === partition),
+    });
+    tables.sealed = {
+      get rawBytes() {
+        return totalBytes(history.rawBlocks);
+      },
+      get oldest() {
+        return history.rawBlocks.reduce((oldest, { startMs }) => Math.min(oldest, startMs / 1_000), Infinity);
+      },
+      bytesOf: (partition) => totalBytes(history.blocksOf(partition)),
+      drop: (partition) => history.drop(partition),
+      copyTo: (folder) => this.transfer.linkInto(join(folder, BLOCKS_FOLDER)),
+    };
+  }
+
+  /** Whether the store has blocks, or should have some. It must then not be read without them. */
+  static existsIn(store: EmbeddedStore): boolean {
+    const tables = tablesOf(store);
+    return expectsBlocks(tables) || existsSync(join(tables.folder, BLOCKS_FOLDER));
+  }
+
+  /** Call it right after the store has opened. It takes over the store's background work. */
+  static async open(options: SealedStoreOptions): Promise<SealedStore> {
+    const tables = tablesOf(options.store);
+    const address: BucketAddress = { kind: 'folder', path: join(tables.folder, BLOCKS_FOLDER) };
+    const bucket = options.wrapBucket?.(openBucket(address)) ?? openBucket(address);
+    tables.isMaintained = false;
+    const catalogues = await openCatalogues(tables, bucket, options.partitionCount);
+    return new SealedStore(options, address, new SealedHistory({ bucket, catalogues, clock: tables.clock }));
+  }
+
+  /** The fault that keeps the background work from completing. */
+  get problem(): Fault | undefined {
+    return this.#maintenance.problem;
+  }
+
+  get bytes(): number {
+    return totalBytes(this.history.partitions.flatMap((partition) => this.history.blocksOf(partition)));
+  }
+
+  /** How much settled history is not sealed yet. */
+  get backlogSeconds(): number {
+    return this.isAllowed() ? Math.max(0, this.#maintenance.settledUntil - this.#windows.oldest('raw')) : 0;
+  }
+
+  /** As `targetOf` of the store, with the blocks. */
+  targetOf(slots: Semaphore, scope: TargetScope): PackedTarget & PartitionTarget {
+    const { history } = this;
+    const { partition } = scope;
+    const reports: TargetScope['reports'] = { range: (...request) => target.range(...request) };
+    const windows = targetOf({ store: this.options.store, slots }, { ...scope, reports }) as PackedTarget;
+    const viewBlocks = (): BlockView => ({
+      bucket: this.address,
+      blocks: history.blocksOf(partition),
+      mark: history.mark,
+      unsealedFrom: (resolution) => this.#windows.oldest(resolution),
+      keptSince: this.#tables.keptSince,
+    });
+    const target = withBlocks(windows, { history, partition, viewBlocks, isSealing: () => this.isAllowed() });
+    return target as PackedTarget & PartitionTarget;
+  }
+
+  /** Makes the next pass verify the block that a description of corrupt data names, if any. */
+  suspect(finding: string): void {
+    this.#maintenance.scrubber.suspect(finding);
+  }
+
+  /** Returns the hosts that have imported series in the partition's readable blocks. */
+  async importingHosts(partition: number): Promise<string[]> {
+    const { history } = this;
+    const hostIds = new Set<string>();
+    const release = history.hold();
+    for (const block of history.blocksOf(partition)) {
+      const hosts = await history.reader.hosts(block).catch(() => undefined);
+      for (const hostId of hosts?.imported.keys() ?? []) hostIds.add(hostId);
+    }
+    release();
+    return [...hostIds];
+  }
+
+  /** Starts no seal or merge of the partition until the returned function is called. */
+  pause(partition: number): () => void {
+    const pause = { partition };
+    this.#pauses.add(pause);
+    return () => void this.#pauses.delete(pause);
+  }
+
+  /** Runs one pass of the background work, after a running pass. */
+  maintain(): Promise<void> {
+    return this.#turn.run(() => this.#maintenance.pass());
+  }
+
+  start(): void {
+    if (this.#isStopped) return;
+    this.#cancelTick = this.#tables.clock.after(TICK_MS, () => {
+      if (this.#tables.transactions.isBroken) return;
+      if (this.#maintenance.isDue) void this.maintain().then(() => this.start());
+      else this.start();
+    });
+  }
+
+  /** Call it before the store closes. Reads and writes keep working. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#cancelTick?.();
+    await this.#maintenance.interrupt();
+    await this.#turn.run(async () => undefined);
+  }
+}
