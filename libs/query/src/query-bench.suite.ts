@@ -255,5 +255,9 @@ export async function ask(
 ) {
   const empty = QueryRequest.decode(Buffer.alloc(0));
   const { data, end } = await thread.run('prometheus', { ...empty, kind: 'query', ...request }, signal);
-  return { data: JSON.parse(Buffer.concat(data).toString()), warnings: end.warnings };
+  return {
+    data: JSON.parse(Buffer.concat(data).toString()),
+    warnings: end.warnings,
+    ...(end.explanation && { explanation: JSON.parse(end.explanation) }),
+  };
 }

@@ -12,7 +12,7 @@ export class SeriesFilter {
   readonly hasLabelMatchers: boolean;
   readonly #tests: readonly { readonly name: string; readonly test: (value: string) => boolean }[];
   /** The only metric names that can match, if the matchers list them. */
-  readonly #names: readonly string[] | undefined;
+  readonly names: readonly string[] | undefined;
   readonly #columns = new Map<string, readonly number[]>();
   readonly #matchingColumns = new Map<string, readonly number[]>();
   /** Text that every matching key contains. It rejects most keys without parsing them. */
@@ -22,7 +22,7 @@ export class SeriesFilter {
   constructor(matchers: readonly Matcher[]) {
     this.#tests = matchers.map((matcher) => ({ name: matcher.name, test: compileMatcher(matcher) }));
     this.hasLabelMatchers = matchers.some(({ name }) => name !== METRIC_NAME);
-    this.#names = listedValues(matchers, METRIC_NAME);
+    this.names = listedValues(matchers, METRIC_NAME);
     this.#needles = matchers
       .filter(({ name, type, value }) => name !== METRIC_NAME && type === '=' && /^[^"\\\n]+$/.test(value))
       .map(({ value }) => `="${value}"`);
@@ -72,7 +72,7 @@ export class SeriesFilter {
     let columns = this.#columns.get(schema.hash);
     if (columns === undefined) {
       const index = nameIndexOf(schema);
-      const names = (this.#names ?? [...index.keys()]).filter((name) => this.matchesName(name));
+      const names = (this.names ?? [...index.keys()]).filter((name) => this.matchesName(name));
       columns = names.flatMap((name) => index.get(name) ?? []).sort((a, b) => a - b);
       this.#columns.set(schema.hash, columns);
     }

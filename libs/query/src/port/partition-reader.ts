@@ -8,6 +8,7 @@
  * 4. Reads are pulled: a reader works only while its consumer waits, and stops when the signal aborts.
  */
 import type { Missing } from '@ringwatch/replica';
+import type { BlocksBatch, BlocksRequest } from './blocks-batch.ts';
 import type { FragmentBatch, FragmentRequest } from './fragment-batch.ts';
 import type { CohortsBatch, CohortsRequest, HostsBatch, HostsRequest } from './host-batch.ts';
 import type { ReadBarrier } from './read-barrier.ts';
@@ -35,11 +36,13 @@ export interface Reads {
   readonly rollups: { readonly request: SummaryRequest; readonly batch: SummaryBatch };
   readonly partitions: { readonly request: StatusRequest; readonly batch: StatusBatch };
   readonly fragment: { readonly request: FragmentRequest; readonly batch: FragmentBatch };
+  readonly blocks: { readonly request: BlocksRequest; readonly batch: BlocksBatch };
 }
 
 export type ReadKind = keyof Reads;
 
-const READ_KINDS: Record<ReadKind, true> = {
+/** The kinds that a peer may request. */
+const READ_KINDS: Record<Exclude<ReadKind, 'blocks'>, true> = {
   scan: true,
   hosts: true,
   cohorts: true,

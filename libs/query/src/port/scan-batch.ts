@@ -1,5 +1,6 @@
 /** The request and the batches of a scan, which returns the data of many hosts in its stored form. */
 import type { Labels } from '@ringwatch/metrics';
+import type { BlockMark } from '@ringwatch/metrics/internal';
 import type { Matcher } from '@ringwatch/promql';
 import type { RowRank } from '@ringwatch/replica/internal';
 import type { TimeSpan } from '@ringwatch/series-index';
@@ -42,6 +43,8 @@ export interface ScanRequest {
   readonly skipsLog?: boolean;
   /** Adds hourly rollups. Brokers up to release 0eb16cb ignore it, and report expired ranges as gaps. */
   readonly rollups?: RollupRequest | undefined;
+  /** The raw history blocks that the caller reads itself. Another broker reads all of its blocks. */
+  readonly skipsBlocks?: BlockMark | undefined;
 }
 
 /** @param origin undefined for both origins. */
@@ -51,7 +54,7 @@ export function toScanSources(origin: 'imported' | 'reported' | undefined): Scan
 }
 
 /** The part of the cluster that a scan reads. */
-export interface ScanTarget extends Pick<ScanRequest, 'hostIds'> {
+export interface ScanTarget extends Pick<ScanRequest, 'hostIds' | 'skipsBlocks'> {
   /** Ascending. Undefined: all partitions. */
   readonly partitions?: readonly number[] | undefined;
 }
@@ -59,6 +62,16 @@ export interface ScanTarget extends Pick<ScanRequest, 'hostIds'> {
 /** The times of reports are rounded to milliseconds, so a scan reaches half a millisecond further. */
 export function scanRangeOf({ startMs, endMs }: TimeSpan): Pick<ScanRequest, 'start' | 'end'> {
   return { start: Math.max(0, (startMs - 0.5) / 1_000), end: Math.max(0, (endMs + 0.5) / 1_000) };
+}
+
+/** Returns whether any step needs data of the window [from, to). */
+export function isTouchedBy({
+  last,
+  every,
+  width,
+}: NonNullable<ScanRequest['steps']>): (from: number, to: number) => boolean {
+  // A millisecond covers the rounding of timestamps.
+  return (from, to) => last - Math.floor((last - from + 0.001) / every) * every - width <= to + 0.001;
 }
 
 /** The selected columns of a schema. A stream contains each schema before or with its first use. */

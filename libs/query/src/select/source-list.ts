@@ -5,10 +5,10 @@ import { SUMMARY_SOURCE } from '../sources/summaries/summary-source.ts';
 import { UP_SOURCE } from '../sources/up/up-source.ts';
 import { WINDOW_SOURCE } from '../sources/windows/window-source.ts';
 
-/** @param head undefined if the query cannot use the head. */
-export function createSources(head?: Source): Sources {
+/** A source is undefined if the query cannot use it. */
+export function createSources(head?: Source, blocks?: Source): Sources {
   return {
-    stored: [SUMMARY_SOURCE, ...(head ? [head] : []), WINDOW_SOURCE],
+    stored: [SUMMARY_SOURCE, blocks, head, WINDOW_SOURCE].filter((source) => source !== undefined),
     derived: [UP_SOURCE, ALIAS_SOURCE],
   };
 }

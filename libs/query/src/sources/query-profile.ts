@@ -21,6 +21,8 @@ export class QueryProfile {
     rollupHours: 0,
     pages: 0,
     pageBytes: 0,
+    blocks: 0,
+    blockBytes: 0,
   };
   readonly #chunkCache = { hits: 0, misses: 0 };
   #resultCache: object | undefined;
@@ -87,6 +89,11 @@ export class QueryProfile {
 
   addHeadSamples(count: number): void {
     this.#tiers.headSamples += count;
+  }
+
+  addBlocks(count: number, bytes: number): void {
+    this.#tiers.blocks += count;
+    this.#tiers.blockBytes += bytes;
   }
 
   /** Adds the data that a broker read for a fragment of this query. */

@@ -12,7 +12,7 @@ import type { RollupRequest } from '../model/rollup-request.ts';
 import type { HostIds } from '../model/selector-hosts.ts';
 import type { Cohort, CohortsBatch, CohortsRequest } from '../port/host-batch.ts';
 import type { RevisionsBatch, RevisionsRequest } from '../port/revision-batch.ts';
-import type { ScannedSchema, ScanTarget } from '../port/scan-batch.ts';
+import { scanRangeOf, type ScannedSchema, type ScanRequest, type ScanTarget } from '../port/scan-batch.ts';
 import type { Batch, SeriesOrigin } from './batch.ts';
 import type { QueryContext } from './query-context.ts';
 
@@ -44,6 +44,19 @@ export interface Sources {
 
 /** Some hosts during some time. */
 export interface Slice extends TimeSpan, ScanTarget {}
+
+/** The slice in seconds. A bound that it shares with the request keeps its exact value. */
+export function rangeOfSlice({ exactRange, startMs, endMs }: SeriesRequest, slice: Slice): TimeRange {
+  const rounded = scanRangeOf(slice);
+  return {
+    start: exactRange && slice.startMs === startMs ? exactRange.start : rounded.start,
+    end: exactRange && slice.endMs === endMs ? exactRange.end : rounded.end,
+  };
+}
+
+export function stepsInSeconds({ steps, endMs }: SeriesRequest): ScanRequest['steps'] {
+  return steps && { last: endMs / 1_000, every: steps.everyMs / 1_000, width: steps.widthMs / 1_000 };
+}
 
 /** Batches in the order of partition, host id, origin (imported first) and series key. */
 export type BatchStream = AsyncGenerator<readonly Batch[]>;

@@ -5,6 +5,7 @@ import type { PartitionReader, Read, ReadContext, ReadKind, Reads } from '../por
 import { Pacer } from '../runtime/pacer.ts';
 import { QueryScheduler, SMALL_WORK_MAX } from '../runtime/query-scheduler.ts';
 import { createSources } from '../select/source-list.ts';
+import { BlockSource } from '../sources/blocks/block-source.ts';
 import type { Barrier, FeedBatch } from '../sources/head/feed-protocol.ts';
 import { HeadEvicted } from '../sources/head/head-cursor.ts';
 import { HeadSource } from '../sources/head/head-source.ts';
@@ -38,6 +39,7 @@ interface PendingBatch {
 export class QueryServer {
   /** Undefined if the head is off. */
   readonly head: Head | undefined;
+  readonly #blocks: BlockSource | undefined;
   readonly #scheduler: QueryScheduler;
   /** A query keeps its slot while it waits for fragments, so sharing slots with them could deadlock. */
   readonly #fragmentScheduler: QueryScheduler;
@@ -55,7 +57,8 @@ export class QueryServer {
     private readonly settings: ThreadSettings,
     private readonly clock: Clock,
   ) {
-    const { resultCacheBytes = 0, headBytes = 0 } = settings;
+    const { resultCacheBytes = 0, headBytes = 0, hasBlocks = false } = settings;
+    this.#blocks = hasBlocks ? new BlockSource() : undefined;
     this.#resultCache = resultCacheBytes > 0 ? new ResultCache(resultCacheBytes, clock) : undefined;
     const pacer = new Pacer({ clock, defer: setImmediate, sliceMs: SLICE_MS });
     this.#scheduler = new QueryScheduler(settings.limits.concurrencyMax, pacer);
@@ -63,6 +66,7 @@ export class QueryServer {
     if (headBytes > 0)
       this.head = new Head({
         bytesMax: headBytes,
+        hasBlocks,
         send: (command) => port.postMessage({ type: 'feed-command', command }),
         loadContext: () => this.#loadContext(pacer),
       });
@@ -144,7 +148,7 @@ export class QueryServer {
         ticket,
         profile,
         cost,
-        sources: createSources(head),
+        sources: createSources(head, this.#blocks),
         nowMs: () => head?.nowMs || Date.now(),
         hasAliases,
         remotePartitions,

@@ -43,8 +43,12 @@ export interface QueryWorker extends ThreadPort<FromQueryThread, ToQueryThread> 
   terminate(): Promise<unknown>;
 }
 
-export interface QueryThreadOptions extends ThreadSettings {
+export interface QueryThreadOptions extends Omit<ThreadSettings, 'hasBlocks'> {
   readonly reader: PartitionReader;
+  /**
+   * Keeps the files of the history blocks until the returned function is called. Undefined: there are none.
+   */
+  readonly holdBlocks?: (() => () => void) | undefined;
   /** The replicas that feed the head. Without them, every query scans. */
   readonly headSources?: HeadSources | undefined;
   readonly clock: Clock;
@@ -126,6 +130,7 @@ export class QueryThread {
     );
     signal.addEventListener('abort', onAbort);
     const finalCost = new Promise<QueryCost | undefined>((resolve) => thread.costs.set(query, resolve));
+    if (this.options.holdBlocks !== undefined) void finalCost.then(this.options.holdBlocks());
     const outcome = await new Promise<Outcome>((resolve) => {
       thread.waiting.set(query, resolve);
       if (kind === 'prometheus' || kind === 'rule') thread.feed?.start();
@@ -171,7 +176,8 @@ export class QueryThread {
       logger,
     } = this.options;
     const headBytes = headSources === undefined ? 0 : (this.options.headBytes ?? 0);
-    const worker = spawn({ partitionCount, limits, resultCacheBytes, headBytes });
+    const hasBlocks = this.options.holdBlocks !== undefined;
+    const worker = spawn({ partitionCount, limits, resultCacheBytes, headBytes, hasBlocks });
     const send = (batch: FeedBatch): void =>
       worker.postMessage({ type: 'feed', batch }, [batch.cells.buffer as ArrayBuffer]);
     const onFailed = (cause: unknown): void => this.#replace(thread, cause);

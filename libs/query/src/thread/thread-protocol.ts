@@ -15,6 +15,8 @@ export interface ThreadSettings {
   readonly resultCacheBytes?: number;
   /** The size of the series index and the head. Default: 0, which turns them off. */
   readonly headBytes?: number;
+  /** Whether the broker's store has history blocks. Default: false. */
+  readonly hasBlocks?: boolean;
 }
 
 /** A structured clone of an error would lose its code and reason. */

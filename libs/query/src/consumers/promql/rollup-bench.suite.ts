@@ -4,11 +4,14 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { blockViewOf } from '@ringwatch/history-blocks';
+import { Semaphore } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { EmbeddedStore, RedisHistory } from '@ringwatch/metrics-store';
 import { tablesOf } from '@ringwatch/metrics-store/internal';
 import { formatLabels, type Series } from '@ringwatch/promql';
 import type { StorageTarget } from '@ringwatch/replica';
+import { SealedStore } from '@ringwatch/sealing';
 import { onTestFinished } from 'vitest';
 import { testServer } from '../../../../../tools/services/index.mjs';
 import type { PartitionReader } from '../../port/partition-reader.ts';
@@ -34,6 +37,7 @@ export class RollupBench extends TypedBench {
   /** While set, writes of samples wait for it. */
   flushGate: Promise<void> | undefined;
   history: EmbeddedStore | RedisHistory | undefined;
+  #sealed: SealedStore | undefined;
   #inFlight = 0;
   #calls = 0;
 
@@ -56,6 +60,56 @@ export class RollupBench extends TypedBench {
         bench.#methodsOf(store, partition),
       );
     return bench;
+  }
+
+  /** Moves the settled history of the embedded store into blocks. */
+  async seal(): Promise<SealedStore> {
+    this.#sealed ??= await this.#openBlocks();
+    // A pass that seals does not compact.
+    for (let pass = 0; pass < 2; pass++) await this.#sealed.maintain();
+    if (this.#sealed.problem !== undefined) throw this.#sealed.problem;
+    return this.#sealed;
+  }
+
+  async #openBlocks(): Promise<SealedStore> {
+    const partitions = this.benches.length;
+    const sealed = await SealedStore.open({
+      store: this.history as EmbeddedStore,
+      partitionCount: partitions,
+    });
+    const settings = { rawRetentionMsOf: () => 0, historyRetentionMsOf: () => this.retentionSeconds * 1_000 };
+    sealed.isAllowed = () => true;
+    for (const [partition, { replica }] of this.benches.entries()) {
+      const own = replica.targets.soleHistoryOf('')?.target as StorageTarget;
+      const target = sealed.targetOf(new Semaphore(1), {
+        partition,
+        partitions,
+        clusterId: 'log',
+        logBytesMax: 1e9,
+        settings,
+      });
+      const { summaries, sampleRollups, chunks, pages } = target;
+      Object.assign(own, {
+        chunks,
+        pages,
+        viewBlocks: () => blockViewOf(target),
+        summaries: {
+          ...summaries,
+          make: this.#tracked(summaries.make),
+          makeHour: this.#tracked(summaries.makeHour),
+        },
+        sampleRollups,
+        write: this.#tracked<Parameters<StorageTarget['write']>, unknown>((reports, { retentionMs }) =>
+          target.write(reports, { retentionMs }),
+        ),
+        writeSamples: this.#tracked<Parameters<NonNullable<StorageTarget['writeSamples']>>, unknown>(
+          (hosts, { retentionMs }) => target.writeSamples(hosts, { retentionMs }),
+        ),
+        forget: this.#tracked((hostIds: readonly string[]) => target.forget(hostIds)),
+        range: this.#tracked(target.range),
+      });
+    }
+    return sealed;
   }
 
   /** Waits until everything is flushed and rolled up, and has left the log. */

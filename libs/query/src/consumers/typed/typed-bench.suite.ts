@@ -8,6 +8,7 @@ import type { PartitionReader } from '../../port/partition-reader.ts';
 import { PARTITIONS, QueryBench, reportOf, type StoreKind } from '../../query-bench.suite.ts';
 import { DEFAULT_QUERY_LIMITS, type QueryLimits } from '../../runtime/query-limits.ts';
 import { Monitor } from '../../service/monitor.ts';
+import type { QueryThread } from '../../thread/query-thread.ts';
 
 export const HOUR = 3_600;
 export const DAY = 86_400;
@@ -35,8 +36,9 @@ export class TypedBench extends QueryBench {
     }
   }
 
-  monitorOver(reader: PartitionReader, limits: Partial<QueryLimits> = {}): Monitor {
+  monitorOver(reader: PartitionReader, limits: Partial<QueryLimits> = {}, thread?: QueryThread): Monitor {
     return new Monitor({
+      ...(thread && { thread }),
       reader,
       partitionCount: PARTITIONS,
       limits: { ...DEFAULT_QUERY_LIMITS, ...limits },

@@ -63,7 +63,10 @@ export class ImportedRollups implements RollupSource {
       candidates.filter((hour) => revisions.lastIndexOf(hour, hour + HOUR_SECONDS) <= flushed),
     );
     const range = { start: candidates[0] as number, end: (candidates.at(-1) as number) + HOUR_SECONDS };
-    for await (const { pages, unreadable } of this.#read(store, host, range)) {
+    for await (const { pages, unreadable } of this.#read(store, host, {
+      ...range,
+      blocks: { skips: 'all' },
+    })) {
       if (unreadable.length > 0) continue;
       for (const [dayMs, ofDay] of pagesByDay(pages)) {
         const opened = await this.#openExact(ofDay);
@@ -113,9 +116,10 @@ export class ImportedRollups implements RollupSource {
   async *#read(store: SampleRollups, { hostId }: HostRecord, range: PageRange): AsyncGenerator<StoredPages> {
     const { filter, wants, read } = this.options;
     const selects = (schema: Schema): boolean => filter.matchingColumnsOf(schema).length > 0;
+    const blocks = { names: filter.names, ...range.blocks };
     for (let start: number | undefined = range.start; start !== undefined;) {
       await read.pause();
-      const part: StoredPages = await store.pages(hostId, { ...range, start, wants, selects });
+      const part: StoredPages = await store.pages(hostId, { ...range, start, wants, selects, blocks });
       start = part.nextStart;
       yield part;
     }

@@ -71,6 +71,7 @@ export class ImportedScan {
 
   #scanSamples(hosts: readonly HostRecord[]): AsyncGenerator<SamplePart> {
     const { replica, request, filter, wants, pause } = this.options;
+    const matchesKey = (key: string): boolean => filter.matchesFullKey(key);
     return replica.scanSamples({
       hosts: request.content === 'latest' ? [] : hosts,
       start: request.start,
@@ -79,7 +80,8 @@ export class ImportedScan {
       wantsOf: this.options.rollups?.wantsOf,
       pause,
       selects: (schema) => filter.matchingColumnsOf(schema).length > 0,
-      matchesKey: (key) => filter.matchesFullKey(key),
+      matchesKey,
+      blocks: { skips: request.skipsBlocks, names: filter.names, matchesKey },
       isSchemasOnly: request.content === 'schemas',
       skipsLog: request.skipsLog,
     });

@@ -9,6 +9,7 @@ import type { HostedPartitions } from '../read-barrier.ts';
 import type { Refusal, ReplicaSource, RoutedRead, SourceMessage } from '../replica-source.ts';
 import { ROUTED_KINDS } from '../routing/routed-kinds.ts';
 import type { ReplicaHosting } from '../status-batch.ts';
+import { readBlocks } from './block-reads.ts';
 import type { ChunkCache } from './chunk-cache.ts';
 import { readFragment, type RunFragmentQuery } from './fragment-reads.ts';
 import { readCohorts, readHosts } from './host-reads.ts';
@@ -66,6 +67,7 @@ const READS: LocalReads = {
   rollups: readRollups,
   partitions: readStatuses,
   fragment: readFragment,
+  blocks: readBlocks,
 };
 
 const UNKNOWN_HOSTING: ReplicaHosting = { leader: 0, term: 0, historyBytes: 0 };

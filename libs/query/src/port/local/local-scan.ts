@@ -6,7 +6,7 @@ import { expiredGaps, expiredUntil, type Expiry } from '../../model/expiry.ts';
 import { isRollupUse } from '../../model/rollup-request.ts';
 import { sortHosts } from '../../model/scan-order.ts';
 import { SeriesFilter } from '../../model/series-filter.ts';
-import type { ScanBatch, ScanRequest } from '../scan-batch.ts';
+import { isTouchedBy, type ScanBatch, type ScanRequest } from '../scan-batch.ts';
 import { ImportedRollups } from './imported-rollups.ts';
 import { ImportedScan, type ImportedScanPart } from './imported-scan.ts';
 import type { LocalRead } from './local-reader.ts';
@@ -147,6 +147,11 @@ class LocalScan {
       columnsOf: request.content === 'schemas' ? () => [] : (schema) => this.#filter.columnsOf(schema),
       pause: read.pause,
       cacheOf: cached?.cacheOf,
+      blocks: {
+        skips: request.skipsBlocks,
+        names: this.#filter.names,
+        isSchemasOnly: request.content === 'schemas',
+      },
     });
     for await (const part of cached?.confirming(parts) ?? parts) {
       if (part.kind === 'host' && part.isLast && rollups?.concerns(part.host) === true)
@@ -199,12 +204,6 @@ function* latestParts(hosts: readonly HostRecord[], { start, end }: ScanRequest)
       isLast: true,
     };
   }
-}
-
-/** Returns whether any step needs data of the window [from, to). */
-function isTouchedBy({ last, every, width }: NonNullable<ScanRequest['steps']>): Scan['wants'] {
-  // A millisecond covers the rounding of timestamps.
-  return (from, to) => last - Math.floor((last - from + 0.001) / every) * every - width <= to + 0.001;
 }
 
 /** Yields the items of all sources in order, while the next few sources produce their first item. */

@@ -7,7 +7,7 @@ import {
   type Schema,
   type SummarisedHour,
 } from '@ringwatch/metrics';
-import { upgradeSeriesKey } from '@ringwatch/metrics/internal';
+import { upgradeSeriesKey, type BlockHint } from '@ringwatch/metrics/internal';
 import { labelsOf, type HostRecord } from '@ringwatch/partition';
 import { METRIC_NAME } from '@ringwatch/promql';
 import type { HourSpan } from '@ringwatch/replica';
@@ -58,11 +58,12 @@ export class ReportRollups implements RollupSource {
   }
 
   async *schemas({ host: { hostId }, start, end }: ExpiredHours): AsyncGenerator<Schema> {
-    const { replica, read } = this.options;
+    const { replica, read, filter } = this.options;
+    const blocks = { names: filter.names };
     const history = replica.targets.soleHistoryOf(hostId);
     if (history === undefined || !isReadable(hostId, history, replica.state)) return;
     for (const page of pagesOf({ start, end }, 1, replica.nowMs / 1_000)) {
-      yield* (await history.target.summaries?.hourSchemas?.(hostId, page.start, page.end)) ?? [];
+      yield* (await history.target.summaries?.hourSchemas?.(hostId, page.start, page.end, blocks)) ?? [];
       await read.pause();
     }
   }
@@ -82,7 +83,7 @@ export class ReportRollups implements RollupSource {
     for (const hour of await summaries.missingHours([...complete])) complete.delete(hour);
     if (complete.size === 0) return;
     const range = { start: Math.min(...complete), end: Math.max(...complete) + HOUR_SECONDS };
-    for await (const span of this.#spans(host, range, 0)) {
+    for await (const span of this.#spans(host, range, 0, { skips: 'all' })) {
       const hours = (span.hours ?? []).filter((hour) => complete.has(hour.start) && this.#isExact(hour));
       yield { hours: hours.map(({ start }) => start), parts: this.#partsOf(hours, []) };
     }
@@ -99,7 +100,12 @@ export class ReportRollups implements RollupSource {
     });
   }
 
-  async *#spans(host: HostRecord, range: TimeRange, until: number): AsyncGenerator<HourSpan> {
+  async *#spans(
+    host: HostRecord,
+    range: TimeRange,
+    until: number,
+    blocks?: BlockHint,
+  ): AsyncGenerator<HourSpan> {
     const { replica, request, read } = this.options;
     const names = listedValues(request.matchers, METRIC_NAME) ?? [];
     // A selection would read any other name as a series key.
@@ -110,7 +116,7 @@ export class ReportRollups implements RollupSource {
       replica.nowMs / 1_000,
     )) {
       await read.pause();
-      yield* await replica.hours.spans(host.hostId, start, end, this.#selection, until);
+      yield* await replica.hours.spans(host.hostId, start, end, this.#selection, until, blocks);
     }
   }
 

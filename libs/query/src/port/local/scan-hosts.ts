@@ -25,7 +25,7 @@ export class ScanHosts {
   readonly #unnamedHostIds: ReadonlySet<string> | undefined;
 
   constructor(
-    { scope, exceptHostIds, hostIds, matchers, sources, start }: ScanRequest,
+    { scope, exceptHostIds, hostIds, matchers, sources, start }: Omit<ScanRequest, 'end' | 'content'>,
     private readonly filter: SeriesFilter,
     private readonly pause: Scan['pause'],
   ) {

@@ -43,6 +43,7 @@ export const ROUTED_KINDS: { readonly [K in ReadKind]: RoutedKind<K> } = {
   hosts: { ...HOST_TABLES, empty: () => ({ hosts: [], total: 0, latest: packReports([]) }) },
   cohorts: { ...HOST_TABLES, empty: (nowMs) => ({ cohorts: [], windowSeconds: undefined, nowMs }) },
   partitions: { ...HOST_TABLES, empty: () => ({ statuses: [] }) },
+  blocks: { ...HOST_TABLES, empty: () => ({}) },
   reports: {
     historyStart: ({ ranges }) => ranges.reduce((oldest, { start }) => Math.min(oldest, start), Infinity),
     empty: () => ({ results: [] }),

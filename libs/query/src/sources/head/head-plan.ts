@@ -1,5 +1,4 @@
 /** Finds the hosts and times of a request that the head has. It does not know the other sources. */
-import { assert } from '@ringwatch/kernel';
 import { WINDOW_MS, type TimeSpan } from '@ringwatch/series-index';
 import { supportOf } from '../../model/rollup-request.ts';
 import { possibleHostsOf } from '../../model/selector-hosts.ts';
@@ -41,22 +40,27 @@ export class HeadPlan {
   /** The origins of which the page cache lacks a span. */
   readonly #misses = new Map<HostOrigin, TimeSpan>();
   readonly #omittedPartitions: number[] = [];
-  /** The head precedes every source that splits a request, so it receives one slice. */
-  readonly #slice: Slice;
 
   private constructor(
     private readonly source: HeadSource,
     private readonly read: SourceRead<SeriesRequest>,
+    private readonly slice: Slice,
     readonly needs: Needs,
   ) {
-    assert(read.slices.length === 1, 'the head receives the whole request');
-    this.request = read.request;
-    this.selection = source.head.selections.of(read.request.matchers);
-    this.#slice = read.slices[0] as Slice;
+    const { request } = read;
+    const { startMs, endMs } = slice;
+    const isWhole = startMs === request.startMs && endMs === request.endMs;
+    this.request = isWhole ? request : { ...request, startMs, endMs };
+    this.selection = source.head.selections.of(request.matchers);
   }
 
-  static async of(source: HeadSource, read: SourceRead<SeriesRequest>, needs: Needs): Promise<HeadPlan> {
-    const plan = await new HeadPlan(source, read, needs).#addPartitions();
+  static async of(
+    source: HeadSource,
+    read: SourceRead<SeriesRequest>,
+    slice: Slice,
+    needs: Needs,
+  ): Promise<HeadPlan> {
+    const plan = await new HeadPlan(source, read, slice, needs).#addPartitions();
     if (plan.#misses.size === 0) return plan;
     if (plan.omittedHosts.size + plan.splitHosts.size > CACHED_HOSTS_PER_SELECTOR) return plan;
     const loads = [...plan.#misses].flatMap(
@@ -65,21 +69,20 @@ export class HeadPlan {
     if (loads.length === 0) return plan;
     await Promise.all(loads);
     read.context.signal.throwIfAborted();
-    return new HeadPlan(source, read, needs).#addPartitions();
+    return new HeadPlan(source, read, slice, needs).#addPartitions();
   }
 
   /** The slices that the head does not cover. */
   get remaining(): Slice[] {
-    const { startMs, endMs } = this.request;
     const slices: Slice[] = [];
     if (this.#omittedPartitions.length > 0)
-      slices.push({ ...this.#slice, partitions: this.#omittedPartitions });
-    if (this.omittedHosts.size > 0) slices.push({ startMs, endMs, hostIds: [...this.omittedHosts] });
+      slices.push({ ...this.slice, partitions: this.#omittedPartitions });
+    if (this.omittedHosts.size > 0) slices.push({ ...this.slice, hostIds: [...this.omittedHosts] });
     if (this.splitHosts.size === 0) return slices;
     const hostIds = [...this.splitHosts.keys()].sort();
     // The floor may have risen between two partitions. The merge drops the resulting overlap.
     const splitMs = Math.max(...new Set(this.splitHosts.values()));
-    return [...slices, { startMs, endMs: splitMs - 1, hostIds }];
+    return [...slices, { ...this.slice, endMs: splitMs - 1, hostIds }];
   }
 
   /** Whether the request may read the origin. */
@@ -90,7 +93,7 @@ export class HeadPlan {
   async #addPartitions(): Promise<this> {
     const { source } = this;
     const { context } = this.read;
-    const partitions = context.partitionsOf(this.#slice.hostIds);
+    const partitions = this.slice.partitions ?? context.partitionsOf(this.slice.hostIds);
     await source.pass(partitions);
     for (const partition of partitions) {
       let head = source.headOf(partition);
@@ -145,12 +148,17 @@ export class HeadPlan {
 
   #isUnsuitable(origin: HostOrigin): boolean {
     const { exactRange, ignoresExpiry = false, startMs } = this.request;
-    if (exactRange !== undefined && !origin.isVerbatim) return true;
+    if ((exactRange !== undefined || this.#followsBlocks) && !origin.isVerbatim) return true;
     return ignoresExpiry && this.#mayHaveExpired(origin, startMs);
   }
 
   #mayHaveExpired(origin: HostOrigin, fromMs: number): boolean {
     return origin.expiredUntilMs(fromMs, this.source.nowMs) > -Infinity;
+  }
+
+  /** The blocks have their own index and need no cache. The merge joins their series by the stored keys. */
+  get #followsBlocks(): boolean {
+    return this.slice.skipsBlocks !== undefined;
   }
 
   get #readsSamples(): boolean {
@@ -172,7 +180,8 @@ export class HeadPlan {
     const { hostId, kind, completeFromMs, head } = origin;
     const isCacheable = kind === 'imported' && completeFromMs <= head.floorMs && head.floorMs < Infinity;
     const isLeft = this.omittedHosts.has(hostId) || this.splitHosts.has(hostId);
-    if (!isCacheable || isLeft || scanSkipsPages(this.request)) return this.#leave(origin);
+    if (!isCacheable || isLeft || this.#followsBlocks || scanSkipsPages(this.request))
+      return this.#leave(origin);
     const span = { startMs, endMs: Math.min(endMs, head.floorMs - 1) };
     const pages = this.source.head.pages.get(origin, span, this.source.nowMs);
     if (pages !== undefined) {
@@ -186,7 +195,8 @@ export class HeadPlan {
   /** Leaves the origin's host to later sources: its time before the floor if possible, and otherwise all. */
   #leave(origin: HostOrigin): void {
     const { hostId, head } = origin;
-    this.source.head.loader.request(origin, this.request.startMs, this.source.nowMs);
+    const indexFromMs = this.#followsBlocks ? Infinity : this.request.startMs;
+    this.source.head.loader.request(origin, indexFromMs, this.source.nowMs);
     if (!this.omittedHosts.has(hostId) && this.#servesEnd(origin)) this.splitHosts.set(hostId, head.floorMs);
     else {
       this.omittedHosts.add(hostId);

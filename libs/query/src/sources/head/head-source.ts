@@ -1,6 +1,15 @@
 /** The head as a source of one query. The query passes the read barrier of each partition once. */
 import type { Missing } from '@ringwatch/replica';
-import type { Claim, Listing, ListRequest, SeriesRequest, Slice, Source, SourceRead } from '../source.ts';
+import type {
+  BatchStream,
+  Claim,
+  Listing,
+  ListRequest,
+  SeriesRequest,
+  Slice,
+  Source,
+  SourceRead,
+} from '../source.ts';
 import type { Barrier } from './feed-protocol.ts';
 import { HeadCursor } from './head-cursor.ts';
 import { HeadPlan } from './head-plan.ts';
@@ -38,24 +47,28 @@ export class HeadSource implements Source {
     // The head has no schemas, and finds the times of reports only through the series `up`.
     if (isDurable || keysOf !== undefined || reportTimes === 'all')
       return { streams: [], remaining: read.slices };
-    const plan = await HeadPlan.of(this, read, reportTimes ?? 'samples');
-    const hasMatches = plan.heads.some(({ matches }) => matches.length > 0);
-    return {
-      streams: hasMatches ? [new HeadCursor(read.context, plan).batches()] : [],
-      remaining: plan.remaining,
-    };
+    const streams: BatchStream[] = [];
+    const remaining: Slice[] = [];
+    for (const slice of read.slices) {
+      const plan = await HeadPlan.of(this, read, slice, reportTimes ?? 'samples');
+      const hasMatches = plan.heads.some(({ matches }) => matches.length > 0);
+      if (hasMatches) streams.push(new HeadCursor(read.context, plan).batches());
+      remaining.push(...plan.remaining);
+    }
+    return { streams, remaining };
   }
 
   async list(read: SourceRead<ListRequest>, listing: Listing): Promise<readonly Slice[]> {
     const { isDurable = false, matchers } = read.request;
     if (isDurable) return read.slices;
-    const plan = await HeadPlan.of(
-      this,
-      read,
-      matchers.length === 0 && listing.of !== 'series' ? 'postings' : 'labels',
-    );
-    await read.context.run(new IndexListing(plan, listing, this.nowMs).run());
-    return plan.remaining;
+    const needs = matchers.length === 0 && listing.of !== 'series' ? 'postings' : 'labels';
+    const remaining: Slice[] = [];
+    for (const slice of read.slices) {
+      const plan = await HeadPlan.of(this, read, slice, needs);
+      await read.context.run(new IndexListing(plan, listing, this.nowMs).run());
+      remaining.push(...plan.remaining);
+    }
+    return remaining;
   }
 
   /** Waits until the heads have all data that was acknowledged before the query began. */

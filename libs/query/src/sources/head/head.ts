@@ -4,6 +4,7 @@
  * Past the limit, it evicts the oldest windows, then the samples of whole partitions, and last their indexes.
  * Queries scan whatever the head lacks, so eviction changes no result.
  */
+import { settledUntilMs } from '@ringwatch/history-blocks';
 import { WINDOW_MS } from '@ringwatch/series-index';
 import type { QueryContext } from '../query-context.ts';
 import type { FeedBatch, FeedCommand } from './feed-protocol.ts';
@@ -42,6 +43,8 @@ export interface HeadUsage {
 
 export interface HeadOptions {
   readonly bytesMax: number;
+  /** With history blocks, the head reaches back to their end, so that a query needs no scan between them. */
+  readonly hasBlocks?: boolean;
   readonly send: (command: FeedCommand) => void;
   /** Creates the context of one read of the loader. */
   readonly loadContext: () => QueryContext;
@@ -101,7 +104,10 @@ export class Head {
   apply(batch: FeedBatch): void {
     this.#nowMs = batch.nowMs;
     if (this.#floorMs > this.#nowMs) this.#restartAfterClockStep();
-    this.#raiseFloor(Math.floor((this.#nowMs - KEPT_MS.max) / WINDOW_MS) * WINDOW_MS);
+    const keptFromMs = Math.floor((this.#nowMs - KEPT_MS.max) / WINDOW_MS) * WINDOW_MS;
+    const sealedUntilMs =
+      this.options.hasBlocks === true ? settledUntilMs(this.#nowMs - WINDOW_MS) : Infinity;
+    this.#raiseFloor(Math.min(keptFromMs, sealedUntilMs));
     this.#reader.apply(batch, this.#floorMs);
     if (Math.abs(this.#nowMs - this.#maintainedMs) >= MAINTAIN_EVERY_MS) this.#maintain();
     this.#enforceLimit();

@@ -12,7 +12,7 @@ import { toScanSources, type ScannedHost, type ScanRequest } from '../../port/sc
 import { isListingFull } from '../listings.ts';
 import type { QueryContext } from '../query-context.ts';
 import type { Listing, ListRequest, Selector, Slice } from '../source.ts';
-import { RegexMatchers } from './regex-matchers.ts';
+import { RegexMatchers } from '../regex-matchers.ts';
 
 /** The work that building one label set counts as. */
 const LABELS_WORK = 100;
@@ -56,10 +56,11 @@ export class LabelScan {
   }
 
   async #scan(content: Content, origin: Selector['origin'], hostIds: HostIds): Promise<void> {
-    const { scope, partitions } = this.request;
+    const { scope, partitions, skipsBlocks } = this.request;
     const scan: ScanRequest = {
       ...this.#range,
       scope,
+      skipsBlocks,
       content,
       hostIds,
       matchers: this.#regexes.plain,

@@ -6,12 +6,20 @@ import type { Matcher } from '@ringwatch/promql';
 import type { KeyedSeries } from '../../model/rolled-series.ts';
 import { unionOf } from '../../model/selector-hosts.ts';
 import { SeriesFilter } from '../../model/series-filter.ts';
-import { scanRangeOf, toScanSources } from '../../port/scan-batch.ts';
+import { toScanSources } from '../../port/scan-batch.ts';
 import { countSeriesIn, createBatch, type Batch } from '../batch.ts';
 import { collectValues } from '../listings.ts';
-import type { BatchStream, SeriesRequest, Slice, Source, SourceRead } from '../source.ts';
+import {
+  rangeOfSlice,
+  stepsInSeconds,
+  type BatchStream,
+  type SeriesRequest,
+  type Slice,
+  type Source,
+  type SourceRead,
+} from '../source.ts';
 import { LabelScan } from './label-scan.ts';
-import { RegexMatchers } from './regex-matchers.ts';
+import { RegexMatchers } from '../regex-matchers.ts';
 import type { ColumnScan } from './scan-selection.ts';
 import { scanTables } from './scan-tables.ts';
 
@@ -41,28 +49,26 @@ async function* scanSlice(
 ): BatchStream {
   const upFilter = request.reportTimes === 'up' ? new SeriesFilter(regexes.plain) : undefined;
   const hasRegexes = regexes.names.length > 0;
-  for await (const batch of scanTables(context, toScan(request, slice, matchers))) {
+  for await (const scanned of scanTables(context, toScan(request, slice, matchers))) {
+    const { hostId, skipsReports = false } = scanned.host;
+    // A host without reports in this slice may have some in the blocks.
+    const batch = skipsReports && slice.skipsBlocks ? { ...scanned, host: { hostId } } : scanned;
     if (upFilter !== undefined && !batch.series.some(({ labels }) => upFilter.matches(labels))) continue;
     yield [hasRegexes ? await applyRegexes(batch, regexes) : batch];
   }
 }
 
 function toScan(request: SeriesRequest, slice: Slice, matchers: readonly Matcher[]): ColumnScan {
-  const { steps, scope, rollups, keysOf, wants, exactRange, reportTimes, ignoresExpiry = false } = request;
-  const rounded = scanRangeOf(slice);
+  const { scope, rollups, keysOf, wants, exactRange, reportTimes, ignoresExpiry = false } = request;
   return {
-    start: exactRange && slice.startMs === request.startMs ? exactRange.start : rounded.start,
-    end: exactRange && slice.endMs === request.endMs ? exactRange.end : rounded.end,
+    ...rangeOfSlice(request, slice),
     partitions: slice.partitions,
     hostIds: slice.hostIds,
+    skipsBlocks: slice.skipsBlocks,
     content: reportTimes === undefined ? 'samples' : 'reports',
     unit: exactRange === undefined && reportTimes === undefined ? 'ms' : 's',
     sources: toScanSources(request.origin),
-    steps: steps && {
-      last: request.endMs / 1_000,
-      every: steps.everyMs / 1_000,
-      width: steps.widthMs / 1_000,
-    },
+    steps: stepsInSeconds(request),
     sortsHosts: true,
     matchers,
     scope,

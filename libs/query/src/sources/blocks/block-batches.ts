@@ -1,0 +1,104 @@
+/** Decodes the selected series of the blocks into batches. */
+import {
+  columnOf,
+  compareByHost,
+  createSeriesId,
+  toSampleSeries,
+  type BlockSeries,
+  type SeriesId,
+} from '@ringwatch/history-blocks';
+import type { KeyedSeries } from '../../model/rolled-series.ts';
+import { createBatch, presentSamples, REPORTS_KEY, roundToMs, type Batch, type TimeUnit } from '../batch.ts';
+import type { BatchStream, SeriesRequest, SourceRead } from '../source.ts';
+import type { PartitionBlocks } from './partition-blocks.ts';
+
+const SAMPLE_BYTES = 16;
+const NO_ROWS = { times: new Float64Array(0), columns: [] };
+
+export async function* readBatches(
+  { context, request }: SourceRead<SeriesRequest>,
+  partitions: readonly PartitionBlocks[],
+): BatchStream {
+  const { exactRange, reportTimes } = request;
+  const unit = exactRange === undefined && reportTimes === undefined ? 'ms' : 's';
+  for (const partition of partitions) {
+    const scan = partition.openScan();
+    const timed = new Set(await findTimedHosts(partition, reportTimes));
+    const found = await partition.find(scan, timed);
+    const builder = new BatchBuilder(partition, unit, timed);
+    for await (const all of scan.read(found)) {
+      const samples = all.reduce((sum, { times }) => sum + times.length, 0);
+      context.countSamples(samples);
+      context.checkMemory(samples * SAMPLE_BYTES);
+      yield builder.build(all);
+    }
+    if (timed.size > 0) yield builder.finish();
+    context.profile?.addBlocks(scan.blocks.length, scan.bytesRead);
+  }
+}
+
+async function findTimedHosts(
+  partition: PartitionBlocks,
+  reportTimes: SeriesRequest['reportTimes'],
+): Promise<Iterable<string>> {
+  if (reportTimes === undefined) return [];
+  return reportTimes === 'up' ? partition.hostsWithUp() : partition.reporting.keys();
+}
+
+class BatchBuilder {
+  /** The series `REPORTS_KEY` that must still appear, even without a row. The next is the last. */
+  readonly #owed: SeriesId[];
+  /** The series of one host share their array of times. */
+  readonly #roundedTimes = new WeakMap<Float64Array, Float64Array>();
+
+  constructor(
+    private readonly partition: PartitionBlocks,
+    private readonly unit: TimeUnit,
+    timed: ReadonlySet<string>,
+  ) {
+    this.#owed = Array.from(timed, (hostId) =>
+      createSeriesId('reported', hostId, REPORTS_KEY, 'report'),
+    ).reverse();
+  }
+
+  build(all: readonly BlockSeries[]): Batch[] {
+    return this.#group(
+      this.#owed.length === 0 ? all : all.flatMap((series) => [...this.#takeOwed(series.id), series]),
+    );
+  }
+
+  finish(): Batch[] {
+    return this.#group(this.#owed.toReversed().map((id) => ({ id, ...NO_ROWS })));
+  }
+
+  #takeOwed(next: SeriesId): BlockSeries[] {
+    const due = this.#owed.splice(this.#owed.findLastIndex((id) => compareByHost(id, next) > 0) + 1);
+    const earlier = due.filter((id) => compareByHost(id, next) < 0);
+    return earlier.toReversed().map((id) => ({ id, ...NO_ROWS }));
+  }
+
+  #group(all: readonly BlockSeries[]): Batch[] {
+    const batches: Batch[] = [];
+    let series: KeyedSeries[] = [];
+    for (const [i, one] of all.entries()) {
+      const { hostId, origin } = one.id;
+      const next = all[i + 1]?.id;
+      series.push(this.#convert(one));
+      if (next?.hostId === hostId && next.origin === origin) continue;
+      const latest = this.partition.reporting.get(hostId);
+      const host = latest === undefined ? { hostId } : { hostId, latest };
+      batches.push(createBatch({ host, origin, unit: origin === 'imported' ? 'ms' : this.unit }, series));
+      series = [];
+    }
+    return batches;
+  }
+
+  #convert(series: BlockSeries): KeyedSeries {
+    const { id, times } = series;
+    const labels = this.partition.labelsOf(id);
+    if (id.origin === 'imported') return { labels, ...toSampleSeries(series) };
+    const timestamps = this.unit === 's' ? times : (this.#roundedTimes.get(times) ?? roundToMs(times));
+    this.#roundedTimes.set(times, timestamps);
+    return { key: id.key, labels, ...presentSamples(timestamps, columnOf(series, 0)) };
+  }
+}

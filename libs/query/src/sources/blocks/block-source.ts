@@ -1,0 +1,118 @@
+/**
+ * The raw history blocks of this broker's replicas, which the query thread opens itself. Later sources read
+ * the unsealed time, and skip these blocks. One instance serves all queries of a thread.
+ */
+import { BlockReader, openBucket, type LiveBlock } from '@ringwatch/history-blocks';
+import { Fault } from '@ringwatch/kernel';
+import type { BlocksRequest, SealedView } from '../../port/blocks-batch.ts';
+import { toScanSources } from '../../port/scan-batch.ts';
+import type { QueryContext } from '../query-context.ts';
+import { RegexMatchers } from '../regex-matchers.ts';
+import {
+  rangeOfSlice,
+  type Claim,
+  type Listing,
+  type ListRequest,
+  type SeriesRequest,
+  type Slice,
+  type Source,
+  type SourceRead,
+} from '../source.ts';
+import { readBatches } from './block-batches.ts';
+import { listBlocks } from './block-listing.ts';
+import { PartitionBlocks } from './partition-blocks.ts';
+
+const INDEX_CACHE_BYTES = 64 * 1024 * 1024;
+/** The head serves a range that starts within this time. */
+const RECENT_MS = 130 * 60_000;
+
+interface KnownCatalogue {
+  readonly generation: number;
+  readonly blocks: readonly LiveBlock[];
+}
+
+interface BlockPlan {
+  readonly partitions: readonly PartitionBlocks[];
+  readonly remaining: readonly Slice[];
+}
+
+export class BlockSource implements Source {
+  #reader: BlockReader | undefined;
+  /** By partition. */
+  readonly #catalogues: (KnownCatalogue | undefined)[] = [];
+
+  async select(read: SourceRead<SeriesRequest>): Promise<Claim> {
+    // Blocks have no schemas. A scan rebuilds them.
+    if (read.request.keysOf !== undefined) return { streams: [], remaining: read.slices };
+    const { partitions, remaining } = await this.#plan(read);
+    return { streams: partitions.length === 0 ? [] : [readBatches(read, partitions)], remaining };
+  }
+
+  async list(read: SourceRead<ListRequest>, listing: Listing): Promise<readonly Slice[]> {
+    if (read.request.isActiveOnly === true) return read.slices;
+    const { partitions, remaining } = await this.#plan(read);
+    for (const partition of partitions) await listBlocks(read, partition, listing);
+    return remaining;
+  }
+
+  async #plan({ context, request, slices }: SourceRead<SeriesRequest>): Promise<BlockPlan> {
+    const [slice] = slices;
+    const unclaimed = { partitions: [], remaining: slices };
+    if (slice === undefined || slices.length > 1 || slice.startMs >= context.nowMs() - RECENT_MS)
+      return unclaimed;
+    const range = rangeOfSlice(request, slice);
+    const regexes = new RegexMatchers(context, request.matchers);
+    const known = [...this.#catalogues];
+    const view = await readView(context, slice, {
+      start: range.start,
+      scope: request.scope,
+      hostIds: slice.hostIds,
+      matchers: regexes.plain,
+      sources: toScanSources(request.origin),
+      generations: known.map((catalogue) => catalogue?.generation ?? -1),
+    });
+    if (view === undefined) return unclaimed;
+    this.#reader ??= new BlockReader(openBucket(view.bucket), INDEX_CACHE_BYTES);
+    const shared = PartitionBlocks.prepare({
+      context,
+      request,
+      range,
+      regexes,
+      reader: this.#reader,
+      nowMs: view.nowMs,
+    });
+    const partitions = view.partitions.map((sealed) => {
+      const blocks = sealed.blocks ?? (known[sealed.partition] as KnownCatalogue).blocks;
+      this.#catalogues[sealed.partition] = { generation: view.mark.generation, blocks };
+      return new PartitionBlocks(shared, sealed, blocks);
+    });
+    return { partitions, remaining: remainingSlices(context, slice, view) };
+  }
+}
+
+async function readView(
+  context: QueryContext,
+  slice: Slice,
+  request: BlocksRequest,
+): Promise<SealedView | undefined> {
+  try {
+    for await (const { view } of context.probe('blocks', request, slice.hostIds, slice.partitions))
+      return view;
+  } catch (error) {
+    // A scan finds the partition at its new broker.
+    if (!(error instanceof Fault) || error.reason !== 'partition_not_hosted') throw error;
+  }
+  return undefined;
+}
+
+function remainingSlices(context: QueryContext, slice: Slice, view: SealedView): Slice[] {
+  const all = slice.partitions ?? context.partitionsOf(slice.hostIds);
+  const uncovered = all.filter((partition) => !view.covered.includes(partition));
+  const partitions = view.partitions.map(({ partition }) => partition);
+  const startMs = Math.max(slice.startMs, Math.floor(view.sealedUntil * 1_000));
+  const remaining: Slice[] = [];
+  if (uncovered.length > 0) remaining.push({ ...slice, partitions: uncovered });
+  if (partitions.length > 0 && startMs <= slice.endMs)
+    remaining.push({ ...slice, startMs, partitions, skipsBlocks: view.mark });
+  return remaining;
+}

@@ -1,0 +1,128 @@
+/** Finds the series of one selector in the blocks of one partition. */
+import {
+  BlockScan,
+  REPORTS_KEY,
+  type BlockReader,
+  type FoundSeries,
+  type LiveBlock,
+  type PageQuery,
+  type ScanOptions,
+  type SeriesId,
+} from '@ringwatch/history-blocks';
+import { METRIC_NAME, type Labels } from '@ringwatch/promql';
+import type { TimeRange } from '../../model/expiry.ts';
+import { parseStoredKey, seriesLabels, targetLabels } from '../../model/host-labels.ts';
+import { labelsOfKey } from '../../model/key-labels.ts';
+import { listedValues, SeriesFilter } from '../../model/series-filter.ts';
+import { UP_KEY } from '../../model/up.ts';
+import type { ReportingHost, SealedPartition } from '../../port/blocks-batch.ts';
+import { isTouchedBy } from '../../port/scan-batch.ts';
+import type { QueryContext } from '../query-context.ts';
+import type { RegexMatchers } from '../regex-matchers.ts';
+import { stepsInSeconds, type SeriesRequest } from '../source.ts';
+
+/** The estimated size of a series in the result of a search, with its labels. */
+const FOUND_BYTES = 1_000;
+
+interface BlockRead {
+  readonly context: QueryContext;
+  readonly request: SeriesRequest;
+  readonly range: TimeRange;
+  readonly regexes: RegexMatchers;
+  readonly reader: BlockReader;
+  readonly nowMs: number;
+}
+
+/** The part of a read that all partitions share. */
+interface PreparedRead extends BlockRead, Required<Pick<PageQuery, 'labels'>> {
+  readonly filter: SeriesFilter;
+  readonly options: ScanOptions;
+}
+
+export class PartitionBlocks {
+  /** By id. */
+  readonly reporting: ReadonlyMap<string, ReportingHost & { readonly target: Labels }>;
+  readonly importing: readonly string[];
+
+  constructor(
+    private readonly read: PreparedRead,
+    { importing, reporting }: SealedPartition,
+    private readonly blocks: readonly LiveBlock[],
+  ) {
+    this.importing = importing;
+    this.reporting = new Map(
+      reporting.map((host) => [host.hostId, { ...host, target: targetLabels(host.hostId, host.labels) }]),
+    );
+  }
+
+  static prepare(read: BlockRead): PreparedRead {
+    const { context, request, range, regexes, nowMs } = read;
+    const steps = stepsInSeconds(request);
+    const options: ScanOptions = {
+      ...range,
+      nowMs,
+      wants: steps && isTouchedBy(steps),
+      signal: context.signal,
+      pause: (work) => context.checkpoint(work),
+      onFault: ({ startMs, endMs }, { code, detail }) => {
+        const cause = code === 'data_loss' ? 'corrupt' : 'unavailable';
+        context.addGaps([{ what: 'history', from: startMs / 1_000, to: endMs / 1_000, why: detail, cause }]);
+      },
+    };
+    const labels = regexes.plain.flatMap(({ name }) => {
+      const values = name === METRIC_NAME ? undefined : listedValues(regexes.plain, name);
+      return values === undefined || values.includes('') ? [] : [[name, values] as const];
+    });
+    return { ...read, options, labels, filter: new SeriesFilter(regexes.plain) };
+  }
+
+  /** A scan holds decoded timestamps, so it must not outlive its partition's turn. */
+  openScan(): BlockScan {
+    return new BlockScan(this.read.reader, this.blocks, this.read.options);
+  }
+
+  /** The series `REPORTS_KEY` has the labels of the host's `up`. */
+  labelsOf({ origin, hostId, key }: Pick<SeriesId, 'origin' | 'hostId' | 'key'>): Labels {
+    if (origin === 'imported') return labelsOfKey(key);
+    return seriesLabels(
+      this.reporting.get(hostId)?.target as Labels,
+      key === REPORTS_KEY ? UP_KEY : parseStoredKey(key),
+    );
+  }
+
+  /** Returns the hosts whose `up` the selector matches. */
+  async hostsWithUp(): Promise<readonly string[]> {
+    const { filter, regexes } = this.read;
+    if (!filter.matchesName(UP_KEY.name)) return [];
+    const upOf = (hostId: string): Labels => this.labelsOf({ origin: 'reported', hostId, key: REPORTS_KEY });
+    return regexes.filter(
+      [...this.reporting.keys()].filter((hostId) => filter.matches(upOf(hostId))),
+      upOf,
+    );
+  }
+
+  /** Returns the matching series, and the series `REPORTS_KEY` of the hosts `timed`. */
+  async find(scan: BlockScan, timed: ReadonlySet<string>): Promise<readonly FoundSeries[]> {
+    const { context, filter, regexes, labels } = this.read;
+    let count = 0;
+    const accepts = (id: SeriesId): boolean => {
+      if (id.key === REPORTS_KEY ? !timed.has(id.hostId) : !this.#matches(id)) return false;
+      count++;
+      context.checkMemory(count * FOUND_BYTES);
+      return true;
+    };
+    const names = timed.size > 0 && filter.names ? [REPORTS_KEY, ...filter.names] : filter.names;
+    const hostIds = { imported: this.importing, reported: [...this.reporting.keys()] };
+    const found = await scan.find({ hostIds, names, labels, accepts });
+    if (regexes.names.length === 0) return found;
+    const matching = new Set(await regexes.filter(found, ({ id }) => this.labelsOf(id)));
+    return found.filter((series) => series.id.key === REPORTS_KEY || matching.has(series));
+  }
+
+  #matches(id: SeriesId): boolean {
+    const { filter, request } = this.read;
+    if (id.origin === 'imported') return filter.matchesFullKey(id.key);
+    const isWanted = filter.matchesName(id.name) && (request.wants?.(id.hostId, id.key) ?? true);
+    return isWanted && (!filter.hasLabelMatchers || filter.matches(this.labelsOf(id)));
+  }
+}
