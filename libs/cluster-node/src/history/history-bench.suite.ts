@@ -11,6 +11,7 @@ import { summaryOf, type Report, type Summary } from '@ringwatch/metrics';
 import { EmbeddedStore, type EmbeddedStoreOptions } from '@ringwatch/metrics-store';
 import { EmbeddedPartitions, targetOf } from '@ringwatch/metrics-store/internal';
 import { PartitionState, type HostRecord } from '@ringwatch/partition';
+import { SealedStore } from '@ringwatch/sealing';
 import { HistoryMover, type HistoryMoverOptions } from './history-mover.ts';
 import { framesOf } from './history-rpc.ts';
 import type { MovedReplica } from './moved-replica.ts';
@@ -33,6 +34,8 @@ export class HistoryBench {
   assigned: readonly string[] = [];
   /** The time at which each broker went down, in Unix milliseconds. */
   readonly downSinceMs = new Map<string, number>();
+  /** Whether the brokers that open from now on have history blocks. */
+  hasBlocks = false;
   bytesPerSecond = 0;
   /** The bytes of values that sources have sent. */
   sentBytes = 0;
@@ -80,9 +83,10 @@ export class HistoryBench {
     const request = await this.onRequest(asked, address);
     const source = this.brokers.get(address);
     if (source === undefined) throw new Fault('unavailable', 'connection refused');
-    const frames = Array.from(framesOf(source.mover.read(request)), ({ bytes }) => bytes);
+    const frames = Array.from(framesOf(await source.mover.serve(request)), ({ bytes }) => bytes);
     const page = HistoryPage.decode(Buffer.concat(frames));
     for (const { values } of page.pieces) for (const { length } of values) this.sentBytes += length;
+    if (request.block?.name) this.sentBytes += request.block.size;
     return this.onPage(page);
   };
 
@@ -107,6 +111,7 @@ export class BenchBroker {
   /** Replaces the deletions that the mover sees. */
   forgotten: Map<string, number> = this.state.forgotten;
   store!: EmbeddedStore;
+  sealed: SealedStore | undefined;
   partitions!: EmbeddedPartitions;
   target!: ReturnType<typeof targetOf>;
   mover!: HistoryMover;
@@ -120,19 +125,25 @@ export class BenchBroker {
   async open(): Promise<void> {
     const { state, call, clock } = this.bench;
     this.store = await EmbeddedStore.open(this.options);
+    if (this.bench.hasBlocks) {
+      this.sealed = await SealedStore.open({ store: this.store, partitionCount: 2 });
+      this.sealed.isAllowed = () => true;
+      this.sealed.history.partitionOf = partitionOf;
+    }
     this.partitions = new EmbeddedPartitions(this.store, {
       partitionOf,
       spareBytes: async () => this.spareBytes,
     });
     this.target = this.targetOf(PARTITION);
-    const { logger, id: self } = this;
-    this.mover = new HistoryMover({ store: this.partitions, self, state, call, clock, logger });
+    const { logger, sealed, id: self } = this;
+    this.mover = new HistoryMover({ store: this.partitions, sealed, self, state, call, clock, logger });
   }
 
   targetOf(partition: number): ReturnType<typeof targetOf> {
     const settings = { rawRetentionMsOf: () => RETENTION_MS, historyRetentionMsOf: () => RETENTION_MS };
     const scope = { partition, partitions: 2, clusterId: 'c', logBytesMax: 1e6, settings };
-    return targetOf({ store: this.store, slots: new Semaphore(2) }, scope);
+    const slots = new Semaphore(2);
+    return this.sealed?.targetOf(slots, scope) ?? targetOf({ store: this.store, slots }, scope);
   }
 
   start(): void {
@@ -210,7 +221,7 @@ export class BenchBroker {
   }
 
   async reportsOf(hostId: string): Promise<readonly Report[]> {
-    return (await this.store.range(hostId, 0, Infinity, Infinity)).reports;
+    return (await this.target.range(hostId, 0, Infinity, Infinity)).reports;
   }
 
   get isComplete(): boolean {

@@ -9,10 +9,12 @@ import { PARTIAL_PLACEMENT_VERSION, type ControlState } from '@ringwatch/cluster
 import type { HistoryPage, HistoryRequest } from '@ringwatch/contracts';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { EmbeddedPartitions } from '@ringwatch/metrics-store/internal';
+import type { SealedStore } from '@ringwatch/sealing';
 import type { PartitionHistory } from '../hosting/partition-history.ts';
+import { corruptBlocksOf, repairBlocks } from './block-repair.ts';
 import { isRebuild, sourcesOf, type CopyPlacement } from './copy-sources.ts';
 import type { HistoryCall } from './history-rpc.ts';
-import { readHistory } from './history-source.ts';
+import { readBlockBytes, readHistory, type HistorySource } from './history-source.ts';
 import type { MoveProgress } from './move-progress.ts';
 import type { MovedReplica } from './moved-replica.ts';
 import { PartitionCopy } from './partition-copy.ts';
@@ -20,6 +22,8 @@ import { PartitionCopy } from './partition-copy.ts';
 export interface HistoryMoverOptions {
   /** Undefined with Redis. It is stopped with the mover. */
   readonly store: EmbeddedPartitions | undefined;
+  /** Undefined unless the store has history blocks. */
+  readonly sealed?: SealedStore | undefined;
   /** This broker's member id. */
   readonly self: string;
   readonly state: () => CopyPlacement & Pick<ControlState, 'clusterVersion' | 'copyBytesPerSecond'>;
@@ -36,10 +40,14 @@ export interface OpenReplicas {
 
 /** How often the replicas are checked: while one is incomplete, and otherwise. */
 const CHECK_EVERY_MS = { busy: 50, idle: 1_000 };
+/** The delay between two attempts to repair the blocks of one partition. */
+const REPAIR_EVERY_MS = 60_000;
 
 export class HistoryMover implements PartitionHistory {
   readonly #copies = new Map<number, PartitionCopy>();
   readonly #failedAtMs = new Map<string, number>();
+  /** By partition: the latest attempt. */
+  readonly #repairs = new Map<number, { readonly abort: AbortController; readonly atMs: number }>();
   #replicas: OpenReplicas | undefined;
   #running: Promise<void> | undefined;
   #cancelCheck = (): void => undefined;
@@ -60,6 +68,7 @@ export class HistoryMover implements PartitionHistory {
     this.#unsubscribe();
     this.#cancelCheck();
     for (const copy of this.#copies.values()) copy.abort();
+    for (const { abort } of this.#repairs.values()) abort.abort();
     await this.#running;
     await this.options.store?.stop();
   }
@@ -71,6 +80,7 @@ export class HistoryMover implements PartitionHistory {
   }
 
   async drop(partition: number): Promise<void> {
+    this.#repairs.get(partition)?.abort.abort();
     this.#copies.get(partition)?.abort();
     this.#copies.delete(partition);
     await this.options.store?.drop(partition);
@@ -105,8 +115,18 @@ export class HistoryMover implements PartitionHistory {
    * @throws {Fault} `unavailable` / `partition_not_hosted` unless this broker holds a complete copy.
    */
   read(request: HistoryRequest): HistoryPage {
-    const { store, clock, self, state } = this.options;
-    const { partition } = request;
+    return readHistory(this.#sourceOf(request), request);
+  }
+
+  /** As {@link read}, and it also serves history blocks. */
+  async serve(request: HistoryRequest): Promise<HistoryPage> {
+    const page = this.read(request);
+    if (request.block === undefined) return page;
+    return { ...page, blockBytes: await readBlockBytes(this.#sourceOf(request), request.block) };
+  }
+
+  #sourceOf({ partition }: HistoryRequest): HistorySource {
+    const { store, sealed, clock, self, state } = this.options;
     if (partition === undefined) throw new Fault('invalid_argument', 'the request names no partition');
     const replica = this.#replicas?.local.get(partition)?.replica;
     const isHeld = state().copiesOf(partition).get(self) === 'complete';
@@ -114,7 +134,7 @@ export class HistoryMover implements PartitionHistory {
       const detail = `this broker has no complete copy of partition ${partition} in an embedded store`;
       throw new Fault('unavailable', detail, { reason: 'partition_not_hosted' });
     }
-    return readHistory({ partition, replica, store, clock }, request);
+    return { partition, replica, store, sealed, clock };
   }
 
   /** The replicas that this class copies to. */
@@ -167,12 +187,30 @@ export class HistoryMover implements PartitionHistory {
       if (copy.dueAtMs <= clock.monotonicMs()) due.push([partition, copy]);
     }
     const [next] = due.sort(([, a], [, b]) => a.dueAtMs - b.dueAtMs);
-    if (next !== undefined)
-      this.#running ??= next[1].attempt(sourcesOf(state(), next[0], self)).then(() => {
-        this.#running = undefined;
-        this.#checkAfter(0);
-      });
+    const start = (): Promise<void> | undefined =>
+      next === undefined ? this.#repair(open) : next[1].attempt(sourcesOf(state(), next[0], self));
+    this.#running ??= start()?.then(() => {
+      this.#running = undefined;
+      this.#checkAfter(0);
+    });
     this.#checkAfter(isWaiting && this.#running === undefined ? CHECK_EVERY_MS.busy : CHECK_EVERY_MS.idle);
+  }
+
+  /** Starts the repair of one partition, if any is due. */
+  #repair(open: ReadonlyMap<number, MovedReplica>): Promise<void> | undefined {
+    const { sealed, store, state, self, clock } = this.options;
+    if (sealed === undefined || store === undefined) return undefined;
+    for (const [partition, replica] of open) {
+      const isDue =
+        clock.monotonicMs() - (this.#repairs.get(partition)?.atMs ?? -Infinity) >= REPAIR_EVERY_MS;
+      if (!isDue || !replica.knowsTarget || corruptBlocksOf(sealed, partition).length === 0) continue;
+      const abort = new AbortController();
+      this.#repairs.set(partition, { abort, atMs: clock.monotonicMs() });
+      const target = { ...this.options, sealed, store, partition, replica, signal: abort.signal };
+      const pace = { isMove: () => false, bytesPerSecond: () => state().copyBytesPerSecond };
+      return repairBlocks({ ...target, ...pace }, sourcesOf(state(), partition, self).addresses);
+    }
+    return undefined;
   }
 
   #checkAfter(delayMs: number): void {
@@ -188,6 +226,7 @@ export class HistoryMover implements PartitionHistory {
         partition,
         replica,
         store: this.options.store as EmbeddedPartitions,
+        sealed: this.options.sealed,
         call,
         clock,
         logger,

@@ -1,16 +1,27 @@
 /** Serves a partition's history from this broker's embedded store. Each page is read in one tick. */
 import type { HistoryKey, HistoryPage, HistoryPiece, HistoryRequest } from '@ringwatch/contracts';
+import type { LiveBlock } from '@ringwatch/history-blocks';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { digestOf, pieceBytes, type EmbeddedPartitions } from '@ringwatch/metrics-store/internal';
+import type { SealedStore } from '@ringwatch/sealing';
 import { storedIncarnation, type MovedReplica } from './moved-replica.ts';
 
 export interface HistorySource {
   readonly partition: number;
   readonly replica: MovedReplica;
   readonly store: EmbeddedPartitions;
+  readonly sealed: SealedStore | undefined;
   readonly clock: Clock;
 }
 
+/** A source's blocks, and the `sinceIndex` of each host that they belong to. */
+export interface BlockListing {
+  readonly blocks: readonly LiveBlock[];
+  readonly incarnations: readonly (readonly [hostId: string, sinceIndex: number])[];
+}
+
+/** The longest range of a block in one request. */
+export const RANGE_BYTES_MAX = 1024 * 1024;
 /** The most pieces in a listing, and in a request for their values. */
 export const PIECES_MAX = 1_000;
 /** A listing ends when it has held the event loop this long. A busy source needs 100 ms per round trip. */
@@ -29,9 +40,34 @@ export function readHistory(source: HistorySource, request: HistoryRequest): His
     const detail = `partition ${partition} is not yet flushed up to index ${flushedIndex}; retry later`;
     throw new Fault('unavailable', detail, { reason: 'source_behind' });
   }
-  const content = wanted.length > 0 ? valuesOf(source, wanted) : listFrom(source, from);
   const common = { gapUntil: gapOf(source), bytesTotal: store.bytesOf(partition) };
-  return { schemas: [], corrupt: 0, next: undefined, ...common, ...content };
+  const page = {
+    pieces: [],
+    schemas: [],
+    corrupt: 0,
+    next: undefined,
+    hasBlocks: source.sealed !== undefined,
+    ...common,
+  };
+  if (request.block !== undefined) return page;
+  return { ...page, ...(wanted.length > 0 ? valuesOf(source, wanted) : listFrom(source, from)) };
+}
+
+/** @throws {Fault} `not_found` if the block has been replaced. */
+export async function readBlockBytes(
+  { partition, replica, sealed }: HistorySource,
+  { name, offset, size }: NonNullable<HistoryRequest['block']>,
+): Promise<Buffer> {
+  if (sealed === undefined) throw new Fault('unavailable', 'this broker has no history blocks');
+  if (size > RANGE_BYTES_MAX)
+    throw new Fault('invalid_argument', `request at most ${RANGE_BYTES_MAX} bytes of a history block`);
+  if (name !== '') return Buffer.from(await sealed.transfer.read(partition, name, { offset, size }));
+  const incarnations = Array.from(replica.state.hosts.values()).flatMap(({ hostId }) => {
+    const sinceIndex = storedIncarnation(replica, hostId);
+    return sinceIndex === undefined ? [] : [[hostId, sinceIndex] as const];
+  });
+  const listing: BlockListing = { blocks: sealed.history.blocksOf(partition), incarnations };
+  return Buffer.from(JSON.stringify(listing));
 }
 
 function listFrom(source: HistorySource, from: HistoryKey | undefined) {

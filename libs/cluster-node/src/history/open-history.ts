@@ -5,6 +5,7 @@ import { xxh32 } from '@ringwatch/hash-ring';
 import type { Clock, Logger } from '@ringwatch/kernel';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
 import { EmbeddedPartitions } from '@ringwatch/metrics-store/internal';
+import type { SealedStore } from '@ringwatch/sealing';
 import type { Partitions } from '../hosting/partitions.ts';
 import type { Membership } from '../membership/membership.ts';
 import type { PeerChannels } from '../routing/peer-channels.ts';
@@ -14,6 +15,7 @@ import { historyCallOver } from './history-rpc.ts';
 
 export interface OpenHistoryOptions {
   readonly store: MetricsStore;
+  readonly sealed?: SealedStore | undefined;
   readonly membership: Pick<Membership, 'founding' | 'member'>;
   readonly state: () => ControlState;
   readonly channels: PeerChannels;

@@ -52,7 +52,12 @@ export class PartitionCopy {
     const { phase = 'history', bytesDone = 0, bytesTotal = 0 } = this.#current ?? {};
     if (this.#problem !== undefined && bytesDone <= (this.#problem.bytesDone ?? 0))
       return { partition, phase: 'stopped', bytesDone, bytesTotal, problem: this.#problem.text };
-    return { partition, phase: phase === 'history' ? phase : 'verifying', bytesDone, bytesTotal };
+    return {
+      partition,
+      phase: phase === 'history' || phase === 'blocks' ? 'history' : 'verifying',
+      bytesDone,
+      bytesTotal,
+    };
   }
 
   /** Whether this copy describes `replica` in its present state. */

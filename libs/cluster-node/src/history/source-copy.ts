@@ -7,8 +7,10 @@
  * 3. The second pass verifies the whole copy in the same way, and repairs what has changed since the first.
  * 4. The source has flushed every entry that the target's log lacks. All later changes, including late
  *    reports and deletions, reach the target through its own log.
+ * 5. The source's history blocks follow as whole files.
  */
 import type { HistoryKey, HistoryPage, HistoryPiece, HistoryRequest } from '@ringwatch/contracts';
+import type { LiveBlock } from '@ringwatch/history-blocks';
 import { Fault, TimeSlices } from '@ringwatch/kernel';
 import { schemaOf } from '@ringwatch/metrics';
 import {
@@ -17,6 +19,8 @@ import {
   type Piece,
   type PieceBatch,
 } from '@ringwatch/metrics-store/internal';
+import type { SealedStore } from '@ringwatch/sealing';
+import { copyBlocks } from './block-copy.ts';
 import { pace, type CopyPace } from './copy-pace.ts';
 import type { HistoryCall } from './history-rpc.ts';
 import { PIECES_MAX } from './history-source.ts';
@@ -26,6 +30,7 @@ export interface CopyTarget extends CopyPace {
   readonly partition: number;
   readonly replica: MovedReplica;
   readonly store: EmbeddedPartitions;
+  readonly sealed?: SealedStore | undefined;
   readonly call: HistoryCall;
   /** True for a new copy that is not a rebuild. It must not make the store evict anything. */
   readonly isMove: () => boolean;
@@ -44,31 +49,57 @@ const COMBINED_LISTINGS_MAX = 16;
 const SLICE_MS_MAX = 50;
 
 export class SourceCopy {
-  phase: 'history' | 'verifying' | 'done' = 'history';
+  phase: 'history' | 'verifying' | 'blocks' | 'done' = 'history';
   bytesDone = 0;
   bytesTotal = 0;
   /** The end of the largest gap that the source has reported, in Unix seconds. */
   gapUntil = Number.NEGATIVE_INFINITY;
   /** Whether the source has left out unreadable values. */
   hasCorrupt = false;
+  /** The source's history blocks, once the copy is done. */
+  blocks: readonly LiveBlock[] = [];
+  #hasBlocks = false;
   /** Where the current pass continues; undefined at its beginning. */
   #from: HistoryKey | undefined;
   /** The bytes of the pieces before `#from`. */
   #bytesBefore = 0;
   readonly #flushedIndex: number;
 
+  /** @param flushedIndex the source must have flushed its log up to this index. */
   constructor(
     private readonly target: CopyTarget,
     private readonly address: string,
+    flushedIndex = target.replica.state.firstIndex - 1,
   ) {
-    this.#flushedIndex = target.replica.state.firstIndex - 1;
+    this.#flushedIndex = flushedIndex;
   }
 
   /** Runs both passes. After a failure, the next call continues at the listing that failed. */
   async run(): Promise<void> {
+    // Sealing would remove the windows that are being verified, and merge the blocks that are being compared.
+    const resume = this.target.sealed?.pause(this.target.partition);
+    try {
+      await this.#copyPieces();
+      if (this.phase === 'blocks') await this.#copyBlocks();
+    } finally {
+      resume?.();
+    }
+  }
+
+  async #copyBlocks(): Promise<void> {
+    this.blocks = await copyBlocks({
+      ...this.target,
+      request: (block) => this.#request({ from: undefined, wanted: [], block }),
+      onCopied: (bytes) => this.#count(bytes),
+    });
+    this.bytesTotal = this.bytesDone;
+    this.phase = 'done';
+  }
+
+  async #copyPieces(): Promise<void> {
     const { store, clock, signal } = this.target;
     let ahead: Promise<Listing> | undefined;
-    while (this.phase !== 'done') {
+    while (this.phase === 'history' || this.phase === 'verifying') {
       const begunMs = clock.monotonicMs();
       const { pieces, next } = await (ahead ?? this.#list(this.#from));
       // The next listing arrives while this one is fetched. Its failure is thrown when it is awaited.
@@ -85,8 +116,9 @@ export class SourceCopy {
       while (different.length > 0) await this.#fetch(different.splice(0, this.#fetchCount(different)));
       this.#bytesBefore = this.bytesDone;
       this.#from = next;
-      if (next === undefined) this.phase = this.phase === 'history' ? 'verifying' : 'done';
-      if (this.phase !== 'history') this.bytesTotal = this.bytesDone;
+      const afterPieces = this.#hasBlocks ? 'blocks' : 'done';
+      if (next === undefined) this.phase = this.phase === 'history' ? 'verifying' : afterPieces;
+      if (this.phase !== 'history' && !this.#hasBlocks) this.bytesTotal = this.bytesDone;
     }
   }
 
@@ -113,12 +145,13 @@ export class SourceCopy {
     return gapUntil < this.gapUntil;
   }
 
-  async #request(part: Pick<HistoryRequest, 'from' | 'wanted'>): Promise<HistoryPage> {
+  async #request(part: Pick<HistoryRequest, 'from' | 'wanted' | 'block'>): Promise<HistoryPage> {
     const { partition, call, signal } = this.target;
     signal.throwIfAborted();
     const page = await call(this.address, { partition, flushedIndex: this.#flushedIndex, ...part }, signal);
     if (this.phase === 'done') return page;
     this.gapUntil = Math.max(this.gapUntil, page.gapUntil ?? Number.NEGATIVE_INFINITY);
+    this.#hasBlocks ||= page.hasBlocks === true;
     this.hasCorrupt ||= page.corrupt > 0;
     if (this.phase === 'history') this.bytesTotal = Math.max(page.bytesTotal, this.bytesDone);
     return page;
@@ -197,7 +230,7 @@ export class SourceCopy {
   }
 
   #count(bytes: number): void {
-    if (this.phase !== 'history') return;
+    if (this.phase === 'verifying') return;
     this.bytesDone += bytes;
     this.bytesTotal = Math.max(this.bytesTotal, this.bytesDone);
   }

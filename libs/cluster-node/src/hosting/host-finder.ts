@@ -7,6 +7,7 @@ import { Block, encodeBlock } from '@ringwatch/metrics';
 import type { MetricsStore } from '@ringwatch/metrics-store';
 import { rollupStoreOf } from '@ringwatch/metrics-store/internal';
 import type { PartitionState } from '@ringwatch/partition';
+import type { SealedStore } from '@ringwatch/sealing';
 import type { Partitions } from './partitions.ts';
 import { readSpan, type PagedStore } from './stored-span.ts';
 
@@ -14,6 +15,8 @@ export interface HostFinderOptions {
   readonly partitions: Pick<Partitions, 'local' | 'partitionOf' | 'submitHere' | 'writes'>;
   /** Returns the stores to search. */
   readonly stores: () => readonly MetricsStore[];
+  /** The history blocks of the embedded store. */
+  readonly sealed?: SealedStore | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -85,8 +88,13 @@ export class HostFinder {
       }
     };
     await search(store.hostIds.bind(store), (hostId) => this.#find(hostId, store, lost));
-    if (isPaged(store) && this.#options.partitions.writes.acceptsSamples)
-      await search(store.pageHostIds.bind(store), (hostId) => this.#findSamples(hostId, store, lost));
+    if (!isPaged(store) || !this.#options.partitions.writes.acceptsSamples) return found.size;
+    const findSamples = (hostId: string): Promise<boolean> => this.#findSamples(hostId, store, lost);
+    await search(store.pageHostIds.bind(store), findSamples);
+    for (const partition of lost) {
+      const hostIds = (await this.#options.sealed?.importingHosts(partition)) ?? [];
+      await search(async (offset, limit) => hostIds.slice(offset, offset + limit), findSamples);
+    }
     return found.size;
   }
 
@@ -119,12 +127,21 @@ export class HostFinder {
 
   /** Restores the time span of a host's samples, even if its sender has already sent newer ones. */
   async #findSamples(hostId: string, store: PagedStore, lost: ReadonlySet<number>): Promise<boolean> {
-    const { partitions, clock } = this.#options;
+    const { partitions, sealed, clock } = this.#options;
     const partition = partitions.partitionOf(hostId);
     const replica = lost.has(partition) ? partitions.local.get(partition)?.replica : undefined;
     if (replica === undefined || replica.state.forgotten.has(hostId)) return false;
     const knownSinceMs = replica.state.hosts.get(hostId)?.samples?.firstMs ?? Infinity;
-    const span = await readSpan(store, rollupStoreOf(store), hostId, knownSinceMs, clock.nowMs());
+    // Only the replica's target also reads the blocks.
+    const { pages, sampleRollups = rollupStoreOf(store) } =
+      (sealed && replica.targets.soleHistoryOf(hostId)?.target) ?? {};
+    const span = await readSpan(
+      pages ? { pages } : store,
+      sampleRollups,
+      hostId,
+      knownSinceMs,
+      clock.nowMs(),
+    );
     if (span === undefined || replica.state.forgotten.has(hostId)) return false;
     return (await replica.submitSamples({ hosts: [span], metadata: [] })).accepted > 0;
   }

@@ -51,7 +51,14 @@ async function* outermostPages(
   if (oldest === undefined || newest === undefined) return;
   for (const { schema, firstMs, lastMs } of new Set([oldest, newest, named ?? newest])) {
     const range = { start: firstMs / 1_000, end: (lastMs + 1) / 1_000 };
-    const { pages } = await store.pages(hostId, { ...range, selects: ({ hash }) => hash === schema.hash });
+    // A page from history blocks has only the requested series, and so has another schema.
+    const key = schema.keys.find(hasHostName) ?? schema.keys[0] ?? '';
+    const blocks = { matchesKey: (other: string) => other === key };
+    const { pages } = await store.pages(hostId, {
+      ...range,
+      blocks,
+      selects: ({ keys }) => keys.includes(key),
+    });
     yield* pages;
   }
 }

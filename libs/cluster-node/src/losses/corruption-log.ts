@@ -14,9 +14,11 @@ export class CorruptionLog {
   constructor(
     private readonly storage: string,
     private readonly clock: Pick<Clock, 'nowMs'>,
+    private readonly onFound?: (detail: string) => void,
   ) {}
 
   record(detail: string): void {
+    this.onFound?.(detail);
     const known = this.#findings.get(detail);
     if (known === undefined && this.#findings.size >= FINDINGS_MAX) return;
     const lastMs = this.clock.nowMs();

@@ -18,7 +18,7 @@ export interface LocalReplicas {
 }
 
 const FRAME_BYTES = 1024 * 1024;
-const FILE_PATH = /^(raft\/wal|raft\/snapshots|store)\/\w[\w.-]*$/;
+const FILE_PATH = /^(raft\/wal|raft\/snapshots|store|store\/blocks\/\d+)\/\w[\w.-]*$/;
 /** The reason of a fault that no other source can remedy. */
 export const CANNOT_WRITE = 'snapshot_write_failed';
 

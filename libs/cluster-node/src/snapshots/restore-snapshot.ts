@@ -9,9 +9,11 @@ import { existsSync } from 'node:fs';
 import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { xxh32 } from '@ringwatch/hash-ring';
+import { FolderBucket, LocalCatalogue, totalBytes } from '@ringwatch/history-blocks';
 import { Fault } from '@ringwatch/kernel';
 import { importPartitions } from '@ringwatch/metrics-store/internal';
 import type { NodeId } from '@ringwatch/raft';
+import { BLOCKS_FOLDER } from '@ringwatch/sealing';
 import { groupIdOf } from '../hosting/initial-replicas.ts';
 import { checkName, saveClusterFile } from '../membership/cluster-file.ts';
 import { CONTROL_GROUP_ID } from '../membership/control-group.ts';
@@ -27,6 +29,7 @@ export interface RestoreTarget {
 
 /** Opening a log or a store writes to its folder, so each part is opened in a copy. */
 const SCRATCH = 'restoring.part';
+const BLOCKS = join('store', BLOCKS_FOLDER);
 
 /**
  * A directory in use is left unchanged. A failed restore leaves no data behind.
@@ -78,11 +81,20 @@ async function mergeParts(
     logBytes = await importGroups({ ...between('raft'), groups, nodeId, logBytesMax });
     if (existsSync(join(scratch, 'store', 'data.mdb')))
       storeBytes += await importPartitions({ ...between('store'), partitions, partitionOf });
+    for (const partition of partitions) storeBytes += await copyBlocks(between(BLOCKS), partition);
     await rm(scratch, { recursive: true });
   }
   // One broker now holds the data of many. At its limits it would reject reports or drop history.
   checkLimit('log', logBytes, logBytesMax);
   checkLimit('store', storeBytes, storeBytesMax);
+}
+
+/** @returns the bytes of the raw blocks, which count towards the store's limit. */
+async function copyBlocks({ from, to }: Record<'from' | 'to', string>, partition: number): Promise<number> {
+  const { blocks } = await LocalCatalogue.open(new FolderBucket(from), partition);
+  if (blocks.length > 0)
+    await cp(join(from, String(partition)), join(to, String(partition)), { recursive: true });
+  return totalBytes(blocks.filter(({ resolution }) => resolution === 'raw'));
 }
 
 function checkLimit(name: 'log' | 'store', bytes: number, bytesMax: number): void {
@@ -102,6 +114,6 @@ async function copyPart(from: string, to: string): Promise<void> {
 async function clear(dataDir: string): Promise<void> {
   const stored = await readdir(join(dataDir, 'store')).catch(() => []);
   const files = stored.filter((name) => name.endsWith('.mdb')).map((name) => join('store', name));
-  for (const path of [SCRATCH, 'raft/wal', 'raft/snapshots', ...files])
+  for (const path of [SCRATCH, BLOCKS, 'raft/wal', 'raft/snapshots', ...files])
     await rm(join(dataDir, path), { recursive: true, force: true });
 }

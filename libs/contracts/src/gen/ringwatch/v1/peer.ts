@@ -231,6 +231,15 @@ export interface HistoryRequest {
   /** Where the listing continues; absent for its first page. */
   readonly from?: HistoryKey | undefined;
   readonly wanted: readonly HistoryKey[];
+  /** Reads from the history blocks instead. */
+  readonly block?: HistoryBlockRange | undefined;
+}
+
+export interface HistoryBlockRange {
+  /** Empty for the partition's catalogue. */
+  readonly name: string;
+  readonly offset: number;
+  readonly size: number;
 }
 
 /** Identifies a piece: a host's chunks of one window, or its hourly rollups of one day. */
@@ -272,6 +281,12 @@ export interface HistoryPage {
   readonly bytesTotal: number;
   /** The number of unreadable values that were left out. */
   readonly corrupt: number;
+  /** True if the broker may have history blocks, which the listing of pieces omits. */
+  readonly hasBlocks?:
+    | boolean
+    | undefined;
+  /** The response to `block`: the bytes of the range, or the catalogue as JSON. */
+  readonly blockBytes?: Buffer | undefined;
 }
 
 export interface GetRollupsRequest {
@@ -2018,7 +2033,7 @@ export const PartOutcome: MessageFns<PartOutcome> = {
 };
 
 function createBaseHistoryRequest(): HistoryRequest {
-  return { partition: undefined, flushedIndex: 0, from: undefined, wanted: [] };
+  return { partition: undefined, flushedIndex: 0, from: undefined, wanted: [], block: undefined };
 }
 
 export const HistoryRequest: MessageFns<HistoryRequest> = {
@@ -2034,6 +2049,9 @@ export const HistoryRequest: MessageFns<HistoryRequest> = {
     }
     for (const v of message.wanted) {
       HistoryKey.encode(v!, writer.uint32(34).fork()).join();
+    }
+    if (message.block !== undefined) {
+      HistoryBlockRange.encode(message.block, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -2081,6 +2099,82 @@ export const HistoryRequest: MessageFns<HistoryRequest> = {
             }
 
             message.wanted.push(HistoryKey.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.block = HistoryBlockRange.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseHistoryBlockRange(): HistoryBlockRange {
+  return { name: "", offset: 0, size: 0 };
+}
+
+export const HistoryBlockRange: MessageFns<HistoryBlockRange> = {
+  encode(message: HistoryBlockRange, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.offset !== 0) {
+      writer.uint32(16).uint64(message.offset);
+    }
+    if (message.size !== 0) {
+      writer.uint32(24).uint32(message.size);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): HistoryBlockRange {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseHistoryBlockRange() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.offset = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.size = reader.uint32();
             continue;
           }
         }
@@ -2266,7 +2360,16 @@ export const HistoryPiece: MessageFns<HistoryPiece> = {
 };
 
 function createBaseHistoryPage(): HistoryPage {
-  return { pieces: [], schemas: [], next: undefined, gapUntil: undefined, bytesTotal: 0, corrupt: 0 };
+  return {
+    pieces: [],
+    schemas: [],
+    next: undefined,
+    gapUntil: undefined,
+    bytesTotal: 0,
+    corrupt: 0,
+    hasBlocks: undefined,
+    blockBytes: undefined,
+  };
 }
 
 export const HistoryPage: MessageFns<HistoryPage> = {
@@ -2288,6 +2391,12 @@ export const HistoryPage: MessageFns<HistoryPage> = {
     }
     if (message.corrupt !== 0) {
       writer.uint32(48).uint32(message.corrupt);
+    }
+    if (message.hasBlocks !== undefined) {
+      writer.uint32(56).bool(message.hasBlocks);
+    }
+    if (message.blockBytes !== undefined) {
+      writer.uint32(66).bytes(message.blockBytes);
     }
     return writer;
   },
@@ -2351,6 +2460,22 @@ export const HistoryPage: MessageFns<HistoryPage> = {
             }
 
             message.corrupt = reader.uint32();
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.hasBlocks = reader.bool();
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.blockBytes = Buffer.from(reader.bytes());
             continue;
           }
         }
