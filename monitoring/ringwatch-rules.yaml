@@ -508,6 +508,16 @@ groups:
             reReplaceAll "^ringwatch-system/broker/" "" }}
           description: The store is slow or unreachable. Brokers delay acknowledgements at 25% and reject reports at
             40%. Restore the store, or raise --log-bytes-max.
+      - alert: RingwatchSealingFailing
+        expr: last_over_time(ringwatch_sealing_failing[1m]) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} cannot write, merge or
+            delete history blocks
+          description: History stays in the larger windows of the embedded store. The broker's log names the error. Free
+            space on the data disk, or correct its permissions.
       - alert: RingwatchSnapshotsFailing
         expr: last_over_time(ringwatch_snapshots_failing[1m]) > 0
         for: 1m

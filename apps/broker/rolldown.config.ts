@@ -5,6 +5,7 @@ export default nestBundle({
   workers: {
     'raft-worker': 'src/raft-worker.ts',
     'pack-worker': 'src/pack-worker.ts',
+    'block-worker': 'src/block-worker.ts',
     'query-worker': 'src/query-worker.ts',
   },
 });

@@ -21,7 +21,11 @@ import {
   type MemoryPlan,
   type Reconciliation,
 } from '@ringwatch/cluster-node';
-import { HOST_KINDS_VERSION, SAMPLE_ROLLUPS_VERSION } from '@ringwatch/cluster/internal';
+import {
+  HISTORY_BLOCKS_VERSION,
+  HOST_KINDS_VERSION,
+  SAMPLE_ROLLUPS_VERSION,
+} from '@ringwatch/cluster/internal';
 import { toFault, type Clock } from '@ringwatch/kernel';
 import type { MetricsStore } from '@ringwatch/metrics-store';
 import type { StorageClusters } from '@ringwatch/metrics-store/internal';
@@ -31,6 +35,7 @@ import { OTHER_HOSTS_FACTOR } from '@ringwatch/partition/internal';
 import type { RetentionHistory } from '@ringwatch/query';
 import type { RaftThread } from '@ringwatch/raft-node';
 import type { Missing, ReplicaOptions } from '@ringwatch/replica';
+import type { SealedStore } from '@ringwatch/sealing';
 import { processNameOf, readMemoryLimit } from '@ringwatch/service/internal';
 import type { Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
@@ -49,6 +54,7 @@ export interface OpenedPartitions {
   readonly control: ControlGroup;
   readonly reconciliation: Reconciliation;
   readonly store: MetricsStore;
+  readonly sealed: SealedStore | undefined;
   readonly history: HistoryMover;
   readonly retention: RetentionHistory;
   /** Undefined if the broker uses the embedded store. */
@@ -84,15 +90,19 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     logCacheBytes: config.cacheBytesMax,
   });
   const { founding, nodeId, recordLogExists, others } = membership;
-  const { store, clusters, corruption, targetAt, closeStores } = await openStores(options);
+  const { store, sealed, clusters, corruption, targetAt, closeStores } = await openStores(options);
   const credentials = channelCredentials(options.certificates);
   const addressOf = (node: number): string | undefined => others.addressOf(node, 'grpc');
   const [peers, channels] = [new Peers({ clock, addressOf, credentials }), new PeerChannels(credentials)];
   try {
     const { raft, control } = await openControlLog(options);
     const clusterGap = (): Missing | undefined => migrationGap(control.state.members.values());
+    // A migration reads the store without its blocks.
+    if (sealed !== undefined && config.sealHistory)
+      sealed.isAllowed = () =>
+        control.state.clusterVersion >= HISTORY_BLOCKS_VERSION && clusterGap() === undefined;
     const peering = { state: () => control.state, channels, credentials };
-    const { history, ...copying } = openHistory({ store, membership, ...peering, clock, logger });
+    const { history, ...copying } = openHistory({ store, sealed, membership, ...peering, clock, logger });
     const retention = await openRetentionHistory({ dataDir: config.dataDir, settings, clock, logger });
     const partitions = await Partitions.open({
       raft,
@@ -136,10 +146,11 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     });
     others.setConditionSource(() => ({ seriesUsage: partitions.seriesBudget.usage, losses: losses.own }));
     copying.start(partitions);
+    sealed?.start();
     const openTiers = () => (clusters ? [...clusters.stores, ...clusters.packedStores] : [store]);
     // A migration adds the hosts itself, with their reports in order.
     const stores = (): readonly MetricsStore[] => (clusterGap() ? [] : openTiers());
-    const finder = new HostFinder({ partitions, stores, clock, logger });
+    const finder = new HostFinder({ partitions, stores, sealed, clock, logger });
     partitions.poller.start();
     const close = async (): Promise<void> => {
       // Stopping the history interrupts a drop, for which the reconciliation would wait.
@@ -157,6 +168,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       control,
       reconciliation,
       store,
+      sealed,
       history,
       retention,
       clusters,

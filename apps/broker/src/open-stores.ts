@@ -13,11 +13,13 @@ import {
   WRITES_MAX,
 } from '@ringwatch/metrics-store/internal';
 import type { StorageTarget } from '@ringwatch/replica';
+import { SealedStore } from '@ringwatch/sealing';
 import { foldersOf, type BrokerConfig } from './config.ts';
 import type { SettingsHolder } from './settings.ts';
 import type { StorageMetrics } from './status/storage-metrics.ts';
 
 const PACK_WORKER = new URL('./pack-worker.js', import.meta.url);
+const BLOCK_WORKER = new URL('./block-worker.js', import.meta.url);
 
 export interface OpenStoresOptions {
   readonly config: BrokerConfig;
@@ -34,6 +36,8 @@ export interface OpenedStores {
   readonly store: MetricsStore;
   /** Undefined if the broker uses the embedded store. */
   readonly clusters: StorageClusters | undefined;
+  /** Undefined unless the embedded store has history blocks, or may get some. */
+  readonly sealed: SealedStore | undefined;
   readonly corruption: CorruptionLog;
   /** Returns a partition's target in a storage tier, by default the main tier. */
   readonly targetAt: (partition: number, tier?: string) => StorageTarget;
@@ -53,14 +57,24 @@ export async function openStores(options: OpenStoresOptions): Promise<OpenedStor
   const { store } = main;
   if (before !== undefined && store instanceof EmbeddedStore) adoptMarks(store, before, clusterId);
   const scope = { partitions, clusterId, logBytesMax: config.logBytesMax, settings, before };
-  const corruption = new CorruptionLog(store.kind, systemClock);
-  const readFailures = new ReadFailureLog(options.logger, systemClock, (detail) => corruption.record(detail));
+  const corruption = new CorruptionLog(store.kind, systemClock, (detail) => sealed?.suspect(detail));
+  const onCorrupt = (detail: string): void => corruption.record(detail);
+  const sealed: SealedStore | undefined =
+    store instanceof EmbeddedStore && (config.sealHistory || SealedStore.existsIn(store))
+      ? await SealedStore.open({ store, partitionCount: partitions, workerUrl: BLOCK_WORKER, onCorrupt })
+      : undefined;
+  const readFailures = new ReadFailureLog(options.logger, systemClock, onCorrupt);
   const targetAt = (partition: number, tier?: string): StorageTarget => {
     const opened = tier === undefined ? main : (clusters?.get(tier) ?? main);
-    const target = targetOf(opened, { ...scope, partition });
+    const target =
+      sealed?.targetOf(opened.slots, { ...scope, partition }) ?? targetOf(opened, { ...scope, partition });
     return storageMetrics.observe({ ...readFailures.observe(target), trailMs: config.trimDelayMs });
   };
-  return { store, clusters, corruption, targetAt, closeStores: () => clusters?.close() ?? store.close() };
+  const closeStores = async (): Promise<void> => {
+    await sealed?.stop();
+    await (clusters ?? store).close();
+  };
+  return { store, sealed, clusters, corruption, targetAt, closeStores };
 }
 
 /** Returns undefined if the broker uses the embedded store. */

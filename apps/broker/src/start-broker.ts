@@ -52,6 +52,7 @@ import { BrokerModule } from './broker.module.ts';
 import { enforcesHostLimit, rolesOf, ROUTE_RIGHTS } from './call-access.ts';
 import { recordRejectedWrites } from './ingest/sender-metrics.ts';
 import { releaseAfterDeletions } from './release-memory.ts';
+import { publishBlocks } from './status/block-metrics.ts';
 import { BrokerStatus } from './status/broker-status.ts';
 import { publishLosses } from './status/loss-metrics.ts';
 import { publishRaft } from './status/raft-metrics.ts';
@@ -236,6 +237,7 @@ async function openStorage(
   service.readiness.watchProblem('history', () => opened.history.problem);
   storageMetrics.publish(config, store, clusters);
   publishLosses(opened.losses, metrics, sampling);
+  publishBlocks(opened.sealed, metrics);
   publishRaft({ raft, control: control.group, partitions }, metrics, sampling);
   service.readiness.watchProblem('moves', () => opened.reconciliation.problem());
   return opened;

@@ -189,6 +189,7 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['RingwatchRedisEvictionEnabled', { [storage('eviction_enabled')]: step(0, 1) }],
   ['RingwatchDiskNearlyFull', { ringwatch_disk_available_bytes: step(50 * GIB, 9 * GIB) }],
   ['RingwatchLogUnflushed', { ringwatch_log_unflushed_bytes: step(0, GIB / 4) }],
+  ['RingwatchSealingFailing', { ringwatch_sealing_failing: step(0, 1) }],
   ['RingwatchSnapshotsFailing', { ringwatch_snapshots_failing: step(0, 3) }],
   ['RingwatchHistoryLost', loss('lost')],
   ['RingwatchHistoryCorrupt', loss('corrupt')],

@@ -19,7 +19,7 @@ export class HistoryController {
   ): Observable<never> {
     const { history } = this;
     return serverStream(call, async function* () {
-      yield* framesOf(history.read(request));
+      yield* framesOf(await history.serve(request));
     });
   }
 }

@@ -24,6 +24,7 @@ import {
   type RetentionHistory,
   type SubscriptionSource,
 } from '@ringwatch/query';
+import type { SealedStore } from '@ringwatch/sealing';
 import type { ServiceProcess } from '@ringwatch/service';
 import { durationHistogram, publishCacheUsage } from '@ringwatch/service/internal';
 import { openRelays } from './open-relays.ts';
@@ -38,6 +39,7 @@ export interface ReadPathOptions {
   readonly control: ControlGroup;
   readonly retention: RetentionHistory;
   readonly corruption: CorruptionLog;
+  readonly sealed?: SealedStore | undefined;
   readonly memory: MemoryPlan;
   readonly hasAliases: () => boolean;
   readonly history: Pick<HistoryMover, 'historyBytes'>;
@@ -104,12 +106,14 @@ export class ReadPath {
     const headSources = usesLocal
       ? { partitions: served, retention, servesAll: () => served.servesAll }
       : undefined;
+    const blocks = options.sealed?.history;
     const settings = {
       partitionCount,
       limits,
       resultCacheBytes,
       headBytes: options.memory.headBytes,
       headSources,
+      holdBlocks: blocks && (() => blocks.hold()),
       onCorrupt: (detail: string) => options.corruption.record(detail),
       remotePartitions: () => (usesLocal && config.queryPushDown ? served.remote : []),
     };

@@ -18,13 +18,13 @@ const DOWNTIME_MS = 60_000;
 export const WAIT = { timeout: 60_000, interval: 100 };
 
 /** Unpacks a fixture and shifts the clock of the processes that the current test starts. */
-export async function openFixture(id: FixtureId): Promise<OpenedFixture> {
+export async function openFixture(id: FixtureId, downtimeMs = DOWNTIME_MS): Promise<OpenedFixture> {
   const fixture = unpackFixture(id);
   onTestFinished(() => {
     vi.unstubAllEnvs();
     rmSync(fixture.folder, { recursive: true, force: true });
   });
-  for (const [name, value] of Object.entries(shiftedClockEnv(fixture.stoppedAtMs + DOWNTIME_MS)))
+  for (const [name, value] of Object.entries(shiftedClockEnv(fixture.stoppedAtMs + downtimeMs)))
     vi.stubEnv(name, value);
   if (id.store === 'embedded') return { ...fixture, server: undefined };
   const server = await startRedis();

@@ -53,7 +53,11 @@ export async function expectRollups(broker: BrokerQueries, rolledUp: series.Roll
       expect(actual, `the result of ${expression}`).toEqual([hourly.map(reduce)]);
       // The sums of rollups are rounded, so a query adds the samples while they exist.
       if (reducer === 'sum_over_time' && rolledUp === series.BUILT_HOURS) continue;
-      const { tiers } = JSON.parse(response.explanation ?? '{}') as { tiers: { rollupHours: number } };
+      const { tiers } = JSON.parse(response.explanation ?? '{}') as {
+        tiers: { rollupHours: number; blocks: number };
+      };
+      // Sealed samples serve their hours until they expire.
+      if (rolledUp === series.BUILT_HOURS && tiers.blocks > 0) continue;
       expect(tiers.rollupHours, `the rollup hours of ${expression}`).toBeGreaterThan(0);
     }
   }

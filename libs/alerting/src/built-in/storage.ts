@@ -43,6 +43,16 @@ export const STORAGE: readonly Definition[] = [
       'Restore the store, or raise --log-bytes-max.',
   },
   {
+    name: 'RingwatchSealingFailing',
+    expression: `${latest('ringwatch_sealing_failing')} > 0`,
+    forMs: 5 * MINUTE,
+    severity: 'warning',
+    summary: `Broker ${BROKER} cannot write, merge or delete history blocks`,
+    description:
+      "History stays in the larger windows of the embedded store. The broker's log names the error. " +
+      'Free space on the data disk, or correct its permissions.',
+  },
+  {
     name: 'RingwatchSnapshotsFailing',
     expression: `${latest('ringwatch_snapshots_failing')} > 0`,
     forMs: MINUTE,

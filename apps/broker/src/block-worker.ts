@@ -1,0 +1,2 @@
+/** The bundle's entry point for the thread that writes history blocks. */
+import '@ringwatch/sealing/worker';
