@@ -5,7 +5,6 @@ import type { BrokerQueriesOptions } from '@ringwatch/broker-client';
 import type { ClusterPlan } from '@ringwatch/cluster';
 import type { Cluster } from '@ringwatch/contracts';
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
-import type { Build } from '@ringwatch/service/internal';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import { BrokerAddresses } from './broker-addresses.ts';
 import { ElectionWait, lacksLeader } from './election-wait.ts';
@@ -204,7 +203,7 @@ export class BrokerApi {
   }
 
   /** The broker's process name and build; undefined if it is unreachable or too old to report them. */
-  async identity(): Promise<{ name: string | undefined; build: Build | undefined }> {
+  async identity(): Promise<{ name: string | undefined; build: Status['build'] | undefined }> {
     const status = await this.#request('GET', 'status', PROBE_MS).catch(() => undefined);
     const { name, build } = (status ?? {}) as Partial<Status>;
     return { name, build };
