@@ -28,6 +28,7 @@ export class AlertClient {
   testReceivers(name: string, signal: AbortSignal): Promise<TestReceiversReply> {
     return this.#pool.callAny(alertRpc('testReceivers', { name, scope: 'cluster' }), {
       deadlineMs: TEST_DEADLINE_MS,
+      hasSideEffects: true,
       signal,
     });
   }

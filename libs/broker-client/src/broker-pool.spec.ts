@@ -1,8 +1,9 @@
-import { Metadata, status, type CallOptions } from '@grpc/grpc-js';
+import { credentials, Metadata, status, type CallOptions } from '@grpc/grpc-js';
 import type { Missing } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { describe, expect, test } from 'vitest';
+import { AlertClient } from './alert-client.ts';
 import { BrokerQueries } from './broker-queries.ts';
 import type { CallObserver, MonitorConnection, MonitorMethod } from './monitor-connection.ts';
 
@@ -275,4 +276,18 @@ describe('a replica that timed out while it caught up', () => {
     expect((await run(queries.getMetrics(point))).outcome).toMatchObject({ completeness: { partial: true } });
     expect(counts()).toEqual([2]);
   });
+});
+
+test('a pause of a broker does not repeat a test of receivers', async () => {
+  const { clock, brokers, first, run, counts } = clusterOf(2);
+  const alerts = new AlertClient({
+    brokers: ['0', '1'],
+    credentials: credentials.createInsecure(),
+    connect: (address) => brokers[Number(address)] as SimulatedBroker,
+    clock,
+    random: new SeededRandom(1),
+  });
+  first.pausedUntilMs = clock.monotonicMs() + 3_000;
+  await run(alerts.testReceivers('', new AbortController().signal));
+  expect(counts()).toEqual([1, 0]);
 });

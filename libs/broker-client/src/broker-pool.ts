@@ -35,6 +35,8 @@ export interface BrokerPoolOptions {
 export interface CallLimits {
   readonly deadlineMs: number;
   readonly signal: AbortSignal | undefined;
+  /** A second attempt would repeat the call's effect, so a silent broker is not abandoned early. */
+  readonly hasSideEffects?: boolean;
 }
 
 const ATTEMPTS_MAX = 3;
@@ -66,7 +68,7 @@ export class BrokerPool {
   }
 
   /** Calls one broker, and others if that fails. */
-  async callAny<R>(rpc: Rpc<R>, { deadlineMs, signal }: CallLimits): Promise<R> {
+  async callAny<R>(rpc: Rpc<R>, { deadlineMs, signal, hasSideEffects = false }: CallLimits): Promise<R> {
     const { clock } = this.#options;
     const endMs = clock.monotonicMs() + checkInteger('deadlineMs', deadlineMs);
     const tried = new Set<BrokerLink>();
@@ -80,7 +82,7 @@ export class BrokerPool {
       tried.add(link);
       const startMs = clock.monotonicMs();
       const isLast = attempts + 1 === ATTEMPTS_MAX;
-      const hasFallback = (): boolean => !isLast && this.#hasHealthyUntried(tried);
+      const hasFallback = (): boolean => !isLast && !hasSideEffects && this.#hasHealthyUntried(tried);
       const limits = attemptLimits({ deadlineMs, signal }, endMs - startMs, hasFallback);
       const outcome = await link.attempt(rpc, limits);
       const isSkipped = isFirst && outcome instanceof Fault && didNotRun(outcome);
