@@ -15,7 +15,7 @@ export interface RedisGroup {
 
 const SCHEMES = { Redis: ['redis:', 'rediss:'], Consul: ['http:', 'https:'] };
 /** The full grammar is in `libs/redis-client/src/redis-url.ts`. */
-const GROUP = /^(rediss?)-(sentinel|cluster):\/\/(?:([^@/?#]*)@)?([^@/?#]+?)(\/\d*)?(\?[^#]*)?(?:#(.+))?$/i;
+const GROUP = /^(rediss?)-(sentinel|cluster):\/\/(?:([^/?#]*)@)?([^@/?#]+?)(\/\d*)?(\?[^#]*)?(?:#(.+))?$/i;
 
 export function redisGroupOf(text: string): RedisGroup | undefined {
   const [, scheme, kind, login, hosts = '', database = '', query = '', primary] = GROUP.exec(text) ?? [];
