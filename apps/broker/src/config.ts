@@ -137,12 +137,6 @@ export const brokerConfig = z.object({
     .min(16 * MIB)
     .default(32 * 1024 * MIB)
     .describe('Size limit of the embedded store in bytes; at the limit, the oldest history is dropped'),
-  sealHistory: z
-    .boolean()
-    .default(false)
-    .describe(
-      'Move the settled history of the embedded store into blocks (experimental); set it on all brokers',
-    ),
   logBytesMax: z
     .number()
     .int()

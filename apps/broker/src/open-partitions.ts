@@ -98,7 +98,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     const { raft, control } = await openControlLog(options);
     const clusterGap = (): Missing | undefined => migrationGap(control.state.members.values());
     // A migration reads the store without its blocks.
-    if (sealed !== undefined && config.sealHistory)
+    if (sealed !== undefined)
       sealed.isAllowed = () =>
         control.state.clusterVersion >= HISTORY_BLOCKS_VERSION && clusterGap() === undefined;
     const peering = { state: () => control.state, channels, credentials };

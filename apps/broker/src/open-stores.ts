@@ -36,7 +36,7 @@ export interface OpenedStores {
   readonly store: MetricsStore;
   /** Undefined if the broker uses the embedded store. */
   readonly clusters: StorageClusters | undefined;
-  /** Undefined unless the embedded store has history blocks, or may get some. */
+  /** The embedded store with its history blocks. Undefined with Redis. */
   readonly sealed: SealedStore | undefined;
   readonly corruption: CorruptionLog;
   /** Returns a partition's target in a storage tier, by default the main tier. */
@@ -60,7 +60,7 @@ export async function openStores(options: OpenStoresOptions): Promise<OpenedStor
   const corruption = new CorruptionLog(store.kind, systemClock, (detail) => sealed?.suspect(detail));
   const onCorrupt = (detail: string): void => corruption.record(detail);
   const sealed: SealedStore | undefined =
-    store instanceof EmbeddedStore && (config.sealHistory || SealedStore.existsIn(store))
+    store instanceof EmbeddedStore
       ? await SealedStore.open({ store, partitionCount: partitions, workerUrl: BLOCK_WORKER, onCorrupt })
       : undefined;
   const readFailures = new ReadFailureLog(options.logger, systemClock, onCorrupt);

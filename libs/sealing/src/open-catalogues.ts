@@ -16,7 +16,7 @@ const EXTENT_NOTE = 'sealed/';
 
 type Extent = Parameters<typeof createLostBlock>[0];
 
-export function expectsBlocks(tables: EmbeddedTables): boolean {
+function expectsBlocks(tables: EmbeddedTables): boolean {
   return tables.noteKeys(EXTENT_NOTE).length > 0;
 }
 

@@ -1,5 +1,4 @@
 /** An embedded store with its history blocks, which lie in the store's folder. */
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   openBucket,
@@ -22,7 +21,7 @@ import { BlockTransfer } from './block-transfer.ts';
 import { EmbeddedWindows } from './embedded-windows.ts';
 import { JobThread, type JobRunner } from './jobs/job-thread.ts';
 import { Maintenance } from './jobs/maintenance.ts';
-import { expectsBlocks, openCatalogues } from './open-catalogues.ts';
+import { openCatalogues } from './open-catalogues.ts';
 import { SealedHistory } from './sealed-history.ts';
 import type { PackedTarget } from './target/host-blocks.ts';
 import { withBlocks } from './target/sealed-target.ts';
@@ -94,12 +93,6 @@ export class SealedStore {
       drop: (partition) => history.drop(partition),
       copyTo: (folder) => this.transfer.linkInto(join(folder, BLOCKS_FOLDER)),
     };
-  }
-
-  /** Whether the store has blocks, or should have some. It must then not be read without them. */
-  static existsIn(store: EmbeddedStore): boolean {
-    const tables = tablesOf(store);
-    return expectsBlocks(tables) || existsSync(join(tables.folder, BLOCKS_FOLDER));
   }
 
   /** Call it right after the store has opened. It takes over the store's background work. */

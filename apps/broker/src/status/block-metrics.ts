@@ -1,7 +1,7 @@
 import type { SealedStore } from '@ringwatch/sealing';
 import type { Metrics } from '@ringwatch/service';
 
-/** Without history blocks, all values are 0. */
+/** With Redis, all values are 0. */
 export function publishBlocks(sealed: SealedStore | undefined, metrics: Metrics): void {
   const gauge = (name: string, help: string, read: (store: SealedStore) => number): void =>
     void metrics.gauge(name, help, [], () => (sealed === undefined ? 0 : read(sealed)));

@@ -57,7 +57,7 @@ async function expectWhole(cluster: BrokerCluster, index: number) {
 }
 
 test('sealed history stays whole', { timeout: 900_000 }, async () => {
-  const cluster = await BrokerCluster.start(3, undefined, [...FLAGS, '--seal-history']);
+  const cluster = await BrokerCluster.start(3, undefined, FLAGS);
   const brokerAt = (index: number) => cluster.brokers[index] as ChildApp;
   await expect.poll(async () => (await fetch(`${brokerAt(0).http}/readyz`)).ok, WAIT).toBe(true);
   await write(brokerAt(0));

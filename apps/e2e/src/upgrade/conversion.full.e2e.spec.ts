@@ -1,6 +1,6 @@
 /** The data of each release gives the same results before, during and after its conversion into blocks. */
 import { CLUSTER_VERSION } from '@ringwatch/cluster';
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, expect, test } from 'vitest';
 import { launch, stopLaunchers } from '../launcher.ts';
 import { scrape } from '../scrape.ts';
 import { RELEASES_BEFORE_VERSION_8, SINGLE_BROKER_RELEASE } from './fixture-reports.ts';
@@ -17,7 +17,6 @@ afterEach(stopLaunchers);
 test.each(['0.2.0', ...RELEASES_BEFORE_VERSION_8])('the history of %s converts', async (release) => {
   const fixture = await openFixture({ release, store: 'embedded', stop: 'clean' }, DOWNTIME_MS);
   const isSingle = release === SINGLE_BROKER_RELEASE;
-  vi.stubEnv('RINGWATCH_SEAL_HISTORY', 'true');
   const system = await launch('--data', fixture.data, ...(isSingle ? ['--brokers', '1'] : []));
   const broker = connect(/^ +broker .* gRPC (\S+)/m.exec(system.output())?.[1] as string);
   const expectWhole = async () => {

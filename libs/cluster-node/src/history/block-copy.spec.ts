@@ -93,13 +93,13 @@ test.each([1, 2, 4, 6, 7])(
   },
 );
 
-test('a target without blocks stops, and names the flag', async () => {
+test('a target without blocks stops, and does not count as complete', async () => {
   await addSealed('source');
   bench.hasBlocks = false;
   const target = await addTarget();
   target.start();
   await until(() => target.mover.problem !== undefined);
-  expect(target.mover.problem).toContain('start this broker with --seal-history');
+  expect(target.mover.problem).toContain('it has history blocks');
   expect(target.isComplete).toBe(false);
 });
 

@@ -41,7 +41,7 @@ async function copyListed(options: BlockCopyOptions, listing: BlockListing): Pro
   // A raw block may expire as soon as it arrives, so the rollups go first.
   for (const block of listing.blocks.toSorted((a, b) => a.resolution.localeCompare(b.resolution))) {
     if (sealed === undefined)
-      throw new Fault('failed_precondition', 'it has history blocks; start this broker with --seal-history');
+      throw new Fault('failed_precondition', 'it has history blocks, which this store cannot hold');
     if (parseBlockName(createBlockName(block))?.partition !== partition)
       throw new Fault('data_loss', `it lists a history block that does not belong to partition ${partition}`);
     const isRaw = block.resolution === 'raw';
