@@ -15,7 +15,6 @@ import { cpuMsOf, untilIdle } from '../src/process-usage.ts';
 import { QuerySystem } from '../src/prometheus/query-system.ts';
 import { required } from '../src/prometheus/reference-programs.ts';
 import { encodeWriteRequest, remoteWrite } from '../src/prometheus/remote-write.ts';
-import { until } from '../src/until.ts';
 
 const SHIFT_MS = 20 * 86_400_000;
 const LIVE_HOSTS = 100;
@@ -94,19 +93,8 @@ async function measure(): Promise<Map<string, number>> {
   return figures.set('memory', Number(/RssAnon:\s+(\d+)/.exec(status)?.[1]) / 1_024);
 }
 
-/** Sends reports until a sample of the instances is deleted, and the index has been maintained. */
-async function awaitDeletion(): Promise<void> {
-  const api = await system.api();
-  const isDeleted = async (): Promise<boolean> => {
-    await sendReports();
-
-    for (let i = 1; i <= LIVE_HOSTS; i++) {
-      const { status } = await fetch(new URL(`/api/v1/hosts/pod-${instances - i}`, api), { method: 'HEAD' });
-      if (status !== 404) return false;
-    }
-    return true;
-  };
-  await until('the deletion of the instances', isDeleted, { timeoutMs: 600_000, intervalMs: 500 });
+/** Sends reports until the index has been maintained. The instances stay for their rollups. */
+async function settle(): Promise<void> {
   for (let second = 0; second < SETTLE_SECONDS; second++) {
     await sendReports();
     await delay(1_000);
@@ -122,7 +110,7 @@ try {
   writeFileSync(trigger, '');
   await delay(2_000);
   offsetMs = SHIFT_MS;
-  await awaitDeletion();
+  await settle();
   for (const [name, value] of await measure()) {
     const ratio = Number((value / (before.get(name) as number)).toPrecision(3));
     const unit = name === 'memory' ? 'MiB' : 'ms of CPU';

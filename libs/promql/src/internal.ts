@@ -25,3 +25,4 @@ export { expandTemplate } from './regex-template.ts';
 export { treeJsonOf } from './syntax/tree-json.ts';
 export { listSelectors, parseBounded } from './syntax/bounded-parse.ts';
 export { RegexBudget } from './regex-budget.ts';
+export { childrenOf, typeOf, unwrap } from './syntax/ast.ts';

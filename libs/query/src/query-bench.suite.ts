@@ -258,6 +258,7 @@ export async function ask(
   return {
     data: JSON.parse(Buffer.concat(data).toString()),
     warnings: end.warnings,
+    ...(end.infos.length > 0 && { infos: end.infos }),
     ...(end.explanation && { explanation: JSON.parse(end.explanation) }),
   };
 }

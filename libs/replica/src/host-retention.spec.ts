@@ -120,8 +120,15 @@ async function importSample(hostId: string, name: string) {
   return written;
 }
 
-test('a pod is deleted when its samples expire, and a scraped machine when it is unlisted', async () => {
-  await startImporting();
+test('pods outlive their samples, and the oldest are deleted beyond their limit', async () => {
+  await startImporting({ shortLivedHostsMax: 2 });
+  for (const hostId of ['c', 'a', 'b']) await importSample(hostId, 'requests_total');
+  await pass(4);
+  expect(hostIds()).toEqual(['silent', 'loud', 'a', 'b']);
+});
+
+test('a surplus pod is deleted when its samples expire, and a machine when it is unlisted', async () => {
+  await startImporting({ shortLivedHostsMax: 0 });
   await importSample('pod', 'requests_total');
   await importSample('scraped', 'node_load1');
   await importSample('silent', 'requests_total');
@@ -137,6 +144,7 @@ test('a pod is deleted when its samples expire, and a scraped machine when it is
 
 test('a pod stays while an earlier, longer retention keeps its samples', async () => {
   await startImporting({
+    shortLivedHostsMax: 0,
     pastRetentionsOf: () => [{ untilMs: bench.clock.nowMs(), retentionMs: 9 * DAY_MS }],
   });
   await importSample('pod', 'requests_total');
@@ -147,7 +155,7 @@ test('a pod stays while an earlier, longer retention keeps its samples', async (
 });
 
 test("a jump of the broker's clock alone deletes no pod", async () => {
-  await startImporting();
+  await startImporting({ shortLivedHostsMax: 0 });
   await importSample('pod', 'requests_total');
   bench.clock.jumpWall(30 * DAY_MS);
   await bench.clock.advance(180_000);

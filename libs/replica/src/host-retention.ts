@@ -1,7 +1,7 @@
 /**
  * The lifetime of a silent host. By default it leaves the listings after 15 days, and is deleted when its
- * last hourly rollup has expired. A short-lived host has no rollups, and is deleted when its samples have
- * expired. With an explicit retention, a host stays listed until it is deleted.
+ * last hourly rollup has expired. A partition keeps a limited number of short-lived hosts that have only
+ * rollups left. With an explicit retention, a host stays listed until it is deleted.
  *
  * Listing is computed at read time and is not part of the replicated state. Only deletions are logged. System
  * hosts, pseudo-hosts such as `job:batch`, and hosts that have only results of rules are never listed.
@@ -20,6 +20,8 @@ const ROLLUPS_MS = 400 * DAY_MS;
 const MARGIN_MS = 2 * DAY_MS;
 /** A shorter silence may be the time between two scrapes. */
 const SILENT_MS_MIN = 60_000;
+/** Bounds the memory of a partition whose pods or jobs each live for minutes. */
+const SHORT_LIVED_HOSTS_MAX = 10_000;
 /** The start of the key of an alert's series. */
 const ALERTS_PREFIX = 'ALERTS{';
 
@@ -29,12 +31,13 @@ export interface HostRetentionOptions {
   readonly explicitMs: number | undefined;
   /** Returns the retention of a host's reports, in milliseconds. */
   readonly historyMsOf: (hostId: string) => number;
+  readonly shortLivedHostsMax?: ReplicaOptions['shortLivedHostsMax'];
   readonly pastRetentionsOf?: ReplicaOptions['pastRetentionsOf'];
   readonly nowMs: () => number;
 }
 
 /** True for a host without reports whose samples span less than the resolution of rollups. */
-export function isShortLived(host: HostRecord): boolean {
+function isShortLived(host: HostRecord): boolean {
   const { firstMs = 0, lastMs = 0 } = host.samples ?? {};
   return !hasReports(host) && lastMs - firstMs < HOUR_MS;
 }
@@ -75,7 +78,20 @@ export class HostRetention {
     );
   }
 
-  /** Returns true if a short-lived host has no data left at `nowMs`, and is due for deletion. */
+  /**
+   * Returns the short-lived hosts without samples that exceed their limit, oldest first. For ringwatch's own
+   * packages: it carries no compatibility promise.
+   */
+  findSurplus(nowMs: number): HostRecord[] {
+    const { state, shortLivedHostsMax: hostsMax = SHORT_LIVED_HOSTS_MAX } = this.options;
+    const { hosts } = state;
+    if (hosts.size <= hostsMax) return [];
+    const empty = [...hosts.values()].filter((host) => this.isEmpty(host, nowMs));
+    empty.sort((a, b) => (a.samples?.lastMs ?? 0) - (b.samples?.lastMs ?? 0));
+    return empty.slice(0, Math.max(0, empty.length - hostsMax));
+  }
+
+  /** Returns true if a short-lived host has no samples left at `nowMs`. It may still have rollups. */
   isEmpty(host: HostRecord, nowMs: number): boolean {
     const { explicitMs, historyMsOf, pastRetentionsOf } = this.options;
     if (explicitMs !== undefined || !isShortLived(host)) return false;

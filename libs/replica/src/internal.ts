@@ -10,7 +10,7 @@ export { deletedHosts, type RetainedEntry } from './log/retained-log.ts';
 export { acceptedGroups } from './log/sample-index.ts';
 export { sampleRollupsOf } from './flush/rollup-maker.ts';
 
-export { causeOfFailure } from './read/missing.ts';
+export { causeOfFailure, evictedGap } from './read/missing.ts';
 export { StoreOutages } from './flush/store-outages.ts';
 export { SchemaQuota, schemasFullFault } from './quota/schema-quota.ts';
 export { REPORTED_SENDERS_MAX, SeriesBudget, type SeriesUsage } from './quota/series-budget.ts';

@@ -56,7 +56,7 @@ export interface LeaderOptions {
   readonly onSampleConflict?: OnConflict | undefined;
   /** The retention of the log, in milliseconds. */
   readonly retainedMs: number;
-  readonly hostRetention: Pick<HostRetention, 'keptMs' | 'isExpired' | 'isEmpty'>;
+  readonly hostRetention: Pick<HostRetention, 'keptMs' | 'isExpired' | 'findSurplus'>;
 }
 
 /** The minimum intervals between watermark entries, and between scans for silent hosts. */
@@ -246,19 +246,26 @@ export class Leader {
 
   /** Proposes the deletion of a batch of hosts that have been silent for too long. */
   async #forgetSilentHosts(nowMs: number): Promise<void> {
-    const { state, clock, hostRetention } = this.#options;
+    const { state, clock, hostRetention, logger } = this.#options;
     if (nowMs - this.#hostsAtMs < FORGET_EVERY_MS) return;
     this.#hostsAtMs = nowMs;
     const isAgeCertain = clock.isOlder(hostRetention.keptMs);
-    const certainMs = clock.certainMs();
-    const hostIds: string[] = [];
-    let silentBeforeMs = nowMs - hostRetention.keptMs;
-    for (const host of state.hosts.values()) {
-      const isEmpty = hostRetention.isEmpty(host, certainMs);
-      if (isEmpty) silentBeforeMs = Math.max(silentBeforeMs, host.lastSeenMs + 1);
-      if (isEmpty || (isAgeCertain && hostRetention.isExpired(host, nowMs))) hostIds.push(host.hostId);
-      if (hostIds.length === FORGET_HOSTS_MAX) break;
+    const surplus = hostRetention.findSurplus(clock.certainMs()).slice(0, FORGET_HOSTS_MAX);
+    if (surplus.length > 0)
+      logger.warn(
+        { count: surplus.length },
+        'the partition has too many short-lived hosts; deleting the rollups of the oldest',
+      );
+    const due = new Set(surplus.map(({ hostId }) => hostId));
+    const silentBeforeMs = Math.max(
+      nowMs - hostRetention.keptMs,
+      ...surplus.map((host) => host.lastSeenMs + 1),
+    );
+    for (const host of isAgeCertain ? state.hosts.values() : []) {
+      if (due.size === FORGET_HOSTS_MAX) break;
+      if (hostRetention.isExpired(host, nowMs)) due.add(host.hostId);
     }
+    const hostIds = [...due];
     if (hostIds.length === FORGET_HOSTS_MAX) this.#hostsAtMs -= FORGET_EVERY_MS - FORGET_BACKLOG_EVERY_MS;
     if (hostIds.length > 0) await this.propose('forget', { hostIds, silentBeforeMs });
   }

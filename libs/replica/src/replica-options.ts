@@ -39,6 +39,8 @@ export interface ReplicaOptions {
    * days and is deleted when all its data has expired.
    */
   readonly hostRetentionMs?: number | undefined;
+  /** The number of short-lived hosts that stay for their rollups alone. Default 10,000. */
+  readonly shortLivedHostsMax?: number | undefined;
   /** Returns true once the cluster version allows rollups of imported series. Default: never. */
   readonly allowsSampleRollups?: (() => boolean) | undefined;
   /** The earlier retentions of a host, and the times at which they ended. All are milliseconds. */

@@ -78,6 +78,7 @@ export class Replica {
     this.hostRetention = new HostRetention({
       state,
       explicitMs: options.hostRetentionMs,
+      shortLivedHostsMax: options.shortLivedHostsMax,
       pastRetentionsOf: options.pastRetentionsOf,
       historyMsOf,
       nowMs,

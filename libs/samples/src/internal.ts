@@ -17,6 +17,7 @@ export {
   dayStartMs,
   HOUR_MS,
   hourStartMs,
+  MANY_FALLS,
   mergeRollups,
   ROLLUP_RETENTION_MS,
   rollupOfSample,

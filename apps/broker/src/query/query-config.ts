@@ -13,7 +13,10 @@ const cacheBytes = (value: number, what: string): z.ZodDefault<z.ZodNumber> =>
 export const queryConfig = z.object({
   queryStepsMax: limit(DEFAULTS.stepsMax, 'Maximum number of steps of a range query'),
   querySeriesMax: limit(DEFAULTS.seriesMax, 'Maximum number of series that a query selects'),
-  querySamplesMax: limit(DEFAULTS.samplesMax, 'Maximum number of samples that a query reads'),
+  querySamplesMax: z.number().int().min(1).optional().meta({
+    description: 'Maximum number of samples that a query reads',
+    defaultText: 'no limit',
+  }),
   queryMemoryBytesMax: limit(
     DEFAULTS.memoryBytesMax,
     "Maximum size of a query's intermediate results, and of its response",
@@ -52,7 +55,7 @@ export function queryLimitsOf(config: QueryConfig): QueryLimits {
   return {
     stepsMax: config.queryStepsMax,
     seriesMax: config.querySeriesMax,
-    samplesMax: config.querySamplesMax,
+    samplesMax: config.querySamplesMax ?? DEFAULTS.samplesMax,
     memoryBytesMax: config.queryMemoryBytesMax,
     timeoutMs: config.queryTimeoutMs,
     concurrencyMax: config.queryConcurrencyMax,

@@ -3,10 +3,11 @@
  *
  * A report keeps the retention that was in force when it was written, and a broker rejects reports that are
  * older than the retention. So a retention `r` that was in force from `a` to `b` has expired the timestamps
- * from `a - r` to the earlier of `b` and `now - r`.
+ * from `a - r` to the earlier of `b` and `now - r`. An import under that retention has stored still older
+ * history only as rollups.
  */
 import type { Missing } from '@ringwatch/replica';
-import { ceilHour } from './hours.ts';
+import { ceilHour, floorHour, ROLLUP_SECONDS } from './hours.ts';
 
 /** A retention that is no longer in force. All fields are milliseconds. */
 export interface PastRetention {
@@ -21,7 +22,13 @@ export interface TimeRange {
   readonly end: number;
 }
 
-export interface ExpiredRange extends TimeRange {
+/** A range in which rollups stand in for samples. */
+export interface RolledRange extends TimeRange {
+  /** A later import may have added the samples, which then win. */
+  readonly prefersSamples?: true;
+}
+
+export interface ExpiredRange extends RolledRange {
   readonly retentionMs: number;
 }
 
@@ -33,6 +40,8 @@ export interface HostRetention {
   readonly retentionMs: number;
   /** Oldest first. */
   readonly past: readonly PastRetention[];
+  /** The time of the host's oldest imported sample or rollup. */
+  readonly oldestMs?: number | undefined;
 }
 
 const UNITS = [
@@ -42,7 +51,8 @@ const UNITS = [
   ['second', 1_000],
 ] as const;
 
-export function expiryOf({ firstSeenMs, retentionMs, past }: HostRetention, nowMs: number): Expiry {
+export function expiryOf(host: HostRetention, nowMs: number): Expiry {
+  const { firstSeenMs, retentionMs, past, oldestMs = Infinity } = host;
   const periods = past.filter(({ untilMs }) => untilMs > firstSeenMs);
   periods.push({ sinceMs: periods.at(-1)?.untilMs ?? 0, untilMs: Infinity, retentionMs });
   const longestMs = Math.max(...periods.map((period) => period.retentionMs));
@@ -53,12 +63,36 @@ export function expiryOf({ firstSeenMs, retentionMs, past }: HostRetention, nowM
       end: Math.min(period.untilMs, nowMs - period.retentionMs) / 1_000,
       retentionMs: period.retentionMs,
     }));
-  return [{ start: 0, end: (nowMs - longestMs) / 1_000, retentionMs: longestMs }, ...shorter];
+  const imported = shorter
+    .filter(
+      (range) => range.retentionMs < retentionMs && oldestMs < Math.min(firstSeenMs, range.start * 1_000),
+    )
+    .map((range) => ({ ...range, start: oldestMs / 1_000, end: range.start, prefersSamples: true as const }));
+  return [{ start: 0, end: (nowMs - longestMs) / 1_000, retentionMs: longestMs }, ...imported, ...shorter];
 }
 
 /** No report has expired from this time on, in Unix seconds. */
 export function expiredUntil(expiry: Expiry): number {
   return Math.max(...expiry.map(({ end }) => end));
+}
+
+/** The parts of `range` that rollups must serve. @param evictedUntil a full store has no earlier sample. */
+export function rolledRanges(expiry: Expiry, evictedUntil: number, range: TimeRange): RolledRange[] {
+  return [...expiry, { start: 0, end: evictedUntil }].filter(
+    ({ start, end }) => Math.max(start, range.start) < Math.min(end, range.end),
+  );
+}
+
+/** The whole hours around the rolled ranges of `range` that can have rollups at `nowMs`. */
+export function rolledHours(rolled: readonly TimeRange[], range: TimeRange, nowMs: number): TimeRange {
+  return {
+    start: Math.max(floorHour(range.start), ceilHour(nowMs / 1_000 - ROLLUP_SECONDS)),
+    end: ceilHour(Math.min(range.end, Math.max(0, ...rolled.map(({ end }) => end)))),
+  };
+}
+
+export function intersect(a: TimeRange, b: TimeRange): TimeRange {
+  return { start: Math.max(a.start, b.start), end: Math.min(a.end, b.end) };
 }
 
 /** The gaps of a query that needs the reports of `range`. */

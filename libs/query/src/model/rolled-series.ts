@@ -3,10 +3,11 @@
  */
 import { addGaugeSum, Sum } from '@ringwatch/metrics/internal';
 import type { Series } from '@ringwatch/promql';
+import { firstAbove } from '@ringwatch/promql/internal';
 import { mergeSeries } from '@ringwatch/samples';
 import { HOUR_MS, hourStartMs, mergeRollups, rollupOfSample, type Rollup } from '@ringwatch/samples/internal';
-import type { TimeRange } from './expiry.ts';
-import type { RollupUse } from './rollup-request.ts';
+import type { RolledRange } from './expiry.ts';
+import { isForCounters, type RollupUse } from './rollup-request.ts';
 
 /** The estimated size of a decoded rollup. */
 const ROLLUP_BYTES = 300;
@@ -22,7 +23,7 @@ export interface RolledSeries extends Series {
         /** Ascending and disjoint. The samples of the series may overlap them. */
         readonly rollups: readonly SeriesRollup[];
         /** The ranges in which samples may have expired. The rollups of later hours are exact. */
-        readonly expired: readonly TimeRange[];
+        readonly expired: readonly RolledRange[];
       }
     | undefined;
 }
@@ -39,6 +40,20 @@ export function coveredFromMs({ firstMs, isWholeHour }: SeriesRollup): number {
 
 export function coveredUntilMs({ lastMs, isWholeHour }: SeriesRollup): number {
   return isWholeHour ? hourStartMs(lastMs) + HOUR_MS - 1 : lastMs;
+}
+
+/** Omits the rollups of the ranges that prefer samples, where the series has these samples. */
+export function neededRollups({ timestamps, rolled }: RolledSeries): readonly SeriesRollup[] {
+  const { rollups = [], expired = [] } = rolled ?? {};
+  if (!expired.some(({ prefersSamples }) => prefersSamples)) return rollups;
+  return rollups.filter((rollup) => {
+    const fromMs = coveredFromMs(rollup);
+    const untilMs = coveredUntilMs(rollup);
+    const ranges = expired.filter(({ start, end }) => start * 1_000 <= untilMs && fromMs < end * 1_000);
+    const samples = firstAbove(timestamps, untilMs) - firstAbove(timestamps, fromMs - 1);
+    // An import of rollups also writes single samples: see `HostAnchors`.
+    return samples < Math.min(2, rollup.count) || !ranges.every(({ prefersSamples }) => prefersSamples);
+  });
 }
 
 export function bytesOfSeries({ values, rolled }: RolledSeries): number {
@@ -87,7 +102,7 @@ export function estimateFirstValues(rollups: readonly SeriesRollup[], use: Rollu
     const isAdjacent = previous !== undefined && coveredUntilMs(previous) + 1 === coveredFromMs(rollup);
     const before = isAdjacent ? previous.last : undefined;
     if (rollup.count === 1) continue;
-    if (use !== 'rate' && use !== 'increase') rollup.first = before ?? rollup.last;
+    if (!isForCounters(use)) rollup.first = before ?? rollup.last;
     else if (rollup.last === rollup.max) rollup.first = rollup.min;
     else {
       rollup.first = Math.min(before ?? Infinity, rollup.max);

@@ -1,7 +1,7 @@
 /** The uses that rollups can serve, and their place in the request and the batches of a scan. */
-import { STATS } from '@ringwatch/metrics';
+import { isCounter, STATS } from '@ringwatch/metrics';
 import type { RangeReduction } from '@ringwatch/promql/internal';
-import { HOUR_MS } from '@ringwatch/samples/internal';
+import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
 import type { TimeRange } from './expiry.ts';
 
 /** Reports keep different statistics for gauges and for counters. */
@@ -25,6 +25,9 @@ const ROLLUP_USES = {
   instant: { expired: ALL, exact: [] },
   rate: { expired: ALL, exact: ['imported'] },
   increase: { expired: ALL, exact: ['imported'] },
+  irate: { expired: ALL, exact: [] },
+  delta: { expired: ALL, exact: [] },
+  resets: { expired: ['imported'], exact: [] },
   avg_over_time: { expired: WITH_EXTREMES, exact: [] },
   sum_over_time: { expired: WITH_EXTREMES, exact: [] },
   min_over_time: { expired: WITH_EXTREMES, exact: WITH_EXTREMES },
@@ -74,6 +77,21 @@ export function isRollupUse(name: string): name is RollupUse {
 
 export function supportOf(use: RollupUse): Support {
   return ROLLUP_USES[use];
+}
+
+export function kindOfReported(key: string): SeriesKind {
+  return isCounter(key) ? 'counter' : 'gauge';
+}
+
+/** The time in which a host had samples that expired before it had any rollup. It may be empty. */
+export function beforeFirstRollup(firstSampleMs: number, firstRollupMs: number): TimeRange {
+  const endMs = hourStartMs(firstRollupMs) > firstSampleMs ? firstRollupMs : firstSampleMs;
+  return { start: firstSampleMs / 1_000, end: endMs / 1_000 };
+}
+
+/** Whether the use counts a fall as a reset, and adds the lost value. */
+export function isForCounters(use: RollupUse): boolean {
+  return use === 'rate' || use === 'increase' || use === 'irate';
 }
 
 export function rollupRequestOf(reduction: RangeReduction | undefined): RollupRequest | undefined {

@@ -1,6 +1,7 @@
 /** The read that tells a query which history blocks it may open itself. It never leaves the broker. */
-import type { BucketAddress, LiveBlock } from '@ringwatch/history-blocks';
+import type { BlockOrigin, BucketAddress, LiveBlock } from '@ringwatch/history-blocks';
 import type { BlockMark } from '@ringwatch/metrics/internal';
+import type { Expiry } from '../model/expiry.ts';
 import type { BatchCompleteness } from './partition-reader.ts';
 import type { ScannedHost, ScanRequest } from './scan-batch.ts';
 
@@ -14,13 +15,24 @@ export interface BlocksRequest extends Pick<
 
 export type ReportingHost = Pick<ScannedHost, 'hostId' | 'labels' | 'intervalMs' | 'newest' | 'latestUp'>;
 
+/** A selected host whose samples may have expired, or been evicted, within the range. */
+export interface ExpiredHost {
+  readonly hostId: string;
+  readonly origin: BlockOrigin;
+  readonly expiry: Expiry;
+  /** The times of its oldest and newest data, as far as they are known. Unix milliseconds. */
+  readonly firstMs: number;
+  readonly lastMs: number;
+}
+
 export interface SealedPartition {
   readonly partition: number;
-  /** The raw blocks. Undefined if the caller has them. */
+  /** Undefined if the caller has them. */
   readonly blocks: readonly LiveBlock[] | undefined;
   /** The hosts that may have selected series, by id. */
   readonly importing: readonly string[];
   readonly reporting: readonly ReportingHost[];
+  readonly expired: readonly ExpiredHost[];
 }
 
 export interface SealedView {
@@ -29,8 +41,10 @@ export interface SealedView {
   /** The partitions that the view covers, including those without a selected host. */
   readonly covered: readonly number[];
   readonly partitions: readonly SealedPartition[];
-  /** Before this time, the raw blocks are all there is to read. Unix seconds. */
+  /** Before this time, the blocks are all there is to read. Unix seconds. */
   readonly sealedUntil: number;
+  /** A full store has evicted the samples before this time. Unix seconds. */
+  readonly evictedUntil: number;
   readonly nowMs: number;
 }
 

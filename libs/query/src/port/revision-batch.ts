@@ -16,7 +16,7 @@ export interface RevisionsRequest {
 
 /**
  * If two reads of the same hosts have no gaps, the same `base` and the same revision of a window, then scans
- * of that window return the same data from `expiredUntil` on.
+ * of that window return the same data, unless an edge of the expiry has passed it in between.
  */
 export interface RevisionsBatch extends BatchCompleteness {
   /** Changes with the set of hosts, their labels, their stores, and the replicas that served the read. */
@@ -25,6 +25,11 @@ export interface RevisionsBatch extends BatchCompleteness {
   readonly revisions: Float64Array;
   /** Earlier reports of some host may have expired. Unix seconds. */
   readonly expiredUntil: number;
+  /**
+   * The times at which samples and rollups are expiring now, in Unix seconds. They advance with the clock.
+   * Absent in a batch of release 0.2.0, which vouches for nothing before `expiredUntil`.
+   */
+  readonly expiryEdges?: readonly number[] | undefined;
 }
 
 /** 416 days. */

@@ -6,7 +6,7 @@ export interface QueryLimits {
   readonly stepsMax: number;
   /** Series that the selectors of a query return. */
   readonly seriesMax: number;
-  /** Samples that a query decodes. */
+  /** Samples that a query decodes. Memory and time already bound a query, so it has no default. */
   readonly samplesMax: number;
   /** Bytes of samples and results that a query holds at once. */
   readonly memoryBytesMax: number;
@@ -18,7 +18,7 @@ export interface QueryLimits {
 export const DEFAULT_QUERY_LIMITS: QueryLimits = {
   stepsMax: 11_000,
   seriesMax: 500_000,
-  samplesMax: 200_000_000,
+  samplesMax: Infinity,
   memoryBytesMax: 256 * 1024 * 1024,
   timeoutMs: 30_000,
   concurrencyMax: 4,

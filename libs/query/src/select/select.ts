@@ -84,6 +84,9 @@ export async function readRevisions(
     ...first,
     base: bases.join(),
     expiredUntil: Math.max(...batches.map((batch) => batch.expiredUntil)),
+    expiryEdges: batches.every(({ expiryEdges }) => expiryEdges !== undefined)
+      ? batches.flatMap(({ expiryEdges = [] }) => expiryEdges)
+      : undefined,
     revisions: first.revisions.map((_, i) =>
       batches.reduce((sum, { revisions }) => sum + (revisions[i] ?? 0), 0),
     ),

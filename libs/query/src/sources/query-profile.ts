@@ -91,6 +91,10 @@ export class QueryProfile {
     this.#tiers.headSamples += count;
   }
 
+  addRollupHours(count: number): void {
+    this.#tiers.rollupHours += count;
+  }
+
   addBlocks(count: number, bytes: number): void {
     this.#tiers.blocks += count;
     this.#tiers.blockBytes += bytes;

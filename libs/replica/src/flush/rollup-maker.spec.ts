@@ -71,14 +71,14 @@ test('a short retention builds rollups after each window', async () => {
   expect(await counts()).toEqual([1]);
 });
 
-test('a host has rollups, and outlives its samples, once they span an hour', async () => {
+test('every host has rollups, and is no longer short-lived once its samples span an hour', async () => {
   const { clock, replica, send, counts } = open();
-  const isDeletedWithSamples = () =>
+  const isShortLived = () =>
     replica.hostRetention.isEmpty(replica.state.hosts.get('a')!, clock.nowMs() + 20 * DAY_MS);
   await send(-50.9, -50.1);
-  expect([await counts(), isDeletedWithSamples()]).toEqual([[], true]);
+  expect([await counts(), isShortLived()]).toEqual([[2], true]);
   await send(-3.5);
-  expect([await counts(), isDeletedWithSamples()]).toEqual([[2, 1], false]);
+  expect([await counts(), isShortLived()]).toEqual([[2, 1], false]);
 });
 
 test('a failed build is retried after a delay', async () => {

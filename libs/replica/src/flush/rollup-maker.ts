@@ -11,7 +11,6 @@
 import { TimeSlices, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { HostRecord, PartitionState } from '@ringwatch/partition';
 import { HOUR_MS, ROLLUP_RETENTION_MS, type SampleRollups } from '@ringwatch/samples/internal';
-import { isShortLived } from '../host-retention.ts';
 import { logNameOf, type History, type StorageTarget } from '../ports.ts';
 import { isReadable } from '../read/history-check.ts';
 
@@ -55,7 +54,7 @@ export class RollupMaker {
    * By host and target: the time from which the rollups may be outdated. Undefined: all, from the beginning.
    */
   #pending: Map<string, Task> | undefined;
-  /** The hosts that were scheduled from their first sample on. A short-lived host is not among them. */
+  /** The hosts that were scheduled from their first sample on. */
   #known = new WeakSet<HostRecord>();
   /** The time of the next pass, in Unix milliseconds. */
   #dueMs = 0;
@@ -66,7 +65,7 @@ export class RollupMaker {
   /** Schedules a host whose samples from `firstMs` on were written to a target. */
   written(target: StorageTarget, host: HostRecord, firstMs: number): void {
     const rollups = sampleRollupsOf(target);
-    if (rollups === undefined || this.#pending === undefined || isShortLived(host)) return;
+    if (rollups === undefined || this.#pending === undefined) return;
     if (!this.#known.has(host)) return this.#scheduleHost(host);
     const cadence = cadenceOf(rollups, target.retentionMs(host.hostId));
     const dueMs = Math.max(dueMsOf(cadence, firstMs), this.#earliestMs(target, host));
@@ -151,7 +150,7 @@ export class RollupMaker {
     this.#pending = new Map();
     this.#known = new WeakSet();
     for (const host of this.options.state.hosts.values())
-      if (host.samples !== undefined && !isShortLived(host)) this.#scheduleHost(host);
+      if (host.samples !== undefined) this.#scheduleHost(host);
     return this.#pending;
   }
 

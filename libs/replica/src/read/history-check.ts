@@ -2,7 +2,7 @@
 import { toFault } from '@ringwatch/kernel';
 import type { GapCause } from '@ringwatch/metrics/internal';
 import type { PartitionState, StoreIdentity } from '@ringwatch/partition';
-import { causeOfFailure, type Missing } from './missing.ts';
+import { causeOfFailure, evictedGap, type Missing } from './missing.ts';
 import type { History, StoredRange } from '../ports.ts';
 
 /** The number of unreadable reports that one response lists. */
@@ -34,12 +34,7 @@ export class HistoryCheck {
   add({ unreadable = [], stalenessMs = 0, keptSince }: Partial<StoredRange>): void {
     this.stalenessMs = Math.max(this.stalenessMs, stalenessMs);
     if (keptSince !== undefined && !this.gaps.some(({ what }) => what === 'dropped'))
-      this.gaps.push({
-        what: 'dropped',
-        to: keptSince,
-        why: 'older reports were dropped because the store was full',
-        cause: 'evicted',
-      });
+      this.gaps.push(evictedGap(keptSince));
     for (const why of unreadable.slice(0, UNREADABLE_MAX))
       this.gaps.push({ what: 'report', why, cause: 'corrupt' });
     const more = unreadable.length - UNREADABLE_MAX;

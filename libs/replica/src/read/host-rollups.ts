@@ -43,6 +43,9 @@ export interface RollupPage {
 }
 
 export class HostRollups {
+  /** Rises after each {@link merge}. For ringwatch's own packages: it carries no compatibility promise. */
+  merges = 0;
+
   constructor(private readonly options: HostRollupsOptions) {}
 
   /** The rollups of the hours from `start` on, Unix seconds. @throws {Fault} when a store fails. */
@@ -135,6 +138,7 @@ export class HostRollups {
     for (const [dayMs, ofDay] of pagesByDay(pages))
       if (dayMs / 1_000 >= first)
         await history.target.sampleRollups?.merge(hostId, dayMs, ofDay, { isWanted });
+    this.merges++;
   }
 
   /** Each of `days` over all targets of the host, ascending. */

@@ -71,3 +71,9 @@ function mergeGaps(one: Missing, other: Missing): Missing {
 export function causeOfFailure({ code }: Fault): GapCause {
   return code === 'data_loss' ? 'corrupt' : 'unavailable';
 }
+
+/** The gap of a range that starts before `keptSince`, up to which a full store has evicted its history. */
+export function evictedGap(keptSince: number): Missing {
+  const why = 'older reports were dropped because the store was full';
+  return { what: 'dropped', to: keptSince, why, cause: 'evicted' };
+}

@@ -6,7 +6,7 @@ import type { EncodedPage } from '../pages/page.ts';
 import type { StoredPage } from '../sample-store.ts';
 import { DAY_HOURS } from './rollup-columns.ts';
 import { RollupPage, RollupPageWriter } from './rollup-page.ts';
-import { dayStartMs, mergeRollups, type Rollup } from './rollup.ts';
+import { dayStartMs, groupByStay, mergeRollups, type Rollup } from './rollup.ts';
 
 /** Rollups of one day by series key. A `Map` satisfies it. */
 export interface RollupsByKey {
@@ -17,7 +17,7 @@ export interface RollupsByKey {
 interface Location {
   readonly page: RollupPage;
   readonly column: number;
-  /** A backup of a host with two stores may have a series twice. */
+  /** A series is in several pages if it has several stays in an hour, or comes from two stores. */
   readonly other: Location | undefined;
 }
 
@@ -67,10 +67,10 @@ export class RollupDay implements RollupsByKey {
 
   get(key: string): readonly Rollup[] {
     const found = this.#series.get(key);
-    let rollups = found?.page.rollupsOf(found.column) ?? [];
+    const rollups = found?.page.rollupsOf(found.column) ?? [];
     for (let next = found?.other; next !== undefined; next = next.other)
-      rollups = mergeRollups(rollups, next.page.rollupsOf(next.column));
-    return rollups;
+      rollups.push(...next.page.rollupsOf(next.column));
+    return found?.other === undefined ? rollups : mergeRollups(rollups, []);
   }
 
   /**
@@ -86,12 +86,16 @@ export class RollupDay implements RollupsByKey {
     if (keys.length === 0) return [];
     const writers: RollupPageWriter[] = [];
     for (const part of cutByKey(keys.sort().map((key) => ({ key })))) {
-      const writer = new RollupPageWriter(this.dayMs);
-      writers.push(writer);
+      // A page has one rollup per series and hour, so each further stay goes into another page.
+      const byStay: RollupPageWriter[] = [];
       for (const [i, { key }] of part.entries()) {
-        writer.add(key, merge(this.get(key), added.get(key) ?? []));
+        for (const [stay, rollups] of groupByStay(merge(this.get(key), added.get(key) ?? [])).entries()) {
+          byStay[stay] ??= new RollupPageWriter(this.dayMs);
+          byStay[stay].add(key, rollups);
+        }
         if (i % SERIES_PER_STEP === 0) await this.pause?.();
       }
+      writers.push(...byStay);
     }
     const pages: EncodedPage[] = [];
     for (const writer of writers) {

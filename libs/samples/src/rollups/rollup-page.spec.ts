@@ -5,7 +5,7 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
 import { RollupPage, RollupPageWriter } from './rollup-page.ts';
 import { pageOfRecord, recordOfPage } from './rollup-records.ts';
-import { appendSamples, DAY_MS, HOUR_MS, roundSums, type Rollup } from './rollup.ts';
+import { appendSamples, DAY_MS, groupByStay, HOUR_MS, roundSums, type Rollup } from './rollup.ts';
 
 const DAY = 19_675 * DAY_MS;
 const SPECIAL = [Number.NaN, Infinity, -Infinity, -0, 0, 1e308, 5e-324];
@@ -49,7 +49,7 @@ function randomSeries(random: SeededRandom): Rollup[][] {
   return Array.from({ length: 10 }, () => {
     const clock = clocks[below(2)]!;
     const stale = below(3) === 0 ? clock.map((_, i) => Number(i > 0 && below(5) === 0)) : undefined;
-    return rollupsOf(clock, clock.map(shapes[below(shapes.length)]!), stale);
+    return groupByStay(rollupsOf(clock, clock.map(shapes[below(shapes.length)]!), stale))[0]!;
   });
 }
 

@@ -47,7 +47,7 @@ export class RollupPageWriter {
 
   constructor(private readonly dayMs: number) {}
 
-  /** @param rollups at least one, ascending, with the parts of each hour joined. Keys must ascend. */
+  /** @param rollups at least one, ascending, with one stay per hour. Keys must ascend. */
   add(key: string, rollups: readonly Rollup[]): void {
     const runs = [
       rollups.filter(({ firstMs }) => firstMs % HOUR_MS === 0),

@@ -62,6 +62,22 @@ test('a copied rollup survives a build from fewer samples, and does not stand in
   expect((await day()).get('m')).toMatchObject([{ count: 3 }]);
 });
 
+test('a series that pauses keeps each stay through pages and copies, up to eight per hour', async () => {
+  const source = open();
+  const flapping = Array.from({ length: 59 }, (_, i) => 61 + i);
+  const stale = Uint8Array.from(flapping, (minute) => Number(minute % 3 === 0));
+  const values = Float64Array.from(stale, (isMarker) => (isMarker === 1 ? Number.NaN : 1));
+  const flapper = { ...seriesOf(flapping), key: 'n', values, stale };
+  await source.write(seriesOf([1, 2, 3, 30, 31]), flapper);
+  await source.build();
+  const { store, day } = open();
+  for (const page of (await source.pages()).toReversed()) await store.merge('a', DAY, [page], {});
+  const counts = async (key: string) => (await day()).get(key).map(({ count }) => count);
+  expect(await counts('m')).toEqual([3, 2]);
+  expect(await counts('n')).toEqual([2, 2, 2, 2, 2, 2, 2, 26]);
+  expect(await store.covers('a', DAY, await source.pages())).toBe(true);
+});
+
 test('later windows extend an hour whose start has expired, once', () => {
   const rollupsOf = (...windows: number[][]): Rollup[] => {
     const rollups: Rollup[] = [];
@@ -76,13 +92,13 @@ test('later windows extend an hour whose start has expired, once', () => {
 
 test('a window that grew after its build extends an hour whose start has expired', async () => {
   const source = open();
-  await source.write(seriesOf([1, 2, 3, 11]));
+  await source.write(seriesOf([1, 4, 7, 11]));
   await source.build();
   const { store, write, day } = open();
   await store.merge('a', DAY, await source.pages(), {});
   await write(seriesOf([11, 12]));
   await store.build('a', { startMs: 0, endMs: DAY + DAY_MS, retentionMs: DAY_MS - 600_000 });
-  expect((await day()).get('m')).toMatchObject([{ count: 5, sum: 29 }]);
+  expect((await day()).get('m')).toMatchObject([{ count: 5, sum: 35 }]);
 });
 
 test('a day reports a loss while some of its samples are corrupt', async () => {

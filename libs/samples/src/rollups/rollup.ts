@@ -1,6 +1,9 @@
 /**
  * A rollup aggregates consecutive samples of one series within one hour. A sample exactly on the hour has a
  * rollup of its own, so that both PromQL's ranges (a, b] and the ranges [a, b) consist of whole rollups.
+ *
+ * A series that disappears and returns within an hour has one rollup for each stay, so that it never seems to
+ * coexist with the series that replaced it.
  */
 import { isReset, shortestDecimal } from '@ringwatch/metrics/internal';
 import type { SampleSeries } from '../sample-series.ts';
@@ -10,12 +13,16 @@ export const DAY_MS = 24 * HOUR_MS;
 export const ROLLUP_RETENTION_MS = 400 * DAY_MS;
 /** The value of {@link Rollup.falls} for two or more falls. */
 export const MANY_FALLS = 2;
+/** PromQL's default lookback. A series without a staleness marker disappears after this time. */
+const ABSENT_MS = 300_000;
+/** The last of this many rollups covers the rest of its hour. */
+const STAYS_PER_HOUR_MAX = 8;
 
 /** Times are Unix milliseconds. Staleness markers are not samples. */
 export interface Rollup {
   firstMs: number;
   lastMs: number;
-  /** The time of a staleness marker after the last sample in the same hour, or NaN. */
+  /** The time of the staleness marker after the last sample, or NaN. It may be unknown in the next hour. */
   staleMs: number;
   count: number;
   first: number;
@@ -72,15 +79,31 @@ export function appendSamples(
     const timeMs = timestamps[i] as number;
     const value = values[i] as number;
     if (stale?.[i] === 1) {
-      if (open !== undefined && Number.isNaN(open.staleMs) && hourStartMs(timeMs) <= open.firstMs)
-        open.staleMs = timeMs;
-    } else if (open !== undefined && timeMs < openUntilMs) addSample(open, timeMs, value);
+      if (open !== undefined && Number.isNaN(open.staleMs) && isEndedBy(open, timeMs)) open.staleMs = timeMs;
+    } else if (open !== undefined && timeMs < openUntilMs && !beginsStay(rollups, open, timeMs))
+      addSample(open, timeMs, value);
     else {
       open = rollupOfSample(timeMs, value);
       openUntilMs = slotEndMs(timeMs);
       rollups.push(open);
     }
   }
+}
+
+function isEndedBy({ firstMs, lastMs }: Rollup, markerMs: number): boolean {
+  return hourStartMs(markerMs) <= firstMs || markerMs - lastMs <= ABSENT_MS;
+}
+
+/** Whether a later sample of the hour of `last`, the last of `rollups`, needs a new rollup. */
+function beginsStay(rollups: readonly Rollup[], last: Rollup, timeMs: number): boolean {
+  if (Number.isNaN(last.staleMs) && !isPause(last, timeMs - last.lastMs)) return false;
+  const earlier = rollups.at(-STAYS_PER_HOUR_MAX);
+  return earlier === undefined || slotEndMs(earlier.firstMs) <= timeMs;
+}
+
+/** The usual interval of a slow series is no pause. */
+function isPause({ firstMs, lastMs, count }: Rollup, silentMs: number): boolean {
+  return silentMs > ABSENT_MS && silentMs * (count - 1) > 2 * (lastMs - firstMs);
 }
 
 function addSample(rollup: Rollup, timeMs: number, value: number): void {
@@ -116,7 +139,7 @@ export function roundSums(rollup: Rollup, isCounter: boolean): void {
 
 /**
  * Merges two ascending lists of one series, idempotently. Where rollups overlap, the rollup with more samples
- * stays, and that of `preferred` on a tie. Disjoint parts of an hour are joined. Other rollups are not
+ * remains, and that of `preferred` on a tie. Disjoint parts of one stay are joined. Other rollups are not
  * copied.
  */
 export function mergeRollups(preferred: readonly Rollup[], others: readonly Rollup[]): Rollup[] {
@@ -129,8 +152,10 @@ export function mergeRollups(preferred: readonly Rollup[], others: readonly Roll
   const merged: Rollup[] = [];
   for (const next of disjoint) {
     const last = merged.at(-1);
-    if (last === undefined || slotEndMs(last.firstMs) <= next.firstMs) merged.push(next);
-    else merged[merged.length - 1] = joinRollups(last, next);
+    const isSameHour = last !== undefined && next.firstMs < slotEndMs(last.firstMs);
+    if (isSameHour && !beginsStay(merged, last, next.firstMs))
+      merged[merged.length - 1] = joinRollups(last, next);
+    else merged.push(next);
   }
   return merged;
 }
@@ -153,4 +178,19 @@ function joinRollups(earlier: Rollup, later: Rollup): Rollup {
 /** A rollup that begins at `firstMs` has only samples before the returned time. */
 export function slotEndMs(firstMs: number): number {
   return firstMs % HOUR_MS === 0 ? firstMs + 1 : hourStartMs(firstMs) + HOUR_MS;
+}
+
+/** Returns the first stay of each hour, then the second stay of each hour that has two, and so on. */
+export function groupByStay(rollups: readonly Rollup[]): Rollup[][] {
+  const groups: Rollup[][] = [];
+  let stay = 0;
+  let endMs = 0;
+  for (const rollup of rollups) {
+    stay = rollup.firstMs < endMs ? stay + 1 : 0;
+    endMs = slotEndMs(rollup.firstMs);
+    const group = groups[stay] ?? [];
+    group.push(rollup);
+    groups[stay] = group;
+  }
+  return groups;
 }

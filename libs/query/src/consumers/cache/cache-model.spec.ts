@@ -46,7 +46,7 @@ const BUGS: Record<string, (model: CacheModel) => void> = {
   'deletions and new stores keep the base': (model) => changeRevisions(model, () => ({ base: '' })),
   'label changes are not recorded': () =>
     vi.spyOn(PartitionState.prototype, 'labelledIndexOf').mockImplementation((host) => host.sinceIndex),
-  'expired steps are reused': (model) => changeRevisions(model, () => ({ expiredUntil: 0 })),
+  'expired steps are reused': (model) => changeRevisions(model, () => ({ expiredUntil: 0, expiryEdges: [] })),
   'a replaced store goes unnoticed': (model) => changeRevisions(model, () => ({ gaps: [] })),
   'a step depends only on its own window': () =>
     vi.spyOn(RangePlan.prototype, 'readersOf').mockImplementation(function (this: RangePlan, window) {

@@ -7,16 +7,20 @@
  * 2. Revisions are read before the data. A concurrent write therefore invalidates the new entry.
  * 3. The key includes the caller's scope.
  * 4. A result with gaps, staleness, warnings or infos is never cached, because those describe a whole range.
+ *    Only the notice of the rollups' resolution is known to belong to the expired steps.
  *
  * Tested against uncached queries in cache-model.spec.ts.
  */
 import type { Clock } from '@ringwatch/kernel';
 import type { QueryResult, Series } from '@ringwatch/promql';
 import { LRUCache } from 'lru-cache';
+import type { TimeRange } from '../../model/expiry.ts';
+import { HOUR_SECONDS } from '../../model/hours.ts';
 import type { RevisionsBatch } from '../../port/revision-batch.ts';
 import { ENTRY_AGE_MS_MAX, type CacheUsage } from '../../runtime/cache-usage.ts';
 import { readRevisions } from '../../select/select.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
+import { RESOLUTION_NOTICE } from '../promql/reduce-rollups.ts';
 import { RangePlan, type RangeQuery, type Segment, type StepRange, type Steps } from './range-plan.ts';
 import {
   blockOf,
@@ -43,6 +47,8 @@ interface Entry {
   readonly revisions: Float64Array;
   /** The monotonic time at which the oldest step was evaluated. */
   readonly evaluatedMs: number;
+  /** Whether its expired steps had the notice of the resolution. */
+  readonly hasNotice: boolean;
 }
 
 /** The state of one query. */
@@ -91,12 +97,14 @@ export class ResultCache {
     if (current === undefined) return bypass('a partition or store is unavailable or has a gap');
     const lookup = this.#lookUp(plan, current, context);
     const evaluated = new Map<number, Iterable<KeyedSeries>>();
+    let hasNotice = false;
     for (const { first, last } of plan.missingRanges(lookup.isCached)) {
       lookup.isCached.fill(0, first, last + 1);
       const range = { startMs: plan.timeOf(first), endMs: plan.timeOf(last), stepMs: query.stepMs };
       const result = await evaluate(range);
       context.resetSeries();
-      if (result.warnings.length + result.infos.length > 0) {
+      hasNotice ||= result.infos.includes(RESOLUTION_NOTICE);
+      if (result.warnings.length > 0 || result.infos.some((info) => info !== RESOLUTION_NOTICE)) {
         this.#count(lookup, 0);
         if (first === 0 && last === plan.steps - 1) return result;
         context.resetSamples();
@@ -109,8 +117,9 @@ export class ResultCache {
       lookup,
       lookup.isCached.reduce((sum, flag) => sum + flag, 0),
     );
-    if (context.gaps.length === 0 && context.stalenessMs === 0) await this.#store(lookup, series);
-    return { value: { type: 'matrix', series }, warnings: [], infos: [] };
+    hasNotice ||= reusesNotice(lookup);
+    if (context.gaps.length === 0 && context.stalenessMs === 0) await this.#store(lookup, series, hasNotice);
+    return { value: { type: 'matrix', series }, warnings: [], infos: hasNotice ? [RESOLUTION_NOTICE] : [] };
   }
 
   #count({ plan, context }: Lookup, cachedSteps: number): void {
@@ -128,12 +137,15 @@ export class ResultCache {
       markValidSteps(isCached, segment, entry, plan, current);
       return { ...segment, entry };
     });
-    const lastExpired = plan.stepAt(current.expiredUntil * 1_000 - plan.fromMs);
-    isCached.fill(0, 0, Math.max(0, lastExpired + 1));
+    for (const { start, end } of expiringRanges(current)) {
+      const first = plan.stepAt(start * 1_000 - plan.toMs);
+      const last = plan.stepAt(end * 1_000 - plan.fromMs);
+      isCached.fill(0, Math.max(0, first), Math.max(0, last + 1));
+    }
     return { plan, current, context, nowMs, isCached, segments };
   }
 
-  async #store(lookup: Lookup, series: readonly KeyedSeries[]): Promise<void> {
+  async #store(lookup: Lookup, series: readonly KeyedSeries[], hasNotice: boolean): Promise<void> {
     const { plan, current, context, nowMs, isCached } = lookup;
     const offset = plan.revisionsRequest.firstWindow;
     let bytes = 0;
@@ -148,9 +160,35 @@ export class ResultCache {
       const revisions = current.revisions.slice(firstWindow - offset, endWindow - offset);
       const evaluatedMs = entry !== undefined && flags.includes(1) ? entry.evaluatedMs : nowMs;
       const { base } = current;
-      this.#entries.set(key, { firstMs, lastMs, block, base, firstWindow, revisions, evaluatedMs });
+      this.#entries.set(key, {
+        firstMs,
+        lastMs,
+        block,
+        base,
+        firstWindow,
+        revisions,
+        evaluatedMs,
+        hasNotice,
+      });
     }
   }
+}
+
+/** The times whose data may have expired since any entry was evaluated. Rollups replace whole hours. */
+function expiringRanges({ expiredUntil, expiryEdges }: RevisionsBatch): TimeRange[] {
+  const marginSeconds = HOUR_SECONDS + ENTRY_AGE_MS_MAX / 1_000;
+  return (
+    expiryEdges?.map((end) => ({ start: end - marginSeconds, end })) ?? [{ start: 0, end: expiredUntil }]
+  );
+}
+
+function reusesNotice({ plan, current, isCached, segments }: Lookup): boolean {
+  const lastExpired = plan.stepAt(current.expiredUntil * 1_000 - plan.fromMs);
+  return segments.some(
+    ({ first, last, entry }) =>
+      (entry?.hasNotice ?? false) &&
+      isCached.subarray(first, Math.max(0, Math.min(last, lastExpired) + 1)).includes(1),
+  );
 }
 
 function markValidSteps(

@@ -1,5 +1,11 @@
 /** Evaluates PromQL over the stored series, with push-down if other brokers have some of the partitions. */
-import { evaluate, LimitError, type EvaluateOptions, type QueryResult } from '@ringwatch/promql';
+import {
+  evaluate,
+  LimitError,
+  type EvaluateOptions,
+  type Expression,
+  type QueryResult,
+} from '@ringwatch/promql';
 import { evaluateDistributed, OrderDependent } from '@ringwatch/promql/internal';
 import type { StoredQuery } from '../../port/fragment-batch.ts';
 import { limitFault } from '../../runtime/query-limits.ts';
@@ -19,16 +25,18 @@ export function evaluateStored(
   owners?: SeriesOwners,
 ): Promise<QueryResult> {
   const { text, time, lookbackMs, scope } = query;
+  const expression = parseCached(text);
   const source = new StoredSeries(context, scope, {
     ...query,
+    expression,
     onSelected: owners?.record,
     onTruncated: (hostId) => owners?.truncatedHosts.add(hostId),
   });
   const options = { ...context.evaluationOptions, source, time, lookbackMs };
   const pushesDown = context.remotePartitions.length > 0 && text.length <= PUSHED_CHARACTERS_MAX;
   const result = pushesDown
-    ? pushDown(query, context, options, owners)
-    : evaluate(parseCached(text), options);
+    ? pushDown(query, expression, context, options, owners)
+    : evaluate(expression, options);
   return result.catch((error: unknown) => {
     if (!(error instanceof LimitError)) throw error;
     throw limitFault(context.limits, error.limit, error.needed, error.factor);
@@ -37,11 +45,11 @@ export function evaluateStored(
 
 async function pushDown(
   query: StoredQuery,
+  expression: Expression,
   context: QueryContext,
   options: EvaluateOptions,
   owners: SeriesOwners | undefined,
 ): Promise<QueryResult> {
-  const expression = parseCached(query.text);
   const { seriesRead, samplesRead } = context;
   try {
     return await evaluateDistributed(expression, options, new FragmentCaller(query, context, owners).run);

@@ -196,7 +196,7 @@ test('a range that rollups cannot serve is a gap', async () => {
   await expire();
   const causesOf = async (text: string, reader = bench.local as RollupBench['withoutRollups']) =>
     (await bench.query(text, hourly, reader)).result.gaps.map(({ cause }) => cause);
-  for (const text of ['irate(jobs_total[5m])', 'timestamp(queue)', 'avg_over_time(bytes_total[1h])'])
+  for (const text of ['deriv(jobs_total[5m])', 'timestamp(queue)', 'avg_over_time(bytes_total[1h])'])
     expect(await causesOf(text), `query ${text}`).toEqual(['expired']);
   expect(await causesOf('queue', bench.withoutRollups)).toEqual(['expired']);
   vi.spyOn(RollupStore.prototype, 'pages').mockResolvedValue({

@@ -20,8 +20,10 @@ export async function runFragmentQuery(query: FragmentQuery, whole: QueryContext
   const limits = { ...whole.limits, stepsMax, memoryBytesMax: whole.limits.memoryBytesMax * MEMORY_PART };
   const context = whole.with({ partitions, hasAliases, limits });
   const targets = new SelectedTargets();
+  const expression = parseCached(query.text);
   const source = new StoredSeries(context, query.scope, {
     ...query,
+    expression,
     onTruncated: (hostId) => targets.truncatedHosts.add(hostId),
     onSplittable: targets.addSplittable,
     onSelected: query.needsOwners ? targets.addOwner : undefined,
@@ -41,7 +43,7 @@ export async function runFragmentQuery(query: FragmentQuery, whole: QueryContext
   };
   const { time, lookbackMs } = query;
   const options = { ...context.evaluationOptions, source, time, lookbackMs };
-  const annotations = await evaluateFragment(parseCached(query.text), query, options, sink);
+  const annotations = await evaluateFragment(expression, query, options, sink);
   return {
     ...annotations,
     pieces: rows.finish(),

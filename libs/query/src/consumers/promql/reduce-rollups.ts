@@ -11,45 +11,57 @@ import {
   type RangeReduction,
   type WindowFunction,
 } from '@ringwatch/promql/internal';
+import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
 import type { TimeRange } from '../../model/expiry.ts';
 import { ceilHour } from '../../model/hours.ts';
 import {
   coveredFromMs,
   coveredUntilMs,
+  neededRollups,
   type RolledSeries,
   type SeriesRollup,
 } from '../../model/rolled-series.ts';
 import type { RollupUse } from '../../model/rollup-request.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import { RangeTotals } from './range-totals.ts';
+import type { HourStatistic } from './subquery-rollups.ts';
 
 export const RESOLUTION_NOTICE =
   'PromQL info: data older than the retention comes from hourly rollups, and has a resolution of 1 hour';
+
+const RESETS_NOTICE =
+  'PromQL info: resets() has no value for a range in which an expired hour has several resets, because ' +
+  'hourly rollups do not count them';
 
 /** The work that a step counts as, and the work between two checkpoints. */
 const STEP_WORK = 20;
 const CHECKPOINT_WORK = 20_000;
 
-/** Replaces each series that has rollups with its results. */
+/**
+ * Replaces each series that has rollups with its results.
+ * @param statistic the value of a rollup that a selector returns. Default: its first value.
+ */
 export async function reduceRollups(
   context: QueryContext,
   batch: readonly RolledSeries[],
   reduction: RangeReduction,
+  statistic?: HourStatistic,
 ): Promise<Series[]> {
   const reduced: Series[] = [];
-  for (const series of batch)
-    reduced.push(series.rolled === undefined ? series : await reduceSeries(context, series, reduction));
+  for (const series of batch) {
+    const reducer = series.rolled && new RangeReducer(series, reduction, statistic);
+    reduced.push(reducer === undefined ? series : await reduceSeries(context, reducer, reduction));
+  }
   return reduced.filter(({ values }) => values.length > 0);
 }
 
 async function reduceSeries(
   context: QueryContext,
-  series: RolledSeries,
+  reducer: RangeReducer,
   reduction: RangeReduction,
 ): Promise<Series> {
   const { ends, notes } = reduction;
   const steps = ends.stepMs === 0 ? 1 : ends.count;
-  const reducer = new RangeReducer(series, reduction);
   const timestamps = new Float64Array(steps);
   const values = new Float64Array(steps);
   const stale = new Uint8Array(steps);
@@ -64,13 +76,16 @@ async function reduceSeries(
     reducer.work = 0;
   }
   if (reducer.hasUsedExpired) notes.addAnnotation('info', RESOLUTION_NOTICE);
-  const results = { labels: series.labels, timestamps, values, stale: stale.includes(1) ? stale : undefined };
+  if (reducer.hasOmittedResets) notes.addAnnotation('info', RESETS_NOTICE);
+  const { labels } = reducer.series;
+  const results = { labels, timestamps, values, stale: stale.includes(1) ? stale : undefined };
   return reduction.function === 'instant' ? results : { ...withoutMarkers(results), isReduced: true };
 }
 
 class RangeReducer {
   work = 0;
   hasUsedExpired = false;
+  hasOmittedResets = false;
   readonly #use: RollupUse;
   readonly #function: WindowFunction;
   readonly #rangeMs: number;
@@ -83,15 +98,17 @@ class RangeReducer {
   readonly #firstExact: number;
 
   constructor(
-    private readonly series: RolledSeries,
+    readonly series: RolledSeries,
     { function: name, rangeMs }: RangeReduction,
+    private readonly statistic: HourStatistic | undefined,
   ) {
     this.#use = name as RollupUse;
     this.#function = WINDOW_FUNCTIONS[name === 'instant' ? 'last_over_time' : name] as WindowFunction;
     this.#rangeMs = rangeMs;
     this.#samples = withoutMarkers(series);
-    this.#resets = this.#function.isForCounters === true ? findResets(this.#samples.values) : [];
-    this.#rollups = series.rolled?.rollups ?? [];
+    const needsResets = this.#function.isForCounters === true || name === 'resets';
+    this.#resets = needsResets ? findResets(this.#samples.values) : [];
+    this.#rollups = neededRollups(series);
     this.#expired = series.rolled?.expired ?? [];
     this.#coveredUntilMs = this.#rollups.map(coveredUntilMs);
     const exactFromMs = ceilHour(Math.max(0, ...this.#expired.map(({ end }) => end))) * 1_000;
@@ -122,8 +139,33 @@ class RangeReducer {
     totals.addSamples(this.#samples, this.#resets, from, to);
     this.work += totals.work;
     this.hasUsedExpired ||= first < this.#firstExact;
-    const { staleMs } = this.#rollups[next - 1] as SeriesRollup;
-    return this.#isStale(totals.lastMs, endMs, staleMs) ? undefined : totals.result();
+    this.hasOmittedResets ||= this.#use === 'resets' && totals.hasUncountedFalls;
+    return this.#use === 'instant' ? this.#select(totals, next - 1) : totals.result();
+  }
+
+  /** Returns the value of a selector. @param position the last rollup in its range. */
+  #select(totals: RangeTotals, position: number): number | undefined {
+    const { lastMs, endMs } = totals;
+    const rollup = this.#rollups[position] as SeriesRollup;
+    if (this.#isStale(lastMs, endMs, rollup.staleMs || this.#impliedMarkerMs(position))) return undefined;
+    if (this.statistic === undefined || !(lastMs <= rollup.lastMs)) return totals.result();
+    return this.statistic === 'mean' ? rollup.sum / rollup.count : rollup[this.statistic];
+  }
+
+  /**
+   * A rollup may lack a staleness marker that falls into the next hour. If the series does not continue
+   * there, it ends when its next sample was due, but not on the full hour. @returns NaN otherwise.
+   */
+  #impliedMarkerMs(position: number): number {
+    const { firstMs, lastMs, count, isWholeHour } = this.#rollups[position] as SeriesRollup;
+    const intervalMs = (lastMs - firstMs) / (count - 1);
+    const dueMs = lastMs + intervalMs;
+    const nextHourMs = hourStartMs(lastMs) + HOUR_MS;
+    if (isWholeHour === true || !(dueMs >= nextHourMs)) return Number.NaN;
+    const { timestamps } = this.#samples;
+    const nextSampleMs = timestamps[firstAbove(timestamps, lastMs)] ?? Infinity;
+    const nextMs = Math.min(nextSampleMs, this.#rollups[position + 1]?.firstMs ?? Infinity);
+    return nextMs > dueMs + intervalMs / 2 ? Math.max(dueMs, nextHourMs + 1) : Number.NaN;
   }
 
   #reduceSamples(from: number, to: number, endMs: number): number | undefined {

@@ -1,21 +1,38 @@
 /** Connects the PromQL evaluator to `select`. */
 import { InputFilter } from '@ringwatch/alerting/internal';
-import type { Matcher, SelectRequest, Series, SeriesSource, SeriesTable } from '@ringwatch/promql';
+import type {
+  Expression,
+  Matcher,
+  SelectRequest,
+  Series,
+  SeriesSource,
+  SeriesTable,
+} from '@ringwatch/promql';
 import type { RangeReduction } from '@ringwatch/promql/internal';
-import { SYSTEM_JOB } from '@ringwatch/samples/internal';
-import { rollupRequestOf } from '../../model/rollup-request.ts';
+import { HOUR_MS, SYSTEM_JOB } from '@ringwatch/samples/internal';
+import { rollupRequestOf, type RollupRequest } from '../../model/rollup-request.ts';
 import type { StoredQuery } from '../../port/fragment-batch.ts';
 import { selectDistinct, type DistinctRequest } from '../../select/select.ts';
 import type { SelectionObserver } from '../../select/series-joiner.ts';
 import type { SampleBatch } from '../../sources/batch.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import { reduceRollups } from './reduce-rollups.ts';
+import {
+  findSubqueryNeeds,
+  SUBQUERY_NOTICE,
+  type HourStatistic,
+  type SubqueryNeed,
+} from './subquery-rollups.ts';
 
 /** Among reports, only self-reports match: a sender's own `job` becomes `exported_job`. */
 const SELF_REPORTS: Matcher = { name: 'job', type: '=', value: SYSTEM_JOB };
 
+const STATISTIC_USES = { mean: 'avg_over_time', min: 'min_over_time', max: 'max_over_time' } as const;
+
 export interface SourceOptions
   extends SelectionObserver, Pick<StoredQuery, 'hostIds' | 'sources' | 'onlySelfReports' | 'inputPolicy'> {
+  /** The whole query, which decides how rollups serve its subqueries. */
+  readonly expression?: Expression;
   /** Called with a host whose series exceed the quota of `inputPolicy`. */
   readonly onTruncated?: ((hostId: string) => void) | undefined;
 }
@@ -41,20 +58,36 @@ export class StoredSeries implements SeriesSource {
     unpack: (batch: SampleBatch) => readonly T[],
   ): AsyncGenerator<(T | Series)[]> {
     const { context } = this;
-    for await (const batches of selectDistinct(context, this.#toRequest(request))) {
+    const reduction = request.reduction as RangeReduction;
+    const need = this.#findNeed(request);
+    const statistic = need === 'any' || need === 'none' ? undefined : need;
+    const rollups = need === 'none' ? undefined : requestRollups(request.reduction, statistic);
+    for await (const batches of selectDistinct(context, this.#toRequest(request, rollups))) {
       const inputs: (T | Series)[] = [];
       for (const batch of batches) {
         const own =
           batch.kind === 'samples'
             ? unpack(batch)
-            : await reduceRollups(context, batch.series, request.reduction as RangeReduction);
+            : await reduceRollups(context, batch.series, reduction, statistic);
         for (const input of own) inputs.push(input);
       }
       if (inputs.length > 0) yield inputs;
     }
+    if (need === 'none' && context.gaps.some(({ cause }) => cause === 'expired' || cause === 'evicted'))
+      reduction.notes.addAnnotation('info', SUBQUERY_NOTICE);
   }
 
-  #toRequest({ matchers, startMs, endMs, steps, firstInstantMs, reduction }: SelectRequest): DistinctRequest {
+  /** Steps or ranges of an hour are as coarse as the rollups. */
+  #findNeed({ matchers, reduction }: SelectRequest): SubqueryNeed {
+    const { expression } = this.options;
+    if (expression === undefined || reduction === undefined) return 'any';
+    const { ends, rangeMs } = reduction;
+    const isCoarse = ends.stepMs === 0 || ends.stepMs >= HOUR_MS || rangeMs >= HOUR_MS;
+    return isCoarse ? 'any' : (findSubqueryNeeds(expression).get(matchers) ?? 'any');
+  }
+
+  #toRequest(request: SelectRequest, rollups: RollupRequest | undefined): DistinctRequest {
+    const { matchers, startMs, endMs, steps, firstInstantMs } = request;
     const { hostIds, sources, onlySelfReports = false, inputPolicy } = this.options;
     const { onSelected, onSplittable, onTruncated } = this.options;
     const inputs = inputPolicy && new InputFilter(inputPolicy, (hostId) => onTruncated?.(hostId));
@@ -63,7 +96,7 @@ export class StoredSeries implements SeriesSource {
       matchers: onlySelfReports ? [...matchers, SELF_REPORTS] : matchers,
       origin: onlySelfReports ? 'reported' : origin,
       scope: this.scope,
-      rollups: rollupRequestOf(reduction),
+      rollups,
       filter: inputs && ((hostId, labels) => inputs.admits(hostId, labels)),
       startMs,
       endMs,
@@ -74,4 +107,12 @@ export class StoredSeries implements SeriesSource {
       onSplittable,
     };
   }
+}
+
+function requestRollups(
+  reduction: RangeReduction | undefined,
+  statistic: HourStatistic | undefined,
+): RollupRequest | undefined {
+  if (statistic === undefined || reduction?.function !== 'instant') return rollupRequestOf(reduction);
+  return { use: STATISTIC_USES[statistic] };
 }

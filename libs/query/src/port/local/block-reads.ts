@@ -1,20 +1,29 @@
 /** Describes the history blocks of local partitions. A partition with any gap is left to a scan. */
-import { blockViewOf, settledUntilMs, type BlockView } from '@ringwatch/history-blocks';
+import { blockViewOf, settledUntilMs, type BlockOrigin, type BlockView } from '@ringwatch/history-blocks';
 import { intervalOf, type HostRecord } from '@ringwatch/partition';
 import type { Replica } from '@ringwatch/replica';
 import { expiredUntil } from '../../model/expiry.ts';
+import { ceilHour } from '../../model/hours.ts';
 import { cachedLabelsOf } from '../../model/host-labels.ts';
 import { sortHosts } from '../../model/scan-order.ts';
 import { SeriesFilter } from '../../model/series-filter.ts';
-import type { BlocksBatch, BlocksRequest, ReportingHost, SealedPartition } from '../blocks-batch.ts';
+import type {
+  BlocksBatch,
+  BlocksRequest,
+  ExpiredHost,
+  ReportingHost,
+  SealedPartition,
+} from '../blocks-batch.ts';
 import type { LocalRead } from './local-reader.ts';
 import { latestUpOf, newestOf } from './scan-batcher.ts';
 import { HOSTS_PER_STEP, ScanHosts } from './scan-hosts.ts';
 
 interface SelectedHosts extends Omit<SealedPartition, 'blocks'> {
   readonly replica: Replica;
-  /** Only a scan finds the rollups and gaps of an expired range, and the hosts that are left out. */
+  /** True if a host is left out, which only a scan can read. */
   readonly needsScan: boolean;
+  /** No selected sample has expired from this time on. Unix seconds. */
+  readonly keptSince: number;
 }
 
 export async function* readBlocks(request: BlocksRequest, read: LocalRead): AsyncGenerator<BlocksBatch> {
@@ -35,22 +44,27 @@ function describeBlocks(
   const covered: number[] = [];
   const partitions: SealedPartition[] = [];
   let sealedUntil = settledUntilMs(nowMs) / 1_000;
+  let rolledUntil = 0;
   let store: BlockView | undefined;
-  for (const { replica, needsScan, ...hosts } of selected) {
+  for (const { replica, needsScan, keptSince, ...hosts } of selected) {
     const view = completeViewOf(replica, start);
     if (view === undefined) continue;
     store = view;
     covered.push(hosts.partition);
     if (!needsScan && hosts.importing.length + hosts.reporting.length === 0) continue;
     const isKnown = generations[hosts.partition] === view.mark.generation;
-    const blocks = isKnown ? undefined : view.blocks.filter(({ resolution }) => resolution === 'raw');
-    partitions.push({ ...hosts, blocks });
+    partitions.push({ ...hosts, blocks: isKnown ? undefined : view.blocks });
     const loggedFrom = replica.revisions.oldestAfter(replica.flusher.flushed);
-    sealedUntil = Math.min(sealedUntil, needsScan || view.keptSince > start ? 0 : loggedFrom);
+    sealedUntil = Math.min(sealedUntil, needsScan ? 0 : loggedFrom);
+    rolledUntil = Math.max(rolledUntil, ceilHour(keptSince));
   }
   if (store === undefined) return {};
   sealedUntil = Math.min(sealedUntil, store.unsealedFrom('raw'));
-  return { view: { bucket: store.bucket, mark: store.mark, covered, partitions, sealedUntil, nowMs } };
+  const unsealedDay = rolledUntil > start ? store.unsealedFrom('hourly') : Infinity;
+  if (unsealedDay < rolledUntil) sealedUntil = Math.min(sealedUntil, unsealedDay);
+  const { bucket, mark } = store;
+  const evictedUntil = Math.max(0, store.keptSince);
+  return { view: { bucket, mark, covered, partitions, sealedUntil, evictedUntil, nowMs } };
 }
 
 function completeViewOf(replica: Replica, start: number): BlockView | undefined {
@@ -66,30 +80,45 @@ async function selectHosts(
   read: LocalRead,
 ): Promise<Omit<SelectedHosts, 'partition' | 'replica'>> {
   const { state, flusher, nowMs } = replica;
+  const evictedUntil = completeViewOf(replica, start)?.keptSince ?? 0;
+  const expired: ExpiredHost[] = [];
   let needsScan = false;
-  const describe = async <T>(
-    all: HostRecord[],
-    oldestOf: (host: HostRecord) => number,
-    convert: (host: HostRecord) => T,
-  ): Promise<T[]> => {
-    const described: T[] = [];
+  let keptSince = 0;
+  const keepReadable = async (all: HostRecord[], origin: BlockOrigin): Promise<HostRecord[]> => {
+    const readable: HostRecord[] = [];
     sortHosts(all);
     for (const [i, host] of all.entries()) {
       if (i % HOSTS_PER_STEP === 0) await read.pause();
-      needsScan ||= Math.max(start, oldestOf(host)) < expiredUntil(read.expiryOf(replica, host, nowMs));
+      const { hostId } = host;
       // Until a deletion is flushed, the blocks have the host's former history.
-      if ((state.forgotten.get(host.hostId) ?? 0) <= flusher.flushed) described.push(convert(host));
-      else needsScan = true;
+      if ((state.forgotten.get(hostId) ?? 0) > flusher.flushed) {
+        needsScan = true;
+        continue;
+      }
+      readable.push(host);
+      const expiry = read.expiryOf(replica, host, nowMs);
+      const until = Math.max(expiredUntil(expiry), evictedUntil);
+      const span = spanOf(host, origin);
+      if (Math.max(start, span.firstMs / 1_000) >= until) continue;
+      expired.push({ hostId, origin, expiry, ...span });
+      keptSince = Math.max(keptSince, until);
     }
-    return described;
+    return readable;
   };
-  const reporting = await describe(await hosts.withReports(replica), () => 0, toReportingHost);
-  const importing = await describe(
-    await hosts.withSamples(replica),
-    ({ samples }) => (samples?.firstMs ?? 0) / 1_000,
-    ({ hostId }) => hostId,
-  );
-  return { importing, reporting, needsScan };
+  const reporting = await keepReadable(await hosts.withReports(replica), 'reported');
+  const importing = await keepReadable(await hosts.withSamples(replica), 'imported');
+  return {
+    importing: importing.map(({ hostId }) => hostId),
+    reporting: reporting.map(toReportingHost),
+    expired,
+    needsScan,
+    keptSince,
+  };
+}
+
+function spanOf(host: HostRecord, origin: BlockOrigin): Pick<ExpiredHost, 'firstMs' | 'lastMs'> {
+  if (origin === 'reported') return { firstMs: 0, lastMs: newestOf(host) * 1_000 };
+  return { firstMs: host.samples?.firstMs ?? 0, lastMs: host.samples?.lastMs ?? 0 };
 }
 
 function toReportingHost(host: HostRecord): ReportingHost {

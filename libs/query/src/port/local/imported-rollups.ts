@@ -7,7 +7,6 @@ import type { PageRange, StoredPage, StoredPages } from '@ringwatch/samples';
 import {
   DAY_MS,
   HOUR_MS,
-  hourStartMs,
   pagesByDay,
   REPORT_JOBS,
   RollupPage,
@@ -16,7 +15,7 @@ import {
 import type { TimeRange } from '../../model/expiry.ts';
 import { HOUR_SECONDS } from '../../model/hours.ts';
 import { labelsOfKey } from '../../model/key-labels.ts';
-import type { RollupPart } from '../../model/rollup-request.ts';
+import { beforeFirstRollup, type RollupPart } from '../../model/rollup-request.ts';
 import { mayBeSplit } from '../../model/selector-hosts.ts';
 import type { ExactRollups, ExpiredHours, RollupScanOptions, RollupSource } from './rollup-scan.ts';
 
@@ -32,8 +31,7 @@ export class ImportedRollups implements RollupSource {
     const { host, start, end, expired } = hours;
     // Older samples expired before they had rollups.
     const firstMs = await this.#firstRollupMs(host, end);
-    if (hourStartMs(firstMs) > (host.samples?.firstMs ?? 0))
-      hours.addUncovered({ start, end: firstMs / 1_000 });
+    hours.addUncovered(beforeFirstRollup(host.samples?.firstMs ?? 0, firstMs));
     await this.#reportUnbuiltDays(hours);
     for await (const { schema, bytes } of this.#expiredPages(hours, false)) {
       try {
@@ -114,9 +112,9 @@ export class ImportedRollups implements RollupSource {
   }
 
   async *#read(store: SampleRollups, { hostId }: HostRecord, range: PageRange): AsyncGenerator<StoredPages> {
-    const { filter, wants, read } = this.options;
+    const { filter, wants, read, request } = this.options;
     const selects = (schema: Schema): boolean => filter.matchingColumnsOf(schema).length > 0;
-    const blocks = { names: filter.names, ...range.blocks };
+    const blocks = { names: filter.names, skips: request.skipsBlocks, ...range.blocks };
     for (let start: number | undefined = range.start; start !== undefined;) {
       await read.pause();
       const part: StoredPages = await store.pages(hostId, { ...range, start, wants, selects, blocks });

@@ -202,9 +202,10 @@ export class LocalReader implements PartitionReader, ReplicaSource {
       chunkCache: this.chunkCache,
       runFragment: this.runFragment,
       replicaAt: (partition) => this.partitions.replica(partition),
-      expiryOf: (replica, { hostId, firstSeenMs }, nowMs) => {
-        const [retentionMs, past] = [replica.retentionMsOf(hostId), this.retention.pastOf(hostId)];
-        return expiryOf({ firstSeenMs, retentionMs, past }, nowMs);
+      expiryOf: (replica, { hostId, firstSeenMs, samples }, nowMs) => {
+        const retentionMs = replica.retentionMsOf(hostId);
+        const past = this.retention.pastOf(hostId);
+        return expiryOf({ firstSeenMs, retentionMs, past, oldestMs: samples?.firstMs }, nowMs);
       },
     });
     // The history of a dropped replica is deleted, which a store read cannot tell from a host without data.

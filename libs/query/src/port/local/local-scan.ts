@@ -105,7 +105,7 @@ class LocalScan {
     yield* imported.interleave(recent, active, reports);
     // With `samples`, the caller may have rollups of the metric, so other hosts' samples are no gap of it.
     const hasExpired = (host: HostRecord): boolean =>
-      (host.samples?.firstMs ?? 0) / 1_000 < expiredUntil(expiryOf(host));
+      (host.samples?.firstMs ?? 0) / 1_000 < Math.min(request.end, expiredUntil(expiryOf(host)));
     await this.#addExpiry(replica, sources === 'samples' ? imported.matched : importing, rollups, hasExpired);
   }
 

@@ -1,12 +1,5 @@
 /** Reads the selected series of the hourly rollups of a host's reports. */
-import {
-  isCounter,
-  metricName,
-  MetricSelection,
-  STATS,
-  type Schema,
-  type SummarisedHour,
-} from '@ringwatch/metrics';
+import { metricName, MetricSelection, STATS, type Schema, type SummarisedHour } from '@ringwatch/metrics';
 import { upgradeSeriesKey, type BlockHint } from '@ringwatch/metrics/internal';
 import { labelsOf, type HostRecord } from '@ringwatch/partition';
 import { METRIC_NAME } from '@ringwatch/promql';
@@ -17,7 +10,7 @@ import { mayEqualAlias } from '../../model/alias-selector.ts';
 import { expiredUntil, type TimeRange } from '../../model/expiry.ts';
 import { targetLabels } from '../../model/host-labels.ts';
 import { HOUR_SECONDS } from '../../model/hours.ts';
-import { supportOf, type RollupPart, type RollupUse, type SeriesKind } from '../../model/rollup-request.ts';
+import { kindOfReported, supportOf, type RollupPart, type RollupUse } from '../../model/rollup-request.ts';
 import { mayBeSplit } from '../../model/selector-hosts.ts';
 import { listedValues } from '../../model/series-filter.ts';
 import { selectedWidth } from './host-reads.ts';
@@ -40,26 +33,32 @@ export class ReportRollups implements RollupSource {
   constructor(private readonly options: RollupScanOptions) {}
 
   async *expired(range: ExpiredHours): AsyncGenerator<RollupPart> {
-    const { replica, use } = this.options;
+    const { replica, use, request } = this.options;
     const { host, expiry, expired, addUncovered } = range;
     const kinds = supportOf(use).expired;
     const guaranteed = guaranteedHours(replica, host.hostId, range);
     // A gauge's first value is estimated from the hour before.
     const widened = { start: range.start - HOUR_SECONDS, end: range.end };
-    for await (const span of this.#spans(host, widened, expiredUntil(expiry))) {
+    for await (const span of this.#spans(host, widened, expiredUntil(expiry), {
+      skips: request.skipsBlocks,
+    })) {
       if (span.hours === undefined) {
         for (const part of uncoveredParts(span, guaranteed)) addUncovered(part);
         continue;
       }
-      if (span.hours.some(({ schema }) => this.#keysOf(schema).some((key) => !kinds.includes(kindOf(key)))))
+      if (
+        span.hours.some(({ schema }) =>
+          this.#keysOf(schema).some((key) => !kinds.includes(kindOfReported(key))),
+        )
+      )
         addUncovered(span);
       yield* this.#partsOf(span.hours, expired);
     }
   }
 
   async *schemas({ host: { hostId }, start, end }: ExpiredHours): AsyncGenerator<Schema> {
-    const { replica, read, filter } = this.options;
-    const blocks = { names: filter.names };
+    const { replica, read, filter, request } = this.options;
+    const blocks = { names: filter.names, skips: request.skipsBlocks };
     const history = replica.targets.soleHistoryOf(hostId);
     if (history === undefined || !isReadable(hostId, history, replica.state)) return;
     for (const page of pagesOf({ start, end }, 1, replica.nowMs / 1_000)) {
@@ -96,7 +95,7 @@ export class ReportRollups implements RollupSource {
       const key = schema.keys[column] as string;
       // A summary stores -0 as 0.
       if (returned !== undefined && stats[column * STATS + returned] === 0) return false;
-      return supportOf(use).exact.includes(kindOf(key)) && !mayBeJoined(key);
+      return supportOf(use).exact.includes(kindOfReported(key)) && !mayBeJoined(key);
     });
   }
 
@@ -132,7 +131,7 @@ export class ReportRollups implements RollupSource {
     for (const { start, schema, stats } of hours) {
       for (const column of filter.columnsOf(schema)) {
         const key = schema.keys[column] as string;
-        if (stats[column * STATS] === 0 || !supportOf(use).expired.includes(kindOf(key))) continue;
+        if (stats[column * STATS] === 0 || !supportOf(use).expired.includes(kindOfReported(key))) continue;
         if (!positions.has(key)) positions.set(key, positions.size);
         cells.push(positions.get(key) as number, start);
         for (let stat = 0; stat < STATS; stat++) cells.push(stats[column * STATS + stat] as number);
@@ -152,8 +151,4 @@ function mayBeJoined(key: string): boolean {
     mayEqualAlias({ job: REPORT_JOB, [METRIC_NAME]: metricName(key) }) ||
     upgradeSeriesKey(key) !== key
   );
-}
-
-function kindOf(key: string): SeriesKind {
-  return isCounter(key) ? 'counter' : 'gauge';
 }

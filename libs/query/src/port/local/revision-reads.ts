@@ -5,6 +5,7 @@ import { xxh32 } from '@ringwatch/hash-ring';
 import { hasReports } from '@ringwatch/partition/internal';
 import type { Missing, Replica } from '@ringwatch/replica';
 import { HistoryCheck, REVISION_SECONDS, type History } from '@ringwatch/replica/internal';
+import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 import { expiredUntil, type TimeRange } from '../../model/expiry.ts';
 import { REVISION_WINDOWS_MAX, type RevisionsBatch, type RevisionsRequest } from '../revision-batch.ts';
 import type { LocalRead } from './local-reader.ts';
@@ -43,6 +44,7 @@ export async function* readRevisions(
     base: createHash('sha256').update(JSON.stringify(bases)).digest('base64'),
     revisions,
     expiredUntil: Math.max(-Infinity, ...partitions.map((partition) => partition.expiredUntil)),
+    expiryEdges: [...new Set(partitions.flatMap(({ edges }) => edges))],
     gaps: [...read.gaps, ...partitions.flatMap(({ gaps }) => gaps)],
     stalenessMs: 0,
   };
@@ -52,7 +54,7 @@ async function describeHosts(
   replica: Replica,
   { scope: patterns, hostIds, addsSampleHosts, firstWindow, windows }: RevisionsRequest,
   { expiryOf, pause }: LocalRead,
-): Promise<{ base: unknown; expiredUntil: number; gaps: Missing[] }> {
+): Promise<{ base: unknown; expiredUntil: number; edges: number[]; gaps: Missing[] }> {
   const { state, targets, refused, nowMs } = replica;
   const scope = patterns === undefined ? HostScope.ALL : new HostScope(patterns);
   const hosts = hostIds?.flatMap((hostId) => state.hosts.get(hostId) ?? []) ?? [];
@@ -67,21 +69,29 @@ async function describeHosts(
   const stores = new Map<History['target'], readonly [History, hostId: string]>();
   // A new host or a change of labels raises `lastChange`. Without those, a deletion lowers `count`.
   let [count, lastChange, until] = [0, 0, -Infinity];
+  const retentionsMs = new Set([ROLLUP_RETENTION_MS]);
+  let oldestSumMs = 0;
   for (const [i, host] of hosts.entries()) {
     if (i % HOSTS_PER_STEP === 0) await pause();
     if (!scope.has(host.hostId)) continue;
     count++;
     lastChange = Math.max(lastChange, state.labelledIndexOf(host));
-    until = Math.max(until, expiredUntil(expiryOf(replica, host, nowMs)));
+    const expiry = expiryOf(replica, host, nowMs);
+    until = Math.max(until, expiredUntil(expiry));
+    for (const { retentionMs } of expiry) retentionsMs.add(retentionMs);
+    oldestSumMs += host.samples?.firstMs ?? 0;
     for (const history of targets.historiesOf(host.hostId))
       if (!stores.has(history.target)) stores.set(history.target, [history, host.hostId]);
   }
   const range = { start: firstWindow * REVISION_SECONDS, end: (firstWindow + windows) * REVISION_SECONDS };
   const marks = Array.from(stores.values(), ([history]) => storeStamp(history));
   const checks = Array.from(stores.values(), (store) => checkStore(replica, ...store, range));
+  // An import of rollups bypasses the log, except for the samples that extend the span of their hosts.
+  const rollups = range.start < until ? [replica.rollups.merges, oldestSumMs] : [];
   return {
-    base: [count, lastChange, addedIds, state.routes.since, refused.count, marks],
+    base: [count, lastChange, addedIds, state.routes.since, refused.count, marks, [...retentionsMs], rollups],
     expiredUntil: until,
+    edges: Array.from(retentionsMs, (retentionMs) => (nowMs - retentionMs) / 1_000),
     gaps: (await Promise.all(checks)).flat(),
   };
 }

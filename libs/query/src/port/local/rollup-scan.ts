@@ -9,8 +9,16 @@ import type { Schema } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
 import { MissingParts, type Missing, type Replica } from '@ringwatch/replica';
 import { causeOfFailure, type Scan } from '@ringwatch/replica/internal';
-import { expiredGaps, expiredUntil, type Expiry, type TimeRange } from '../../model/expiry.ts';
-import { ceilHour, floorHour, HOUR_SECONDS, ROLLUP_SECONDS } from '../../model/hours.ts';
+import {
+  expiredGaps,
+  expiredUntil,
+  intersect,
+  rolledHours,
+  rolledRanges,
+  type Expiry,
+  type TimeRange,
+} from '../../model/expiry.ts';
+import { floorHour, HOUR_SECONDS, ROLLUP_SECONDS } from '../../model/hours.ts';
 import {
   isUncut,
   sizeOfRollups,
@@ -123,18 +131,13 @@ export class RollupScan {
   ): AsyncGenerator<T> {
     const { request, evictedUntil } = this.options;
     const expiry = this.#expiryOf(host);
-    const expired = [...expiry, { start: 0, end: evictedUntil }].filter(
-      (range) => Math.max(range.start, request.start) < Math.min(range.end, request.end),
-    );
+    const expired = rolledRanges(expiry, evictedUntil, request);
     // After a failure the store is not tried again, so that its timeout is paid once.
     if (expired.length === 0 || this.gaps.some(({ cause }) => cause === 'unavailable')) return;
-    const start = Math.max(floorHour(request.start), ceilHour(this.#nowMs / 1_000 - ROLLUP_SECONDS));
-    const end = ceilHour(Math.min(request.end, Math.max(...expired.map((range) => range.end))));
+    const { start, end } = rolledHours(expired, request, this.#nowMs);
     const uncovered = new MissingParts();
-    const addUncovered = (range: TimeRange): void => {
-      const needed = { start: Math.max(range.start, request.start), end: Math.min(range.end, request.end) };
-      uncovered.add(expiredGaps(expiry, needed));
-    };
+    const addUncovered = (range: TimeRange): void =>
+      uncovered.add(expiredGaps(expiry, intersect(range, request)));
     const addGap = (gap: Missing): void => this.#gaps.add([gap]);
     addUncovered({ start: 0, end: start });
     try {

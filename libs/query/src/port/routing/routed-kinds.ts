@@ -51,7 +51,7 @@ export const ROUTED_KINDS: { readonly [K in ReadKind]: RoutedKind<K> } = {
   },
   revisions: {
     historyStart: ({ firstWindow }) => firstWindow * REVISION_SECONDS,
-    empty: () => ({ base: '', revisions: new Float64Array(), expiredUntil: -Infinity }),
+    empty: () => ({ base: '', revisions: new Float64Array(), expiredUntil: -Infinity, expiryEdges: [] }),
     progress: () => SINGLE_BATCH,
   },
   summaries: SUMMARIES,

@@ -1,5 +1,12 @@
 /** Lists series from the index of the blocks. A series exists from its first to its last row in a block. */
-import { REPORTS_KEY, type BlockScan, type FoundSeries, type ReadableBlock } from '@ringwatch/history-blocks';
+import {
+  REPORTS_KEY,
+  type BlockScan,
+  type FoundSeries,
+  type ReadableBlock,
+  type Segment,
+} from '@ringwatch/history-blocks';
+import { HOUR_MS } from '@ringwatch/samples/internal';
 import { upReachMs } from '../../model/up.ts';
 import { isListingFull } from '../listings.ts';
 import type { ListedSeries, Listing, ListRequest, SourceRead } from '../source.ts';
@@ -9,12 +16,12 @@ import type { PartitionBlocks } from './partition-blocks.ts';
 const LABELS_WORK = 100;
 
 export async function listBlocks(
-  { context, request }: SourceRead<ListRequest>,
+  read: SourceRead<ListRequest>,
   partition: PartitionBlocks,
   listing: Listing,
 ): Promise<void> {
+  const { request } = read;
   if (isListingFull(listing)) return;
-  const scan = partition.openScan();
   const timed = new Set(await partition.hostsWithUp());
   for (const { hostId, newest, intervalMs } of partition.reporting.values()) {
     // The computed `up` outlives the reports.
@@ -22,6 +29,19 @@ export async function listBlocks(
     const id = { origin: 'reported', hostId, key: REPORTS_KEY } as const;
     if (isUp && timed.has(hostId)) listing.add({ ...id, labels: partition.labelsOf(id), lifetime: request });
   }
+  await listScan(read, partition, partition.openScan(), timed, listing);
+  if (partition.rolledHosts.length > 0)
+    await listScan(read, partition, partition.openHourlyScan(), timed, listing);
+}
+
+/** @param timed the hosts whose `up` the selector matches. */
+async function listScan(
+  { context, request }: SourceRead<ListRequest>,
+  partition: PartitionBlocks,
+  scan: BlockScan,
+  timed: ReadonlySet<string>,
+  listing: Listing,
+): Promise<void> {
   // Postings have the labels of the keys, which a clash with a host's label renames.
   const usesPostings =
     listing.of === 'values' && request.matchers.length === 0 && !listing.name.startsWith('exported_');
@@ -45,9 +65,14 @@ function toListed(
   request: ListRequest,
 ): ListedSeries {
   const startMs = Math.min(...segments.map(({ segment }) => segment.clock.firstMs));
-  const endMs = Math.max(...segments.map(({ segment }) => segment.clock.lastMs));
+  const endMs = Math.max(...segments.map(({ block, segment }) => lastMsOf(block, segment)));
   const lifetime = id.key === REPORTS_KEY ? request : { startMs, endMs };
   return { hostId: id.hostId, origin: id.origin, labels: partition.labelsOf(id), lifetime };
+}
+
+/** The index has the first time of each rollup, and not the last. */
+function lastMsOf({ resolution }: ReadableBlock, { clock }: Segment): number {
+  return clock.lastMs + (resolution === 'hourly' ? HOUR_MS : 0);
 }
 
 /** Reads only the index pages that have a value which the listing lacks. */
@@ -66,7 +91,7 @@ async function addNewValues(
       visited.add(page);
       for (const segment of await scan.segmentsIn(block, [page])) {
         const { origin, hostId, clock } = segment;
-        const lifetime = { startMs: clock.firstMs, endMs: clock.lastMs };
+        const lifetime = { startMs: clock.firstMs, endMs: lastMsOf(block, segment) };
         if (hosts[origin].has(hostId))
           listing.add({ hostId, origin, labels: partition.labelsOf(segment), lifetime });
       }

@@ -1,5 +1,5 @@
 /**
- * The raw history blocks of this broker's replicas, which the query thread opens itself. Later sources read
+ * The history blocks of this broker's replicas, which the query thread opens itself. Later sources read
  * the unsealed time, and skip these blocks. One instance serves all queries of a thread.
  */
 import { BlockReader, openBucket, type LiveBlock } from '@ringwatch/history-blocks';
@@ -20,6 +20,7 @@ import {
 } from '../source.ts';
 import { readBatches } from './block-batches.ts';
 import { listBlocks } from './block-listing.ts';
+import { readRollups, reportExpired } from './block-rollups.ts';
 import { PartitionBlocks } from './partition-blocks.ts';
 
 const INDEX_CACHE_BYTES = 64 * 1024 * 1024;
@@ -45,7 +46,12 @@ export class BlockSource implements Source {
     // Blocks have no schemas. A scan rebuilds them.
     if (read.request.keysOf !== undefined) return { streams: [], remaining: read.slices };
     const { partitions, remaining } = await this.#plan(read);
-    return { streams: partitions.length === 0 ? [] : [readBatches(read, partitions)], remaining };
+    const streams = partitions.length === 0 ? [] : [readBatches(read, partitions)];
+    const use = read.request.rollups?.use;
+    const rolled = partitions.filter(({ rolledHosts }) => rolledHosts.length > 0);
+    if (use !== undefined && rolled.length > 0) streams.push(readRollups(rolled, use));
+    for (const partition of partitions) await reportExpired(partition);
+    return { streams, remaining };
   }
 
   async list(read: SourceRead<ListRequest>, listing: Listing): Promise<readonly Slice[]> {
@@ -80,6 +86,8 @@ export class BlockSource implements Source {
       regexes,
       reader: this.#reader,
       nowMs: view.nowMs,
+      sealedUntil: view.sealedUntil,
+      evictedUntil: view.evictedUntil,
     });
     const partitions = view.partitions.map((sealed) => {
       const blocks = sealed.blocks ?? (known[sealed.partition] as KnownCatalogue).blocks;

@@ -10,12 +10,13 @@ import {
   type SeriesId,
 } from '@ringwatch/history-blocks';
 import { METRIC_NAME, type Labels } from '@ringwatch/promql';
-import type { TimeRange } from '../../model/expiry.ts';
+import { rolledHours, rolledRanges, type RolledRange, type TimeRange } from '../../model/expiry.ts';
+import { HOUR_SECONDS } from '../../model/hours.ts';
 import { parseStoredKey, seriesLabels, targetLabels } from '../../model/host-labels.ts';
 import { labelsOfKey } from '../../model/key-labels.ts';
 import { listedValues, SeriesFilter } from '../../model/series-filter.ts';
 import { UP_KEY } from '../../model/up.ts';
-import type { ReportingHost, SealedPartition } from '../../port/blocks-batch.ts';
+import type { ExpiredHost, ReportingHost, SealedPartition, SealedView } from '../../port/blocks-batch.ts';
 import { isTouchedBy } from '../../port/scan-batch.ts';
 import type { QueryContext } from '../query-context.ts';
 import type { RegexMatchers } from '../regex-matchers.ts';
@@ -24,13 +25,12 @@ import { stepsInSeconds, type SeriesRequest } from '../source.ts';
 /** The estimated size of a series in the result of a search, with its labels. */
 const FOUND_BYTES = 1_000;
 
-interface BlockRead {
+interface BlockRead extends Pick<SealedView, 'nowMs' | 'sealedUntil' | 'evictedUntil'> {
   readonly context: QueryContext;
   readonly request: SeriesRequest;
   readonly range: TimeRange;
   readonly regexes: RegexMatchers;
   readonly reader: BlockReader;
-  readonly nowMs: number;
 }
 
 /** The part of a read that all partitions share. */
@@ -39,16 +39,25 @@ interface PreparedRead extends BlockRead, Required<Pick<PageQuery, 'labels'>> {
   readonly options: ScanOptions;
 }
 
+export interface RolledHost extends ExpiredHost {
+  /** The ranges that rollups serve. At least one. */
+  readonly rolled: readonly RolledRange[];
+}
+
 export class PartitionBlocks {
   /** By id. */
   readonly reporting: ReadonlyMap<string, ReportingHost & { readonly target: Labels }>;
   readonly importing: readonly string[];
+  readonly rolledHosts: readonly RolledHost[];
 
   constructor(
-    private readonly read: PreparedRead,
-    { importing, reporting }: SealedPartition,
-    private readonly blocks: readonly LiveBlock[],
+    readonly read: PreparedRead,
+    { importing, reporting, expired }: SealedPartition,
+    readonly blocks: readonly LiveBlock[],
   ) {
+    this.rolledHosts = expired
+      .map((host) => ({ ...host, rolled: rolledRanges(host.expiry, read.evictedUntil, read.range) }))
+      .filter(({ rolled }) => rolled.length > 0);
     this.importing = importing;
     this.reporting = new Map(
       reporting.map((host) => [host.hostId, { ...host, target: targetLabels(host.hostId, host.labels) }]),
@@ -78,7 +87,20 @@ export class PartitionBlocks {
 
   /** A scan holds decoded timestamps, so it must not outlive its partition's turn. */
   openScan(): BlockScan {
-    return new BlockScan(this.read.reader, this.blocks, this.read.options);
+    const raw = this.blocks.filter(({ resolution }) => resolution === 'raw');
+    return new BlockScan(this.read.reader, raw, this.read.options);
+  }
+
+  /** Scans the rollups of all {@link rolledHosts}. @param hoursBefore widens the range. */
+  openHourlyScan(hoursBefore = 0): BlockScan {
+    const { reader, options, range, nowMs } = this.read;
+    const hourly = this.blocks.filter(({ resolution }) => resolution === 'hourly');
+    const end = this.rolledHosts.reduce(
+      (latest, { rolled }) => Math.max(latest, rolledHours(rolled, range, nowMs).end),
+      0,
+    );
+    const start = rolledHours([], range, nowMs).start - hoursBefore * HOUR_SECONDS;
+    return new BlockScan(reader, hourly, { ...options, start, end, wants: undefined });
   }
 
   /** The series `REPORTS_KEY` has the labels of the host's `up`. */
