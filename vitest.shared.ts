@@ -97,7 +97,8 @@ function progressReporter(): Reporter {
 
 /**
  * Unit specs share their worker's modules, because loading them per spec costs a third of the run time. A
- * spec that mocks modules, or changes or measures the whole process, gets its own process.
+ * spec that mocks modules, or changes or measures the whole process, gets its own process. The two projects
+ * load libraries differently, so they must not share the module graph of one Vite server.
  */
 function unitProjects(): TestProjectConfiguration[] {
   const isolated = ['**/*.isolated.spec.ts'];
@@ -129,7 +130,9 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
       resolve: { conditions },
       ssr: { resolve: { conditions, externalConditions: conditions } },
       test: {
-        ...(suite === 'unit' ? { projects: unitProjects() } : { include: [`**/*.${suite}.spec.ts`] }),
+        ...(suite === 'unit'
+          ? { projects: unitProjects(), sharedViteServer: false }
+          : { include: [`**/*.${suite}.spec.ts`] }),
         ...(suite === 'simulation' ? NATIVE_LIBRARIES : {}),
         exclude: [
           '**/node_modules/**',
