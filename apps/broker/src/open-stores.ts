@@ -59,9 +59,16 @@ export async function openStores(options: OpenStoresOptions): Promise<OpenedStor
   const scope = { partitions, clusterId, logBytesMax: config.logBytesMax, settings, before };
   const corruption = new CorruptionLog(store.kind, systemClock, (detail) => sealed?.suspect(detail));
   const onCorrupt = (detail: string): void => corruption.record(detail);
+  const retentionMs = (hostId: string): number => settings.historyRetentionMsOf(hostId);
   const sealed: SealedStore | undefined =
     store instanceof EmbeddedStore
-      ? await SealedStore.open({ store, partitionCount: partitions, workerUrl: BLOCK_WORKER, onCorrupt })
+      ? await SealedStore.open({
+          store,
+          partitionCount: partitions,
+          workerUrl: BLOCK_WORKER,
+          retentionMs,
+          onCorrupt,
+        })
       : undefined;
   const readFailures = new ReadFailureLog(options.logger, systemClock, onCorrupt);
   const targetAt = (partition: number, tier?: string): StorageTarget => {

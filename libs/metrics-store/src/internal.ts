@@ -20,3 +20,5 @@ export { estimateRetention, type EffectiveRetention } from './policy/effective-r
 export { recordEviction } from './embedded/eviction.ts';
 export { compact } from './embedded/store-compaction.ts';
 export { packReports } from './packed-reports.ts';
+export { KeyCheck, KEYED_TABLES, type KeyedTable } from './embedded/key-check.ts';
+export { dropUnreadable } from './embedded/drop-unreadable.ts';

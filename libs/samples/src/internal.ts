@@ -31,3 +31,4 @@ export { pagesByDay, RollupDay } from './rollups/rollup-day.ts';
 export { HostAnchors } from './rollups/host-anchors.ts';
 export { layOutPages } from './pages/page-layout.ts';
 export { subtractSeries } from './pages/page-samples.ts';
+export type { Draft, PageWindow } from './pages/page-window.ts';

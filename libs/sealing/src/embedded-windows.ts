@@ -2,7 +2,12 @@
 import type { RangeSeconds, Resolution, StoredWindow } from '@ringwatch/history-blocks';
 import { TimeSlices } from '@ringwatch/kernel';
 import { decodeDay, justAfter, type Schema } from '@ringwatch/metrics';
-import { HistoryPieces, type EmbeddedTables } from '@ringwatch/metrics-store/internal';
+import {
+  dropUnreadable,
+  HistoryPieces,
+  type EmbeddedTables,
+  type PieceKey,
+} from '@ringwatch/metrics-store/internal';
 import { decodePageDirectory } from '@ringwatch/samples';
 
 const DAY_SECONDS = 86_400;
@@ -94,6 +99,21 @@ export class EmbeddedWindows {
     }
   }
 
+  hasCorruptValue(key: WindowKey): boolean {
+    return this.#pieces.read([toPieceKey(key)]).corrupt > 0;
+  }
+
+  /** Removes the values whose checksums do not match. If all match, the whole window is undecodable. */
+  async removeCorrupt(key: WindowKey): Promise<void> {
+    if (this.hasCorruptValue(key)) await dropUnreadable(this.tables, toPieceKey(key));
+    else await this.tables.transactions.run(() => this.#remove(key));
+  }
+
+  /** The hosts that have pages or rollup pages. A corrupt key may add a host that does not exist. */
+  importingHosts(): string[] {
+    return [...this.tables.pages.hostIds(), ...this.tables.rollupPages.hostIds()].map(String);
+  }
+
   isUnchanged(window: StoredWindow): boolean {
     const values = this.#valuesOf(window);
     return (
@@ -140,14 +160,8 @@ export class EmbeddedWindows {
     }
   }
 
-  #valuesOf({ hostId, kind, start }: WindowKey): Buffer[] {
-    const isRollups = kind === 'summaries' || kind === 'rollups';
-    return this.#pieces.valuesOf({
-      hostId,
-      start,
-      isRollups,
-      isPages: kind === 'pages' || kind === 'rollups',
-    });
+  #valuesOf(key: WindowKey): Buffer[] {
+    return this.#pieces.valuesOf(toPieceKey(key));
   }
 
   #schemasOfDay(values: readonly Buffer[]): Schema[] {
@@ -164,4 +178,9 @@ export class EmbeddedWindows {
     else if (kind === 'summaries') summaries.removeDay(hostId, start);
     else (kind === 'pages' ? pages : rollupPages).remove({ hostId, window: start }, false);
   }
+}
+
+function toPieceKey({ hostId, kind, start }: WindowKey): PieceKey {
+  const isRollups = kind === 'summaries' || kind === 'rollups';
+  return { hostId, start, isRollups, isPages: kind === 'pages' || kind === 'rollups' };
 }

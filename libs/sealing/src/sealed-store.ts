@@ -17,6 +17,7 @@ import {
   type EmbeddedTables,
   type TargetScope,
 } from '@ringwatch/metrics-store/internal';
+import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 import { BlockTransfer } from './block-transfer.ts';
 import { EmbeddedWindows } from './embedded-windows.ts';
 import { JobThread, type JobRunner } from './jobs/job-thread.ts';
@@ -36,6 +37,8 @@ export interface SealedStoreOptions {
   readonly partitionCount: number;
   /** A module that imports `@ringwatch/sealing/worker`. Without it, jobs run on the calling thread. */
   readonly workerUrl?: URL;
+  /** The retention of a host's history, for which a loss is reported. Default: that of rollups. */
+  readonly retentionMs?: (hostId: string) => number;
   readonly onCorrupt?: (detail: string) => void;
   /** Default: the free space of the disk, less a reserve for the log. */
   readonly spareBytes?: () => Promise<number>;
@@ -80,6 +83,7 @@ export class SealedStore {
       runner,
       spareBytes: options.spareBytes ?? (() => spareBytesIn(tables.folder)),
       isAllowed: () => this.isAllowed(),
+      retentionMs: options.retentionMs ?? (() => ROLLUP_RETENTION_MS),
       isPaused: (partition) => [...this.#pauses].some((pause) => pause.partition === partition),
     });
     tables.sealed = {
@@ -102,7 +106,10 @@ export class SealedStore {
     const bucket = options.wrapBucket?.(openBucket(address)) ?? openBucket(address);
     tables.isMaintained = false;
     const catalogues = await openCatalogues(tables, bucket, options.partitionCount);
-    return new SealedStore(options, address, new SealedHistory({ bucket, catalogues, clock: tables.clock }));
+    const history = new SealedHistory({ bucket, catalogues, clock: tables.clock });
+    const sealed = new SealedStore(options, address, history);
+    await sealed.#maintenance.checkAtStart();
+    return sealed;
   }
 
   /** The fault that keeps the background work from completing. */
@@ -136,9 +143,9 @@ export class SealedStore {
     return target as PackedTarget & PartitionTarget;
   }
 
-  /** Makes the next pass verify the block that a description of corrupt data names, if any. */
+  /** Makes the next pass verify the data that a read has found corrupt. */
   suspect(finding: string): void {
-    this.#maintenance.scrubber.suspect(finding);
+    this.#maintenance.suspect(finding);
   }
 
   /** Returns the hosts that have imported series in the partition's readable blocks. */

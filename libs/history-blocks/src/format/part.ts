@@ -56,6 +56,17 @@ export function corruptBlock(name: string, problem: string): Fault {
   return new Fault('data_loss', `history block ${name} is corrupt: ${problem}`, { reason: 'chunk_damaged' });
 }
 
+/** The fault of a catalogue entry that stands for lost data. */
+export function lostBlock({
+  name,
+  corruption,
+}: {
+  readonly name: string;
+  readonly corruption?: string;
+}): Fault {
+  return new Fault('data_loss', corruption ?? `history block ${name} is lost`, { reason: 'chunk_damaged' });
+}
+
 export function isCorruption(error: unknown): error is Fault {
   return error instanceof Fault && error.code === 'data_loss';
 }

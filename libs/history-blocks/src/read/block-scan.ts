@@ -7,7 +7,7 @@ import { justAfter } from '@ringwatch/metrics';
 import { hourStartMs } from '@ringwatch/samples/internal';
 import type { BlockInfo, Segment } from '../format/block-index.ts';
 import { decodeClock, decodeValues, overlaps, type DecodedClock, type RowRange } from '../format/chunks.ts';
-import { decoding } from '../format/part.ts';
+import { decoding, lostBlock } from '../format/part.ts';
 import { joinRows } from '../format/rollup-rows.ts';
 import { compareByHost, concatRows, type BlockSeries, type Rows, type SeriesId } from '../format/series.ts';
 import type { BlockReader } from './block-reader.ts';
@@ -109,6 +109,7 @@ export class BlockScan {
       ofHost.get(segment.key)?.segments.push({ block, segment });
     };
     const search = async (block: ReadableBlock): Promise<void> => {
+      if (block.contentsBytes === 0) throw lostBlock(block);
       const numbers = await findPages(this.reader, block, query);
       for (let from = 0; from < numbers.length; from += PAGES_PER_STEP)
         for (const segment of await this.segmentsIn(block, numbers.slice(from, from + PAGES_PER_STEP), names))

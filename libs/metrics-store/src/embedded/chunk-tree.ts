@@ -6,9 +6,11 @@
  * order.
  * 2. Incremental work remembers its position, and repeating a step is harmless.
  * 3. A window is scanned for expired chunks only when its next chunk expires.
+ * 4. lmdb has no checksums, so the serial of a chunk also carries a checksum of its window and host.
  *
  * Tested by embedded-store.spec.ts and libs/metrics-store/src/metrics-store.spec.ts.
  */
+import { crc32 } from 'node:zlib';
 import type { Clock } from '@ringwatch/kernel';
 import { openChunk, type Schema } from '@ringwatch/metrics';
 import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
@@ -27,6 +29,10 @@ type ExpiryKey = [expirySeconds: number, window: number];
 const SETTLED_SECONDS = 60;
 /** The key of the last serial. It is persisted because the clock may be set back between runs. */
 const SERIAL = 'serial';
+/** The key of the first serial from which all serials have a checksum. */
+const CHECKED_SERIAL = 'checked serial';
+/** A prime, so that every changed bit of a serial changes its remainder. */
+const SERIAL_MODULUS = 4_093;
 /** Keys per scan step. */
 const PAGE = 1_000;
 /** The limits of one page of a read, which holds the event loop for a fraction of a millisecond. */
@@ -134,7 +140,7 @@ export class ChunkTree {
   /** Adds chunks to a window. {@link noteExpiries} has to follow in the same transaction. */
   add(hostId: string, window: number, chunks: readonly PackedChunk[]): void {
     for (const { bytes, expirySeconds } of chunks) {
-      this.#chunks.putSync([window, hostId, this.#nextSerial()], bytes);
+      this.#chunks.putSync([window, hostId, this.#nextSerial(hostId, window)], bytes);
       const expiry = Math.ceil(expirySeconds);
       this.#unnoted.set(window, Math.min(this.#unnoted.get(window) ?? Infinity, expiry));
       if (this.#sweepFrom?.[0] === window) this.#sweepNext = Math.min(this.#sweepNext, expiry);
@@ -156,6 +162,16 @@ export class ChunkTree {
     if (due < Infinity) this.#expiries.putSync([due, window], '');
     if (due < Infinity) this.#due.putSync(window, due);
     else this.#due.removeSync(window);
+  }
+
+  /** The serials from this one on have a checksum. Infinity until {@link requireChecksums}. */
+  get checkedSerial(): number {
+    return Number(this.#root.get(CHECKED_SERIAL) ?? Infinity);
+  }
+
+  /** Call it in a transaction, once no earlier release can write the store any more. */
+  requireChecksums(): void {
+    if (this.checkedSerial === Infinity) this.#root.putSync(CHECKED_SERIAL, String(this.#serial + 1));
   }
 
   /** Marks a window as a candidate for merging once it has ended. */
@@ -289,10 +305,21 @@ export class ChunkTree {
   }
 
   /** Serials increase monotonically, including across restarts. */
-  #nextSerial(): number {
-    this.#serial = Math.max(this.#serial + 1, this.options.clock.nowMs() * 1_000);
+  #nextSerial(hostId: string, window: number): number {
+    const least = Math.max(this.#serial + 1, Math.ceil(this.options.clock.nowMs()) * 1_000);
+    const distance = checksumOf(hostId, window) - (least % SERIAL_MODULUS);
+    this.#serial = least + ((distance + SERIAL_MODULUS) % SERIAL_MODULUS);
     return this.#serial;
   }
+}
+
+function checksumOf(hostId: string, window: number): number {
+  return crc32(`${window} ${hostId}`) % SERIAL_MODULUS;
+}
+
+/** Whether a well-formed key has the checksum that it must have. */
+export function isIntactKey([window, hostId, serial]: ChunkKey, checkedSerial: number): boolean {
+  return serial < checkedSerial || serial % SERIAL_MODULUS === checksumOf(hostId, window);
 }
 
 /** The key range of a host's chunks in one window. */

@@ -11,6 +11,7 @@
  *     hosts     hostId                        → JSON: first, last seen, labels, the newest report
  *     meta      "identity"                    → random, created with the database
  *               "window"                      → width of the windows, seconds
+ *               "checked serial"              → the serials from here on carry a checksum of their key
  *               "kept since"                  → older reports were dropped for space, Unix seconds
  *               "note/…"                      → flush marks, unfinished drops, a pending compaction
  *

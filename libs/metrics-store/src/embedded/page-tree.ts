@@ -297,7 +297,7 @@ function sliceAt(offset: number): number {
   return 1 + Math.floor(offset / SLICE_BYTES);
 }
 
-function bytesOf(entries: readonly PageEntry[]): number {
+export function bytesOf(entries: readonly PageEntry[]): number {
   return entries.reduce((sum, { size }) => sum + size, 0);
 }
 

@@ -14,6 +14,7 @@ import { Compactor } from './compactor.ts';
 import type { JobRunner } from './job-thread.ts';
 import { Scrubber } from './scrubber.ts';
 import { Sealer, type JobContext } from './sealer.ts';
+import { WindowScrubber } from './window-scrubber.ts';
 
 const PASS_EVERY_MS = 10_000;
 /** While every pass finds windows, as during a backfill, blocks are compacted only this often. */
@@ -30,6 +31,7 @@ export interface MaintenanceOptions extends Omit<JobContext, 'run'> {
   readonly windows: EmbeddedWindows;
   readonly runner: JobRunner;
   readonly isAllowed: () => boolean;
+  readonly retentionMs: (hostId: string) => number;
   /** The disk space that blocks may use. */
   readonly spareBytes: () => Promise<number>;
 }
@@ -37,7 +39,8 @@ export interface MaintenanceOptions extends Omit<JobContext, 'run'> {
 export class Maintenance {
   /** The first fault of the latest pass. */
   problem: Fault | undefined;
-  readonly scrubber: Scrubber;
+  readonly #scrubber: Scrubber;
+  readonly #windowScrubber: WindowScrubber;
   readonly #tables: EmbeddedTables;
   readonly #sealer: Sealer;
   readonly #compactor: Compactor;
@@ -51,8 +54,11 @@ export class Maintenance {
   constructor(private readonly options: MaintenanceOptions) {
     const context: JobContext = { ...options, run: (job, bytes) => this.#run(job, bytes) };
     this.#tables = tablesOf(options.store);
-    this.scrubber = new Scrubber(context);
-    this.#sealer = new Sealer(context, options.windows);
+    this.#scrubber = new Scrubber(context);
+    this.#windowScrubber = new WindowScrubber(context, this.#tables, options.windows, options.retentionMs);
+    this.#sealer = new Sealer(context, options.windows, (...corrupt) =>
+      this.#windowScrubber.quarantine(...corrupt),
+    );
     this.#compactor = new Compactor(context, options.store.windowSeconds);
     this.#compactedMs = this.#tables.clock.monotonicMs();
   }
@@ -89,7 +95,7 @@ export class Maintenance {
     // The rollups of late rows need the other blocks of their hours, so expiry comes after them.
     await attempt(() => this.#compactor.expire());
     await attempt(() => this.#enforceLimit());
-    await attempt(() => this.scrubber.scrub());
+    await attempt(() => this.#scrubber.scrub());
     if (hasSealed !== true) {
       await attempt(() => store.sweep(this.#stop.signal));
       await attempt(() => store.merge(this.#stop.signal));
@@ -101,6 +107,18 @@ export class Maintenance {
       logger.warn({ error: faults[0].message }, 'maintenance of the embedded store failed; retrying');
     this.problem = faults[0];
     this.#passedMs = this.#tables.clock.monotonicMs();
+  }
+
+  /** Never rejects: the first pass repeats a failed check. */
+  async checkAtStart(): Promise<void> {
+    await this.#windowScrubber.scrubAtStart().catch((error: unknown) => {
+      this.problem = toFault(error);
+    });
+  }
+
+  /** Makes the next pass verify the block that a description of corrupt data names, or else the windows. */
+  suspect(finding: string): void {
+    if (!this.#scrubber.suspect(finding)) this.#windowScrubber.suspect();
   }
 
   /** Makes a running pass end soon. */
@@ -132,6 +150,8 @@ export class Maintenance {
     const { windows, logger, isAllowed } = this.options;
     const end = this.settledUntil;
     let hasSealed = false;
+    if (isAllowed())
+      await this.#windowScrubber.scrub({ start: end, end: Number.MAX_SAFE_INTEGER }, this.#stop.signal);
     for (const resolution of isAllowed() ? (['hourly', 'raw'] as const) : []) {
       const start = windows.oldest(resolution);
       for await (const reached of this.#sealer.seal(resolution, end, this.#blockSecondsMax)) {

@@ -13,10 +13,14 @@ export class Scrubber {
 
   constructor(private readonly context: JobContext) {}
 
-  /** @param finding the description of corrupt data, which may name a block. */
-  suspect(finding: string): void {
+  /** @param finding the description of corrupt data. @returns false if it is about no block. */
+  suspect(finding: string): boolean {
+    const { history } = this.context;
     const name = /\d+\/[\w-]+\.block/.exec(finding)?.[0];
     if (name !== undefined) this.#suspects.add(name);
+    const isKnown = (partition: number): boolean =>
+      history.blocksOf(partition).some(({ corruption }) => corruption === finding);
+    return name !== undefined || history.partitions.some(isKnown);
   }
 
   async scrub(): Promise<void> {

@@ -4,7 +4,7 @@
  * 1. A window is removed only after its block is durable, verified and listed, and only if it is unchanged.
  *    Any other window is sealed again, and readers drop the repeated rows.
  * 2. A deletion voids a seal that has already read its windows.
- * 3. A corrupt window stays in the store, where queries report it.
+ * 3. A corrupt window loses its corrupt values, and the next pass seals the rest.
  */
 import {
   toLiveBlock,
@@ -19,8 +19,6 @@ import type { SealedHistory } from '../sealed-history.ts';
 
 /** One job takes at most this much of the windows. This bounds the memory of both threads. */
 const JOB_MAX = { bytes: 8 * 1024 * 1024, windows: 8_192 };
-/** A corrupt window may have been repaired after this time. */
-const CORRUPT_RETRY_MS = 3_600_000;
 
 export interface JobContext {
   readonly history: SealedHistory;
@@ -33,12 +31,10 @@ export interface JobContext {
 }
 
 export class Sealer {
-  /** The monotonic time at which each corrupt window was found. */
-  readonly #corrupt = new Map<string, number>();
-
   constructor(
     private readonly context: JobContext,
     private readonly windows: EmbeddedWindows,
+    private readonly quarantine: (key: WindowKey, problem: string) => Promise<void>,
   ) {}
 
   /**
@@ -46,9 +42,7 @@ export class Sealer {
    * Yields the time that it has reached after each span that had any.
    */
   async *seal(resolution: Resolution, end: number, secondsMax: number): AsyncGenerator<number> {
-    const { history, isPaused } = this.context;
-    for (const [id, foundMs] of this.#corrupt)
-      if (history.clock.monotonicMs() - foundMs > CORRUPT_RETRY_MS) this.#corrupt.delete(id);
+    const { isPaused } = this.context;
     let listing = await this.windows.list(resolution, { start: 0, end }, secondsMax);
     while (listing !== undefined) {
       let hasSealed = false;
@@ -69,7 +63,6 @@ export class Sealer {
     const slices = new TimeSlices(history.clock);
     const partitions = history.partitions.map(() => new Map<string, WindowKey[]>());
     for (const key of keys) {
-      if (this.#corrupt.size > 0 && this.#corrupt.has(identify(key))) continue;
       const hosts = partitions[history.partitionOf(key.hostId)] as Map<string, WindowKey[]>;
       const ofHost = hosts.get(key.hostId) ?? [];
       ofHost.push(key);
@@ -81,7 +74,7 @@ export class Sealer {
 
   /** Takes the windows of one job from the start of `keys`. */
   async #sealSome(partition: number, resolution: Resolution, keys: WindowKey[]): Promise<void> {
-    const { history, run, onCorrupt } = this.context;
+    const { history, run } = this.context;
     const isVoid = history.watchDeletions(partition);
     const { windows, schemas, bytes } = await this.#read(keys);
     const starts = windows.map(({ start }) => start);
@@ -93,10 +86,7 @@ export class Sealer {
     await history.commit(partition, { kind: 'add', blocks: blocks.map(toLiveBlock) });
     for (const [position, problem] of corrupt) {
       const window = windows[position] as StoredWindow;
-      this.#corrupt.set(identify(window), history.clock.monotonicMs());
-      onCorrupt(
-        `the history of ${window.hostId} in the window at ${window.start} cannot be read: ${problem}`,
-      );
+      if (this.windows.isUnchanged(window)) await this.quarantine(window, problem);
     }
     await history.awaitWrites();
     const sealed = windows.filter((_, position) => !corrupt.has(position));
@@ -118,8 +108,4 @@ export class Sealer {
     keys.splice(0, windows.length);
     return { windows, schemas, bytes };
   }
-}
-
-function identify({ hostId, kind, start }: WindowKey): string {
-  return `${kind} ${start} ${hostId}`;
 }
