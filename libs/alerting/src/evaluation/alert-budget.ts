@@ -8,7 +8,7 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import { Holdings, Shares } from '@ringwatch/kernel/internal/shares';
-import { HOST_WEIGHT_MAX, rankByHost } from '../isolation/host-shares.ts';
+import { HOST_WEIGHT_MAX, rankByHost, type HostRank } from '../isolation/host-shares.ts';
 import type { Alert, Alerts } from '../rule-state.ts';
 import type { Rule } from '../rule.ts';
 
@@ -134,9 +134,13 @@ class RuleShare {
 
 /** A round robin over the hosts. Known alerts lead each round, so that equal hosts do not displace them. */
 function orderByHost(before: Alerts, wanted: Alerts): (readonly [string, Alert])[] {
-  const ranks = rankByHost(wanted.values());
-  return Array.from(wanted, (entry, i) => ({ entry, rank: ranks[i] as number, isNew: !before.has(entry[0]) }))
-    .filter(({ rank }) => rank <= RETAINED_HOST_WEIGHT_MAX)
+  const ranks = rankByHost([...wanted.values()]);
+  return Array.from(wanted, (entry, i) => ({
+    entry,
+    ...(ranks[i] as HostRank),
+    isNew: !before.has(entry[0]),
+  }))
+    .filter(({ held }) => held <= RETAINED_HOST_WEIGHT_MAX)
     .sort((a, b) => a.rank - b.rank || Number(a.isNew) - Number(b.isNew))
     .map(({ entry }) => entry);
 }

@@ -44,6 +44,15 @@ describe.each([
     bench.samplesOf = () => flood;
     expect(await bench.after()).toContain('db resolved');
   });
+
+  test("passes from a sender's many hosts to a host with another prefix", async () => {
+    const bench = new Bench([testRule('Down', { isolation: 'hosts' })], limits);
+    const flood = Array.from({ length: 300 }, (_, i) => samplesOf(`web-${i}`, 1, 'x'.repeat(1_000))).flat();
+    bench.samplesOf = () => flood;
+    await bench.after();
+    bench.samplesOf = () => [...flood, ...samplesOf('worker', 1, 'x'.repeat(1_000))];
+    expect(await bench.after()).toContain('worker firing');
+  });
 });
 
 test('equal hosts do not displace known alerts', async () => {

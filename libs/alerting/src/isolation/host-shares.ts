@@ -1,6 +1,7 @@
 /** Divides the input and the alerts of a rule about hosts, so that no host displaces another. */
 import { HOST_LABELS } from '@ringwatch/host-measures';
 import type { AlertLabels } from '../rule.ts';
+import { divideByPrefix } from './prefix-shares.ts';
 
 /** The weight of the alerts that one host can raise in one rule. */
 export const HOST_WEIGHT_MAX = 1_000;
@@ -27,14 +28,21 @@ export function chargedHostOf({ hostId, labels }: HostItem): string {
   return hostId ?? labels['instance'] ?? '';
 }
 
-/** Returns the weight that each item's host holds up to that item. Ascending ranks give a round robin. */
-export function rankByHost(items: Iterable<HostItem>): number[] {
+export interface HostRank {
+  /** The weight that the item's host holds up to and including the item. */
+  readonly held: number;
+  /** Ascending ranks give a round robin over the hosts, weighted by their shares. */
+  readonly rank: number;
+}
+
+export function rankByHost(items: readonly HostItem[]): HostRank[] {
+  const divisors = divideByPrefix(items.map(chargedHostOf));
   const weights = new Map<string, number>();
-  return Array.from(items, (item) => {
+  return items.map((item) => {
     const hostId = chargedHostOf(item);
-    const rank = (weights.get(hostId) ?? 0) + weighLabels(item.labels);
-    weights.set(hostId, rank);
-    return rank;
+    const held = (weights.get(hostId) ?? 0) + weighLabels(item.labels);
+    weights.set(hostId, held);
+    return { held, rank: held * (divisors.get(hostId) as number) };
   });
 }
 
@@ -44,11 +52,11 @@ export function shareAmongHosts<T extends HostItem>(
   countMax: number,
 ): { readonly kept: T[]; readonly truncatedHosts: Set<string> } {
   const ranks = rankByHost(items);
-  const ranked = items.map((item, i) => ({ item, rank: ranks[i] as number }));
+  const ranked = items.map((item, i) => ({ item, ...(ranks[i] as HostRank) }));
   const kept: T[] = [];
   const truncatedHosts = new Set<string>();
-  for (const { item, rank } of ranked.sort((a, b) => a.rank - b.rank)) {
-    if (rank <= HOST_WEIGHT_MAX && kept.length < countMax) kept.push(item);
+  for (const { item, held } of ranked.sort((a, b) => a.rank - b.rank)) {
+    if (held <= HOST_WEIGHT_MAX && kept.length < countMax) kept.push(item);
     else truncatedHosts.add(chargedHostOf(item));
   }
   return { kept, truncatedHosts };
