@@ -61,6 +61,16 @@ export const AGENT_ROWS: readonly Row[] = [
     provoke: withConfiguration('scrape_configs: [{job_name: a, file_sd_configs: [{files: [no.json]}]}]'),
   },
   {
+    when: "an agent's target file is invalid",
+    warning: /RingwatchDiscoveryFailing: .* web-1 .* job a/,
+    provoke(system) {
+      writeFileSync(join(system.folder, 'a.json'), '[{"targets":');
+      return withConfiguration('scrape_configs: [{job_name: a, file_sd_configs: [{files: [a.json]}]}]')(
+        system,
+      );
+    },
+  },
+  {
     when: "an agent's job has no targets",
     warning: /RingwatchJobWithoutTargets: .* web-1 .* job a/,
     provoke: withConfiguration('scrape_configs: [{job_name: a, file_sd_configs: [{files: ["*.json"]}]}]'),

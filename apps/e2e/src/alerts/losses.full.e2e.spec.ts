@@ -84,6 +84,20 @@ const ROWS: readonly Row[] = [
     },
   },
   {
+    when: 'Redis restarts empty, and also after the broker restarts',
+    warning: /RingwatchHistoryLost: .* storage main/,
+    async provoke(system) {
+      const { redis } = await storeInRedis(system);
+      await redis.kill();
+      await system.startRedis(redis.port);
+      await vi.waitFor(async () => expect(await system.warnings()).toContain('HistoryLost'), WAIT);
+      await system.start(`--redis-url=${redis.url}`, ...SHORT_LOG);
+      // The restarted broker knows the firing alert from its log, and must not resolve it.
+      await delay(90_000);
+      return () => system.cli('losses', 'accept');
+    },
+  },
+  {
     when: 'the embedded store is deleted',
     warning: /RingwatchHistoryLost: .* storage embedded/,
     async provoke(system) {
@@ -194,6 +208,15 @@ const ROWS: readonly Row[] = [
       await system.start();
       const histogram = { ...sample('latency_seconds'), timesMs: [], values: [], hasHistogram: true };
       expect(await system.write(sample('plain'), histogram)).toBe(204);
+    },
+  },
+  {
+    when: 'an exponential histogram arrives',
+    warning: /RingwatchNativeHistogramsDropped: .* sender 127\.0\.0\.1 .* such as http\.duration/,
+    async provoke(system) {
+      await system.start();
+      const metrics = [{ name: 'http.duration', exponentialHistogram: { dataPoints: [{ count: '1' }] } }];
+      await system.post('/otlp/v1/metrics', { resourceMetrics: [{ scopeMetrics: [{ metrics }] }] });
     },
   },
   {

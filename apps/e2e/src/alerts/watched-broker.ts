@@ -54,8 +54,8 @@ export class WatchedBroker {
     return `127.0.0.1:${(server.address() as AddressInfo).port}`;
   }
 
-  async startRedis(): Promise<Server> {
-    const redis = await startRedis();
+  async startRedis(port?: number): Promise<Server> {
+    const redis = await startRedis({ port });
     if (redis.reason !== undefined) throw new Error(redis.reason);
     this.onClose(() => redis.kill());
     return redis;
