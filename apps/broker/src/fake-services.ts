@@ -61,7 +61,7 @@ export class FakeServices {
         }),
       },
       partitionOf: () => 0,
-      seriesBudget: new SeriesBudget({ budgetBytes: Infinity, replicas: () => [], peers: () => [] }),
+      seriesBudget: new SeriesBudget({ clock, budgetBytes: Infinity, replicas: () => [], peers: () => [] }),
       partitionOfBytes: () => 0,
     } as unknown as Partitions;
     const onResult = (): void => undefined;

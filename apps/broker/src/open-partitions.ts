@@ -24,9 +24,11 @@ import {
 import {
   HISTORY_BLOCKS_VERSION,
   HOST_KINDS_VERSION,
+  HOST_RESERVE_VERSION,
   SAMPLE_ROLLUPS_VERSION,
 } from '@ringwatch/cluster/internal';
 import { toFault, type Clock } from '@ringwatch/kernel';
+import { RESERVE_FRACTION } from '@ringwatch/kernel/internal/shares';
 import type { MetricsStore } from '@ringwatch/metrics-store';
 import type { StorageClusters } from '@ringwatch/metrics-store/internal';
 import { migrationGap, migrationSettings, type LegacyFolder, type Migration } from '@ringwatch/migration';
@@ -282,5 +284,7 @@ function partitionSettings(settings: SettingsHolder, isShared: boolean, version:
     ? version >= STORAGE_ROUTES_VERSION && settings.routing({ isPacked, isRounding })
     : isRounding && settings.rounding;
   const others = version >= HOST_KINDS_VERSION && { otherHostsFactor: OTHER_HOSTS_FACTOR };
-  return { newHostsPerHourMax, newSchemasPerHostHourMax, ...others, ...(routing && { storage: routing }) };
+  const reserve = version >= HOST_RESERVE_VERSION && { newHostsReserve: RESERVE_FRACTION };
+  const storage = routing && { storage: routing };
+  return { newHostsPerHourMax, newSchemasPerHostHourMax, ...others, ...reserve, ...storage };
 }

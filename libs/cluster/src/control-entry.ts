@@ -158,6 +158,8 @@ export const SILENCE_SHARES_VERSION = 9;
 const HA_PAIRS_VERSION = 8;
 /** The first version with leases, shares, replica activity and manual failovers of HA pairs. */
 export const HA_LEASES_VERSION = 9;
+/** The first version whose quotas of new hosts have a reserve. */
+export const HOST_RESERVE_VERSION = 9;
 /** Brokers may move their history into blocks, which earlier releases cannot read or copy. */
 export const HISTORY_BLOCKS_VERSION = 9;
 /** The first version in which an operator can accept a loss. */

@@ -6,22 +6,28 @@ import { SeriesBudget } from '@ringwatch/replica/internal';
 import { afterEach, expect, test } from 'vitest';
 import { Ingest } from './ingest.ts';
 import { LeaderCheck, submitChecked, submitSamplesChecked } from './leader-checks.ts';
-import { MemoryIngest, schema, SETTINGS } from './memory-ingest.suite.ts';
+import { MemoryIngest, QUOTAS, schema, SETTINGS } from './memory-ingest.suite.ts';
 import type { HostPolicy } from './request-writer.ts';
 
 const leaders: MemoryIngest[] = [];
 afterEach(() => Promise.all(leaders.splice(0).map((leader) => leader.stop())));
 
 /** A broker in front of two partitions. Hosts whose id starts with `a` are in partition 0. */
-function brokerWith(hosted: Set<number>) {
-  const pair = [new MemoryIngest(), new MemoryIngest()] as const;
+function brokerWith(hosted: Set<number>, budgetBytes = Infinity, quotas = QUOTAS) {
+  const open = () => new MemoryIngest(SETTINGS, Infinity, quotas);
+  const pair = [open(), open()] as const;
   leaders.push(...pair);
   const down = new Set<number>();
   const replicaOf = (partition: number) => pair[partition as 0 | 1].replica;
   const ingest = new Ingest({
     partitions: {
       count: 2,
-      seriesBudget: new SeriesBudget({ budgetBytes: Infinity, replicas: () => [], peers: () => [] }),
+      seriesBudget: new SeriesBudget({
+        clock: pair[0].clock,
+        budgetBytes,
+        replicas: () => [...hosted].map(replicaOf),
+        peers: () => [],
+      }),
       partitionOfBytes: (hostId) => Number(!hostId.toString().startsWith('a')),
       writes: {
         stateOf: (partition) => (hosted.has(partition) ? replicaOf(partition).state : undefined),
@@ -77,6 +83,22 @@ test.each(PLACEMENTS)('a full schema table rejects only its reports, with replic
   expect([accepted, ...reasons]).toEqual([1, ['b-1', 'schemas_full']]);
   expect(applied.map(({ partition }) => partition)).toEqual([0]);
 });
+
+test.each([
+  ['schemas_full', 500_000, QUOTAS],
+  ['new_hosts_quota', Infinity, { ...QUOTAS, newHostsPerHourMax: 20, newHostsReserve: 0.25 }],
+])(
+  'a sender that gets %s from a local replica gets it from other leaders too',
+  async (reason, bytes, quotas) => {
+    const { store } = brokerWith(new Set([0]), bytes, quotas);
+    const flood = { sender: 'flood' };
+    const hostIds = Array.from({ length: 100 }, (_, i) => `a-${i}`);
+    await store(['b-old'], flood);
+    expect((await store(hostIds, flood)).reasons.at(-1)).toEqual(['a-99', reason]);
+    expect((await store(['b-old', 'b-new'], flood)).reasons).toEqual([['b-new', reason]]);
+    expect((await store(['a-other', 'b-other'], { sender: 'other' })).reasons).toEqual([]);
+  },
+);
 
 test('an unreachable partition does not affect the other reports of a request', async () => {
   const { store, down } = brokerWith(new Set());

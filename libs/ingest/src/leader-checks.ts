@@ -17,6 +17,10 @@ export const LeaderCheck = {
   notDeleted: 4,
   /** For samples, with `knownHost`: a host that has only results of rules counts as unknown. */
   knownMachine: 8,
+  /** Rejects a report that adds series, because the client has used its share of the series budget. */
+  knownSeries: 16,
+  /** Rejects a report of an unknown host, because the client has used its share of the new hosts. */
+  hostQuota: 32,
 } as const;
 
 /** The statuses of rejected reports, beyond the range of `ReportStatus`. They never appear in a log. */
@@ -82,9 +86,19 @@ function statusOf(
 ): number | undefined {
   if (checks & LeaderCheck.notDeleted && state.forgotten.has(block.hostIdAt(at)))
     return ReportStatus.duplicate;
+  const schema = schemas[block.schemaAt(at)] as Schema;
+  if (checks & LeaderCheck.knownSeries && addsSeries(state, block.hostIdAt(at), schema))
+    return CheckStatus.schemasFull;
+  if (checks & LeaderCheck.hostQuota && state.hosts.get(block.hostIdAt(at)) === undefined)
+    return ReportStatus.hostQuota;
   if (checks & LeaderCheck.knownHost && state.hosts.get(block.hostIdAt(at)) === undefined)
     return CheckStatus.hostUnknown;
-  if (checks & LeaderCheck.schemaCapacity && !state.schemas.hasRoomFor(schemas[block.schemaAt(at)] as Schema))
+  if (checks & LeaderCheck.schemaCapacity && !state.schemas.hasRoomFor(schema))
     return CheckStatus.schemasFull;
   return undefined;
+}
+
+function addsSeries(state: CheckedReplica['state'], hostId: string, { hash, keys }: Schema): boolean {
+  const columns = state.hosts.get(hostId)?.latestSchema?.keys.length ?? 0;
+  return keys.length > columns || state.schemas.get(hash) === undefined;
 }

@@ -3,7 +3,7 @@ import type { Batch } from '@ringwatch/contracts';
 import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { DEFAULT_LIMITS, packValues, schemaOf } from '@ringwatch/metrics';
-import { PartitionState } from '@ringwatch/partition';
+import { PartitionState, type PartitionSettings } from '@ringwatch/partition';
 import { EntryCache, Replica } from '@ringwatch/replica';
 import { MemoryReplicaLog, MemoryTarget } from '@ringwatch/replica/fake';
 import { SeriesBudget } from '@ringwatch/replica/internal';
@@ -12,7 +12,7 @@ import { submitSamplesChecked } from './leader-checks.ts';
 import type { IngestPartitions, IngestSettings } from './ports.ts';
 
 export const schema = schemaOf(['load1', 'mem']);
-const quotas = { newHostsPerHourMax: 1_000, newSchemasPerHostHourMax: 100 };
+export const QUOTAS: PartitionSettings = { newHostsPerHourMax: 1_000, newSchemasPerHostHourMax: 100 };
 const RETENTION_MS = 15 * 86_400_000;
 /** A leader accepts samples only if its store does. These specs never read them back. */
 const writeSamples = async () => ({ written: 0, duplicates: 0, conflicts: 0, expired: 0 });
@@ -31,9 +31,14 @@ export class MemoryIngest {
   readonly ingest: Ingest;
   readonly results: IngestResult[] = [];
 
-  constructor(settings = SETTINGS, budgetBytes = Infinity) {
+  constructor(settings = SETTINGS, budgetBytes = Infinity, quotas = QUOTAS) {
     const { clock, log, results } = this;
-    const seriesBudget = new SeriesBudget({ budgetBytes, replicas: () => [this.replica], peers: () => [] });
+    const seriesBudget = new SeriesBudget({
+      clock,
+      budgetBytes,
+      replicas: () => [this.replica],
+      peers: () => [],
+    });
     const replica = new Replica({
       seriesBudget,
       clock,

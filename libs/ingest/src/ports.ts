@@ -2,10 +2,10 @@
 import type { Limits, Selection } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
 import type { Outcome, SampleOutcome, SampleWrite } from '@ringwatch/replica';
-import type { SeriesBudget } from '@ringwatch/replica/internal';
+import type { ReportState, SeriesBudget } from '@ringwatch/replica/internal';
 
 /** The part of a partition's replicated state that admission checks read. */
-export type IngestState = Pick<PartitionState, 'timeMs' | 'hosts' | 'schemas' | 'firstIndex'>;
+export type IngestState = Pick<PartitionState, 'timeMs'> & ReportState;
 
 export interface IngestPartitions {
   readonly count: number;

@@ -12,7 +12,7 @@ import { Fault, SYSTEM_HOST_PREFIX, toFault } from '@ringwatch/kernel';
 import { UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
 import { selectRecords, type Block, type Schema } from '@ringwatch/metrics';
 import { ReportStatus, statusFault } from '@ringwatch/partition';
-import { SchemaQuota, schemasFullFault } from '@ringwatch/replica/internal';
+import { ReportQuota, schemasFullFault } from '@ringwatch/replica/internal';
 import { CheckStatus, LeaderCheck } from './leader-checks.ts';
 import type { IngestPartitions, IngestState } from './ports.ts';
 
@@ -57,13 +57,13 @@ export class RequestWriter {
   #mayReturn = false;
   /** The local state of each partition, looked up once per request. */
   readonly #states = new Map<number, IngestState | undefined>();
-  readonly #schemaQuota: SchemaQuota;
+  readonly #quota: ReportQuota;
 
   constructor(
     private readonly partitions: IngestPartitions,
     private readonly request: Checked,
   ) {
-    this.#schemaQuota = new SchemaQuota(partitions.seriesBudget, senderOf(request.policy));
+    this.#quota = new ReportQuota(partitions.seriesBudget, senderOf(request.policy));
   }
 
   /** @param recordFault the checks of a record that need no partition state. */
@@ -116,18 +116,28 @@ export class RequestWriter {
       const partition = partitionOf(at, i);
       if (partition === undefined) return undefined;
       const state = this.#stateOf(partition);
-      const fault = state && this.#schemaQuota.reserve(state, schemas[block.schemaAt(at)] as Schema);
+      const schema = schemas[block.schemaAt(at)] as Schema;
+      const fault = state && this.#quota.reserve(state, block.hostIdAt(at), schema);
       if (fault === undefined) return partition;
       this.#rejects(i, fault);
       return undefined;
     });
     const submitted: Promise<void>[] = [];
+    const hasRemote = [...selected.keys()].some((partition) => this.#stateOf(partition) === undefined);
+    const remoteChecks = hasRemote ? checks | this.#selectShareChecks() : 0;
     for (const [partition, selection] of selected) {
-      const remaining = this.#stateOf(partition) === undefined ? checks : 0;
+      const remaining = this.#stateOf(partition) === undefined ? remoteChecks : 0;
       for (const part of splitSelection(selection)) submitted.push(this.#submit(partition, part, remaining));
     }
     await Promise.all(submitted);
-    this.#schemaQuota.settle(this.applied.length > 0);
+    this.#quota.settle(this.applied.length > 0);
+  }
+
+  /** A leader does not know the client, so this broker judges its shares by the local replicas. */
+  #selectShareChecks(): number {
+    const hasHostQuota = this.partitions.seriesBudget.hasHostQuota(senderOf(this.request.policy));
+    const seriesCheck = this.#quota.isInBudget ? 0 : LeaderCheck.knownSeries;
+    return seriesCheck | (hasHostQuota ? 0 : LeaderCheck.hostQuota);
   }
 
   async #submit(partition: number, selection: Selected, checks: number): Promise<void> {
@@ -136,7 +146,7 @@ export class RequestWriter {
       if (statuses.some((status) => status < CheckStatus.hostUnknown))
         this.applied.push({ partition, index });
       statuses.forEach((status, i) => {
-        if (status !== ReportStatus.accepted) this.#count(selection.positions[i] as number, status);
+        if (status !== ReportStatus.accepted) this.#count(selection.positions[i] as number, status, checks);
       });
     } catch (error) {
       const fault = toClientFault(toFault(error));
@@ -144,11 +154,13 @@ export class RequestWriter {
     }
   }
 
-  #count(i: number, status: number): void {
+  #count(i: number, status: number, checks: number): void {
     if (status === ReportStatus.duplicate) this.duplicates++;
     else if (status === ReportStatus.late) this.late++;
     else if (status === CheckStatus.hostUnknown) this.#uncharged.add(i);
-    else this.#rejects(i, status === CheckStatus.schemasFull ? schemasFullFault() : statusFault(status));
+    else if (status !== CheckStatus.schemasFull) this.#rejects(i, statusFault(status));
+    else if (checks & LeaderCheck.knownSeries) this.#rejects(i, this.#quota.createBudgetFault());
+    else this.#rejects(i, schemasFullFault());
   }
 }
 

@@ -36,7 +36,12 @@ class Partitions {
   readonly #ingest;
 
   constructor(settings = SETTINGS) {
-    const seriesBudget = new SeriesBudget({ budgetBytes: Infinity, replicas: () => [], peers: () => [] });
+    const seriesBudget = new SeriesBudget({
+      clock: new FakeClock(),
+      budgetBytes: Infinity,
+      replicas: () => [],
+      peers: () => [],
+    });
     const partitionOfBytes = (name: Buffer): number => Number(name[0] !== 0x61);
     const partitions = { count: 2, seriesBudget, partitionOfBytes, writes: this };
     const options = { partitions, settings, clock: this.clock, brokers: () => 1, onResult: () => undefined };

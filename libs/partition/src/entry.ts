@@ -40,6 +40,8 @@ export interface PartitionSettings {
   readonly newSchemasPerHostHourMax: number;
   /** If set, hosts that are not machines have a separate quota: this multiple of `newHostsPerHourMax`. */
   readonly otherHostsFactor?: number;
+  /** The fraction by which new hosts may exceed each quota. Brokers decide which senders can use it. */
+  readonly newHostsReserve?: number;
   /** If unset, there is a single storage cluster. */
   readonly storage?: StorageRouting;
 }

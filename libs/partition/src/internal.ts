@@ -1,9 +1,10 @@
 /** For ringwatch's own packages. This entry point carries no compatibility promise. */
 export { OTHER_HOSTS_FACTOR } from './entry.ts';
 export { fingerprintOf } from './fingerprint.ts';
-export { hasReports, kindOf } from './host.ts';
+export { hasReports, kindOf, type HostKind } from './host.ts';
 export { gatherSeries } from './samples/gather-series.ts';
 export { KEY_BYTES_MAX } from './samples/key-list.ts';
+export { isMachineKey } from './samples/machine-metrics.ts';
 export type { SampleBlock, SampleGroup } from './samples/sample-block.ts';
 export { SampleEntryWriter, type SampleSlice } from './samples/sample-entry-writer.ts';
 export type { SeriesTable } from './samples/series-table.ts';

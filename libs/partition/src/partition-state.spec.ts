@@ -241,6 +241,14 @@ describe('an entry', () => {
     );
     expect([...state.apply(3, later).statuses]).toEqual([0, 0]);
   });
+
+  test('can use the reserve of new hosts that a stored settings entry of cluster version 9 has', () => {
+    const state = new PartitionState(settings);
+    const body = '{"newHostsPerHourMax":2,"newSchemasPerHostHourMax":1,"newHostsReserve":0.5}';
+    state.apply(1, Buffer.concat([Buffer.from('0201'.padEnd(32, '0'), 'hex'), Buffer.from(body)]));
+    const hosts = [0, 1, 2, 3].map((host) => ({ ...reportOf(one), hostId: `h${host}` }));
+    expect([...state.apply(2, entry(hosts)).statuses]).toEqual([0, 0, 0, ReportStatus.hostQuota]);
+  });
 });
 
 test('a schema stays known while a retained entry or the latest report of a host references it', () => {

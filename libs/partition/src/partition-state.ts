@@ -362,11 +362,12 @@ export class PartitionState {
   /** Counts a new host. @returns false if its quota is used up. */
   #chargeQuota(hour: number, kind: HostKind): boolean {
     if (hour !== this.newHosts.hour) this.newHosts = { hour, count: 0 };
-    const { newHostsPerHourMax, otherHostsFactor } = this.settings;
+    const { newHostsPerHourMax, otherHostsFactor, newHostsReserve = 0 } = this.settings;
     const isSeparate = kind === 'other' && otherHostsFactor !== undefined;
     const counter = isSeparate ? 'others' : 'count';
     const used = this.newHosts[counter] ?? 0;
-    if (used >= newHostsPerHourMax * (isSeparate ? otherHostsFactor : 1)) return false;
+    const quota = newHostsPerHourMax * (isSeparate ? otherHostsFactor : 1);
+    if (used >= quota + Math.floor(quota * newHostsReserve)) return false;
     this.newHosts[counter] = used + 1;
     return true;
   }

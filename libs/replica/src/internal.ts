@@ -12,5 +12,6 @@ export { sampleRollupsOf } from './flush/rollup-maker.ts';
 
 export { causeOfFailure, evictedGap } from './read/missing.ts';
 export { StoreOutages } from './flush/store-outages.ts';
-export { SchemaQuota, schemasFullFault } from './quota/schema-quota.ts';
+export { estimateHostBytes, HostOwners } from './quota/host-owners.ts';
+export { ReportQuota, schemasFullFault, type ReportState } from './quota/report-quota.ts';
 export { REPORTED_SENDERS_MAX, SeriesBudget, type SeriesUsage } from './quota/series-budget.ts';

@@ -15,6 +15,7 @@ import { appMain } from '../system.ts';
 
 const MEMORY_BYTES = 2e9;
 const WAIT = { timeout: 240_000, interval: 2_000 };
+const QUOTA_REQUESTS_MAX = 300;
 const FLOODER = formatToken(randomBytes(TOKEN_BYTES));
 const ADMIN = formatToken(randomBytes(TOKEN_BYTES));
 
@@ -40,19 +41,68 @@ async function post(broker: ChildApp, path: string, token: string, body: string 
   return { isOk: response.ok, text: await response.text() };
 }
 
-function writeSeries(broker: ChildApp, token: string, instance: string, users: readonly string[]) {
+function writeSeries(broker: ChildApp, token: string, all: readonly { instance: string; user: string }[]) {
   const sample = { timesMs: [Date.now()], values: [1] };
-  const series = users.map((user) => ({
-    labels: { __name__: 'logins', job: 'app', instance, user },
-    ...sample,
-  }));
+  const series = all.map((labels) => ({ labels: { __name__: 'logins', job: 'app', ...labels }, ...sample }));
   return post(broker, 'write', token, encodeWriteRequest(series));
 }
 
-function writeReport(broker: ChildApp, token: string, hostId: string, users: readonly string[]) {
+function writeReports(broker: ChildApp, token: string, hostIds: readonly string[], users: readonly string[]) {
   const metrics = Object.fromEntries(users.map((user) => [`logins{user="${user}"}`, 1]));
-  return post(broker, 'reports', token, JSON.stringify({ hostId, intervalMs: 1_000, metrics }));
+  const reports = hostIds.map((hostId) => ({ hostId, intervalMs: 1_000, metrics }));
+  return post(broker, 'reports', token, JSON.stringify(reports));
 }
+
+const createNames = (count: number, bytes = 10, prefix = '') =>
+  Array.from({ length: count }, () => prefix + randomBytes(bytes).toString('hex'));
+const ofHost = (instance: string, users: readonly string[]) => users.map((user) => ({ instance, user }));
+const SHARED_USERS = createNames(2_000);
+
+interface Flood {
+  readonly kind: string;
+  readonly requests: number;
+  /** Sends 2,000 new series. */
+  readonly send: (broker: ChildApp, request: number) => ReturnType<typeof post>;
+  /** The flood ends at the hourly quota of new hosts, before it reaches the budget. */
+  readonly endsAtQuota?: true;
+}
+
+const FLOODS: readonly Flood[] = [
+  {
+    kind: 'imported series',
+    requests: 5_000,
+    send: (broker, i) => writeSeries(broker, FLOODER, ofHost(`web-${i % 20}`, createNames(2_000))),
+  },
+  {
+    kind: 'long series',
+    requests: 500,
+    send: (broker, i) => writeSeries(broker, FLOODER, ofHost(`web-${i % 20}`, createNames(2_000, 1_000))),
+  },
+  {
+    kind: 'instances',
+    requests: 5_000,
+    send(broker) {
+      const series = createNames(2_000, 10, 'web-').map((instance) => ({ instance, user: 'a' }));
+      return writeSeries(broker, FLOODER, series);
+    },
+  },
+  {
+    kind: 'reports',
+    requests: 5_000,
+    send: (broker, i) => writeReports(broker, FLOODER, [`web-${i % 1_000}`], createNames(2_000)),
+  },
+  {
+    kind: 'hosts with one schema',
+    requests: 5_000,
+    send: (broker) => writeReports(broker, FLOODER, createNames(1, 10, 'web-'), SHARED_USERS),
+  },
+  {
+    kind: 'machines that go offline',
+    requests: 5_000,
+    send: (broker) => writeReports(broker, FLOODER, createNames(100, 10, 'web-'), SHARED_USERS.slice(0, 20)),
+    endsAtQuota: true,
+  },
+];
 
 /** The peak of all resident memory, including the mapped store. */
 function peakBytesOf({ pid }: ChildApp) {
@@ -75,50 +125,59 @@ async function openWebhook() {
   };
 }
 
-test.for([
-  { kind: 'imported series', write: writeSeries, hosts: 20, requests: 5_000, labelBytes: 10 },
-  { kind: 'long series', write: writeSeries, hosts: 20, requests: 500, labelBytes: 1_000 },
-  { kind: 'reports', write: writeReport, hosts: 1_000, requests: 5_000, labelBytes: 10 },
-])('a flood of $kind stops nobody else', { timeout: 1_800_000 }, async (flood, { annotate }) => {
-  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-flood-'));
-  writeAccessRules(join(folder, 'access.json'));
-  const webhook = await openWebhook();
-  const args = [
-    '--http-port=0',
-    '--grpc-port=0',
-    `--data-dir=${join(folder, 'data')}`,
-    `--access=${join(folder, 'access.json')}`,
-    `--memory-bytes=${MEMORY_BYTES}`,
-    `--webhook-url=${webhook.url}`,
-  ];
-  let broker = await ChildApp.start({ main: appMain('broker'), args });
-  const createUsers = () =>
-    Array.from({ length: 2_000 }, () => randomBytes(flood.labelBytes).toString('hex'));
-  const offer = async (requests: number) => {
-    const sendShare = async (first: number) => {
-      for (let i = first; i < requests; i += 4)
-        await flood.write(broker, FLOODER, `web-${i % flood.hosts}`, createUsers());
+test.for(FLOODS)(
+  'a flood of $kind stops nobody else',
+  { timeout: 1_800_000 },
+  async (flood, { annotate }) => {
+    const folder = mkdtempSync(join(tmpdir(), 'ringwatch-flood-'));
+    writeAccessRules(join(folder, 'access.json'));
+    const webhook = await openWebhook();
+    const args = [
+      '--http-port=0',
+      '--grpc-port=0',
+      `--data-dir=${join(folder, 'data')}`,
+      `--access=${join(folder, 'access.json')}`,
+      `--memory-bytes=${MEMORY_BYTES}`,
+      `--webhook-url=${webhook.url}`,
+    ];
+    let broker = await ChildApp.start({ main: appMain('broker'), args });
+    const offer = async (requests: number) => {
+      const sendShare = async (first: number) => {
+        for (let i = first; i < requests; i += 4) await flood.send(broker, i);
+      };
+      await Promise.all([0, 1, 2, 3].map(sendShare));
+      let response = await flood.send(broker, 0);
+      // The quota may just have been renewed by a new hour.
+      for (let i = 0; flood.endsAtQuota && response.isOk && i < QUOTA_REQUESTS_MAX; i++)
+        response = await flood.send(broker, 0);
+      return response;
     };
-    await Promise.all([0, 1, 2, 3].map(sendShare));
-    return flood.write(broker, FLOODER, 'web-0', createUsers());
-  };
-  const checkMemory = async (phase: string) => {
-    await annotate(`peak memory ${phase}: ${Math.round(peakBytesOf(broker) / 1e6)} MB`);
-    expect.soft(peakBytesOf(broker)).toBeLessThan(MEMORY_BYTES);
-  };
+    const writeExisting = async () => {
+      expect((await writeSeries(broker, FLOODER, ofHost('web-old', ['first']))).isOk).toBe(true);
+      expect((await writeReports(broker, FLOODER, ['web-old'], ['second'])).isOk).toBe(true);
+    };
+    const checkMemory = async (phase: string) => {
+      await annotate(`peak memory ${phase}: ${Math.round(peakBytesOf(broker) / 1e6)} MB`);
+      expect.soft(peakBytesOf(broker)).toBeLessThan(MEMORY_BYTES);
+    };
 
-  expect((await flood.write(broker, FLOODER, 'web-old', ['first'])).isOk).toBe(true);
-  expect((await offer(flood.requests)).text).toMatch(/budget of \d+ MiB, and sender web /);
-  expect((await flood.write(broker, FLOODER, 'web-old', ['first'])).isOk).toBe(true);
-  expect((await writeSeries(broker, ADMIN, 'db-1', createUsers())).isOk).toBe(true);
-  await expect.poll(webhook.read, WAIT).toContain('no memory for new series of sender web ');
-  await checkMemory('before the restart');
+    await writeExisting();
+    const refusal = flood.endsAtQuota ? /too many new hosts/ : /budget of \d+ MiB, and sender web /;
+    expect((await offer(flood.requests)).text).toMatch(refusal);
+    await writeExisting();
+    expect((await writeSeries(broker, ADMIN, ofHost('db-1', createNames(2_000)))).isOk).toBe(true);
+    const alert = flood.endsAtQuota
+      ? 'alerts of rule HostOffline exceed'
+      : 'no memory for new series of sender web ';
+    await expect.poll(webhook.read, WAIT).toContain(alert);
+    await checkMemory('before the restart');
 
-  await broker.kill();
-  broker = await ChildApp.start({ main: appMain('broker'), args });
-  expect((await offer(flood.requests / 5)).isOk).toBe(false);
-  expect((await writeSeries(broker, ADMIN, 'db-2', createUsers())).isOk).toBe(true);
-  expect((await writeReport(broker, ADMIN, 'db-3', ['new'])).isOk).toBe(true);
-  await expect.poll(webhook.read, WAIT).toContain('Host db-3 is offline');
-  await checkMemory('after the restart');
-});
+    await broker.kill();
+    broker = await ChildApp.start({ main: appMain('broker'), args });
+    expect((await offer(flood.requests / 5)).isOk).toBe(false);
+    expect((await writeSeries(broker, ADMIN, ofHost('db-2', createNames(2_000)))).isOk).toBe(true);
+    expect((await writeReports(broker, ADMIN, ['db-3'], ['new'])).isOk).toBe(true);
+    await expect.poll(webhook.read, WAIT).toContain('Host db-3 is offline');
+    await checkMemory('after the restart');
+  },
+);

@@ -104,6 +104,7 @@ export class Partitions implements ReplicaHost {
     this.#cache = new EntryCache(options.cacheBytesMax);
     this.#outages = new StoreOutages(options.logger);
     this.seriesBudget = new SeriesBudget({
+      clock: options.clock,
       budgetBytes: options.seriesBudgetBytes ?? Infinity,
       replicas: () => this.replicas,
       peers: options.peerUsages ?? (() => []),

@@ -111,6 +111,8 @@ export class SampleProposer {
     const { series, hosts } = this.options.state;
     const { hostId } = slice.samples;
     const origin = { hostId, sender: slice.sender ?? UNKNOWN_CLIENT, isDerived: slice.isDerived };
+    if (!this.#quota.admitsHost(slice, origin.sender))
+      return { slice, count: 0, keys: [], fault: hostQuotaFault(slice) };
     const keys: string[] = [];
     let fault: Fault | undefined;
     const admits = (key: string): boolean => {
@@ -122,6 +124,7 @@ export class SampleProposer {
     const table = usesNumbers ? series.tableOf(hosts.get(hostId)) : undefined;
     if (table !== undefined) this.#quota.owners.claim(table, slice, origin.sender);
     const count = writer.add(slice, { table, admits });
+    if (keys.length > 0) this.#quota.chargeHost(slice, origin.sender);
     // A slice with new series is observed once they have numbers.
     if (table !== undefined && keys.length === 0)
       this.#conflicts.observe(table, slice, fault === undefined ? writer.numbers : undefined);

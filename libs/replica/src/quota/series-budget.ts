@@ -1,12 +1,14 @@
 /**
- * Bounds the memory of a broker's active series and report schemas. Only admission consults the budget: a
- * committed entry is always applied, so replicas with different budgets stay equal.
+ * Bounds the memory of a broker's active series, report schemas and hosts. Only admission consults the
+ * budget: a committed entry is always applied, so replicas with different budgets stay equal.
  *
  * A follower cannot refuse series, and a leader knows only the senders of its own partitions. Brokers
  * therefore exchange their {@link SeriesUsage}, and all apply the budget of the fullest broker.
  */
+import type { Clock } from '@ringwatch/kernel';
 import { Holdings, Shares } from '@ringwatch/kernel/internal/shares';
 import type { PartitionState } from '@ringwatch/partition';
+import { HostOwners, type HostState } from './host-owners.ts';
 import { SchemaOwners, type SchemaState } from './schema-owners.ts';
 import type { SeriesOwners } from './series-owners.ts';
 
@@ -30,6 +32,7 @@ export interface SeriesUsage {
 }
 
 export interface SeriesBudgetOptions {
+  readonly clock: Pick<Clock, 'nowMs' | 'monotonicMs'>;
   readonly budgetBytes: number;
   readonly replicas: () => Iterable<{ readonly state: PartitionState; readonly isLeading: boolean }>;
   /** The latest usage of each running peer. */
@@ -47,6 +50,7 @@ export function estimateSchemaBytes(keyBytes: number): number {
 export class SeriesBudget {
   readonly #owners = new WeakMap<PartitionState, SeriesOwners>();
   readonly #schemaOwners = new WeakMap<SchemaState, SchemaOwners>();
+  readonly #hostOwners = new WeakMap<HostState, HostOwners>();
 
   constructor(private readonly options: SeriesBudgetOptions) {}
 
@@ -76,6 +80,22 @@ export class SeriesBudget {
     return owners;
   }
 
+  hostOwnersOf(state: HostState): HostOwners {
+    let owners = this.#hostOwners.get(state);
+    if (owners === undefined) {
+      owners = new HostOwners(state, this.options.clock);
+      this.#hostOwners.set(state, owners);
+    }
+    return owners;
+  }
+
+  /** Whether every replica on this broker would admit a new machine of the sender in this hour. */
+  hasHostQuota(sender: string): boolean {
+    for (const { state } of this.options.replicas())
+      if (!this.hostOwnersOf(state).hasQuota(sender, 'machine')) return false;
+    return true;
+  }
+
   openShares(): Shares {
     const { budgetBytes, usedBytes } = this.fullest;
     return new Shares(budgetBytes, usedBytes, () => this.readHoldings());
@@ -95,6 +115,7 @@ export class SeriesBudget {
   #readOwnHoldings(): Holdings {
     const holdings = new Holdings();
     for (const { state, isLeading } of this.options.replicas()) {
+      holdings.addAll(this.hostOwnersOf(state).holdings);
       for (const [sender, bytes] of this.schemaOwnersOf(state).bytes)
         holdings.add(sender, estimateSchemaBytes(bytes));
       const owners = this.#owners.get(state);
@@ -122,7 +143,8 @@ export class SeriesBudget {
     const { pendingCount = 0, pendingKeyLength = 0 } = this.#owners.get(state) ?? {};
     const activeKeyBytes = schemas.bytes - schemas.dormantBytes + this.schemaOwnersOf(state).pendingBytes;
     const schemaBytes = estimateSchemaBytes(activeKeyBytes) + schemas.dormantBytes * SCHEMA_FACTOR.dormant;
-    return schemaBytes + estimateSeriesBytes(series.size + pendingCount, series.keyLength + pendingKeyLength);
+    const seriesBytes = estimateSeriesBytes(series.size + pendingCount, series.keyLength + pendingKeyLength);
+    return schemaBytes + seriesBytes + this.hostOwnersOf(state).bytes;
   }
 }
 

@@ -6,6 +6,7 @@ import { HostSamples } from '@ringwatch/samples';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { seedList } from '../../../../tools/services/seeds.mjs';
 import { MemoryTarget, ReplicaBench } from '../fake.ts';
+import { estimateHostBytes } from './host-owners.ts';
 import { estimateSeriesBytes, SeriesBudget, type SeriesUsage } from './series-budget.ts';
 import { SeriesOwners } from './series-owners.ts';
 import type { SeriesLimits } from './series-quota.ts';
@@ -19,10 +20,11 @@ afterEach(() => void vi.restoreAllMocks());
 const keysOf = (letter: string, count: number, first = 0) =>
   Array.from({ length: count }, (_, i) => letter + String(first + i).padStart(7, '0'));
 
-function open(budgetSeries: number, limits: Partial<SeriesLimits> = {}) {
+function open(budgetSeries: number, limits: Partial<SeriesLimits> = {}, hostCount = 1) {
   const peers: SeriesUsage[] = [];
   const budget: SeriesBudget = new SeriesBudget({
-    budgetBytes: budgetSeries * SERIES_BYTES,
+    clock: { nowMs: () => bench.clock.nowMs(), monotonicMs: () => bench.clock.monotonicMs() },
+    budgetBytes: budgetSeries * SERIES_BYTES + hostCount * estimateHostBytes(0, 'active'),
     replicas: () => [bench.replica],
     peers: () => peers,
   });
@@ -85,7 +87,7 @@ describe('the model', () => {
   async function runModel(seed: number) {
     const random = new SeededRandom(seed);
     const below = (bound: number) => Math.floor(random.next() * bound);
-    const { bench, budget, submit } = open(BUDGET_SERIES);
+    const { bench, budget, submit } = open(BUDGET_SERIES, {}, 0);
     const { replica } = bench;
     const violations = new Set<string>();
     /** The series that the current leader has seen. */
@@ -114,7 +116,7 @@ describe('the model', () => {
       if (action === 3) bench.log.fault = new Fault('unavailable', 'no quorum');
       await Promise.all([writeRandom(), writeRandom(), writeRandom(), bench.clock.advance(600)]);
       bench.log.fault = undefined;
-      const expected = new Holdings();
+      const expected = new Holdings(budget.hostOwnersOf(replica.state).holdings);
       for (const hostId of HOSTS)
         for (const key of replica.state.series.keysOf(hostId))
           expected.add(seen.has(hostId + key) ? key.charAt(0) : UNKNOWN_CLIENT, SERIES_BYTES);

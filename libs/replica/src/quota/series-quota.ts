@@ -6,7 +6,8 @@ import { Fault } from '@ringwatch/kernel';
 import { Holdings, Shares } from '@ringwatch/kernel/internal/shares';
 import type { Limits } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
-import { KEY_BYTES_MAX } from '@ringwatch/partition/internal';
+import { isMachineKey, KEY_BYTES_MAX, type SampleSlice } from '@ringwatch/partition/internal';
+import type { HostAdmission } from './host-owners.ts';
 import { HostShares } from './host-shares.ts';
 import { estimateSeriesBytes, explainBudget, type SeriesBudget } from './series-budget.ts';
 import { SeriesOwners } from './series-owners.ts';
@@ -53,6 +54,21 @@ export class SeriesQuota {
     this.#shares = undefined;
     for (const [hostId, { limit }] of this.#fullHosts)
       if (this.#countOf(hostId) < limit) this.#fullHosts.delete(hostId);
+  }
+
+  /** Returns false if the slice would create a host beyond the sender's share of the hourly quota. */
+  admitsHost(slice: SampleSlice, sender: string): boolean {
+    if (this.state.hosts.get(slice.samples.hostId) !== undefined) return true;
+    return this.budget?.hostOwnersOf(this.state).fitsQuota(describeHost(slice, sender)) ?? true;
+  }
+
+  /** Counts the host of a slice that has new series, unless the host is already active. */
+  chargeHost(slice: SampleSlice, sender: string): void {
+    const hosts = this.budget?.hostOwnersOf(this.state);
+    const growth = hosts?.claim(slice.samples.hostId, 0) ?? 0;
+    if (growth === 0) return;
+    hosts?.admit(describeHost(slice, sender), growth);
+    this.#shares?.budget?.charge(sender, growth);
   }
 
   /** Counts a series until {@link owners} settles it. Returns the limit that it would exceed, if any. */
@@ -130,6 +146,11 @@ export class SeriesQuota {
   #countOf(hostId: string): number {
     return this.state.series.countOf(hostId) + (this.owners.pendingOf(hostId)?.size ?? 0);
   }
+}
+
+function describeHost({ samples, from, to }: SampleSlice, sender: string): HostAdmission {
+  const kind = samples.keys.slice(from, to).some(isMachineKey) ? 'machine' : 'other';
+  return { hostId: samples.hostId, sender, kind, columns: 0 };
 }
 
 /** The start of the message about a refused series. */
