@@ -22,7 +22,8 @@ import { bisect, type BlockOrigin } from '../format/series.ts';
 const DECODED_BYTES = { perByte: 20, perSegment: 200 };
 
 export class BlockReader {
-  readonly #cache: LRUCache<string, object>;
+  /** A table of contents is cached by the block's name, and any other part by its entry in that table. */
+  readonly #cache: LRUCache<string | ByteRange, object>;
 
   constructor(
     readonly bucket: Bucket,
@@ -49,7 +50,8 @@ export class BlockReader {
 
   contents(block: StoredObject & Pick<BlockInfo, 'contentsBytes'>): Contents | Promise<Contents> {
     const size = block.contentsBytes;
-    return this.#document(block, { offset: block.bytes - FOOTER_BYTES - size, size }, decodeContents);
+    const range = { offset: block.bytes - FOOTER_BYTES - size, size };
+    return this.#document(block, range, decodeContents, block.name);
   }
 
   /** By origin and host id: the times of the host's first and last row. */
@@ -68,15 +70,14 @@ export class BlockReader {
   }
 
   async pages(block: BlockInfo, wanted: readonly PageBounds[]): Promise<(readonly Segment[])[]> {
-    const keyOf = ({ offset }: PageBounds): string => `${block.name} page ${offset}`;
-    const pages = wanted.map((page) => this.#cache.get(keyOf(page)) as Segment[] | undefined);
+    const pages = wanted.map((page) => this.#cache.get(page) as Segment[] | undefined);
     const missing = wanted.filter((_, i) => pages[i] === undefined);
     const parts = missing.length === 0 ? [] : await this.parts(block, missing);
     return wanted.map((page, i) => {
       if (pages[i] !== undefined) return pages[i];
       const segments = decoding(block.name, () => decodeIndexPage(parts.shift() as Uint8Array, page.origin));
       const size = segments.reduce((sum, { key }) => sum + DECODED_BYTES.perSegment + key.length, 1);
-      this.#cache.set(keyOf(page), segments, { size });
+      this.#cache.set(page, segments, { size });
       return segments;
     });
   }
@@ -109,8 +110,8 @@ export class BlockReader {
     block: StoredObject,
     range: ByteRange,
     decode: (part: Uint8Array) => T,
+    key: string | ByteRange = range,
   ): T | Promise<T> {
-    const key = decoding(block.name, () => `${block.name} ${range.offset}`);
     const known = this.#cache.get(key) as T | undefined;
     if (known !== undefined) return known;
     return this.parts(block, [range]).then(([part]) => {

@@ -9,7 +9,15 @@ import type { BlockInfo, Segment } from '../format/block-index.ts';
 import { decodeClock, decodeValues, overlaps, type DecodedClock, type RowRange } from '../format/chunks.ts';
 import { decoding, lostBlock } from '../format/part.ts';
 import { joinRows } from '../format/rollup-rows.ts';
-import { compareByHost, concatRows, type BlockSeries, type Rows, type SeriesId } from '../format/series.ts';
+import {
+  bisect,
+  compareByHost,
+  compareTexts,
+  concatRows,
+  type BlockSeries,
+  type Rows,
+  type SeriesId,
+} from '../format/series.ts';
 import type { BlockReader } from './block-reader.ts';
 import { findPages, type PageQuery } from './find-pages.ts';
 import { isUnbounded, tombstonesOf, withoutDeleted, type ReadableBlock } from './tombstone.ts';
@@ -94,13 +102,15 @@ export class BlockScan {
 
   /** Returns the series that may have rows, in the order of `compareByHost`. */
   async find(query: SeriesQuery): Promise<FoundSeries[]> {
-    const names = query.names && new Set(query.names);
+    const names = query.names && [...new Set(query.names)].sort(compareTexts);
     /** By origin, host id and key. Null for a series that the query rejects. */
     const known = { imported: mapHosts(query.hostIds.imported), reported: mapHosts(query.hostIds.reported) };
     const found: FoundSeries[] = [];
     const add = (block: ReadableBlock, segment: Segment): void => {
-      const ofHost = known[segment.origin].get(segment.hostId);
-      if (ofHost === undefined) return;
+      const hosts = known[segment.origin];
+      if (!hosts.has(segment.hostId)) return;
+      const ofHost = hosts.get(segment.hostId) ?? new Map<string, FoundSeries | null>();
+      if (ofHost.size === 0) hosts.set(segment.hostId, ofHost);
       if (!ofHost.has(segment.key)) {
         const series = (query.accepts?.(segment) ?? true) ? { id: segment, segments: [] } : null;
         ofHost.set(segment.key, series);
@@ -119,11 +129,14 @@ export class BlockScan {
     return found.sort((a, b) => compareByHost(a.id, b.id));
   }
 
-  /** Returns the segments of some pages that may have rows, in the block's order. */
+  /**
+   * Returns the segments of some pages that may have rows, in the block's order.
+   * @param names distinct, and sorted by `compareTexts`.
+   */
   async segmentsIn(
     block: ReadableBlock,
     numbers: readonly number[],
-    names?: ReadonlySet<string>,
+    names?: readonly string[],
   ): Promise<Segment[]> {
     await this.options.pause?.(numbers.length * SEGMENT_WORK);
     const { pages } = await this.reader.contents(block);
@@ -133,8 +146,7 @@ export class BlockScan {
       block,
       numbers.flatMap((number) => pages[number] ?? []),
     )) {
-      for (const segment of page) {
-        if (names !== undefined && !names.has(segment.name)) continue;
+      for (const segment of names === undefined ? page : segmentsNamed(page, names)) {
         if (!overlaps(range, segment.clock.firstMs, segment.clock.lastMs)) continue;
         if (!tombstonesOf(block, segment).some(isUnbounded)) segments.push(segment);
       }
@@ -281,8 +293,20 @@ export class BlockScan {
   }
 }
 
-function mapHosts(hostIds: readonly string[] = []): Map<string, Map<string, FoundSeries | null>> {
-  return new Map(hostIds.map((hostId) => [hostId, new Map()]));
+function mapHosts(hostIds: readonly string[] = []): Map<string, Map<string, FoundSeries | null> | undefined> {
+  const hosts = new Map<string, undefined>();
+  for (const hostId of hostIds) hosts.set(hostId, undefined);
+  return hosts;
+}
+
+/** A page is sorted by name. */
+function segmentsNamed(page: readonly Segment[], names: readonly string[]): Segment[] {
+  const named: Segment[] = [];
+  for (const name of names) {
+    const from = bisect(page.length, (i) => (page[i] as Segment).name >= name);
+    for (let i = from; page[i]?.name === name; i++) named.push(page[i] as Segment);
+  }
+  return named;
 }
 
 /** Two aggregates of one hour must be joined. */

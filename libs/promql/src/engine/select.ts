@@ -174,12 +174,24 @@ async function* dropMarkers(batches: AsyncIterable<readonly Series[]>): AsyncGen
   for await (const batch of batches) yield batch.map(withoutMarkers);
 }
 
+/** Hot path: every series that has ended has a marker, usually as its last sample. */
 export function withoutMarkers(series: Series): Series {
   const { labels, timestamps, values, stale } = series;
-  const isSample = (_: number, i: number): boolean => stale?.[i] !== 1;
-  return stale === undefined
-    ? series
-    : { labels, timestamps: timestamps.filter(isSample), values: values.filter(isSample) };
+  if (stale === undefined) return series;
+  const first = stale.indexOf(1);
+  if (first < 0) return { labels, timestamps, values };
+  if (first === stale.length - 1)
+    return { labels, timestamps: timestamps.subarray(0, first), values: values.subarray(0, first) };
+  const keptTimes = new Float64Array(timestamps.length);
+  const keptValues = new Float64Array(values.length);
+  let count = 0;
+  for (let i = 0; i < timestamps.length; i++) {
+    if (stale[i] === 1) continue;
+    keptTimes[count] = timestamps[i] as number;
+    keptValues[count] = values[i] as number;
+    count++;
+  }
+  return { labels, timestamps: keptTimes.subarray(0, count), values: keptValues.subarray(0, count) };
 }
 
 /**
