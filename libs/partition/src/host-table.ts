@@ -53,6 +53,7 @@ export class HostTable {
    * carries no compatibility promise.
    */
   activeSince(startMs: number): HostRecord[] {
+    if (startMs === Infinity) return [...(this.#byPeriod.get(Infinity) ?? [])];
     const hosts: HostRecord[] = [];
     for (const [period, members] of this.#byPeriod) {
       if ((period + 1) * PERIOD_MS < startMs) continue;

@@ -53,6 +53,7 @@ const UNITS = [
 
 export function expiryOf(host: HostRetention, nowMs: number): Expiry {
   const { firstSeenMs, retentionMs, past, oldestMs = Infinity } = host;
+  if (past.length === 0) return [{ start: 0, end: (nowMs - retentionMs) / 1_000, retentionMs }];
   const periods = past.filter(({ untilMs }) => untilMs > firstSeenMs);
   periods.push({ sinceMs: periods.at(-1)?.untilMs ?? 0, untilMs: Infinity, retentionMs });
   const longestMs = Math.max(...periods.map((period) => period.retentionMs));
@@ -73,7 +74,7 @@ export function expiryOf(host: HostRetention, nowMs: number): Expiry {
 
 /** No report has expired from this time on, in Unix seconds. */
 export function expiredUntil(expiry: Expiry): number {
-  return Math.max(...expiry.map(({ end }) => end));
+  return expiry.reduce((latest, { end }) => Math.max(latest, end), -Infinity);
 }
 
 /** The parts of `range` that rollups must serve. @param evictedUntil a full store has no earlier sample. */

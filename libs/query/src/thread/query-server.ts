@@ -214,20 +214,21 @@ export class QueryServer {
     const read = ++this.#reads;
     const abort = (): void => this.#pending.get(read)?.reject(signal.reason);
     signal.addEventListener('abort', abort);
+    let isOpen = true;
     try {
-      for (
-        let next = await this.#request({ type: 'open', query, read, what, work: work() });
-        next.done !== true;
-      ) {
+      let next = await this.#request({ type: 'open', query, read, what, work: work() });
+      while (next.done !== true) {
         signal.throwIfAborted();
         const following = this.#request({ type: 'pull', read, work: work() });
         yield next.value as Reads[K]['batch'];
         next = await following;
       }
+      isOpen = false;
+      if (next.value !== undefined) yield next.value as Reads[K]['batch'];
     } finally {
       signal.removeEventListener('abort', abort);
       this.#pending.delete(read);
-      this.port.postMessage({ type: 'close', read });
+      if (isOpen) this.port.postMessage({ type: 'close', read });
     }
   }
 }

@@ -15,6 +15,7 @@ interface OpenRead {
   readonly controller: AbortController;
   readonly progress: { work: number };
   readonly query: number;
+  readonly hasOneBatch: boolean;
 }
 
 export class ReadRelay {
@@ -42,7 +43,14 @@ export class ReadRelay {
     const progress = { work };
     const barrier = query === LOADER_QUERY ? undefined : this.#barrierOf(query);
     const batches = this.reader.read(what, { signal: controller.signal, work: () => progress.work, barrier });
-    this.#open.set(read, { batches: batches[Symbol.asyncIterator](), controller, progress, query });
+    const hasOneBatch = what.kind === 'blocks';
+    this.#open.set(read, {
+      batches: batches[Symbol.asyncIterator](),
+      controller,
+      progress,
+      query,
+      hasOneBatch,
+    });
     this.pull(read, work);
   }
 
@@ -50,7 +58,12 @@ export class ReadRelay {
     const open = this.#open.get(read);
     if (open === undefined) return;
     open.progress.work = work;
-    this.#reply(read, open.batches.next());
+    const next = open.batches.next().then(({ done, value }): IteratorResult<unknown> => {
+      if (done !== true && !open.hasOneBatch) return { value };
+      this.close(read);
+      return { done: true, value };
+    });
+    this.#reply(read, next);
   }
 
   /** Replies with the outcome of a barrier of the head. */

@@ -43,6 +43,7 @@ export type ToQueryThread =
     }
   | { readonly type: 'feed'; readonly batch: FeedBatch }
   | { readonly type: 'cancel'; readonly query: number }
+  /** The reply that is `done` closes the read, and may have its last batch. Each message wakes a thread. */
   | { readonly type: 'batch'; readonly read: number; readonly next: IteratorResult<unknown> }
   | { readonly type: 'read-failed'; readonly read: number; readonly fault: PlainFault };
 

@@ -88,7 +88,7 @@ async function selectHosts(
     const readable: HostRecord[] = [];
     sortHosts(all);
     for (const [i, host] of all.entries()) {
-      if (i % HOSTS_PER_STEP === 0) await read.pause();
+      if (i % HOSTS_PER_STEP === HOSTS_PER_STEP - 1) await read.pause();
       const { hostId } = host;
       // Until a deletion is flushed, the blocks have the host's former history.
       if ((state.forgotten.get(hostId) ?? 0) > flusher.flushed) {

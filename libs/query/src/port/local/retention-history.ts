@@ -43,6 +43,7 @@ export class RetentionHistory {
 
   /** The earlier retentions of a host, oldest first. */
   pastOf(hostId: string): PastRetention[] {
+    if (this.#epochs.length < 2) return [];
     return this.#epochs.flatMap(({ sinceMs, rules }, i) => {
       const next = this.#epochs[i + 1];
       const rule = next && rules.find((candidate) => this.#matches(candidate, hostId));
