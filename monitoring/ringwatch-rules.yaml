@@ -327,8 +327,8 @@ groups:
           summary: Active series use {{ $value | humanizePercentage }} of their memory budget on broker {{
             $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }}
           description: At 100%, brokers refuse the largest sender's new series. The query `sum by (sender)
-            (ringwatch_series_sender_bytes)` ranks the senders. Drop series at the sender, delete unwanted
-            hosts, or give the brokers more memory (--memory-bytes).
+            (ringwatch_series_sender_bytes)` ranks the senders. Drop series at the sender, remove unwanted
+            hosts with `ringwatch hosts delete`, or give the brokers more memory (--memory-bytes).
       - alert: RingwatchSeriesBudgetReached
         expr: time() - max by (job, sender)
           (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason=~"series_budget|schemas_full"}[1m]))
@@ -338,8 +338,9 @@ groups:
         annotations:
           summary: Brokers have no memory for new series of sender {{ $labels.sender }}
           description: Its new series are refused, and its existing series continue. The Cardinality page shows the
-            largest metrics and labels. Drop series at the sender, delete unwanted hosts, or give the brokers
-            more memory (--memory-bytes).
+            largest metrics and labels. Drop series at the sender, remove unwanted hosts with `ringwatch hosts
+            delete`, or give the brokers more memory (--memory-bytes). The alert ends 5 minutes after the last
+            loss.
       - alert: RingwatchNativeHistogramsDropped
         expr: time() - max by (job, sender, metric)
           (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason="native_histogram"}[1m])) < 300
@@ -350,7 +351,8 @@ groups:
             $labels.metric }}
           description: 'Send classic histograms. In Prometheus, set always_scrape_classic_histograms: true and
             send_native_histograms: false. In an OpenTelemetry SDK, set
-            OTEL_EXPORTER_OTLP_METRICS_DEFAULT_HISTOGRAM_AGGREGATION=explicit_bucket_histogram.'
+            OTEL_EXPORTER_OTLP_METRICS_DEFAULT_HISTOGRAM_AGGREGATION=explicit_bucket_histogram. The alert ends
+            5 minutes after the last loss.'
       - alert: RingwatchDeltaMetricsDropped
         expr: time() - max by (job, sender, metric)
           (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason="delta"}[1m])) < 300
@@ -360,7 +362,7 @@ groups:
           summary: OTLP metrics with delta temporality of sender {{ $labels.sender }} are not stored, such as {{
             $labels.metric }}
           description: Set OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative for the SDK, or add the
-            processor deltatocumulative to the Collector.
+            processor deltatocumulative to the Collector. The alert ends 5 minutes after the last loss.
       - alert: RingwatchSenderRejected
         expr: time() - max by (job, sender, reason)
           (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason!~"series_budget|schemas_full|native_histogram|delta"}[1m]))

@@ -3,6 +3,11 @@ import { BROKER, latest, MINUTE, PERCENT, worstOf, type Definition } from './def
 
 const SENDER = 'sender {{ $labels.sender }}';
 const UNSUPPORTED = 'native_histogram|delta';
+const LASTS_SECONDS = 300;
+const ENDS = `The alert ends ${LASTS_SECONDS / 60} minutes after the last loss.`;
+const FREE_MEMORY =
+  'Drop series at the sender, remove unwanted hosts with `ringwatch hosts delete`, or give the brokers ' +
+  'more memory (--memory-bytes).';
 
 /** The senders that lost data in the last `seconds`. */
 function droppedWithin(seconds: number, matcher: string, ...labels: readonly string[]): string {
@@ -19,40 +24,41 @@ export const SENDERS: readonly Definition[] = [
     summary: `Active series use ${PERCENT} of their memory budget on broker ${BROKER}`,
     description:
       "At 100%, brokers refuse the largest sender's new series. The query " +
-      '`sum by (sender) (ringwatch_series_sender_bytes)` ranks the senders. Drop series at the sender, ' +
-      'delete unwanted hosts, or give the brokers more memory (--memory-bytes).',
+      '`sum by (sender) (ringwatch_series_sender_bytes)` ranks the senders. ' +
+      FREE_MEMORY,
   },
   {
     name: 'RingwatchSeriesBudgetReached',
-    expression: droppedWithin(300, 'reason=~"series_budget|schemas_full"'),
+    expression: droppedWithin(LASTS_SECONDS, 'reason=~"series_budget|schemas_full"'),
     forMs: 0,
     severity: 'critical',
     summary: `Brokers have no memory for new series of ${SENDER}`,
     description:
       'Its new series are refused, and its existing series continue. The Cardinality page shows the ' +
-      'largest metrics and labels. Drop series at the sender, delete unwanted hosts, or give the brokers ' +
-      'more memory (--memory-bytes).',
+      `largest metrics and labels. ${FREE_MEMORY} ${ENDS}`,
   },
   {
     name: 'RingwatchNativeHistogramsDropped',
-    expression: droppedWithin(300, 'reason="native_histogram"', 'metric'),
+    expression: droppedWithin(LASTS_SECONDS, 'reason="native_histogram"', 'metric'),
     forMs: 0,
     severity: 'warning',
     summary: `Native or exponential histograms of ${SENDER} are not stored, such as {{ $labels.metric }}`,
     description:
       'Send classic histograms. In Prometheus, set always_scrape_classic_histograms: true and ' +
       'send_native_histograms: false. In an OpenTelemetry SDK, set ' +
-      'OTEL_EXPORTER_OTLP_METRICS_DEFAULT_HISTOGRAM_AGGREGATION=explicit_bucket_histogram.',
+      'OTEL_EXPORTER_OTLP_METRICS_DEFAULT_HISTOGRAM_AGGREGATION=explicit_bucket_histogram. ' +
+      ENDS,
   },
   {
     name: 'RingwatchDeltaMetricsDropped',
-    expression: droppedWithin(300, 'reason="delta"', 'metric'),
+    expression: droppedWithin(LASTS_SECONDS, 'reason="delta"', 'metric'),
     forMs: 0,
     severity: 'warning',
     summary: `OTLP metrics with delta temporality of ${SENDER} are not stored, such as {{ $labels.metric }}`,
     description:
       'Set OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE=cumulative for the SDK, or add the processor ' +
-      'deltatocumulative to the Collector.',
+      'deltatocumulative to the Collector. ' +
+      ENDS,
   },
   {
     // A single rejection does not fire: its sender got the error, and may be a person who tries the API.

@@ -152,7 +152,7 @@ export class SeriesBudget {
 export function explainBudget(budget: SeriesBudget, sender: string): string {
   const mebibytes = Math.ceil(budget.fullest.budgetBytes / 2 ** 20);
   return (
-    `active series fill a broker's budget of ${mebibytes} MiB, and sender ${sender} exceeds its share; ` +
+    `series and hosts fill a broker's budget of ${mebibytes} MiB, and sender ${sender} exceeds its share; ` +
     'drop series at the sender, or give the brokers more memory (--memory-bytes)'
   );
 }
