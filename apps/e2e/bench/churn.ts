@@ -4,14 +4,14 @@
  *
  * usage: npm run bench -- churn [instances, default 50000] [--redis]
  */
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { packValues, schemaOf } from '@ringwatch/metrics';
 import { startRedis } from '../../../tools/services/index.mjs';
-import { cpuMsOf, untilIdle } from '../src/process-usage.ts';
+import { anonymousMibOf, cpuMsOf, untilIdle } from '../src/process-usage.ts';
 import { QuerySystem } from '../src/prometheus/query-system.ts';
 import { required } from '../src/prometheus/reference-programs.ts';
 import { encodeWriteRequest, remoteWrite } from '../src/prometheus/remote-write.ts';
@@ -89,8 +89,7 @@ async function measure(): Promise<Map<string, number>> {
   const figures = new Map<string, number>();
   const names = Object.keys(queriesAt(0));
   for (const name of [...names, ...names]) figures.set(name, await cpuMsPerQuery(name));
-  const status = readFileSync(`/proc/${system.broker.pid}/status`, 'utf8');
-  return figures.set('memory', Number(/RssAnon:\s+(\d+)/.exec(status)?.[1]) / 1_024);
+  return figures.set('memory', anonymousMibOf(system.broker.pid));
 }
 
 /** Sends reports until the index has been maintained. The instances stay for their rollups. */

@@ -57,7 +57,7 @@ export class ExporterFleet {
   }
 }
 
-async function scrapeValues(port: number): Promise<Map<string, number>> {
+export async function scrapeValues(port: number): Promise<Map<string, number>> {
   const response = await fetch(`http://127.0.0.1:${port}/metrics`);
   const samples = (await response.text()).matchAll(/^([^#\n].*) (\S+)$/gm);
   return new Map(Array.from(samples, ([, key = '', value]) => [key, Number(value)]));

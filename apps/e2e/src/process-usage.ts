@@ -19,15 +19,18 @@ export async function untilIdle(pids: readonly number[], timeoutMs: number): Pro
   return false;
 }
 
-/** The peak growth of anonymous memory during `work`, in MiB. The mapped store file does not count. */
+/** The mapped store file does not count. */
+export function anonymousMibOf(pid: number): number {
+  return Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1_024;
+}
+
+/** The peak growth of anonymous memory during `work`, in MiB. */
 export async function memoryGrowthMib(pid: number, work: () => Promise<unknown>): Promise<number> {
-  const anonymousKib = (): number =>
-    Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
-  const before = anonymousKib();
+  const before = anonymousMibOf(pid);
   let peak = before;
-  const timer = setInterval(() => (peak = Math.max(peak, anonymousKib())), MEMORY_SAMPLE_MS);
+  const timer = setInterval(() => (peak = Math.max(peak, anonymousMibOf(pid))), MEMORY_SAMPLE_MS);
   await work().finally(() => clearInterval(timer));
-  return (peak - before) / 1_024;
+  return peak - before;
 }
 
 /** Milliseconds of CPU that a process used, all its threads together. */

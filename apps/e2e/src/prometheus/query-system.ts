@@ -47,6 +47,11 @@ export class QuerySystem {
     return this.#cluster.brokers[0] as ChildApp;
   }
 
+  /** The data folder of {@link broker}. */
+  get dataDir(): string {
+    return this.#cluster.folderOf(0);
+  }
+
   get brokers(): readonly ChildApp[] {
     return this.#cluster.brokers;
   }
