@@ -2,9 +2,9 @@
  * The cost of history that has left the head: CPU per query, bytes on disk, and memory. The embedded store is
  * compared with Prometheus 3 and VictoriaMetrics.
  *
- * 1. The data set `synthetic` has random values. For `exporters` and `agents`, this machine's node exporter or
- *    default agent is recorded for three minutes, and replayed for each host. VictoriaMetrics' compression
- *    finds those repetitions, so its size is printed only for `synthetic`.
+ * 1. The data set `synthetic` has random values. For `exporters` and `agents`, this machine's node exporter
+ *    or default agent is recorded for three minutes, and replayed for each host. VictoriaMetrics'
+ *    compression finds those repetitions, so its size is printed only for `synthetic`.
  * 2. History is sent in time order. Each server then finishes its background work, and ringwatch restarts.
  * 3. Rules and self-reports are off. cpu-comparison.ts has the method of the measurement.
  * 4. The run fails unless ringwatch returns the same results as Prometheus.

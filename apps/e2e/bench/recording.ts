@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { BrokerQueries } from '@ringwatch/broker-client';
-import { isCounter, seriesKey, unpackResponse } from '@ringwatch/metrics';
+import { isCounter, formatSeriesKey, unpackResponse } from '@ringwatch/metrics';
 import { ChildApp } from '@ringwatch/testing';
 import { startNodeExporter } from '../../../tools/services/index.mjs';
 import { required } from '../src/prometheus/reference-programs.ts';
@@ -31,7 +31,7 @@ export interface Recording {
 /** Random values that never repeat, and are the same on every machine. */
 export function synthesizeExporter(): Recording {
   const series = nodeSeries(0).map(({ labels: { __name__: name, job: _job, ...labels }, valueAt }) => ({
-    key: seriesKey(name as string, labels),
+    key: formatSeriesKey(name as string, labels),
     valueAt: (second: number) => valueAt(1_000 * second, 0),
   }));
   return { series, delayMsAt: () => 0 };
