@@ -1,4 +1,4 @@
-import { silentLogger } from '@ringwatch/kernel';
+import { Fault, silentLogger } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { DEFAULT_LIMITS, formatSeriesKey } from '@ringwatch/metrics';
 import { SampleBatch } from '@ringwatch/samples';
@@ -49,4 +49,14 @@ test('a rejected request is recorded, unless its reason is known or it will be r
   drops.recordResponse(503, 'retrying');
   drops.recordResponse(401, 'revoked');
   expect(drops.list().map(({ reason }) => reason)).toEqual(['delta', 'http_401']);
+});
+
+test('a report that its sender resends with its keys is no drop, and hides no other refusal', () => {
+  const { drops } = open();
+  const refusals = ['unknown_schema', 'too_many_metrics'].map((reason, index) => ({
+    index,
+    fault: new Fault('failed_precondition', reason, { reason }),
+  }));
+  drops.recordReports({ accepted: 0, duplicates: 0, late: 0, applied: [], logIndex: 0, refusals }, 'agent');
+  expect(drops.list().map(({ reason }) => reason)).toEqual(['too_many_metrics']);
 });

@@ -1,5 +1,5 @@
 /** Remembers which senders lost data recently, and why, so that a metric and an alert can name them. */
-import type { Clock, Logger } from '@ringwatch/kernel';
+import type { Clock, Fault, Logger } from '@ringwatch/kernel';
 import type { SampleRequest } from '@ringwatch/samples';
 import type { IngestResult } from './ingest.ts';
 import type { SampleResult } from './sample-writer.ts';
@@ -38,9 +38,8 @@ export class RecentDrops {
     return this.#drops;
   }
 
-  /** A report that met an outage is no drop, because its sender retries it. */
   recordReports({ refusals }: IngestResult, sender: string): void {
-    const refusal = refusals.find(({ fault }) => !['unavailable', 'deadline_exceeded'].includes(fault.code));
+    const refusal = refusals.find(({ fault }) => !isResent(fault));
     if (refusal !== undefined) this.#record(refusal.fault.reason, sender, '', refusal.fault.detail);
   }
 
@@ -78,6 +77,11 @@ export class RecentDrops {
     this.#drops.push({ ...drop, lastMs });
     this.logger.warn({ ...drop, detail }, 'data of a sender was not stored');
   }
+}
+
+/** A sender retries a report that met an outage, and resends the keys of a schema that a broker lacks. */
+function isResent({ code, reason }: Fault): boolean {
+  return code === 'unavailable' || code === 'deadline_exceeded' || reason === 'unknown_schema';
 }
 
 /** Shortens a sender's text for a label of a self-report, and replaces the characters that need escapes. */
