@@ -105,6 +105,11 @@ export class Agent {
       );
       const status = new Map(problems);
       if (!this.#hasAliases()) status.set(ALIASES_OFF_METRIC, 1);
+      if (this.#shipper.quota.hasInvalidSchema) {
+        // Series that the operator has removed would stay in the schema, and keep it over the limit.
+        this.#collector.dropVanished();
+        this.#own.dropVanished();
+      }
       const reports = [
         this.#own.build(timestamp, await this.#collector.collect(status)),
         ...this.#demo.map(({ host, builder }) => builder.build(timestamp, host.advance(seconds))),

@@ -122,6 +122,11 @@ export class HostCollector {
     return values;
   }
 
+  /** Stops returning the series that have disappeared, within a minute. This costs a new schema. */
+  dropVanished(): void {
+    this.#gate.dropVanished();
+  }
+
   /** The readiness check, which names each source that is not measured and the cause. */
   check(): Check {
     const problems = [...this.#space.problems(), ...this.#poller.problems()];

@@ -28,6 +28,11 @@ export class ReportBuilder {
     return { ...this.#source, timestamp, schema, values: columns, late: false };
   }
 
+  /** Gives the next report a schema with only its own series. */
+  dropVanished(): void {
+    this.#schema = schemaOf([]);
+  }
+
   /** Whether the current schema has every key of `values`, and at most twice as many keys. */
   #fitsSchema(values: ReadonlyMap<string, number>): boolean {
     const { keys } = this.#schema;

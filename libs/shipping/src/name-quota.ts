@@ -43,6 +43,7 @@ export class NameQuota {
   readonly #refused = new LRUCache<string, RefusedSchema>({ maxSize: CACHED_MAX, sizeCalculation: () => 1 });
   #untilMs = Number.NEGATIVE_INFINITY;
   #detail = '';
+  #isInvalid = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -79,7 +80,13 @@ export class NameQuota {
     this.#refused.set(report.schema.hash, { untilMs: nowMs + retryMs, subset });
     this.#untilMs = nowMs + 2 * retryMs;
     this.#detail = fault.detail;
+    this.#isInvalid = isInvalidSchema(fault);
     return this.#reduced(report, subset);
+  }
+
+  /** Whether brokers currently refuse a schema for its keys. Unlike a quota, only another schema ends that. */
+  get hasInvalidSchema(): boolean {
+    return this.#isInvalid && this.#clock.monotonicMs() < this.#untilMs;
   }
 
   /** The readiness check, which is degraded while series are being omitted. */

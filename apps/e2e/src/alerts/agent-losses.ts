@@ -30,12 +30,14 @@ const withConfiguration =
     };
   };
 
+/** Without changing processes and cgroups, only the file changes the agent's schema. */
 const withTextFile =
   (text: string): Row['provoke'] =>
   async (system) => {
     const file = join(system.folder, 'own.prom');
     writeFileSync(file, text);
-    await startAgent(system, `--textfile-dir=${system.folder}`);
+    const steady = ['--disable-source=processes', '--disable-source=cgroups'];
+    await startAgent(system, `--textfile-dir=${system.folder}`, ...steady);
     return () => rmSync(file);
   };
 

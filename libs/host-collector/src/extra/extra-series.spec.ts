@@ -30,6 +30,25 @@ test('sources that churn every second cause one schema per minute, and keep the 
   expect(changes.length).toBeLessThan(DEFAULT_LIMITS.newSchemasPerHostHourMax);
 });
 
+test('a series that has disappeared leaves the schema only on request, and not within a minute', () => {
+  const gate = new SeriesGate();
+  const builder = new ReportBuilder({ hostId: 'web-1', labels: {}, intervalMs: 1_000 });
+  const keysAt = (nowMs: number, ...keys: string[]) => {
+    const values = new Map([['load1', 1]]);
+    gate.addTo(values, [readingOf(...keys)], nowMs);
+    return builder.build(nowMs / 1_000, values).schema.keys;
+  };
+  const keysAfterDrop = (nowMs: number, ...keys: string[]) => {
+    gate.dropVanished();
+    builder.dropVanished();
+    return keysAt(nowMs, ...keys);
+  };
+  keysAt(0, 'a', 'b');
+  expect(keysAt(CHANGE_INTERVAL_MS, 'a')).toEqual(['a', 'b', 'load1']);
+  expect(keysAfterDrop(CHANGE_INTERVAL_MS, 'a')).toEqual(['a', 'load1']);
+  expect(keysAfterDrop(CHANGE_INTERVAL_MS + 1)).toEqual(['a', 'load1']);
+});
+
 test('extra series get only the capacity that the base metrics leave', () => {
   const gate = new SeriesGate();
   const extraOf = (baseSeries: number, nowMs: number): string[] => {

@@ -3,7 +3,8 @@
  * 100 new schemas per host and hour by default.
  *
  * 1. The set changes at most once per {@link CHANGE_INTERVAL_MS}, for all sources together, and only to add a
- *    series. A series that disappears has no value until the next change removes it.
+ *    series. A series that disappears has no value until the next change removes it, or until a change that
+ *    {@link SeriesGate.dropVanished} requests.
  * 2. Extra series get only the capacity that the base metrics leave, in the order of the readings.
  */
 import { DEFAULT_LIMITS } from '@ringwatch/metrics';
@@ -15,10 +16,16 @@ export class SeriesGate {
   #admitted = new Set<string>();
   #changedMs = Number.NEGATIVE_INFINITY;
   #omitted = 0;
+  #dropsVanished = false;
 
   /** The number of series that exceed the count or key length limit of a report. */
   get omitted(): number {
     return this.#omitted;
+  }
+
+  /** Removes the series that have disappeared as soon as the set may change. */
+  dropVanished(): void {
+    this.#dropsVanished = true;
   }
 
   /** Adds the admitted series to `report`, which holds the base metrics. */
@@ -40,7 +47,9 @@ export class SeriesGate {
       .filter((key) => this.#admitted.has(key) || Buffer.byteLength(key) <= DEFAULT_LIMITS.seriesKeyBytesMax)
       .slice(0, capacity);
     this.#omitted = wanted.length - fitting.length;
-    if (fitting.every((key) => this.#admitted.has(key))) return;
+    const shrinks = this.#dropsVanished && fitting.length < this.#admitted.size;
+    this.#dropsVanished = false;
+    if (!shrinks && fitting.every((key) => this.#admitted.has(key))) return;
     this.#admitted = new Set(fitting);
     this.#changedMs = nowMs;
   }
