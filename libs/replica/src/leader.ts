@@ -237,10 +237,12 @@ export class Leader {
     if (before <= state.firstIndex || freedBytes < ledger.bytes / TRIM_PART) return;
     this.#trimmingTo = before;
     const { historyMs = 0 } = state.settings.storage ?? {};
+    // The clock may have gone back since the check in `#maintain`, and routes expire by the log's time.
+    const isTimeCertain = clock.isOlder(historyMs) && state.timeMs <= clock.nowMs() + CLOCK_JUMP_MS;
     await this.propose('trim', {
       before,
       ...(sharedTarget !== undefined && { target: sharedTarget }),
-      ...(!clock.isOlder(historyMs) && { keepsRoutes: true }),
+      ...(!isTimeCertain && { keepsRoutes: true }),
     });
   }
 
