@@ -67,6 +67,7 @@ import { conflictReporter } from './ingest/sample-conflicts.ts';
 import { joinCluster } from './cluster/join-cluster.ts';
 import { openPartitions, type OpenedPartitions, type OpenPartitionsOptions } from './open-partitions.ts';
 import { withProgress } from './progress-log.ts';
+import { openSeriesAdmin } from './query/open-series-admin.ts';
 import { ReadPath } from './query/read-path.ts';
 import { Reporters } from './ingest/reporters.ts';
 import { startVersionReports } from './report-versions.ts';
@@ -143,6 +144,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
       ...shared,
       ...identity,
       ...alerting,
+      seriesAdmin: openSeriesAdmin(service, opened, { readPath, nodeId }),
       losses,
       settings,
       status,

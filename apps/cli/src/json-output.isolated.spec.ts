@@ -42,6 +42,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   top: 'load1',
   'hosts list': '',
   'hosts delete': 'web-1',
+  'series delete': 'up --yes',
   alerts: '',
   'alerts test': '',
   'silence add': 'a=b --comment repair',
@@ -137,6 +138,8 @@ function anyResponse({ pathname }: URL, address: string): object {
     activeTargets: [],
     droppedTargets: [],
     droppedTargetCounts: {},
+    exampleSeries: [],
+    exampleHosts: [],
   };
   return {
     ...lists,

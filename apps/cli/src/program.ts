@@ -20,6 +20,7 @@ import type { CommandContext } from './command-context.ts';
 import { addConfigCommands } from './config/config-commands.ts';
 import { addDashboardsCommands } from './dashboards/dashboards-commands.ts';
 import { addHostsCommands } from './hosts/hosts-commands.ts';
+import { addSeriesCommands } from './query/series-commands.ts';
 import { addImportCommand } from './import/import-command.ts';
 import { ListAwareCommand } from './list-aware-command.ts';
 import { addHaPairsCommands } from './ha-pairs-commands.ts';
@@ -74,6 +75,7 @@ export function createProgram(): Command {
   addTopCommand(program, context);
   addWatchCommand(program, context);
   addHostsCommands(program, context);
+  addSeriesCommands(program, context);
   addAlertsCommand(program, context);
   addSilenceCommands(program, context);
   addRulesCommands(program, context);

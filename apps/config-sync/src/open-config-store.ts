@@ -1,11 +1,12 @@
 import { join } from 'node:path';
 import { checkRuleDocument } from '@ringwatch/alerting';
 import { ALERTING_VERSION } from '@ringwatch/cluster';
-import { RULE_FILES_VERSION } from '@ringwatch/cluster/internal';
+import { RULE_FILES_VERSION, SERIES_DELETION_VERSION } from '@ringwatch/cluster/internal';
 import { ConfigStore, RedisCopy } from '@ringwatch/config-store';
 import { ConsulKv, EmbeddedConsul, type KvStore } from '@ringwatch/consul-client';
 import { checkDashboard } from '@ringwatch/dashboards/schema';
 import type { Logger } from '@ringwatch/kernel';
+import { parseSelector } from '@ringwatch/promql';
 import type { ConsulLogin } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';
 import { ClusterVersion } from './cluster-version.ts';
@@ -42,6 +43,8 @@ export async function openConfigStore(
     check: checkRuleDocument,
     isFinalised: () => version.isAtLeast(ALERTING_VERSION),
     hasRuleFiles: () => version.isAtLeast(RULE_FILES_VERSION),
+    hasDropRules: () => version.isAtLeast(SERIES_DELETION_VERSION),
+    checkSelector: parseSelector,
   };
   const store = new ConfigStore({
     kv,

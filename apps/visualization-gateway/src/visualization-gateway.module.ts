@@ -2,6 +2,7 @@ import { Module, type DynamicModule } from '@nestjs/common';
 import { ConsulModule, type ConsulModuleOptions } from '@ringwatch/consul-client/nest';
 import {
   FleetViews,
+  AdminApi,
   PrometheusApi,
   QueryAdmission,
   QueryCache,
@@ -21,6 +22,7 @@ import { ConfigurationController } from './configuration/configuration.controlle
 import { DashboardClient } from './dashboards/dashboard-client.ts';
 import { DashboardsController } from './dashboards/dashboards.controller.ts';
 import { HostsController } from './hosts.controller.ts';
+import { AdminController } from './prometheus/admin.controller.ts';
 import { ProbesController } from './prometheus/probes.controller.ts';
 import { GatewayStatus } from './gateway-status.ts';
 import { LimitsController } from './limits.controller.ts';
@@ -47,6 +49,7 @@ export interface GatewayParts {
   readonly status: GatewayStatus;
   readonly readiness: Readiness;
   readonly prometheus: PrometheusApi;
+  readonly admin: AdminApi;
   readonly alerts: AlertParts;
   readonly streaming: Streaming;
   readonly cache: QueryCache;
@@ -68,6 +71,7 @@ export class VisualizationGatewayModule {
     status,
     readiness,
     prometheus,
+    admin,
     streaming,
     alerts,
     cache,
@@ -79,6 +83,7 @@ export class VisualizationGatewayModule {
       module: VisualizationGatewayModule,
       imports: consul === undefined ? [] : [ConsulModule.register(consul)],
       controllers: [
+        AdminController,
         AlertRulesController,
         AlertsController,
         BatchController,
@@ -113,6 +118,7 @@ export class VisualizationGatewayModule {
         { provide: GatewayStatus, useValue: status },
         { provide: Readiness, useValue: readiness },
         { provide: PrometheusApi, useValue: prometheus },
+        { provide: AdminApi, useValue: admin },
         { provide: RulesApi, useValue: alerts.rules },
         { provide: SilencesApi, useValue: alerts.silences },
         { provide: Streaming, useValue: streaming },

@@ -69,3 +69,4 @@ export { Snapshots } from './snapshots/snapshots.ts';
 export { planMemory, type MemoryPlan } from './hosting/memory-plan.ts';
 export { ClusterLosses } from './losses/cluster-losses.ts';
 export { CorruptionLog } from './losses/corruption-log.ts';
+export { SeriesAdmin } from './routing/series-admin.ts';

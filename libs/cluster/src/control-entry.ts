@@ -162,6 +162,8 @@ export const HA_LEASES_VERSION = 9;
 export const HOST_RESERVE_VERSION = 9;
 /** Brokers may move their history into blocks, which earlier releases cannot read or copy. */
 export const HISTORY_BLOCKS_VERSION = 9;
+/** The first cluster version whose partition logs may have series deletions, and its settings drop rules. */
+export const SERIES_DELETION_VERSION = 9;
 /** The first version in which an operator can accept a loss. */
 const ACCEPTED_LOSSES_VERSION = 9;
 

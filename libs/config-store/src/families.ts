@@ -105,6 +105,10 @@ export const brokerSettings = z
       description: 'remote_write accepts one replica of each Prometheus HA pair',
       defaultText: 'off',
     }),
+    dropSeries: z.array(z.string().min(1).max(1_000)).max(100).optional().meta({
+      description: 'Series selectors. Brokers discard the samples of matching series',
+      defaultText: 'none',
+    }),
     limits: limits.partial().optional().describe('Overrides of the default ingest limits'),
   })
   .meta({ examples: [{ rawRetentionMs: 900_000, intervalMs: 1_000, limits: { metricsPerReportMax: 500 } }] });

@@ -38,6 +38,10 @@ export {
   Cursor,
   DeleteHostReply,
   DeleteHostRequest,
+  DeleteSeriesReply,
+  DeleteSeriesRequest,
+  CleanTombstonesReply,
+  CleanTombstonesRequest,
   Forgotten,
   GetClientUsesReply,
   GetClientUsesRequest,
@@ -121,6 +125,8 @@ export {
 } from './gen/ringwatch/v1/peer.ts';
 export type {
   CopyReplicasRequest,
+  ForwardDeletionReply,
+  ForwardDeletionRequest,
   ForwardSamplesReply,
   ForwardSamplesRequest,
   GroupReplica,

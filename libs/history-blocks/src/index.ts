@@ -4,7 +4,13 @@ export { openBucket } from './bucket/open-bucket.ts';
 export { runBlockJob, type BlockJob, type JobResult } from './build/jobs.ts';
 export type { StoredWindow } from './build/window-series.ts';
 export { blockViewOf, settledUntilMs, type BlockView, type WithBlocks } from './catalogue/block-view.ts';
-export { toLiveBlock, type Catalogue, type CatalogueChange, type LiveBlock } from './catalogue/catalogue.ts';
+export {
+  addTombstones,
+  toLiveBlock,
+  type Catalogue,
+  type CatalogueChange,
+  type LiveBlock,
+} from './catalogue/catalogue.ts';
 export {
   blocksSharingHours,
   expiresAtMs,

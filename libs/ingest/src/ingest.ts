@@ -29,6 +29,7 @@ import {
 } from '@ringwatch/metrics';
 import { CLOCK_JUMP_MS, LeaderClock } from '@ringwatch/replica';
 import type { SampleRequest } from '@ringwatch/samples';
+import type { DropRules } from './drop-rules.ts';
 import { toItemFault, type ItemRefusal } from './item-fault.ts';
 import type { IngestPartitions, IngestSettings } from './ports.ts';
 import type { RecentDrops } from './recent-drops.ts';
@@ -68,6 +69,7 @@ export interface IngestOptions {
   /** Called with the outcome of each request with samples. */
   readonly onSamples?: (result: SampleResult, request: SampleRequest) => void;
   readonly drops?: RecentDrops;
+  readonly dropRules?: DropRules;
   readonly acceptsSystemHosts?: boolean;
 }
 
@@ -99,7 +101,7 @@ export class Ingest {
       (_, i) => partitions.writes.stateOf(i)?.timeMs ?? 0,
     );
     this.#steady = new LeaderClock(clock, Math.max(...times));
-    this.#samples = new SampleWriter(partitions, clock);
+    this.#samples = new SampleWriter(partitions, clock, options.dropRules);
     this.#json = new JsonReportDecoder(this.#schemas, () => options.settings.current.limits);
   }
 
@@ -231,8 +233,9 @@ export class Ingest {
   }
 
   /** Submits each record that has no fault yet to its partition. */
-  async #store(request: Checked): Promise<IngestResult> {
-    const { partitions, onResult, acceptsSystemHosts = false } = this.options;
+  async #store(checked: Checked): Promise<IngestResult> {
+    const { partitions, onResult, dropRules, acceptsSystemHosts = false } = this.options;
+    const request = dropRules?.filterReports(checked) ?? checked;
     const { block, outcomes, policy } = request;
     if (block.count > 0)
       this.#steady.heard(block.hostIdAt(block.start), block.timestampAt(block.start) * 1_000);

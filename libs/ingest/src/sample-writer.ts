@@ -25,10 +25,11 @@ import { toClientFault } from './request-writer.ts';
 import { assignRestoredSeries } from './restored-series.ts';
 import { validSamplesOf, type SampleCheckOptions } from './sample-checks.ts';
 import { SampleRefusals } from './sample-refusals.ts';
+import type { DropRules } from './drop-rules.ts';
 import { filterForeignClaims } from './series-claims.ts';
 
 export interface SampleResult {
-  /** Samples that are durable, including repeats of stored samples. */
+  /** Samples that are durable, including repeats of stored samples, or that a drop rule has removed. */
   readonly written: number;
   readonly refused: number;
   /** The fault of the first refused series. A retry would be refused too. */
@@ -49,6 +50,7 @@ export class SampleWriter {
   constructor(
     private readonly partitions: IngestPartitions,
     clock: Clock,
+    private readonly dropRules?: DropRules,
   ) {
     this.#metadata = new FreshMetadata(clock);
     this.#machines = new KnownMachines(partitions, clock);
@@ -60,7 +62,10 @@ export class SampleWriter {
       throw toClientFault(toFault(error));
     });
     const progress = { options, refusals, written: 0 };
-    const shares = this.#byPartition(hosts, this.#metadata.select(request.metadata));
+    const shares = this.#byPartition(
+      this.#applyDropRules(hosts, progress),
+      this.#metadata.select(request.metadata),
+    );
     // Every submission settles first, so that the fair queue accounts for all work in flight.
     const outcomes = await Promise.allSettled(
       Array.from(shares, ([partition, share]) => this.#writeShare(partition, share, progress)),
@@ -84,6 +89,17 @@ export class SampleWriter {
     );
     if (isInScope === undefined) return { hosts: valid, refusals };
     return { hosts: await filterForeignClaims(valid, isInScope, this.#machines, refusals), refusals };
+  }
+
+  /** The results of rules are exempt. */
+  #applyDropRules(hosts: readonly HostSamples[], progress: Progress): readonly HostSamples[] {
+    const { dropRules } = this;
+    if (dropRules === undefined || progress.options.isDerived) return hosts;
+    return hosts.flatMap((host) => {
+      const kept = dropRules.filterSamples(host);
+      progress.written += host.size - (kept?.size ?? 0);
+      return kept ?? [];
+    });
   }
 
   /** Samples belong to the partition of their host, and metadata to the partition of its metric name. */

@@ -22,3 +22,4 @@ export { compact } from './embedded/store-compaction.ts';
 export { packReports } from './packed-reports.ts';
 export { KeyCheck, KEYED_TABLES, type KeyedTable } from './embedded/key-check.ts';
 export { dropUnreadable } from './embedded/drop-unreadable.ts';
+export { deleteEmbeddedSeries } from './deletion/embedded-step.ts';

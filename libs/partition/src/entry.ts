@@ -9,6 +9,7 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import { Block, gatherBlock, type GatherOptions, type Selection } from '@ringwatch/metrics';
+import type { DeleteSeries } from './deletion/series-deletions.ts';
 import { SampleBlock } from './samples/sample-block.ts';
 
 /** How a storage cluster stores reports: one key per report (`raw`), 10-minute chunks (`packed`), or both. */
@@ -101,6 +102,9 @@ export interface ControlBodies {
   readonly trim: TrimLog;
   /** Sets the partition's time to the entry's time, even if that is earlier than the previous entry's. */
   readonly clock: Readonly<Record<string, never>>;
+  readonly 'delete-series': DeleteSeries;
+  /** Makes the stores apply the series deletions of this many waiting hosts. */
+  readonly 'deletion-step': { readonly hosts: number };
 }
 export type ControlKind = keyof ControlBodies;
 
@@ -124,7 +128,18 @@ export type Entry =
     }[ControlKind];
 
 const VERSION = 2;
-const KINDS = ['reports', 'settings', 'forget', 'watermark', 'trim', 'clock', 'carried', 'samples'] as const;
+const KINDS = [
+  'reports',
+  'settings',
+  'forget',
+  'watermark',
+  'trim',
+  'clock',
+  'carried',
+  'samples',
+  'delete-series',
+  'deletion-step',
+] as const;
 /** A multiple of 8, so that offsets in a block keep their alignment in the entry. */
 export const ENTRY_HEADER_BYTES = 16;
 const AS_OF_BYTES = 8;
@@ -194,6 +209,12 @@ export function writeEntryHeader(entry: Buffer, kind: Entry['kind'], timeMs: num
   entry.writeUInt8(VERSION, 0);
   entry.writeUInt8(KINDS.indexOf(kind), 1);
   entry.writeDoubleLE(timeMs, 8);
+}
+
+/** Returns the index that orders an entry's data among series deletions. A copy ranks like its original. */
+export function dataIndexOf({ index, entry }: { readonly index: number; readonly entry: Entry }): number {
+  if (entry.kind === 'carried') return entry.asOf;
+  return entry.kind === 'samples' && entry.block.copiedFrom > 0 ? entry.block.asOf : index;
 }
 
 /** @throws {Fault} `unimplemented` for an unknown version or kind, `data_loss` for a corrupt entry. */

@@ -42,6 +42,9 @@ export interface HostSampleTimes {
   hasHostName?: true;
   /** Set once the host has had a series that identifies a machine. */
   isMachine?: true;
+  /** The values of `firstMs` and `lastMs` when a series deletion covered them. Those samples may be gone. */
+  deletedFirstMs?: number;
+  deletedLastMs?: number;
 }
 
 export interface HostRecord {

@@ -13,12 +13,16 @@
  * 4. Only a clock entry can move time backwards. Quotas are counted per hour of entry time.
  * 5. An entry may reference a known schema by hash alone. If the schema is unknown, its reports are rejected,
  *    but the entry is still applied.
- * 6. Samples follow the rules in samples/active-series.ts.
+ * 6. Samples follow the rules in samples/active-series.ts, and series deletions those in
+ *    deletion/series-deletions.ts.
  *
  * Tested against a model in partition-state.spec.ts. Hot path: the state is mutated in place.
  */
 import { assert } from '@ringwatch/kernel';
 import type { Block } from '@ringwatch/metrics';
+import { applySeriesDeletion } from './deletion/delete-series.ts';
+import { Mask, toInstant } from './deletion/mask.ts';
+import { SeriesDeletions } from './deletion/series-deletions.ts';
 import {
   readEntry,
   type Entry,
@@ -91,6 +95,8 @@ export class PartitionState {
   readonly forgotten = new Map<string, number>();
   /** The last {@link DELETIONS_MAX} deletions by clients, oldest first. */
   deletions: readonly DeletedHost[] = [];
+  /** For ringwatch's own packages: it carries no compatibility promise. */
+  readonly seriesDeletions: SeriesDeletions = new SeriesDeletions();
   appliedIndex = 0;
   /** The first retained log index. */
   firstIndex = 1;
@@ -153,6 +159,12 @@ export class PartitionState {
         return NO_STATUSES;
       case 'clock':
         this.#clampLastSeen();
+        return NO_STATUSES;
+      case 'delete-series':
+        applySeriesDeletion(this, index, entry.body);
+        return NO_STATUSES;
+      case 'deletion-step':
+        this.seriesDeletions.startStep(index, entry.body.hosts);
         return NO_STATUSES;
     }
   }
@@ -245,6 +257,7 @@ export class PartitionState {
     if (!keepsRoutes)
       this.routes.trim(this.firstIndex, this.timeMs - (this.settings.storage?.historyMs ?? 0));
     const unheard = this.#minWatermark(target, ({ flushed }) => flushed) + 1;
+    this.seriesDeletions.trim(Math.min(this.firstIndex, unheard));
     for (const [hostId, index] of this.forgotten) {
       if (this.forgotten.size <= FORGOTTEN_MAX || index >= Math.min(this.firstIndex, unheard)) break;
       this.forgotten.delete(hostId);
@@ -262,6 +275,7 @@ export class PartitionState {
       this.beforeChange?.(host);
       setLatestSchema(host, undefined);
       this.series.remove(host);
+      this.seriesDeletions.removeHost(hostId);
       this.hosts.remove(hostId);
       this.forgotten.delete(hostId);
       this.forgotten.set(hostId, index);
@@ -286,6 +300,7 @@ export class PartitionState {
   #applySamples(index: number, block: SampleBlock): Uint8Array {
     const hour = Math.floor(this.timeMs / HOUR_MS);
     this.metadata.apply(block.metadata());
+    if (block.copiedFrom > 0) this.seriesDeletions.copied(index, block.asOf);
     return this.series.apply(index, block, (hostId, kind) =>
       this.#chargeQuota(hour, kind) ? this.#addHost(hostId, index) : undefined,
     );
@@ -300,16 +315,23 @@ export class PartitionState {
   }
 
   /**
-   * Points re-logged reports at this entry. Late reports stay late; hosts deleted since `asOf` are skipped.
+   * Points re-logged reports at this entry. Late reports stay late. Hosts and reports that were deleted
+   * since `asOf` are skipped.
    */
   #applyCarried(index: number, asOf: number, block: Block): Uint8Array {
     const statuses = new Uint8Array(block.count);
     const schemas = this.#schemasOf(index, block);
+    const tombstones = this.seriesDeletions.tombstonesAfter(asOf);
+    this.seriesDeletions.copied(index, asOf);
     for (let at = block.start, i = 0; at < block.end; at = block.next(at), i++) {
       const host = this.hosts.get(block.hostIdAt(at));
       const named = schemas[block.schemaAt(at)];
       if (host === undefined || host.sinceIndex > asOf || named === undefined) {
         statuses[i] = named === undefined ? ReportStatus.schemaLost : ReportStatus.duplicate;
+        continue;
+      }
+      if (Mask.of(tombstones, host.hostId, 'reported')?.deletesReport(block.timestampAt(at))) {
+        statuses[i] = ReportStatus.duplicate;
         continue;
       }
       this.#beforeUse(host);
@@ -340,6 +362,7 @@ export class PartitionState {
     if (known === undefined && !this.#chargeQuota(hour, 'machine')) return ReportStatus.hostQuota;
     const host = known ?? this.#addHost(hostId, index);
     if (!this.#admitsSchema(host, schema, hour)) return ReportStatus.schemaQuota;
+    if (this.seriesDeletions.hasWaiting) this.seriesDeletions.beforeData(index, hostId, toInstant(timestamp));
     const isLate = timestamp <= host.timeline.forgotten;
     if (observe(host, { block, at, schema }, this.timeMs, isLate)) this.#relabelled.set(host, index);
     if (host.samples !== undefined) this.hosts.reindex(host);

@@ -17,6 +17,7 @@
  * samples/sample-frames.ts describes the frames `series` and `metadata`.
  */
 import { Fault } from '@ringwatch/kernel';
+import type { SavedSeriesDeletions } from './deletion/series-deletions.ts';
 import type { PartitionSettings, Watermark } from './entry.ts';
 import { newHost, setLatestSchema, type HostRecord } from './host.ts';
 import { PartitionState, type DeletedHost } from './partition-state.ts';
@@ -29,6 +30,8 @@ import { SAVED_BYTES, Timeline } from './timeline.ts';
 const VERSION = 2;
 /** Written only once the partition has had samples or metadata, so that older builds can read all others. */
 const VERSION_WITH_SAMPLES = 3;
+/** Written only once the partition has had a series deletion, which an older build would ignore. */
+const VERSION_WITH_DELETIONS = 4;
 const FRAME_HEADER_BYTES = 5;
 const KINDS = ['header', 'schema', 'host', 'end', 'series', 'metadata'] as const;
 type Kind = (typeof KINDS)[number];
@@ -51,6 +54,8 @@ interface Header {
   readonly routes?: readonly RoutePeriod[];
   /** Omitted if the partition has never had samples. */
   readonly sampleSteps?: readonly SampleStep[];
+  /** Omitted if the partition has never had a series deletion. */
+  readonly seriesDeletions?: SavedSeriesDeletions;
 }
 
 interface SavedHost {
@@ -136,8 +141,10 @@ function headerOf(state: PartitionState): Header {
   const { appliedIndex, firstIndex, timeMs, conflicts, newHosts, settings } = state;
   const [targets, forgotten] = [[...state.targets.values()], [...state.forgotten]];
   const { steps } = state.series;
+  const seriesDeletions = state.seriesDeletions.save();
+  const version = steps.length > 0 || state.metadata.size > 0 ? VERSION_WITH_SAMPLES : VERSION;
   return {
-    version: steps.length > 0 || state.metadata.size > 0 ? VERSION_WITH_SAMPLES : VERSION,
+    version: seriesDeletions === undefined ? version : VERSION_WITH_DELETIONS,
     appliedIndex,
     firstIndex,
     timeMs,
@@ -151,6 +158,7 @@ function headerOf(state: PartitionState): Header {
       routes: state.routes.periods,
     }),
     ...(steps.length > 0 && { sampleSteps: steps }),
+    ...(seriesDeletions && { seriesDeletions }),
   };
 }
 
@@ -236,11 +244,11 @@ export class SnapshotReader {
 }
 
 function stateOf(header: Header): PartitionState {
-  if (header.version !== VERSION && header.version !== VERSION_WITH_SAMPLES) {
+  if (![VERSION, VERSION_WITH_SAMPLES, VERSION_WITH_DELETIONS].includes(header.version)) {
     throw new Fault(
       'unimplemented',
       `cannot read a partition snapshot of version ${header.version}: ` +
-        `this build reads versions ${VERSION} and ${VERSION_WITH_SAMPLES}`,
+        `this build reads versions ${VERSION} to ${VERSION_WITH_DELETIONS}`,
     );
   }
   const state = new PartitionState(header.settings);
@@ -252,6 +260,7 @@ function stateOf(header: Header): PartitionState {
   state.deletions = header.deletions ?? [];
   state.routes = new StorageRoutes(header.routes);
   state.series.steps = [...(header.sampleSteps ?? [])];
+  if (header.seriesDeletions !== undefined) state.seriesDeletions.restore(header.seriesDeletions);
   return state;
 }
 

@@ -109,6 +109,17 @@ export class Timeline {
     this.#inOrder &&= position === this.#end - 1;
   }
 
+  /** Removes reports without counting them as trimmed. */
+  remove(isRemoved: (timestamp: number) => boolean): void {
+    let kept = this.#start;
+    for (let position = this.#start; position < this.#end; position++) {
+      if (isRemoved(this.#numbers[position * STRIDE] as number)) continue;
+      this.#numbers.copyWithin(kept * STRIDE, position * STRIDE, (position + 1) * STRIDE);
+      kept++;
+    }
+    this.#end = kept;
+  }
+
   /** Drops the reports whose log index is below `firstIndex`. */
   forgetBefore(firstIndex: number, lastIndex: number): void {
     if (firstIndex === this.#forgottenBefore) return;

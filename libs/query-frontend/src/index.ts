@@ -51,3 +51,4 @@ export { checkQuery } from './typed/check-query.ts';
 export type { QueryBrokers } from './typed/queries.ts';
 export { FleetView } from './views/fleet-view.ts';
 export { FleetViews } from './views/fleet-views.ts';
+export { AdminApi, deletionPreview, type DeletionRequest } from './prometheus/admin-api.ts';

@@ -24,3 +24,4 @@ export { Monitor } from './service/monitor.ts';
 export { RetentionHistory } from './port/local/retention-history.ts';
 export { DEFAULT_QUERY_LIMITS } from './runtime/query-limits.ts';
 export { SlowQueryLog, type FinishedQuery } from './thread/slow-query-log.ts';
+export { targetLabels } from './model/host-labels.ts';

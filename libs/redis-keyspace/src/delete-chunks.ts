@@ -22,7 +22,7 @@ export const DELETE_CHUNKS: Script = {
   lua: `
 local isLogged, index = ARGV[2] ~= '', tonumber(ARGV[3])
 local known = redis.pcall('HMGET', KEYS[1], 'log', 'deleted', 'written', 'packed_log', 'packed_deleted',
-  'packed_written')
+  'packed_written', 'packed_series_fence')
 if known.err and not string.find(known.err, 'WRONGTYPE') then return known end
 local isRawNewer = false
 if isLogged then
@@ -30,6 +30,9 @@ if isLogged then
   if known[4] == ARGV[2] then
     if (tonumber(known[5] or '') or -1) > index or (tonumber(known[6] or '') or -1) > index then return -1 end
   end
+  -- A repeated call must not remove the fence of a later series deletion.
+  local fence, fencedLog = string.match(known[7] or '', '^(%S+) (.*)$')
+  if fencedLog == ARGV[2] and (tonumber(fence) or 0) > index then return -1 end
   if known[1] == ARGV[2] then
     isRawNewer = (tonumber(known[2] or '') or -1) >= index or (tonumber(known[3] or '') or -1) > index
   end

@@ -37,7 +37,7 @@ if isLogged then
   elseif deleted < index then
     -- Keep the packed_* fields: a separate script deletes the packed history.
     local names = { 'packed_log', 'packed_deleted', 'packed_written', 'packed_first', 'packed_last',
-      'packed_window', 'packed_lifetime' }
+      'packed_window', 'packed_lifetime', 'packed_series_fence' }
     local packed = redis.pcall('HMGET', KEYS[2], unpack(names))
     redis.call('UNLINK', KEYS[2])
     for i = 1, #packed do

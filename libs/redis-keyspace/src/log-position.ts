@@ -12,6 +12,8 @@ export interface LogPosition {
    */
   readonly log: string;
   readonly index: number;
+  /** For a write: its data has no series that were deleted up to this index. Default: `index`. */
+  readonly maskedIndex?: number;
 }
 
 /** Encodes a position as two script arguments. The log name is empty for a writer without a log. */

@@ -20,6 +20,7 @@ import {
   WRITE_REPORTS,
   writeReportsCall,
 } from './index.ts';
+import { FENCE_SERIES, REPLACE_VALUE } from './internal.ts';
 
 const keys = new Keyspace({ profile: 'tagged' });
 const report = { timestamp: 1.5, data: '{}', codec: 'json' };
@@ -36,7 +37,7 @@ describe('write-reports', () => {
     ]);
     expect(new Set(call.keys.map(slotOf)).size).toBe(1);
     const reports = ['1.5', 'json', '{}', '2', 'json', '{}'];
-    expect(call.args).toEqual(['900000', '1500', '1382400000', '', '', '', '0', ...reports]);
+    expect(call.args).toEqual(['900000', '1500', '1382400000', '', '', '', '0', ...reports, '0']);
   });
 
   test('reads one outcome per report', () => {
@@ -105,6 +106,8 @@ test.each([
   REPAIR_INDEX,
   FENCE_CONFIG,
   PURGE_TOMBSTONE,
+  FENCE_SERIES,
+  REPLACE_VALUE,
 ])('$name touches only keys that it declares', ({ lua }) => {
   const touched = [...lua.matchAll(/redis\.p?call\('(?!PUBLISH)\w+', (\w+)/g)].map(
     ([, argument]) => argument,

@@ -14,6 +14,7 @@
  * Tested by libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
 import { assert, Fault } from '@ringwatch/kernel';
+import { seriesFenceArg, seriesFenceCheck } from './delete-series.ts';
 import type { Keyspace } from './keyspace.ts';
 import { positionArgs, type LogPosition } from './log-position.ts';
 import { lifetimeMsOf, retentionFor } from './retention.ts';
@@ -76,7 +77,7 @@ export const KNOWN_END_BYTES = 4;
 
 // KEYS: chunks, host
 // ARGV: known bytes, known end, chunks, appended, left, log, index, host ttl, window, newest, oldest, codec,
-//       data, labels, schema, lifetime, width of the windows
+//       data, labels, schema, lifetime, width of the windows, masked index
 export const WRITE_CHUNKS: Script = {
   name: 'ringwatchWriteChunks',
   lua: `
@@ -84,8 +85,9 @@ local bytes = redis.pcall('STRLEN', KEYS[1])
 if type(bytes) ~= 'number' then return string.find(bytes.err, 'WRONGTYPE') and -3 or bytes end
 local seen = redis.pcall('HMGET', KEYS[2], 'first_seen', 'last_seen', 'log', 'deleted',
   'packed_log', 'packed_deleted', 'packed_written', 'packed_first', 'packed_last', 'packed_window',
-  'packed_lifetime')
+  'packed_lifetime', 'packed_series_fence')
 if seen.err and not string.find(seen.err, 'WRONGTYPE') then return seen end
+${seriesFenceCheck('seen[12]', 'ARGV[6]')}
 local index, isSameLog = tonumber(ARGV[7]), seen[5] == ARGV[6]
 if ARGV[6] ~= '' then
   for at = 3, 5, 2 do
@@ -180,6 +182,7 @@ export function writeChunksCall(keyspace: Keyspace, write: HostChunks): ScriptCa
       write.schema,
       formatSeconds(lifetimeSeconds),
       formatSeconds(write.windowSeconds),
+      seriesFenceArg(logged),
     ],
   };
 }

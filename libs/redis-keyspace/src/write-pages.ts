@@ -9,6 +9,7 @@
  * Tested by libs/metrics-store/src/redis/redis-pages.contract.spec.ts.
  */
 import { assert } from '@ringwatch/kernel';
+import { seriesFenceArg, seriesFenceCheck } from './delete-series.ts';
 import type { Keyspace } from './keyspace.ts';
 import { positionArgs, type LogPosition } from './log-position.ts';
 import { lifetimeMsOf, retentionFor } from './retention.ts';
@@ -60,7 +61,7 @@ const DAYS_MARGIN_SECONDS = 2 * 86_400;
 
 // KEYS: pages, host, schema …
 // ARGV: expected, directory, kept pages, left, log, index, host ttl, window, lifetime, width of the windows,
-//       (change, needed, bytes) for each schema, page …
+//       (change, needed, bytes) for each schema, page …, masked index
 // For rollup pages, the width is empty, and the host's index of days is an additional last key.
 export const WRITE_PAGES: Script = {
   name: 'ringwatchWritePages',
@@ -69,8 +70,9 @@ local function failure(reply) return string.find(reply.err, 'WRONGTYPE') and -3 
 local stored = redis.pcall('HGET', KEYS[1], 'directory')
 if type(stored) == 'table' then return failure(stored) end
 local seen = redis.pcall('HMGET', KEYS[2], 'log', 'deleted', 'packed_log', 'packed_deleted', 'packed_written',
-  'packed_first', 'packed_last', 'packed_window', 'packed_lifetime')
+  'packed_first', 'packed_last', 'packed_window', 'packed_lifetime', 'packed_series_fence')
 if seen.err then return failure(seen) end
+${seriesFenceCheck('seen[10]', 'ARGV[5]')}
 local log, index = ARGV[5], tonumber(ARGV[6])
 if log ~= '' then
   for at = 1, 3, 2 do
@@ -100,7 +102,7 @@ if page == 0 and stored then
   redis.call('UNLINK', KEYS[1])
   redis.call('HSET', KEYS[1], 'directory', ARGV[2])
 end
-for at = first, #ARGV do redis.call('HSET', KEYS[1], page + at - first, ARGV[at]) end
+for at = first, #ARGV - 1 do redis.call('HSET', KEYS[1], page + at - first, ARGV[at]) end
 redis.call('PEXPIRE', KEYS[1], ARGV[4])
 local schemaLeft = tonumber(ARGV[4]) + ${SCHEMA_MARGIN_MS}
 for i = 3, lastSchema do
@@ -170,6 +172,7 @@ export function writePagesCall(keyspace: Keyspace, write: HostPages): ScriptCall
         argumentOf(bytes),
       ]),
       ...write.pages.map(argumentOf),
+      seriesFenceArg(write.logged),
     ],
   };
 }

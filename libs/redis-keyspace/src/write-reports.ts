@@ -21,6 +21,7 @@
  * Tested by libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
 import { assert } from '@ringwatch/kernel';
+import { seriesFenceArg, seriesFenceCheck } from './delete-series.ts';
 import type { Keyspace } from './keyspace.ts';
 import { positionArgs, type LogPosition } from './log-position.ts';
 import { lifetimeMsOf, type Retention } from './retention.ts';
@@ -72,17 +73,18 @@ const ARGS_OF_REPORT = 3;
 const LONG_MEMBER = '-'.repeat(65);
 
 // KEYS: index, host, report …
-// ARGV: retention, now, host ttl, labels, schema, log, index, then (timestamp, codec, data) …
+// ARGV: retention, now, host ttl, labels, schema, log, index, then (timestamp, codec, data) …, masked index
 export const WRITE_REPORTS: Script = {
   name: 'ringwatchWriteReports',
   lua: `
 -- This script defines no functions, because Lua would recreate them on every call.
 local rawMs, nowMs = tonumber(ARGV[1]), tonumber(ARGV[2])
 local seen = redis.pcall('HMGET', KEYS[2], 'first_seen', 'last_seen', 'log', 'deleted', 'written',
-  'retention_ms', 'retention_until')
+  'retention_ms', 'retention_until', 'series_fence')
 local members = redis.pcall('ZCARD', KEYS[1])
 -- WRONGTYPE is handled per key (invariant 7). Any other error fails the call before the first write.
 if seen.err and not string.find(seen.err, 'WRONGTYPE') then return seen end
+${seriesFenceCheck('seen[8]', 'ARGV[6]')}
 local isIndex = type(members) == 'number'
 if not isIndex and not string.find(members.err, 'WRONGTYPE') then return members end
 local first, last = tonumber(seen[1] or ''), tonumber(seen[2] or '')
@@ -195,6 +197,7 @@ export function writeReportsCall(keyspace: Keyspace, retention: Retention, write
     keys.push(keyspace.report(hostId, timestamp));
     args.push(formatSeconds(timestamp), codec, data);
   }
+  args.push(seriesFenceArg(logged));
   return { keys, args };
 }
 

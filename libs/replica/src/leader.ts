@@ -44,7 +44,7 @@ export interface LeaderOptions {
   readonly retained: RetainedLog;
   readonly clock: LeaderClock;
   /** The flush progress that limits trimming. */
-  readonly targets: Pick<Targets, 'trimMax' | 'watermarks' | 'storesSamples'>;
+  readonly targets: Pick<Targets, 'trimMax' | 'watermarks' | 'storesSamples' | 'deletedIndex'>;
   /** The ID of the main target in the log, or undefined if the target is local. */
   readonly sharedTarget: string | undefined;
   /** Allocates the buffer for an entry. */
@@ -77,6 +77,8 @@ const LEADER_CHANGE_REASONS = new Set<unknown>([
 const HEARD_EVERY = 8;
 /** The maximum number of hosts that one entry deletes. */
 const FORGET_HOSTS_MAX = 1_000;
+/** The hosts of one step of a series deletion. A local store rewrites only its unsealed history. */
+const STEP_HOSTS = { shared: 8, local: 32 };
 
 export class Leader {
   readonly submissions: Submissions;
@@ -192,6 +194,17 @@ export class Leader {
     await this.#logWatermarks(nowMs);
     await this.#trim(nowMs, shareBytes);
     await this.#forgetSilentHosts(nowMs);
+    await this.#continueDeletions();
+  }
+
+  /** A step follows when the targets have applied the previous one, so flushes continue between the steps. */
+  async #continueDeletions(): Promise<void> {
+    const { state, targets, sharedTarget } = this.#options;
+    const { hasWaiting, lastStepIndex } = state.seriesDeletions;
+    if (!hasWaiting || targets.deletedIndex < lastStepIndex) return;
+    await this.propose('deletion-step', {
+      hosts: STEP_HOSTS[sharedTarget === undefined ? 'local' : 'shared'],
+    });
   }
 
   #areSettingsDue(): boolean {

@@ -12,6 +12,7 @@ import type {
 } from '@ringwatch/metrics';
 import type { BlockHint, ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
 import type { StoreIdentity } from '@ringwatch/partition';
+import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
 import type { HostSeries, PageRange, SampleCounts, StoredPages } from '@ringwatch/samples';
 import type { SampleRollups } from '@ringwatch/samples/internal';
 
@@ -45,6 +46,8 @@ export interface LogPosition {
   /** The log's name. It changes when the log may have lost its tail, because indices are then reused. */
   readonly log: string;
   readonly index: number;
+  /** For a write: its data has no series that were deleted up to this index. Default: `index`. */
+  readonly maskedIndex?: number;
 }
 
 /** Returns the name under which targets know a log that may have lost its tail `ends` times. */
@@ -186,6 +189,12 @@ export interface StorageTarget {
    * reports from log positions before `deleted`, even if those arrive late.
    */
   forget(hostIds: readonly string[], deleted: LogPosition, to: StoreIdentity): Promise<void>;
+  /**
+   * Applies the step of a series deletion at the position `options.logged`, idempotently, and rejects as
+   * {@link write} does. A shared target then rejects the writes whose `maskedIndex` precedes the step.
+   * It carries no compatibility promise.
+   */
+  deleteSeries?(tombstones: readonly Tombstone[], options: TargetWrite): Promise<void>;
   identity(isFresh?: boolean): Promise<StoreIdentity>;
   point(hostId: string, timestamp: number): Promise<Report | undefined>;
   /** Reports with start <= timestamp < end (Unix seconds), at most `limit`. Other metrics may be left out. */
@@ -236,7 +245,7 @@ export interface FlushMark {
   readonly ends?: number;
   /** The reports after `believed` and up to this index have later copies in the log. Absent if none do. */
   readonly carried?: number;
-  /** The target has applied the host deletions up to this index. Default: `flushed`. */
+  /** The target has applied the deletions of hosts and series up to this index. Default: `flushed`. */
   readonly heard?: number;
 }
 
@@ -249,6 +258,11 @@ export interface History {
    * log, which were written before this time, in Unix seconds.
    */
   readonly inheritedUntil?: number;
+}
+
+/** Returns the index up to which a target has applied the steps of series deletions. */
+export function appliedIndexOf(mark: FlushMark | undefined): number {
+  return Math.min(mark?.flushed ?? 0, mark?.heard ?? Infinity);
 }
 
 export const HOUR_SECONDS = 3_600;

@@ -14,6 +14,8 @@
 import { checkIntegers, Fault } from '@ringwatch/kernel';
 import { DEFAULT_LIMITS, type Report, type Selection } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, type AppliedEntry, type HostRecord, type PartitionState } from '@ringwatch/partition';
+import type { DeleteSeries, Tombstone } from '@ringwatch/partition/internal/tombstones';
+import { checkDeletion } from './deletion/deletion-checks.ts';
 import { RollupMaker } from './flush/rollup-maker.ts';
 import { admit, admitSamples, FILL_MAX, logFull, paced } from './log/admission.ts';
 import { Feed } from './read/feed.ts';
@@ -26,7 +28,7 @@ import { HostRetention } from './host-retention.ts';
 import { Leader } from './leader.ts';
 import { LeaderClock } from './log/leader-clock.ts';
 import { LoggedSpans } from './log/logged-spans.ts';
-import type { History } from './ports.ts';
+import type { History, StorageTarget } from './ports.ts';
 import type { ReplicaOptions } from './replica-options.ts';
 import { scanSamples, type SamplePart, type SampleScan } from './read/sample-scan.ts';
 import type { SampleOutcome, SampleWrite } from './log/sample-submissions.ts';
@@ -64,6 +66,7 @@ export class Replica {
   readonly #summaries: SummaryMaker;
   readonly #rollupMaker: RollupMaker;
   readonly #listeners = new Set<(entry: RetainedEntry) => void>();
+  #hasStaleSummaries = false;
   #leader: Leader | undefined;
   /** Set by `stop`. Later submissions are rejected with this fault. */
   #stopFault: Fault | undefined;
@@ -100,6 +103,7 @@ export class Replica {
       nowMs: () => this.#certainMs,
       onWritten: (...written) => this.#summaries.written(...written),
       onSamplesWritten: (...written) => this.#rollupMaker.written(...written),
+      onSeriesDeleted: (...deleted) => this.#rebuildDerived(...deleted),
     });
     this.#summaries = new SummaryMaker({ clock, logger, state, retained: this.#retained, nowMs });
     const historiesOf = (hostId: string): readonly History[] => this.targets.historiesOf(hostId);
@@ -121,6 +125,8 @@ export class Replica {
       nowMs,
       allowsSampleRollups,
       awaitStores: () => this.awaitStores(),
+      isDeletingSeries: (hostId) =>
+        state.seriesDeletions.pendingTombstones(this.targets.deletedIndex, hostId).length > 0,
     });
     const isActive = (): boolean => this.isFlushing && !this.#stopFault && allowsSampleRollups();
     this.#rollupMaker = new RollupMaker({ ...options, logId: log.logId, historiesOf, isActive, nowMs });
@@ -263,6 +269,8 @@ export class Replica {
       this.#late.forget(hostId);
       this.refused.forget(hostId);
     }
+    if (applied.entry.kind === 'delete-series')
+      this.#late.delete(state.seriesDeletions.tombstonesAfter(index - 1));
     if (applied.entry.kind === 'trim') {
       this.#late.trim(state.firstIndex, index);
       this.#logged.trim(state.firstIndex);
@@ -378,10 +386,43 @@ export class Replica {
     return this.#leader.propose('forget', { hostIds: [hostId], by });
   }
 
+  /**
+   * Deletes series. They are hidden when it resolves with the log index, and removed later. The
+   * cluster version must allow it. For ringwatch's own packages: it carries no compatibility promise.
+   * @throws {Fault} as {@link checkDeletion}, or `unavailable` / `not_leader`. A retry is idempotent.
+   */
+  async deleteSeries(deletion: DeleteSeries): Promise<number> {
+    if (this.#leader === undefined) throw this.#stopFault ?? notLeader();
+    if (this.#options.target.deleteSeries === undefined)
+      throw new Fault('unimplemented', 'cannot delete series: the store does not support it');
+    const { seriesDeletions, firstIndex } = this.state;
+    checkDeletion(seriesDeletions, deletion, Math.min(firstIndex, this.targets.deletedIndex + 1));
+    return this.#leader.propose('delete-series', deletion);
+  }
+
+  /** True until all targets have applied all series deletions. */
+  get isDeletingSeries(): boolean {
+    return this.state.seriesDeletions.isPending(this.targets.deletedIndex);
+  }
+
+  /** Schedules the rollups that a step has removed. Summaries wait for the last step. */
+  #rebuildDerived(target: StorageTarget, tombstones: readonly Tombstone[]): void {
+    for (const { origin, hostIds = [] } of tombstones) {
+      this.#hasStaleSummaries ||= origin === 'reported';
+      const hosts =
+        origin === 'imported' ? hostIds.flatMap((hostId) => this.state.hosts.get(hostId) ?? []) : [];
+      for (const host of hosts) this.#rollupMaker.written(target, host, 0);
+    }
+  }
+
   /** Runs periodic maintenance; call it every second. `shareBytes` is the partition's share of the log. */
   async maintain(shareBytes: number): Promise<void> {
     this.targets.shareBytes = shareBytes;
     if (!this.targets.isShared) this.#retained.uncacheFlushed(this.targets.flushed, this.nowMs);
+    if (this.#hasStaleSummaries && !this.isDeletingSeries) {
+      this.#hasStaleSummaries = false;
+      this.#summaries.reset();
+    }
     if (this.isFlushing) void this.#summaries.look(this.targets.written);
     void this.#rollupMaker.run();
     await this.#leader?.maintain(shareBytes);

@@ -24,7 +24,7 @@ export {
   roundSums,
   type Rollup,
 } from './rollups/rollup.ts';
-export { RollupPage } from './rollups/rollup-page.ts';
+export { RollupPage, RollupPageWriter } from './rollups/rollup-page.ts';
 export { checkRollupKey, isPageRecord, pageOfRecord, recordOfPage } from './rollups/rollup-records.ts';
 export { RollupStore, type SampleRollups } from './rollups/rollup-store.ts';
 export { pagesByDay, RollupDay } from './rollups/rollup-day.ts';

@@ -2,6 +2,7 @@
 import { copyFile, link, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
+  addTombstones,
   createBlockName,
   createLostBlock,
   FolderBucket,
@@ -11,6 +12,7 @@ import {
   type ByteRange,
   type JobResult,
   type LiveBlock,
+  type Tombstone,
 } from '@ringwatch/history-blocks';
 import { Fault } from '@ringwatch/kernel';
 import type { SealedHistory } from './sealed-history.ts';
@@ -28,6 +30,8 @@ export interface BlockImport {
   readonly hostIds: readonly string[];
   /** Whether the host's history is still wanted. It is called just before the block is listed. */
   readonly accepts: (hostId: string) => boolean;
+  /** The series deletions that the source may not have applied. It is called like `accepts`. */
+  readonly deletions?: () => readonly Tombstone[];
   readonly signal: AbortSignal;
 }
 
@@ -57,7 +61,7 @@ export class BlockTransfer {
   }
 
   /** Stores a block under a new name. A corrupt block is listed as corrupt, and keeps its intact parts. */
-  async import({ block, content, hostIds, accepts, signal }: BlockImport): Promise<void> {
+  async import({ block, content, hostIds, accepts, deletions, signal }: BlockImport): Promise<void> {
     const { history } = this;
     const name = createBlockName(block);
     history.arriving.add(name);
@@ -69,10 +73,10 @@ export class BlockTransfer {
       const tombstones = deleted.length === 0 ? copy.tombstones : [...copy.tombstones, { hostIds: deleted }];
       const isRolledUp =
         copy.isRolledUp && !history.blocksOf(copy.partition).some((own) => overlap(own, copy));
+      const blocks = addTombstones([{ ...copy, tombstones, isRolledUp }], deletions?.() ?? []);
       // Each attempt to repair a block from a source with the same fault would add another corrupt copy.
       if (signal.aborted || this.has(copy)) await history.reader.bucket.delete(name);
-      else
-        await history.commit(copy.partition, { kind: 'add', blocks: [{ ...copy, tombstones, isRolledUp }] });
+      else await history.commit(copy.partition, { kind: 'add', blocks });
       signal.throwIfAborted();
     } finally {
       history.arriving.delete(name);

@@ -64,6 +64,11 @@ export class SealedHistory {
     return this.#listed.flatMap((blocks) => blocks.filter(({ resolution }) => resolution === 'raw'));
   }
 
+  /** The blocks that have left the catalogue, and whose objects still exist. */
+  get retiredCount(): number {
+    return this.#retiredAt.size;
+  }
+
   partitionOf(hostId: string): number {
     return xxh32(hostId) % this.partitions.length;
   }

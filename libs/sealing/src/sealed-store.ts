@@ -7,6 +7,7 @@ import {
   type BlockView,
   type Bucket,
   type BucketAddress,
+  type LiveBlock,
 } from '@ringwatch/history-blocks';
 import { Semaphore, type Fault } from '@ringwatch/kernel';
 import type { EmbeddedStore } from '@ringwatch/metrics-store';
@@ -131,7 +132,11 @@ export class SealedStore {
     const { history } = this;
     const { partition } = scope;
     const reports: TargetScope['reports'] = { range: (...request) => target.range(...request) };
-    const windows = targetOf({ store: this.options.store, slots }, { ...scope, reports }) as PackedTarget;
+    const deleteSealed: TargetScope['deleteSealed'] = (...deletion) => history.delete(partition, ...deletion);
+    const windows = targetOf(
+      { store: this.options.store, slots },
+      { ...scope, reports, deleteSealed },
+    ) as PackedTarget;
     const viewBlocks = (): BlockView => ({
       bucket: this.address,
       blocks: history.blocksOf(partition),
@@ -146,6 +151,20 @@ export class SealedStore {
   /** Makes the next pass verify the data that a read has found corrupt. */
   suspect(finding: string): void {
     this.#maintenance.suspect(finding);
+  }
+
+  /** The readable blocks that still have deleted rows. */
+  get tombstonedBlocks(): LiveBlock[] {
+    const blocks = this.history.partitions.flatMap((partition) => this.history.blocksOf(partition));
+    return blocks.filter(({ tombstones, corruption }) => tombstones.length > 0 && corruption === undefined);
+  }
+
+  /** Rewrites those blocks without the usual delay. @returns the number of files with deleted rows. */
+  rewriteDeleted(): number {
+    const { tombstonedBlocks } = this;
+    const count = tombstonedBlocks.length + this.history.retiredCount;
+    if (count > 0) this.#maintenance.hasten(tombstonedBlocks);
+    return count;
   }
 
   /** Returns the hosts that have imported series in the partition's readable blocks. */

@@ -1,15 +1,15 @@
 /**
  * A real store against a map of all accepted data. At every write or deletion of an object, the process may
- * crash, the disk may fill, and a late write, a host deletion or a read may intervene.
+ * crash, the disk may fill, and a late write, a deletion of a host or of series, or a read may intervene.
  */
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { FolderBucket, type Bucket } from '@ringwatch/history-blocks';
+import { FolderBucket, type Bucket, type Tombstone } from '@ringwatch/history-blocks';
 import { Fault, Semaphore } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { systemClock } from '@ringwatch/kernel/system';
-import { MetricSelection, packValues, schemaOf, type Report } from '@ringwatch/metrics';
+import { MetricSelection, packValues, schemaOf, STATS, valueAt, type Report } from '@ringwatch/metrics';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
 import { mergeSeries, readPage, type StoredPage } from '@ringwatch/samples';
 import { mergeRollups, RollupPage } from '@ringwatch/samples/internal';
@@ -25,6 +25,9 @@ const RETENTION = 96 * HOUR;
 const ORIGIN = 1_700_006_400;
 const HOSTS = ['a', 'b', 'c'];
 
+// oxlint-disable-next-line typescript/unbound-method
+const deleteFromBlocks = SealedHistory.prototype.delete;
+
 vi.setConfig({ testTimeout: 600_000 });
 afterEach(() => void vi.restoreAllMocks());
 
@@ -38,8 +41,10 @@ class Model {
   target!: ReturnType<SealedStore['targetOf']>;
   /** By host and timestamp. Each report has a sample with its time and its first value. */
   readonly hosts = new Map(HOSTS.map((hostId) => [hostId, new Map<number, Report>()]));
+  /** As `hosts`, for a second imported series, which is deleted on its own. */
+  readonly extras = new Map(HOSTS.map((hostId) => [hostId, new Map<number, Report>()]));
   /** A failed deletion is repeated before the host is used again, as the flusher does. */
-  readonly deleting = new Set<string>();
+  readonly deleting = new Map<string, () => Promise<void>>();
   /** A pass swallows the errors of the steps that run within it. */
   readonly failures: unknown[] = [];
   readonly random: SeededRandom;
@@ -95,18 +100,55 @@ class Model {
     expect(outcomes.map((outcome) => outcome === 'written')).toEqual(
       reports.map(({ timestamp }) => !stored.has(timestamp)),
     );
-    await this.target.writeSamples(
-      [{ hostId, series: [{ key: 'queue', ...samplesOf(reports), stale: undefined }] }],
-      options,
-    );
-    for (const report of reports) if (!stored.has(report.timestamp)) stored.set(report.timestamp, report);
+    const series = this.#seriesOf(hostId).map(([key]) => ({ key, ...samplesOf(reports), stale: undefined }));
+    await this.target.writeSamples([{ hostId, series }], options);
+    for (const [, known] of this.#seriesOf(hostId))
+      for (const report of reports) if (!known.has(report.timestamp)) known.set(report.timestamp, report);
   }
 
   async delete(hostId = HOSTS[this.below(HOSTS.length)] as string) {
-    this.deleting.add(hostId);
-    this.hosts.get(hostId)?.clear();
-    const [outcome] = await Promise.allSettled([this.target.forget([hostId])]);
+    for (const [, known] of this.#seriesOf(hostId)) known.clear();
+    await this.#attempt(hostId, () => this.target.forget([hostId]));
+  }
+
+  /** Deletes either whole reports and `queue`, or `sent_total` and `extra`. Old ranges are whole hours. */
+  async deleteSeries(hostId = HOSTS[this.below(HOSTS.length)] as string) {
+    if (this.deleting.has(hostId)) return;
+    const isOld = this.below(4) === 0;
+    const start = this.now - (isOld ? HOUR * this.below(150) : 900 * this.below(120) - 60.25 * this.below(3));
+    const end = start + HOUR * (1 + this.below(12));
+    const isWhole = this.below(2) === 0;
+    const range = { hostIds: [hostId], startMs: start * 1_000, endMs: end * 1_000 - 1 };
+    const select = (value: string) => ({ selectors: [[{ name: '__name__', type: '=' as const, value }]] });
+    const tombstones: Tombstone[] = [
+      { ...range, origin: 'reported', ...(!isWhole && select('sent_total')) },
+      { ...range, origin: 'imported', ...select(isWhole ? 'queue' : 'extra') },
+    ];
+    const stored = this.hosts.get(hostId) as Map<number, Report>;
+    const removed = isWhole ? stored : (this.extras.get(hostId) as Map<number, Report>);
+    const isCovered = (timestamp: number) => timestamp >= start && timestamp < end;
+    for (const timestamp of removed.keys()) if (isCovered(timestamp)) removed.delete(timestamp);
+    for (const [timestamp, report] of stored)
+      if (isCovered(timestamp)) stored.set(timestamp, without(report, 'sent_total'));
+    const options = { retentionMs: () => RETENTION * 1_000 };
+    await this.#attempt(hostId, async () => this.target.deleteSeries?.(tombstones, options));
+  }
+
+  async #attempt(hostId: string, deletion: () => Promise<void>) {
+    this.deleting.set(hostId, deletion);
+    const [outcome] = await Promise.allSettled([deletion()]);
     if (outcome.status === 'fulfilled') this.deleting.delete(hostId);
+  }
+
+  #seriesOf(hostId: string) {
+    const series = { extra: this.extras.get(hostId), queue: this.hosts.get(hostId) };
+    return Object.entries(series) as [string, Map<number, Report>][];
+  }
+
+  #unexpired(stored: Map<number, Report>) {
+    return [...stored.values()]
+      .filter(({ timestamp }) => timestamp > this.now - RETENTION)
+      .sort((a, b) => a.timestamp - b.timestamp);
   }
 
   async maintain() {
@@ -116,21 +158,23 @@ class Model {
       await this.store.close();
       await this.open();
     }
-    for (const hostId of this.deleting) await this.delete(hostId);
+    for (const [hostId, deletion] of this.deleting) await this.#attempt(hostId, deletion);
   }
 
   async check() {
     for (const [hostId, stored] of this.hosts) {
       if (this.deleting.has(hostId)) continue;
-      const kept = [...stored.values()]
-        .filter(({ timestamp }) => timestamp > this.now - RETENTION)
-        .sort((a, b) => a.timestamp - b.timestamp);
       const { reports, unreadable } = await this.target.range(hostId, 0, Infinity, Infinity);
-      expect([unreadable, reports.map(describe)]).toEqual([[], kept.map(describe)]);
+      expect([unreadable, reports.map(describe)]).toEqual([[], this.#unexpired(stored).map(describe)]);
       const parts = (await readPages(this.target, hostId)).flatMap((page) =>
         readPage(page, undefined, this.now * 1_000),
       );
-      expect(parts.length === 0 ? samplesOf([]) : mergeSeries(parts)).toMatchObject(samplesOf(kept));
+      for (const [key, known] of this.#seriesOf(hostId)) {
+        const own = parts.filter((part) => part.key === key);
+        expect(own.length === 0 ? samplesOf([]) : mergeSeries(own)).toMatchObject(
+          samplesOf(this.#unexpired(known)),
+        );
+      }
     }
   }
 
@@ -144,12 +188,19 @@ class Model {
         new MetricSelection([]),
       );
       expect(sum(hours.map(({ reports }) => reports))).toBe(stored.size);
-      const pages = await readPages(this.target.sampleRollups, hostId);
-      const rollups = mergeRollups(
-        pages.flatMap(({ bytes }) => new RollupPage(bytes).rollupsOf(0)),
-        [],
+      const counts = hours.map(({ schema, stats }) => stats[schema.keys.indexOf('sent_total') * STATS] ?? 0);
+      expect(sum(counts)).toBe(
+        [...stored.values()].filter(({ schema }) => schema.keys.includes('sent_total')).length,
       );
-      expect(sum(rollups.map((rollup) => rollup.sum))).toBe(sum(samplesOf([...stored.values()]).values));
+      const pages = await readPages(this.target.sampleRollups, hostId);
+      for (const [key, known] of this.#seriesOf(hostId)) {
+        const own = pages.filter(({ schema }) => schema.keys.includes(key));
+        const parts = own.flatMap(({ bytes, schema }) =>
+          new RollupPage(bytes).rollupsOf(schema.keys.indexOf(key)),
+        );
+        const total = sum(mergeRollups(parts, []).map((rollup) => rollup.sum));
+        expect(total).toBe(sum(samplesOf([...known.values()]).values));
+      }
     }
     const files = (await readdir(join(this.folder, 'blocks/0'))).filter((name) => name.includes('.block'));
     expect(files.map((name) => `0/${name}`).sort()).toEqual(
@@ -193,12 +244,19 @@ class Model {
   /** A deletion would wait for the write of the catalogue. */
   #intervene(event: number, mayDelete: boolean) {
     if (event < 6 && mayDelete) return this.delete();
+    if (event < 9 && mayDelete) return this.deleteSeries();
     return event < 15 ? this.write(6) : this.check();
   }
 }
 
 function sum(values: Iterable<number>) {
   return [...values].reduce((total, value) => total + value, 0);
+}
+
+function without(report: Report, deleted: string): Report {
+  const keys = report.schema.keys.filter((key) => key !== deleted);
+  const values = packValues(keys.map((key) => valueAt(report, report.schema.keys.indexOf(key))));
+  return { ...report, schema: schemaOf(keys), values };
 }
 
 function describe({ timestamp, intervalMs, labels, schema, values }: Report) {
@@ -230,6 +288,7 @@ async function runModel(seed: number) {
     for (let step = 0; step < 24; step++) {
       model.now += HOUR * (1 + model.below(9));
       await model.write(20);
+      if (model.below(2) === 0) await model.deleteSeries();
       // The first passes convert a backlog.
       for (let pass = 0; pass < (step < 4 ? 0 : 3); pass++) await model.maintain();
       await model.check();
@@ -259,6 +318,27 @@ test.each(
       vi.spyOn(EmbeddedWindows.prototype, 'isUnchanged').mockReturnValue(true),
     'a deletion does not void a seal': () =>
       vi.spyOn(SealedHistory.prototype, 'watchDeletions').mockReturnValue(() => false),
+    'a deletion of series skips the blocks': () =>
+      vi.spyOn(SealedHistory.prototype, 'delete').mockImplementation(function (this: SealedHistory, ...call) {
+        const [partition, tombstones, deleteWindows] = call;
+        return deleteFromBlocks.call(
+          this,
+          partition,
+          tombstones.filter(({ origin }) => !origin),
+          deleteWindows,
+        );
+      }),
+    'a deletion of series skips the windows': () =>
+      vi.spyOn(SealedHistory.prototype, 'delete').mockImplementation(function (this: SealedHistory, ...call) {
+        const [partition, tombstones, deleteWindows] = call;
+        const isOfSeries = tombstones.some(({ origin }) => origin);
+        return deleteFromBlocks.call(
+          this,
+          partition,
+          tombstones,
+          isOfSeries ? async () => {} : deleteWindows,
+        );
+      }),
     'no block expires': () => vi.spyOn(Compactor.prototype, 'expire').mockResolvedValue(),
     'the leftovers of a crash stay': () =>
       vi.spyOn(SealedHistory.prototype, 'deleteUnlisted').mockResolvedValue(),

@@ -37,6 +37,25 @@ const forget = fc.record({
   deleted: position,
 });
 
+const deleteSeries = fc.record({
+  kind: fc.constant('deleteSeries' as const),
+  tombstone: fc.record(
+    {
+      hostIds: fc.subarray(HOSTS, { minLength: 1 }),
+      origin: fc.constant('reported' as const),
+      selectors: fc.constant([[{ name: '__name__', type: '=' as const, value: 'x' }]]),
+      startMs: fc.nat(4).map((at) => (NOW + at) * 1_000),
+    },
+    { requiredKeys: ['hostIds', 'origin', 'startMs'] },
+  ),
+  logged: position,
+});
+
+function toFenced(error: Error) {
+  if (!error.message.includes('FENCED')) throw error;
+  return 'fenced';
+}
+
 const server = testServer('redis');
 const url = server.available ? server.url : '';
 
@@ -55,7 +74,7 @@ describe.runIf(server.available)('the simulated store and Redis', () => {
   test.each(['raw', 'packed'])('return and store the same data: %s', { timeout: 60_000 }, async (layout) => {
     const store = layout === 'raw' ? raw : packed;
     const alike = fc.asyncProperty(
-      fc.array(fc.oneof({ weight: 3, arbitrary: write }, forget)),
+      fc.array(fc.oneof({ weight: 3, arbitrary: write }, forget, deleteSeries)),
       async (calls) => {
         await redis.del('none', ...(await redis.keys(`${prefix}:*`)));
         const time = new VirtualTime();
@@ -82,10 +101,19 @@ describe.runIf(server.available)('the simulated store and Redis', () => {
             await store.forget(call.hostIds, call.deleted);
             continue;
           }
-          const reports = call.reports.map(({ host, at, x }) => reportOf(host, NOW + at, { x }));
           const options = { retentionMs: () => RETENTION_MS, nowMs: NOW * 1_000, logged: call.logged };
-          const expected = await settle(simulated.write(reports, options));
-          expect(await store.write(reports, options)).toEqual(expected);
+          if (call.kind === 'deleteSeries') {
+            await settle(simulated.deleteSeries!([call.tombstone], options));
+            await store.deleteSeries({ tombstones: [call.tombstone], options, invalidate: async () => {} });
+            continue;
+          }
+          for (const hostId of HOSTS) {
+            // A fenced host fails the whole write, and leaves the outcome for other hosts open.
+            const own = call.reports.filter(({ host }) => host === hostId);
+            const reports = own.map(({ at, x }) => reportOf(hostId, NOW + at, { x }));
+            const expected = await settle(simulated.write(reports, options)).catch(toFenced);
+            expect(await store.write(reports, options).catch(toFenced)).toEqual(expected);
+          }
         }
         for (const host of HOSTS) {
           const [expected, found] = [

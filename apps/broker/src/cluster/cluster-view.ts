@@ -14,6 +14,9 @@ import type { ReadPath } from '../query/read-path.ts';
 
 const DELETIONS_TIMEOUT_MS = 30_000;
 
+/** The other fields depend on the kind. */
+export type DeletionRecord = Pick<DeletedHost, 'by' | 'timeMs'> & { readonly kind: string };
+
 /** This broker's view of the cluster. */
 export class ClusterView {
   constructor(
@@ -35,10 +38,10 @@ export class ClusterView {
   }
 
   /**
-   * The audit records of deleted hosts, from all partitions.
+   * The audit records of deleted hosts and series, from all partitions.
    * @throws {Fault} `unavailable` if a partition has no reachable replica.
    */
-  async readDeletions(): Promise<DeletedHost[]> {
+  async readDeletions(): Promise<DeletionRecord[]> {
     const [request, signal] = [
       { needsDeletions: true, allowsStale: true },
       AbortSignal.timeout(DELETIONS_TIMEOUT_MS),
@@ -50,7 +53,14 @@ export class ClusterView {
       request,
     );
     checkReachable(gaps);
-    return statuses.flatMap(({ deletions = [] }) => deletions);
+    const hosts = statuses.flatMap(({ deletions = [] }) => deletions);
+    const series = new Map(
+      statuses.flatMap(({ seriesDeletions = [] }) => seriesDeletions).map((one) => [one.id, one]),
+    );
+    return [
+      ...hosts.map((one) => ({ kind: 'delete-host', ...one })),
+      ...Array.from(series.values(), (one) => ({ kind: 'delete-series', ...one })),
+    ];
   }
 
   /** It waits for no other broker. The partitions of other brokers have their last known status. */

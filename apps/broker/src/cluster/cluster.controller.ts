@@ -10,13 +10,12 @@ import {
 import { ClusterLoads, ControlGroup, sizePlan, type SizedPlan } from '@ringwatch/cluster-node';
 import type { Cluster } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
-import type { DeletedHost } from '@ringwatch/partition';
 import { Clients } from '@ringwatch/service';
 import { Route } from '@ringwatch/service/internal/nest';
 import { z } from 'zod';
 import { changesAnswer, clusterAnswer, planAnswer } from '../rest-schemas.ts';
 import { clusterQuery, joinQuery, leaveQuery, weightPath } from './cluster-schemas.ts';
-import { ClusterView } from './cluster-view.ts';
+import { ClusterView, type DeletionRecord } from './cluster-view.ts';
 
 /** Three missed heartbeats: brokers exchange one per second. */
 const SILENT_MS = 3_000;
@@ -79,8 +78,8 @@ export class ClusterController {
     summary: 'Lists the changes that authenticated clients requested, newest first',
     response: changesAnswer,
   })
-  async changes(): Promise<readonly (NamedChange | DeletedHost)[]> {
-    const deletions = (await this.view.readDeletions()).map((one) => ({ kind: 'delete-host', ...one }));
+  async changes(): Promise<readonly (NamedChange | DeletionRecord)[]> {
+    const deletions = await this.view.readDeletions();
     return [...this.control.state.changes, ...deletions].sort((a, b) => b.timeMs - a.timeMs);
   }
 

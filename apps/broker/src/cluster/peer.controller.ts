@@ -7,6 +7,8 @@ import type {
   DeleteHostRequest,
   DescribeHostReply,
   DescribeHostRequest,
+  ForwardDeletionReply,
+  ForwardDeletionRequest,
   ForwardSamplesReply,
   ForwardSamplesRequest,
   GetLeadershipReply,
@@ -43,6 +45,11 @@ export class PeerController {
   @GrpcMethod('PeerService', 'DeleteHost')
   deleteHost({ hostId, by = '' }: DeleteHostRequest): Promise<DeleteHostReply> {
     return this.partitions.writes.local.deleteHost(hostId, by);
+  }
+
+  @GrpcMethod('PeerService', 'ForwardDeletion')
+  async forwardDeletion({ partition, json }: ForwardDeletionRequest): Promise<ForwardDeletionReply> {
+    return { index: await this.partitions.writes.local.deleteSeries(partition, JSON.parse(json)) };
   }
 
   @GrpcMethod('PeerService', 'GetRollups')

@@ -4,6 +4,7 @@ import { Partitions, type ControlGroup } from '@ringwatch/cluster-node';
 import {
   countLive,
   createIngest,
+  DropRules,
   FairIngest,
   HaFilter,
   HaPairs,
@@ -13,6 +14,7 @@ import {
   SystemIngest,
 } from '@ringwatch/ingest';
 import type { Clock } from '@ringwatch/kernel';
+import { targetLabels } from '@ringwatch/query';
 import { SeriesBudget } from '@ringwatch/replica/internal';
 import { publishLimitUses, type ServiceProcess } from '@ringwatch/service';
 import type { SettingsHolder } from '../settings.ts';
@@ -24,7 +26,7 @@ import { OTLP_BYTES_MAX, OtlpController } from './otlp.controller.ts';
 import { RemoteWriteController } from './remote-write.controller.ts';
 import { ReportsController } from './reports.controller.ts';
 import { RoutingController } from './routing.controller.ts';
-import { sampleCounter } from './sample-metrics.ts';
+import { dropCounter, sampleCounter } from './sample-metrics.ts';
 import { SelfReportController } from './self-report.controller.ts';
 import { publishHaPairs, publishSenders } from './sender-metrics.ts';
 
@@ -49,6 +51,12 @@ export class IngestModule {
     publishSenders(process.metrics, partitions.seriesBudget, drops);
     const { ingest, limits } = createIngest({
       drops,
+      dropRules: new DropRules({
+        selectors: () => settings.dropSeries,
+        targetLabels,
+        onDropped: dropCounter(process.metrics),
+        logger: process.logger,
+      }),
       partitions,
       settings,
       clock,

@@ -57,3 +57,14 @@ export function sampleCounter(metrics: Metrics): (result: SampleResult, request:
     for (const [kind, count] of Object.entries(request.unsupported)) unsupported.inc({ kind }, count);
   };
 }
+
+/** Registers the counter of the drop rules. @returns a function that counts dropped samples. */
+export function dropCounter(metrics: Metrics): (origin: 'imported' | 'reported', count: number) => void {
+  const dropped = metrics.counter(
+    'ringwatch_samples_dropped_by_rule_total',
+    'Samples of imported series and values of reports that the setting dropSeries has discarded',
+    ['origin'],
+  );
+  for (const origin of ['imported', 'reported']) dropped.inc({ origin }, 0);
+  return (origin, count) => dropped.inc({ origin }, count);
+}

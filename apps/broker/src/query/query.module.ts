@@ -1,6 +1,7 @@
 import { Module, type DynamicModule } from '@nestjs/common';
-import type { Partitions } from '@ringwatch/cluster-node';
+import { SeriesAdmin, type Partitions } from '@ringwatch/cluster-node';
 import { Monitor } from '@ringwatch/query';
+import { DeletionController } from './deletion.controller.ts';
 import { HostAdmin } from './host-admin.ts';
 import { HostsController } from './hosts.controller.ts';
 import { MonitorController, SUBSCRIPTION_SOURCE } from './monitor.controller.ts';
@@ -11,24 +12,35 @@ import { StreamController } from './stream.controller.ts';
 export interface QueryParts {
   readonly partitions: Partitions;
   readonly readPath: ReadPath;
+  readonly seriesAdmin: SeriesAdmin;
   /** Returns the port of the HTTP listener, or 0 before it listens. */
   readonly httpPort: () => number;
 }
 
-/** Serves typed queries, PromQL, subscriptions and host administration. */
+/** Serves typed queries, PromQL, subscriptions and the deletion of hosts and series. */
 @Module({})
 export class QueryModule {
   /** @param ingest the ingest module, whose limit usage `GetClientUses` returns. */
-  static of({ partitions, readPath, httpPort }: QueryParts, ingest: DynamicModule): DynamicModule {
+  static of(
+    { partitions, readPath, seriesAdmin, httpPort }: QueryParts,
+    ingest: DynamicModule,
+  ): DynamicModule {
     return {
       module: QueryModule,
       imports: [ingest],
-      controllers: [HostsController, MonitorController, QueryController, StreamController],
+      controllers: [
+        DeletionController,
+        HostsController,
+        MonitorController,
+        QueryController,
+        StreamController,
+      ],
       providers: [
         { provide: SUBSCRIPTION_SOURCE, useValue: { ...readPath.feeds, httpPort } },
         { provide: ReadPath, useValue: readPath },
         { provide: Monitor, useValue: readPath.monitor },
         { provide: HostAdmin, useValue: new HostAdmin(partitions) },
+        { provide: SeriesAdmin, useValue: seriesAdmin },
       ],
     };
   }

@@ -16,6 +16,11 @@ export function publishBlocks(sealed: SealedStore | undefined, metrics: Metrics)
     ({ backlogSeconds }) => backlogSeconds,
   );
   gauge(
+    'ringwatch_history_blocks_with_tombstones',
+    'History blocks that have deleted data, and wait for their rewrite',
+    ({ tombstonedBlocks }) => tombstonedBlocks.length,
+  );
+  gauge(
     'ringwatch_sealing_failing',
     '1 while history blocks cannot be written, merged or deleted',
     ({ problem }) => Number(problem !== undefined),

@@ -1,5 +1,4 @@
 /** `ringwatch hosts`: lists, filters and deletes hosts. */
-import { createInterface } from 'node:readline';
 import {
   asLines,
   EXIT,
@@ -14,6 +13,7 @@ import { parseDuration } from '@ringwatch/promql';
 import { InvalidArgumentError, type Command } from 'commander';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
+import { confirmDeletion } from '../confirm.ts';
 import { appendTo, gatewayOf, gatewayOption, type GatewayFlags } from '../query/gateway-flag.ts';
 import { deleteHost, getHost, listHosts, type Host, type HostFilter } from './hosts-api.ts';
 
@@ -118,12 +118,7 @@ async function confirm(ids: readonly string[]): Promise<void> {
   pauseProgress();
   const rest = ids.length > PROMPT_HOSTS_MAX ? [`and ${ids.length - PROMPT_HOSTS_MAX} more`] : [];
   process.stderr.write(asLines([...ids.slice(0, PROMPT_HOSTS_MAX), ...rest]));
-  process.stderr.write(`Delete ${count} with all reports? This cannot be undone. [y/N] `);
-  const input = createInterface({ input: process.stdin });
-  const answer = await input[Symbol.asyncIterator]().next();
-  input.close();
-  if (answer.done === true || !/^y(es)?$/i.test(answer.value.trim()))
-    throw new Failure('nothing was deleted');
+  await confirmDeletion(`Delete ${count} with all reports?`);
 }
 
 /** Stops at the first error, and returns it with the ids that were deleted before it. */

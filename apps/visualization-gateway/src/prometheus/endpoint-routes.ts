@@ -57,6 +57,34 @@ export function endpointRoutes(method: 'get' | 'post'): RouteDeclaration[] {
   return Object.entries(ENDPOINTS).map(([path, endpoint]) => routeOf(method, path, endpoint));
 }
 
+interface AdminOperation extends Pick<RouteDeclaration, 'id' | 'summary' | 'response'> {
+  readonly name: string;
+  /** True if the route takes selectors and a range. */
+  readonly hasSelection?: boolean;
+}
+
+/** Declares `admin/tsdb/NAME`. Its parameters are in the URL or in a form. */
+export function adminRoute(
+  method: 'post' | 'put',
+  { name, id, hasSelection = false, ...operation }: AdminOperation,
+): RouteDeclaration {
+  const schema = z.object({
+    'match[]': PARAMETERS['match[]'].optional(),
+    start: PARAMETERS.start.optional(),
+    end: PARAMETERS.end.optional(),
+  });
+  const shared = {
+    ...operation,
+    right: 'operate',
+    ...(hasSelection && { query: schema, accepts: { [FORM_TYPE]: { schema } } }),
+    failure: { description: 'An error', content: { [JSON_TYPE]: { schema: failure } } },
+    validate: 'in-handler',
+  } as const;
+  const path = `admin/tsdb/${name}`;
+  if (method === 'post') return { ...shared, post: path, id: `prometheus${id}` };
+  return { ...shared, put: path, id: `prometheus${id}Put` };
+}
+
 function routeOf(method: 'get' | 'post', path: string, endpoint: Endpoint): RouteDeclaration & Batchable {
   const { operationId, summary, required = [], optional = [] } = endpoint;
   const schema = z.object({

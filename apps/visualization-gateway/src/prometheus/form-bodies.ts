@@ -9,7 +9,7 @@ const FORM_BYTES_MAX = 1024 * 1024;
 
 export function useFormBodies(fastify: FastifyInstance): void {
   fastify.addHook('onRoute', (route) => {
-    if (route.method !== 'POST' || !route.url.startsWith(API_PREFIX)) return;
+    if ((route.method !== 'POST' && route.method !== 'PUT') || !route.url.startsWith(API_PREFIX)) return;
     route.bodyLimit = FORM_BYTES_MAX;
     route.onRequest = checkContentType;
   });

@@ -93,6 +93,36 @@ test.each([1, 2, 4, 6, 7])(
   },
 );
 
+test.each([1, 2, 3, 4, 5, 6])(
+  'a deletion of series at request %i covers the copy, and spares later data',
+  async (at) => {
+    const source = await addSealed('source');
+    const recent = Math.floor(Date.now() / 1_000) - 60;
+    bench.log.push({ reports: [loadReport('a', recent), loadReport('a', recent + 10)] });
+    await source.flush();
+    const target = await addTarget();
+    let requests = 0;
+    bench.onRequest = async (request) => {
+      if (source.flusher.flushed < request.flushedIndex) await source.flush();
+      if (++requests !== at) return request;
+      const series = [{ hostIds: ['a'], origin: 'reported' } as const];
+      bench.log.push(
+        { step: { startMs: (DAY + 1) * 1_000, endMs: recent * 1_000, series } },
+        { reports: [loadReport('a', DAY + 1_000, -1)] },
+      );
+      await target.flush();
+      return request;
+    };
+    target.start();
+    await until(() => target.isComplete);
+    expect(await target.reportsOf('a')).toEqual([
+      loadReport('a', DAY, 0),
+      loadReport('a', DAY + 1_000, -1),
+      loadReport('a', recent + 10),
+    ]);
+  },
+);
+
 test('a target without blocks stops, and does not count as complete', async () => {
   await addSealed('source');
   bench.hasBlocks = false;

@@ -3,7 +3,7 @@
  * because a window that the source has removed meanwhile is then in a listed block.
  */
 import type { HistoryPage, HistoryRequest } from '@ringwatch/contracts';
-import { parseBlockName, createBlockName, type LiveBlock } from '@ringwatch/history-blocks';
+import { parseBlockName, createBlockName, type LiveBlock, type Tombstone } from '@ringwatch/history-blocks';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { pace } from './copy-pace.ts';
 import { RANGE_BYTES_MAX, type BlockListing } from './history-source.ts';
@@ -14,6 +14,8 @@ const RANGE_BYTES_MIN = 4 * 1024;
 
 export interface BlockCopyOptions extends CopyTarget {
   readonly request: (block: HistoryRequest['block']) => Promise<HistoryPage>;
+  /** The source has flushed its log up to this index. */
+  readonly flushedIndex: number;
   readonly onCopied: (bytes: number) => void;
 }
 
@@ -38,6 +40,9 @@ async function copyListed(options: BlockCopyOptions, listing: BlockListing): Pro
   const hostIds = [...incarnations.keys()];
   const accepts = (hostId: string): boolean =>
     incarnations.has(hostId) && storedIncarnation(replica, hostId) === incarnations.get(hostId);
+  // All data after these steps is in this replica's own log.
+  const deletions = (): Tombstone[] =>
+    [...replica.state.seriesDeletions.stepsBetween(options.flushedIndex, Infinity).values()].flat();
   // A raw block may expire as soon as it arrives, so the rollups go first.
   for (const block of listing.blocks.toSorted((a, b) => a.resolution.localeCompare(b.resolution))) {
     if (sealed === undefined)
@@ -50,7 +55,14 @@ async function copyListed(options: BlockCopyOptions, listing: BlockListing): Pro
     // A crash between the import and the second call must leave no outdated summary.
     if (isRaw) await invalidate(options, block);
     await store.checkRoom(block.bytes, isRaw && isMove());
-    await sealed.transfer.import({ block, content: fetchBlock(options, block), hostIds, accepts, signal });
+    await sealed.transfer.import({
+      block,
+      content: fetchBlock(options, block),
+      hostIds,
+      accepts,
+      deletions,
+      signal,
+    });
     if (isRaw) await invalidate(options, block);
   }
 }

@@ -11,6 +11,7 @@ import { summaryOf, type Report, type Summary } from '@ringwatch/metrics';
 import { EmbeddedStore, type EmbeddedStoreOptions } from '@ringwatch/metrics-store';
 import { EmbeddedPartitions, targetOf } from '@ringwatch/metrics-store/internal';
 import { PartitionState, type HostRecord } from '@ringwatch/partition';
+import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
 import { SealedStore } from '@ringwatch/sealing';
 import { HistoryMover, type HistoryMoverOptions } from './history-mover.ts';
 import { framesOf } from './history-rpc.ts';
@@ -21,7 +22,11 @@ export const RETENTION_MS = 30 * 86_400_000;
 /** The start of a day in the past, in Unix seconds. */
 export const DAY = Math.floor(systemClock.nowMs() / 86_400_000 - 3) * 86_400;
 
-export type Entry = { readonly reports: readonly Report[] } | { readonly deleted: string };
+/** `step` is a deletion of series, together with its only step. */
+export type Entry =
+  | { readonly reports: readonly Report[] }
+  | { readonly deleted: string }
+  | { readonly step: Pick<DeleteSeries, 'startMs' | 'endMs' | 'series'> };
 
 /** Hosts whose id begins with "other" are in partition 0. */
 const partitionOf = (hostId: string): number => (hostId.startsWith('other') ? 0 : PARTITION);
@@ -152,7 +157,7 @@ export class BenchBroker {
     const isTargetBehind = (): boolean => flusher.flushed + 1 < this.firstIndex;
     const isFull = (): boolean => this.isFull;
     const replica: MovedReplica = {
-      state: { hosts: state.hosts, forgotten, firstIndex },
+      state: { hosts: state.hosts, forgotten, firstIndex, seriesDeletions: state.seriesDeletions },
       flusher,
       knowsTarget: true,
       revisions: { backfilled: () => undefined },
@@ -188,12 +193,15 @@ export class BenchBroker {
   }
 
   apply(count: number): void {
-    const { hosts, forgotten } = this.state;
+    const { hosts, forgotten, seriesDeletions } = this.state;
     for (const entry of this.bench.log.slice(this.applied, this.applied + count)) {
       const sinceIndex = ++this.applied;
       if ('deleted' in entry) {
         hosts.remove(entry.deleted);
         forgotten.set(entry.deleted, sinceIndex);
+      } else if ('step' in entry) {
+        seriesDeletions.add(sinceIndex, entry.step);
+        seriesDeletions.startStep(sinceIndex, Infinity);
       } else
         for (const { hostId } of entry.reports)
           if (hosts.get(hostId) === undefined) hosts.add({ hostId, sinceIndex } as HostRecord);
@@ -206,7 +214,10 @@ export class BenchBroker {
     const { flushed } = this.flusher;
     for (const entry of this.bench.log.slice(flushed, flushed + count)) {
       if ('deleted' in entry) await this.target.forget([entry.deleted]);
-      else await this.target.write(entry.reports, { retentionMs: RETENTION_MS });
+      else if ('step' in entry) {
+        const tombstones = entry.step.series.map((some) => ({ ...entry.step, ...some }));
+        await this.target.deleteSeries?.(tombstones, { retentionMs: RETENTION_MS });
+      } else await this.target.write(entry.reports, { retentionMs: RETENTION_MS });
       this.flusher.flushed++;
     }
   }

@@ -6,7 +6,7 @@ export interface MovedReplica extends Pick<
   Replica,
   'lostUntil' | 'knowsTarget' | 'isTargetBehind' | 'isFull' | 'filled' | 'retentionMsOf'
 > {
-  readonly state: Pick<PartitionState, 'hosts' | 'forgotten' | 'firstIndex'>;
+  readonly state: Pick<PartitionState, 'hosts' | 'forgotten' | 'firstIndex' | 'seriesDeletions'>;
   readonly flusher: Pick<Replica['flusher'], 'flushed' | 'losses' | 'state'>;
   readonly revisions: Pick<Replica['revisions'], 'backfilled'>;
 }

@@ -7,7 +7,8 @@
  * 3. The second pass verifies the whole copy in the same way, and repairs what has changed since the first.
  * 4. The source has flushed every entry that the target's log lacks. All later changes, including late
  *    reports and deletions, reach the target through its own log.
- * 5. The source's history blocks follow as whole files.
+ * 5. The source's history blocks follow as whole files. They get the tombstones that the source may lack.
+ * 6. A piece is fetched from a source that has applied every step of a series deletion that the target knows.
  */
 import type { HistoryKey, HistoryPage, HistoryPiece, HistoryRequest } from '@ringwatch/contracts';
 import type { LiveBlock } from '@ringwatch/history-blocks';
@@ -90,6 +91,7 @@ export class SourceCopy {
     this.blocks = await copyBlocks({
       ...this.target,
       request: (block) => this.#request({ from: undefined, wanted: [], block }),
+      flushedIndex: this.#flushedIndex,
       onCopied: (bytes) => this.#count(bytes),
     });
     this.bytesTotal = this.bytesDone;
@@ -145,7 +147,9 @@ export class SourceCopy {
     return gapUntil < this.gapUntil;
   }
 
-  async #request(part: Pick<HistoryRequest, 'from' | 'wanted' | 'block'>): Promise<HistoryPage> {
+  async #request(
+    part: Pick<HistoryRequest, 'from' | 'wanted' | 'block'> & { flushedIndex?: number },
+  ): Promise<HistoryPage> {
     const { partition, call, signal } = this.target;
     signal.throwIfAborted();
     const page = await call(this.address, { partition, flushedIndex: this.#flushedIndex, ...part }, signal);
@@ -167,9 +171,14 @@ export class SourceCopy {
   async #fetch(listed: readonly HistoryPiece[]): Promise<void> {
     const { clock, signal } = this.target;
     const begunMs = clock.monotonicMs();
-    const page = await this.#request({ from: undefined, wanted: listed.map(({ key }) => key as HistoryKey) });
+    const flushedIndex = Math.max(
+      this.#flushedIndex,
+      this.target.replica.state.seriesDeletions.lastStepIndex,
+    );
+    const wanted = listed.map(({ key }) => key as HistoryKey);
+    const page = await this.#request({ from: undefined, wanted, flushedIndex });
     try {
-      await this.#store(page);
+      await this.#store(page, flushedIndex);
       this.#count(bytesOf(listed));
     } finally {
       const bytes = page.schemas.reduce((sum, keys) => sum + keys.length, bytesOf(page.pieces));
@@ -177,8 +186,11 @@ export class SourceCopy {
     }
   }
 
-  async #store(page: HistoryPage): Promise<void> {
+  /** @param flushedIndex the source had flushed its log up to this index. */
+  async #store(page: HistoryPage, flushedIndex: number): Promise<void> {
     const { partition, replica, store, isMove, signal } = this.target;
+    const isOutdated = (hostId = ''): boolean =>
+      replica.state.seriesDeletions.hasStepAfter(flushedIndex, hostId);
     if (page.pieces.some(({ values, digest }) => !digestOf(values).equals(digest)))
       throw new Fault('data_loss', `history from ${this.address} does not match its digest`);
     const schemas: PieceBatch['schemas'] = new Map(
@@ -194,7 +206,9 @@ export class SourceCopy {
       partition,
       isMove: isMove(),
       accepts: (hostId: string) =>
-        !signal.aborted && storedIncarnation(replica, hostId) === incarnations.get(hostId),
+        !signal.aborted &&
+        !isOutdated(hostId) &&
+        storedIncarnation(replica, hostId) === incarnations.get(hostId),
       onWritten: (reports: readonly { readonly timestamp: number }[]) =>
         replica.revisions.backfilled(reports),
     };
@@ -202,6 +216,8 @@ export class SourceCopy {
     await store.write({ pieces: lacking.map(pieceOf), schemas }, options);
     signal.throwIfAborted();
     const [lost] = await this.#filter(lacking, lacks);
+    if (lost !== undefined && isOutdated(lost.key?.hostId))
+      throw new Fault('unavailable', 'series were deleted while their history was being copied; retry');
     if (lost !== undefined) {
       const what = `host ${JSON.stringify(lost.key?.hostId)} at ${lost.key?.start}`;
       throw new Fault('data_loss', `the copied history of ${what} differs from that of ${this.address}`);

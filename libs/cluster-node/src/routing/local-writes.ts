@@ -17,6 +17,7 @@ import {
   type SchemaTable,
   type Selection,
 } from '@ringwatch/metrics';
+import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
 import type { NodeId } from '@ringwatch/raft';
 import type { HostStorage, Outcome, Replica, SampleOutcome, SampleWrite } from '@ringwatch/replica';
 import type { HostDeletion } from '../hosting/partitions.ts';
@@ -102,6 +103,11 @@ export class LocalWrites {
   async deleteHost(hostId: string, by: string): Promise<HostDeletion> {
     const partition = this.partitions.partitionOf(hostId);
     return { partition, index: await this.partitions.replica(partition).deleteHost(hostId, by) };
+  }
+
+  /** @returns the log index. @throws {Fault} as {@link Replica.deleteSeries}. */
+  async deleteSeries(partition: number, deletion: DeleteSeries): Promise<number> {
+    return this.partitions.replica(partition).deleteSeries(deletion);
   }
 
   /** Whether {@link describeHost} has the data. With a shared store, only the leader has refused reports. */

@@ -13,6 +13,8 @@ import {
   PeerServiceClient,
   type DeleteHostReply,
   type DescribeHostReply,
+  type ForwardDeletionReply,
+  type ForwardDeletionRequest,
   type ForwardSamplesReply,
   type ForwardSamplesRequest,
   type Part,
@@ -63,6 +65,10 @@ export class Peers {
 
   async deleteHost(leader: NodeId, hostId: string, by: string): Promise<DeleteHostReply> {
     return this.#to(leader).call((client, ...rest) => client.deleteHost({ hostId, by }, ...rest));
+  }
+
+  async forwardDeletion(leader: NodeId, request: ForwardDeletionRequest): Promise<ForwardDeletionReply> {
+    return this.#to(leader).call((client, ...rest) => client.forwardDeletion(request, ...rest));
   }
 
   async describeHost(node: NodeId, hostId: string, topic: string): Promise<unknown> {

@@ -4,6 +4,7 @@ import { LONG_SERIES_VERSION } from '@ringwatch/cluster/internal';
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { Selection } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
+import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
 import type { Outcome, SampleOutcome, SampleWrite } from '@ringwatch/replica';
 import type { HostDeletion } from '../hosting/partitions.ts';
 import { outcomeOfReply, toForwardRequest } from './forwarded-samples.ts';
@@ -13,7 +14,10 @@ import type { Peers } from './peers.ts';
 
 export interface WriteRouterOptions extends Omit<LeaderFinderOptions, 'probe'> {
   readonly partitions: LocalPartitions;
-  readonly peers: Pick<Peers, 'forward' | 'forwardSamples' | 'deleteHost' | 'describeHost' | 'probe'>;
+  readonly peers: Pick<
+    Peers,
+    'forward' | 'forwardSamples' | 'deleteHost' | 'forwardDeletion' | 'describeHost' | 'probe'
+  >;
 }
 
 /** Reasons which guarantee that a request had no effect. */
@@ -104,6 +108,16 @@ export class WriteRouter {
       // The unconfirmed attempt may have deleted the host, so "not found" could be false.
       throw toFault(error).code === 'not_found' ? (unconfirmed ?? error) : error;
     }
+  }
+
+  /** Appends a series deletion through a partition's leader. @throws {Fault} as {@link LeaderFinder.run}. */
+  async deleteSeries(partition: number, deletion: DeleteSeries): Promise<void> {
+    const { nodeId, peers } = this.options;
+    await this.#finder.run<unknown>(partition, (node) =>
+      node === nodeId
+        ? this.local.deleteSeries(partition, deletion)
+        : peers.forwardDeletion(node, { partition, json: JSON.stringify(deletion) }),
+    );
   }
 
   /**

@@ -53,6 +53,7 @@ export class SettingsHolder {
   #areLimitsLifted = false;
   #hasAliases: boolean | undefined;
   #haPairs: BrokerSettings['haPairs'];
+  #dropSeries: readonly string[] | undefined;
   readonly #listeners: (() => void)[] = [];
 
   /** @param isShared whether reports go to Redis. The embedded store has one retention for all hosts. */
@@ -79,6 +80,10 @@ export class SettingsHolder {
 
   get haPairs(): BrokerSettings['haPairs'] {
     return this.#haPairs;
+  }
+
+  get dropSeries(): readonly string[] | undefined {
+    return this.#dropSeries;
   }
 
   /** Returns the document of a storage cluster, if there is one. */
@@ -207,6 +212,7 @@ export class SettingsHolder {
     const settings = withDefaults(document);
     this.#hasAliases = document.nodeExporterAliases;
     this.#haPairs = document.haPairs;
+    this.#dropSeries = document.dropSeries;
     this.#routes = this.inForce
       .list('routes')
       .map(({ key, value }) => ({ key, ...value, matches: compileGlob(value.hosts) }))

@@ -105,6 +105,8 @@ export class Draft {
       check: (rule) => checks.check(rule),
       isFinalised: () => (isFinalised ??= checks.isFinalised()),
       hasRuleFiles: () => (hasRuleFiles ??= checks.hasRuleFiles?.() ?? Promise.resolve(false)),
+      hasDropRules: () => checks.hasDropRules?.() ?? Promise.resolve(false),
+      checkSelector: (selector) => checks.checkSelector?.(selector),
     };
     let unavailable: Fault | undefined;
     for (const change of this.#changes) {

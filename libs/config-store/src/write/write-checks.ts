@@ -1,7 +1,7 @@
 /** The checks of a changed value that go beyond its schema. Readers never apply them. */
 import { readAccess } from '@ringwatch/access';
 import { checkNewDates, hasRoleList } from '@ringwatch/access/internal';
-import { Fault } from '@ringwatch/kernel';
+import { Fault, toFault } from '@ringwatch/kernel';
 import { valueOf, type FamilyValue } from '../families.ts';
 import { extendedFieldsOf, version8FieldsOf } from '../rule-schema.ts';
 import type { Change } from './change.ts';
@@ -17,6 +17,10 @@ export interface AlertRuleChecks {
   isFinalised(): Promise<boolean>;
   /** As `isFinalised`, for version 8. If absent, the fields of that version are refused. */
   hasRuleFiles?(): Promise<boolean>;
+  /** As `isFinalised`, for version 9. If absent, the setting `dropSeries` is refused. */
+  hasDropRules?(): Promise<boolean>;
+  /** @throws {Fault} for an invalid series selector. */
+  checkSelector?(selector: string): unknown;
 }
 
 /** The checks that the owner of a writer supplies. */
@@ -51,9 +55,25 @@ export async function checkChange(
     const settings = valueOf(family, text);
     for (const name of ['nodeExporterAliases', 'haPairs'] as const)
       if (settings[name] !== undefined) await requireVersion8(`the setting ${name}`, checks);
+    if (settings.dropSeries !== undefined) await checkDropRules(settings.dropSeries, checks);
   }
   if (family === 'storage-clusters' && valueOf(family, text).credentials !== undefined)
     await requireFinalised('a storage cluster with credentials', checks);
+}
+
+async function checkDropRules(
+  selectors: readonly string[],
+  checks: AlertRuleChecks | undefined,
+): Promise<void> {
+  for (const [i, selector] of selectors.entries()) {
+    try {
+      checks?.checkSelector?.(selector);
+    } catch (error) {
+      const detail = `dropSeries.${i} is not a series selector: ${toFault(error).detail}`;
+      throw new Fault('invalid_argument', detail, { reason: 'config_invalid', cause: error });
+    }
+  }
+  if ((await checks?.hasDropRules?.()) !== true) throw oldCluster('the setting dropSeries', 9);
 }
 
 async function requireFinalised(subject: string, checks: AlertRuleChecks | undefined): Promise<void> {

@@ -670,6 +670,8 @@ export interface ConfigSyncResponses {
           /** Silence after which the other replica is accepted, milliseconds */
           readonly failoverMs?: number;
         };
+        /** Series selectors. Brokers discard the samples of matching series */
+        readonly dropSeries?: ReadonlyArray<string>;
         /** Overrides of the default ingest limits */
         readonly limits?: {
           readonly hostIdBytesMax?: number;
@@ -1136,6 +1138,8 @@ export interface ConfigSyncResponses {
         /** Silence after which the other replica is accepted, milliseconds */
         readonly failoverMs?: number;
       };
+      /** Series selectors. Brokers discard the samples of matching series */
+      readonly dropSeries?: ReadonlyArray<string>;
       /** Overrides of the default ingest limits */
       readonly limits?: {
         readonly hostIdBytesMax?: number;
@@ -1198,6 +1202,8 @@ export interface ConfigSyncResponses {
         /** Silence after which the other replica is accepted, milliseconds */
         readonly failoverMs?: number;
       };
+      /** Series selectors. Brokers discard the samples of matching series */
+      readonly dropSeries?: ReadonlyArray<string>;
       /** Overrides of the default ingest limits */
       readonly limits?: {
         readonly hostIdBytesMax?: number;
@@ -2371,6 +2377,31 @@ export interface GatewayResponses {
     }>;
     /** The age of the state that the response reflects, in milliseconds */
     readonly stalenessMs: number;
+  };
+  readonly prometheusPreviewDeleteSeries: {
+    readonly status: "success";
+    readonly data: {
+      /** The stored series that may have samples in the range */
+      readonly series: number;
+      /** The hosts of these series */
+      readonly hosts: number;
+      /** The hosts whose reports are deleted whole, with their `up` */
+      readonly wholeReportHosts: number;
+      /** Matching aliases and `up` of agents, which are computed and not deleted */
+      readonly derivedSeries: number;
+      /** The start of the range, in RFC 3339. Null: unbounded */
+      readonly start: string | null;
+      /** The end of the range, inclusive */
+      readonly end: string | null;
+      /** The start of the range for an hour that exists only as a rollup */
+      readonly rollupStart: string | null;
+      /** The end of that range, inclusive */
+      readonly rollupEnd: string | null;
+      /** Up to 20 of the series */
+      readonly exampleSeries: ReadonlyArray<string>;
+      /** Up to 20 of the hosts */
+      readonly exampleHosts: ReadonlyArray<string>;
+    };
   };
   readonly prometheusQuery: {
     readonly status: "success";

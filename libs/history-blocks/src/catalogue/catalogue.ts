@@ -1,7 +1,7 @@
 /** The catalogue lists the live blocks of one partition. A block counts only while it is listed. */
 import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
 import type { BlockInfo } from '../format/block-index.ts';
-import { isUnbounded, type ReadableBlock, type Tombstone } from '../read/tombstone.ts';
+import { cutsHourOf, type ReadableBlock, type Tombstone } from '../read/tombstone.ts';
 
 export interface LiveBlock extends ReadableBlock {
   /** For a raw block: hourly blocks have the aggregates of all its rows, so it may expire. */
@@ -52,12 +52,20 @@ export function applyChange(blocks: readonly LiveBlock[], change: CatalogueChang
   }
 }
 
+/** Attaches each tombstone to the blocks whose range it touches. */
+export function addTombstones(
+  blocks: readonly LiveBlock[],
+  tombstones: readonly Tombstone[],
+): readonly LiveBlock[] {
+  return tombstones.reduce((all, tombstone) => applyDeletion(all, tombstone, new Set()), blocks);
+}
+
 function without(blocks: readonly LiveBlock[], names: readonly string[]): LiveBlock[] {
   const removed = new Set(names);
   return blocks.filter(({ name }) => !removed.has(name));
 }
 
-/** A bounded tombstone deletes whole hours of rollups, so the remaining rows of those hours need new ones. */
+/** A tombstone deletes whole hours of rollups, so the remaining rows of those hours need new ones. */
 function applyDeletion(
   blocks: readonly LiveBlock[],
   tombstone: Tombstone,
@@ -67,7 +75,7 @@ function applyDeletion(
   const endMs = hourStartMs(tombstone.endMs ?? Infinity) + HOUR_MS;
   return blocks.map((block) => {
     if (unaffected.has(block.name) || block.endMs < startMs || block.startMs >= endMs) return block;
-    const isRolledUp = block.isRolledUp && isUnbounded(tombstone);
+    const isRolledUp = block.isRolledUp && !cutsHourOf(tombstone, block);
     return { ...block, tombstones: [...block.tombstones, tombstone], isRolledUp };
   });
 }
@@ -88,7 +96,7 @@ function applyJob(
   const isRolledUp = kind === 'merge' && current.every((block) => block.isRolledUp);
   const added = outputs.map((info) => ({ ...info, tombstones, isRolledUp }));
   if (kind === 'merge') return [...without(blocks, [...applied.keys()]), ...added];
-  const isComplete = tombstones.every(isUnbounded);
+  const isComplete = !tombstones.some((one) => current.some((block) => cutsHourOf(one, block)));
   return [
     ...blocks.map((block) =>
       isComplete && applied.has(block.name) ? { ...block, isRolledUp: true } : block,

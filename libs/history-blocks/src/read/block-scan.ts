@@ -20,7 +20,7 @@ import {
 } from '../format/series.ts';
 import type { BlockReader } from './block-reader.ts';
 import { findPages, type PageQuery } from './find-pages.ts';
-import { isUnbounded, tombstonesOf, withoutDeleted, type ReadableBlock } from './tombstone.ts';
+import { isDeletedThroughout, tombstonesOf, withoutDeleted, type ReadableBlock } from './tombstone.ts';
 
 /** One step fetches about this many bytes, and one batch has about this many rows. */
 const FETCH_BYTES = 2 * 1024 * 1024;
@@ -148,7 +148,8 @@ export class BlockScan {
     )) {
       for (const segment of names === undefined ? page : segmentsNamed(page, names)) {
         if (!overlaps(range, segment.clock.firstMs, segment.clock.lastMs)) continue;
-        if (!tombstonesOf(block, segment).some(isUnbounded)) segments.push(segment);
+        if (block.tombstones.length === 0 || !isDeletedThroughout(block, segment, clip(segment.clock, range)))
+          segments.push(segment);
       }
     }
     return segments;
@@ -307,6 +308,17 @@ function segmentsNamed(page: readonly Segment[], names: readonly string[]): Segm
     for (let i = from; page[i]?.name === name; i++) named.push(page[i] as Segment);
   }
   return named;
+}
+
+/** Returns a span that has all rows of a segment within the range. */
+function clip(
+  { firstMs, lastMs }: Segment['clock'],
+  { start, end }: RowRange,
+): { firstMs: number; lastMs: number } {
+  return {
+    firstMs: Math.max(firstMs, Math.round(start * 1_000)),
+    lastMs: Math.min(lastMs, Math.round(end * 1_000)),
+  };
 }
 
 /** Two aggregates of one hour must be joined. */

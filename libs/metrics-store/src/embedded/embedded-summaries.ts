@@ -127,6 +127,18 @@ export class EmbeddedSummaries implements SummaryValues {
       this.#remove({ partition, window: hour, part: '1h' });
   }
 
+  /** The starts of a partition's first and last summarised windows. */
+  spanOf(partition: number): { readonly first: number; readonly last: number } {
+    const [first] = this.#keysOf(partition, 1);
+    const [last] = this.#summaries.getKeys({
+      start: [partition + 1, 0, 0],
+      end: [partition, -1, 0],
+      reverse: true,
+      limit: 1,
+    });
+    return { first: first?.[1] ?? Infinity, last: last?.[1] ?? -Infinity };
+  }
+
   /** Whether a partition has summaries. */
   has(partition: number): boolean {
     return this.#keysOf(partition, 1).length > 0;

@@ -159,6 +159,10 @@ export class PageTree {
     if (expected === undefined ? stored !== undefined : stored?.equals(expected) !== true) return 'outdated';
     if (schemas.some(({ hash, isNeeded, bytes }) => isNeeded && !bytes && !this.hasSchema({ hostId, hash })))
       return 'outdated';
+    if (kept.count === 0 && change.pages.length === 0) {
+      this.remove(change, false);
+      return 'written';
+    }
     const entries = entriesOf(stored);
     if (stored !== undefined) this.#removeTasks(change, entries);
     if (stored !== undefined && kept.count === 0) this.#removeSlices(change);

@@ -8,6 +8,7 @@ import type { Report } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, packedTierOf } from '@ringwatch/partition';
 import { formatRedisUrl, parseRedisUrl, withCredentials, type ServerInfo } from '@ringwatch/redis-client';
 import type { RollupStore } from '@ringwatch/samples/internal';
+import type { SeriesStep } from '../deletion/series-step.ts';
 import {
   RedisHistory,
   RedisStore,
@@ -121,6 +122,10 @@ export class ConfiguredStore implements MetricsStore {
 
   forget(...request: Parameters<RedisStore['forget']>): Promise<void> {
     return this.#open.forget(...request);
+  }
+
+  deleteSeries(step: SeriesStep): Promise<void> {
+    return this.#open.deleteSeries(step);
   }
 
   identity(isFresh?: boolean): Promise<StoreIdentity> {

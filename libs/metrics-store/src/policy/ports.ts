@@ -1,6 +1,14 @@
 /** The interfaces between the storage policy and the broker that uses it. */
+import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
 import type { SampleRollups } from '@ringwatch/samples/internal';
-import type { CodecName, EmbeddedStore, MetricsStore, StoreIdentity, Summaries } from '../index.ts';
+import type {
+  CodecName,
+  EmbeddedStore,
+  MetricsStore,
+  StoreIdentity,
+  Summaries,
+  WriteOptions,
+} from '../index.ts';
 
 /** A Redis deployment, as a configuration document describes it. */
 export interface RedisServers {
@@ -83,6 +91,7 @@ export interface PartitionTarget extends Pick<
   readonly writeSamples?: EmbeddedStore['writeSamples'];
   readonly pages?: EmbeddedStore['pages'];
   readonly sampleRollups?: SampleRollups;
+  readonly deleteSeries?: (tombstones: readonly Tombstone[], options: WriteOptions) => Promise<void>;
   readonly readWatermark?: (logId: string) => Promise<number | undefined>;
   readonly keepWatermark?: (logId: string, index: number) => boolean;
   readonly recall?: (logId: string) => Promise<StoredMark | undefined>;

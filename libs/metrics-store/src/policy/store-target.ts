@@ -1,6 +1,8 @@
 /** Adapts a store to the storage target that one partition flushes to. */
 import { Semaphore } from '@ringwatch/kernel';
+import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
 import type { SampleRollups } from '@ringwatch/samples/internal';
+import { deleteEmbeddedSeries } from '../deletion/embedded-step.ts';
 import { tablesOf } from '../embedded/embedded-tables.ts';
 import { MARKS } from '../embedded/partition-drops.ts';
 import type { PartitionFence } from '../embedded/partition-fences.ts';
@@ -37,6 +39,11 @@ export interface TargetScope {
   readonly settings: RetentionSettings;
   /** The reports from which summaries are built, if the store has only some of them. */
   readonly reports?: Pick<MetricsStore, 'range'>;
+  /** Runs `deleteWindows`, and deletes the same data from the history that is no longer in the store. */
+  readonly deleteSealed?: (
+    tombstones: readonly Tombstone[],
+    deleteWindows: () => Promise<void>,
+  ) => Promise<void>;
   /** Present during the first start after a restore from a snapshot. */
   readonly before?: FormerCluster | undefined;
 }
@@ -83,6 +90,28 @@ function withSummaries(
   };
 }
 
+/** Returns the series deletion of packed history. No summary is built while it rewrites reports. */
+function seriesDeletionOf(
+  store: SummarisedStore,
+  scope: TargetScope,
+  fence: PartitionFence,
+): NonNullable<PartitionTarget['deleteSeries']> {
+  const { partition, partitions, clusterId, deleteSealed = (_, deleteWindows) => deleteWindows() } = scope;
+  const invalidate = (windows: readonly number[]): Promise<void> =>
+    store
+      .summariesOf(partition, `${clusterId}/${partitions}`)
+      .changed(windows.map((timestamp) => ({ timestamp })));
+  return (tombstones, options) => {
+    const step = { tombstones, options, invalidate };
+    const deleteWindows = (): Promise<void> =>
+      store instanceof EmbeddedStore
+        ? deleteEmbeddedSeries(tablesOf(store), partition, step)
+        : store.deleteSeries(step);
+    const run = (): Promise<void> => fence.run(() => deleteSealed(tombstones, deleteWindows));
+    return tombstones.every(({ origin }) => origin === 'imported') ? run() : summarySlots.run(run);
+  };
+}
+
 /** Returns the rollups of imported series, or undefined for a store that has none. */
 export function rollupStoreOf(store: object): SampleRollups | undefined {
   if (store instanceof EmbeddedStore) return tablesOf(store).sampleRollups;
@@ -115,6 +144,7 @@ export function targetOf({ store, slots }: OpenTier, scope: TargetScope): Partit
     writeSamples: (hosts, options) => fence.run(() => store.writeSamples(hosts, options)),
     pages: (hostId, range) => store.pages(hostId, range),
     sampleRollups: sampleRollupsOf(store, fence),
+    deleteSeries: seriesDeletionOf(store, scope, fence),
     writeBytes:
       (logBytesMax / partitions) * PACKED_FRACTION[store instanceof EmbeddedStore ? 'local' : 'shared'],
     gatherMs: store.windowSeconds * 1_000,
@@ -135,6 +165,8 @@ export function targetOf({ store, slots }: OpenTier, scope: TargetScope): Partit
   if (store instanceof ConfiguredStore) {
     return {
       ...shared,
+      deleteSeries: (tombstones, options) =>
+        store.deleteSeries({ tombstones, options, invalidate: async () => undefined }),
       ...(store.isPacked && packed(store)),
       readWatermark: async (logId) => {
         const own = await store.readWatermark(partition, logId);

@@ -23,6 +23,9 @@ import {
 } from '@ringwatch/redis-keyspace';
 import type { HostSeries, PageRange, SampleCounts, StoredPages } from '@ringwatch/samples';
 import type { RollupStore } from '@ringwatch/samples/internal';
+import { RedisRewriter } from '../deletion/redis-rewriter.ts';
+import { deletePackedSeries } from '../deletion/redis-step.ts';
+import type { SeriesStep } from '../deletion/series-step.ts';
 import { expiryClock } from '../expiry-clock.ts';
 import type {
   MetricsStore,
@@ -77,7 +80,9 @@ export class RedisHistory implements MetricsStore {
   readonly #hosts: RedisHosts;
   readonly #windows: RedisWindows;
   readonly #pages: RedisPages;
-  readonly #ranges = new SingleFlight<StoredRange>();
+  readonly #codec: ReportCodec;
+  /** Replaced after a series deletion, so that no later caller joins an earlier read. */
+  #ranges = new SingleFlight<StoredRange>();
 
   /** Access to the encoded summaries and rollups. */
   readonly summaryValues: SummaryValues;
@@ -88,7 +93,8 @@ export class RedisHistory implements MetricsStore {
     readonly windowSeconds = CHUNK_WINDOW_SECONDS,
   ) {
     this.#link = link;
-    this.#hosts = new RedisHosts(link, new ReportCodec(() => 'columns', link.schemas));
+    this.#codec = new ReportCodec(() => 'columns', link.schemas);
+    this.#hosts = new RedisHosts(link, this.#codec);
     this.#windows = new RedisWindows(link, windowSeconds);
     this.#pages = new RedisPages(link, windowSeconds, (...range) => this.#windowsOf(...range));
     this.summaryValues = new RedisSummaries(link);
@@ -216,6 +222,18 @@ export class RedisHistory implements MetricsStore {
       if (reply !== -1) await this.#pages.unlist(hostId);
       if (reply === 1) await this.#hosts.unlist([hostId]);
     }
+  }
+
+  /** For ringwatch's own packages: it carries no compatibility promise. */
+  async deleteSeries(step: SeriesStep): Promise<void> {
+    const tier = {
+      windows: this.#windows,
+      pages: this.#pages,
+      summaries: this.summaryValues,
+      windowsOf: (hostId: string, start: number, end: number) => this.#windowsOf(hostId, start, end),
+    };
+    await deletePackedSeries(new RedisRewriter(this.#link, 'packed', this.#codec, step.options), tier, step);
+    this.#ranges = new SingleFlight();
   }
 
   /** See `RedisLink.identity`. */

@@ -20,6 +20,7 @@ import {
 import {
   PageStore,
   type ChangeOutcome,
+  type CommitChanges,
   type HostSeries,
   type PageBackend,
   type SampleCounts,
@@ -103,6 +104,13 @@ export class RedisPages {
     );
     await this.#merge(options, 2 * windows + MERGED_TOGETHER);
     return counts;
+  }
+
+  /** Returns the store of samples or of rollups, and the commit with which a series deletion rewrites it. */
+  openRewrite(options: WriteOptions, isRollups: boolean): { store: PageStore; commit: CommitChanges } {
+    const own = isRollups ? { ...options, retentionMs: ROLLUP_RETENTION_MS } : options;
+    const store = isRollups ? new PageStore({ backend: this.#days, clock: this.link.clock }) : this.store;
+    return { store, commit: (changes) => this.#commit(changes, own, isRollups) };
   }
 
   /** Returns hosts that have had pages, newest first. Their pages may have expired or been deleted. */

@@ -27,6 +27,9 @@ import {
   type LogPosition,
   type WriteReportOutcome,
 } from '@ringwatch/redis-keyspace';
+import { RedisRewriter } from '../deletion/redis-rewriter.ts';
+import { deleteRawSeries } from '../deletion/redis-step.ts';
+import type { SeriesStep } from '../deletion/series-step.ts';
 import {
   retentionMsOf,
   writtenAtMs,
@@ -70,7 +73,8 @@ export class RedisStore implements MetricsStore {
   readonly #hosts: RedisHosts;
   readonly #codec: ReportCodec;
   readonly #reader: ReportReader;
-  readonly #ranges = new SingleFlight<StoredRange>();
+  /** Replaced after a series deletion, so that no later caller joins an earlier read. */
+  #ranges = new SingleFlight<StoredRange>();
 
   /** Connects automatically. @throws {Fault} `invalid_argument` for an invalid URL. */
   constructor({ codec = 'json', ...options }: RedisStoreOptions) {
@@ -190,6 +194,12 @@ export class RedisStore implements MetricsStore {
       // A negative reply means that the host has reported again since its deletion.
       if (reply === 0) await this.#hosts.unlist([hostId]);
     }
+  }
+
+  /** For ringwatch's own packages: it carries no compatibility promise. */
+  async deleteSeries(step: SeriesStep): Promise<void> {
+    await deleteRawSeries(new RedisRewriter(this.#link, 'raw', this.#codec, step.options), step);
+    this.#ranges = new SingleFlight();
   }
 
   /** Returns the keys of a host's oldest reports from its index, and removes foreign entries from it. */

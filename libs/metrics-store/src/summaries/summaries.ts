@@ -107,7 +107,7 @@ export class Summaries {
   }
 
   /** Invalidates the summaries of the windows and hours to which `reports` were written. */
-  async changed(reports: readonly Report[]): Promise<void> {
+  async changed(reports: readonly Pick<Report, 'timestamp'>[]): Promise<void> {
     const startsOf = (seconds: number): number[] => {
       const starts = new Set<number>();
       let start = Number.NaN;

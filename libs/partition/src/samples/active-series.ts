@@ -18,7 +18,10 @@ import { SeriesTable } from './series-table.ts';
 /** From entry `index` on, the log has samples dated up to `until` (whole Unix seconds). */
 export type SampleStep = readonly [index: number, until: number];
 
-type State = Pick<PartitionState, 'hosts' | 'routes' | 'firstIndex' | 'timeMs' | 'beforeChange'>;
+type State = Pick<
+  PartitionState,
+  'hosts' | 'routes' | 'firstIndex' | 'timeMs' | 'beforeChange' | 'seriesDeletions'
+>;
 
 export class ActiveSeries {
   /** Ascending in both fields. Only the first step can be before the retained log. */
@@ -104,6 +107,16 @@ export class ActiveSeries {
     if (last > 0) this.steps.splice(0, last);
   }
 
+  /** Stops counting some series of a host until their next sample. Call `beforeChange` first. */
+  deactivate(host: HostRecord, isDeleted: (key: string) => boolean): void {
+    const table = this.#tables.get(host);
+    if (table === undefined) return;
+    this.#count(table, -1);
+    table.deactivate(isDeleted);
+    this.#frees++;
+    this.#count(table, 1);
+  }
+
   /** Adds the table of a host that has none. */
   add(host: HostRecord, table: SeriesTable): SeriesTable {
     this.#tables.set(host, table);
@@ -135,9 +148,11 @@ export class ActiveSeries {
     this.state.beforeChange?.(host);
     const table = this.#tables.get(host) ?? this.add(host, new SeriesTable());
     this.#count(table, -1);
-    table.apply(group, index);
+    table.apply(group, index, isCopy);
     this.#count(table, 1);
     if (isCopy) return;
+    const { seriesDeletions } = this.state;
+    if (seriesDeletions.hasWaiting) seriesDeletions.beforeData(index, host.hostId, group);
     observeSamples(host, group, this.state.timeMs);
     if (table.hasHostName && host.samples !== undefined) host.samples.hasHostName = true;
     if (table.hasMachineKey && host.samples !== undefined) host.samples.isMachine = true;

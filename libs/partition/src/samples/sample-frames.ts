@@ -12,6 +12,8 @@ import { SeriesTable } from './series-table.ts';
 interface SavedSeries extends HostSampleTimes {
   readonly hostId: string;
   readonly freedIndex: number;
+  /** The numbers of deleted series. Omitted if there are none. */
+  readonly inactive?: readonly number[];
 }
 
 const METADATA_PER_FRAME = 256;
@@ -24,7 +26,13 @@ export function seriesBody(
 ): Buffer | undefined {
   const table = state.series.tableOf(host);
   if (table === undefined || host.samples === undefined) return undefined;
-  const saved: SavedSeries = { hostId: host.hostId, freedIndex: table.freedIndex, ...host.samples };
+  const inactive = table.inactiveNumbers;
+  const saved: SavedSeries = {
+    hostId: host.hostId,
+    freedIndex: table.freedIndex,
+    ...host.samples,
+    ...(inactive.length > 0 && { inactive }),
+  };
   const head = Buffer.from(JSON.stringify(saved));
   const length = Buffer.alloc(4);
   length.writeUInt32LE(head.length);
@@ -34,10 +42,14 @@ export function seriesBody(
 /** Restores the series of a host whose own frame has been read. */
 export function readSeries(state: PartitionState, body: Buffer): void {
   const headEnd = 4 + body.readUInt32LE(0);
-  const { hostId, freedIndex, ...times } = JSON.parse(body.toString('utf8', 4, headEnd)) as SavedSeries;
+  const { hostId, freedIndex, inactive, ...times } = JSON.parse(
+    body.toString('utf8', 4, headEnd),
+  ) as SavedSeries;
   const host = state.hosts.get(hostId);
   if (host === undefined) throw new RangeError(`the series of ${hostId} precede their host`);
   const table = SeriesTable.restore(body.subarray(headEnd), state.appliedIndex, freedIndex);
+  const deleted = new Set(inactive);
+  if (deleted.size > 0) table.deactivate((_, number) => deleted.has(number));
   // Snapshots of release 0eb16cb lack `isMachine`.
   host.samples = table.hasMachineKey ? { ...times, isMachine: true } : times;
   state.hosts.reindex(host);

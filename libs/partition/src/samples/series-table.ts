@@ -5,6 +5,7 @@
  * 1. A new series gets the lowest free number when its entry is applied, so all replicas agree.
  * 2. Only a trim frees a number, and only if no retained entry uses it. A number therefore means the same
  *    series in all retained entries.
+ * 3. A deleted series keeps its number for those entries, but is not active until its next sample.
  *
  * Hot path: the table is mutated in place, and has no object per series besides its key.
  */
@@ -36,11 +37,13 @@ export class SeriesTable {
   #lastIndexes = new Float64Array(0);
   /** The free numbers below {@link capacity}, highest first. */
   #free: number[] = [];
+  /** The numbers of the deleted series. */
+  readonly #inactive = new Set<number>();
   /** The encoded keys, which snapshots reuse until a series is added or freed. */
   #savedKeys: Buffer | undefined;
 
   get size(): number {
-    return this.#numbers.size;
+    return this.#numbers.size - this.#inactive.size;
   }
 
   /** All numbers are below this. */
@@ -53,8 +56,25 @@ export class SeriesTable {
     return this.#keyLength;
   }
 
-  /** @param guess a likely number. Senders keep their order, and a right guess avoids a cache miss. */
+  get inactiveNumbers(): number[] {
+    return [...this.#inactive].sort((a, b) => a - b);
+  }
+
+  /**
+   * Returns the number of an active series.
+   * @param guess a likely number. Senders keep their order, and a right guess avoids a cache miss.
+   */
   numberOf(key: string, guess = 0): number | undefined {
+    const number = this.#lookUp(key, guess);
+    return number === undefined || this.isActive(number) ? number : undefined;
+  }
+
+  /** False for the number of a deleted series. */
+  isActive(number: number): boolean {
+    return this.#inactive.size === 0 || !this.#inactive.has(number);
+  }
+
+  #lookUp(key: string, guess: number): number | undefined {
     return guess < this.#keys.length && this.#keys[guess] === key ? guess : this.#numbers.get(key);
   }
 
@@ -62,19 +82,32 @@ export class SeriesTable {
     return this.#keys[number];
   }
 
-  /** Returns the keys in the order of their numbers. */
+  /** Returns the keys of the active series in the order of their numbers. */
   keys(): string[] {
-    return this.#keys.filter((key) => key !== undefined);
+    return this.#keys.filter((key, number): key is string => key !== undefined && this.isActive(number));
+  }
+
+  deactivate(isDeleted: (key: string, number: number) => boolean): void {
+    for (const [number, key] of this.#keys.entries()) {
+      if (key === undefined || !this.isActive(number) || !isDeleted(key, number)) continue;
+      this.#inactive.add(number);
+      this.#keyLength -= key.length;
+    }
   }
 
   /** Adds the new series of a group, and records that entry `index` uses all its series. */
-  apply(group: SampleGroup, index: number): void {
+  apply(group: SampleGroup, index: number, isCopy = false): void {
     const { keyList, count } = group;
     const numbers = keyList && readKeys(keyList).map((key) => this.#numbers.get(key) ?? this.#add(key));
     if (codes.length < count) codes = new Int32Array(count);
     group.readCodes(numbers ?? NO_NUMBERS, codes, 0);
     const lastIndexes = this.#lastIndexes;
     for (let i = 0; i < count; i++) lastIndexes[(codes[i] as number) >> 1] = index;
+    if (isCopy || this.#inactive.size === 0) return;
+    for (let i = 0; i < count; i++) {
+      const number = (codes[i] as number) >> 1;
+      if (this.#inactive.delete(number)) this.#keyLength += (this.#keys[number] as string).length;
+    }
   }
 
   /** Calls `SampleGroup.readCodes` for a group of a retained entry. @returns the numbers of its keys. */
@@ -88,7 +121,7 @@ export class SeriesTable {
   /** Keys that were added together usually have consecutive numbers, and then need no hashing. */
   #numbersOf(keys: readonly string[]): number[] {
     const numbers: number[] = [];
-    for (const key of keys) numbers.push(this.numberOf(key, (numbers.at(-1) ?? -1) + 1) as number);
+    for (const key of keys) numbers.push(this.#lookUp(key, (numbers.at(-1) ?? -1) + 1) as number);
     return numbers;
   }
 
@@ -118,7 +151,8 @@ export class SeriesTable {
       if (key === undefined || (this.#lastIndexes[number] as number) >= firstIndex) continue;
       this.#numbers.delete(key);
       this.#keys[number] = undefined;
-      this.#keyLength -= key.length;
+      if (this.isActive(number)) this.#keyLength -= key.length;
+      this.#inactive.delete(number);
     }
     this.freedIndex = index;
     this.#savedKeys = undefined;
@@ -132,7 +166,10 @@ export class SeriesTable {
   save(appliedIndex: number): Buffer {
     if (this.#savedKeys === undefined) {
       out.at = 0;
-      writeKeys(out, this.keys());
+      writeKeys(
+        out,
+        this.#keys.filter((key) => key !== undefined),
+      );
       this.#savedKeys = Buffer.allocUnsafeSlow(out.at);
       this.#savedKeys.set(out.bytes.subarray(0, out.at));
     }

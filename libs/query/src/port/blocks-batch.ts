@@ -23,6 +23,8 @@ export interface ExpiredHost {
   /** The times of its oldest and newest data, as far as they are known. Unix milliseconds. */
   readonly firstMs: number;
   readonly lastMs: number;
+  /** A series deletion may have removed the data at `firstMs`. */
+  readonly isFirstDeleted: boolean;
 }
 
 export interface SealedPartition {

@@ -1,11 +1,12 @@
 /** The request and the batches of the read `partitions`. */
 import type { DeletedHost } from '@ringwatch/partition';
+import type { SeriesDeletionRecord } from '@ringwatch/partition/internal/tombstones';
 import { MissingParts, type Missing } from '@ringwatch/replica';
 import type { MetricMetadata } from '@ringwatch/samples';
 import type { BatchCompleteness, PartitionReader } from './partition-reader.ts';
 
 export interface StatusRequest {
-  /** Also returns the audit records of deleted hosts. */
+  /** Also returns the audit records of deleted hosts and series. */
   readonly needsDeletions?: boolean;
   /** Also returns the senders' metadata of this metric family, or of all families for an empty string. */
   readonly metadataOf?: string;
@@ -35,6 +36,7 @@ export interface PartitionStatus extends ReplicaHosting {
   readonly lostUntil: number | undefined;
   /** Oldest first. Undefined unless requested. */
   readonly deletions: readonly DeletedHost[] | undefined;
+  readonly seriesDeletions?: readonly SeriesDeletionRecord[];
 }
 
 export interface StatusBatch extends BatchCompleteness {

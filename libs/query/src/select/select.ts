@@ -47,10 +47,25 @@ export async function list(
   requests: readonly ListRequest[],
   listing: Listing,
 ): Promise<void> {
-  const { stored, derived } = context.sources;
-  const planners = requests.map((request) => new Planner(context, request));
-  for (const planner of planners) await planner.list(stored, listing);
-  for (const source of derived) for (const planner of planners) await planner.list([source], listing);
+  await listStored(context, requests, listing);
+  await listDerived(context, requests, listing);
+}
+
+export async function listStored(
+  context: QueryContext,
+  requests: readonly ListRequest[],
+  listing: Listing,
+): Promise<void> {
+  for (const request of requests) await new Planner(context, request).list(context.sources.stored, listing);
+}
+
+export async function listDerived(
+  context: QueryContext,
+  requests: readonly ListRequest[],
+  listing: Listing,
+): Promise<void> {
+  for (const source of context.sources.derived)
+    for (const request of requests) await new Planner(context, request).list([source], listing);
 }
 
 /** Returns the reach of each derived source that has series of the selector. */

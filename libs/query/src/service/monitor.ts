@@ -13,6 +13,7 @@ import { asBuffer } from '../port/packed-reports.ts';
 import { createSources } from '../select/source-list.ts';
 import { QueryContext, type QueryContextOptions } from '../sources/query-context.ts';
 import { QueryProfile } from '../sources/query-profile.ts';
+import type { DeletionPlan } from '../consumers/deletion/plan-deletion.ts';
 import { runQuery } from '../thread/query-kinds.ts';
 import type { QueryThread } from '../thread/query-thread.ts';
 import type { FinishedQuery } from '../thread/slow-query-log.ts';
@@ -72,6 +73,11 @@ export class Monitor {
 
   topHosts(request: wire.TopHostsRequest, signal?: AbortSignal): Promise<wire.TopHostsReply> {
     return this.#thread.run('top', request, orNever(signal));
+  }
+
+  /** Finds the series that a deletion selects. It deletes nothing. */
+  planDeletion(request: wire.DeleteSeriesRequest, signal?: AbortSignal): Promise<DeletionPlan> {
+    return this.#thread.run('deletion', request, orNever(signal));
   }
 
   async getLatest(request: wire.GetLatestRequest, signal?: AbortSignal): Promise<wire.GetLatestReply> {

@@ -3,6 +3,7 @@ import type { RuleQuery, RuleQueryResult } from '@ringwatch/alerting/internal';
 import type {
   AggregateHostsReply,
   AggregateHostsRequest,
+  DeleteSeriesRequest,
   GetLatestReply,
   GetMetricsReply,
   QueryRequest,
@@ -10,6 +11,7 @@ import type {
   TopHostsRequest,
 } from '@ringwatch/contracts';
 import type { ResultCache } from '../consumers/cache/result-cache.ts';
+import { planDeletion, type DeletionPlan } from '../consumers/deletion/plan-deletion.ts';
 import { runPrometheusQuery, type PrometheusResult } from '../consumers/prometheus/prometheus-query.ts';
 import { runFragmentQuery } from '../consumers/promql/fragment-query.ts';
 import { runRuleQuery } from '../consumers/rules/rule-query.ts';
@@ -29,6 +31,7 @@ export interface Queries {
   readonly aggregate: { readonly request: AggregateHostsRequest; readonly result: AggregateHostsReply };
   readonly top: { readonly request: TopHostsRequest; readonly result: TopHostsReply };
   readonly past: { readonly request: PastRequest; readonly result: GetLatestReply };
+  readonly deletion: { readonly request: DeleteSeriesRequest; readonly result: DeletionPlan };
 }
 
 export type QueryKind = keyof Queries;
@@ -47,6 +50,7 @@ const RUNNERS: {
   aggregate: aggregateHosts,
   top: topHosts,
   past: pastReports,
+  deletion: planDeletion,
 };
 
 export function runQuery<K extends QueryKind>(

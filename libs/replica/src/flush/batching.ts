@@ -5,6 +5,7 @@
  * but its original deadline still applies.
  * 2. At the deadline, everything batched so far is written, however many writes that takes.
  * 3. A trim that passes the target ends the wait, because the target has a gap that must be backfilled.
+ * 4. So does a step of a series deletion, because the next step waits for it.
  *
  * Tested by batching.spec.ts.
  */
@@ -31,6 +32,8 @@ export class WriteBatcher {
     const { gatherMs = 0, writeBytes = WRITE_BYTES } = target;
     if (gatherMs === 0 || retained.newestReports <= flushed) this.end();
     if (flushed + 1 < retained.firstIndex) this.end();
+    if ((this.options.state.seriesDeletions?.lastStepIndex ?? 0) > Math.max(flushed, this.#dueIndex))
+      this.end();
     if (flushed < this.#dueIndex) return 0;
     this.#dueMs ??=
       clock.monotonicMs() + (1 + LATE_PART + random.next() * SPREAD_PART) * gatherMs - (nowMs() % gatherMs);

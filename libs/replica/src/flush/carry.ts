@@ -9,12 +9,15 @@
  * carried forward.
  * 4. Reports that belong only to a tier that keeps up are not copied.
  * 5. Samples are copied like reports, in whole groups.
+ * 6. A copy is not masked. Its `asOf` precedes the series deletions of its original, so they cover it.
  *
  * Tested by carry.spec.ts, targets.spec.ts and the simulation in libs/testing/src/replica-simulation.
  */
 import type { Selection } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
 import { fingerprintOf, type SampleGroup } from '@ringwatch/partition/internal';
+import { dataIndexOf } from '@ringwatch/partition/internal/tombstones';
+import { splitByDeletions, type DeletionState } from '../deletion/mask-log.ts';
 import { acceptedGroups } from '../log/sample-index.ts';
 import type { FlushMark } from '../ports.ts';
 import { lossOf } from './resumption.ts';
@@ -22,7 +25,8 @@ import { countedRecords, type RetainedEntry, type RetainedLog, type TakesHost } 
 
 export interface CarrierOptions {
   readonly retained: RetainedLog;
-  readonly state: Pick<PartitionState, 'appliedIndex' | 'forgottenUntil' | 'hosts' | 'routes'>;
+  readonly state: Pick<PartitionState, 'appliedIndex' | 'forgottenUntil' | 'hosts' | 'routes'> &
+    DeletionState;
   /** Returns the tiers to which a host's reports at a log index are routed. */
   readonly tiersAt: (hostId: string, index: number) => readonly string[];
   /** Returns the tiers of the cluster that are currently failing. */
@@ -132,16 +136,34 @@ export class Carrier {
 
   /** @returns the index of the last entry that was copied. */
   async #copyPart(span: Span): Promise<number> {
-    const { tiers, done, until, logged } = span;
-    const { retained, state, tiersAt, log } = this.options;
+    const { done, until } = span;
+    const { retained, state } = this.options;
     // Later entries include the copies that were just appended.
     const entries = (await retained.read(done + 1)).filter(({ index }) => index <= until);
+    for (const run of splitByDeletions(state.seriesDeletions, entries, dataIndexOf)) {
+      await this.#copyReports(run, span);
+      await this.#copySamples(run, span);
+    }
+    return entries.at(-1)?.index ?? until;
+  }
+
+  /** Invariant 6. Equal data on both sides of a deletion is copied twice, so `era` is a part of its key. */
+  #rankOf([first]: readonly RetainedEntry[]): { readonly era: number; readonly asOf: number } {
+    const { seriesDeletions, appliedIndex } = this.options.state;
+    const { previous = 0, next = Infinity } =
+      seriesDeletions?.neighboursOf(dataIndexOf(first as RetainedEntry)) ?? {};
+    return { era: previous, asOf: Math.min(next - 1, appliedIndex) };
+  }
+
+  async #copyReports(entries: readonly RetainedEntry[], { tiers, logged }: Span): Promise<void> {
+    const { state, tiersAt, log } = this.options;
+    const { era, asOf } = this.#rankOf(entries);
     const isThere = (hostId: string, index: number): boolean =>
       tiersAt(hostId, index).some((tier) => tiers.has(tier)) &&
       (state.hosts.get(hostId)?.sinceIndex ?? Infinity) <= index;
     const isFirst = ({ block }: Selection, at: number): boolean => {
       const hostId = block.hostIdAt(at);
-      const report = `${state.hosts.get(hostId)?.sinceIndex} ${block.timestampAt(at)} ${hostId}`;
+      const report = `${era} ${state.hosts.get(hostId)?.sinceIndex} ${block.timestampAt(at)} ${hostId}`;
       if (logged.has(report)) return false;
       logged.add(report);
       return true;
@@ -150,14 +172,13 @@ export class Carrier {
       .flatMap((entry) => countedRecords(entry, isThere))
       .map((all) => ({ ...all, records: all.records.filter((at) => isFirst(all, at)) }))
       .filter(({ records }) => records.length > 0);
-    if (selections.length > 0) await log(selections, state.appliedIndex);
-    await this.#copySamples(entries, span);
-    return entries.at(-1)?.index ?? until;
+    if (selections.length > 0) await log(selections, asOf);
   }
 
   /** Equal groups of a host hold equal samples, because series numbers are stable in the retained log. */
   async #copySamples(entries: readonly RetainedEntry[], { tiers, logged }: Span): Promise<void> {
     const { state, logSamples } = this.options;
+    const { era, asOf } = this.#rankOf(entries);
     const groups: SampleGroup[] = [];
     let copiedFrom = Number.POSITIVE_INFINITY;
     for (const entry of entries) {
@@ -166,14 +187,14 @@ export class Carrier {
         const sinceIndex = state.hosts.get(hostId)?.sinceIndex ?? Infinity;
         if (sinceIndex > entry.index || !tiers.has(state.routes.sampleTierAt(hostId, entry.index) ?? ''))
           continue;
-        const key = `samples ${sinceIndex} ${fingerprintOf(view, at, at + byteLength, 0)} ${hostId}`;
+        const key = `samples ${era} ${sinceIndex} ${fingerprintOf(view, at, at + byteLength, 0)} ${hostId}`;
         if (logged.has(key)) continue;
         logged.add(key);
         groups.push(group);
         copiedFrom = Math.min(copiedFrom, entry.index);
       }
     }
-    if (groups.length > 0) await logSamples(groups, state.appliedIndex, copiedFrom);
+    if (groups.length > 0) await logSamples(groups, asOf, copiedFrom);
   }
 }
 

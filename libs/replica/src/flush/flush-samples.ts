@@ -1,8 +1,9 @@
 /** Writes the samples of log entries to a target, as one column per series. */
 import type { TimeSlices } from '@ringwatch/kernel';
 import type { HostRecord } from '@ringwatch/partition';
-import { gatherSeries, type SampleGroup } from '@ringwatch/partition/internal';
+import { dataIndexOf } from '@ringwatch/partition/internal/tombstones';
 import type { HostSeries } from '@ringwatch/samples';
+import { gatherUndeleted, type LoggedGroup } from '../deletion/mask-log.ts';
 import { gone, type RetainedEntry } from '../log/retained-log.ts';
 import { acceptedGroups } from '../log/sample-index.ts';
 import type { TargetWrite } from '../ports.ts';
@@ -15,22 +16,23 @@ import type { FlusherOptions } from './flusher-options.ts';
  */
 export async function flushSamples(
   entries: readonly RetainedEntry[],
-  { samples, target, logger }: FlusherOptions,
+  { samples, target, logger, state: deletions }: FlusherOptions,
   write: TargetWrite,
   slices: TimeSlices,
 ): Promise<void> {
   const first = entries.find(({ entry }) => entry.kind === 'samples');
   if (first === undefined || samples === undefined || target.writeSamples === undefined) return;
   const { state, takes } = samples;
-  const byHost = new Map<HostRecord, SampleGroup[]>();
+  const byHost = new Map<HostRecord, LoggedGroup[]>();
   for (const entry of entries) {
     for (const group of acceptedGroups(entry)) {
       const host = state.hosts.get(group.hostId);
       if (host === undefined || host.sinceIndex > entry.index) continue;
       if (!takes(host.hostId, entry.index)) continue;
       const groups = byHost.get(host);
-      if (groups === undefined) byHost.set(host, [group]);
-      else groups.push(group);
+      const logged = { group, dataIndex: dataIndexOf(entry) };
+      if (groups === undefined) byHost.set(host, [logged]);
+      else groups.push(logged);
     }
     await slices.pause();
   }
@@ -38,7 +40,8 @@ export async function flushSamples(
   for (const [host, groups] of byHost) {
     if (first.index < state.firstIndex) throw gone(first.index);
     const table = state.series.tableOf(host);
-    if (table !== undefined) hosts.push({ hostId: host.hostId, series: gatherSeries(groups, table) });
+    const series = table === undefined ? [] : gatherUndeleted(deletions, host, { table, groups });
+    if (series.length > 0) hosts.push({ hostId: host.hostId, series });
     await slices.pause();
   }
   if (hosts.length === 0) return;
@@ -46,7 +49,7 @@ export async function flushSamples(
   for (const [host, groups] of byHost)
     samples.onWritten?.(
       host,
-      groups.reduce((oldestMs, { firstMs }) => Math.min(oldestMs, firstMs), Infinity),
+      groups.reduce((oldestMs, { group }) => Math.min(oldestMs, group.firstMs), Infinity),
     );
   if (conflicts > 0)
     logger.warn({ count: conflicts }, 'the store kept its earlier values for samples with equal timestamps');

@@ -2,6 +2,8 @@
 import type { Clock, Logger, Random } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import type { HostRecord, PartitionState } from '@ringwatch/partition';
+import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
+import type { DeletionState } from '../deletion/mask-log.ts';
 import type { OwnReports } from './carry.ts';
 import type { FlushMark, StorageTarget } from '../ports.ts';
 import type { RefusedReports } from './refused-reports.ts';
@@ -15,7 +17,7 @@ export interface FlusherOptions {
   readonly outages?: StoreOutages | undefined;
   readonly retained: RetainedLog;
   readonly target: StorageTarget;
-  readonly state: Pick<PartitionState, 'appliedIndex' | 'forgottenUntil' | 'forgotten'>;
+  readonly state: Pick<PartitionState, 'appliedIndex' | 'forgottenUntil' | 'forgotten'> & DeletionState;
   /** Required to flush samples: the state that names their series, and this target's share of them. */
   readonly samples?: {
     readonly state: Pick<PartitionState, 'firstIndex' | 'hosts' | 'series'>;
@@ -42,6 +44,8 @@ export interface FlusherOptions {
   readonly remember: (mark: FlushMark) => Promise<void>;
   /** Called after reports were written to the target. */
   readonly onWritten: (reports: readonly Report[]) => void;
+  /** Called after the target has applied a step of a series deletion. */
+  readonly onSeriesDeleted?: (tombstones: readonly Tombstone[]) => void;
   /** Called when the flush progress advances. */
   readonly onFlushed: (mark: FlushMark) => void;
 }

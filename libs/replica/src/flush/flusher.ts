@@ -16,18 +16,27 @@
  * 7. A log read error is retried like a target error, and the cursor does not move.
  * 8. With several targets, each receives the reports of its own hosts and all deletions. If one blocks
  * trimming, its reports are carried forward (`Carrier`) and it resumes at the copies.
+ * 9. The steps of series deletions follow invariants 4 and 6. No write contains a series that is known to be
+ * deleted, so a replay restores none.
  *
  * Tested by the simulation in libs/testing/src/replica-simulation.
  */
 import { assert, backoffMs, Fault, sleep, TimeSlices, toFault } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
+import { ReportMasks } from '../deletion/mask-log.ts';
 import { NEVER_REACHED } from './carry.ts';
 import { FlushProgress } from './flush-progress.ts';
 import { flushSamples } from './flush-samples.ts';
 import type { FlusherOptions } from './flusher-options.ts';
 import { WriteBatcher, WRITE_BYTES } from './batching.ts';
 import type { StoreIdentity } from '@ringwatch/partition';
-import { logNameOf, type FlushMark, type LogPosition, type StoreOutcome } from '../ports.ts';
+import {
+  logNameOf,
+  type FlushMark,
+  type LogPosition,
+  type StoreOutcome,
+  type TargetWrite,
+} from '../ports.ts';
 import { deletionsAfter, lossOf, resumptionOf } from './resumption.ts';
 import { StoreOutages } from './store-outages.ts';
 import { deletedHosts, reportsOf, type RetainedEntry } from '../log/retained-log.ts';
@@ -190,7 +199,10 @@ export class Flusher {
       kept = Math.min(kept, trimmed);
     }
     const { hasLost, heard, ...progress } = resumptionOf({ mark: known, kept, trimmed });
-    if (heard < progress.flushed) await this.#forgetMissed(heard, identity);
+    if (heard < progress.flushed) {
+      await this.#forgetMissed(heard, identity);
+      await this.#deleteSeries(heard, progress.flushed, identity);
+    }
     const { carried: _, heard: __, ...remembered } = known ?? {};
     const mark: FlushMark = {
       ...remembered,
@@ -250,6 +262,25 @@ export class Flusher {
     const { target, state } = this.options;
     for (const [index, hostIds] of deletionsAfter(flushed, state.forgotten))
       await target.forget(hostIds, this.#positionOf(index), to);
+  }
+
+  /** Applies the steps of series deletions with `after` < index <= `until`. */
+  async #deleteSeries(after: number, until: number, to: StoreIdentity): Promise<void> {
+    const { target, state, onSeriesDeleted, logger } = this.options;
+    if (after > 0 && after < (state.seriesDeletions?.droppedIndex ?? 0))
+      logger.error(
+        { target: target.id, fromIndex: after + 1 },
+        'the store has missed more series deletions than the partition keeps; repeat the oldest deletions',
+      );
+    for (const [index, tombstones] of state.seriesDeletions?.stepsBetween(after, until) ?? []) {
+      await target.deleteSeries?.(tombstones, this.#writeOptions(this.#positionOf(index), to));
+      onSeriesDeleted?.(tombstones);
+    }
+  }
+
+  #writeOptions(logged: LogPosition, to: StoreIdentity): TargetWrite {
+    const { target, nowMs } = this.options;
+    return { retentionMs: target.retentionMs, nowMs: nowMs(), logged, to, isUrgent: () => this.#isUrgent() };
   }
 
   /** The name under which the target knows the log. */
@@ -344,7 +375,7 @@ export class Flusher {
   async #writeNext(): Promise<void> {
     // The write slot may be granted after the stop, if it was queued behind writes that hung.
     if (this.#stop.signal.aborted) return;
-    const { retained, target, nowMs } = this.options;
+    const { retained, target, state } = this.options;
     while (this.flushed + 1 < retained.firstIndex) {
       // A trim has passed this target. It keeps its slot, or the next trim would pass it in the queue again.
       this.#needsResync = true;
@@ -360,18 +391,27 @@ export class Flusher {
     const first = entries[0];
     if (first === undefined || this.#stop.signal.aborted) return;
     const hostIds = deletedHosts(first);
-    const until = entries.findIndex((entry) => deletedHosts(entry).length > 0);
+    const [nextStep] = state.seriesDeletions?.stepsBetween(first.index, Infinity).keys() ?? [];
+    const until = entries.findIndex((entry) => deletedHosts(entry).length > 0 || entry.index === nextStep);
     const written = hostIds.length > 0 ? [first] : entries.slice(0, until < 0 ? entries.length : until);
-    const reports = await this.#reportsIn(written);
     const { index } = written.at(-1) as RetainedEntry;
-    const logged = this.#positionOf(index);
+    const hasDeletions = (state.seriesDeletions?.lastIndex ?? 0) > 0;
+    const logged = { ...this.#positionOf(index), ...(hasDeletions && { maskedIndex: state.appliedIndex }) };
+    const masks = new ReportMasks(state);
+    const reports = await this.#reportsIn(written, masks);
     const to = this.#identity as StoreIdentity;
+    await this.#deleteSeries(first.index - 1, first.index, to);
     if (hostIds.length > 0) await target.forget(hostIds, logged, to);
-    const isUrgent = () => this.#isUrgent();
-    const options = { retentionMs: target.retentionMs, nowMs: nowMs(), logged, to, isUrgent };
+    const options = this.#writeOptions(logged, to);
     if (reports.length > 0) {
       const outcomes = await target.write(reports, options);
-      this.#countRefused(outcomes, reports);
+      // The target may have the whole report from before its deletion.
+      const isRepeat = (outcome: StoreOutcome, i: number): boolean =>
+        typeof outcome === 'object' && masks.changed.has(reports[i] as Report);
+      this.#countRefused(
+        outcomes.map((outcome, i) => (isRepeat(outcome, i) ? 'duplicate' : outcome)),
+        reports,
+      );
       this.options.onWritten(reports.filter((_, i) => outcomes[i] !== 'expired'));
     }
     await flushSamples(written, this.options, options, this.#newSlices());
@@ -381,12 +421,15 @@ export class Flusher {
   }
 
   /** Decodes the reports in time slices, so that a large write does not block the event loop. */
-  async #reportsIn(entries: readonly RetainedEntry[]): Promise<readonly Report[]> {
+  async #reportsIn(entries: readonly RetainedEntry[], masks: ReportMasks): Promise<readonly Report[]> {
     const { own } = this.options;
     const reports: Report[] = [];
     const slices = this.#newSlices();
     for (const entry of entries) {
-      for (const report of reportsOf(entry, own()?.takes)) reports.push(report);
+      for (const report of reportsOf(entry, own()?.takes)) {
+        const masked = masks.apply(entry, report);
+        if (masked !== undefined) reports.push(masked);
+      }
       await slices.pause();
     }
     return reports;

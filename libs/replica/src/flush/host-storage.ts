@@ -10,7 +10,8 @@ export interface HostStorage {
   readonly before: readonly string[];
   /**
    * All these clusters have the log up to `index`, none has more than `appliedIndex`, and the previous ones
-   * will receive nothing further. Undefined until they have caught up with the last route change.
+   * will receive nothing further. Undefined until they have caught up with the last route change, and
+   * have applied the host's series deletions.
    */
   readonly settled: (LogPosition & { readonly appliedIndex: number }) | undefined;
   /** The significant digits to which new values are rounded. Undefined if they are not rounded. */

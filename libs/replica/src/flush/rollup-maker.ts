@@ -130,16 +130,18 @@ export class RollupMaker {
     if (history === undefined || state.hosts.get(hostId) !== host) return;
     const rollups = history.target.sampleRollups as SampleRollups;
     const nowMs = this.options.nowMs();
-    if (history.mark() === undefined || !isReadable(hostId, history, state))
-      return this.#schedule({ ...task, dueMs: nowMs + WAIT_MS });
     const { ends = 0, flushed = 0 } = history.mark() ?? {};
+    // A build reads the stored samples without a mask, so it must not overlap a step of a series deletion.
+    const hasStep = (): boolean => state.seriesDeletions.hasStepAfter(flushed, hostId);
+    if (history.mark() === undefined || !isReadable(hostId, history, state) || hasStep())
+      return this.#schedule({ ...task, dueMs: nowMs + WAIT_MS });
     const retentionMs = history.target.retentionMs(hostId);
     const cadence = cadenceOf(rollups, retentionMs);
     const endMs = Math.floor((nowMs - cadence.delayMs) / cadence.periodMs) * cadence.periodMs;
     let startMs = Math.max(fromMs, nowMs - ROLLUP_RETENTION_MS);
     if (startMs < endMs) {
       const logged = { log: logNameOf(logId, ends), index: flushed };
-      const isWanted = (): boolean => isActive() && state.hosts.get(hostId) === host;
+      const isWanted = (): boolean => isActive() && state.hosts.get(hostId) === host && !hasStep();
       startMs = await rollups.build(hostId, { startMs, endMs, retentionMs, logged, isWanted });
     }
     if (startMs <= (host.samples?.lastMs ?? 0))

@@ -2,6 +2,7 @@
 import type { Clock, Logger, Random } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import type { HostRecord, PartitionState, Watermark } from '@ringwatch/partition';
+import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
 import type { RetainedLog } from '../log/retained-log.ts';
 import type { StorageTarget } from '../ports.ts';
 import type { CarrierOptions } from './carry.ts';
@@ -24,6 +25,7 @@ export interface TargetsOptions {
   readonly nowMs: () => number;
   readonly onWritten: (target: StorageTarget, reports: readonly Report[]) => void;
   readonly onSamplesWritten?: (target: StorageTarget, host: HostRecord, firstMs: number) => void;
+  readonly onSeriesDeleted?: (target: StorageTarget, tombstones: readonly Tombstone[]) => void;
 }
 
 /** The leader operations that shared targets need. */

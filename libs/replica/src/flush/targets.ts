@@ -8,7 +8,7 @@
  * 3. The unflushed reports of all clusters share the log's capacity. When it is exhausted, reports are
  * refused for the clusters that use more than an equal share.
  */
-import { Fault } from '@ringwatch/kernel';
+import { Fault, TimeSlices } from '@ringwatch/kernel';
 import {
   clusterOf,
   MAIN_CLUSTER,
@@ -17,11 +17,12 @@ import {
   type RoutePeriod,
   type Watermark,
 } from '@ringwatch/partition';
+import { maskTarget } from '../deletion/masked-target.ts';
 import { Carrier, NEVER_REACHED, type OwnReports } from './carry.ts';
 import { Flusher } from './flusher.ts';
 import type { HostStorage } from './host-storage.ts';
 import { TierBytes } from './tier-bytes.ts';
-import { logNameOf, type FlushMark, type History, type StorageTarget } from '../ports.ts';
+import { appliedIndexOf, logNameOf, type FlushMark, type History, type StorageTarget } from '../ports.ts';
 import type { TargetLeader, TargetsOptions } from './targets-options.ts';
 import { writtenTier, type WrittenTier } from './summary-maker.ts';
 
@@ -37,6 +38,7 @@ export class Targets {
   shareBytes = Number.POSITIVE_INFINITY;
   readonly #options: TargetsOptions;
   readonly #targets = new Map<string, StorageTarget>();
+  readonly #masked = new Map<string, StorageTarget>();
   readonly #flushers = new Map<string, Flusher>();
   readonly #carriers = new Map<string, Carrier>();
   readonly #bytes: TierBytes;
@@ -54,7 +56,12 @@ export class Targets {
   }
 
   get histories(): readonly History[] {
-    return this.#tiers.map((tier) => ({ target: this.targetOf(tier), mark: () => this.markOf(tier) }));
+    return this.#tiers.map((tier) => this.#historyOf(tier));
+  }
+
+  /** The index up to which all targets have applied the steps of series deletions. */
+  get deletedIndex(): number {
+    return Math.min(...this.#tiers.map((tier) => appliedIndexOf(this.markOf(tier))));
   }
 
   get isShared(): boolean {
@@ -138,11 +145,31 @@ export class Targets {
     const tiers = this.#isAlone ? [MAIN_CLUSTER] : state.routes.historiesOf(hostId, isOver);
     const createdAt = tiers.length > 1 ? state.hosts.get(hostId)?.sinceIndex : undefined;
     return tiers.map((tier) => {
-      const history = { target: this.targetOf(tier), mark: () => this.markOf(tier) };
+      const history = this.#historyOf(tier);
       const end = createdAt === undefined ? undefined : state.routes.endOf(hostId, tier);
       if (end === undefined || end.since > (createdAt as number)) return history;
       return { ...history, inheritedUntil: end.sinceMs / 1_000 };
     });
+  }
+
+  /** The target is masked while it has series deletions to apply. */
+  #historyOf(tier: string): History {
+    const { clock, state } = this.#options;
+    const { seriesDeletions } = state;
+    const mark = (): FlushMark | undefined => this.markOf(tier);
+    if (seriesDeletions.lastIndex === 0 || !seriesDeletions.isPending(appliedIndexOf(mark())))
+      return { target: this.targetOf(tier), mark };
+    const target =
+      this.#masked.get(tier) ??
+      maskTarget(this.targetOf(tier), {
+        pending: (hostId) => seriesDeletions.pendingTombstones(appliedIndexOf(mark()), hostId),
+        pauses: () => {
+          const slices = new TimeSlices(clock, () => true);
+          return () => slices.pause();
+        },
+      });
+    this.#masked.set(tier, target);
+    return { target, mark };
   }
 
   /** Returns the target that holds a host's entire history, or undefined if it is split. */
@@ -154,7 +181,7 @@ export class Targets {
 
   /** Returns the storage clusters that hold a host's reports. */
   storageOf(hostId: string): HostStorage {
-    const { routes, appliedIndex } = this.#options.state;
+    const { routes, appliedIndex, seriesDeletions } = this.#options.state;
     const cluster = this.isShared ? routes.clusterAt(hostId, Infinity) : MAIN_CLUSTER;
     const before = (this.isShared ? routes.clustersOf(hostId) : []).filter((one) => one !== cluster);
     const tiers = this.#tiers.filter((tier) => [cluster, ...before].includes(clusterOf(tier)));
@@ -162,7 +189,8 @@ export class Targets {
     const { ends = 0, identity: known } = this.markOf(cluster) ?? NEVER_REACHED;
     const identity = known.server === NEVER_REACHED.identity.server ? undefined : known;
     const log = logNameOf(this.#options.logId, ends);
-    const settled = index >= routes.since ? { log, index, appliedIndex } : undefined;
+    const isSettled = index >= routes.since && seriesDeletions.pendingTombstones(index, hostId).length === 0;
+    const settled = isSettled ? { log, index, appliedIndex } : undefined;
     return { cluster, identity, before, settled, digits: routes.digitsAt(hostId, Infinity) };
   }
 
@@ -344,7 +372,7 @@ export class Targets {
   }
 
   #newFlusher(tier: string): Flusher {
-    const { main: _, others: __, onWritten, onSamplesWritten, ...shared } = this.#options;
+    const { main: _, others: __, onWritten, onSamplesWritten, onSeriesDeleted, ...shared } = this.#options;
     const { state, logId } = shared;
     const target = this.targetOf(tier);
     const id = this.#idOf(tier);
@@ -373,6 +401,7 @@ export class Targets {
       readWatermark: async (name) => target.readWatermark?.(name),
       keepWatermark: (name, index) => target.keepWatermark?.(name, index) ?? true,
       onWritten: (reports) => onWritten(target, reports),
+      onSeriesDeleted: (tombstones) => onSeriesDeleted?.(target, tombstones),
       onFlushed: (mark) => {
         if (!isShared) target.remember?.(logId, mark);
       },

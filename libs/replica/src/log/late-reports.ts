@@ -3,6 +3,7 @@
  * knows whether an earlier report has the same key. They are still needed if the store loses them.
  */
 import { recordFingerprint, Timeline, ReportStatus, type ReportLocation } from '@ringwatch/partition';
+import { Mask, type Tombstone } from '@ringwatch/partition/internal/tombstones';
 import { blockIn, type RetainedEntry } from './retained-log.ts';
 
 export class LateReports {
@@ -52,6 +53,14 @@ export class LateReports {
     for (const [hostId, late] of this.#byHost) {
       late.forgetBefore(firstIndex, lastIndex);
       if (late.length === 0) this.#byHost.delete(hostId);
+    }
+  }
+
+  /** Drops the reports that are deleted as a whole, so that a new report can take their timestamp. */
+  delete(tombstones: readonly Tombstone[]): void {
+    for (const [hostId, late] of this.#byHost) {
+      const mask = Mask.of(tombstones, hostId, 'reported');
+      if (mask !== undefined) late.remove((timestamp) => mask.deletesReport(timestamp));
     }
   }
 

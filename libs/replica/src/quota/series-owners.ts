@@ -153,7 +153,8 @@ export class SeriesOwners {
       const sender = senders[number];
       const key = table.keyOf(number);
       senders[number] = undefined;
-      if (sender !== undefined && key !== undefined) this.#assign(owners, number, key, sender);
+      if (sender !== undefined && key !== undefined && table.isActive(number))
+        this.#assign(owners, number, key, sender);
     }
   }
 }

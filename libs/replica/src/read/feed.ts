@@ -14,6 +14,7 @@
 import { Fault, isSystemHost, sleep, SYSTEM_HOST_PREFIX, type Clock } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import { latestOf, ReportStatus, type PartitionState } from '@ringwatch/partition';
+import { maskReportsEntry } from '../deletion/mask-log.ts';
 import { deletedHosts, hasReports, type RetainedEntry, type RetainedLog } from '../log/retained-log.ts';
 import { SampleReader, type SampleSelection, type SelectedSeries } from './sample-reader.ts';
 
@@ -145,7 +146,8 @@ export class Feed {
   ): AsyncGenerator<FeedEvent, number> {
     let next = from;
     for (const entry of await this.#entries(from, signal)) {
-      if (samples === undefined || entry.entry.kind === 'forget') yield* eventsOf(entry);
+      if (samples === undefined || entry.entry.kind === 'forget')
+        yield* eventsOf(maskReportsEntry(this.options.state, entry));
       else {
         const isRead = yield* samples.read(entry, signal);
         if (!isRead) break;

@@ -29,6 +29,8 @@ export interface HostRollupsOptions {
   readonly nowMs: () => number;
   /** See `ReplicaOptions`. */
   readonly allowsSampleRollups?: () => boolean;
+  /** Whether a target has yet to apply a series deletion of the host. */
+  readonly isDeletingSeries?: (hostId: string) => boolean;
   /** See `Replica.awaitStores`. A follower connects to a shared store only when it first uses it. */
   readonly awaitStores?: () => Promise<void>;
 }
@@ -130,6 +132,10 @@ export class HostRollups {
     if (this.#isDeletionPending(hostId, history)) {
       const detail = `the deletion of host ${name} has not reached the store yet; retry in 10 minutes`;
       throw new Fault('unavailable', detail, { reason: 'deletion_pending' });
+    }
+    if (this.options.isDeletingSeries?.(hostId) ?? false) {
+      const detail = `a deletion of series of host ${name} has not reached the store yet; retry in a minute`;
+      throw new Fault('unavailable', detail, { reason: 'deletion_pending', retryAfterMs: 1_000 });
     }
     for (const { day, hours } of days)
       if (day >= first) await history.target.summaries?.mergeRollups?.(hostId, day, hours);

@@ -2,8 +2,9 @@
  * The part of a scan that comes from the retained log. The reports of many hosts are read in one pass over
  * the entries, because an entry that is not cached has to be read back from disk.
  */
-import { justAfter, type Block, type Schema } from '@ringwatch/metrics';
+import { Block, encodeBlock, justAfter, type Schema } from '@ringwatch/metrics';
 import type { HostRecord, ReportLocation } from '@ringwatch/partition';
+import { ReportMasks } from '../deletion/mask-log.ts';
 import type { RecentQueryOptions } from './recent-query.ts';
 import { blockIn, type RetainedEntry } from '../log/retained-log.ts';
 import type { History } from '../ports.ts';
@@ -97,22 +98,38 @@ export class LogTail<Host extends TailHost, Rows extends TailRows> {
     let entries: readonly RetainedEntry[] = [];
     let next = 0;
     let copied = 0;
+    const masks = new ReportMasks(this.replica.state);
     for (const index of Float64Array.from(this.#byIndex.keys()).sort()) {
       while (next < entries.length && (entries[next] as RetainedEntry).index < index) next++;
       if (next === entries.length) {
         entries = await this.replica.retained.read(index);
         next = 0;
       }
-      const { entry, schemas } = entries[next] as RetainedEntry;
-      const block = blockIn(entry);
+      const retained = entries[next] as RetainedEntry;
+      const block = blockIn(retained.entry);
       if (block === undefined) continue;
-      for (const { rows, rank, at } of this.#byIndex.get(index) as WantedRow[]) {
-        rows.addRecord(block, at, schemas, rank);
+      for (const row of this.#byIndex.get(index) as WantedRow[]) {
+        if (masks.concerns(retained)) addMasked(row, block, retained, masks);
+        else row.rows.addRecord(block, row.at, retained.schemas, row.rank);
         copied++;
         if (copied % ROWS_PER_STEP === 0) await this.scan.pause();
       }
     }
   }
+}
+
+function addMasked(
+  { rows, rank, at }: WantedRow,
+  block: Block,
+  entry: RetainedEntry,
+  masks: ReportMasks,
+): void {
+  const report = block.reportAt(at, entry.schemas);
+  const masked = masks.apply(entry, report);
+  if (masked === report) return rows.addRecord(block, at, entry.schemas, rank);
+  if (masked === undefined) return;
+  const own = new Block(encodeBlock([masked], () => true));
+  rows.addRecord(own, own.start, [masked.schema], rank);
 }
 
 /**

@@ -1,7 +1,7 @@
 /**
  * Selects the imported samples of log entries for one reader of a feed.
  *
- * 1. Copied entries, rejected groups and the samples of a host that was deleted since are omitted.
+ * 1. Copied entries, rejected groups and the samples that were deleted since are omitted.
  * 2. A series number is valid only while its entry is retained, which is checked after every pause.
  * 3. The filter runs once per series. Its result takes one byte, until a trim frees numbers of the host or
  *    the host's labels change.
@@ -11,6 +11,7 @@ import { isSystemHost, sleep, type Clock, type TokenBucket } from '@ringwatch/ke
 import type { Labels } from '@ringwatch/metrics';
 import { labelsOf, type HostRecord, type PartitionState } from '@ringwatch/partition';
 import type { SampleGroup, SeriesTable } from '@ringwatch/partition/internal';
+import { Mask } from '@ringwatch/partition/internal/tombstones';
 import type { RetainedEntry } from '../log/retained-log.ts';
 import { acceptedGroups } from '../log/sample-index.ts';
 
@@ -104,14 +105,14 @@ export class SampleReader {
       if (host === undefined || table === undefined || host.sinceIndex > entry.index) continue;
       const matches = this.#matchesOf(host, table);
       this.#matches.set(host, matches);
-      if (matches !== 'excluded') yield* this.#selectGroup(group, table, matches, output);
+      const mask = Mask.of(this.state.seriesDeletions.tombstonesAfter(entry.index), host.hostId, 'imported');
+      if (matches !== 'excluded') yield* this.#selectGroup({ group, table, mask }, matches, output);
       yield;
     }
   }
 
   *#selectGroup(
-    group: SampleGroup,
-    table: SeriesTable,
+    { group, table, mask }: { group: SampleGroup; table: SeriesTable; mask: Mask | undefined },
     { bySeries, labels }: HostMatches,
     output: SelectedSeries[],
   ): Steps {
@@ -128,6 +129,7 @@ export class SampleReader {
         yield;
       }
       if (bySeries[number] !== Match.yes) continue;
+      if (mask?.deletedTimesOf(table.keyOf(number) as string)?.(group.timeAt(position))) continue;
       let series = selected.get(number);
       if (series === undefined) {
         series = { hostId, key: table.keyOf(number) as string, timestampsMs: [], values: [], stale: [] };

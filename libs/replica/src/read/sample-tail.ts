@@ -5,9 +5,10 @@
 import { Fault } from '@ringwatch/kernel';
 import { justAfter } from '@ringwatch/metrics';
 import type { HostRecord, PartitionState } from '@ringwatch/partition';
-import { gatherSeries, type SampleGroup } from '@ringwatch/partition/internal';
+import { dataIndexOf } from '@ringwatch/partition/internal/tombstones';
 import type { PageRange, SampleSeries } from '@ringwatch/samples';
 import { firstMsFrom } from '@ringwatch/samples/internal';
+import { gatherUndeleted, type LoggedGroup } from '../deletion/mask-log.ts';
 import { gone, type RetainedEntry, type RetainedLog } from '../log/retained-log.ts';
 import type { GroupLocation } from '../log/sample-index.ts';
 import type { History } from '../ports.ts';
@@ -39,7 +40,7 @@ export interface HostSampleTail {
 }
 
 interface WantedGroup extends GroupLocation {
-  group?: SampleGroup;
+  logged?: LoggedGroup;
 }
 
 /** Hosts are added until they have this many active series or groups together, which bounds memory. */
@@ -98,8 +99,9 @@ export class SampleTail {
         throw gone(state.firstIndex - 1);
       this.#extendStoreEnd(tail);
       const table = state.series.tableOf(tail.host);
-      const groups = kept.flatMap(({ group }) => group ?? []);
-      if (table !== undefined && groups.length > 0) tail.series = gatherSeries(groups, table, filter);
+      const groups = kept.flatMap(({ logged }) => logged ?? []);
+      if (table !== undefined && groups.length > 0)
+        tail.series = gatherUndeleted(state, tail.host, { table, groups }, filter);
       await pause();
     }
     if (state.firstIndex <= retained.samples.unseenIndex)
@@ -134,7 +136,7 @@ export class SampleTail {
       if (found?.index !== index || found.entry.kind !== 'samples') throw gone(index);
       const group = found.entry.block.groupAt(at);
       if (group.lastMs < this.#startMs || group.firstMs >= this.#endMs) continue;
-      wanted.group = isCached ? group : group.detached();
+      wanted.logged = { group: isCached ? group : group.detached(), dataIndex: dataIndexOf(found) };
     }
   }
 }

@@ -35,6 +35,8 @@ export class WindowRevisions {
 
   /** Hot path. It is optimised for entries whose reports fall in a single window. */
   add({ entry, index }: Pick<RetainedEntry, 'entry' | 'index'>): void {
+    // A deletion also changes rollups, whose windows have no revision.
+    if (entry.kind === 'delete-series') this.generation = {};
     if (entry.kind === 'samples') this.#addSamples(entry.block, index);
     const block = blockIn(entry);
     if (block === undefined) return;

@@ -133,8 +133,9 @@ export class PageWindow {
     return this.#draft(entries, pages, { isFragmented: isFragmented || entries.length > 0, hasLoss });
   }
 
-  replace(pages: readonly EncodedPage[], hasLoss: boolean): Draft {
-    return this.#draft([], pages, { isFragmented: false, hasLoss });
+  /** Without pages, the window expires at once. */
+  replace(pages: readonly EncodedPage[], hasLoss: boolean, isFragmented = false): Draft {
+    return this.#draft([], pages, { isFragmented, hasLoss });
   }
 
   #draft(

@@ -83,6 +83,11 @@ export class Compactor {
     await history.deleteRetired();
   }
 
+  /** Ends the wait of blocks with tombstones for their rewrite. */
+  hasten(blocks: readonly LiveBlock[]): void {
+    for (const { name } of blocks) this.#deletedAtMs.set(name, -Infinity);
+  }
+
   #findRewrites(): Set<string> {
     const { history } = this.context;
     const nowMs = history.clock.monotonicMs();

@@ -5,7 +5,7 @@
  * 2. The size limit applies after sealing, which shrinks the history. So a conversion evicts nothing.
  * 3. While sealing is not allowed, or fails, the store keeps its windows as it does without blocks.
  */
-import { settledUntilMs, type BlockJob, type JobResult } from '@ringwatch/history-blocks';
+import { settledUntilMs, type BlockJob, type JobResult, type LiveBlock } from '@ringwatch/history-blocks';
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { EmbeddedStore } from '@ringwatch/metrics-store';
 import { compact, recordEviction, tablesOf, type EmbeddedTables } from '@ringwatch/metrics-store/internal';
@@ -119,6 +119,12 @@ export class Maintenance {
   /** Makes the next pass verify the block that a description of corrupt data names, or else the windows. */
   suspect(finding: string): void {
     if (!this.#scrubber.suspect(finding)) this.#windowScrubber.suspect();
+  }
+
+  /** Makes a pass due that rewrites these blocks. */
+  hasten(blocks: readonly LiveBlock[]): void {
+    this.#compactor.hasten(blocks);
+    if (this.problem === undefined) this.#passedMs = -Infinity;
   }
 
   /** Makes a running pass end soon. */

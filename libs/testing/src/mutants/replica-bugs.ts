@@ -180,7 +180,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'The history of the deleted host returns.',
     {
       file: FLUSHER,
-      find: 'if (heard < progress.flushed) await this.#forgetMissed(heard, identity);',
+      find: 'await this.#forgetMissed(heard, identity);',
       replace: 'await Promise.resolve();',
     },
   ),
@@ -196,13 +196,13 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
   ),
   bug('fence', 'a write does not carry its log position', 'A delayed write brings a deleted host back.', {
     file: FLUSHER,
-    find: 'const options = { retentionMs: target.retentionMs, nowMs: nowMs(), logged, to, isUrgent };',
-    replace: 'const options = { retentionMs: target.retentionMs, nowMs: nowMs(), to, isUrgent };',
+    find: 'nowMs: nowMs(), logged, to,',
+    replace: 'nowMs: nowMs(), to,',
   }),
   bug('other', 'a write does not check the store identity', 'A replaced store may lack the earlier writes.', {
     file: FLUSHER,
-    find: 'const options = { retentionMs: target.retentionMs, nowMs: nowMs(), logged, to, isUrgent };',
-    replace: 'const options = { retentionMs: target.retentionMs, nowMs: nowMs(), logged, isUrgent };',
+    find: 'nowMs: nowMs(), logged, to,',
+    replace: 'nowMs: nowMs(), logged,',
   }),
   bug(
     'carried',
@@ -210,8 +210,8 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'The log held their only copy.',
     {
       file: CARRY,
-      find: 'if (selections.length > 0) await log(selections, state.appliedIndex);',
-      replace: 'if (selections.length > 1_000) await log(selections, state.appliedIndex);',
+      find: 'if (selections.length > 0) await log(selections, asOf);',
+      replace: 'if (selections.length > 1_000) await log(selections, asOf);',
     },
   ),
   bug(
@@ -307,9 +307,8 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
   ),
   bug('packed-early', 'a window counts as written before it is', 'A failed write is not retried.', {
     file: FLUSHER,
-    find: 'const logged = this.#positionOf(index);',
-    replace:
-      'const logged = this.#positionOf(index); if (target.gatherMs) this.#progress.acknowledged(index);',
+    find: 'const masks = new ReportMasks(state);',
+    replace: 'const masks = new ReportMasks(state); if (target.gatherMs) this.#progress.acknowledged(index);',
   }),
   bug('packed-late', 'late reports are not packed', 'They are in no window.', {
     file: WINDOWS,
@@ -318,9 +317,9 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
   }),
   bug('packed-last', 'a window lacks its last entry', 'The next one begins after it.', {
     file: FLUSHER,
-    find: 'const reports = await this.#reportsIn(written);',
+    find: 'const reports = await this.#reportsIn(written, masks);',
     replace: `const packed = target.gatherMs && written.length > 1 ? written.slice(0, -1) : written;
-      const reports = await this.#reportsIn(packed);`,
+      const reports = await this.#reportsIn(packed, masks);`,
   }),
   bug(
     'packed-lifetime',

@@ -69,7 +69,7 @@ export const SAMPLE_BUGS: readonly PlantedBug[] = [
     'samples are not carried forward',
     'The log is trimmed past samples that an unreachable cluster lacks.',
     'libs/replica/src/flush/carry.ts',
-    'await this.#copySamples(entries, span);',
+    'await this.#copySamples(run, span);',
     '',
   ),
   bug(

@@ -5,6 +5,7 @@ import { CORE_BUGS } from './raft-core-bugs.ts';
 import { DRIVER_BUGS } from './raft-driver-bugs.ts';
 import { CLUSTER_BUGS } from './cluster-bugs.ts';
 import { CONSUL_BUGS } from './consul-bugs.ts';
+import { DELETION_BUGS } from './deletion-bugs.ts';
 import type { PlantedBug } from './planted-bug.ts';
 import { REPLICA_BUGS } from './replica-bugs.ts';
 import { withDependencies } from './scratch-copy.ts';
@@ -62,13 +63,14 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       'metrics',
       'metrics-store',
       'partition',
+      'promql',
       'redis-client',
       'redis-keyspace',
       'replica',
       'samples',
       'testing',
     ],
-    bugs: [...REPLICA_BUGS, ...SAMPLE_BUGS],
+    bugs: [...REPLICA_BUGS, ...SAMPLE_BUGS, ...DELETION_BUGS],
     simulator: {
       file: 'libs/testing/src/replica-simulation/simulate-replica.ts',
       simulate: 'simulateReplica',
@@ -76,7 +78,17 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     cleanSeeds: 30,
   },
   soak: {
-    packages: ['kernel', 'metrics', 'partition', 'raft', 'raft-node', 'replica', 'samples', 'testing'],
+    packages: [
+      'kernel',
+      'metrics',
+      'partition',
+      'promql',
+      'raft',
+      'raft-node',
+      'replica',
+      'samples',
+      'testing',
+    ],
     bugs: SOAK_BUGS,
     simulator: { file: 'libs/testing/src/replica-soak/soak-replica.ts', simulate: 'soakHalfDay' },
     cleanSeeds: 5,

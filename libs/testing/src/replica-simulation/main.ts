@@ -16,6 +16,8 @@ await simulateSeeds({
     'duplicates',
     'conflicts',
     'deletions',
+    'seriesDeletions',
+    'deletedSamples',
     'clockLeaps',
     'unreadableLogs',
     'routeChanges',

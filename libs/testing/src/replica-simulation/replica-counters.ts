@@ -10,6 +10,8 @@ export interface ReplicaCounters {
   duplicates: number;
   conflicts: number;
   deletions: number;
+  seriesDeletions: number;
+  deletedSamples: number;
   clockLeaps: number;
   unreadableLogs: number;
   routeChanges: number;
@@ -37,6 +39,8 @@ export function newCounters(): ReplicaCounters {
     duplicates: 0,
     conflicts: 0,
     deletions: 0,
+    seriesDeletions: 0,
+    deletedSamples: 0,
     clockLeaps: 0,
     unreadableLogs: 0,
     routeChanges: 0,

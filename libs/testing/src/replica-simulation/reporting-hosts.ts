@@ -55,15 +55,26 @@ export class ReportingHosts {
     }
   }
 
+  /** Sends a report of `host` again that a series deletion has recently removed. */
+  backfill(host: number): void {
+    const { random, truth } = this.options;
+    const deleted = truth.stream.filter(
+      ({ report, deletedAt }) => deletedAt && report.hostId === `web-${host}`,
+    );
+    const logged = deleted[deleted.length - 1 - randomBelow(random, 100)]?.forms[0];
+    if (logged !== undefined) void this.submit({ ...logged, late: false });
+  }
+
   /** Resends a report, in its original or stored form, after it got the status `outcome`. */
   async #repeat(report: Report, outcome: ReportStatus): Promise<void> {
     const { random, truth, fail } = this.options;
     const { hostId, timestamp } = report;
-    const { deletions } = truth.counts;
-    const kept = truth.hosts.get(hostId)?.get(timestamp)?.report ?? report;
+    const countDeletions = (): number => truth.counts.deletions + truth.counts.seriesDeletions;
+    const deletions = countDeletions();
+    const kept = truth.hosts.get(hostId)?.get(timestamp)?.forms[0] ?? report;
     const again = await this.submit(random.next() < 0.5 ? report : { ...kept, late: false });
     const wasKept = outcome === ReportStatus.accepted || outcome === ReportStatus.duplicate;
-    if (wasKept && again === ReportStatus.conflict && truth.counts.deletions === deletions)
+    if (wasKept && again === ReportStatus.conflict && countDeletions() === deletions)
       fail(`${hostId} at ${timestamp} is in conflict with itself`);
   }
 
@@ -71,7 +82,7 @@ export class ReportingHosts {
   async submit(report: Report): Promise<ReportStatus | undefined> {
     const leader = this.options.leader();
     if (leader === undefined || leader.isOver) return undefined;
-    const before = this.options.truth.hosts.get(report.hostId)?.get(report.timestamp)?.report;
+    const before = this.options.truth.hosts.get(report.hostId)?.get(report.timestamp)?.forms[0];
     const block = new Block(encodeBlock([report]));
     const submitted = leader.replica.submit({ block, schemas: [report.schema], records: [block.start] });
     const outcome = await Promise.race([
@@ -105,9 +116,10 @@ export class ReportingHosts {
     if (kept?.index !== index) return; // The host was deleted since.
     const digits = routes.digitsAt(hostId, index);
     if (digits !== undefined) counters.roundedReports++;
-    const isRepeated = before !== undefined && sameReport(kept.report, before);
+    const logged = kept.forms[0] as Report;
+    const isRepeated = before !== undefined && sameReport(logged, before);
     const allowed = isRepeated ? [...routes.digitsOf(hostId)] : [digits];
-    if (!allowed.some((one) => sameReport(kept.report, asKept(report, one))))
+    if (!allowed.some((one) => sameReport(logged, asKept(report, one))))
       fail(`${hostId} at ${timestamp} is not kept with ${digits ?? 'all'} digits`);
   }
 

@@ -4,7 +4,9 @@
  */
 import { ReportStatus, type AppliedEntry, type PartitionState } from '@ringwatch/partition';
 import { gatherSeries, type SeriesTable } from '@ringwatch/partition/internal';
+import { dataIndexOf, type DeleteSeries } from '@ringwatch/partition/internal/tombstones';
 import { deletedHosts, type FlushMark } from '@ringwatch/replica';
+import { deletedPrefixOf } from './series-deletions.ts';
 import { idOf, textSamplesOf, type SimulatedPages, type TextSample } from './simulated-pages.ts';
 
 interface KeptSample extends TextSample {
@@ -27,18 +29,24 @@ export class SampleTruth {
   readonly sent = new Set<string>();
   /** For each host, the entry that last deleted it. */
   readonly deletedAt = new Map<string, number>();
-  readonly counts = { samples: 0, outdatedGroups: 0, carriedSamples: 0, freedSeries: 0 };
+  /** The samples that series deletions have removed, in that order. */
+  readonly deleted: LoggedSample[] = [];
+  readonly counts = { samples: 0, outdatedGroups: 0, carriedSamples: 0, freedSeries: 0, deletedSamples: 0 };
   /** Increases whenever the expected samples change. */
   revision = 0;
   /** By host and key, the last entry that used the series. */
   readonly #active = new Map<string, Map<string, number>>();
+  /** By host, the time of its newest sample. */
+  readonly #lastMs = new Map<string, number>();
+  /** By their index. */
+  readonly #seriesDeletions = new Map<number, DeleteSeries>();
   readonly #digests = new Map<number, string>();
   #retained: KeptSample[] = [];
 
   /** @returns the first violation, if any. */
   applied(applied: AppliedEntry, state: PartitionState): string | undefined {
     const { index, entry, statuses } = applied;
-    if (entry.kind !== 'samples' && entry.kind !== 'trim' && entry.kind !== 'forget') return undefined;
+    if (!['samples', 'trim', 'forget', 'delete-series'].includes(entry.kind)) return undefined;
     const samples = samplesOf(applied, state);
     const digest = JSON.stringify([
       samples,
@@ -54,15 +62,20 @@ export class SampleTruth {
       this.revision++;
       this.hosts.delete(hostId);
       this.#active.delete(hostId);
+      this.#lastMs.delete(hostId);
       this.deletedAt.set(hostId, index);
     }
+    if (entry.kind === 'delete-series') this.#deleteSeries(index, entry.body);
     if (entry.kind === 'samples') {
       this.counts.outdatedGroups += statuses.filter((status) => status === ReportStatus.schemaLost).length;
       for (const sample of samples) {
         if (!this.sent.has(`${idOf(sample)} ${sample.value}`))
           return `entry ${index} has ${idOf(sample)} = ${sample.value}, which was never sent`;
         const tier = state.routes.sampleTierAt(sample.hostId, index);
-        const wrong = this.#keep(sample, index, tier, entry.block.copiedFrom > 0);
+        const isCopy = entry.block.copiedFrom > 0;
+        this.#use(sample, index, isCopy);
+        if (this.isDeletedSince(dataIndexOf(applied), sample)) continue;
+        const wrong = this.#keep(sample, index, tier, isCopy);
         if (wrong !== undefined) return wrong;
       }
     }
@@ -70,9 +83,35 @@ export class SampleTruth {
     return active === state.series.size ? undefined : `${state.series.size} series are active, not ${active}`;
   }
 
+  /** Whether a series deletion after `index` covers the sample. */
+  isDeletedSince(index: number, sample: Omit<LoggedSample, 'value'>): boolean {
+    return [...this.#seriesDeletions].some(([at, deletion]) => at > index && covers(deletion, sample));
+  }
+
+  #deleteSeries(index: number, deletion: DeleteSeries): void {
+    this.revision++;
+    this.#seriesDeletions.set(index, deletion);
+    for (const [hostId, samples] of this.hosts) {
+      for (const [id, kept] of samples)
+        if (covers(deletion, kept) && samples.delete(id))
+          this.counts.deletedSamples = this.deleted.push(kept);
+      const timeMs = this.#lastMs.get(hostId) ?? 0;
+      const active = this.#active.get(hostId);
+      for (const key of active?.keys() ?? [])
+        if (covers(deletion, { hostId, key, timeMs })) active?.delete(key);
+    }
+  }
+
+  /** A copy keeps a series active, but does not make a deleted series active again. */
+  #use({ hostId, key, timeMs }: LoggedSample, index: number, isCopy: boolean): void {
+    const active = this.#active.get(hostId) ?? new Map<string, number>();
+    this.#active.set(hostId, active);
+    if (!isCopy || active.has(key)) active.set(key, index);
+    if (!isCopy) this.#lastMs.set(hostId, Math.max(timeMs, this.#lastMs.get(hostId) ?? 0));
+  }
+
   #keep(sample: LoggedSample, index: number, tier: string | undefined, isCopy: boolean): string | undefined {
-    const { hostId, key, value } = sample;
-    this.#active.set(hostId, (this.#active.get(hostId) ?? new Map<string, number>()).set(key, index));
+    const { hostId, value } = sample;
     const samples = this.hosts.get(hostId) ?? new Map<string, KeptSample>();
     this.hosts.set(hostId, samples);
     const known = samples.get(idOf(sample));
@@ -123,9 +162,19 @@ export class SampleTruth {
       }
     }
     for (const [hostId, index] of this.deletedAt) {
-      for (const id of index > flushed ? [] : (store.hosts.get(hostId)?.keys() ?? []))
-        if (this.hosts.get(hostId)?.has(id) !== true) return `the store has ${id}, deleted by entry ${index}`;
+      for (const [id, sample] of index > flushed ? [] : (store.hosts.get(hostId) ?? []))
+        if (this.hosts.get(hostId)?.has(id) !== true && !this.isDeletedSince(index, { hostId, ...sample }))
+          return `the store has ${id}, deleted by entry ${index}`;
     }
+    return undefined;
+  }
+
+  /** Returns a violation if a store that has applied all series deletions has a deleted sample. */
+  undeleted(store: SimulatedPages, { flushed }: FlushMark): string | undefined {
+    for (const [hostId, samples] of store.hosts)
+      for (const [id, sample] of (this.deletedAt.get(hostId) ?? 0) > flushed ? [] : samples)
+        if (this.hosts.get(hostId)?.has(id) !== true && this.isDeletedSince(0, { hostId, ...sample }))
+          return `the store has the deleted sample ${id}`;
     return undefined;
   }
 
@@ -149,6 +198,11 @@ export class SampleTruth {
       ? `${hostId} has ${result.size} samples, not ${wanted.length}`
       : undefined;
   }
+}
+
+function covers(deletion: DeleteSeries, { hostId, key, timeMs }: Omit<LoggedSample, 'value'>): boolean {
+  const prefix = deletedPrefixOf(deletion, 'imported', hostId, timeMs);
+  return prefix !== undefined && key.startsWith(prefix);
 }
 
 function samplesOf({ entry, statuses }: AppliedEntry, state: PartitionState): LoggedSample[] {

@@ -5,11 +5,11 @@
 import { Fault, randomBelow, type Random } from '@ringwatch/kernel';
 import type { AppliedEntry, PartitionState } from '@ringwatch/partition';
 import type { SampleOutcome } from '@ringwatch/replica';
-import { HostSamples } from '@ringwatch/samples';
+import { HostSamples, readPage } from '@ringwatch/samples';
 import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
 import type { ReplicaCounters } from './replica-counters.ts';
 import { SampleTruth } from './sample-truth.ts';
-import { idOf, readSimulatedPage, textOf, textSamplesOf, type TextSample } from './simulated-pages.ts';
+import { idOf, textOf, textSamplesOf, type TextSample } from './simulated-pages.ts';
 import { START_MS, type SimulatedReplica } from './simulated-replica.ts';
 import type { SimulatedStorage } from './simulated-storage.ts';
 
@@ -31,6 +31,7 @@ const STEADY_SERIES = 3;
 const RARE_SERIES = 20;
 const SPECIAL_VALUES = [Number.NaN, Infinity, -Infinity, -0];
 const TRIES = 20;
+const BACKFILLED_SAMPLES = 3;
 const ODD_PART = 0.05;
 
 export class ScrapedHosts {
@@ -60,6 +61,19 @@ export class ScrapedHosts {
       requests[randomBelow(random, 2)]?.add(key, timeMs - randomBelow(random, 2), value, isStale);
     }
     for (const samples of requests) if (samples.size > 0) void this.#send(samples);
+  }
+
+  /** Sends some deleted samples again, with other values. */
+  backfill(): void {
+    const { random } = this.options;
+    const { deleted } = this.truth;
+    for (let i = 0; i < BACKFILLED_SAMPLES; i++) {
+      const sample = deleted[deleted.length - 1 - randomBelow(random, 200)];
+      if (sample === undefined) continue;
+      const samples = new HostSamples(sample.hostId);
+      samples.add(sample.key, sample.timeMs, random.next());
+      void this.#send(samples);
+    }
   }
 
   /** Checks an entry that a replica has applied. */
@@ -96,7 +110,9 @@ export class ScrapedHosts {
         continue;
       }
       const result = results.get(part.host.hostId) as Map<string, string>;
-      const stored = part.pages.flatMap(({ bytes }) => readSimulatedPage(bytes)).filter(isWanted);
+      const stored = textSamplesOf(part.pages.flatMap((page) => readPage(page, undefined, 0))).filter(
+        isWanted,
+      );
       for (const sample of [...stored, ...textSamplesOf(part.series)])
         if (!result.has(idOf(sample))) result.set(idOf(sample), sample.value);
     }
@@ -129,7 +145,7 @@ export class ScrapedHosts {
     const family = { name: `steady_${randomBelow(random, 50)}`, type: 'gauge', help: '', unit: '' };
     const sentAfter = Math.min(lastIndex(), node.replica.state.appliedIndex);
     const submitted = node.replica.submitSamples({ hosts: [samples], metadata: [family] }).then(
-      (outcome) => this.#checkAcknowledged(samples.hostId, ids, outcome, sentAfter),
+      (outcome) => this.#checkAcknowledged(samples, outcome, sentAfter),
       (error: unknown) => {
         if (!(error instanceof Fault)) throw error;
         return false;
@@ -138,18 +154,23 @@ export class ScrapedHosts {
     return (await Promise.race([submitted, this.#wait(5_000)])) === true;
   }
 
-  /** An acknowledged sample must be in the log, unless its host was deleted since the request began. */
+  /** An acknowledged sample must be in the log, unless it was deleted since the request began. */
   #checkAcknowledged(
-    hostId: string,
-    ids: readonly string[],
+    { hostId, keys, timesMs }: HostSamples,
     outcome: SampleOutcome,
     sentAfter: number,
   ): true {
     const { fail } = this.options;
     const refused = outcome.refusals.reduce((sum, { count }) => sum + count, 0);
-    const logged = ids.filter((id) => this.truth.hosts.get(hostId)?.has(id) === true).length;
-    if (outcome.accepted + refused !== ids.length)
-      fail(`${ids.length} samples were sent, ${outcome.accepted} accepted and ${refused} refused`);
+    const logged = keys.filter((key, i) => {
+      const sample = { hostId, key, timeMs: timesMs[i] as number };
+      return (
+        this.truth.hosts.get(hostId)?.has(idOf(sample)) === true ||
+        this.truth.isDeletedSince(sentAfter, sample)
+      );
+    }).length;
+    if (outcome.accepted + refused !== keys.length)
+      fail(`${keys.length} samples were sent, ${outcome.accepted} accepted and ${refused} refused`);
     if (logged < outcome.accepted && (this.truth.deletedAt.get(hostId) ?? 0) <= sentAfter)
       fail(`${outcome.accepted} samples of ${hostId} were acknowledged, and only ${logged} are in the log`);
     return true;

@@ -9,6 +9,7 @@
  * 3. A subscriber sees every report once and in order, or gets a reset.
  * 4. The count of unflushed bytes is correct, and retained data is bounded.
  * 5. Invariants 1 and 2 also hold for imported samples, and only series in the retained log are active.
+ * 6. A series deletion hides exactly the earlier data that it covers, and the stores remove that data.
  */
 import { randomBelow, silentLogger } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
@@ -23,6 +24,7 @@ import { newCounters, type ReplicaCounters } from './replica-counters.ts';
 import { newReport } from './random-report.ts';
 import { ReportingHosts } from './reporting-hosts.ts';
 import { SCRAPED_HOSTS, ScrapedHosts } from './scraped-hosts.ts';
+import { newDeletion } from './series-deletions.ts';
 import { Subscriber } from './subscriber.ts';
 import { tourReplicas } from './subscription-tour.ts';
 import { Truth, type StoreContent } from './truth.ts';
@@ -268,6 +270,19 @@ class Simulation {
     leader?.replica.deleteHost(`web-${host}`).catch(() => undefined);
   }
 
+  /** Deletes series, and sometimes sends earlier data again before the stores have applied it. */
+  #deleteSeries(): void {
+    const hostIds = Array.from({ length: HOSTS + 1 }, (_, host) => `web-${host}`);
+    const deletion = newDeletion(this.#random, hostIds, START_MS + this.#time.nowMs);
+    const leader = this.#nodes.get(this.#group.leader);
+    leader?.replica.deleteSeries(deletion).catch(() => undefined);
+    this.#time.after(randomBelow(this.#random, 2_000), () => {
+      if (this.#happens(0.5)) this.#hosts.backfill(randomBelow(this.#random, HOSTS));
+      if (this.#happens(0.5)) this.#scraped.backfill();
+      void this.#query(`web-${randomBelow(this.#random, HOSTS)}`);
+    });
+  }
+
   /**
    * Deletes hosts during a store outage and lets them return immediately, so that their old reports may be
    * logged again.
@@ -305,6 +320,7 @@ class Simulation {
       this.#compareStore();
       void this.#query(`web-${randomBelow(this.#random, HOSTS)}`);
       if (this.#happens(0.05) && this.#calmMs === Infinity) this.#delete();
+      if (this.#happens(0.1) && this.#calmMs === Infinity) this.#deleteSeries();
     });
   }
 
@@ -341,16 +357,11 @@ class Simulation {
     const nowSeconds = (START_MS + this.#time.nowMs) / 1_000;
     const start = nowSeconds - this.#random.next() * 1_200;
     const range = [start, nowSeconds + 1] as const;
-    const before = this.#truth.stream.length + this.#truth.counts.deletions;
+    const before = this.#truth.revision;
     const answer = await node.replica.query.range(hostId, ...range, 10_000).catch((error: unknown) => {
       this.#fail(`a query failed: ${String(error)}`);
     });
-    if (
-      answer === undefined ||
-      isBehind ||
-      this.#truth.stream.length + this.#truth.counts.deletions !== before
-    )
-      return;
+    if (answer === undefined || isBehind || this.#truth.revision !== before) return;
     if (answer.missing.length > 0) {
       this.counters.partialAnswers++;
       const isSettled = this.#time.nowMs - this.#calmMs > SETTLED_MS;
@@ -375,7 +386,8 @@ class Simulation {
   async #checkLiveness(): Promise<void> {
     if ((await this.#hosts.submit(newReport(this.#random, 0, this.#time.nowMs))) === undefined)
       this.#fail('reports are no longer accepted');
-    const flushed = this.#nodes.get(this.#group.leader)?.replica.flushed ?? 0;
+    const { flushed = 0, isDeletingSeries } = this.#nodes.get(this.#group.leader)?.replica ?? {};
+    if (isDeletingSeries) this.#fail('a series deletion has not finished');
     if (flushed < this.#flushedWanted) this.#fail(`flushing is stuck at entry ${flushed}`);
   }
 }

@@ -1,6 +1,9 @@
-/** The samples of a simulated store. Its pages are JSON, because a replica never decodes a page. */
+/** The samples of a simulated store. It encodes them as pages for each response. */
+import { Mask, type Tombstone } from '@ringwatch/partition/internal/tombstones';
 import type { LogPosition } from '@ringwatch/replica';
 import type { HostSeries, PageRange, SampleCounts, SampleSeries, StoredPages } from '@ringwatch/samples';
+import { encodePage, layOutPages } from '@ringwatch/samples/internal';
+import { SeriesFences } from './series-fences.ts';
 
 /** A sample with its value as text, so that NaN, -0 and staleness markers compare exactly. */
 export interface TextSample {
@@ -10,10 +13,11 @@ export interface TextSample {
 }
 
 /** Changes a map in a way that a failover can undo. */
-type Put = <T>(map: Map<string, T>, key: string, value: T | undefined) => void;
+export type Put = <T>(map: Map<string, T>, key: string, value: T | undefined) => void;
 
 /** The time that one response covers, short enough that queries need several. */
 const RESPONSE_SECONDS = 400;
+const LIFETIME_SECONDS = 7_200;
 
 export function idOf({ key, timeMs }: Omit<TextSample, 'value'>): string {
   return `${key} ${timeMs}`;
@@ -34,8 +38,15 @@ export function textSamplesOf(series: readonly SampleSeries[]): TextSample[] {
   );
 }
 
-export function readSimulatedPage(bytes: Uint8Array): TextSample[] {
-  return JSON.parse(Buffer.from(bytes).toString()) as TextSample[];
+function toSeries(samples: readonly TextSample[]): SampleSeries[] {
+  const byKey = new Map(samples.map(({ key }): [string, TextSample[]] => [key, []]));
+  for (const sample of samples.toSorted((a, b) => a.timeMs - b.timeMs)) byKey.get(sample.key)?.push(sample);
+  return Array.from(byKey, ([key, own]) => ({
+    key,
+    timestamps: Float64Array.from(own, ({ timeMs }) => timeMs),
+    values: Float64Array.from(own, ({ value }) => Number(value)),
+    stale: Uint8Array.from(own, ({ value }) => Number(value === 'stale')),
+  }));
 }
 
 export class SimulatedPages {
@@ -47,11 +58,16 @@ export class SimulatedPages {
   readonly #deleted = new Map<string, number>();
   readonly #written = new Map<string, number>();
 
-  constructor(private readonly put: Put) {}
+  readonly #fences: SeriesFences;
+
+  constructor(private readonly put: Put) {
+    this.#fences = new SeriesFences(put);
+  }
 
   write(hosts: readonly HostSeries[], logged: LogPosition | undefined): SampleCounts {
     const counts = { written: 0, duplicates: 0, conflicts: 0, expired: 0 };
     for (const { hostId, series } of hosts) {
+      this.#fences.check(hostId, logged);
       const samples = textSamplesOf(series);
       for (const sample of samples) this.taken.add(idOf(sample));
       if (logged !== undefined && logged.index <= (this.#deleted.get(hostId) ?? 0)) {
@@ -83,18 +99,27 @@ export class SimulatedPages {
     }
   }
 
+  /** @param step undefined for a local store. */
+  deleteSeries(tombstones: readonly Tombstone[], step: LogPosition | undefined): void {
+    for (const hostId of this.#fences.raise(tombstones, step)) {
+      const mask = Mask.of(tombstones, hostId, 'imported');
+      const stored = this.hosts.get(hostId) ?? new Map<string, TextSample>();
+      for (const [id, { key, timeMs }] of stored)
+        if (mask?.deletedTimesOf(key)?.(timeMs)) this.put(stored, id, undefined);
+    }
+  }
+
   pages(hostId: string, { start, end }: PageRange): StoredPages {
     const until = Math.min(end, start + RESPONSE_SECONDS);
     const samples = [...(this.hosts.get(hostId)?.values() ?? [])].filter(
       ({ timeMs }) => timeMs / 1_000 >= start && timeMs / 1_000 < until,
     );
-    const schema = { hash: '', keys: [...new Set(samples.map(({ key }) => key))] };
-    const bytes = Buffer.from(JSON.stringify(samples));
-    const page = { schema, firstMs: start * 1_000, lastMs: until * 1_000, bytes };
-    return { pages: [page], unreadable: [], nextStart: until < end ? until : undefined };
+    const tables = samples.length === 0 ? [] : layOutPages(toSeries(samples));
+    const pages = Array.from(tables, (table) => encodePage(table, LIFETIME_SECONDS));
+    return { pages, unreadable: [], nextStart: until < end ? until : undefined };
   }
 
   clear(): void {
-    for (const map of [this.hosts, this.#deleted, this.#written]) map.clear();
+    for (const map of [this.hosts, this.#deleted, this.#written, this.#fences]) map.clear();
   }
 }

@@ -2,15 +2,19 @@
  * The packed tier's keys in a simulated store. It reimplements the scripts of libs/redis-keyspace for the
  * commands that production code sends, and redis-model.contract.spec.ts compares it with a real Redis.
  */
-import { splitChunks, openChunk } from '@ringwatch/metrics';
+import { createHash } from 'node:crypto';
+import { chunkSchemaHash, splitChunks, openChunk } from '@ringwatch/metrics';
 import type { KeyedCommand, RedisReply } from '@ringwatch/redis-client';
 import { DELETE_CHUNKS, Keyspace, WRITE_CHUNKS, WRITE_SCHEMA } from '@ringwatch/redis-keyspace';
+import { FENCE_SERIES, REPLACE_VALUE } from '@ringwatch/redis-keyspace/internal';
+import type { StoredReport } from './truth.ts';
 
 type Hash = Readonly<Record<string, string>>;
 type Value = Buffer | Hash;
 
 const keyspace = new Keyspace();
 const END_BYTES = 4;
+const FENCE = 'packed_series_fence';
 
 export class SimulatedRedis {
   readonly values = new Map<string, Value>();
@@ -35,6 +39,7 @@ export class SimulatedRedis {
         const found = args.slice(1).map((field) => this.#hash(key)[String(field)] ?? null);
         return [null, name === 'hget' ? found[0] : found];
       }
+      case 'hkeys':
       case 'zrangebyscore':
         return [null, []]; // The days with rollups, which no simulated replica builds.
       case 'evalsha': {
@@ -45,22 +50,33 @@ export class SimulatedRedis {
           this.put(keys[0] as string, Buffer.from(rest[0] as string));
           return [null, 1];
         }
-        return [null, lua === WRITE_CHUNKS.lua ? this.#write(keys, rest) : this.#forget(keys, rest, lua)];
+        if (lua === FENCE_SERIES.lua) return [null, this.#fence(keys[0] as string, rest)];
+        if (lua === REPLACE_VALUE.lua)
+          return this.#isFenced(keys[0], rest[1], rest)
+            ? [new Error('FENCED')]
+            : [null, this.#replace(keys, rest)];
+        if (lua !== WRITE_CHUNKS.lua) return [null, this.#forget(keys, rest, lua)];
+        return this.#isFenced(keys[1], rest[5], rest)
+          ? [new Error('FENCED')]
+          : [null, this.#write(keys, rest)];
       }
     }
     // The host list, which no simulated process reads.
     return [null, 1];
   }
 
-  /** Timestamps by host. */
-  hosts(): Map<string, Set<number>> {
-    const hosts = new Map<string, Set<number>>();
+  /** By host and timestamp. */
+  hosts(): Map<string, Map<number, StoredReport>> {
+    const hosts = new Map<string, Map<number, StoredReport>>();
     for (const [key, value] of this.values) {
       const ref = keyspace.parse(key);
       if (ref?.kind !== 'chunk' || !Buffer.isBuffer(value)) continue;
-      const timestamps = hosts.get(ref.hostId) ?? new Set();
-      hosts.set(ref.hostId, timestamps);
-      for (const timestamp of lifetimesIn(value).keys()) timestamps.add(timestamp);
+      const reports = hosts.get(ref.hostId) ?? new Map<number, StoredReport>();
+      hosts.set(ref.hostId, reports);
+      for (const bytes of splitChunks(value)) {
+        const report = { schema: { hash: chunkSchemaHash(bytes) } };
+        for (const timestamp of openChunk(bytes).timestamps()) reports.set(timestamp, { report });
+      }
     }
     return hosts;
   }
@@ -69,10 +85,35 @@ export class SimulatedRedis {
     return (this.values.get(key) as Hash | undefined) ?? {};
   }
 
+  /** See `seriesFenceCheck`. */
+  #isFenced(host: string | undefined, log: unknown, args: readonly (string | Buffer)[]): boolean {
+    const [position, fencedLog] = this.#hash(host as string)[FENCE]?.split(' ') ?? [];
+    return fencedLog === log && Number(args.at(-1)) < Number(position);
+  }
+
+  /** See `FENCE_SERIES`. */
+  #fence(host: string, args: readonly (string | Buffer)[]): number {
+    const [, log, , position] = args as readonly string[];
+    if (this.#isFenced(host, log, args)) return 0;
+    this.put(host, { ...this.#hash(host), [FENCE]: `${position} ${log}` });
+    return 1;
+  }
+
+  /** See `REPLACE_VALUE`. Only chunks are replaced. */
+  #replace([host, key]: readonly string[], args: readonly (string | Buffer)[]): number {
+    const [, log, , digest, value] = args;
+    const seen = this.#hash(host as string);
+    if (seen['packed_log'] === log && Number(args.at(-1)) < Number(seen['packed_deleted'] || -1)) return 1;
+    const stored = this.values.get(key as string) as Buffer | undefined;
+    if (stored === undefined || createHash('sha1').update(stored).digest('hex') !== digest) return 0;
+    this.put(key as string, value === '' ? undefined : (value as Buffer));
+    return 1;
+  }
+
   /** See `WRITE_CHUNKS`. */
   #write([chunks, host]: readonly string[], args: readonly (string | Buffer)[]): unknown {
     const [bytes, end, data, isAppended, , log, index, , window] = args;
-    const width = args.at(-1) as string;
+    const width = args.at(-2) as string;
     const seen = this.#hash(host as string);
     const position = Number(index);
     if (seen['packed_log'] === log && position <= Number(seen['packed_deleted'] || -1)) return -4;
@@ -111,6 +152,7 @@ export class SimulatedRedis {
     const seen = this.#hash(host as string);
     const last = Math.max(Number(seen['packed_deleted'] || -1), Number(seen['packed_written'] || -1));
     if (seen['packed_log'] === log && last > Number(index)) return -1;
+    if (this.#isFenced(host, log, [index as string])) return -1;
     for (const key of chunks) this.put(key, undefined);
     this.put(host as string, {
       ...(isLast === '0' && seen),

@@ -123,6 +123,13 @@ export class SimulatedStorage {
       const lacking =
         hasSamples && samples.compareStore(store.samples, this.isLocal ? undefined : tier, mark);
       if (typeof lacking === 'string') return `${tier}: ${lacking}`;
+      const isDeleted = !state.seriesDeletions.isPending(Math.min(mark.flushed, mark.heard ?? Infinity));
+      const isLatest = truth.counts.seriesDeletions === state.seriesDeletions.records.length;
+      const left =
+        isDeleted &&
+        isLatest &&
+        (truth.undeleted(content, mark) ?? (hasSamples && samples.undeleted(store.samples, mark)));
+      if (typeof left === 'string') return `${tier}: ${left}`;
       const isSound = hasRoom && !this.isLocal && !store.hasLostMuch;
       if (isSound && mark.lostUntil !== undefined) return `${tier}: a failover lost trimmed entries`;
     }

@@ -6,10 +6,12 @@ import { Fault, randomBelow, type Clock, type Random } from '@ringwatch/kernel';
 import { sameReport, type Report } from '@ringwatch/metrics';
 import { RedisHistory, RedisSchemas } from '@ringwatch/metrics-store';
 import type { StoreIdentity } from '@ringwatch/partition';
+import { Mask, type Tombstone } from '@ringwatch/partition/internal/tombstones';
 import type { FlushMark, LogPosition, StorageTarget, StoredRange, StoreOutcome } from '@ringwatch/replica';
 import type { KeyedCommand, RedisReply } from '@ringwatch/redis-client';
 import { Keyspace } from '@ringwatch/redis-keyspace';
 import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
+import { SeriesFences } from './series-fences.ts';
 import { SimulatedPages } from './simulated-pages.ts';
 import { SimulatedRedis } from './simulated-redis.ts';
 
@@ -65,6 +67,7 @@ export class SimulatedStore {
   /** The log positions of each host's last deletion and last write. */
   readonly #deleted = new Map<string, LogPosition>();
   readonly #written = new Map<string, LogPosition>();
+  readonly #fences = new SeriesFences((map, key, value) => this.#set(map, key, value));
   /** The store's packed tier. */
   readonly redis = new SimulatedRedis((key, value) => this.#set(this.redis.values, key, value));
   /** The samples of the packed tier, or of a local store. */
@@ -118,6 +121,7 @@ export class SimulatedStore {
     this.#journal.length = 0;
     this.#deleted.clear();
     this.#written.clear();
+    this.#fences.clear();
     this.#watermarks.length = 0;
     this.#packedWatermarks.length = 0;
   }
@@ -143,7 +147,7 @@ export class SimulatedStore {
           if (this.isFailing) reject(new Fault('unavailable', 'the store is unavailable'));
           else if (to !== undefined && !this.is(to))
             reject(new Fault('unavailable', 'the store identity has changed'));
-          else resolve(work());
+          else resolve(attempt(work));
         });
       });
   }
@@ -164,6 +168,11 @@ export class SimulatedStore {
           if (scope === 'local') this.samples.forget(hostIds, undefined);
         }, to);
       },
+      deleteSeries: (tombstones, { logged, to }) =>
+        call(() => {
+          this.#deleteSeries(tombstones, scope === 'local' ? undefined : logged);
+          if (scope === 'local') this.samples.deleteSeries(tombstones, undefined);
+        }, to),
       ...(scope === 'local' && this.#sampleMethods(call)),
       identity: () => call(() => ({ server: String(this.server), data: String(this.data) })),
       point: (hostId, timestamp) => call(() => this.hosts.get(hostId)?.get(timestamp)?.report),
@@ -225,6 +234,11 @@ export class SimulatedStore {
         await history.forget(hostIds, deleted, to);
         await call(() => this.samples.forget(hostIds, deleted), to);
       },
+      deleteSeries: async (all, options) => {
+        const tombstones = all.filter(({ origin }) => origin === 'reported');
+        await history.deleteSeries({ tombstones, options, invalidate: async () => undefined });
+        await call(() => this.samples.deleteSeries(all, options.logged), options.to);
+      },
       ...this.#sampleMethods(call),
       identity: async () => {
         const identity = await history.identity();
@@ -249,7 +263,7 @@ export class SimulatedStore {
   #deliverLate(work: () => unknown): void {
     const { changes } = this;
     this.time.after(randomBelow(this.random, LATE_MS_MAX), () => {
-      if (this.changes === changes && !this.isFailing) work();
+      if (this.changes === changes && !this.isFailing) attempt(work).catch(() => undefined);
     });
   }
 
@@ -258,19 +272,33 @@ export class SimulatedStore {
       const [deleted, written] = [this.#deleted.get(hostId), this.#written.get(hostId)];
       if (compare(position, deleted) <= 0 || compare(position, written) < 0) return;
       this.#set(this.#deleted, hostId, position);
+      this.#fences.remove(hostId);
     }
     this.#set(this.hosts, hostId, undefined);
   }
 
-  #set<T>(map: Map<string, T>, hostId: string, value: T | undefined): void {
-    const before = map.get(hostId);
-    const put = (one: T | undefined): void =>
-      void (one === undefined ? map.delete(hostId) : map.set(hostId, one));
+  #deleteSeries(tombstones: readonly Tombstone[], step: LogPosition | undefined): void {
+    for (const hostId of this.#fences.raise(tombstones, step)) {
+      const mask = Mask.of(tombstones, hostId, 'reported');
+      const reports = this.hosts.get(hostId);
+      if (mask === undefined || reports === undefined) continue;
+      if (step !== undefined && compare(step, this.#deleted.get(hostId)) <= 0) continue;
+      for (const [timestamp, kept] of reports) {
+        const report = mask.report(kept.report);
+        if (report !== kept.report) this.#set(reports, timestamp, report && { ...kept, report });
+      }
+    }
+  }
+
+  #set<K, T>(map: Map<K, T>, key: K, value: T | undefined): void {
+    const before = map.get(key);
+    const put = (one: T | undefined): void => void (one === undefined ? map.delete(key) : map.set(key, one));
     this.#journal.push({ atMs: this.time.nowMs, undo: () => put(before) });
     put(value);
   }
 
   #write(report: Report, logged: LogPosition | undefined): StoreOutcome {
+    this.#fences.check(report.hostId, logged);
     this.taken.add(`${report.hostId} ${report.timestamp}`);
     if (logged !== undefined) {
       if (compare(logged, this.#deleted.get(report.hostId)) <= 0) return 'expired';
@@ -290,6 +318,11 @@ export class SimulatedStore {
     const wanted = reports.filter(({ timestamp }) => timestamp >= start && timestamp < end);
     return { reports: wanted.toSorted((a, b) => a.timestamp - b.timestamp).slice(0, limit), unreadable: [] };
   }
+}
+
+/** Runs `work` at once, and turns its error into a rejection. */
+async function attempt<T>(work: () => T): Promise<T> {
+  return work();
 }
 
 /** Compares positions as the Redis scripts do: negative if `position` precedes `known`. */

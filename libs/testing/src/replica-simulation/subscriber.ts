@@ -3,7 +3,7 @@
  */
 import { decodeBlock, LIMITS_CEILING, sameReport, SchemaTable } from '@ringwatch/metrics';
 import { blockOf, type Feed } from '@ringwatch/replica';
-import type { Truth } from './truth.ts';
+import type { KeptReport, Truth } from './truth.ts';
 
 export class Subscriber {
   resets = 0;
@@ -30,8 +30,12 @@ export class Subscriber {
       this.#index = event.index;
       const block = blockOf(event.entry, (hash) => this.#schemas.get(hash) !== undefined);
       for (const report of decodeBlock(block, this.#schemas, LIMITS_CEILING)) {
-        const wanted = this.truth.stream[this.#next++];
-        if (wanted?.index === event.index && sameReport(wanted.report, report)) continue;
+        const isIt = (kept: KeptReport | undefined): boolean =>
+          kept?.index === event.index && kept.forms.some((form) => sameReport(form, report));
+        let wanted = this.truth.stream[this.#next++];
+        // A replica may or may not have applied the deletion of a report.
+        while (wanted?.deletedAt !== undefined && !isIt(wanted)) wanted = this.truth.stream[this.#next++];
+        if (isIt(wanted)) continue;
         this.fail(`a subscriber got entry ${event.index}, expected ${wanted?.index}`);
         return;
       }

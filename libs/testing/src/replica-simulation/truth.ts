@@ -4,19 +4,29 @@
  */
 import { sameReport, type Report } from '@ringwatch/metrics';
 import { ReportStatus, type AppliedEntry } from '@ringwatch/partition';
+import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
 import { deletedHosts, type FlushMark } from '@ringwatch/replica';
+import { remainderOf } from './series-deletions.ts';
 
 export interface KeptReport {
   readonly index: number;
-  readonly report: Report;
+  report: Report;
+  /** The report as it was logged, and after each series deletion that changed it. */
+  readonly forms: Report[];
+  /** The entry that deleted the whole report by a series deletion. */
+  deletedAt?: number;
   /** The entry that last logged the report, and the storage tiers that must have it since then. */
   held: { readonly index: number; readonly tiers: readonly string[] };
 }
 
+export interface StoredReport {
+  readonly report: { readonly schema: { readonly hash: string } };
+}
+
 /** The contents of one storage tier. */
 export interface StoreContent {
-  /** Timestamps by host. */
-  readonly hosts: () => ReadonlyMap<string, { has(timestamp: number): boolean; keys(): Iterable<number> }>;
+  /** By host and timestamp. */
+  readonly hosts: () => ReadonlyMap<string, ReadonlyMap<number, StoredReport>>;
   /** The host and timestamp of every report ever written to the tier. */
   readonly taken: ReadonlySet<string>;
 }
@@ -39,8 +49,14 @@ export class Truth {
     conflicts: 0,
     lateReports: 0,
     deletions: 0,
+    seriesDeletions: 0,
     carriedReports: 0,
   };
+
+  /** Increases whenever the expected reports change. */
+  get revision(): number {
+    return this.stream.length + this.counts.deletions + this.counts.seriesDeletions;
+  }
 
   /** @returns a violation if another replica had different outcomes, or a deleted report returns. */
   applied(
@@ -59,26 +75,45 @@ export class Truth {
       this.hosts.delete(hostId);
       this.#forgottenAt.set(hostId, index);
     }
+    if (entry.kind === 'delete-series') this.#deleteSeries(index, entry.body);
     for (const report of reportsOf()) {
       const held = { index, tiers: tiersOf(report.hostId) };
       if (entry.kind !== 'carried') this.#keep(held, report);
-      else if (entry.asOf >= (this.#forgottenAt.get(report.hostId) ?? 0)) this.#carry(held, report);
+      else if (entry.asOf >= (this.#forgottenAt.get(report.hostId) ?? 0))
+        this.#carry(held, report, entry.asOf);
       else return `entry ${index} logs ${report.hostId} at ${report.timestamp} again after its deletion`;
     }
     return undefined;
   }
 
-  #carry(held: KeptReport['held'], report: Report): void {
+  #deleteSeries(index: number, deletion: DeleteSeries): void {
+    this.counts.seriesDeletions++;
+    for (const kept of this.stream) {
+      const remainder = kept.deletedAt === undefined ? remainderOf(deletion, kept.report) : kept.report;
+      if (remainder === kept.report) continue;
+      if (remainder !== undefined) {
+        kept.report = remainder;
+        kept.forms.push(remainder);
+        continue;
+      }
+      kept.deletedAt = index;
+      this.hosts.get(kept.report.hostId)?.delete(kept.report.timestamp);
+    }
+  }
+
+  #carry(held: KeptReport['held'], report: Report, asOf: number): void {
     this.counts.carriedReports++;
     const known = this.hosts.get(report.hostId)?.get(report.timestamp);
-    if (known !== undefined && sameReport(known.report, report)) known.held = held;
+    if (known !== undefined && known.index <= asOf && sameReport(known.forms[0] as Report, report))
+      known.held = held;
   }
 
   /** Records a report. The first content for a host and timestamp wins, even against a late report. */
   #keep(held: KeptReport['held'], report: Report): void {
     const reports = this.hosts.get(report.hostId) ?? new Map<number, KeptReport>();
     this.hosts.set(report.hostId, reports);
-    const kept = { index: held.index, report: { ...report, values: Buffer.from(report.values) }, held };
+    const copy = { ...report, values: Buffer.from(report.values) };
+    const kept = { index: held.index, report: copy, forms: [copy], held };
     this.stream.push(kept);
     if (!reports.has(report.timestamp)) reports.set(report.timestamp, kept);
   }
@@ -136,10 +171,29 @@ export class Truth {
     const stored = store.hosts();
     for (const [hostId, index] of this.#forgottenAt) {
       if (index > flushed) continue;
+      const later = this.stream.filter((kept) => kept.index > index && kept.report.hostId === hostId);
+      const timestamps = new Set(later.map(({ report }) => report.timestamp));
       for (const timestamp of stored.get(hostId)?.keys() ?? [])
-        if (this.hosts.get(hostId)?.has(timestamp) !== true)
+        if (!timestamps.has(timestamp))
           return `the store has ${hostId} at ${timestamp}, deleted by entry ${index} of ${flushed}`;
     }
+    return undefined;
+  }
+
+  /** Returns a violation if a store that has applied all series deletions has a deleted report or series. */
+  undeleted(store: StoreContent, { flushed }: FlushMark): string | undefined {
+    const stored = store.hosts();
+    // A store may keep any of the reports that were logged with one timestamp.
+    const left = new Set<string>();
+    const allowed = new Set<string>();
+    for (const { report, forms, deletedAt } of this.stream) {
+      const hash = stored.get(report.hostId)?.get(report.timestamp)?.report.schema.hash;
+      if (hash === undefined || (this.#forgottenAt.get(report.hostId) ?? 0) > flushed) continue;
+      const id = `${report.hostId} at ${report.timestamp}`;
+      if (deletedAt === undefined && report.schema.hash === hash) allowed.add(id);
+      else if (deletedAt !== undefined || forms.length > 1) left.add(id);
+    }
+    for (const id of left) if (!allowed.has(id)) return `the store has deleted series of ${id}`;
     return undefined;
   }
 

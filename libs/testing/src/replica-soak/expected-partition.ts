@@ -101,6 +101,8 @@ export class ExpectedPartition {
         for (const host of this.hosts.values()) host.lastSeenMs = Math.min(host.lastSeenMs, this.#timeMs);
         return [];
       case 'watermark':
+      case 'delete-series':
+      case 'deletion-step':
       case 'samples': // The soak test sends only reports.
       case 'carried': // There is one storage cluster.
         return [];

@@ -8,7 +8,7 @@ import { blockViewOf } from '@ringwatch/history-blocks';
 import { Semaphore } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { EmbeddedStore, RedisHistory } from '@ringwatch/metrics-store';
-import { tablesOf } from '@ringwatch/metrics-store/internal';
+import { deleteEmbeddedSeries, tablesOf } from '@ringwatch/metrics-store/internal';
 import { formatLabels, type Series } from '@ringwatch/promql';
 import type { StorageTarget } from '@ringwatch/replica';
 import { SealedStore } from '@ringwatch/sealing';
@@ -36,6 +36,8 @@ export class RollupBench extends TypedBench {
   };
   /** While set, writes of samples wait for it. */
   flushGate: Promise<void> | undefined;
+  /** While set, the steps of series deletions wait for it. */
+  deletionGate: Promise<void> | undefined;
   history: EmbeddedStore | RedisHistory | undefined;
   #sealed: SealedStore | undefined;
   #inFlight = 0;
@@ -106,6 +108,9 @@ export class RollupBench extends TypedBench {
           (hosts, { retentionMs }) => target.writeSamples(hosts, { retentionMs }),
         ),
         forget: this.#tracked((hostIds: readonly string[]) => target.forget(hostIds)),
+        deleteSeries: this.#gated(async (tombstones, { retentionMs }) =>
+          target.deleteSeries?.(tombstones, { retentionMs }),
+        ),
         range: this.#tracked(target.range),
       });
     }
@@ -167,9 +172,24 @@ export class RollupBench extends TypedBench {
         return writeSamples(hosts, { retentionMs });
       },
       forget: this.#tracked((hostIds) => store.forget(hostIds)),
+      deleteSeries: this.#gated((tombstones, { retentionMs }) => {
+        const invalidate = (windows: readonly number[]) =>
+          summaries.changed(windows.map((timestamp) => ({ timestamp })));
+        const step = { tombstones, options: { retentionMs }, invalidate };
+        return store instanceof EmbeddedStore
+          ? deleteEmbeddedSeries(tablesOf(store), partition, step)
+          : store.deleteSeries(step);
+      }),
       range: this.#tracked(store.range.bind(store)),
       chunks: store.chunks.bind(store),
       pages: store.pages.bind(store),
+    };
+  }
+
+  #gated(step: NonNullable<StorageTarget['deleteSeries']>): typeof step {
+    return async (...request) => {
+      await this.deletionGate;
+      await this.#tracked(step)(...request);
     };
   }
 

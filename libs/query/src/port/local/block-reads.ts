@@ -1,6 +1,7 @@
 /** Describes the history blocks of local partitions. A partition with any gap is left to a scan. */
 import { blockViewOf, settledUntilMs, type BlockOrigin, type BlockView } from '@ringwatch/history-blocks';
 import { intervalOf, type HostRecord } from '@ringwatch/partition';
+import { isFirstDeleted } from '@ringwatch/partition/internal/tombstones';
 import type { Replica } from '@ringwatch/replica';
 import { expiredUntil } from '../../model/expiry.ts';
 import { ceilHour } from '../../model/hours.ts';
@@ -116,9 +117,10 @@ async function selectHosts(
   };
 }
 
-function spanOf(host: HostRecord, origin: BlockOrigin): Pick<ExpiredHost, 'firstMs' | 'lastMs'> {
-  if (origin === 'reported') return { firstMs: 0, lastMs: newestOf(host) * 1_000 };
-  return { firstMs: host.samples?.firstMs ?? 0, lastMs: host.samples?.lastMs ?? 0 };
+function spanOf(host: HostRecord, origin: BlockOrigin): Omit<ExpiredHost, 'hostId' | 'origin' | 'expiry'> {
+  if (origin === 'reported') return { firstMs: 0, lastMs: newestOf(host) * 1_000, isFirstDeleted: false };
+  const { firstMs = 0, lastMs = 0 } = host.samples ?? {};
+  return { firstMs, lastMs, isFirstDeleted: isFirstDeleted(host) };
 }
 
 function toReportingHost(host: HostRecord): ReportingHost {

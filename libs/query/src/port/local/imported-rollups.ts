@@ -2,6 +2,7 @@
 import { Fault } from '@ringwatch/kernel';
 import type { Schema } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
+import { isFirstDeleted } from '@ringwatch/partition/internal/tombstones';
 import { isReadable, sampleRollupsOf } from '@ringwatch/replica/internal';
 import type { PageRange, StoredPage, StoredPages } from '@ringwatch/samples';
 import {
@@ -31,7 +32,7 @@ export class ImportedRollups implements RollupSource {
     const { host, start, end, expired } = hours;
     // Older samples expired before they had rollups.
     const firstMs = await this.#firstRollupMs(host, end);
-    hours.addUncovered(beforeFirstRollup(host.samples?.firstMs ?? 0, firstMs));
+    if (!isFirstDeleted(host)) hours.addUncovered(beforeFirstRollup(host.samples?.firstMs ?? 0, firstMs));
     await this.#reportUnbuiltDays(hours);
     for await (const { schema, bytes } of this.#expiredPages(hours, false)) {
       try {
@@ -127,7 +128,8 @@ export class ImportedRollups implements RollupSource {
   async #reportUnbuiltDays({ host, start, end, addUncovered }: ExpiredHours): Promise<void> {
     const stores = this.#storesOf(host);
     // After a route change, it is unknown which store received the newest sample.
-    const lastMs = stores.length === 1 ? (host.samples?.lastMs ?? 0) : 0;
+    const { lastMs: newestMs = 0, deletedLastMs } = host.samples ?? {};
+    const lastMs = stores.length === 1 && deletedLastMs !== newestMs ? newestMs : 0;
     for (const store of stores)
       for (const dayMs of (await store.unbuiltDays?.(host.hostId, { start, end }, lastMs)) ?? [])
         addUncovered({ start: dayMs / 1_000, end: (dayMs + DAY_MS) / 1_000 });

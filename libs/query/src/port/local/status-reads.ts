@@ -16,6 +16,7 @@ export async function* readStatuses(request: StatusRequest, read: LocalRead): As
       logBytes: retainedBytes,
       lostUntil,
       deletions: request.needsDeletions === true ? state.deletions : undefined,
+      ...(request.needsDeletions === true && { seriesDeletions: state.seriesDeletions.records }),
     });
   }
   const { metadataOf } = request;

@@ -109,7 +109,7 @@ async function findUnrolled(partition: PartitionBlocks): Promise<Map<RolledHost,
     await context.checkpoint(partition.rolledHosts.length);
   }
   for (const [host, own] of spans)
-    if (host.origin === 'imported')
+    if (host.origin === 'imported' && !host.isFirstDeleted)
       own.push(beforeFirstRollup(host.firstMs, firstRollupsMs.get(host) ?? Infinity));
   return spans;
 }

@@ -3,7 +3,7 @@
  *
  * 1. The feed starts with rule evaluation or the first PromQL query, so any other broker pays nothing.
  * 2. The feed never delays a write. If the query thread falls behind, the heads are dropped and rebuilt.
- * 3. A head is replaced when its replica, routes, retention or store changes.
+ * 3. A head is replaced when its replica, routes, retention or store changes, and when series are deleted.
  */
 import type { Clock, Logger } from '@ringwatch/kernel';
 import type { Replica } from '@ringwatch/replica';
@@ -40,6 +40,7 @@ type StoreStates = readonly (string | undefined)[];
 interface Attachment {
   readonly feed: ReplicaFeed;
   readonly routesSince: number;
+  readonly deletionIndex: number;
   readonly retention: RetentionHistory['epochs'];
   stores: StoreStates;
   readonly stopListening: () => void;
@@ -137,10 +138,14 @@ export class HeadFeed {
     }
   }
 
-  #isValid(partition: number, { feed: { replica }, routesSince, retention }: Attachment): boolean {
+  #isValid(
+    partition: number,
+    { feed: { replica }, routesSince, deletionIndex, retention }: Attachment,
+  ): boolean {
     return (
       replica === this.#replicaOf(partition) &&
       routesSince === replica.state.routes.since &&
+      deletionIndex === replica.state.seriesDeletions.lastIndex &&
       retention === this.options.retention.epochs
     );
   }
@@ -167,8 +172,16 @@ export class HeadFeed {
       this.#suspend();
     });
     const routesSince = replica.state.routes.since;
+    const deletionIndex = replica.state.seriesDeletions.lastIndex;
     const stores = storesOf(replica);
-    this.#attached.set(partition, { feed, routesSince, retention: retention.epochs, stores, stopListening });
+    this.#attached.set(partition, {
+      feed,
+      routesSince,
+      deletionIndex,
+      retention: retention.epochs,
+      stores,
+      stopListening,
+    });
     this.#introduceHosts(partition, feed);
   }
 

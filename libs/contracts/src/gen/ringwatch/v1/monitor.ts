@@ -718,6 +718,49 @@ export interface DeleteHostReply {
   readonly index: number;
 }
 
+export interface DeleteSeriesRequest {
+  /** Series selectors. A series must match at least one. */
+  readonly selectors: readonly string[];
+  /** Unix milliseconds, both inclusive. Absent: unbounded. */
+  readonly startMs?: number | undefined;
+  readonly endMs?:
+    | number
+    | undefined;
+  /** Deletes only series of these hosts. */
+  readonly onlyHosts?:
+    | HostPatterns
+    | undefined;
+  /** Only counts the series. */
+  readonly isPreview: boolean;
+  /** Up to 64 characters. A partition ignores a deletion whose id it has seen, so a retry deletes no newer data. */
+  readonly id: string;
+  /** As in DeleteHostRequest. */
+  readonly by?: string | undefined;
+}
+
+export interface DeleteSeriesReply {
+  /** The stored series that may have samples in the range, and their hosts. */
+  readonly series: number;
+  readonly hosts: number;
+  /** The hosts whose reports are deleted whole, because a selector matches all their series. */
+  readonly wholeReportHosts: number;
+  /** The matching aliases and `up` series of agents, which are computed from stored series and not deleted. */
+  readonly derivedSeries: number;
+  /** Up to 20 each. */
+  readonly exampleSeries: readonly string[];
+  readonly exampleHosts: readonly string[];
+}
+
+export interface CleanTombstonesRequest {
+}
+
+export interface CleanTombstonesReply {
+  /** The partitions whose store has yet to apply a deletion, at the broker that has the most. */
+  readonly partitions: number;
+  /** The history blocks that have yet to be rewritten. */
+  readonly blocks: number;
+}
+
 export interface GetClusterRequest {
   /** Requests a linearizable read, which reflects all earlier changes. It fails without a quorum of brokers. */
   readonly consistent: boolean;
@@ -5253,6 +5296,319 @@ export const DeleteHostReply: MessageFns<DeleteHostReply> = {
   },
 };
 
+function createBaseDeleteSeriesRequest(): DeleteSeriesRequest {
+  return {
+    selectors: [],
+    startMs: undefined,
+    endMs: undefined,
+    onlyHosts: undefined,
+    isPreview: false,
+    id: "",
+    by: undefined,
+  };
+}
+
+export const DeleteSeriesRequest: MessageFns<DeleteSeriesRequest> = {
+  encode(message: DeleteSeriesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.selectors) {
+      writer.uint32(10).string(v!);
+    }
+    if (message.startMs !== undefined) {
+      writer.uint32(17).double(message.startMs);
+    }
+    if (message.endMs !== undefined) {
+      writer.uint32(25).double(message.endMs);
+    }
+    if (message.onlyHosts !== undefined) {
+      HostPatterns.encode(message.onlyHosts, writer.uint32(34).fork()).join();
+    }
+    if (message.isPreview !== false) {
+      writer.uint32(40).bool(message.isPreview);
+    }
+    if (message.id !== "") {
+      writer.uint32(50).string(message.id);
+    }
+    if (message.by !== undefined) {
+      writer.uint32(58).string(message.by);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DeleteSeriesRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDeleteSeriesRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.selectors.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.startMs = reader.double();
+            continue;
+          }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.endMs = reader.double();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.onlyHosts = HostPatterns.decode(reader, reader.uint32());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.isPreview = reader.bool();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.by = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseDeleteSeriesReply(): DeleteSeriesReply {
+  return { series: 0, hosts: 0, wholeReportHosts: 0, derivedSeries: 0, exampleSeries: [], exampleHosts: [] };
+}
+
+export const DeleteSeriesReply: MessageFns<DeleteSeriesReply> = {
+  encode(message: DeleteSeriesReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.series !== 0) {
+      writer.uint32(8).uint32(message.series);
+    }
+    if (message.hosts !== 0) {
+      writer.uint32(16).uint32(message.hosts);
+    }
+    if (message.wholeReportHosts !== 0) {
+      writer.uint32(24).uint32(message.wholeReportHosts);
+    }
+    if (message.derivedSeries !== 0) {
+      writer.uint32(32).uint32(message.derivedSeries);
+    }
+    for (const v of message.exampleSeries) {
+      writer.uint32(42).string(v!);
+    }
+    for (const v of message.exampleHosts) {
+      writer.uint32(50).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DeleteSeriesReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDeleteSeriesReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.series = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.hosts = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.wholeReportHosts = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.derivedSeries = reader.uint32();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.exampleSeries.push(reader.string());
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.exampleHosts.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCleanTombstonesRequest(): CleanTombstonesRequest {
+  return {};
+}
+
+export const CleanTombstonesRequest: MessageFns<CleanTombstonesRequest> = {
+  encode(_: CleanTombstonesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CleanTombstonesRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCleanTombstonesRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCleanTombstonesReply(): CleanTombstonesReply {
+  return { partitions: 0, blocks: 0 };
+}
+
+export const CleanTombstonesReply: MessageFns<CleanTombstonesReply> = {
+  encode(message: CleanTombstonesReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partitions !== 0) {
+      writer.uint32(8).uint32(message.partitions);
+    }
+    if (message.blocks !== 0) {
+      writer.uint32(16).uint32(message.blocks);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CleanTombstonesReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCleanTombstonesReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.partitions = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.blocks = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 function createBaseGetClusterRequest(): GetClusterRequest {
   return { consistent: false, withLoad: undefined };
 }
@@ -8051,6 +8407,31 @@ export const MonitorServiceService = {
     responseSerialize: (value: DeleteHostReply): Buffer => Buffer.from(DeleteHostReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): DeleteHostReply => DeleteHostReply.decode(value),
   },
+  /**
+   * Deletes the samples of the matching series in a range, or previews that. It needs cluster version 9. After
+   * an error, some partitions may have deleted the series; repeat the call.
+   */
+  deleteSeries: {
+    path: "/ringwatch.v1.MonitorService/DeleteSeries" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: DeleteSeriesRequest): Buffer => Buffer.from(DeleteSeriesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): DeleteSeriesRequest => DeleteSeriesRequest.decode(value),
+    responseSerialize: (value: DeleteSeriesReply): Buffer => Buffer.from(DeleteSeriesReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): DeleteSeriesReply => DeleteSeriesReply.decode(value),
+  },
+  /** Makes all brokers remove deleted series from their stores now, and returns the work that remains. */
+  cleanTombstones: {
+    path: "/ringwatch.v1.MonitorService/CleanTombstones" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: CleanTombstonesRequest): Buffer =>
+      Buffer.from(CleanTombstonesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): CleanTombstonesRequest => CleanTombstonesRequest.decode(value),
+    responseSerialize: (value: CleanTombstonesReply): Buffer =>
+      Buffer.from(CleanTombstonesReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): CleanTombstonesReply => CleanTombstonesReply.decode(value),
+  },
   /** Returns the brokers and the voters of each partition, as known to the responding broker. */
   getCluster: {
     path: "/ringwatch.v1.MonitorService/GetCluster" as const,
@@ -8146,6 +8527,13 @@ export interface MonitorServiceServer extends UntypedServiceImplementation {
   getLatest: handleUnaryCall<GetLatestRequest, GetLatestReply>;
   /** Deletes a host with its recent reports and its history. Its next report recreates it. */
   deleteHost: handleUnaryCall<DeleteHostRequest, DeleteHostReply>;
+  /**
+   * Deletes the samples of the matching series in a range, or previews that. It needs cluster version 9. After
+   * an error, some partitions may have deleted the series; repeat the call.
+   */
+  deleteSeries: handleUnaryCall<DeleteSeriesRequest, DeleteSeriesReply>;
+  /** Makes all brokers remove deleted series from their stores now, and returns the work that remains. */
+  cleanTombstones: handleUnaryCall<CleanTombstonesRequest, CleanTombstonesReply>;
   /** Returns the brokers and the voters of each partition, as known to the responding broker. */
   getCluster: handleUnaryCall<GetClusterRequest, Cluster>;
   /** Returns each limited client's usage of its limits on the responding broker. */
@@ -8279,6 +8667,41 @@ export interface MonitorServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: DeleteHostReply) => void,
+  ): ClientUnaryCall;
+  /**
+   * Deletes the samples of the matching series in a range, or previews that. It needs cluster version 9. After
+   * an error, some partitions may have deleted the series; repeat the call.
+   */
+  deleteSeries(
+    request: DeleteSeriesRequest,
+    callback: (error: ServiceError | null, response: DeleteSeriesReply) => void,
+  ): ClientUnaryCall;
+  deleteSeries(
+    request: DeleteSeriesRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: DeleteSeriesReply) => void,
+  ): ClientUnaryCall;
+  deleteSeries(
+    request: DeleteSeriesRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: DeleteSeriesReply) => void,
+  ): ClientUnaryCall;
+  /** Makes all brokers remove deleted series from their stores now, and returns the work that remains. */
+  cleanTombstones(
+    request: CleanTombstonesRequest,
+    callback: (error: ServiceError | null, response: CleanTombstonesReply) => void,
+  ): ClientUnaryCall;
+  cleanTombstones(
+    request: CleanTombstonesRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: CleanTombstonesReply) => void,
+  ): ClientUnaryCall;
+  cleanTombstones(
+    request: CleanTombstonesRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: CleanTombstonesReply) => void,
   ): ClientUnaryCall;
   /** Returns the brokers and the voters of each partition, as known to the responding broker. */
   getCluster(

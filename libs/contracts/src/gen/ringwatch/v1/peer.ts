@@ -19,12 +19,31 @@ import {
   type ServiceError,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
-import { BrokerLoad, Cursor, DeleteHostReply, DeleteHostRequest, SampleFilter, SubscribeEvent } from "./monitor.ts";
+import {
+  BrokerLoad,
+  CleanTombstonesReply,
+  CleanTombstonesRequest,
+  Cursor,
+  DeleteHostReply,
+  DeleteHostRequest,
+  SampleFilter,
+  SubscribeEvent,
+} from "./monitor.ts";
 import { ItemFault } from "./report.ts";
 
 export const protobufPackage = "ringwatch.v1";
 
 export const protobufFileName = "ringwatch/v1/peer.proto";
+
+export interface ForwardDeletionRequest {
+  readonly partition: number;
+  /** The body of the entry `delete-series` (docs/internals/formats/entry.md). */
+  readonly json: string;
+}
+
+export interface ForwardDeletionReply {
+  readonly index: number;
+}
 
 export interface ForwardSamplesRequest {
   readonly partition: number;
@@ -315,6 +334,109 @@ export interface RollupRecord {
   readonly schemas: readonly string[];
   readonly data: Buffer;
 }
+
+function createBaseForwardDeletionRequest(): ForwardDeletionRequest {
+  return { partition: 0, json: "" };
+}
+
+export const ForwardDeletionRequest: MessageFns<ForwardDeletionRequest> = {
+  encode(message: ForwardDeletionRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partition !== 0) {
+      writer.uint32(8).uint32(message.partition);
+    }
+    if (message.json !== "") {
+      writer.uint32(18).string(message.json);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ForwardDeletionRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseForwardDeletionRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.partition = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.json = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseForwardDeletionReply(): ForwardDeletionReply {
+  return { index: 0 };
+}
+
+export const ForwardDeletionReply: MessageFns<ForwardDeletionReply> = {
+  encode(message: ForwardDeletionReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint64(message.index);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ForwardDeletionReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseForwardDeletionReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
 
 function createBaseForwardSamplesRequest(): ForwardSamplesRequest {
   return { partition: 0, batch: Buffer.alloc(0), checks: 0, derived: false, sender: undefined };
@@ -2752,6 +2874,30 @@ export const PeerServiceService = {
     responseSerialize: (value: DeleteHostReply): Buffer => Buffer.from(DeleteHostReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): DeleteHostReply => DeleteHostReply.decode(value),
   },
+  /** Appends a series deletion to a partition that the called broker leads. Since cluster version 9. */
+  forwardDeletion: {
+    path: "/ringwatch.v1.PeerService/ForwardDeletion" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ForwardDeletionRequest): Buffer =>
+      Buffer.from(ForwardDeletionRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ForwardDeletionRequest => ForwardDeletionRequest.decode(value),
+    responseSerialize: (value: ForwardDeletionReply): Buffer =>
+      Buffer.from(ForwardDeletionReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ForwardDeletionReply => ForwardDeletionReply.decode(value),
+  },
+  /** As in MonitorService, for the called broker only. */
+  cleanTombstones: {
+    path: "/ringwatch.v1.PeerService/CleanTombstones" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: CleanTombstonesRequest): Buffer =>
+      Buffer.from(CleanTombstonesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): CleanTombstonesRequest => CleanTombstonesRequest.decode(value),
+    responseSerialize: (value: CleanTombstonesReply): Buffer =>
+      Buffer.from(CleanTombstonesReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): CleanTombstonesReply => CleanTombstonesReply.decode(value),
+  },
   /** Streams a consistent copy of the called broker's log and embedded store, for a cluster snapshot. */
   copyReplicas: {
     path: "/ringwatch.v1.PeerService/CopyReplicas" as const,
@@ -2865,6 +3011,10 @@ export interface PeerServiceServer extends UntypedServiceImplementation {
   /** Forwards validated samples of one partition. Since cluster version 7. */
   forwardSamples: handleUnaryCall<ForwardSamplesRequest, ForwardSamplesReply>;
   deleteHost: handleUnaryCall<DeleteHostRequest, DeleteHostReply>;
+  /** Appends a series deletion to a partition that the called broker leads. Since cluster version 9. */
+  forwardDeletion: handleUnaryCall<ForwardDeletionRequest, ForwardDeletionReply>;
+  /** As in MonitorService, for the called broker only. */
+  cleanTombstones: handleUnaryCall<CleanTombstonesRequest, CleanTombstonesReply>;
   /** Streams a consistent copy of the called broker's log and embedded store, for a cluster snapshot. */
   copyReplicas: handleServerStreamingCall<CopyReplicasRequest, ReplicaCopyFrame>;
   /** Merges hourly rollups into the called broker's store. Idempotent. */
@@ -2941,6 +3091,38 @@ export interface PeerServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: DeleteHostReply) => void,
+  ): ClientUnaryCall;
+  /** Appends a series deletion to a partition that the called broker leads. Since cluster version 9. */
+  forwardDeletion(
+    request: ForwardDeletionRequest,
+    callback: (error: ServiceError | null, response: ForwardDeletionReply) => void,
+  ): ClientUnaryCall;
+  forwardDeletion(
+    request: ForwardDeletionRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ForwardDeletionReply) => void,
+  ): ClientUnaryCall;
+  forwardDeletion(
+    request: ForwardDeletionRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ForwardDeletionReply) => void,
+  ): ClientUnaryCall;
+  /** As in MonitorService, for the called broker only. */
+  cleanTombstones(
+    request: CleanTombstonesRequest,
+    callback: (error: ServiceError | null, response: CleanTombstonesReply) => void,
+  ): ClientUnaryCall;
+  cleanTombstones(
+    request: CleanTombstonesRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: CleanTombstonesReply) => void,
+  ): ClientUnaryCall;
+  cleanTombstones(
+    request: CleanTombstonesRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: CleanTombstonesReply) => void,
   ): ClientUnaryCall;
   /** Streams a consistent copy of the called broker's log and embedded store, for a cluster snapshot. */
   copyReplicas(request: CopyReplicasRequest, options?: Partial<CallOptions>): ClientReadableStream<ReplicaCopyFrame>;

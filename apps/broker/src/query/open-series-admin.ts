@@ -1,0 +1,28 @@
+/** Connects the deletion of series to the query thread, the partitions and the metrics. */
+import { SeriesAdmin } from '@ringwatch/cluster-node';
+import type { ServiceProcess } from '@ringwatch/service';
+import type { OpenedPartitions } from '../open-partitions.ts';
+import type { ReadPath } from './read-path.ts';
+
+export function openSeriesAdmin(
+  { metrics }: Pick<ServiceProcess, 'metrics'>,
+  { partitions, sealed, control }: OpenedPartitions,
+  { readPath, nodeId }: { readonly readPath: ReadPath; readonly nodeId: number },
+): SeriesAdmin {
+  const admin = new SeriesAdmin({
+    plan: (request, signal) => readPath.monitor.planDeletion(request, signal),
+    writes: partitions.writes,
+    channels: partitions.channels,
+    state: () => control.state,
+    partitions,
+    sealed,
+    nodeId,
+  });
+  metrics.gauge(
+    'ringwatch_series_deletion_pending_partitions',
+    'Replicas of this broker whose store has yet to apply a series deletion',
+    [],
+    () => admin.pendingPartitions,
+  );
+  return admin;
+}

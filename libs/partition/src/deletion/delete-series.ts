@@ -1,0 +1,75 @@
+/** Applies the entry `delete-series` to the hosts of a partition. */
+import { setLatestSchema, type HostRecord } from '../host.ts';
+import type { PartitionState } from '../partition-state.ts';
+import { Mask, toInstant } from './mask.ts';
+import type { DeletedSeries, DeleteSeries } from './series-deletions.ts';
+import { coversKey, coversSpan, type Tombstone } from './tombstone.ts';
+
+/** The range ends with the newest data of its hosts, so that their later data starts no step. */
+export function applySeriesDeletion(state: PartitionState, index: number, body: DeleteSeries): void {
+  const { seriesDeletions, hosts, timeMs } = state;
+  const { id, by, description, startMs } = body;
+  if (seriesDeletions.has(id)) return;
+  seriesDeletions.record({ id, by, description, timeMs });
+  const series: DeletedSeries[] = [];
+  const affected = new Set<HostRecord>();
+  let newestMs = -Infinity;
+  for (const some of body.series) {
+    const known = some.hostIds.flatMap((hostId) => hosts.get(hostId) ?? []);
+    if (known.length > 0) series.push({ ...some, hostIds: known.map(({ hostId }) => hostId) });
+    for (const host of known) {
+      affected.add(host);
+      newestMs = Math.max(newestMs, newestMsOf(host, some));
+    }
+  }
+  const endMs = Math.min(body.endMs, newestMs);
+  if (endMs < startMs) return;
+  const tombstones = seriesDeletions.add(index, { startMs, endMs, series });
+  for (const host of affected) {
+    state.beforeChange?.(host);
+    const reported = Mask.of(tombstones, host.hostId, 'reported');
+    if (reported !== undefined) deleteReports(state, host, reported);
+    for (const tombstone of Mask.of(tombstones, host.hostId, 'imported')?.tombstones ?? [])
+      deleteSamples(state, host, tombstone);
+  }
+}
+
+/** Whether a deletion covered the host's oldest sample, so that its absence is no loss. */
+export function isFirstDeleted({ samples }: HostRecord): boolean {
+  return samples !== undefined && samples.deletedFirstMs === samples.firstMs;
+}
+
+/** A store may have history that precedes the host's record, if an earlier log was lost. */
+function newestMsOf(host: HostRecord, { origin }: DeletedSeries): number {
+  if (origin === 'imported') return Math.max(host.firstSeenMs, host.samples?.lastMs ?? -Infinity);
+  const newest = Math.max(host.latestTimestamp, host.clockWentBackFrom ?? -Infinity);
+  return Math.max(host.firstSeenMs, toInstant(newest).lastMs);
+}
+
+/** A report that is deleted as a whole frees its timestamp, so that it can be imported again. */
+function deleteReports(state: PartitionState, host: HostRecord, mask: Mask): void {
+  // A report that a trim has passed must still count as trimmed.
+  host.timeline.forgetBefore(state.firstIndex, state.appliedIndex);
+  host.timeline.remove((timestamp) => mask.deletesReport(timestamp));
+  const { latestSchema, latestTimestamp: timestamp, latestValues } = host;
+  if (latestSchema === undefined) return;
+  const { schema, values } = mask.reportValues({ timestamp, schema: latestSchema, values: latestValues });
+  if (schema.hash === latestSchema.hash) return;
+  const { hash, keys } = schema;
+  // No entry has the keys of a new schema, so no entry may refer to it by its hash.
+  const known = state.schemas.get(hash) ?? state.schemas.restore({ hash, keys, lastIndex: -1, hosts: 0 });
+  setLatestSchema(host, known);
+  host.latestValues = Buffer.allocUnsafeSlow(values.length);
+  values.copy(host.latestValues);
+}
+
+/** A series stays active if it may have samples after the range. */
+function deleteSamples(state: PartitionState, host: HostRecord, tombstone: Tombstone): void {
+  const { samples } = host;
+  if (samples === undefined) return;
+  const covers = (timeMs: number): boolean => coversSpan(tombstone, { firstMs: timeMs, lastMs: timeMs });
+  if (covers(samples.firstMs)) samples.deletedFirstMs = samples.firstMs;
+  if (!covers(samples.lastMs)) return;
+  samples.deletedLastMs = samples.lastMs;
+  state.series.deactivate(host, (key) => coversKey(tombstone, key));
+}

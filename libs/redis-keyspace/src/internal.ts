@@ -1,0 +1,11 @@
+/** For ringwatch's own packages. This entry point carries no compatibility promise. */
+export {
+  FENCE_SERIES,
+  fenceSeriesCall,
+  REPLACE_VALUE,
+  replaceValueCall,
+  rewritePosition,
+  SERIES_FENCE_FIELDS,
+  type HostStep,
+  type Replacement,
+} from './delete-series.ts';

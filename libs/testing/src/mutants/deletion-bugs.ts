@@ -1,0 +1,47 @@
+/** Bugs planted in the deletion of series. */
+import type { Edit } from '../../../../tools/services/planted-bug.mjs';
+import type { PlantedBug } from './planted-bug.ts';
+
+const FLUSHER = 'libs/replica/src/flush/flusher.ts';
+
+function bug(id: string, title: string, why: string, edit: Edit): PlantedBug {
+  return { id: `deletion-${id}`, title, why, edits: [edit] };
+}
+
+export const DELETION_BUGS: readonly PlantedBug[] = [
+  bug('backfill', 'a backfill does not start the step of its host', 'The step deletes the new samples.', {
+    file: 'libs/partition/src/samples/active-series.ts',
+    find: 'if (seriesDeletions.hasWaiting) seriesDeletions.beforeData(index, host.hostId, group);',
+    replace: '',
+  }),
+  bug('store', 'a store is not masked until its step', 'Queries return deleted series.', {
+    file: 'libs/replica/src/deletion/masked-target.ts',
+    find: 'return Mask.of(pending(hostId), hostId, origin);',
+    replace: 'return undefined;',
+  }),
+  bug('log', 'queries do not mask the retained log', 'They return deleted series until a trim.', {
+    file: 'libs/replica/src/read/log-tail.ts',
+    find: 'if (masks.concerns(retained))',
+    replace: 'if (false)',
+  }),
+  bug('replay', 'the flusher does not mask its writes', 'A replay after a failover revives reports.', {
+    file: FLUSHER,
+    find: 'const masked = masks.apply(entry, report);',
+    replace: 'const masked = report;',
+  }),
+  bug('missed', 'the steps that a trim has passed are skipped', 'A store that was down keeps the series.', {
+    file: FLUSHER,
+    find: 'await this.#deleteSeries(heard, progress.flushed, identity);',
+    replace: '',
+  }),
+  bug('carry', 'a copy ranks as new data', 'Carrying revives deleted series.', {
+    file: 'libs/replica/src/flush/carry.ts',
+    find: 'asOf: Math.min(next - 1, appliedIndex)',
+    replace: 'asOf: appliedIndex',
+  }),
+  bug('snapshot', 'a snapshot omits the deletions', 'A restarted replica returns deleted series.', {
+    file: 'libs/partition/src/snapshot.ts',
+    find: '...(seriesDeletions && { seriesDeletions }),',
+    replace: '',
+  }),
+];
