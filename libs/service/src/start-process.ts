@@ -152,6 +152,8 @@ export function formatHostPort(host: string, port: number): string {
   return isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
+let hasReleasedStartMemory = false;
+
 /**
  * Completes startup: releases startup memory, and logs the line from which launchers and tests read the
  * ports.
@@ -160,6 +162,8 @@ export function logListening(
   logger: ProcessLogger,
   addresses: { readonly http?: string; readonly grpc?: string },
 ): void {
-  releaseStartMemory();
+  // A further app in this process loads no modules, and the collection would discard the compiled code.
+  if (!hasReleasedStartMemory) releaseStartMemory();
+  hasReleasedStartMemory = true;
   logger.info(addresses, 'listening');
 }
