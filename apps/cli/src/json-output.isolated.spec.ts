@@ -33,7 +33,7 @@ vi.mock('./import/import-prometheus.ts', () => ({ importPrometheus: totals }));
 vi.mock('./store-move.ts', () => ({ moveHosts: totals }));
 vi.mock('./redis-commands.ts', async (original) => ({ ...(await original<object>()), scanRedis: totals }));
 
-/** These run until they are stopped and print JSON lines; see command-line.e2e.spec.ts. */
+/** These run until they are stopped and print JSON lines; see command-line.suite.ts. */
 const STREAMING = ['watch', ...PROCESS_COMMANDS.keys()];
 
 /** The arguments of each command. `@` is a scratch folder, which later commands share with earlier ones. */

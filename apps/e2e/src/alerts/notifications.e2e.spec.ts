@@ -66,7 +66,7 @@ describe.skipIf(programs.reason !== undefined)(`notifications (${programsNote})`
     const address = `127.0.0.1:${(receiver.address() as AddressInfo).port}`;
     alertmanager = await required(startAlertmanager({ webhookUrl: `http://${address}/routed` }));
     const flags = [
-      ['--evaluate-rules', '--rule-interval-ms', '1000', '--external-url', 'https://example.com/rw'],
+      ['--evaluate-rules', '--rule-interval-ms', '3000', '--external-url', 'https://example.com/rw'],
       [
         '--webhook-url',
         `http://${address}/hanging`,

@@ -14,7 +14,7 @@ import { clusterAt, memberAt, settled } from './cluster-state.ts';
 
 afterAll(stopAll);
 
-const PER_SECOND = 1_000;
+const PER_SECOND = process.env['FULL_TESTS'] === 'true' ? 1_000 : 250;
 /** A shorter hold-down time than in production. */
 const FLAGS = ['--hold-down-ms', '1000', '--partitions', '4'];
 

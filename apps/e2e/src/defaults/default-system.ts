@@ -15,6 +15,14 @@ export function sharedSystem(): Promise<Launched> {
   return system;
 }
 
+/** Returns a broker's address and PID from the launcher's output. */
+export async function findBroker(name: string): Promise<{ address: string; pid: number }> {
+  const output = (await sharedSystem()).output();
+  const line = new RegExp(`${name}\\s+http://(\\S+).+process (\\d+)`).exec(output);
+  if (line === null) throw new Error(`no ${name} in\n${output}`);
+  return { address: line[1] as string, pid: Number(line[2]) };
+}
+
 /** Opens a browser context with empty cookies, storage and cache. */
 export async function openContext(options: BrowserContextOptions = {}): Promise<BrowserContext> {
   chromium ??= launchChromium();

@@ -8,6 +8,8 @@ import { deleteTestHosts, stopShared } from './default-system.ts';
 
 const PAGE = ['chromium'];
 const SUITES = [
+  { name: 'the command line', tags: [], load: () => import('./command-line.suite.ts') },
+  { name: 'saved dashboards', tags: [], load: () => import('./saved-dashboards.suite.ts') },
   { name: 'Top and Explore', tags: PAGE, load: () => import('./page-queries.suite.ts') },
   { name: 'navigation and query tools', tags: PAGE, load: () => import('./page-tools.suite.ts') },
   { name: 'dashboards on the page', tags: PAGE, load: () => import('./page-dashboards.suite.ts') },
@@ -19,9 +21,10 @@ const SUITES = [
   { name: 'rules', tags: [], load: () => import('./rules.suite.ts') },
   { name: 'self-reports', tags: [], load: () => import('./self-reports.suite.ts') },
   { name: 'targets', tags: [], load: () => import('./targets.suite.ts') },
-  // The last two suites leave an invalid document and a killed broker behind.
+  // The last three suites leave an invalid document and a killed broker behind.
   { name: 'the Configuration view', tags: PAGE, load: () => import('./page-configuration.suite.ts') },
   { name: 'the Brokers view', tags: PAGE, load: () => import('./page-brokers.suite.ts') },
+  { name: 'a lost broker', tags: [], load: () => import('./lost-broker.suite.ts') },
 ];
 
 afterAll(stopShared);

@@ -5,7 +5,7 @@ import type { Cluster } from '@ringwatch/contracts';
 import type { BrowserContext, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Launched } from '../launcher.ts';
-import { openContext, sharedSystem } from './default-system.ts';
+import { findBroker, openContext, sharedSystem } from './default-system.ts';
 
 const WAIT = { timeout: 20_000 };
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
@@ -22,13 +22,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await browser?.close();
 });
-
-/** Returns a broker's address and PID from the launcher's output. */
-function printed(name: string): { address: string; pid: number } {
-  const line = new RegExp(`${name}\\s+http://(\\S+).+process (\\d+)`).exec(system.output());
-  if (line === null) throw new Error(`no ${name} in\n${system.output()}`);
-  return { address: line[1] as string, pid: Number(line[2]) };
-}
 
 /** How many partitions the brokers of `rows` lead together. */
 async function ledBy(rows: Locator): Promise<number> {
@@ -74,7 +67,7 @@ test(
     await expect.poll(() => rows.filter({ hasText: 'active' }).count(), WAIT).toBe(3);
     const partitions = (await page.locator('.matrix thead th').count()) - 1;
     await expect.poll(() => page.locator('.pill').textContent(), WAIT).toBe('Live');
-    const { address, pid } = printed('broker-2');
+    const { address, pid } = await findBroker('broker-2');
     process.kill(pid, 'SIGKILL');
     const killed = rows.filter({ hasText: address });
     await killed.getByText(/^silent for \d+ s$/).waitFor(WAIT);

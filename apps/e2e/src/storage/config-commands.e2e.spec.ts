@@ -38,7 +38,10 @@ async function beforeApply(sync: Sync | undefined, interfere: () => Promise<unkn
   return { http: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}` };
 }
 
-describe.each(['real', 'embedded'])('on the %s Consul', (kind) => {
+/** The contract suites of `config-store` run the same writes on both Consuls. */
+const KINDS = process.env['FULL_TESTS'] === 'true' ? ['real', 'embedded'] : ['embedded'];
+
+describe.each(KINDS)('on the %s Consul', (kind) => {
   const root = mkdtempSync(join(tmpdir(), 'ringwatch-config-'));
   const servers: Server[] = [];
   let [source, target]: ChildApp[] = [];

@@ -25,7 +25,10 @@ const ROOT = 'bk_bkmonitorv3_enterprise_production/metadata';
 const CHANNEL = 'bkmonitorv3:influxdb';
 const get = async (url: string): Promise<string> => (await fetch(url)).text();
 
-describe.each(['real', 'embedded'])('with the %s Consul', (kind) => {
+/** The contract suites of `consul-client` compare the embedded catalog with Consul's. */
+const KINDS = process.env['FULL_TESTS'] === 'true' ? ['real', 'embedded'] : ['real'];
+
+describe.each(KINDS)('with the %s Consul', (kind) => {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-storages-'));
   const secrets = mkdtempSync(join(tmpdir(), 'ringwatch-secrets-'));
   const servers: Server[] = [];

@@ -1,12 +1,13 @@
-/** The routes and commands of saved dashboards, on `npm start` with its defaults. */
+/** The routes and commands of saved dashboards. */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { exchange } from '../json-request.ts';
-import { launch, stopLaunchers, type Launched } from '../launcher.ts';
+import { exchange, request } from '../json-request.ts';
+import type { Launched } from '../launcher.ts';
 import { appMain } from '../system.ts';
+import { sharedSystem } from './default-system.ts';
 
 const RULE = { key: 'busy', value: { expression: 'load1 > 8', severity: 'warning' } };
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-dashboards-'));
@@ -23,12 +24,14 @@ function ringwatch(...args: string[]): { status: number | null; stdout: string; 
 }
 
 beforeAll(async () => {
-  system = await launch();
+  system = await sharedSystem();
   api = `${system.url}api/v1`;
 });
 
 afterAll(async () => {
-  await stopLaunchers();
+  const { dashboards } = (await request(`${api}/dashboards`)) as { dashboards: { key: string }[] };
+  const documents = [...dashboards.map(({ key }) => `dashboards/${key}`), `alert-rules/${RULE.key}`];
+  for (const name of documents) await exchange(`${system.configSync}/api/v1/config/${name}`, 'DELETE');
   rmSync(folder, { recursive: true });
 });
 

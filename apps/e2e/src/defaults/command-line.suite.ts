@@ -1,43 +1,27 @@
-/** Daily work with the `ringwatch` command, on a system of three brokers. */
+/** Daily work with the `ringwatch` command. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createInterface } from 'node:readline';
-import type { Readable } from 'node:stream';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { freePortBase, startCommand, stopLaunchers } from '../launcher.ts';
+import type { Launched } from '../launcher.ts';
 import { ringwatch } from '../query/guarded-system.ts';
-
-interface Process {
-  readonly url: string;
-  readonly pid: number;
-}
+import { sharedSystem } from './default-system.ts';
 
 const WAIT = { timeout: 60_000, interval: 500 };
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-command-line-'));
-let system: { readonly brokers: readonly [Process, ...Process[]]; readonly gateway: Process };
+let system: Launched;
 
 async function cli(...words: string[]): Promise<unknown> {
-  const brokers = system.brokers.map(({ url }) => url).join(',');
-  return JSON.parse((await ringwatch('--broker', brokers, '--json', ...words)).stdout);
+  return JSON.parse((await ringwatch('--broker', system.broker, '--json', ...words)).stdout);
 }
 
 beforeAll(async () => {
-  const flags = ['--port-base', String(await freePortBase()), '--data', join(folder, 'data'), '--json'];
-  const child = startCommand(...flags);
-  child.stderr?.resume();
-  for await (const line of createInterface({ input: child.stdout as Readable })) {
-    if (!line.startsWith('{')) continue;
-    system = JSON.parse(line) as typeof system;
-    return;
-  }
-  throw new Error('the launcher exited without printing its addresses');
-}, 120_000);
+  system = await sharedSystem();
+});
 
-afterAll(async () => {
-  await stopLaunchers();
+afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
-}, 60_000);
+});
 
 test.each(['broker', 'gateway', 'config-sync', 'agent'])('%s checks its --config file', async (command) => {
   const file = join(folder, `${command}.yaml`);
@@ -51,7 +35,7 @@ test.each(['broker', 'gateway', 'config-sync', 'agent'])('%s checks its --config
 });
 
 test('hosts are listed, watched and deleted by filter', async () => {
-  const gateway = ['--gateway', system.gateway.url];
+  const gateway = ['--gateway', system.url];
   const racks = { 'web-1': 'old', 'web/2': 'old', 'web-3': 'new' };
   const timestamp = Math.floor(Date.now() / 1_000);
   const lines = Object.entries(racks).map(([hostId, rack]) =>
@@ -71,8 +55,6 @@ test('hosts are listed, watched and deleted by filter', async () => {
   await expect.poll(listed, WAIT).toMatchObject({ hosts: [{ hostId: 'web-3' }] });
 }, 180_000);
 
-test('brokers are named as the launcher prints them, and commands outlive the first broker', async () => {
+test('brokers are named as the launcher prints them', async () => {
   await expect.poll(() => cli('health', '--without', 'broker-2'), WAIT).toMatchObject({ healthy: true });
-  process.kill(system.brokers[0].pid, 'SIGKILL');
-  expect(await cli('members')).toMatchObject({ members: [{}, {}, {}] });
 }, 120_000);
