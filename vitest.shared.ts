@@ -38,9 +38,11 @@ const CONSOLE_REPORTERS = 'groupBy' in Map ? ['default'] : [];
  */
 const LIBRARY_SOURCE = /\/libs\/[^/]+\/src\/(?!nest\/).*(?<!\.spec|\.suite)\.ts$/;
 const TRANSFORM_FLAG = '--experimental-transform-types';
+/** As in a broker: TurboFan's code for a function that one spec uses rarely repays its compilation. */
+const LATE_TURBOFAN_FLAG = '--invocation-count-for-turbofan=30000';
 const NATIVE_LIBRARIES = process.allowedNodeEnvironmentFlags.has(TRANSFORM_FLAG)
   ? {
-      execArgv: [TRANSFORM_FLAG, '--disable-warning=ExperimentalWarning'],
+      execArgv: [TRANSFORM_FLAG, '--disable-warning=ExperimentalWarning', LATE_TURBOFAN_FLAG],
       server: { deps: { external: [LIBRARY_SOURCE] } },
     }
   : {};
@@ -133,7 +135,8 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
         ...(suite === 'unit'
           ? { projects: unitProjects(), sharedViteServer: false }
           : { include: [`**/*.${suite}.spec.ts`] }),
-        ...(suite === 'simulation' ? NATIVE_LIBRARIES : {}),
+        ...(suite === 'unit' ? {} : NATIVE_LIBRARIES),
+        ...(suite === 'contract' ? { isolate: false } : {}),
         exclude: [
           '**/node_modules/**',
           '**/dist/**',

@@ -32,7 +32,8 @@ function addSpec(project: string, ...lines: string[]): void {
 
 /** Runs the command line `words` with only `node` on PATH. */
 function runTests(words: string, variables = {}): { status: number | null; lines: string[] } {
-  const env = { PATH: join(workspace, 'bin'), TMPDIR: tmpdir(), ...variables };
+  const { NODE_COMPILE_CACHE } = process.env;
+  const env = { PATH: join(workspace, 'bin'), TMPDIR: tmpdir(), NODE_COMPILE_CACHE, ...variables };
   const { status, stdout } = spawnSync('node', ['tools/test.mjs', ...words.split(' ')], {
     cwd: workspace,
     env,

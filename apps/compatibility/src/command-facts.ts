@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { requirement } from './facts.ts';
-import { APPS, bundleOf } from './programs.ts';
+import { APPS, BASE_ENV, bundleOf } from './programs.ts';
 
 const HELP_TIMEOUT_MS = 60_000;
 /** A line that defines a flag: its names, then its value placeholder. */
@@ -13,28 +13,34 @@ const FLAG_LINE = /^ {2}(-[\w-]+(?:, -[\w-]+)*)(?: (<[^>]+>|\[[^\]]+\]|[A-Z]+\b)
 /**
  * The facts of the apps, the launcher and the CLI. With `recorded`, only the recorded CLI commands are
  * run, which also finds those that the help no longer lists. Without it, all listed commands are run.
+ * @param knownHelp help texts of CLI commands that need not run, by command.
  */
-export async function readCommandFacts(checkout: string, recorded?: readonly string[]): Promise<string[]> {
+export async function readCommandFacts(
+  checkout: string,
+  recorded?: readonly string[],
+  knownHelp: ReadonlyMap<string, string> = new Map(),
+): Promise<string[]> {
   const facts: string[] = [];
   for (const app of APPS) facts.push(...flagFacts(app, await readHelp(bundleOf(checkout, app))));
   facts.push(...flagFacts('npm start', await readHelp(join(checkout, 'tools/start.mjs'))));
   const cli = bundleOf(checkout, 'cli');
   const visit = async (words: readonly string[]): Promise<void> => {
     const command = ['ringwatch', ...words].join(' ');
-    const help = await readHelp(cli, words);
+    const help = knownHelp.get(command) ?? (await readHelp(cli, words));
     const found = commandFacts(command, help);
     facts.push(...found);
     if (found.length === 0) return;
     const pattern = new RegExp(`^${command} ([a-z][\\w-]*)$`);
     const children = recorded?.flatMap((fact) => pattern.exec(fact)?.[1] ?? []) ?? subcommandsOf(help);
-    await Promise.all([...new Set(children)].map((child) => visit([...words, child])));
+    // Started together, dozens of commands would share the CPU until their timeout.
+    for (const child of new Set(children)) await visit([...words, child]);
   };
   if (existsSync(cli)) await visit([]);
   return facts;
 }
 
 async function readHelp(program: string, words: readonly string[] = []): Promise<string> {
-  const options = { env: {}, timeout: HELP_TIMEOUT_MS };
+  const options = { env: BASE_ENV, timeout: HELP_TIMEOUT_MS };
   return (await promisify(execFile)(process.execPath, [program, ...words, '--help'], options)).stdout;
 }
 

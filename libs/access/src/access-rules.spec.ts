@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import {
   AccessRules,
   checkRight,
@@ -95,7 +96,7 @@ test('only the exact token is accepted', () => {
   fc.assert(
     fc.property(fc.oneof(fc.string(), changed), (given) => isTaken(given) === (given === token)),
     {
-      numRuns: 5_000,
+      numRuns: caseCount(5_000),
     },
   );
   expect([isTaken(undefined), isTaken(token)]).toEqual([false, true]);

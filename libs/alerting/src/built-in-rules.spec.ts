@@ -272,6 +272,8 @@ const NORMAL: readonly (readonly [event: string, change: Scenario])[] = [
   ['a rolling restart', { ringwatch_elections_total: step(17, 17 + 3 * 17), [BROKER_DOWN]: pulse(0, 1, 45) }],
 ];
 
+const TREES = new Map(BUILT_IN_RULES.map(({ expression }) => [expression, parse(expression)]));
+
 function sourceOf(scenario: Scenario): MemorySource {
   const source = new MemorySource();
   const times = Array.from({ length: END / SAMPLE_EVERY + 1 }, (_, i) => i * SAMPLE_EVERY);
@@ -289,7 +291,7 @@ function sourceOf(scenario: Scenario): MemorySource {
 /** Returns the first time in seconds at which a series has been in the rule's result for `for`. */
 async function firesAt({ expression, intervalMs, forMs }: Rule, source: MemorySource): Promise<number> {
   const time = { startMs: 0, endMs: END * 1_000, stepMs: intervalMs };
-  const { value } = await evaluate(parse(expression), { source, time });
+  const { value } = await evaluate(TREES.get(expression) ?? parse(expression), { source, time });
   const steps = forMs / intervalMs;
   const times = ('series' in value ? value.series : []).flatMap(({ timestamps }) =>
     [...timestamps].filter((ms, i) => timestamps[i - steps] === ms - forMs),

@@ -32,6 +32,7 @@ describe.skipIf(path === '')(`consul ${program.reason ?? 'on the embedded Consul
   const environment = (): NodeJS.ProcessEnv => ({ ...process.env, CONSUL_HTTP_ADDR: served.url });
   const consul = async (...args: readonly string[]): Promise<string> =>
     (await run(path, args, { env: environment() })).stdout.trim();
+  const listSessions = async () => (await fetch(`${served.url}/v1/session/list`)).json();
   /** Starts a long-running command and collects its output. */
   const start = (...args: readonly string[]): { readonly child: ChildProcess; lines: () => string[] } => {
     const child = spawn(path, args, {
@@ -110,7 +111,18 @@ describe.skipIf(path === '')(`consul ${program.reason ?? 'on the embedded Consul
     }
   }, 60_000);
 
-  test('a lock passes to the next waiter when its holder is killed', async () => {
+  test('a lock passes to the next waiter when the command of its holder exits', async () => {
+    const done = join(folder, 'done');
+    const first = start('lock', 'locks/hourly', `echo mine; until [ -e ${done} ]; do sleep 0.1; done`);
+    await expect.poll(first.lines, soon).toContain('mine');
+    const second = start('lock', 'locks/hourly', 'echo mine');
+    await expect.poll(listSessions, soon).toHaveLength(2);
+    expect(second.lines()).toEqual([]);
+    await writeFile(done, '');
+    await expect.poll(second.lines, soon).toContain('mine');
+  });
+
+  test('a lock passes to the next waiter when its holder is killed', { tags: ['full'] }, async () => {
     const args = ['lock', 'locks/nightly', 'echo mine; exec sleep 60'];
     const first = start(...args);
     await expect.poll(first.lines, soon).toContain('mine');
@@ -118,7 +130,7 @@ describe.skipIf(path === '')(`consul ${program.reason ?? 'on the embedded Consul
     first.child.kill('SIGKILL');
     // The session expires after 15 s, and the lock delay takes another 15 s.
     await expect.poll(second.lines, { timeout: 45_000 }).toContain('mine');
-  }, 60_000);
+  });
 
   test('sessions work through npm consul', async () => {
     const { hostname, port } = new URL(served.url);

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import xxhash from 'xxhash-wasm';
 import { partitionOf, partitionToken, PARTITIONS_MAX } from './partition.ts';
 import { xxh32, xxh32Bytes } from './xxh32.ts';
@@ -18,7 +19,7 @@ test.each(golden)('the stored hash of %j is %i', (text, hash) => {
 test('the hash of any string matches xxhash-wasm over its UTF-8', () => {
   const text = fc.string({ unit: 'grapheme', maxLength: 80 });
   const property = fc.property(text, (value) => xxh32(value) === h32(value, 0));
-  expect(fc.check(property, { numRuns: 2_000 })).toMatchObject({ failed: false });
+  expect(fc.check(property, { numRuns: caseCount(2_000) })).toMatchObject({ failed: false });
 });
 
 test('the hash of any bytes matches xxhash-wasm at any buffer offset', () => {
@@ -27,7 +28,7 @@ test('the hash of any bytes matches xxhash-wasm at any buffer offset', () => {
   const property = fc.property(bytes, skipped, (value, skip) => {
     return xxh32Bytes(value.subarray(skip)) === h32Raw(value.slice(skip), 0);
   });
-  expect(fc.check(property, { numRuns: 2_000 })).toMatchObject({ failed: false });
+  expect(fc.check(property, { numRuns: caseCount(2_000) })).toMatchObject({ failed: false });
 });
 
 test('a host keeps its partition, and every partition gets hosts', () => {

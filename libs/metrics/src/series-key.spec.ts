@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import { Fault } from '@ringwatch/kernel';
 import {
   bareSeriesKey,
@@ -146,7 +147,7 @@ describe('series key', () => {
           said(a) === said(b),
         );
       }),
-      { numRuns: 1_000 },
+      { numRuns: caseCount(1_000) },
     );
   });
 
@@ -167,7 +168,7 @@ describe('series key', () => {
         expect(canonicalSeriesKey(canonical)).toBe(canonical);
         expect(metricName(canonical)).toBe(parseSeriesKey(text).name);
       }),
-      { numRuns: 5_000 },
+      { numRuns: caseCount(5_000) },
     );
   });
 

@@ -108,6 +108,6 @@ test.each<PlantedBug>([
   ['snappy.ts', 'offset > to || ', ''],
 ])('the fuzzer finds a bug in %s at %s', { tags: ['full'] }, async (...bug) => {
   const planted = await importWithBug<typeof import('./index.ts')>(new URL('.', import.meta.url), bug);
-  const parameters = { seed: 1, numRuns: 5_000, endOnFailure: true };
+  const parameters = { seed: 1, numRuns: caseCount(5_000), endOnFailure: true };
   expect(() => fuzz(planted.WriteDecoder, parameters)).toThrow('Property failed');
 });

@@ -94,5 +94,7 @@ test.each<PlantedBug>([
   ['check-keys.ts', ']+)"', ']*)"'],
 ])('the fuzzer finds a bug in %s at %s', { tags: ['full'] }, async (...bug) => {
   const planted = await importWithBug<typeof wire>(new URL('.', import.meta.url), bug);
-  expect(() => fuzz(planted, { seed: 1, numRuns: 20_000, endOnFailure: true })).toThrow('Property failed');
+  expect(() => fuzz(planted, { seed: 1, numRuns: caseCount(20_000), endOnFailure: true })).toThrow(
+    'Property failed',
+  );
 });

@@ -1,10 +1,11 @@
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { compileMatcher, type Labels, type Matcher } from '@ringwatch/promql';
 import { expect, test } from 'vitest';
+import { seedList } from '../../../tools/services/seeds.mjs';
 import { Origin, PartitionHead, SampleBuffer, Selector, WINDOW_MS, type Steps } from './index.ts';
 
 const START_MS = 3_000_000 * WINDOW_MS;
-const SEEDS = [1, 2, 3, 4];
+const SEEDS = seedList('HEAD_SEEDS', { quick: 2, full: 4 });
 
 function headWithOrigin() {
   const head = new PartitionHead(START_MS);

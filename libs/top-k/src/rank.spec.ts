@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { caseCount } from '../../../tools/services/seeds.mjs';
 import { rank } from './rank.ts';
 
 test('the heap returns the start of a stable sort, with NaN last', () => {
@@ -15,7 +16,7 @@ test('the heap returns the start of a stable sort, with NaN last', () => {
         sorted.slice(0, k).map(({ index }) => index),
       );
     }),
-    { numRuns: 500 },
+    { numRuns: caseCount(500) },
   );
 });
 

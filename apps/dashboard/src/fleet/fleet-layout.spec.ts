@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { caseCount } from '../../../../tools/services/seeds.mjs';
 import type { Box } from './fleet-grid.ts';
 import { boxOfCell, cellAt, layoutFleet, stepCell, type FleetLayout } from './fleet-layout.ts';
 import type { FleetHost } from './fleet-store.ts';
@@ -41,7 +42,7 @@ describe('the map', () => {
           expect(cellAt(layout, box.x + box.width / 2, box.y + box.height / 2)).toBe(i);
         });
       }),
-      { numRuns: 60 },
+      { numRuns: caseCount(60) },
     );
   });
 
@@ -92,7 +93,7 @@ describe('the map', () => {
           expect(root.hosts.filter((_, i) => isInside(cells[i] as Box))).toEqual(group.hosts);
         }
       }),
-      { numRuns: 40 },
+      { numRuns: caseCount(40) },
     );
   });
 

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { axisEnds, scaleEnds, shareOfScale, ticksOf, TICKS_MAX } from './axis.ts';
 import { formatTick, formatTicks, type Unit } from './units.ts';
 
@@ -50,7 +51,7 @@ describe('an axis', () => {
           }
         }
       }),
-      { numRuns: 2_000 },
+      { numRuns: caseCount(2_000) },
     );
   });
 
@@ -65,7 +66,7 @@ describe('an axis', () => {
         expect(ticks.every((tick) => tick >= ends.low && tick <= ends.high)).toBe(true);
         expect(new Set(formatTicks(ticks, unit)).size).toBe(ticks.length);
       }),
-      { numRuns: 2_000 },
+      { numRuns: caseCount(2_000) },
     );
   });
 

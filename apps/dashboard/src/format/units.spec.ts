@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { rateBetween, ratesOf } from './rate.ts';
 import { formatAge, formatTicks, formatValue, unitOf, type Unit } from './units.ts';
 
@@ -104,7 +105,7 @@ test('a non-zero value never shows as zero, and units roll over in time', () => 
         if (!digits.includes('e') && unit === 'number') expect(Number(digits)).toBeLessThan(1000);
       },
     ),
-    { numRuns: 2_000 },
+    { numRuns: caseCount(2_000) },
   );
 });
 

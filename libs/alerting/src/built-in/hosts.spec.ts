@@ -37,8 +37,11 @@ function sourceOf(senders: readonly Sender[], nowMs: number): MemorySource {
   for (const [labels, metricsAt] of senders) {
     const byName = new Map<string, [number, number | 'stale'][]>();
     for (let timeMs = 0; timeMs <= nowMs; timeMs += STEP_MS)
-      for (const [name, value] of Object.entries(metricsAt(timeMs / MINUTE)))
-        byName.set(name, [...(byName.get(name) ?? []), [timeMs, value]]);
+      for (const [name, value] of Object.entries(metricsAt(timeMs / MINUTE))) {
+        const samples = byName.get(name) ?? [];
+        samples.push([timeMs, value]);
+        byName.set(name, samples);
+      }
     for (const [name, samples] of byName) source.add({ ...labels, __name__: name }, samples);
   }
   return source;
@@ -47,6 +50,7 @@ function sourceOf(senders: readonly Sender[], nowMs: number): MemorySource {
 async function firings(rules: readonly Definition[], ...senders: Sender[]): Promise<Firing[]> {
   const all = new Set<Firing>();
   let active = new Map<string, Firing>();
+  const parsed = rules.map((rule) => ({ ...rule, tree: parse(rule.expression) }));
   for (let time = 0; time <= END_MS; time += STEP_MS) {
     const source = sourceOf(senders, time);
     for (const alert of active.values()) {
@@ -55,8 +59,8 @@ async function firings(rules: readonly Definition[], ...senders: Sender[]): Prom
       source.add({ ...alert.labels, ...own }, [[time - STEP_MS, 1]]);
     }
     const next = new Map<string, Firing>();
-    for (const { name, expression, forMs } of rules) {
-      const { value } = await evaluate(parse(expression), { source, time });
+    for (const { name, tree, forMs } of parsed) {
+      const { value } = await evaluate(tree, { source, time });
       for (const series of 'series' in value ? value.series : []) {
         const { __name__: _name, ...labels } = series.labels;
         const key = name + JSON.stringify(labels, Object.keys(labels).sort());

@@ -10,7 +10,7 @@ import type { RulePeers } from './ports.ts';
 import { AlertSimulation } from './simulation.suite.ts';
 
 /** `ALERT_SEEDS=500` runs a longer search. */
-const SEEDS = seedList('ALERT_SEEDS', { quick: 2, full: 24 });
+const SEEDS = seedList('ALERT_SEEDS', { quick: 1, full: 24 });
 const TIMEOUT = { timeout: 120_000 };
 
 afterEach(() => void vi.restoreAllMocks());

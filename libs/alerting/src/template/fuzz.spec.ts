@@ -2,11 +2,12 @@
 import { randomBelow, type Random } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
+import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { compileTemplate, TemplateError, type TemplateData } from './template.ts';
 
 type Compile = typeof compileTemplate;
 
-const SEEDS = 3_000;
+const SEEDS = caseCount(3_000);
 const LABEL_VALUES = ['web-1', '{{ $value }}', '%s%d', '$&', ' a ', '<b>"\\', '}}', '😀'];
 const NOISE = ['{{', '}}', '(', ')', '|', '"', '`', '\\', '%', '-', ' ', '\n', '/*', '.', '$', '9', '\ud800'];
 

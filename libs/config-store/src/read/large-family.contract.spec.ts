@@ -9,10 +9,12 @@ const redis = testServer('redis');
 const SOON = { timeout: 60_000, interval: 20 };
 const ROUTES = 9_950;
 
-test.skipIf(!redis.available)(
+test(
   'a full family is refilled, and a change does not read it',
   { tags: ['full'], timeout: 180_000 },
   async (context) => {
+    // `skipIf(false)` would override the tag.
+    context.skip(!redis.available);
     const [url, prefix] = [redis.available ? redis.url : '', `spec-${process.pid}-large`];
     const kv = await EmbeddedConsul.open({});
     await kv.put(META_KEY, encodeEpoch(1));

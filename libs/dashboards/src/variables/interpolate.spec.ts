@@ -1,6 +1,7 @@
 import { compileMatcher, parse, selectorsOf } from '@ringwatch/promql';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
 import { interpolateQuery, interpolateText, type Selection } from './interpolate.ts';
 import { withMacros } from './macros.ts';
@@ -35,7 +36,7 @@ function checkEscaping(interpolate: typeof interpolateQuery) {
         expect(compileMatcher(matchers[0]!)(value)).toBe(values.includes(value) !== operator.startsWith('!'));
     },
   );
-  return fc.check(property, { numRuns: 1_000 });
+  return fc.check(property, { numRuns: caseCount(1_000) });
 }
 
 test('a matcher selects exactly the values of its variable', () => {

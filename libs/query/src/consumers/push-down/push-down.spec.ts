@@ -4,7 +4,7 @@ import { QueryRequest } from '@ringwatch/contracts';
 import { toFault } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { describe, expect, test } from 'vitest';
-import { seedList } from '../../../../../tools/services/seeds.mjs';
+import { caseCount, seedList } from '../../../../../tools/services/seeds.mjs';
 import { QueryBench, reportOf } from '../../query-bench.suite.ts';
 import { submitSamples, type Sample } from '../../sample-bench.suite.ts';
 import type { QueryThread } from '../../thread/query-thread.ts';
@@ -105,7 +105,8 @@ class Trial {
   /** Returns the first query whose outcome differs from that of one broker. */
   async findDifference(): Promise<object | undefined> {
     for (const operand of OPERANDS) {
-      for (const outer of ['#', 'sum(#)', this.#pick(OUTER), this.#pick(OUTER), this.#pick(OUTER)]) {
+      const picked = Array.from({ length: caseCount(3) }, () => this.#pick(OUTER));
+      for (const outer of ['#', 'sum(#)', ...picked]) {
         this.cluster.failsAfter.set('b', this.#pick([0, 1, 2, Infinity]));
         const request = {
           expression: outer.replace('#', operand),

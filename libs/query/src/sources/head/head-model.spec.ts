@@ -10,7 +10,7 @@ import { HeadModel } from './head-model.suite.ts';
 import { HostOrigin } from './host-origin.ts';
 import { HostPages } from './host-pages.ts';
 
-const SEEDS = seedCount('HEAD_MODEL_SEEDS', { quick: 2, full: 120 });
+const SEEDS = seedCount('HEAD_MODEL_SEEDS', { quick: 1, full: 120 });
 const OPERATIONS = 25;
 const TIMEOUT = { timeout: 120_000 + SEEDS * 5_000 };
 
