@@ -16,6 +16,9 @@ import { Fault } from '@ringwatch/kernel';
 import { toWire, type Report } from '@ringwatch/metrics';
 import { faultToGrpc } from '@ringwatch/service';
 
+/** Like a broker's. A gateway subscribes again after 5 s without an event. */
+const IDLE_MS = 1_000;
+
 const CLUSTER = {
   id: 'ours',
   version: 1,
@@ -94,7 +97,11 @@ export class FakeBroker {
       subscribe: (call) => {
         this.subscriptions++;
         this.streams.add(call);
-        call.on('cancelled', () => this.streams.delete(call));
+        const heartbeat = setInterval(() => call.write({ event: { $case: 'idle', value: {} } }), IDLE_MS);
+        call.on('cancelled', () => {
+          clearInterval(heartbeat);
+          this.streams.delete(call);
+        });
         const place = { partition: 0, partitions: 1, logId: 'log', index: 1 };
         const snapshot = {
           ...place,
