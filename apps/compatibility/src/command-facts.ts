@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { requirement } from './facts.ts';
-import { APPS, BASE_ENV, bundleOf } from './programs.ts';
+import { APPS, bundleOf } from './programs.ts';
 
 const HELP_TIMEOUT_MS = 60_000;
 /** A line that defines a flag: its names, then its value placeholder. */
@@ -40,7 +40,7 @@ export async function readCommandFacts(
 }
 
 async function readHelp(program: string, words: readonly string[] = []): Promise<string> {
-  const options = { env: BASE_ENV, timeout: HELP_TIMEOUT_MS };
+  const options = { env: {}, timeout: HELP_TIMEOUT_MS };
   return (await promisify(execFile)(process.execPath, [program, ...words, '--help'], options)).stdout;
 }
 

@@ -6,8 +6,6 @@ import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 
 export const APPS = ['broker', 'config-sync', 'visualization-gateway', 'agent'] as const;
-/** The programs inherit no settings, only the compile cache, which shortens their start. */
-export const BASE_ENV = { NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'] };
 export type App = (typeof APPS)[number];
 
 const LIFETIME_MAX_MS = 600_000;
@@ -46,7 +44,7 @@ export async function startApp(
   const child = spawn(process.execPath, [bundleOf(checkout, app), '--http-port', '0', ...flags, ...extra], {
     cwd: folder,
     // Releases without these listeners ignore the variables, but would refuse the flags.
-    env: { ...BASE_ENV, ...(app === 'broker' && { RINGWATCH_CLUSTER_PORT: '0', RINGWATCH_RAFT_PORT: '0' }) },
+    env: app === 'broker' ? { RINGWATCH_CLUSTER_PORT: '0', RINGWATCH_RAFT_PORT: '0' } : {},
     stdio: ['ignore', 'pipe', 'inherit'],
     timeout: LIFETIME_MAX_MS,
     killSignal: 'SIGKILL',

@@ -84,7 +84,7 @@ export class NameQuota {
     return this.#reduced(report, subset);
   }
 
-  /** Whether brokers currently refuse a schema for its keys. Unlike a quota, only another schema ends that. */
+  /** Whether brokers currently refuse a schema for its keys. Only another schema ends that refusal. */
   get hasInvalidSchema(): boolean {
     return this.#isInvalid && this.#clock.monotonicMs() < this.#untilMs;
   }
