@@ -2,11 +2,13 @@
  * Rebuilds the host table after the log was lost. Each host that a store knows and the new log does not is
  * restored by submitting its newest report again, and its oldest and newest samples.
  */
+import type { BlockOrigin } from '@ringwatch/history-blocks';
 import { toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { Block, encodeBlock } from '@ringwatch/metrics';
+import { Block, encodeBlock, type Report } from '@ringwatch/metrics';
 import type { MetricsStore } from '@ringwatch/metrics-store';
 import { rollupStoreOf } from '@ringwatch/metrics-store/internal';
 import type { PartitionState } from '@ringwatch/partition';
+import type { Replica } from '@ringwatch/replica';
 import type { SealedStore } from '@ringwatch/sealing';
 import type { Partitions } from './partitions.ts';
 import { readSpan, type PagedStore } from './stored-span.ts';
@@ -87,14 +89,30 @@ export class HostFinder {
         await Promise.all(hostIds.map(async (hostId) => (await find(hostId)) && found.add(hostId)));
       }
     };
-    await search(store.hostIds.bind(store), (hostId) => this.#find(hostId, store, lost));
+    const searchBlocks = async (
+      origin: BlockOrigin,
+      find: (hostId: string, lastMs: number) => Promise<boolean>,
+    ) => {
+      for (const partition of lost) {
+        const hosts = (await this.#options.sealed?.listHosts(partition, origin)) ?? new Map<string, number>();
+        const hostIds = [...hosts.keys()];
+        await search(
+          async (offset, limit) => hostIds.slice(offset, offset + limit),
+          (hostId) => find(hostId, hosts.get(hostId) as number),
+        );
+      }
+    };
+    await search(store.hostIds.bind(store), (hostId) =>
+      this.#find(hostId, lost, async () => (await store.host(hostId))?.latest),
+    );
+    // The store has no record of a host whose history arrived as copied blocks.
+    await searchBlocks('reported', (hostId, lastMs) =>
+      this.#find(hostId, lost, (replica) => readNewestReport(replica, hostId, lastMs)),
+    );
     if (!isPaged(store) || !this.#options.partitions.writes.acceptsSamples) return found.size;
     const findSamples = (hostId: string): Promise<boolean> => this.#findSamples(hostId, store, lost);
     await search(store.pageHostIds.bind(store), findSamples);
-    for (const partition of lost) {
-      const hostIds = (await this.#options.sealed?.importingHosts(partition)) ?? [];
-      await search(async (offset, limit) => hostIds.slice(offset, offset + limit), findSamples);
-    }
+    await searchBlocks('imported', findSamples);
     return found.size;
   }
 
@@ -106,7 +124,11 @@ export class HostFinder {
   }
 
   /** Restores a host's newest report. Returns false if the log has one, or the host is not searched. */
-  async #find(hostId: string, store: MetricsStore, lost: ReadonlySet<number>): Promise<boolean> {
+  async #find(
+    hostId: string,
+    lost: ReadonlySet<number>,
+    readLatest: (replica: Replica) => Promise<Report | undefined>,
+  ): Promise<boolean> {
     const { partitions } = this.#options;
     const partition = partitions.partitionOf(hostId);
     const isMissing = (): boolean => {
@@ -117,8 +139,9 @@ export class HostFinder {
         !state.forgotten.has(hostId)
       );
     };
-    if (!lost.has(partition) || !isMissing()) return false;
-    const latest = (await store.host(hostId))?.latest;
+    const replica = lost.has(partition) ? partitions.local.get(partition)?.replica : undefined;
+    if (replica === undefined || !isMissing()) return false;
+    const latest = await readLatest(replica);
     if (latest === undefined || !isMissing()) return false;
     const block = new Block(encodeBlock([latest]));
     await partitions.submitHere(partition, { block, schemas: [latest.schema], records: [block.start] });
@@ -145,6 +168,18 @@ export class HostFinder {
     if (span === undefined || replica.state.forgotten.has(hostId)) return false;
     return (await replica.submitSamples({ hosts: [span], metadata: [] })).accepted > 0;
   }
+}
+
+/** @param lastMs the time of the host's last row in the blocks. */
+async function readNewestReport(
+  replica: Replica,
+  hostId: string,
+  lastMs: number,
+): Promise<Report | undefined> {
+  const target = replica.targets.soleHistoryOf(hostId)?.target;
+  // The index rounds the timestamps of reports.
+  const stored = await target?.range(hostId, (lastMs - 1) / 1_000, Infinity, Infinity);
+  return stored?.reports.at(-1);
 }
 
 function isPaged(store: MetricsStore): store is MetricsStore & PagedStore {
