@@ -28,6 +28,11 @@ export interface WriteOptions {
   readonly retentionMs: number | ((hostId: string) => number);
   /** The current time for retention, in Unix milliseconds. Default: the store's clock. */
   readonly nowMs?: number;
+  /**
+   * The time at which the log accepted the data, in Unix milliseconds. The embedded store also takes data
+   * that has expired since then, for its rollups. Default: `nowMs`.
+   */
+  readonly acceptedMs?: number;
   /** The log position of the reports. A single-process store does not need it. */
   readonly logged?: LogPosition;
   /**

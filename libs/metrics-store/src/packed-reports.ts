@@ -39,6 +39,11 @@ export function lifetimeOf(hostId: string, options: WriteOptions, ownNowMs: numb
   return Math.min(Math.max(Math.ceil(lifetimeMs / 1_000), 0), LIFETIME_SECONDS_MAX);
 }
 
+/** Returns how long the data of a write has waited in the log. */
+export function waitedMsOf({ nowMs, acceptedMs }: WriteOptions): number {
+  return nowMs === undefined || acceptedMs === undefined ? 0 : Math.max(0, nowMs - acceptedMs);
+}
+
 /** The reports of one host and window in a write, which are packed together. `places` are their indices. */
 export interface Batch {
   readonly hostId: string;
@@ -80,6 +85,7 @@ export interface WriteCall {
 /**
  * Records the outcomes of a batch.
  * @param find returns the stored report with a timestamp.
+ * @param graceMs how long after its expiry a report is still admitted.
  * @returns the new reports (`fresh`), and the new and duplicate ones together (`stored`).
  */
 export function admitBatch(
@@ -87,13 +93,14 @@ export function admitBatch(
   { places }: Batch,
   nowMs: number,
   find: (timestamp: number) => Report | undefined,
+  graceMs = 0,
 ): { readonly fresh: Report[]; readonly stored: Report[] } {
   const fresh: Report[] = [];
   let newest = Number.NEGATIVE_INFINITY;
   const stored: Report[] = [];
   for (const place of places) {
     const report = reports[place] as Report;
-    if (leftMsOf(report, options, nowMs) <= 0) {
+    if (leftMsOf(report, options, nowMs) + graceMs <= 0) {
       outcomes[place] = 'expired';
       continue;
     }

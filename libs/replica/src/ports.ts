@@ -61,6 +61,11 @@ export interface TargetWrite {
   readonly retentionMs: (hostId: string) => number;
   /** The current time for retention, in Unix milliseconds. */
   readonly nowMs: number;
+  /**
+   * The time at which the log accepted the data, in Unix milliseconds. The embedded store also takes data
+   * that has expired since then, for its rollups.
+   */
+  readonly acceptedMs?: number;
   /** The position of the last entry that contributes reports. */
   readonly logged?: LogPosition;
   /** See {@link StorageTarget.write}. */

@@ -209,6 +209,11 @@ export class Replica {
     return this.targets.isShared || this.flusher.mark !== undefined;
   }
 
+  /** The unflushed entries have no data before this time, in Unix seconds. It is 0 until the start. */
+  get unflushedFrom(): number {
+    return this.knowsTarget ? this.revisions.oldestAfter(this.flusher.flushed) : 0;
+  }
+
   /** Returns the retention of a host's reports, in milliseconds from their timestamps. */
   retentionMsOf(hostId: string): number {
     return Math.max(...this.targets.historiesOf(hostId).map(({ target }) => target.retentionMs(hostId)));

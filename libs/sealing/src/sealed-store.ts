@@ -4,6 +4,7 @@ import {
   openBucket,
   runBlockJob,
   totalBytes,
+  type BlockOrigin,
   type BlockView,
   type Bucket,
   type BucketAddress,
@@ -50,6 +51,8 @@ export interface SealedStoreOptions {
 export class SealedStore {
   /** Whether new blocks may be written. Earlier releases cannot read them. */
   isAllowed = (): boolean => false;
+  /** The partition's log has no unflushed data before the returned time, in Unix seconds. */
+  unflushedFrom = (_partition: number): number => Infinity;
   readonly transfer: BlockTransfer;
   readonly #tables: EmbeddedTables;
   readonly #windows: EmbeddedWindows;
@@ -75,7 +78,7 @@ export class SealedStore {
     this.transfer = new BlockTransfer(history, address.path, (job) => runner.run(job));
     this.#tables = tables;
     this.#windows = new EmbeddedWindows(tables);
-    this.#maintenance = new Maintenance({
+    const maintenance = new Maintenance({
       store,
       history,
       onCorrupt,
@@ -84,10 +87,15 @@ export class SealedStore {
       runner,
       spareBytes: options.spareBytes ?? (() => spareBytesIn(tables.folder)),
       isAllowed: () => this.isAllowed(),
+      unflushedFrom: (partition) => this.unflushedFrom(partition),
       retentionMs: options.retentionMs ?? (() => ROLLUP_RETENTION_MS),
       isPaused: (partition) => [...this.#pauses].some((pause) => pause.partition === partition),
     });
+    this.#maintenance = maintenance;
     tables.sealed = {
+      get hasBacklog() {
+        return maintenance.hasBacklog;
+      },
       get rawBytes() {
         return totalBytes(history.rawBlocks);
       },
@@ -167,17 +175,18 @@ export class SealedStore {
     return count;
   }
 
-  /** Returns the hosts that have imported series in the partition's readable blocks. */
-  async importingHosts(partition: number): Promise<string[]> {
+  /** Returns the hosts in the partition's readable blocks, each with the time of its last row in Unix ms. */
+  async listHosts(partition: number, origin: BlockOrigin): Promise<Map<string, number>> {
     const { history } = this;
-    const hostIds = new Set<string>();
+    const lastTimesMs = new Map<string, number>();
     const release = history.hold();
     for (const block of history.blocksOf(partition)) {
       const hosts = await history.reader.hosts(block).catch(() => undefined);
-      for (const hostId of hosts?.imported.keys() ?? []) hostIds.add(hostId);
+      for (const [hostId, { lastMs }] of hosts?.[origin] ?? [])
+        lastTimesMs.set(hostId, Math.max(lastMs, lastTimesMs.get(hostId) ?? 0));
     }
     release();
-    return [...hostIds];
+    return lastTimesMs;
   }
 
   /** Starts no seal or merge of the partition until the returned function is called. */

@@ -30,7 +30,7 @@ export const STORAGE: readonly Definition[] = [
     summary: `The data disk of broker ${BROKER} has ${PERCENT} of its space available`,
     description:
       'A broker with a full disk cannot append reports. Enlarge the disk, delete other files, or lower ' +
-      '--log-bytes-max. A lower --store-bytes-max stops the growth of the store, but frees no space.',
+      '--log-bytes-max. A lower --store-bytes-max frees space by dropping the oldest history.',
   },
   {
     name: 'RingwatchLogUnflushed',

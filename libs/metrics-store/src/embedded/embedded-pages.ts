@@ -4,6 +4,7 @@ import { chunkWindowStart } from '@ringwatch/redis-keyspace';
 import {
   PageStore,
   type ChangeOutcome,
+  type CommitChanges,
   type HostSeries,
   type PageBackend,
   type SampleCounts,
@@ -11,7 +12,7 @@ import {
 } from '@ringwatch/samples';
 import { RollupStore } from '@ringwatch/samples/internal';
 import type { WriteOptions } from '../metrics-store.ts';
-import { lifetimeOf } from '../packed-reports.ts';
+import { lifetimeOf, waitedMsOf } from '../packed-reports.ts';
 import { backgroundPauses, urgentPauses } from '../page-pauses.ts';
 import type { LmdbTransactions } from './lmdb-transactions.ts';
 import type { MergeTask, PageTree } from './page-tree.ts';
@@ -72,7 +73,8 @@ export class EmbeddedPages {
     const nowMs = this.options.clock.nowMs();
     const isUrgent = options.isUrgent ?? (() => true);
     const lifetimeSecondsOf = (hostId: string): number => lifetimeOf(hostId, options, nowMs);
-    return this.store.write(hosts, lifetimeSecondsOf, (changes) => this.commit(changes, { isUrgent }));
+    const commit: CommitChanges = (changes) => this.commit(changes, { isUrgent });
+    return this.store.write(hosts, lifetimeSecondsOf, commit, waitedMsOf(options));
   }
 
   async commit(changes: readonly WindowChange[], options: CommitOptions = {}): Promise<ChangeOutcome[]> {

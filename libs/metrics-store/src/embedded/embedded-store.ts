@@ -50,6 +50,7 @@ import {
   batchesOf,
   lifetimeOf,
   packFresh,
+  waitedMsOf,
   type Batch,
   type WriteCall,
 } from '../packed-reports.ts';
@@ -313,7 +314,9 @@ export class EmbeddedStore implements MetricsStore {
   async sweep(signal?: AbortSignal): Promise<number> {
     let swept = 0;
     for (let isMore = this.#chunks.isSweepDue(); isMore && this.#continues(signal);) {
-      const done = this.#transactions.run((isOver) => this.#chunks.sweep(isOver));
+      const done = this.#transactions.run((isOver) =>
+        this.#continues(signal) ? this.#chunks.sweep(isOver) : { swept: 0, isMore: false },
+      );
       void done.catch(() => this.#chunks.restartSweep());
       const step = await done;
       swept += step.swept;
@@ -326,7 +329,9 @@ export class EmbeddedStore implements MetricsStore {
   /** Merges the chunks and pages of windows that have ended. */
   async merge(signal?: AbortSignal): Promise<void> {
     for (let isMore = this.#chunks.isMergeDue(); isMore && this.#continues(signal);)
-      isMore = await this.#transactions.run((isOver) => this.#chunks.merge(isOver));
+      isMore = await this.#transactions.run(
+        (isOver) => this.#continues(signal) && this.#chunks.merge(isOver),
+      );
     // Merging the pages of a large store takes long, and must not suspend the size limit.
     while (this.#continues(signal) && (await this.#tables.samples.merge())) {
       if (this.#tables.isMaintained) await this.makeRoom();
@@ -362,7 +367,7 @@ export class EmbeddedStore implements MetricsStore {
       const { hostId, window } = batch;
       const nowMs = this.#clock.nowMs();
       const find = finderOf(host, () => this.#chunks.read(hostId, window).finder(nowMs));
-      const { fresh, stored } = admitBatch(call, batch, nowMs, find);
+      const { fresh, stored } = admitBatch(call, batch, nowMs, find, waitedMsOf(call.options));
       if (stored.length === 0) continue;
       for (const { schema } of fresh) {
         if (schemas.has(schema)) continue;
@@ -384,8 +389,11 @@ export class EmbeddedStore implements MetricsStore {
     return { until, hosts, schemas, marked, notesSaved: this.#tables.notes.save() };
   }
 
+  /** Sweeps and merges drop expired rows. A write may add such rows up to the start of their transaction. */
   #continues(signal: AbortSignal | undefined): boolean {
-    return !this.#closed && !(signal?.aborted ?? false);
+    const isAborted = signal?.aborted ?? false;
+    const awaitsSealing = this.#tables.sealed?.hasBacklog ?? false;
+    return !this.#closed && !isAborted && !awaitsSealing;
   }
 
   async #saveNotes(): Promise<void> {

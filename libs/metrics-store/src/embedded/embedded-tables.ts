@@ -31,6 +31,8 @@ export interface SealedTier {
   /** The size of the raw blocks, and their oldest time in Unix seconds. */
   readonly rawBytes: number;
   readonly oldest: number;
+  /** True while settled windows wait to be sealed. Their expired rows must stay, to get rollups. */
+  readonly hasBacklog: boolean;
   /** The size of all blocks of a partition. */
   bytesOf(partition: number): number;
   drop(partition: number): Promise<void>;

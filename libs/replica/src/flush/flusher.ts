@@ -402,7 +402,7 @@ export class Flusher {
     const to = this.#identity as StoreIdentity;
     await this.#deleteSeries(first.index - 1, first.index, to);
     if (hostIds.length > 0) await target.forget(hostIds, logged, to);
-    const options = this.#writeOptions(logged, to);
+    const options = { ...this.#writeOptions(logged, to), acceptedMs: first.entry.timeMs };
     if (reports.length > 0) {
       const outcomes = await target.write(reports, options);
       // The target may have the whole report from before its deletion.

@@ -55,10 +55,12 @@ export class PageStore {
     return this.reader.part(hostId, range);
   }
 
+  /** @param graceMs how long after its expiry a sample is still written. */
   async write(
     hosts: readonly HostSeries[],
     lifetimeSecondsOf: (hostId: string) => number,
     commit: CommitChanges,
+    graceMs = 0,
   ): Promise<SampleCounts> {
     const { backend, clock, pauses } = this.options;
     const counts = { written: 0, duplicates: 0, conflicts: 0, expired: 0 };
@@ -74,7 +76,8 @@ export class PageStore {
       }
       hostIds.add(hostId);
       const lifetimeSeconds = lifetimeSecondsOf(hostId);
-      const windows = splitByWindow(series, backend.windowSeconds, clock.nowMs() - lifetimeSeconds * 1_000);
+      const oldestMs = clock.nowMs() - lifetimeSeconds * 1_000 - graceMs;
+      const windows = splitByWindow(series, backend.windowSeconds, oldestMs);
       counts.expired += countSamples(series);
       for (const [window, own] of windows) {
         const size = countSamples(own);

@@ -27,13 +27,13 @@ export class Compactor {
   ) {}
 
   /** On a disk that is too full for a new catalogue, the objects of the expired blocks go first. */
-  async expire(): Promise<void> {
+  async expire(isKept: (block: LiveBlock) => boolean): Promise<void> {
     const { history } = this.context;
     const nowMs = history.clock.nowMs();
     for (const partition of history.partitions) {
       const expired = history
         .blocksOf(partition)
-        .filter((block) => isRemovable(block) && expiresAtMs(block) <= nowMs);
+        .filter((block) => isRemovable(block) && expiresAtMs(block) <= nowMs && !isKept(block));
       if (expired.length === 0) continue;
       const names = expired.map(({ name }) => name);
       await history.commit(partition, { kind: 'remove', names }).catch(async (error: unknown) => {

@@ -4,11 +4,13 @@
  * 1. Expired windows are swept only when no settled window waits, so every sample gets its rollups.
  * 2. The size limit applies after sealing, which shrinks the history. So a conversion evicts nothing.
  * 3. While sealing is not allowed, or fails, the store keeps its windows as it does without blocks.
+ * 4. After a start, an expired block waits for the rest of its hours, which may still be in the log.
  */
 import { settledUntilMs, type BlockJob, type JobResult, type LiveBlock } from '@ringwatch/history-blocks';
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { EmbeddedStore } from '@ringwatch/metrics-store';
 import { compact, recordEviction, tablesOf, type EmbeddedTables } from '@ringwatch/metrics-store/internal';
+import { hourStartMs } from '@ringwatch/samples/internal';
 import type { EmbeddedWindows } from '../embedded-windows.ts';
 import { Compactor } from './compactor.ts';
 import type { JobRunner } from './job-thread.ts';
@@ -25,12 +27,16 @@ const BLOCK_MAX = { bytes: 512 * 1024 * 1024, part: 0.1 };
 const FREE_MIN = { fraction: 0.5, bytes: 2 * 1024 * 1024 };
 /** A pass that starts further behind logs its progress. */
 const CONVERSION_SECONDS = 86_400;
+/** A flush of the default window takes less. The limit frees the disk of a broker that cannot flush. */
+const AWAIT_LOG_MS_MAX = 1_800_000;
 
 export interface MaintenanceOptions extends Omit<JobContext, 'run'> {
   readonly store: EmbeddedStore;
   readonly windows: EmbeddedWindows;
   readonly runner: JobRunner;
   readonly isAllowed: () => boolean;
+  /** The partition's log has no unflushed data before the returned time, in Unix seconds. */
+  readonly unflushedFrom: (partition: number) => number;
   readonly retentionMs: (hostId: string) => number;
   /** The disk space that blocks may use. */
   readonly spareBytes: () => Promise<number>;
@@ -45,8 +51,10 @@ export class Maintenance {
   readonly #sealer: Sealer;
   readonly #compactor: Compactor;
   /** Monotonic times. */
+  readonly #startedMs: number;
   #passedMs = -Infinity;
   #compactedMs: number;
+  #canSeal = true;
   #hasLeftovers = true;
   #hasFreePages = true;
   readonly #stop = new AbortController();
@@ -60,12 +68,21 @@ export class Maintenance {
       this.#windowScrubber.quarantine(...corrupt),
     );
     this.#compactor = new Compactor(context, options.store.windowSeconds);
-    this.#compactedMs = this.#tables.clock.monotonicMs();
+    this.#startedMs = this.#tables.clock.monotonicMs();
+    this.#compactedMs = this.#startedMs;
   }
 
   /** The windows that end by this time are settled. Unix seconds. */
   get settledUntil(): number {
     return settledUntilMs(this.#tables.clock.nowMs()) / 1_000;
+  }
+
+  /** Whether settled windows wait for a pass that is expected to seal them. */
+  get hasBacklog(): boolean {
+    const { chunks, oldestWindow, windowSeconds } = this.#tables;
+    // A store that has been sealing continues as soon as the broker has read its cluster version.
+    const isSealing = this.options.isAllowed() || chunks.checkedSerial < Infinity;
+    return isSealing && this.#canSeal && oldestWindow + windowSeconds <= this.settledUntil;
   }
 
   get isDue(): boolean {
@@ -91,9 +108,10 @@ export class Maintenance {
     };
     await attempt(() => this.#deleteLeftovers());
     const hasSealed = await attempt(() => this.#sealSettled());
+    this.#canSeal = hasSealed !== undefined;
     await attempt(() => this.#compactor.rollUpExpiring());
     // The rollups of late rows need the other blocks of their hours, so expiry comes after them.
-    await attempt(() => this.#compactor.expire());
+    await attempt(() => this.#compactor.expire((block) => this.#awaitsLog(block)));
     await attempt(() => this.#enforceLimit());
     await attempt(() => this.#scrubber.scrub());
     if (hasSealed !== true) {
@@ -142,6 +160,12 @@ export class Maintenance {
     const { clock, oldestWindow, sealed, bytesMax, historyBytes } = this.#tables;
     const storedSeconds = clock.nowMs() / 1_000 - Math.min(oldestWindow, sealed?.oldest ?? Infinity);
     return (BLOCK_MAX.part * storedSeconds * bytesMax) / historyBytes;
+  }
+
+  #awaitsLog({ partition, resolution, endMs }: LiveBlock): boolean {
+    if (resolution !== 'raw' || this.#tables.clock.monotonicMs() - this.#startedMs >= AWAIT_LOG_MS_MAX)
+      return false;
+    return hourStartMs(this.options.unflushedFrom(partition) * 1_000) < endMs;
   }
 
   async #deleteLeftovers(): Promise<void> {

@@ -1,0 +1,76 @@
+/** Rows that expire while the broker is down must get their rollups, also if only the log has them. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { MetricSelection } from '@ringwatch/metrics';
+import { RollupPage } from '@ringwatch/samples/internal';
+import { expect, onTestFinished, test } from 'vitest';
+import {
+  createReports,
+  createSeries,
+  DAY,
+  HOUR,
+  KEPT_DAY,
+  openFixtureStore,
+  RETENTION,
+  ROWS_PER_HOUR,
+} from './block-fixture.suite.ts';
+
+const NOW = KEPT_DAY + 20 * DAY;
+const HOST = 'web-0';
+
+async function open() {
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-expired-rows-'));
+  const { store, sealed, target } = await openFixtureStore(folder, NOW);
+  onTestFinished(() => store.close().then(() => rmSync(folder, { recursive: true })));
+  const flush = async (from: number, to: number, accepted = KEPT_DAY + HOUR) => {
+    const options = {
+      retentionMs: () => RETENTION * 1_000,
+      nowMs: NOW * 1_000,
+      acceptedMs: accepted * 1_000,
+    };
+    const [{ key, timestamps, values }] = createSeries(HOST, KEPT_DAY);
+    const series = [{ key, timestamps: timestamps.slice(from, to), values: values.slice(from, to) }];
+    await target.write(createReports(HOST, KEPT_DAY).slice(from, to), options);
+    await target.writeSamples([{ hostId: HOST, series }], options);
+  };
+  const countRolledUp = async () => {
+    const hours = await target.summaries.hours(HOST, KEPT_DAY, NOW, new MetricSelection([]));
+    const { pages } = await target.sampleRollups.pages(HOST, { start: KEPT_DAY, end: NOW });
+    const rollups = pages.flatMap(({ bytes }) => new RollupPage(bytes).rollupsOf(0));
+    return { reports: hours.map(({ reports }) => reports), samples: rollups.map(({ count }) => count) };
+  };
+  return { store, sealed, flush, countRolledUp };
+}
+
+const WHOLE_HOUR = { reports: [ROWS_PER_HOUR], samples: [ROWS_PER_HOUR] };
+
+test('rows that have expired in the log survive sweeps and merges until they are rolled up', async () => {
+  const { store, sealed, flush, countRolledUp } = await open();
+  await flush(0, 10);
+  await flush(10, ROWS_PER_HOUR);
+  await store.sweep();
+  await store.merge();
+  await sealed.maintain();
+  expect(await countRolledUp()).toEqual(WHOLE_HOUR);
+  expect(sealed.history.rawBlocks).toEqual([]);
+});
+
+test('rows that had expired before the log accepted them are not stored', async () => {
+  const { sealed, flush, countRolledUp } = await open();
+  await flush(0, ROWS_PER_HOUR, NOW);
+  await sealed.maintain();
+  expect(await countRolledUp()).toEqual({ reports: [], samples: [] });
+});
+
+test('an expired block waits for the part of its hour that is still in the log', async () => {
+  const { sealed, flush, countRolledUp } = await open();
+  await flush(0, ROWS_PER_HOUR / 2);
+  sealed.unflushedFrom = () => KEPT_DAY + HOUR / 2;
+  await sealed.maintain();
+  await flush(ROWS_PER_HOUR / 2, ROWS_PER_HOUR);
+  sealed.unflushedFrom = () => Infinity;
+  await sealed.maintain();
+  expect(await countRolledUp()).toEqual(WHOLE_HOUR);
+  expect(sealed.history.rawBlocks).toEqual([]);
+});
