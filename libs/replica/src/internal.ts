@@ -5,6 +5,7 @@ export type { HostSamplePart, SamplePart, SampleScan } from './read/sample-scan.
 export type { SampleSelection } from './read/sample-reader.ts';
 export type { History } from './ports.ts';
 export { HistoryCheck, isReadable } from './read/history-check.ts';
+export { HostRollups } from './read/host-rollups.ts';
 export { REVISION_SECONDS } from './read/window-revisions.ts';
 export { deletedHosts, type RetainedEntry } from './log/retained-log.ts';
 export { acceptedGroups } from './log/sample-index.ts';

@@ -19,7 +19,7 @@ const RUN_DAYS = 10;
 const INTERVAL = 120;
 /** The counter restarts after this many samples, which is about 31 hours. */
 const RESET_SAMPLES = 937;
-const END = Math.floor(Date.now() / 3_600_000) * 3_600;
+const END = Date.UTC(2026, 0, 15, 23) / 1_000;
 const START = END - DAYS * DAY;
 
 afterEach(() => void vi.unstubAllEnvs());
@@ -127,7 +127,9 @@ test.each([
       // Half of these samples expire while the broker is down.
       setClock(Math.min(end + RUN_DAYS * DAY, END + 1_800));
       await system.restart();
-      const lastDay = { hostId: 'shop', source: 'imported', start: Math.floor((end - 1) / DAY) * DAY };
+      // The embedded store rolls a day up once it is over.
+      const start = Math.floor(Math.min(end - 1, END - DAY) / DAY) * DAY;
+      const lastDay = { hostId: 'shop', source: 'imported', start };
       await until(
         'the rollups',
         async () => (await get(`${system.broker.http}/api/v1/backup/rollups`, lastDay)).records?.length > 0,
