@@ -499,7 +499,7 @@ groups:
           summary: The data disk of broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} has {{
             $value | humanizePercentage }} of its space available
           description: A broker with a full disk cannot append reports. Enlarge the disk, delete other files, or lower
-            --log-bytes-max. A lower --store-bytes-max stops the growth of the store, but frees no space.
+            --log-bytes-max. A lower --store-bytes-max frees space by dropping the oldest history.
       - alert: RingwatchLogUnflushed
         expr: last_over_time(ringwatch_log_unflushed_bytes[1m]) / last_over_time(ringwatch_log_limit_bytes[1m]) > 0.24
         for: 1m

@@ -119,8 +119,7 @@ export class DropRules {
   #internMask(selectors: KeySelectors | undefined): Mask | undefined {
     const id = JSON.stringify(selectors ?? 'all');
     const mask =
-      this.#masks.get(id) ??
-      Mask.of([selectors === undefined ? {} : { selectors }], '', 'reported');
+      this.#masks.get(id) ?? Mask.of([selectors === undefined ? {} : { selectors }], '', 'reported');
     this.#masks.set(id, mask);
     return mask;
   }

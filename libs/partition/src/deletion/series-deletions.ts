@@ -230,7 +230,12 @@ export class SeriesDeletions {
     if (this.records.length === 0) return undefined;
     const { records, lastIndex, lastStepIndex, droppedIndex } = this;
     const deletions = this.#all.map(({ index, startMs, endMs, series, steps, neededIndex, waiting }) => ({
- index, startMs, endMs, series, steps, neededIndex,
+      index,
+      startMs,
+      endMs,
+      series,
+      steps,
+      neededIndex,
       waiting: [...waiting],
     }));
     return { deletions, records, lastIndex, lastStepIndex, droppedIndex };
