@@ -50,7 +50,8 @@ export async function checkEmbeddedChunks(
   const root = open({ path: join(dataDir, 'store'), readOnly: true, maxDbs: 8 });
   const chunks = root.openDB<Buffer, [number, string, number]>({ name: 'chunks', encoding: 'binary' });
   const counts = new Counts();
-  for (const { key, value } of chunks.getRange()) counts.add(key[1], value);
+  const hostIds = new Set(reports.map(({ hostId }) => hostId));
+  for (const { key, value } of chunks.getRange()) if (hostIds.has(key[1])) counts.add(key[1], value);
   await root.close();
   return counts.check(reports);
 }

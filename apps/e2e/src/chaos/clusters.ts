@@ -150,6 +150,7 @@ export const rollingRestart: Scenario = {
     const clients = await loadOf(cluster.brokers, trial.scaled(CLIENTS_PER_SECOND));
     for (let round = 1; round <= rounds; round++) {
       for (let i = 0; i < BROKERS; i++) {
+        await trial.backfill(cluster.brokers[i] as ChildApp);
         await delay(trial.between(0, 3_000));
         const code = await (cluster.brokers[i] as ChildApp).stop();
         if (code !== 0) throw new Error(`broker ${i + 1} exited with ${code}`);
@@ -158,6 +159,7 @@ export const rollingRestart: Scenario = {
     }
     const { sent, asked } = await clients.undisturbed();
     trial.say(`${rounds} times each: none of ${sent} reports and ${asked} queries failed`);
+    await trial.checkBlocks(cluster.brokers, `${rounds} times each`);
   },
 };
 
@@ -184,10 +186,12 @@ export const resize: Scenario = {
     let brokers: readonly ChildApp[] = [...cluster.brokers];
     for (let round = 1; round <= rounds; round++) {
       while (brokers.length < LARGE) {
+        await trial.backfill(brokers[0] as ChildApp);
         const joined = await cluster.join();
         brokers = [...brokers, joined];
         await settled(joined, brokers.length);
       }
+      await trial.checkBlocks(brokers, `${LARGE} brokers`);
       while (brokers.length > BROKERS) {
         // Keep the first broker, whose address the clients know.
         const leaving = brokers[trial.between(1, brokers.length - 1)] as ChildApp;
@@ -197,6 +201,7 @@ export const resize: Scenario = {
     }
     const { sent, asked } = await clients.undisturbed();
     trial.say(`${rounds} times: none of ${sent} reports and ${asked} queries failed`);
+    await trial.checkBlocks(brokers, `${rounds} times`);
   },
 };
 

@@ -67,6 +67,8 @@ async function fillAndFree(trial: Trial, rounds: number, space: Space): Promise<
   let broker = await trial.startBroker();
   let load = await trial.load(broker, 1_000, UNLIMITED);
   for (let round = 1; round <= rounds; round++) {
+    // The broker flushes and seals this part while the space is full.
+    await trial.backfill(broker);
     await space.fill();
     await within(REFUSED_WITHIN_MS, `a rejection while ${space.name} is full`, refused(load));
     await delay(trial.between(0, 3_000));

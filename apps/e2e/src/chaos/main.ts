@@ -15,6 +15,7 @@ import { argv, exit, getuid, stdout } from 'node:process';
 import { parseArgs } from 'node:util';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { readPassed, recordPassed } from '../../../../tools/services/test-progress.mjs';
+import { ageing } from '../ageing/ageing.ts';
 import { guardAll } from '../certified.ts';
 import { turnOffSelfReports } from '../system.ts';
 import { clusterFullDisk, damagedLog } from './cluster-disks.ts';
@@ -83,6 +84,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'remote-write': remoteWrite,
   'damaged-log': damagedLog,
   'cluster-full-disk': clusterFullDisk,
+  ageing,
   'redis-servers': redisServers,
   'sentinel-kill': sentinelKill,
   'sentinel-pause': sentinelPause,
@@ -181,7 +183,7 @@ async function attempt(name: string, store: StoreKind): Promise<void> {
       isShort: values.short,
       random: new SeededRandom(seed),
     });
-    await within(TRIAL_MAX_MS, name, scenario.run(trial, rounds));
+    await within(scenario.limitMs ?? TRIAL_MAX_MS, name, scenario.run(trial, rounds));
     counts.passed++;
   } catch (error) {
     // The signal handler removes the mounts and networks, and exits the process.

@@ -24,6 +24,8 @@ export const scaleFullDisk: Scenario = {
     const cluster = await startCluster(trial, QUICK);
     const first = cluster.brokers[0] as ChildApp;
     await within(SETTLED_WITHIN_MS, 'to settle on 3 brokers', settled(first, 3));
+    await trial.backfill(first);
+    await trial.checkBlocks(cluster.brokers, '3 brokers');
     const load = trial.history.send(first, REPORTS_PER_SECOND);
     await within(SETTLED_WITHIN_MS, 'the first reports', load.more(REPORTS_BEFORE));
     trial.say(`3 brokers have acknowledged ${REPORTS_BEFORE} reports`);

@@ -5,10 +5,12 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster } from '@ringwatch/contracts';
 import type { ChildApp } from '@ringwatch/testing';
+import { measureStore, type StoreUsage } from '../ageing/store-usage.ts';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { loadOf } from '../cluster/client-load.ts';
 import { clusterAt, leave, memberAt, settled } from '../cluster/cluster-state.ts';
 import { appMain } from '../system.ts';
+import { until } from '../until.ts';
 import { ready, SMALL_LOG } from './clusters.ts';
 import { LiveSubscriber } from './live-subscriber.ts';
 import { checkSampleRoutes } from './sample-routes.ts';
@@ -37,6 +39,7 @@ const SETTLED_WITHIN_MS = 600_000;
 const FREED_WITHIN_MS = 180_000;
 /** The load adds data, and files have a fixed overhead, so a broker keeps more than its exact share. */
 const SHARE_TOLERANCE = 0.25;
+const SEALED_PART = 0.8;
 const POLL_MS = 200;
 
 export const scaleOut: Scenario = {
@@ -53,8 +56,11 @@ export const scaleOut: Scenario = {
     const first = brokers[0] as ChildApp;
     await settled(first, 3);
     const history = await SeededHistory.send(trial, first);
+    await trial.backfill(first);
     await Promise.all(brokers.map((broker) => trial.flushed(broker)));
     await history.record(first);
+    await trial.checkBlocks(brokers, '3 brokers');
+    if (trial.redis === undefined) await sealed(cluster);
     const sizes = trial.redis === undefined ? brokers.map((_, i) => dataBytesOf(cluster, i)) : [];
     const subscriber = await LiveSubscriber.start(trial, first);
     const clients = await loadOf(brokers, REPORTS_PER_SECOND);
@@ -64,6 +70,7 @@ export const scaleOut: Scenario = {
       for (let i = 0; i < 3; i++) await cluster.join();
     });
     await history.check([first, brokers.at(-1) as ChildApp], '6 brokers');
+    await trial.checkBlocks(brokers, '6 brokers');
     if (trial.redis === undefined) await freed(trial, cluster, sizes, 3 / 6);
     await snapshotsDeleted(trial, cluster);
 
@@ -114,6 +121,7 @@ export const scaleUpgrade: Scenario = {
     await checkSampleRoutes(trial, first, false);
     await finalise(first, RELEASE_CLUSTER_VERSION);
     await checkSampleRoutes(trial, first, true);
+    await trial.backfill(first);
     await freed(trial, cluster, sizes, 3 / 5);
     await trial.unload(load);
     const { sent, asked } = await clients.undisturbed();
@@ -129,6 +137,7 @@ async function resize(trial: Trial, cluster: BrokerCluster, size: number, change
   const fromMs = performance.now();
   await put(first, `moves/rate/${SLOW_COPY_BYTES_PER_SECOND}`);
   await put(first, 'moves/paused');
+  await trial.backfill(first);
   await change();
   await delay(KILL_AFTER_MS);
   await put(first, 'moves/paused', 'DELETE');
@@ -197,6 +206,14 @@ async function snapshotsDeleted(trial: Trial, cluster: BrokerCluster): Promise<v
     if (isHeld.length > 0 && dropped === 0) return trial.say(line);
     if (performance.now() > untilMs) throw new Error(line);
   }
+}
+
+/** Waits until the stores consist mostly of blocks, because their databases have been compacted. */
+function sealed(cluster: BrokerCluster): Promise<void> {
+  const usages = (): StoreUsage[] => cluster.brokers.map((_, i) => measureStore(cluster.folderOf(i)));
+  const isSealed = ({ rawBlockBytes, rawBytes }: StoreUsage): boolean =>
+    rawBlockBytes > SEALED_PART * rawBytes;
+  return until('the compaction of the stores', () => usages().every(isSealed));
 }
 
 /** The disk space of a broker's embedded store. */

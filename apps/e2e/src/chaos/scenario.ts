@@ -8,6 +8,8 @@ export interface Scenario {
   readonly needsRoot?: boolean;
   /** The reason why the scenario cannot run with `--guarded`. */
   readonly unguarded?: string;
+  /** The time after which the scenario fails. Default: 30 minutes. */
+  readonly limitMs?: number;
   /** @throws if an acknowledged report is missing or altered, or a broker misbehaves. */
   readonly run: (trial: Trial, rounds: number) => Promise<void>;
 }

@@ -11,6 +11,7 @@ const HOSTS = 160;
 /** An embedded store needs more data, because its size is measured. */
 const ROWS = { embedded: 400, redis: 120 };
 const STEP_SECONDS = 0.5;
+const SETTLED_SECONDS = 4 * 3_600;
 const DISKS = 49;
 const SCHEMA = schemaOf([
   ...Array.from({ length: DISKS }, (_, i) => `seeded_gauge{disk="d${String(i).padStart(2, '0')}"}`),
@@ -35,8 +36,9 @@ export class SeededHistory {
   private constructor(trial: Trial) {
     this.#trial = trial;
     const seconds = this.#rows * STEP_SECONDS;
+    // An embedded store gets settled history, so that the moves copy history blocks.
     // With Redis, queries read reports that are older than the cluster from the raw tier, which is slow.
-    this.#start = Math.floor(Date.now() / 1_000) - (trial.redis === undefined ? seconds : 0);
+    this.#start = Math.floor(Date.now() / 1_000) - (trial.redis === undefined ? SETTLED_SECONDS : 0);
     this.#end = this.#start + seconds;
   }
 

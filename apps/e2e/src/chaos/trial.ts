@@ -3,7 +3,8 @@
  * that it acknowledged.
  *
  * 1. Acknowledged reports are read back over REST through a gateway and, with Redis, also with redis-cli.
- * 2. `end` stops every process and removes every mount that the trial created.
+ * 2. On the embedded store, each load begins with settled history, which must end up in history blocks.
+ * 3. `end` stops every process and removes every mount that the trial created.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,6 +17,7 @@ import { ReportHistory, type Found, type Load } from '../durability/report-histo
 import { keysOf, type ReportKey } from '../durability/report-source.ts';
 import { certificateFlags } from '../certified.ts';
 import { appMain } from '../system.ts';
+import { SettledHistory } from './settled-history.ts';
 import { checkRedis } from './stored-in-redis.ts';
 import { startTrialRedis } from './trial-servers.ts';
 
@@ -58,6 +60,7 @@ export interface Life {
 
 export class Trial {
   readonly history = new ReportHistory();
+  readonly settled = new SettledHistory();
   readonly folder = mkdtempSync(join(tmpdir(), 'ringwatch-chaos-'));
   readonly dataDir = join(this.folder, 'broker');
   readonly isShort: boolean;
@@ -112,12 +115,18 @@ export class Trial {
     return from + randomBelow(this.random, to - from + 1);
   }
 
+  /** Gives an embedded store more history to seal. */
+  async backfill(broker: ChildApp): Promise<void> {
+    if (this.redis === undefined) await this.settled.extend(broker);
+  }
+
   /** Starts a load. Once enough reports are acknowledged, resolves at a random time within `forMs`. */
   async load(
     broker: ChildApp,
     forMs: number,
     perSecond = this.isShort ? SHORT_PER_SECOND : PER_SECOND,
   ): Promise<Load> {
+    await this.backfill(broker);
     const rate = this.isShort ? Math.min(perSecond, SHORT_PER_SECOND_MAX) : perSecond;
     const load = this.history.send(broker, rate);
     const enough = this.scaled(ENOUGH) - this.history.size;
@@ -147,6 +156,12 @@ export class Trial {
     const isWhole = answers.every((answer) => answer.missing === 0) && (inRedis?.missing ?? 0) === 0;
     if (checked === 0 || !isWhole) throw new Error(line);
     this.say(line);
+    await this.checkBlocks(brokers, round);
+  }
+
+  /** @throws unless each of `brokers` serves the settled history from history blocks. */
+  async checkBlocks(brokers: readonly ChildApp[], round: string): Promise<void> {
+    if (!this.settled.isEmpty) this.say(`${round}: ${await this.settled.check(brokers)}`);
   }
 
   /** Returns the keys of the acknowledged reports that a store with this retention must have. */

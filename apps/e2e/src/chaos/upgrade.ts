@@ -73,6 +73,7 @@ async function upgradeWithGateways(trial: Trial, release: BuiltRelease): Promise
   const cluster = await startRelease(folder, brokerMain);
   const { brokers } = cluster;
   const gateways = await startMixedGateways(folder, brokers, gatewayMain);
+  await trial.backfill(brokers[0] as ChildApp);
   const clients = await loadOf(brokers, trial.scaled(WITH_GATEWAYS_PER_SECOND));
   const writes = new NumberedWrites(brokers.map(({ http }) => http));
   const load = new GatewayLoad(writes, gateways);
@@ -92,6 +93,7 @@ async function upgradeWithGateways(trial: Trial, release: BuiltRelease): Promise
   await finalise(brokers[0] as ChildApp, clusterVersion);
   await waitForFramedTransport(brokers, hasFramedTransport ? 2 : 1);
   await checkStage('finalised, with the framed transport', BROKERS);
+  await trial.checkBlocks(brokers, 'converted');
 
   const queries = await load.undisturbed();
   const { sent, asked } = await clients.undisturbed();

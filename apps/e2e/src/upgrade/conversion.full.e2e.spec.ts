@@ -1,46 +1,203 @@
 /** The data of each release gives the same results before, during and after its conversion into blocks. */
+import { cpSync, readFileSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
 import { CLUSTER_VERSION } from '@ringwatch/cluster';
-import { afterEach, expect, test } from 'vitest';
-import { launch, stopLaunchers } from '../launcher.ts';
+import { EmbeddedStore } from '@ringwatch/metrics-store';
+import { tablesOf } from '@ringwatch/metrics-store/internal';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { BrokerReader } from '../ageing/broker-reader.ts';
+import { checkHours, checkReports, checkSamples } from '../ageing/fleet-checks.ts';
+import { FleetFeed } from '../ageing/fleet-feed.ts';
+import { DAY_MS, FleetModel, HOUR_MS } from '../ageing/fleet-model.ts';
+import { measureStore } from '../ageing/store-usage.ts';
+import { SmallDisk } from '../durability/failing-disk.ts';
+import { launch, stopLaunchers, type Launched } from '../launcher.ts';
 import { scrape } from '../scrape.ts';
-import { RELEASES_BEFORE_VERSION_8, SINGLE_BROKER_RELEASE } from './fixture-reports.ts';
-import { connect, expectAcknowledged, expectSummaries, openFixture, WAIT } from './read-back.ts';
-import { expectSamples } from './version-7-read-back.ts';
+import { shiftedClockEnv, type Fixture } from './fixture.ts';
+import {
+  HISTORY_START,
+  RELEASES_BEFORE_VERSION_8,
+  REPORTS_ONLY_RELEASES,
+  SINGLE_BROKER_RELEASE,
+} from './fixture-reports.ts';
+import { connect, expectAcknowledged, expectBuffered, expectSummaries, openFixture } from './read-back.ts';
+import { expectRecordedQueries, expectSamples } from './version-7-read-back.ts';
 import { expectLongSeries, expectRollups } from './version-8-read-back.ts';
 import { ARCHIVED_HOURS, BUILT_HOURS } from './version-8-series.ts';
 
-/** All windows of a fixture have settled by then. */
-const DOWNTIME_MS = 3 * 3_600_000;
+const WAIT = { timeout: 180_000, interval: 200 };
+const TEST = { timeout: 900_000 };
+/** All windows have settled by then, and a broker that is more than a day behind logs its progress. */
+const DOWNTIME_MS = 2 * DAY_MS;
+/** A fixture alone converts within a second, so the unfinalised cluster receives these hours too. */
+const ADDED = { startMs: HISTORY_START * 1_000 - 20 * HOUR_MS, endMs: HISTORY_START * 1_000 };
+const MIB = 2 ** 20;
+
+interface Upgraded extends Fixture {
+  readonly release: string;
+  /** The data folder of the broker that the test observes. */
+  readonly dataDir: string;
+  readonly added: FleetModel | undefined;
+}
 
 afterEach(stopLaunchers);
 
-test.each(['0.2.0', ...RELEASES_BEFORE_VERSION_8])('the history of %s converts', async (release) => {
-  const fixture = await openFixture({ release, store: 'embedded', stop: 'clean' }, DOWNTIME_MS);
-  const isSingle = release === SINGLE_BROKER_RELEASE;
-  const system = await launch('--data', fixture.data, ...(isSingle ? ['--brokers', '1'] : []));
-  const broker = connect(/^ +broker .* gRPC (\S+)/m.exec(system.output())?.[1] as string);
-  const expectWhole = async () => {
-    await expectAcknowledged(broker, fixture);
-    await expectSummaries(broker, fixture, isSingle ? undefined : 'hours');
-    if (fixture.version7 !== undefined) await expectSamples(broker, fixture.version7);
-    if (fixture.version8 === undefined) return;
-    await expectLongSeries(broker, fixture.version8);
+function start({ data, release }: Pick<Upgraded, 'data' | 'release'>): Promise<Launched> {
+  return launch('--data', data, ...(release === SINGLE_BROKER_RELEASE ? ['--brokers', '1'] : []));
+}
+
+function grpcOf(system: Launched): string {
+  return /^ +broker .* gRPC (\S+)/m.exec(system.output())?.[1] as string;
+}
+
+async function upgrade(release: string): Promise<Upgraded> {
+  const fixture = { ...(await openFixture({ release, store: 'embedded', stop: 'clean' })), release };
+  let added: FleetModel | undefined;
+  // A migrated cluster starts finalised, and would seal the added hours at once.
+  if (release !== SINGLE_BROKER_RELEASE) {
+    const isReportsOnly = REPORTS_ONLY_RELEASES.includes(release);
+    added = new FleetModel({ startMs: ADDED.startMs, hosts: 6, gauges: 100, isReportsOnly });
+    const system = await start(fixture);
+    await expectBuffered(connect(grpcOf(system)), fixture);
+    if (fixture.version7 !== undefined) await expectSamples(connect(grpcOf(system)), fixture.version7);
+    await new FleetFeed(added).sendUntil({ http: system.broker }, ADDED.endMs);
+    await system.stop();
+  }
+  for (const [name, value] of Object.entries(shiftedClockEnv(fixture.stoppedAtMs + DOWNTIME_MS)))
+    vi.stubEnv(name, value);
+  return { ...fixture, added, dataDir: join(fixture.data, 'broker') };
+}
+
+async function expectWhole(system: Launched, upgraded: Upgraded) {
+  const { release, version7, version8, added } = upgraded;
+  const broker = connect(grpcOf(system));
+  await expectAcknowledged(broker, upgraded);
+  await expectSummaries(broker, upgraded, release === SINGLE_BROKER_RELEASE ? undefined : 'hours');
+  if (version7 !== undefined) {
+    await expectSamples(broker, version7);
+    await expectRecordedQueries(`${system.url}prometheus`, version7);
+  }
+  if (version8 !== undefined) {
+    await expectLongSeries(broker, version8);
     for (const hours of [ARCHIVED_HOURS, BUILT_HOURS]) await expectRollups(broker, hours);
-  };
-  const isSealed = async () => {
-    const [bytes, backlog] = await scrape(
-      system.broker,
-      'ringwatch_history_block_bytes',
-      'ringwatch_sealing_backlog_seconds',
-    );
-    return bytes !== 0 && backlog === 0;
-  };
-  await expectWhole();
-  // A migrated cluster starts finalised.
-  expect(!isSingle && (await isSealed())).toBe(false);
-  const finalise = () =>
-    fetch(`${system.broker}/api/v1/cluster/version/${CLUSTER_VERSION}`, { method: 'PUT' });
-  await expect.poll(async () => (await finalise()).ok, WAIT).toBe(true);
-  while (!(await isSealed())) await expectWhole();
-  await expectWhole();
-});
+  }
+  if (added === undefined) return;
+  await BrokerReader.with({ grpc: grpcOf(system) }, async (reader) => {
+    const oldest = { ...ADDED, endMs: ADDED.startMs + HOUR_MS / 2 };
+    await checkHours(reader, added, ADDED);
+    await checkSamples(reader, added, oldest);
+    await checkReports(reader, added, oldest);
+  });
+}
+
+async function finalise({ broker }: Launched) {
+  const url = `${broker}/api/v1/cluster/version/${CLUSTER_VERSION}`;
+  await expect.poll(async () => (await fetch(url, { method: 'PUT' })).ok, WAIT).toBe(true);
+}
+
+async function readProgress({ broker }: Launched) {
+  const names = ['history_block_bytes', 'sealing_backlog_seconds', 'sealing_failing', 'store_evicting'];
+  const values = await scrape(broker, ...names.map((name) => `ringwatch_${name}`));
+  const [blockBytes = 0, backlogSeconds = 0, failing, evicting] = values;
+  return { blockBytes, backlogSeconds, failing, evicting, isDone: blockBytes > 0 && backlogSeconds === 0 };
+}
+
+/** Calls `look` every few milliseconds, until the end of the test. */
+function watch(look: () => void) {
+  const timer = setInterval(look, 5);
+  onTestFinished(() => clearInterval(timer));
+}
+
+/** Kills all processes as soon as the observed broker has written a raw block. */
+async function killAtFirstBlock(system: Launched, { dataDir }: Upgraded, begin: () => Promise<void>) {
+  const pids = await system.children();
+  await begin();
+  await vi.waitUntil(() => measureStore(dataDir).rawBlocks.length > 0, { ...WAIT, interval: 2 });
+  for (const pid of pids) process.kill(pid, 'SIGKILL');
+  await system.stop();
+}
+
+async function hasWindows({ dataDir, folder }: Upgraded) {
+  const copy = join(folder, 'copy');
+  cpSync(join(dataDir, 'store'), copy, { recursive: true });
+  const store = await EmbeddedStore.open({ folder: copy });
+  const { oldestWindow } = tablesOf(store);
+  await store.close();
+  return oldestWindow < HISTORY_START + 2 * 3_600;
+}
+
+test.each(['0.2.0', ...RELEASES_BEFORE_VERSION_8])(
+  'the history of %s converts, despite a kill',
+  TEST,
+  async (release) => {
+    const upgraded = await upgrade(release);
+    const { dataDir, added } = upgraded;
+    const before = measureStore(dataDir);
+    expect(before.rawBlocks).toEqual([]);
+    let peakBytes = 0;
+    watch(() => (peakBytes = Math.max(peakBytes, measureStore(dataDir).totalBytes)));
+    const first = await start(upgraded);
+    if (added !== undefined) {
+      await expectWhole(first, upgraded);
+      expect(await readProgress(first)).toMatchObject({ blockBytes: 0 });
+    }
+    await killAtFirstBlock(first, upgraded, () => finalise(first));
+    expect(await hasWindows(upgraded)).toBe(true);
+
+    const system = await start(upgraded);
+    const backlogs: number[] = [];
+    const conversion = { isDone: false };
+    const follow = async () => {
+      await expect
+        .poll(async () => {
+          const progress = await readProgress(system);
+          backlogs.push(progress.backlogSeconds);
+          return progress.isDone;
+        }, WAIT)
+        .toBe(true);
+    };
+    const following = follow().finally(() => (conversion.isDone = true));
+    while (!conversion.isDone) await expectWhole(system, upgraded);
+    await following;
+    await expectWhole(system, upgraded);
+    const log = ['broker.log.1', 'broker.log'].map((name) => readFileSync(join(upgraded.data, name), 'utf8'));
+    expect(log.join('')).toMatch(/"percent":\d+,"msg":"converting history into blocks"/);
+    expect(backlogs).toEqual(backlogs.toSorted((a, b) => b - a));
+    if (added === undefined) return;
+    await expect.poll(() => measureStore(dataDir).totalBytes, WAIT).toBeLessThan(before.totalBytes);
+    expect(peakBytes).toBeLessThan(2 * before.totalBytes);
+    await expectWhole(system, upgraded);
+  },
+);
+
+// Only root can mount a disk.
+test.skipIf(process.getuid?.() !== 0)(
+  'a conversion pauses on a short disk, and evicts nothing',
+  TEST,
+  async () => {
+    const upgraded = await upgrade('0.2.0');
+    const store = join(upgraded.dataDir, 'store');
+    const original = join(upgraded.folder, 'store');
+    renameSync(store, original);
+    const disk = new SmallDisk(store, 128);
+    try {
+      cpSync(original, store, { recursive: true });
+      disk.fill(16 * MIB);
+      const system = await start(upgraded);
+      await finalise(system);
+      await expect.poll(() => readProgress(system), WAIT).toMatchObject({ failing: 1 });
+      await expectWhole(system, upgraded);
+      const paused = await readProgress(system);
+      expect(paused).toMatchObject({ blockBytes: 0, failing: 1, evicting: 0 });
+      expect(paused.backlogSeconds).toBeGreaterThan(DOWNTIME_MS / 1_000);
+      disk.makeRoom();
+      await expect
+        .poll(() => readProgress(system), WAIT)
+        .toMatchObject({ isDone: true, failing: 0, evicting: 0 });
+      await expectWhole(system, upgraded);
+    } finally {
+      await stopLaunchers();
+      disk.unmount();
+    }
+  },
+);

@@ -42,6 +42,7 @@ export async function expectRollups(broker: BrokerQueries, rolledUp: series.Roll
         ...range,
         stepMs: HOUR * 1_000,
         explain: true,
+        noCache: true,
       } as const;
       const response = await vi.waitFor(async () => {
         const attempt = await broker.query(query);

@@ -1,0 +1,64 @@
+/** Late data whose windows have settled, so that the brokers seal history blocks while the faults occur. */
+import type { ChildApp } from '@ringwatch/testing';
+import { BrokerReader } from '../ageing/broker-reader.ts';
+import { checkHours, checkSamples, waitForBlocks } from '../ageing/fleet-checks.ts';
+import { FleetFeed } from '../ageing/fleet-feed.ts';
+import { FleetModel, floorTo, HOUR_MS, MINUTE_MS } from '../ageing/fleet-model.ts';
+import { scrape } from '../scrape.ts';
+import { until } from '../until.ts';
+
+/** Enough hosts that each of six brokers holds some. */
+const FLEET = { hosts: 24, gauges: 1 };
+/** A broker accepts data up to a day old, and seals it from an age of 150 minutes. */
+const AGE_MS = { oldest: 22 * HOUR_MS, newest: 3 * HOUR_MS };
+/** The first part has a whole hour. */
+const PART_MS = { first: 70 * MINUTE_MS, later: 10 * MINUTE_MS };
+
+export class SettledHistory {
+  readonly #feed = new FleetFeed(
+    new FleetModel({ ...FLEET, startMs: floorTo(Date.now() - AGE_MS.oldest, HOUR_MS) }),
+  );
+
+  get isEmpty(): boolean {
+    const { startMs, endMs } = this.#feed.sent;
+    return startMs === endMs;
+  }
+
+  /** Sends the next part, and retries while the broker has no leader or no room. */
+  async extend(broker: ChildApp): Promise<void> {
+    const endMs = this.#feed.sent.endMs + (this.isEmpty ? PART_MS.first : PART_MS.later);
+    if (endMs > Date.now() - AGE_MS.newest) return;
+    let problem: unknown;
+    const trySend = async (): Promise<boolean> => {
+      await this.#feed.sendUntil(broker, endMs).catch((error: unknown) => {
+        problem = error;
+      });
+      return this.#feed.sent.endMs === endMs;
+    };
+    await until('the settled history', trySend).catch((error: Error) => {
+      throw new Error(`${error.message}: ${String(problem)}`);
+    });
+  }
+
+  /**
+   * Waits until blocks hold all parts, and compares them on each broker.
+   * @returns a description of the result.
+   * @throws if a value is missing or altered, or a broker has no blocks.
+   */
+  async check(brokers: readonly ChildApp[]): Promise<string> {
+    const { model, sent } = this.#feed;
+    let values = 0;
+    const sizes: number[] = [];
+    for (const broker of brokers) {
+      await BrokerReader.with(broker, async (reader) => {
+        await waitForBlocks(reader, sent);
+        values = await checkSamples(reader, model, sent);
+        await checkHours(reader, model, sent);
+      });
+      sizes.push(...(await scrape(broker.http, 'ringwatch_history_block_bytes')));
+    }
+    const blocks = `history blocks of ${sizes.join(' + ')} bytes`;
+    if (sizes.includes(0)) throw new Error(`a broker has no blocks: ${blocks}`);
+    return `all ${values} settled values are in ${blocks}`;
+  }
+}
