@@ -1,8 +1,8 @@
 /** A chart for any data source: title, plot or table, a legend with the values at the cursor, and actions. */
 import type { ComponentChildren, JSX } from 'preact';
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { formatTimeAmong } from '../format/instant.ts';
-import { formatValue } from '../format/units.ts';
+import { digitsAmong, formatValue } from '../format/units.ts';
 import { nowMs } from '../live/live-state.ts';
 import { route } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
@@ -67,6 +67,7 @@ function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): J
   const asTable = route.value.tables.includes(shape.id);
   const shown = pointsWithin(times, span);
   const at = cursorTime.value === undefined ? shown.after - 1 : times.lastIndexOf(cursorTime.value);
+  const digits = useMemo(() => digitsAmong(columns), [columns]);
   const isEmpty = columns.every((column) => column.slice(shown.first, shown.after).every((v) => v === null));
   return (
     <section
@@ -89,7 +90,7 @@ function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): J
         <Plot shape={shape} points={points} span={span} height={props.height} />
         {isEmpty && emptyText && <p class="plot-note">{emptyText}</p>}
       </div>
-      {asTable && <ChartTable shape={shape} times={times} columns={columns} shown={shown} />}
+      {asTable && <ChartTable shape={shape} times={times} columns={columns} shown={shown} digits={digits} />}
       <ul class="legend">
         {shape.series.map(({ label, colour }, i) => (
           <li key={`${i} ${label}`}>
@@ -102,7 +103,9 @@ function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): J
             <span class="label" title={shownName(label)}>
               {shownName(label)}
             </span>
-            <data value={String(columns[i]?.[at] ?? '')}>{formatValue(columns[i]?.[at], shape.unit)}</data>
+            <data value={String(columns[i]?.[at] ?? '')}>
+              {formatValue(columns[i]?.[at], shape.unit, digits)}
+            </data>
           </li>
         ))}
       </ul>

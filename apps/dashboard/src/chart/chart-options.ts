@@ -2,7 +2,7 @@
  * uPlot's options for one chart. All canvas colours come from the palette, so a new theme means new options.
  */
 import uPlot from 'uplot';
-import { axisEnds, ticksOf } from '../format/axis.ts';
+import { axisEnds, fittedEnds, ticksOf } from '../format/axis.ts';
 import { formatTimeTick } from '../format/instant.ts';
 import { timeZone } from '../format/time-zone.ts';
 import { formatTicks } from '../format/units.ts';
@@ -38,6 +38,9 @@ const TICK_PIXELS = 36;
 const CHARACTER_WIDTH = 6.4;
 /** uPlot requires a step, although the ticks are computed here. */
 const ANY_STEP = [8];
+/** uPlot's numbers for the kinds of scales. */
+const LINEAR = 1;
+const LOGARITHMIC = 3;
 
 export interface ChartHooks {
   span(): TimeSpan;
@@ -64,7 +67,10 @@ export function chartOptions(
   const { axes = [{ unit: shape.unit }] } = shape;
   const scales = axes.map((each, index): [string, uPlot.Scale] => [
     scaleOf(index),
-    { range: (_chart, min, max) => valueRange(each, shape.full, hooks.magnitude(), min, max) },
+    {
+      distr: each.isLogarithmic ? LOGARITHMIC : LINEAR,
+      range: (_chart, min, max) => valueRange(shape, index, hooks, min, max),
+    },
   ]);
   return {
     ...size,
@@ -123,17 +129,22 @@ export function isDashed({ kind }: ChartShape, colour: number): boolean {
   return kind === 'lines' && colour >= SOLID_LINES_MAX;
 }
 
-function strokeOf(colours: Palette, { stroke, colour }: SeriesShape): string {
+export function strokeOf(colours: Palette, { stroke, colour }: SeriesShape): string {
   return stroke ?? colourOf(colours, colour);
 }
 
-function scaleOf(axis = 0): string {
+export function scaleOf(axis = 0): string {
   return axis === 0 ? 'y' : `y${axis}`;
+}
+
+/** Returns true for a series that is drawn as an area from zero or from the layer below it, without a line. */
+export function isSolid({ kind }: ChartShape, series: SeriesShape): boolean {
+  return stackOf(kind, series) !== undefined || series.draw === 'bars';
 }
 
 function seriesOptions(shape: ChartShape, series: SeriesShape, colour: string): uPlot.Series {
   const { label, area, draw, dashed = isDashed(shape, series.colour) } = series;
-  const solid = stackOf(shape.kind, series) !== undefined || draw === 'bars';
+  const solid = isSolid(shape, series);
   const filled = solid || (shape.series.length === 1 && !dashed) || area === true;
   return {
     label,
@@ -174,22 +185,33 @@ function timeSpace(secondsPerPixel: number): number {
 
 /** Returns the axis range in scaled units, given the scaled minimum and maximum that uPlot found. */
 function valueRange(
-  axis: ValueAxis,
-  full: number | undefined,
-  magnitude: number,
-  min: number | null,
-  max: number | null,
+  shape: ChartShape,
+  index: number,
+  hooks: ChartHooks,
+  drawnMin: number | null,
+  drawnMax: number | null,
 ): [number, number] {
-  const real = (drawn: number | null): number | null => (drawn === null ? null : drawn * magnitude);
-  const fitted = axisEnds(real(min), real(max), axis.unit, full);
-  const fixed = { low: axis.min ?? fitted.low, high: axis.max ?? fitted.high };
-  const { low, high } = fixed.low < fixed.high ? fixed : fitted;
+  const { unit, ends } = shape.axes?.[index] ?? { unit: shape.unit };
+  const magnitude = hooks.magnitude();
+  const drawn = [drawnMin, drawnMax].filter((value) => value !== null).map((value) => value * magnitude);
+  const min = drawn.at(0) ?? null;
+  const max = drawn.at(-1) ?? null;
+  // The size of an area or a bar is its value, so it must start at zero.
+  const hasAreas = shape.series.some((series) => (series.axis ?? 0) === index && isSolid(shape, series));
+  const automatic =
+    hasAreas || shape.full !== undefined ? axisEnds(min, max, unit, shape.full) : fittedEnds(min, max, unit);
+  const { low, high } = ends?.(automatic, min, max) ?? automatic;
   return [low / magnitude, high / magnitude];
 }
 
 /** Computes ticks and labels here, because uPlot's steps do not cover the full range of doubles. */
-function valueAxis({ unit, ticks, labels }: ValueAxis, { magnitude }: ChartHooks): Partial<uPlot.Axis> {
+function valueAxis(
+  { unit, label, ticks, labels }: ValueAxis,
+  { magnitude }: ChartHooks,
+): Partial<uPlot.Axis> {
   return {
+    ...(label && { label, labelFont: FONT, labelSize: 14 }),
+    filter: (_chart, splits) => splits,
     gap: 6,
     space: 0,
     incrs: ANY_STEP,
@@ -197,7 +219,7 @@ function valueAxis({ unit, ticks, labels }: ValueAxis, { magnitude }: ChartHooks
     splits: (chart, _axis, min, max) => {
       const ends = { low: min * magnitude(), high: max * magnitude() };
       const room = chart.bbox.height / devicePixelRatio / TICK_PIXELS;
-      return (ticks?.(room) ?? ticksOf(ends, unit, room)).map((tick) => tick / magnitude());
+      return (ticks?.(room, ends) ?? ticksOf(ends, unit, room)).map((tick) => tick / magnitude());
     },
     values: (_chart, splits) => {
       const values = splits.map((at) => at * magnitude());

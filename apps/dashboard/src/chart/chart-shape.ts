@@ -1,4 +1,5 @@
 import type uPlot from 'uplot';
+import type { Ends } from '../format/axis.ts';
 import type { Unit } from '../format/units.ts';
 import type { Column } from './columns.ts';
 
@@ -25,10 +26,13 @@ export interface SeriesShape {
 export interface ValueAxis {
   readonly id?: string;
   readonly unit: Unit;
-  readonly min?: number | undefined;
-  readonly max?: number | undefined;
+  /** The text beside the axis. */
+  readonly label?: string | undefined;
+  readonly isLogarithmic?: boolean | undefined;
+  /** Replaces the automatic ends. `min` and `max` are those of the points, or null without points. */
+  ends?(automatic: Ends, min: number | null, max: number | null): Ends;
   /** Chooses at most `room` ticks. */
-  ticks?(room: number): number[];
+  ticks?(room: number, ends: Ends): number[];
   labels?(ticks: readonly number[]): readonly string[];
 }
 
@@ -44,7 +48,7 @@ export interface ChartShape {
   readonly unit: Unit;
   /** `stack` draws the series as stacked areas, and `lines` draws them independently. */
   readonly kind: 'lines' | 'stack';
-  /** A fixed maximum for the axis. If absent, the data determines it. */
+  /** Fixes the axis from zero to this value. If absent, the axis fits the data. */
   readonly full?: number | undefined;
   readonly series: readonly SeriesShape[];
   /** The first axis is on the left, and all others are on the right. The default is one axis of `unit`. */

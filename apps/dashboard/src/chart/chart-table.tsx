@@ -13,10 +13,18 @@ export interface ChartTableProps {
   readonly times: readonly number[];
   readonly columns: readonly Column[];
   readonly shown: ReturnType<typeof pointsWithin>;
+  /** The least number of significant digits. */
+  readonly digits: number;
 }
 
 /** A table of the newest points of a chart, newest first. */
-export function ChartTable({ shape, times, columns, shown: { first, after } }: ChartTableProps): JSX.Element {
+export function ChartTable({
+  shape,
+  times,
+  columns,
+  shown: { first, after },
+  digits,
+}: ChartTableProps): JSX.Element {
   const rows = Math.min(ROWS_MAX, after - first);
   const timeOf = (i: number): string =>
     formatTimeAmong(times[i] as number, times[after - rows] as number, nowMs.value / 1000);
@@ -39,7 +47,7 @@ export function ChartTable({ shape, times, columns, shown: { first, after } }: C
               <th scope="row">{timeOf(i)}</th>
               {columns.map((column, c) => (
                 <td key={c} class="number">
-                  {formatValue(column[i], shape.unit)}
+                  {formatValue(column[i], shape.unit, digits)}
                 </td>
               ))}
             </tr>

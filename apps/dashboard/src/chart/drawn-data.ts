@@ -37,6 +37,12 @@ export function stackOf(kind: ChartShape['kind'], series: SeriesShape | undefine
   return kind === 'stack' ? 'all' : series?.stack;
 }
 
+/** Returns false for a layer of a stack that has another layer on top of it. */
+export function isTopLayer({ kind, series }: ChartShape, index: number): boolean {
+  const stack = stackOf(kind, series[index]);
+  return stack === undefined || series.findLastIndex((other) => stackOf(kind, other) === stack) === index;
+}
+
 function layered(
   columns: readonly Column[],
   kind: ChartShape['kind'],

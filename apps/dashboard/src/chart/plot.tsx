@@ -4,7 +4,7 @@ import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import { useSize } from '../fleet/use-size.ts';
 import { timeZone } from '../format/time-zone.ts';
-import { formatValue } from '../format/units.ts';
+import { digitsAmong, formatValue } from '../format/units.ts';
 import { nowMs } from '../live/live-state.ts';
 import type { TimeSpan } from '../route.ts';
 import { palette } from '../theme.ts';
@@ -13,6 +13,7 @@ import type { ChartPoints, ChartShape } from './chart-shape.ts';
 import { cursorTime, follow, freeze } from './chart-time.ts';
 import type { Column } from './columns.ts';
 import { drawnData } from './drawn-data.ts';
+import { paintZeros } from './plot-layers.ts';
 
 const SUMMARY_EVERY_MS = 5_000;
 const SERIES_KEYS = ['label', 'colour', 'area', 'stroke', 'dashed', 'draw', 'stack', 'mirrored', 'axis'];
@@ -43,8 +44,10 @@ export function Plot({ shape, points, span, height: fixed }: PlotProps): JSX.Ele
       span: () => drawing.span,
       magnitude: () => drawing.magnitude,
       onCursor: (time: number | undefined) => void (cursorTime.value = time),
-      onDraw: (chart: uPlot) =>
-        drawing.shape.paint?.(chart, (value) => chart.valToPos(value / drawing.magnitude, 'y', true)),
+      onDraw: (chart: uPlot) => {
+        paintZeros(chart, drawing.shape, colours);
+        drawing.shape.paint?.(chart, (value) => chart.valToPos(value / drawing.magnitude, 'y', true));
+      },
       onSelect: freeze,
       onDoubleClick: follow,
     };
@@ -78,12 +81,13 @@ export function Plot({ shape, points, span, height: fixed }: PlotProps): JSX.Ele
 }
 
 function summaryOf({ title, series, unit }: ChartShape, columns: readonly Column[]): string {
+  const digits = digitsAmong(columns);
   const parts = series.map(({ label }, i) => {
     const values = (columns[i] ?? []).filter((value) => value !== null);
     if (values.length === 0) return `${label}: no data`;
-    const low = formatValue(Math.min(...values), unit);
-    const high = formatValue(Math.max(...values), unit);
-    return `${label}: now ${formatValue(values.at(-1), unit)}, between ${low} and ${high}`;
+    const low = formatValue(Math.min(...values), unit, digits);
+    const high = formatValue(Math.max(...values), unit, digits);
+    return `${label}: now ${formatValue(values.at(-1), unit, digits)}, between ${low} and ${high}`;
   });
   return `${title}. ${parts.join('. ')}.`;
 }

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { caseCount } from '../../../../tools/services/seeds.mjs';
-import { axisEnds, scaleEnds, shareOfScale, ticksOf, TICKS_MAX } from './axis.ts';
+import { axisEnds, fittedEnds, scaleEnds, shareOfScale, ticksOf, TICKS_MAX } from './axis.ts';
 import { formatTick, formatTicks, type Unit } from './units.ts';
 
 const UNITS = [
@@ -38,6 +38,7 @@ describe('an axis', () => {
         for (const { low, high } of [
           axisEnds(min, max, unit),
           axisEnds(min, max, unit, 1),
+          fittedEnds(min, max, unit),
           scaleEnds(min, max, unit),
         ]) {
           expect([low, high].every(Number.isFinite)).toBe(true);
@@ -55,19 +56,37 @@ describe('an axis', () => {
     );
   });
 
-  test('has a few ascending ticks within its ends, with distinct labels', () => {
-    fc.assert(
-      fc.property(anyData, anyUnit, fc.integer({ min: 1, max: 30 }), (data, unit, room) => {
-        const ends = axisEnds(Math.min(...data), Math.max(...data), unit);
-        const ticks = ticksOf(ends, unit, room);
-        expect(ticks.length).toBeLessThanOrEqual(TICKS_MAX);
-        expect(ticks.length).toBeGreaterThan(0);
-        expect([...ticks].sort((a, b) => a - b)).toEqual(ticks);
-        expect(ticks.every((tick) => tick >= ends.low && tick <= ends.high)).toBe(true);
-        expect(new Set(formatTicks(ticks, unit)).size).toBe(ticks.length);
-      }),
-      { numRuns: caseCount(2_000) },
-    );
+  test.each([axisEnds, fittedEnds])(
+    'has a few ascending ticks within its ends, with distinct labels',
+    (endsOf) => {
+      fc.assert(
+        fc.property(anyData, anyUnit, fc.integer({ min: 1, max: 30 }), (data, unit, room) => {
+          const ends = endsOf(Math.min(...data), Math.max(...data), unit);
+          const ticks = ticksOf(ends, unit, room);
+          expect(ticks.length).toBeLessThanOrEqual(TICKS_MAX);
+          expect(ticks.length).toBeGreaterThan(0);
+          expect([...ticks].sort((a, b) => a - b)).toEqual(ticks);
+          expect(ticks.every((tick) => tick >= ends.low && tick <= ends.high)).toBe(true);
+          expect(new Set(formatTicks(ticks, unit)).size).toBe(ticks.length);
+        }),
+        { numRuns: caseCount(2_000) },
+      );
+    },
+  );
+
+  test.each<[number, number, Unit]>([
+    [0.995, 0.9999, 'percent'],
+    [1e9, 1e9 + 50, 'bytes'],
+    [-71, -70, 'number'],
+  ])('that is fitted to %s..%s spends most of its length on the data', (min, max, unit) => {
+    const ends = fittedEnds(min, max, unit);
+    expect(shareOfScale(max, ends) - shareOfScale(min, ends)).toBeGreaterThan(0.8);
+  });
+
+  test('that is fitted ends at 100 %, includes a close zero, and ignores floating-point errors', () => {
+    expect(fittedEnds(0.995, 1, 'percent').high).toBe(1);
+    expect(fittedEnds(1, 10, 'number').low).toBe(0);
+    expect(fittedEnds(0.3, 0.1 + 0.2, 'number').low).toBeCloseTo(0.27);
   });
 
   test('defaults to 0..1 without data', () => {

@@ -6,7 +6,7 @@
  * 3. There are at most TICKS_MAX ticks, all inside, strictly rising.
  */
 import { INSTANT_MAX_SECONDS, INSTANT_MIN_SECONDS, isInstant } from './instant.ts';
-import { isBinary, type Unit } from './units.ts';
+import { isBinary, spreadOf, type Unit } from './units.ts';
 
 export interface Ends {
   readonly low: number;
@@ -19,11 +19,15 @@ const HEADROOM = 1.12;
 const SPAN_MIN = 1e-300;
 /** A timestamp axis does not start at zero (1970), and it is at least a minute long. */
 const INSTANT_SPAN_MIN = 60;
+/** The space around the points of a fitted axis, as a share of their spread. */
+const FITTED_MARGIN = 0.1;
+/** A fitted axis includes zero if zero is closer to the points than this share of their spread. */
+const ZERO_REACH = 0.3;
 export const TICKS_MAX = 12;
 /** With at least three ticks, a rounded step always fits into the axis, wherever the axis starts. */
 const TICKS_WANTED_MIN = 3;
 
-/** Returns the axis for points between `min` and `max`, which are null if there are no points. */
+/** Returns an axis from zero for points between `min` and `max`, which are null if there are no points. */
 export function axisEnds(min: number | null, max: number | null, unit: Unit, full?: number): Ends {
   const least = finite(min ?? max ?? 0);
   const most = finite(max ?? min ?? 0);
@@ -31,6 +35,19 @@ export function axisEnds(min: number | null, max: number | null, unit: Unit, ful
   const low = least < 0 ? finite(least * HEADROOM) : 0;
   if (full !== undefined) return { low, high: Math.max(full, most) };
   return withMinimumSpan({ low, high: most > 0 ? finite(most * HEADROOM) : 0 });
+}
+
+/** Returns an axis that fits closely around the points, so that a small change of a large value is visible. */
+export function fittedEnds(min: number | null, max: number | null, unit: Unit): Ends {
+  const fromZero = axisEnds(min, max, unit);
+  if (min === null || max === null || (unit === 'instant' && isInstant(min))) return fromZero;
+  const spread = spreadOf(min, max);
+  const includesZero = min <= spread * ZERO_REACH && max >= -spread * ZERO_REACH;
+  if (includesZero) return fromZero;
+  const margin = (spread || Math.abs(max)) * FITTED_MARGIN;
+  const ceiling = unit === 'percent' && max <= 1 ? 1 : Number.MAX_VALUE;
+  const fitted = { low: finite(min - margin), high: Math.min(ceiling, max + margin) };
+  return fitted.high / 4 - fitted.low / 4 >= SPAN_MIN ? fitted : fromZero;
 }
 
 /**

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { rateBetween, ratesOf } from './rate.ts';
-import { formatAge, formatTicks, formatValue, unitOf, type Unit } from './units.ts';
+import { digitsAmong, formatAge, formatTicks, formatValue, unitOf, type Unit } from './units.ts';
 
 test.each<[number | null | undefined, Unit, string]>([
   [0.034, 'percent', '3.4 %'],
@@ -10,6 +10,14 @@ test.each<[number | null | undefined, Unit, string]>([
   [0.0996, 'percent', '10 %'],
   [0.5, 'percent', '50 %'],
   [0, 'percent', '0 %'],
+  [1, 'percent', '100 %'],
+  [0.996, 'percent', '99.6 %'],
+  [0.999, 'percent', '99.9 %'],
+  [0.99995, 'percent', '99.995 %'],
+  [1.002, 'percent', '100.2 %'],
+  [1 - 1e-12, 'percent', '100 %'],
+  [0.9961, 'number', '0.996'],
+  [99.97, 'number', '99.97'],
   [0, 'bytes', '0 B'],
   [790.4, 'bytes-per-second', '790 B/s'],
   [12.4, 'bytes-per-second', '12 B/s'],
@@ -116,6 +124,20 @@ test('the labels of a timestamp axis are either all dates or all durations', () 
 
 test('close ticks get enough digits to be distinct', () => {
   expect(formatTicks([1_000_000, 1_000_001], 'number')).toEqual(['1 M', '1.000001 M']);
+});
+
+test('a label is exact, although fewer digits would be distinct', () => {
+  expect(formatTicks([2.005, 2.015, 2.025], 'number')).toEqual(['2.005', '2.015', '2.025']);
+});
+
+test.each<[number[], Unit, string[]]>([
+  [[0.4512, 0.4538], 'percent', ['45.12 %', '45.38 %']],
+  [[1_234_567, 1_234_590], 'number', ['1.23457 M', '1.23459 M']],
+  [[0.1 + 0.2, 0.3], 'number', ['0.30', '0.30']],
+  [[0, 0.5], 'percent', ['0 %', '50 %']],
+])('the values %j of one chart get the digits that tell them apart', (values, unit, texts) => {
+  const digits = digitsAmong([[...values, null]]);
+  expect(values.map((value) => formatValue(value, unit, digits))).toEqual(texts);
 });
 
 describe('rates', () => {

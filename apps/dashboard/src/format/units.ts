@@ -5,6 +5,7 @@
  *    exponent (`5.90e-8`), and it never shows as `0.00`.
  * 2. Units roll over after rounding: 1,048,575 bytes are `1.00 MiB`, not `1024 KiB`.
  * 3. Distinct ticks have distinct labels ({@link formatTicks}).
+ * 4. A ratio near 1 or 100 % keeps the first digit of its distance from it: `99.96 %`, not `100 %`.
  */
 import { formatInstant, instantTicks, isInstant } from './instant.ts';
 
@@ -27,6 +28,12 @@ const DECIMALS_MAX = 100;
 const PLAIN_MIN = 0.001;
 /** Larger percentages use an exponent. */
 const PERCENT_MAX = 1_000_000;
+/** A smaller relative difference between two values is a floating-point error. */
+const NOISE = 1e-10;
+/** The relative distances from 1 or 100 that guarantee 4 covers. */
+const NEAR_WHOLE = { least: 5e-7, most: 0.01 };
+/** The significant digits of a value in a saved dashboard. */
+const EXACT_DIGITS = 3;
 
 /** One multiple of a unit. It equals `size` base units and is used for values of at least `from`. */
 interface Step {
@@ -60,32 +67,55 @@ const SECONDS: Ladder = {
 interface Style {
   /** Keeps trailing zeros, so that a changing value keeps its width. */
   readonly steady: boolean;
-  /** Additional significant digits. */
-  readonly extra: number;
+  /** The least number of significant digits. Each unit also has its own minimum. */
+  readonly digitsMin: number;
   /** Replaces the significant digits with a fixed number of decimals. */
   readonly decimals?: number | undefined;
 }
-
-const READING: Style = { steady: true, extra: 0 };
 
 /**
  * Formats `value` with its unit. Percentages are given as ratios (0.25 is 25 %), and an absent value is a
  * dash. Trailing zeros are kept (`1.10`) so that a changing value keeps its width, except for integers and
  * zero.
  */
-export function formatValue(value: number | null | undefined, unit: Unit): string {
-  return format(value, unit, READING);
+export function formatValue(value: number | null | undefined, unit: Unit, digitsMin = 0): string {
+  return format(value, unit, { steady: true, digitsMin });
 }
 
-/** Formats `value` with fixed decimals, or with three significant digits. */
-export function formatExact(value: number, unit: Unit | 'plain', decimals: number | undefined): string {
-  const style = { steady: decimals !== undefined, extra: unit === 'percent' ? 1 : 0, decimals };
-  return unit === 'plain' ? plain(value, 3, style) : format(value, unit, style);
+/** Returns the distance between two values, or 0 if it is only a floating-point error. */
+export function spreadOf(min: number, max: number): number {
+  const spread = max - min;
+  return spread > Math.max(-min, max) * NOISE ? spread : 0;
+}
+
+/** Returns the significant digits that tell the values of a chart apart. */
+export function digitsAmong(columns: readonly (readonly (number | null)[])[]): number {
+  let min = Infinity;
+  let max = -Infinity;
+  for (const column of columns) {
+    for (const value of column) {
+      min = Math.min(min, value ?? min);
+      max = Math.max(max, value ?? max);
+    }
+  }
+  const spread = spreadOf(min, max);
+  return spread > 0 ? Math.ceil(Math.log10(Math.max(-min, max) / spread)) + 1 : 0;
+}
+
+/** Formats `value` with fixed decimals, or with at least three significant digits. */
+export function formatExact(
+  value: number,
+  unit: Unit | 'plain',
+  decimals: number | undefined,
+  digitsMin = 0,
+): string {
+  const style = { steady: decimals !== undefined, digitsMin: Math.max(EXACT_DIGITS, digitsMin), decimals };
+  return unit === 'plain' ? plain(value, 3, nearWhole(value, style)) : format(value, unit, style);
 }
 
 /** Formats `value` for a scale, without trailing zeros. */
 export function formatTick(value: number, unit: Unit): string {
-  return format(value, unit, { steady: false, extra: 0 });
+  return format(value, unit, { steady: false, digitsMin: 0 });
 }
 
 /** Formats axis labels with enough digits to make distinct ticks distinct. */
@@ -95,8 +125,10 @@ export function formatTicks(ticks: readonly number[], unit: Unit): readonly stri
   }
   const different = new Set(ticks).size;
   let labels: readonly string[] = [];
-  for (let extra = 0; extra <= DIGITS_MAX; extra++) {
-    labels = ticks.map((tick) => format(tick, unit, { steady: false, extra }));
+  // Distinct labels are not enough: the ticks 1.005 and 1.015 must not read 1 and 1.02.
+  const least = digitsAmong([ticks]) + 1;
+  for (let digitsMin = Math.min(least, DIGITS_MAX); digitsMin <= DIGITS_MAX; digitsMin++) {
+    labels = ticks.map((tick) => format(tick, unit, { steady: false, digitsMin }));
     if (new Set(labels).size === different) break;
   }
   return labels;
@@ -120,8 +152,17 @@ function format(value: number | null | undefined, unit: Unit, style: Style): str
     case 'celsius':
       return `${plain(value, 3, style)} °C`;
     case 'number':
-      return isSmallWhole(value) ? String(value || 0) : onLadder(value, COUNTS, style);
+      return isSmallWhole(value) ? String(value || 0) : onLadder(value, COUNTS, nearWhole(value, style));
   }
+}
+
+/** Adds the digits that show the distance of `value` from 1 or 100. */
+function nearWhole(value: number, style: Style): Style {
+  const whole = value < 10 ? 1 : 100;
+  const distance = Math.abs(value / whole - 1);
+  if (distance < NEAR_WHOLE.least || distance > NEAR_WHOLE.most) return style;
+  const digits = Math.ceil(-Math.log10(Number(distance.toPrecision(1)))) + (value > whole ? 1 : 0);
+  return { ...style, digitsMin: Math.max(style.digitsMin, digits) };
 }
 
 /** Returns true for units with binary (1024-based) prefixes. */
@@ -178,7 +219,8 @@ function withName(number: string, { name }: Step): string {
 }
 
 function percent(ratio: number, style: Style): string {
-  if (Math.abs(ratio) * 100 < PERCENT_MAX) return plain(ratio * 100, 2, style);
+  const shown = ratio < 2 ? nearWhole(ratio, style) : style;
+  if (Math.abs(ratio) * 100 < PERCENT_MAX) return plain(ratio * 100, 2, shown);
   // Add 2 to the exponent instead of multiplying by 100, which could overflow.
   return exponent(ratio, style).replace(/\d+$/, (power) => String(Number(power) + 2));
 }
@@ -200,17 +242,17 @@ function rounded(value: number, digits: number, style: Style): number {
 }
 
 /** Returns the decimals for `digits` significant digits after rounding: 9.996 becomes 10.0, so it has one. */
-function decimalsOf(value: number, digits: number, { extra, decimals }: Style): number {
+function decimalsOf(value: number, digits: number, { digitsMin, decimals }: Style): number {
   if (decimals !== undefined) return decimals;
   const size = Math.abs(value);
-  const wanted = Math.min(DIGITS_MAX, Math.max(1, (size < 1 ? Math.min(digits, 2) : digits) + extra));
+  const wanted = Math.min(DIGITS_MAX, Math.max(digitsMin, size < 1 ? Math.min(digits, 2) : digits));
   const power = Math.floor(Math.log10(Number(size.toPrecision(wanted)) || 1));
   return Math.min(DECIMALS_MAX, Math.max(0, wanted - 1 - power));
 }
 
 /** `5.90e-8`, `1.00e22`. */
-function exponent(value: number, { steady, extra }: Style): string {
-  const text = value.toExponential(Math.min(DIGITS_MAX - 1, 2 + extra));
+function exponent(value: number, { steady, digitsMin }: Style): string {
+  const text = value.toExponential(Math.min(DIGITS_MAX, Math.max(3, digitsMin)) - 1);
   return (steady ? text : text.replace(/\.?0+e/, 'e')).replace('e+', 'e');
 }
 

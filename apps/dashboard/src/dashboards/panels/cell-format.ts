@@ -9,6 +9,7 @@ import {
   type UnitScale,
 } from '@ringwatch/dashboards';
 import type { ValueAxis } from '../../chart/chart-shape.ts';
+import type { Ends } from '../../format/axis.ts';
 import { formatExact, formatTicks } from '../../format/units.ts';
 import { shownText } from '../../shell/shown-name.ts';
 
@@ -43,5 +44,10 @@ export function axisOf({ unit: id = 'short', min, max }: Style): ValueAxis {
   const unit = scale.base === 'plain' ? 'number' : scale.base;
   const labels = (ticks: readonly number[]): string[] =>
     formatTicks(ticks, unit).map((text) => withAffixes(text, scale).slice(0, 20));
-  return { id, unit, min: min && min * scale.factor, max: max && max * scale.factor, labels };
+  const ends = (automatic: Ends): Ends => {
+    const low = min === undefined ? automatic.low : min * scale.factor;
+    const high = max === undefined ? automatic.high : max * scale.factor;
+    return low < high ? { low, high } : automatic;
+  };
+  return { id: JSON.stringify([id, min, max]), unit, ends, labels };
 }

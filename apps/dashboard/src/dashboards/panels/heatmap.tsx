@@ -27,8 +27,7 @@ export function Heatmap(props: ChartProps): JSX.Element {
   const axis: ValueAxis = {
     id: rows.map(({ name }) => name).join('\n'),
     unit: 'number',
-    min: 0,
-    max: rows.length,
+    ends: () => ({ low: 0, high: rows.length }),
     ticks: (room) =>
       rows.flatMap((_, row) => (row % Math.ceil(rows.length / (2 * room)) === 0 ? [row + 0.5] : [])),
     labels: (ticks) => ticks.map((tick) => rows[Math.floor(tick)]?.name.slice(0, 20) ?? ''),
