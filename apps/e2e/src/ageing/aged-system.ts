@@ -15,6 +15,9 @@ import type { LeapingClock } from './leaping-clock.ts';
 
 const BROKERS = 3;
 const FEED_EVERY_MS = 500;
+/** It passes the deadline of a flush, and is shorter than the retention of the log. */
+const FLUSH_LEAP_MS = 12 * 60_000;
+const FLUSHES = { intervalMs: 500, timeoutMs: 60_000 };
 const RECOVERED_WITHIN_MS = 300_000;
 
 export interface AgedSystemOptions {
@@ -61,17 +64,10 @@ export class AgedSystem {
     return this.cluster.brokers;
   }
 
-  /**
-   * Advances all clocks, and waits until the fleet's data of the skipped time is acknowledged. The next leap
-   * skips the trim delay, so this also waits for the flushes that the delay allows for.
-   */
+  /** Advances all clocks, and waits until the fleet's data of the skipped time is in the stores. */
   async leapTo(timeMs: number): Promise<void> {
-    const before = await this.#listReplicas();
-    await this.clock.leapTo(timeMs);
-    await until('the feed', () => this.feed.sent.endMs >= timeMs).catch((error: Error) => {
-      throw new Error(`${error.message}: ${String(this.#feedError)}`);
-    });
-    await until('the flushes', () => this.#hasFlushed(before), { intervalMs: FEED_EVERY_MS });
+    await this.#leap(timeMs - FLUSH_LEAP_MS);
+    await this.#leap(timeMs);
   }
 
   /** @param meanwhile runs while the brokers are down. */
@@ -108,16 +104,23 @@ export class AgedSystem {
     return (await Promise.all(running.map(({ http }) => partitionsAt(http)))).flat();
   }
 
-  /** Whether each replica has flushed the entries of `before`, and as much as the other replicas. */
-  async #hasFlushed(before: readonly PartitionStatus[]): Promise<boolean> {
-    const replicas = await this.#listReplicas();
-    const needed = [...before.map((one) => ({ ...one, flushedIndex: one.appliedIndex })), ...replicas];
-    return replicas.every((replica) =>
-      needed.every(
-        ({ partition, flushedIndex }) =>
-          partition !== replica.partition || replica.flushedIndex >= flushedIndex,
-      ),
-    );
+  /** The next leap skips the trim delay, so this also waits for the flushes that the delay allows for. */
+  async #leap(timeMs: number): Promise<void> {
+    const before = await this.#listReplicas();
+    await this.clock.leapTo(timeMs);
+    await until('the feed', () => this.feed.sent.endMs >= timeMs).catch((error: Error) => {
+      throw new Error(`${error.message}: ${String(this.#feedError)}`);
+    });
+    const isBehind = (replica: PartitionStatus): boolean =>
+      before.some((old) => old.partition === replica.partition && old.appliedIndex > replica.flushedIndex);
+    let behind: PartitionStatus[] = [];
+    const haveFlushed = async (): Promise<boolean> => {
+      behind = (await this.#listReplicas()).filter(isBehind);
+      return behind.length === 0;
+    };
+    await until('the flushes', haveFlushed, FLUSHES).catch((error: Error) => {
+      throw new Error(`${error.message}: ${JSON.stringify(behind)}`);
+    });
   }
 
   async #recover(): Promise<void> {

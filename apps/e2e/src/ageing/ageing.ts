@@ -19,8 +19,6 @@ const RETENTION_MS = 15 * DAY_MS;
 const FLEET = { hosts: 5, gauges: 25 };
 /** A day of the trial ends at this time of day, so it spans a midnight, and ends within an hour. */
 const DAY_END_MS = 9 * HOUR_MS + 25 * MINUTE_MS;
-/** The last leap of a day ends a window, which flushes the log, and passes the log's retention. */
-const LAST_LEAP_MS = 20 * MINUTE_MS;
 /** History of this age has settled. */
 const SETTLED_MS = 3 * HOUR_MS;
 
@@ -96,10 +94,10 @@ async function liveDay(
   event: Event | undefined,
   endMs: number,
 ): Promise<number> {
+  // A broker refuses data that is more than a day old, so a day takes two steps.
   const advance = (): Promise<void> => system.leapTo(endMs - DAY_MS / 2);
   if (event !== undefined) trial.say(event.name);
   await (event === undefined ? advance() : event.run(system, advance));
-  await system.leapTo(endMs - LAST_LEAP_MS);
   await system.leapTo(endMs);
   const filledMs = system.clock.nowMs();
   const sealed = { startMs: endMs - DAY_MS, endMs: endMs - SETTLED_MS };
