@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { ACCEPTED_BREAKS, findUnexpected } from './accepted-breaks.ts';
 import { readCommandFacts } from './command-facts.ts';
@@ -10,22 +9,10 @@ const READ_TIMEOUT_MS = 300_000;
 const releases = readReleases();
 let current: Record<'commands' | 'http' | 'metrics', string[]>;
 
-/**
- * Starting the CLI once per command takes a minute of CPU time, so only the full suite does that. `npm test`
- * reads the generated reference, which `npm run lint` compares with the CLI's sources.
- */
-function readDocumentedHelp(): Map<string, string> {
-  if (process.env['FULL_TESTS'] === 'true') return new Map();
-  const page = readFileSync(new URL('../../../docs/reference/cli.md', import.meta.url), 'utf8');
-  const sections = page.matchAll(/^## (ringwatch .+)\n\n```text\n([^]*?)^```$/gm);
-  return new Map(Array.from(sections, ([, command = '', help = '']) => [command, help]));
-}
-
 beforeAll(async () => {
   const commands = await readCommandFacts(
     CHECKOUT,
     releases.flatMap((release) => release.commands),
-    readDocumentedHelp(),
   );
   current = { commands, ...(await readServerFacts(CHECKOUT)) };
 }, READ_TIMEOUT_MS);

@@ -98,9 +98,7 @@ function seriesDeletionOf(
 ): NonNullable<PartitionTarget['deleteSeries']> {
   const { partition, partitions, clusterId, deleteSealed = (_, deleteWindows) => deleteWindows() } = scope;
   const invalidate = (windows: readonly number[]): Promise<void> =>
-    store
-      .summariesOf(partition, `${clusterId}/${partitions}`)
-      .changed(windows.map((timestamp) => ({ timestamp })));
+    store.summariesOf(partition, `${clusterId}/${partitions}`).changedAt(windows);
   return (tombstones, options) => {
     const step = { tombstones, options, invalidate };
     const deleteWindows = (): Promise<void> =>

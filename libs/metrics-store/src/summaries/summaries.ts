@@ -107,11 +107,16 @@ export class Summaries {
   }
 
   /** Invalidates the summaries of the windows and hours to which `reports` were written. */
-  async changed(reports: readonly Pick<Report, 'timestamp'>[]): Promise<void> {
+  changed(reports: readonly Report[]): Promise<void> {
+    return this.changedAt(reports.map(({ timestamp }) => timestamp));
+  }
+
+  /** Invalidates the summaries of the windows and hours that contain these times, in Unix seconds. */
+  async changedAt(timestamps: readonly number[]): Promise<void> {
     const startsOf = (seconds: number): number[] => {
       const starts = new Set<number>();
       let start = Number.NaN;
-      for (const { timestamp } of reports) {
+      for (const timestamp of timestamps) {
         if (timestamp >= start && timestamp < start + seconds) continue;
         start = Math.floor(timestamp / seconds) * seconds;
         starts.add(start);
