@@ -13,20 +13,15 @@ const FLAG_LINE = /^ {2}(-[\w-]+(?:, -[\w-]+)*)(?: (<[^>]+>|\[[^\]]+\]|[A-Z]+\b)
 /**
  * The facts of the apps, the launcher and the CLI. With `recorded`, only the recorded CLI commands are
  * run, which also finds those that the help no longer lists. Without it, all listed commands are run.
- * @param knownHelp help texts of CLI commands that need not run, by command.
  */
-export async function readCommandFacts(
-  checkout: string,
-  recorded?: readonly string[],
-  knownHelp: ReadonlyMap<string, string> = new Map(),
-): Promise<string[]> {
+export async function readCommandFacts(checkout: string, recorded?: readonly string[]): Promise<string[]> {
   const facts: string[] = [];
   for (const app of APPS) facts.push(...flagFacts(app, await readHelp(bundleOf(checkout, app))));
   facts.push(...flagFacts('npm start', await readHelp(join(checkout, 'tools/start.mjs'))));
   const cli = bundleOf(checkout, 'cli');
   const visit = async (words: readonly string[]): Promise<void> => {
     const command = ['ringwatch', ...words].join(' ');
-    const help = knownHelp.get(command) ?? (await readHelp(cli, words));
+    const help = await readHelp(cli, words);
     const found = commandFacts(command, help);
     facts.push(...found);
     if (found.length === 0) return;

@@ -44,7 +44,7 @@ describe.skipIf(urls === undefined)(`configuration on real servers ${missing}`, 
     afterEach(() => Promise.all([plugs.redis.close(), plugs.consul.close()]));
 
     const sources = () => {
-      const kv = new ConsulKv({ url: plugs.consul.url, timeoutMs: 500 });
+      const kv = new ConsulKv({ url: plugs.consul.url });
       const copy = new RedisCopy({ url: plugs.redis.url, prefix });
       return { kv, copy };
     };

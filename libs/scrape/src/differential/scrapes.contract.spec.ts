@@ -28,7 +28,9 @@ interface Difference {
 
 const CASES_PER_KIND = 60;
 /** Both programs scrape about 300 targets of this process, each on a new connection. */
-const SCRAPE_INTERVAL = '5s';
+const SCRAPE_INTERVAL = '10s';
+/** A comparison blocks the event loop that serves the targets. */
+const COMPARING = { ...WAIT, interval: 2_500 };
 const FILE_NAMES = ['k1', 'k22', 'n', '.k', 'é1', '😀', '!1', '{k,n}', '(k)', 'k-', 'a/k1', 'b/n'];
 const TERMS = ['*', '*', '?', '?', 'k', '1', '[0-9]', '[^k]', '[!k]', '[k\\-é]', '\\k', '{k,n}', '(k)'];
 
@@ -156,7 +158,7 @@ test.each(SEEDS)(
   { timeout: 120_000 },
   async (seed) => {
     const listDifferences = await startComparison(seed);
-    await expect.poll(listDifferences, WAIT).toEqual([]);
+    await expect.poll(listDifferences, COMPARING).toEqual([]);
   },
 );
 
@@ -172,5 +174,5 @@ test.for<PlantedBug>([
     'differential/parts.suite.ts',
   );
   const listDifferences = await startComparison(1, (configuration) => runOurs(configuration, {}, planted));
-  expect(await vi.waitFor(listDifferences, WAIT)).not.toEqual([]);
+  expect(await vi.waitFor(listDifferences, COMPARING)).not.toEqual([]);
 });
