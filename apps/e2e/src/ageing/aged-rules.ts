@@ -59,14 +59,11 @@ export class AgedRules {
     const isCurrent = ({ query, lastEvaluation }: ApiRule): boolean =>
       Date.parse(lastEvaluation) >= (query.includes('ringwatch_') ? reportedMs : filledMs);
     let rules: ApiRule[] = [];
-    await until(
-      'an evaluation of each rule',
-      async () => {
-        rules = await listRules(`${this.#system.gateway.http}/prometheus`);
-        return rules.some(({ name }) => name === ALERT) && rules.every(isCurrent);
-      },
-      { intervalMs: 1_000 },
-    );
+    const areCurrent = async (): Promise<boolean> => {
+      rules = await listRules(`${this.#system.gateway.http}/prometheus`);
+      return rules.some(({ name }) => name === ALERT) && rules.every(isCurrent);
+    };
+    await until('an evaluation of each rule', areCurrent, { intervalMs: 1_000 });
     for (const rule of rules) {
       if (rule.health !== 'ok') throw new Error(`the rule ${rule.name} fails: ${rule.lastError}`);
       if (rule.name === ALERT) checkOwnAlerts(rule, this.#system.feed.model);

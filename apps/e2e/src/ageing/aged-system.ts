@@ -1,4 +1,4 @@
-/** Three brokers with default settings, config-sync and a gateway, which share a clock and a live feed. */
+/** Three brokers, config-sync and a gateway, which share a clock and a live feed. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -8,6 +8,7 @@ import { within } from '../chaos/scenario.ts';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { clusterAt, leave, memberAt, settled } from '../cluster/cluster-state.ts';
 import { partitionsAt, type PartitionStatus } from '../cluster/partition-status.ts';
+import { scrape } from '../scrape.ts';
 import { appMain } from '../system.ts';
 import { until } from '../until.ts';
 import type { FleetFeed } from './fleet-feed.ts';
@@ -15,9 +16,11 @@ import type { LeapingClock } from './leaping-clock.ts';
 
 const BROKERS = 3;
 const FEED_EVERY_MS = 500;
-/** It passes the deadline of a flush, and is shorter than the retention of the log. */
-const FLUSH_LEAP_MS = 12 * 60_000;
-const FLUSHES = { intervalMs: 500, timeoutMs: 60_000 };
+/**
+ * The only setting that is not a default. The delay gives followers real time for their flush, and a leap of
+ * half a day would skip it.
+ */
+const TRIM_DELAY_MS = 13 * 3_600_000;
 const RECOVERED_WITHIN_MS = 300_000;
 
 export interface AgedSystemOptions {
@@ -52,7 +55,7 @@ export class AgedSystem {
     };
     const configSync = await startApp('config-sync', '--grpc-port=0');
     const consul = `--consul-url=${configSync.http}`;
-    const cluster = await BrokerCluster.start(BROKERS, folder, [consul]);
+    const cluster = await BrokerCluster.start(BROKERS, folder, [consul, `--trim-delay-ms=${TRIM_DELAY_MS}`]);
     const brokers = cluster.brokers.map(({ grpc }) => `--brokers=${grpc}`);
     const gateway = await startApp('visualization-gateway', consul, ...brokers);
     const system = new AgedSystem(options, cluster, [configSync, gateway]);
@@ -64,10 +67,26 @@ export class AgedSystem {
     return this.cluster.brokers;
   }
 
-  /** Advances all clocks, and waits until the fleet's data of the skipped time is in the stores. */
+  /** Advances all clocks, and waits until the fleet's data of the skipped time is acknowledged. */
   async leapTo(timeMs: number): Promise<void> {
-    await this.#leap(timeMs - FLUSH_LEAP_MS);
-    await this.#leap(timeMs);
+    const before = await this.#listReplicas();
+    await this.clock.leapTo(timeMs);
+    await until('the feed', () => this.feed.sent.endMs >= timeMs).catch((error: Error) => {
+      throw new Error(`${error.message}: ${String(this.#feedError)}`);
+    });
+    const isBehind = (replica: PartitionStatus): boolean =>
+      before.some((old) => old.partition === replica.partition && old.appliedIndex > replica.flushedIndex);
+    const haveFlushed = async (): Promise<boolean> => !(await this.#listReplicas()).some(isBehind);
+    await until('the flushes of the entries before the leap', haveFlushed, { intervalMs: FEED_EVERY_MS });
+  }
+
+  /** A query would compete with the flushes and seals of several days, and raise a true alert. */
+  async awaitSealing(): Promise<void> {
+    for (const { http } of this.brokers) {
+      const isSealed = async (): Promise<boolean> =>
+        (await scrape(http, 'ringwatch_sealing_backlog_seconds'))[0] === 0;
+      await until(`the sealing of ${http}`, isSealed, { intervalMs: FEED_EVERY_MS });
+    }
   }
 
   /** @param meanwhile runs while the brokers are down. */
@@ -92,6 +111,7 @@ export class AgedSystem {
     rmSync(this.cluster.folderOf(index), { recursive: true });
     await this.cluster.restart(index);
     await within(RECOVERED_WITHIN_MS, 'the removal of the member', leave(other, member));
+    await within(RECOVERED_WITHIN_MS, 'the placement', settled(other, BROKERS));
     await this.#recover();
   }
 
@@ -104,27 +124,7 @@ export class AgedSystem {
     return (await Promise.all(running.map(({ http }) => partitionsAt(http)))).flat();
   }
 
-  /** The next leap skips the trim delay, so this also waits for the flushes that the delay allows for. */
-  async #leap(timeMs: number): Promise<void> {
-    const before = await this.#listReplicas();
-    await this.clock.leapTo(timeMs);
-    await until('the feed', () => this.feed.sent.endMs >= timeMs).catch((error: Error) => {
-      throw new Error(`${error.message}: ${String(this.#feedError)}`);
-    });
-    const isBehind = (replica: PartitionStatus): boolean =>
-      before.some((old) => old.partition === replica.partition && old.appliedIndex > replica.flushedIndex);
-    let behind: PartitionStatus[] = [];
-    const haveFlushed = async (): Promise<boolean> => {
-      behind = (await this.#listReplicas()).filter(isBehind);
-      return behind.length === 0;
-    };
-    await until('the flushes', haveFlushed, FLUSHES).catch((error: Error) => {
-      throw new Error(`${error.message}: ${JSON.stringify(behind)}`);
-    });
-  }
-
   async #recover(): Promise<void> {
-    await within(RECOVERED_WITHIN_MS, 'the placement', settled(this.brokers[0] as ChildApp, BROKERS));
     await within(RECOVERED_WITHIN_MS, 'the readiness', Promise.all(this.brokers.map(ready)));
   }
 

@@ -12,6 +12,8 @@ import { DAY_MS, FleetModel, floorTo, HOUR_MS, MINUTE_MS } from './fleet-model.t
 import { LeapingClock } from './leaping-clock.ts';
 
 const DAYS = 30;
+/** A check waits for real timers, which takes longer than the days before it. */
+const STEP_DAYS = 2;
 /** The raw history has been expiring for five days by then. */
 const BASELINE_DAY = 20;
 const GROWTH_MAX = 0.15;
@@ -19,6 +21,8 @@ const RETENTION_MS = 15 * DAY_MS;
 const FLEET = { hosts: 5, gauges: 25 };
 /** A day of the trial ends at this time of day, so it spans a midnight, and ends within an hour. */
 const DAY_END_MS = 9 * HOUR_MS + 25 * MINUTE_MS;
+/** The last leap of a step passes the deadline of a flush. */
+const FLUSH_LEAP_MS = 12 * MINUTE_MS;
 /** History of this age has settled. */
 const SETTLED_MS = 3 * HOUR_MS;
 
@@ -62,15 +66,18 @@ export const ageing: Scenario = {
     trial.onEnd(() => system.stopFeeding());
     const rules = await AgedRules.create(system);
     const usages: BrokerUsage[][] = [];
+    const begunMs = performance.now();
     for (let day = 1; day <= days; day++) {
-      const begunMs = performance.now();
-      const compared = await liveDay(trial, system, rules, EVENTS[day], firstMs + day * DAY_MS);
+      const endMs = firstMs + day * DAY_MS;
+      await liveDay(trial, system, EVENTS[day], endMs);
+      if (day % STEP_DAYS !== 0 && day < days) continue;
+      const compared = await checkStep(trial, system, rules, endMs);
       const usage = await Promise.all(
         system.brokers.map((broker, i) => meter.measure(broker, system.cluster.folderOf(i))),
       );
       usages[day] = usage;
       const seconds = Math.round((performance.now() - begunMs) / 1_000);
-      trial.say(`day ${day}, ${seconds} s: ${compared} values are right; ${formatUsage(usage)}`);
+      trial.say(`day ${day}, after ${seconds} s: ${compared} values are right; ${formatUsage(usage)}`);
     }
     if (days > BASELINE_DAY) checkGrowth(trial, usages[BASELINE_DAY] ?? [], usages[days] ?? []);
   },
@@ -86,23 +93,27 @@ function useDefaults(trial: Trial, variables: Readonly<Record<string, string>>):
   });
 }
 
-/** @returns the number of compared values. */
 async function liveDay(
   trial: Trial,
   system: AgedSystem,
-  rules: AgedRules,
   event: Event | undefined,
   endMs: number,
-): Promise<number> {
-  // A broker refuses data that is more than a day old, so a day takes two steps.
+): Promise<void> {
+  // A broker refuses data that is more than a day old, so a day takes two leaps.
   const advance = (): Promise<void> => system.leapTo(endMs - DAY_MS / 2);
   if (event !== undefined) trial.say(event.name);
   await (event === undefined ? advance() : event.run(system, advance));
+  await system.leapTo(endMs - FLUSH_LEAP_MS);
+}
+
+/** Waits until the step has settled. @returns the number of compared values. */
+async function checkStep(trial: Trial, system: AgedSystem, rules: AgedRules, endMs: number): Promise<number> {
   await system.leapTo(endMs);
   const filledMs = system.clock.nowMs();
-  const sealed = { startMs: endMs - DAY_MS, endMs: endMs - SETTLED_MS };
+  const sealed = { startMs: endMs - STEP_DAYS * DAY_MS, endMs: endMs - SETTLED_MS };
   const onEach = <T>(use: (reader: BrokerReader) => Promise<T>): Promise<T[]> =>
     Promise.all(system.brokers.map((broker: ChildApp) => BrokerReader.with(broker, use)));
+  await system.awaitSealing();
   await onEach((reader) => waitForBlocks(reader, sealed));
   const [counts] = await Promise.all([
     onEach((reader) => checkHistory(trial, reader, system.feed.model, endMs)),
