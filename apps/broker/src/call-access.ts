@@ -26,14 +26,13 @@ function members(...roles: readonly Role[]): CallAccess {
 /** Only a service that is internal to the cluster is declared as a whole. */
 const OWN_METHODS: Readonly<Record<string, CallAccess>> = {
   'AlertService/*': members('broker', 'gateway'),
+  'DeletionService/*': members('gateway'),
   'IngestService/Push': SENDERS,
   'IngestService/PushSamples': SENDERS,
   'IngestService/Upload': SENDERS,
   'MonitorService/AggregateHosts': FLEET_READERS,
   'MonitorService/BatchQuery': FLEET_READERS,
-  'MonitorService/CleanTombstones': OPERATORS,
   'MonitorService/DeleteHost': OPERATORS,
-  'MonitorService/DeleteSeries': OPERATORS,
   'MonitorService/GetClientUses': OPERATORS,
   'MonitorService/GetCluster': FLEET_READERS,
   'MonitorService/GetHost': FLEET_READERS,

@@ -14,7 +14,12 @@ export const connectNest: Connect = (address, credentials) =>
 
 /** The pool of an `AlertClient` probes its brokers through `MonitorService`. */
 export const connectAlerts: Connect = (address, credentials) =>
-  connectServices(clientGrpc(address, credentials), [SERVICE, 'AlertService', 'TargetService']);
+  connectServices(clientGrpc(address, credentials), [
+    SERVICE,
+    'AlertService',
+    'DeletionService',
+    'TargetService',
+  ]);
 
 function connectServices(client: ClientGrpcProxy, names: readonly string[]): ReturnType<Connect> {
   const service = Object.assign({}, ...names.map((name) => client.getService(name))) as Record<

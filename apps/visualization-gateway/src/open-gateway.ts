@@ -131,7 +131,7 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
         rules: alerts.rules,
         status: new StatusApi({ brokers: alerts.client, settings, build: BUILD, queryDeadlineMs }),
       }),
-      admin: new AdminApi({ brokers, deadlineMs: queryDeadlineMs, cache, clock }),
+      admin: new AdminApi({ brokers: alerts.client, deadlineMs: queryDeadlineMs, cache, clock }),
       alerts,
       cache,
       ...connectConfigSync(service, reader, consul, certificates),

@@ -1,5 +1,12 @@
-/** A gateway's client for silences, receivers and targets, with the failover of queries. */
-import type { ChangeSilenceRequest, SilencesReply, TestReceiversReply } from '@ringwatch/contracts';
+/** A gateway's client for silences, receivers, targets and deletions, with the failover of queries. */
+import type {
+  ChangeSilenceRequest,
+  CleanTombstonesReply,
+  DeleteSeriesReply,
+  DeleteSeriesRequest,
+  SilencesReply,
+  TestReceiversReply,
+} from '@ringwatch/contracts';
 import type { ListTargetsReply } from '@ringwatch/contracts/internal/targets';
 import { unary, type Rpc } from './broker-link.ts';
 import { BrokerPool, type BrokerPoolOptions } from './broker-pool.ts';
@@ -12,7 +19,7 @@ const TEST_DEADLINE_MS = 30_000;
 export class AlertClient {
   readonly #pool: BrokerPool;
 
-  /** @param options its connections must also serve the methods of `AlertService` and `TargetService`. */
+  /** @param options its connections must also serve `AlertService`, `DeletionService` and `TargetService`. */
   constructor(options: BrokerPoolOptions) {
     this.#pool = new BrokerPool(options);
   }
@@ -42,6 +49,19 @@ export class AlertClient {
       signal: undefined,
       deadlineMs: DEADLINE_MS,
     });
+  }
+
+  /** The request's `id` makes the retries at other brokers idempotent. */
+  deleteSeries(
+    request: DeleteSeriesRequest,
+    limits: { readonly deadlineMs: number; readonly signal: AbortSignal },
+  ): Promise<DeleteSeriesReply> {
+    return this.#pool.callAny(alertRpc('deleteSeries', request), limits);
+  }
+
+  /** Makes the brokers remove deleted series from their stores now. Call it until no work remains. */
+  cleanTombstones(signal: AbortSignal): Promise<CleanTombstonesReply> {
+    return this.#pool.callAny(alertRpc('cleanTombstones', {}), { deadlineMs: DEADLINE_MS, signal });
   }
 
   close(): void {

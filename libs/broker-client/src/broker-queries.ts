@@ -3,13 +3,10 @@ import { ChannelCredentials } from '@grpc/grpc-js';
 import type {
   AggregateHostsReply,
   AggregateHostsRequest,
-  CleanTombstonesReply,
   ClientUse,
   Cluster,
   DeleteHostReply,
   DeleteHostRequest,
-  DeleteSeriesReply,
-  DeleteSeriesRequest,
   GetClientUsesReply,
   GetClusterRequest,
   GetHostRequest,
@@ -216,19 +213,6 @@ export class BrokerQueries {
   /** Deletes a host with its reports and history. @throws {Fault} `not_found`, and as {@link getMetrics}. */
   deleteHost(request: DeleteHostRequest, options?: QueryOptions): Promise<DeleteHostReply> {
     return this.#pool.callAny(unary('deleteHost', request), limitsOf(options, this.#deadlineMs));
-  }
-
-  /**
-   * Deletes the matching series in a range, or previews that. Give each deletion a unique `id`,
-   * which makes the retries at other brokers idempotent. @throws {Fault} as {@link getMetrics}.
-   */
-  deleteSeries(request: DeleteSeriesRequest, options?: QueryOptions): Promise<DeleteSeriesReply> {
-    return this.#pool.callAny(unary('deleteSeries', request), limitsOf(options, this.#deadlineMs));
-  }
-
-  /** Makes the brokers remove deleted series from their stores now. Call it until no work remains. */
-  cleanTombstones(options?: QueryOptions): Promise<CleanTombstonesReply> {
-    return this.#pool.callAny(unary('cleanTombstones', {}), limitsOf(options, this.#deadlineMs));
   }
 
   close(): void {

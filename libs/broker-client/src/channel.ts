@@ -5,7 +5,6 @@
  * memory on long streams, and this library does its own retrying.
  */
 import type { ClientOptions } from '@grpc/grpc-js';
-import type { MonitorServiceClient } from '@ringwatch/contracts';
 import { HashRing } from '@ringwatch/hash-ring';
 import { backoffMs, Fault, type Random } from '@ringwatch/kernel';
 
@@ -82,6 +81,3 @@ export function orderBrokers(brokers: readonly string[], key: string): readonly 
 
 /** Clients ask before each request, and building a ring costs more than sending one. */
 let lastOrder: { readonly input: string; readonly brokers: readonly string[] } | undefined;
-
-/** The client that a program may provide for streams. It need not have the methods of later releases. */
-export type StreamClient = Omit<MonitorServiceClient, 'deleteSeries' | 'cleanTombstones'>;

@@ -16,7 +16,7 @@ import { Fault, randomBelow, sleep, startWatchdog, type Clock, type Random } fro
 import { reportsOfResponse, type Report } from '@ringwatch/metrics';
 import type { BreakerState } from './breaker.ts';
 import { BROKER_SILENT, cancelledFault } from './broker-link.ts';
-import { brokersIn, CHANNEL_OPTIONS, retryDelayMs, type BrokerList, type StreamClient } from './channel.ts';
+import { brokersIn, CHANNEL_OPTIONS, retryDelayMs, type BrokerList } from './channel.ts';
 import { faultOfGrpc, isTransportError } from './grpc-fault.ts';
 
 /** The gaps and warnings of a stream so far. */
@@ -32,7 +32,9 @@ export type MetricsStreamEvent = Summary &
 export interface StreamLink {
   readonly brokers: BrokerList;
   readonly credentials: ChannelCredentials;
-  readonly createClient: ((address: string, credentials: ChannelCredentials) => StreamClient) | undefined;
+  readonly createClient:
+    | ((address: string, credentials: ChannelCredentials) => MonitorServiceClient)
+    | undefined;
   readonly states: () => Readonly<Record<string, BreakerState>>;
   readonly clock: Clock;
   readonly random: Random;

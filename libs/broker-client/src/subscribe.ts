@@ -35,7 +35,7 @@ import {
   type Report,
   type WireReports,
 } from '@ringwatch/metrics';
-import { brokersIn, CHANNEL_OPTIONS, retryDelayMs, type BrokerList, type StreamClient } from './channel.ts';
+import { brokersIn, CHANNEL_OPTIONS, retryDelayMs, type BrokerList } from './channel.ts';
 import { ConnectionLog } from './connection-log.ts';
 import { faultOfGrpc } from './grpc-fault.ts';
 
@@ -94,7 +94,7 @@ export interface SubscribeOptions {
   /** Channel credentials, such as those of `@ringwatch/tls/grpc`. Default: unencrypted. */
   readonly credentials?: ChannelCredentials | undefined;
   /** Creates the client for a broker, which the subscription closes. Default: a grpc-js client. */
-  readonly createClient?: (address: string, credentials: ChannelCredentials) => StreamClient;
+  readonly createClient?: (address: string, credentials: ChannelCredentials) => MonitorServiceClient;
   readonly signal: AbortSignal;
   /** The cursors of an earlier subscription. A partition without a cursor starts with a reset. */
   readonly cursors?: readonly Cursor[];
@@ -150,7 +150,7 @@ export async function* subscribe(options: SubscribeOptions): AsyncGenerator<Subs
 
 class Connection {
   readonly #broker: string;
-  readonly #client: StreamClient;
+  readonly #client: MonitorServiceClient;
   readonly #call: ClientReadableStream<SubscribeEvent>;
   readonly #silenceMaxMs: number;
   readonly #clock: Clock;

@@ -9,7 +9,12 @@ import {
   RoutingServiceService,
   SelfReportServiceService,
 } from './gen/ringwatch/v1/ingest.ts';
-import { AlertServiceService, MonitorServiceService, protobufPackage } from './gen/ringwatch/v1/monitor.ts';
+import {
+  AlertServiceService,
+  DeletionServiceService,
+  MonitorServiceService,
+  protobufPackage,
+} from './gen/ringwatch/v1/monitor.ts';
 import { PeerServiceService, RuleServiceService } from './gen/ringwatch/v1/peer.ts';
 import { SignOutServiceService } from './gen/ringwatch/v1/sign_out.ts';
 import { TargetServiceService } from './gen/ringwatch/v1/targets.ts';
@@ -30,6 +35,7 @@ export const packageDefinition: Record<string, Record<string, AnyMethod>> = {
   [`${PACKAGE}.SelfReportService`]: definitionOf(SelfReportServiceService),
   [`${PACKAGE}.MonitorService`]: definitionOf({ ...MonitorServiceService, query: QUERY_METHOD }),
   [`${PACKAGE}.AlertService`]: definitionOf(AlertServiceService),
+  [`${PACKAGE}.DeletionService`]: definitionOf(DeletionServiceService),
   [`${PACKAGE}.ConfigService`]: definitionOf(ConfigServiceService),
   [`${PACKAGE}.ConsumerService`]: definitionOf(ConsumerServiceService),
   [`${PACKAGE}.DashboardService`]: definitionOf(DashboardServiceService),

@@ -102,9 +102,10 @@ export interface ControlBodies {
   readonly trim: TrimLog;
   /** Sets the partition's time to the entry's time, even if that is earlier than the previous entry's. */
   readonly clock: Readonly<Record<string, never>>;
-  readonly 'delete-series': DeleteSeries;
+  /** Later kinds are optional, so that a program's object of this type still compiles. */
+  readonly 'delete-series'?: DeleteSeries;
   /** Makes the stores apply the series deletions of this many waiting hosts. */
-  readonly 'deletion-step': { readonly hosts: number };
+  readonly 'deletion-step'?: { readonly hosts: number };
 }
 export type ControlKind = keyof ControlBodies;
 
@@ -123,7 +124,7 @@ export type Entry =
       readonly [K in ControlKind]: {
         readonly kind: K;
         readonly timeMs: number;
-        readonly body: ControlBodies[K];
+        readonly body: NonNullable<ControlBodies[K]>;
       };
     }[ControlKind];
 

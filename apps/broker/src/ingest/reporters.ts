@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { ServerUnaryCall } from '@grpc/grpc-js';
-import { checkRight, HostScope, type Identity } from '@ringwatch/access';
+import { HostScope, type Identity } from '@ringwatch/access';
 import { unrestrictedReporter, type Reporter } from '@ringwatch/ingest';
 import { Fault } from '@ringwatch/kernel';
 import type { Clients } from '@ringwatch/service';
@@ -54,12 +54,6 @@ export class Reporters {
       throw new Fault('permission_denied', detail, { reason: 'host_not_permitted' });
     }
     for (const hostId of hostIds) scope.check(hostId);
-  }
-
-  /** A token that is limited to some hosts must use a gateway. @throws {Fault} `permission_denied`. */
-  checkReadsAll(call: Call): void {
-    const identity = this.#tokenIdentityOf(call);
-    if (identity !== undefined) checkRight(identity, 'read:*');
   }
 
   /** Returns the name to record for a change. A gateway passes its own client's name as `clientName`. */

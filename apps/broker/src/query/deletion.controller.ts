@@ -16,18 +16,17 @@ export class DeletionController {
     private readonly reporters: Reporters,
   ) {}
 
-  @GrpcMethod('MonitorService', 'DeleteSeries')
+  @GrpcMethod('DeletionService', 'DeleteSeries')
   deleteSeries(
     request: DeleteSeriesRequest,
     _metadata: Metadata,
     call: ServerUnaryCall<unknown, unknown>,
   ): Promise<DeleteSeriesReply> {
-    this.reporters.checkReadsAll(call);
     const by = this.reporters.askerOf(call, request.by);
     return this.series.delete({ ...request, by }, cancellationOf(call));
   }
 
-  @GrpcMethod('MonitorService', 'CleanTombstones')
+  @GrpcMethod('DeletionService', 'CleanTombstones')
   cleanTombstones(): Promise<CleanTombstonesReply> {
     return this.series.clean();
   }

@@ -137,7 +137,7 @@ export function scaleOf(axis = 0): string {
   return axis === 0 ? 'y' : `y${axis}`;
 }
 
-/** Returns true for a series that is drawn as an area from zero or from the layer below it, without a line. */
+/** Whether a series is drawn as an area from zero or from the layer below it, without a line. */
 export function isSolid({ kind }: ChartShape, series: SeriesShape): boolean {
   return stackOf(kind, series) !== undefined || series.draw === 'bars';
 }

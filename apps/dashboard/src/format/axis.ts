@@ -37,7 +37,7 @@ export function axisEnds(min: number | null, max: number | null, unit: Unit, ful
   return withMinimumSpan({ low, high: most > 0 ? finite(most * HEADROOM) : 0 });
 }
 
-/** Returns an axis that fits closely around the points, so that a small change of a large value is visible. */
+/** Returns an axis that fits the points closely, so that a small change of a large value is visible. */
 export function fittedEnds(min: number | null, max: number | null, unit: Unit): Ends {
   const fromZero = axisEnds(min, max, unit);
   if (min === null || max === null || (unit === 'instant' && isInstant(min))) return fromZero;

@@ -1,7 +1,7 @@
 /** The administrative routes of the Prometheus API, which delete series. */
 import { randomUUID } from 'node:crypto';
 import type { HostScope } from '@ringwatch/access';
-import type { BrokerQueries } from '@ringwatch/broker-client';
+import type { AlertClient } from '@ringwatch/broker-client/internal';
 import type { CleanTombstonesReply, DeleteSeriesReply } from '@ringwatch/contracts';
 import { Fault, sleep, toFault, type Clock } from '@ringwatch/kernel';
 import { z } from 'zod';
@@ -19,7 +19,7 @@ export interface DeletionRequest {
 }
 
 export interface AdminApiOptions {
-  readonly brokers: Pick<BrokerQueries, 'deleteSeries' | 'cleanTombstones'>;
+  readonly brokers: Pick<AlertClient, 'deleteSeries' | 'cleanTombstones'>;
   readonly deadlineMs: number;
   readonly cache: QueryCache;
   readonly clock: Clock;
@@ -78,7 +78,7 @@ export class AdminApi {
     const { brokers, clock, deadlineMs } = this.options;
     const untilMs = clock.monotonicMs() + deadlineMs;
     for (;;) {
-      const pending = await brokers.cleanTombstones({ signal }).catch(throwPublicFault);
+      const pending = await brokers.cleanTombstones(signal).catch(throwPublicFault);
       if (pending.partitions + pending.blocks === 0) return;
       if (clock.monotonicMs() >= untilMs) throw stillCleaning(pending, deadlineMs);
       await sleep(clock, CLEAN_POLL_MS, signal);

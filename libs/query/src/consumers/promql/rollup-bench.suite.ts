@@ -173,8 +173,7 @@ export class RollupBench extends TypedBench {
       },
       forget: this.#tracked((hostIds) => store.forget(hostIds)),
       deleteSeries: this.#gated((tombstones, { retentionMs }) => {
-        const invalidate = (windows: readonly number[]) =>
-          summaries.changed(windows.map((timestamp) => ({ timestamp })));
+        const invalidate = (windows: readonly number[]) => summaries.changedAt(windows);
         const step = { tombstones, options: { retentionMs }, invalidate };
         return store instanceof EmbeddedStore
           ? deleteEmbeddedSeries(tablesOf(store), partition, step)

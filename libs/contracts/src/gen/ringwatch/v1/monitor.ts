@@ -8407,31 +8407,6 @@ export const MonitorServiceService = {
     responseSerialize: (value: DeleteHostReply): Buffer => Buffer.from(DeleteHostReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): DeleteHostReply => DeleteHostReply.decode(value),
   },
-  /**
-   * Deletes the samples of the matching series in a range, or previews that. It needs cluster version 9. After
-   * an error, some partitions may have deleted the series; repeat the call.
-   */
-  deleteSeries: {
-    path: "/ringwatch.v1.MonitorService/DeleteSeries" as const,
-    requestStream: false as const,
-    responseStream: false as const,
-    requestSerialize: (value: DeleteSeriesRequest): Buffer => Buffer.from(DeleteSeriesRequest.encode(value).finish()),
-    requestDeserialize: (value: Buffer): DeleteSeriesRequest => DeleteSeriesRequest.decode(value),
-    responseSerialize: (value: DeleteSeriesReply): Buffer => Buffer.from(DeleteSeriesReply.encode(value).finish()),
-    responseDeserialize: (value: Buffer): DeleteSeriesReply => DeleteSeriesReply.decode(value),
-  },
-  /** Makes all brokers remove deleted series from their stores now, and returns the work that remains. */
-  cleanTombstones: {
-    path: "/ringwatch.v1.MonitorService/CleanTombstones" as const,
-    requestStream: false as const,
-    responseStream: false as const,
-    requestSerialize: (value: CleanTombstonesRequest): Buffer =>
-      Buffer.from(CleanTombstonesRequest.encode(value).finish()),
-    requestDeserialize: (value: Buffer): CleanTombstonesRequest => CleanTombstonesRequest.decode(value),
-    responseSerialize: (value: CleanTombstonesReply): Buffer =>
-      Buffer.from(CleanTombstonesReply.encode(value).finish()),
-    responseDeserialize: (value: Buffer): CleanTombstonesReply => CleanTombstonesReply.decode(value),
-  },
   /** Returns the brokers and the voters of each partition, as known to the responding broker. */
   getCluster: {
     path: "/ringwatch.v1.MonitorService/GetCluster" as const,
@@ -8527,13 +8502,6 @@ export interface MonitorServiceServer extends UntypedServiceImplementation {
   getLatest: handleUnaryCall<GetLatestRequest, GetLatestReply>;
   /** Deletes a host with its recent reports and its history. Its next report recreates it. */
   deleteHost: handleUnaryCall<DeleteHostRequest, DeleteHostReply>;
-  /**
-   * Deletes the samples of the matching series in a range, or previews that. It needs cluster version 9. After
-   * an error, some partitions may have deleted the series; repeat the call.
-   */
-  deleteSeries: handleUnaryCall<DeleteSeriesRequest, DeleteSeriesReply>;
-  /** Makes all brokers remove deleted series from their stores now, and returns the work that remains. */
-  cleanTombstones: handleUnaryCall<CleanTombstonesRequest, CleanTombstonesReply>;
   /** Returns the brokers and the voters of each partition, as known to the responding broker. */
   getCluster: handleUnaryCall<GetClusterRequest, Cluster>;
   /** Returns each limited client's usage of its limits on the responding broker. */
@@ -8668,41 +8636,6 @@ export interface MonitorServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: DeleteHostReply) => void,
   ): ClientUnaryCall;
-  /**
-   * Deletes the samples of the matching series in a range, or previews that. It needs cluster version 9. After
-   * an error, some partitions may have deleted the series; repeat the call.
-   */
-  deleteSeries(
-    request: DeleteSeriesRequest,
-    callback: (error: ServiceError | null, response: DeleteSeriesReply) => void,
-  ): ClientUnaryCall;
-  deleteSeries(
-    request: DeleteSeriesRequest,
-    metadata: Metadata,
-    callback: (error: ServiceError | null, response: DeleteSeriesReply) => void,
-  ): ClientUnaryCall;
-  deleteSeries(
-    request: DeleteSeriesRequest,
-    metadata: Metadata,
-    options: Partial<CallOptions>,
-    callback: (error: ServiceError | null, response: DeleteSeriesReply) => void,
-  ): ClientUnaryCall;
-  /** Makes all brokers remove deleted series from their stores now, and returns the work that remains. */
-  cleanTombstones(
-    request: CleanTombstonesRequest,
-    callback: (error: ServiceError | null, response: CleanTombstonesReply) => void,
-  ): ClientUnaryCall;
-  cleanTombstones(
-    request: CleanTombstonesRequest,
-    metadata: Metadata,
-    callback: (error: ServiceError | null, response: CleanTombstonesReply) => void,
-  ): ClientUnaryCall;
-  cleanTombstones(
-    request: CleanTombstonesRequest,
-    metadata: Metadata,
-    options: Partial<CallOptions>,
-    callback: (error: ServiceError | null, response: CleanTombstonesReply) => void,
-  ): ClientUnaryCall;
   /** Returns the brokers and the voters of each partition, as known to the responding broker. */
   getCluster(
     request: GetClusterRequest,
@@ -8793,6 +8726,93 @@ export const MonitorServiceClient = makeGenericClientConstructor(
 ) as unknown as {
   new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): MonitorServiceClient;
   service: typeof MonitorServiceService;
+  serviceName: string;
+};
+
+/** For gateways, which authorize their clients. */
+export type DeletionServiceService = typeof DeletionServiceService;
+export const DeletionServiceService = {
+  /**
+   * Deletes the samples of the matching series in a range, or previews that. It needs cluster version 9. After
+   * an error, some partitions may have deleted the series; repeat the call.
+   */
+  deleteSeries: {
+    path: "/ringwatch.v1.DeletionService/DeleteSeries" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: DeleteSeriesRequest): Buffer => Buffer.from(DeleteSeriesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): DeleteSeriesRequest => DeleteSeriesRequest.decode(value),
+    responseSerialize: (value: DeleteSeriesReply): Buffer => Buffer.from(DeleteSeriesReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): DeleteSeriesReply => DeleteSeriesReply.decode(value),
+  },
+  /** Makes all brokers remove deleted series from their stores now, and returns the work that remains. */
+  cleanTombstones: {
+    path: "/ringwatch.v1.DeletionService/CleanTombstones" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: CleanTombstonesRequest): Buffer =>
+      Buffer.from(CleanTombstonesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): CleanTombstonesRequest => CleanTombstonesRequest.decode(value),
+    responseSerialize: (value: CleanTombstonesReply): Buffer =>
+      Buffer.from(CleanTombstonesReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): CleanTombstonesReply => CleanTombstonesReply.decode(value),
+  },
+} as const;
+
+export interface DeletionServiceServer extends UntypedServiceImplementation {
+  /**
+   * Deletes the samples of the matching series in a range, or previews that. It needs cluster version 9. After
+   * an error, some partitions may have deleted the series; repeat the call.
+   */
+  deleteSeries: handleUnaryCall<DeleteSeriesRequest, DeleteSeriesReply>;
+  /** Makes all brokers remove deleted series from their stores now, and returns the work that remains. */
+  cleanTombstones: handleUnaryCall<CleanTombstonesRequest, CleanTombstonesReply>;
+}
+
+export interface DeletionServiceClient extends Client {
+  /**
+   * Deletes the samples of the matching series in a range, or previews that. It needs cluster version 9. After
+   * an error, some partitions may have deleted the series; repeat the call.
+   */
+  deleteSeries(
+    request: DeleteSeriesRequest,
+    callback: (error: ServiceError | null, response: DeleteSeriesReply) => void,
+  ): ClientUnaryCall;
+  deleteSeries(
+    request: DeleteSeriesRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: DeleteSeriesReply) => void,
+  ): ClientUnaryCall;
+  deleteSeries(
+    request: DeleteSeriesRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: DeleteSeriesReply) => void,
+  ): ClientUnaryCall;
+  /** Makes all brokers remove deleted series from their stores now, and returns the work that remains. */
+  cleanTombstones(
+    request: CleanTombstonesRequest,
+    callback: (error: ServiceError | null, response: CleanTombstonesReply) => void,
+  ): ClientUnaryCall;
+  cleanTombstones(
+    request: CleanTombstonesRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: CleanTombstonesReply) => void,
+  ): ClientUnaryCall;
+  cleanTombstones(
+    request: CleanTombstonesRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: CleanTombstonesReply) => void,
+  ): ClientUnaryCall;
+}
+
+export const DeletionServiceClient = makeGenericClientConstructor(
+  DeletionServiceService,
+  "ringwatch.v1.DeletionService",
+) as unknown as {
+  new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): DeletionServiceClient;
+  service: typeof DeletionServiceService;
   serviceName: string;
 };
 
