@@ -21,6 +21,10 @@ const FEED_EVERY_MS = 500;
  * half a day would skip it.
  */
 const TRIM_DELAY_MS = 13 * 3_600_000;
+/** The shortest leap passes the deadline of a flush. */
+export const FLUSH_LEAP_MS = 12 * 60_000;
+const FLUSH_LEAPS_MAX = 6;
+const FLUSHES = { intervalMs: 500, timeoutMs: 20_000 };
 const RECOVERED_WITHIN_MS = 300_000;
 
 export interface AgedSystemOptions {
@@ -70,14 +74,19 @@ export class AgedSystem {
   /** Advances all clocks, and waits until the fleet's data of the skipped time is acknowledged. */
   async leapTo(timeMs: number): Promise<void> {
     const before = await this.#listReplicas();
-    await this.clock.leapTo(timeMs);
-    await until('the feed', () => this.feed.sent.endMs >= timeMs).catch((error: Error) => {
-      throw new Error(`${error.message}: ${String(this.#feedError)}`);
-    });
     const isBehind = (replica: PartitionStatus): boolean =>
       before.some((old) => old.partition === replica.partition && old.appliedIndex > replica.flushedIndex);
     const haveFlushed = async (): Promise<boolean> => !(await this.#listReplicas()).some(isBehind);
-    await until('the flushes of the entries before the leap', haveFlushed, { intervalMs: FEED_EVERY_MS });
+    await this.#leapAndFill(timeMs);
+    // A flusher that is busy during a leap sets its next deadline afterwards, and needs another leap.
+    for (let leaps = 1; ; leaps++) {
+      try {
+        return await until('the flushes of the entries before a leap', haveFlushed, FLUSHES);
+      } catch (error) {
+        if (leaps === FLUSH_LEAPS_MAX) throw error;
+      }
+      await this.#leapAndFill(0);
+    }
   }
 
   /** A query would compete with the flushes and seals of several days, and raise a true alert. */
@@ -117,6 +126,14 @@ export class AgedSystem {
 
   stopFeeding(): void {
     this.#isStopped = true;
+  }
+
+  async #leapAndFill(wantedMs: number): Promise<void> {
+    const timeMs = Math.max(wantedMs, this.clock.nowMs() + FLUSH_LEAP_MS);
+    await this.clock.leapTo(timeMs);
+    await until('the feed', () => this.feed.sent.endMs >= timeMs).catch((error: Error) => {
+      throw new Error(`${error.message}: ${String(this.#feedError)}`);
+    });
   }
 
   async #listReplicas(): Promise<PartitionStatus[]> {

@@ -3,7 +3,7 @@ import type { ChildApp } from '@ringwatch/testing';
 import { MIB, type Scenario } from '../chaos/scenario.ts';
 import type { Trial } from '../chaos/trial.ts';
 import { AgedRules } from './aged-rules.ts';
-import { AgedSystem } from './aged-system.ts';
+import { AgedSystem, FLUSH_LEAP_MS } from './aged-system.ts';
 import { BrokerReader } from './broker-reader.ts';
 import { UsageMeter, type BrokerUsage } from './broker-usage.ts';
 import { checkHours, checkPods, checkReports, checkSamples, sum, waitForBlocks } from './fleet-checks.ts';
@@ -21,8 +21,6 @@ const RETENTION_MS = 15 * DAY_MS;
 const FLEET = { hosts: 5, gauges: 25 };
 /** A day of the trial ends at this time of day, so it spans a midnight, and ends within an hour. */
 const DAY_END_MS = 9 * HOUR_MS + 25 * MINUTE_MS;
-/** The last leap of a step passes the deadline of a flush. */
-const FLUSH_LEAP_MS = 12 * MINUTE_MS;
 /** History of this age has settled. */
 const SETTLED_MS = 3 * HOUR_MS;
 
@@ -79,7 +77,9 @@ export const ageing: Scenario = {
       const seconds = Math.round((performance.now() - begunMs) / 1_000);
       trial.say(`day ${day}, after ${seconds} s: ${compared} values are right; ${formatUsage(usage)}`);
     }
-    if (days > BASELINE_DAY) checkGrowth(trial, usages[BASELINE_DAY] ?? [], usages[days] ?? []);
+    if (days <= BASELINE_DAY) return;
+    checkGrowth(trial, usages[BASELINE_DAY] ?? [], usages[days] ?? []);
+    checkStores(usages.slice(0, BASELINE_DAY + 1).flat(), usages[days] ?? []);
   },
 };
 
@@ -154,7 +154,7 @@ function formatUsage(usages: readonly BrokerUsage[]): string {
   const inMib = (field: keyof BrokerUsage): string =>
     `${usages.map((usage) => (usage[field] / MIB).toFixed(1)).join('/')} MiB`;
   const files = usages.map(({ openFiles }) => openFiles).join('/');
-  const disk = `raw ${inMib('rawBytes')}, hourly ${inMib('hourlyBytes')}`;
+  const disk = `raw ${inMib('rawBytes')}, database ${inMib('databaseBytes')}, hourly ${inMib('hourlyBytes')}`;
   return `${disk}, heap ${inMib('heapBytes')}, ${files} open files`;
 }
 
@@ -168,4 +168,12 @@ function checkGrowth(trial: Trial, before: readonly BrokerUsage[], after: readon
   }
   if (excessive.length > 0)
     throw new Error(`${excessive.join(' and ')} grew by ${100 * GROWTH_MAX} % or more`);
+}
+
+/** A database file grows and is compacted in turns, so the largest earlier store is the reference. */
+function checkStores(earlier: readonly BrokerUsage[], last: readonly BrokerUsage[]): void {
+  const largestOf = (usages: readonly BrokerUsage[]): number =>
+    Math.max(...usages.map(({ rawBytes, databaseBytes }) => rawBytes + databaseBytes));
+  if (largestOf(last) >= (1 + GROWTH_MAX) * largestOf(earlier))
+    throw new Error(`a store has grown from ${largestOf(earlier)} to ${largestOf(last)} bytes`);
 }

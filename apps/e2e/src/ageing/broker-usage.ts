@@ -1,21 +1,21 @@
 /** Measures the resources of the brokers that start with {@link UsageMeter.env}. */
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { ChildApp } from '@ringwatch/testing';
 import { until } from '../until.ts';
 import { measureStore } from './store-usage.ts';
 
-/** The main thread, the Raft thread and the query thread. Others exist only while they have work. */
-const THREADS_MIN = 3;
-/** The time in which any further thread answers. */
-const LINGER_MS = 1_500;
+/** The main thread, the Raft thread and the query thread. */
+const PERMANENT_THREADS = 3;
 
 export interface BrokerUsage {
+  /** The raw blocks, and the database that holds the unsealed windows and the summaries. */
   readonly rawBytes: number;
+  readonly databaseBytes: number;
   readonly hourlyBytes: number;
+  /** Files and sockets, without the descriptors that come and go with a thread. */
   readonly openFiles: number;
-  /** The heaps and buffers of all threads, after a garbage collection. */
+  /** The heaps and buffers of the permanent threads, after a garbage collection. */
   readonly heapBytes: number;
 }
 
@@ -32,12 +32,28 @@ export class UsageMeter {
   async measure({ pid }: ChildApp, dataDir: string): Promise<BrokerUsage> {
     const folder = join(this.#folder, String(pid));
     mkdirSync(folder, { recursive: true });
-    await until(`the heaps of process ${pid}`, () => readdirSync(folder).length >= THREADS_MIN);
-    await delay(LINGER_MS);
-    const heaps = readdirSync(folder).map((thread) => Number(readFileSync(join(folder, thread), 'utf8')));
+    await until(`the heaps of process ${pid}`, () => readHeaps(folder).length === PERMANENT_THREADS);
+    const heapBytes = readHeaps(folder).reduce((sum, bytes) => sum + bytes, 0);
     rmSync(folder, { recursive: true, maxRetries: 3 });
-    const { rawBytes, hourlyBytes } = measureStore(dataDir);
-    const openFiles = readdirSync(`/proc/${pid}/fd`).length;
-    return { rawBytes, hourlyBytes, openFiles, heapBytes: heaps.reduce((sum, bytes) => sum + bytes, 0) };
+    const { rawBytes, rawBlockBytes, hourlyBytes } = measureStore(dataDir);
+    const databaseBytes = rawBytes - rawBlockBytes;
+    return { rawBytes: rawBlockBytes, databaseBytes, hourlyBytes, openFiles: countOpenFiles(pid), heapBytes };
   }
+}
+
+/** A file is empty until its thread has written it. */
+function readHeaps(folder: string): number[] {
+  const sizes = readdirSync(folder).map((thread) => Number(readFileSync(join(folder, thread), 'utf8')));
+  return sizes.filter((bytes) => bytes > 0);
+}
+
+function countOpenFiles(pid: number): number {
+  const isFileOrSocket = (fd: string): boolean => {
+    try {
+      return !/^(anon_inode|pipe):/.test(readlinkSync(`/proc/${pid}/fd/${fd}`));
+    } catch {
+      return false; // It was closed meanwhile.
+    }
+  };
+  return readdirSync(`/proc/${pid}/fd`).filter(isFileOrSocket).length;
 }

@@ -1,6 +1,6 @@
 /**
  * Preloaded into every thread of the ageing trial. When the folder `HEAP_PROBE_FOLDER/PID` exists, each
- * thread collects its garbage, and writes the size of its heap and buffers to a file in that folder.
+ * permanent thread collects its garbage, and writes the size of its heap and buffers to a file in that folder.
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -28,4 +28,5 @@ function probe(): void {
   }
 }
 
-setInterval(probe, POLL_MS).unref();
+// The threads for packing and sealing exist only while they have work.
+if (!/(pack|block)-worker/.test(process.argv[1] ?? '')) setInterval(probe, POLL_MS).unref();
