@@ -53,8 +53,11 @@ function writeReports(broker: ChildApp, token: string, hostIds: readonly string[
   return post(broker, 'reports', token, JSON.stringify(reports));
 }
 
-const createNames = (count: number, bytes = 10, prefix = '') =>
-  Array.from({ length: count }, () => prefix + randomBytes(bytes).toString('hex'));
+function createNames(count: number, bytes = 10, prefix = '') {
+  const random = randomBytes(count * bytes);
+  return Array.from({ length: count }, (_, i) => prefix + random.toString('hex', i * bytes, (i + 1) * bytes));
+}
+
 const ofHost = (instance: string, users: readonly string[]) => users.map((user) => ({ instance, user }));
 const SHARED_USERS = createNames(2_000);
 
@@ -141,9 +144,17 @@ test.for(FLOODS)(
       `--webhook-url=${webhook.url}`,
     ];
     let broker = await ChildApp.start({ main: appMain('broker'), args });
+    const writeExisting = async () => {
+      expect((await writeSeries(broker, FLOODER, ofHost('web-old', ['first']))).isOk).toBe(true);
+      expect((await writeReports(broker, FLOODER, ['web-old'], ['second'])).isOk).toBe(true);
+    };
     const offer = async (requests: number) => {
       const sendShare = async (first: number) => {
-        for (let i = first; i < requests; i += 4) await flood.send(broker, i);
+        for (let i = first; i < requests; i += 4) {
+          await flood.send(broker, i);
+          // A series that is silent for longer than the retained log counts as new.
+          if (i % 100 === 0) await writeExisting();
+        }
       };
       await Promise.all([0, 1, 2, 3].map(sendShare));
       let response = await flood.send(broker, 0);
@@ -151,10 +162,6 @@ test.for(FLOODS)(
       for (let i = 0; flood.endsAtQuota && response.isOk && i < QUOTA_REQUESTS_MAX; i++)
         response = await flood.send(broker, 0);
       return response;
-    };
-    const writeExisting = async () => {
-      expect((await writeSeries(broker, FLOODER, ofHost('web-old', ['first']))).isOk).toBe(true);
-      expect((await writeReports(broker, FLOODER, ['web-old'], ['second'])).isOk).toBe(true);
     };
     const checkMemory = async (phase: string) => {
       await annotate(`peak memory ${phase}: ${Math.round(peakBytesOf(broker) / 1e6)} MB`);
