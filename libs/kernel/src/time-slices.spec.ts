@@ -4,9 +4,10 @@ import { settle } from './fake.ts';
 import { TimeSlices } from './time-slices.ts';
 
 test.each([
-  { isUrgent: false, pausesMs: [6, 6] },
-  { isUrgent: true, pausesMs: [0, 0] },
-])('work whose urgency is $isUrgent pauses for $pausesMs ms', async ({ isUrgent, pausesMs }) => {
+  { isUrgent: false, stepsMs: [2, 2, 2, 2, 2, 2, 2], pausesMs: [6, 6] },
+  { isUrgent: true, stepsMs: [2, 2, 2, 2, 2, 2, 2], pausesMs: [0, 0] },
+  { isUrgent: false, stepsMs: [3_600_000], pausesMs: [1_000] },
+])('work whose urgency is $isUrgent pauses for $pausesMs ms', async ({ isUrgent, stepsMs, pausesMs }) => {
   const paused: number[] = [];
   let timeMs = 0;
   const clock: Clock = {
@@ -20,8 +21,8 @@ test.each([
     },
   };
   const slices = new TimeSlices(clock, () => isUrgent);
-  for (let step = 0; step < 7; step++) {
-    timeMs += 2;
+  for (const stepMs of stepsMs) {
+    timeMs += stepMs;
     await slices.pause();
   }
   await settle();

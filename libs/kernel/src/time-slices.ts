@@ -2,6 +2,8 @@ import { sleep, type Clock } from './clock.ts';
 
 /** How long a task may hold the event loop before it pauses. */
 const SLICE_MS = 5;
+/** A longer slice was spent waiting, for example in a frozen process, and earns no longer pause. */
+const PAUSE_MS_MAX = 1_000;
 
 /**
  * Cooperative time slicing for long tasks on the event loop. The task pauses between steps and leaves half of
@@ -33,7 +35,7 @@ export class TimeSlices {
     const tookMs = pausedMs - this.#begunMs;
     if (tookMs < this.#sliceMs) return;
     const isUrgent = this.#isUrgent();
-    await sleep(this.#clock, isUrgent ? 0 : tookMs);
+    await sleep(this.#clock, isUrgent ? 0 : Math.min(tookMs, PAUSE_MS_MAX));
     this.#begunMs = this.#clock.monotonicMs();
     const earnedMs = isUrgent ? Math.min(this.#urgentMsMax, this.#begunMs - pausedMs) : 0;
     this.#sliceMs = Math.max(SLICE_MS, earnedMs);

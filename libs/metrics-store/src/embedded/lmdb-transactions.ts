@@ -14,6 +14,8 @@ import { isDiskError, isLost, reasonOf } from './lmdb-failure.ts';
  * the minimum cost a broker a tenth of its ingest throughput.
  */
 const URGENT_SLICE_MS = { min: 20, max: 80 };
+/** A transaction that spans a freeze of the process must not delay all others for as long again. */
+const PAUSE_MS_MAX = 1_000;
 /** The time slice of other transactions. It is short because a new request may wait for several of them. */
 const SLICE_MS = 5;
 /** A transaction that takes longer is considered hung. A pause of the whole process does not count. */
@@ -82,7 +84,7 @@ export class LmdbTransactions {
     return new Promise((resolve, reject) => {
       void this.#turns.run(lane, 1, async () => {
         await this.#run(runSlice).then(resolve, reject);
-        if (tookMs > 0 && !isUrgent()) await sleep(clock, tookMs);
+        if (tookMs > 0 && !isUrgent()) await sleep(clock, Math.min(tookMs, PAUSE_MS_MAX));
       });
     });
   }
