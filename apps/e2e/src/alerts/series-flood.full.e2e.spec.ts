@@ -148,20 +148,27 @@ test.for(FLOODS)(
       expect((await writeSeries(broker, FLOODER, ofHost('web-old', ['first']))).isOk).toBe(true);
       expect((await writeReports(broker, FLOODER, ['web-old'], ['second'])).isOk).toBe(true);
     };
+    /** Returns the last refusal. Old series leave the budget, so a slow flood may end without one. */
     const offer = async (requests: number) => {
+      let lastRefusal = '';
+      const send = async (request: number) => {
+        const response = await flood.send(broker, request);
+        if (!response.isOk) lastRefusal = response.text;
+        return response.isOk;
+      };
       const sendShare = async (first: number) => {
         for (let i = first; i < requests; i += 4) {
-          await flood.send(broker, i);
+          await send(i);
           // A series that is silent for longer than the retained log counts as new.
           if (i % 100 === 0) await writeExisting();
         }
       };
       await Promise.all([0, 1, 2, 3].map(sendShare));
-      let response = await flood.send(broker, 0);
+      let isAccepted = await send(0);
       // The quota may just have been renewed by a new hour.
-      for (let i = 0; flood.endsAtQuota && response.isOk && i < QUOTA_REQUESTS_MAX; i++)
-        response = await flood.send(broker, 0);
-      return response;
+      for (let i = 0; flood.endsAtQuota && isAccepted && i < QUOTA_REQUESTS_MAX; i++)
+        isAccepted = await send(0);
+      return lastRefusal;
     };
     const checkMemory = async (phase: string) => {
       await annotate(`peak memory ${phase}: ${Math.round(peakBytesOf(broker) / 1e6)} MB`);
@@ -170,7 +177,7 @@ test.for(FLOODS)(
 
     await writeExisting();
     const refusal = flood.endsAtQuota ? /too many new hosts/ : /budget of \d+ MiB, and sender web /;
-    expect((await offer(flood.requests)).text).toMatch(refusal);
+    expect(await offer(flood.requests)).toMatch(refusal);
     await writeExisting();
     expect((await writeSeries(broker, ADMIN, ofHost('db-1', createNames(2_000)))).isOk).toBe(true);
     const alert = flood.endsAtQuota
@@ -181,7 +188,7 @@ test.for(FLOODS)(
 
     await broker.kill();
     broker = await ChildApp.start({ main: appMain('broker'), args });
-    expect((await offer(flood.requests / 5)).isOk).toBe(false);
+    expect(await offer(flood.requests / 5)).not.toBe('');
     expect((await writeSeries(broker, ADMIN, ofHost('db-2', createNames(2_000)))).isOk).toBe(true);
     expect((await writeReports(broker, ADMIN, ['db-3'], ['new'])).isOk).toBe(true);
     await expect.poll(webhook.read, WAIT).toContain('Host db-3 is offline');
