@@ -102,12 +102,15 @@ export interface ControlBodies {
   readonly trim: TrimLog;
   /** Sets the partition's time to the entry's time, even if that is earlier than the previous entry's. */
   readonly clock: Readonly<Record<string, never>>;
-  /** Later kinds are optional, so that a program's object of this type still compiles. */
-  readonly 'delete-series'?: DeleteSeries;
-  /** Makes the stores apply the series deletions of this many waiting hosts. */
-  readonly 'deletion-step'?: { readonly hosts: number };
 }
 export type ControlKind = keyof ControlBodies;
+
+/** Adds the kinds of cluster version 9. New members of `ControlBodies` would break its implementations. */
+export interface EntryBodies extends ControlBodies {
+  readonly 'delete-series': DeleteSeries;
+  /** Makes the stores apply the series deletions of this many waiting hosts. */
+  readonly 'deletion-step': { readonly hosts: number };
+}
 
 export type Entry =
   | { readonly kind: 'reports'; readonly timeMs: number; readonly block: Block }
@@ -121,12 +124,12 @@ export type Entry =
       readonly block: Block;
     }
   | {
-      readonly [K in ControlKind]: {
+      readonly [K in keyof EntryBodies]: {
         readonly kind: K;
         readonly timeMs: number;
-        readonly body: NonNullable<ControlBodies[K]>;
+        readonly body: EntryBodies[K];
       };
-    }[ControlKind];
+    }[keyof EntryBodies];
 
 const VERSION = 2;
 const KINDS = [
@@ -194,7 +197,13 @@ function blockAfterHeader(
 }
 
 /** Encodes a control entry. `timeMs` is the leader's time. */
-export function controlEntry<K extends ControlKind>(kind: K, body: ControlBodies[K], timeMs: number): Buffer {
+export function controlEntry<K extends ControlKind>(kind: K, body: ControlBodies[K], timeMs: number): Buffer;
+export function controlEntry<K extends keyof EntryBodies>(
+  kind: K,
+  body: EntryBodies[K],
+  timeMs: number,
+): Buffer;
+export function controlEntry(kind: keyof EntryBodies, body: object, timeMs: number): Buffer {
   return entryOf(kind, Buffer.from(JSON.stringify(body)), timeMs);
 }
 

@@ -21,6 +21,7 @@ export {
   readEntry,
   reportsEntry,
   type ControlBodies,
+  type EntryBodies,
   type ControlKind,
   type Entry,
   type DeleteHosts,

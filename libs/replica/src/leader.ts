@@ -18,8 +18,7 @@ import {
   gatheredEntry,
   PERIODS_MAX,
   roundReports,
-  type ControlBodies,
-  type ControlKind,
+  type EntryBodies,
   type PartitionSettings,
   type PartitionState,
   type Watermark,
@@ -134,7 +133,7 @@ export class Leader {
     return this.submissions.submit(selection);
   }
 
-  propose<K extends ControlKind>(kind: K, body: ControlBodies[K]): Promise<number> {
+  propose<K extends keyof EntryBodies>(kind: K, body: EntryBodies[K]): Promise<number> {
     const { log, clock } = this.#options;
     return log.propose(controlEntry(kind, body, clock.nowMs()), true);
   }
