@@ -121,6 +121,7 @@ function formatRetention({ settings, effectiveRetentionMs = Infinity }: Status):
 
 function formatFindings({ problems, warnings }: Findings): string {
   const lines = [...problems, ...warnings.map((warning) => `warning: ${warning}`)];
+  if (warnings.length > 0) lines.push('The Alerts page and `ringwatch alerts --json` give the remedies.');
   return lines.length === 0 ? 'all is well\n' : `${lines.join('\n')}\n`;
 }
 

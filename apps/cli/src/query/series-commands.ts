@@ -86,7 +86,7 @@ function describePreview(preview: Preview): string {
     derivedSeries === 0
       ? []
       : [
-          `${derivedSeries} matching series are computed and remain: aliases, or "up" of agents.`,
+          `Computed series, which remain: ${derivedSeries} (aliases, or "up" of agents)`,
           "To delete an alias, select the agent's own series.",
         ];
   if (hosts === 0) return asLines(['no stored series match', ...derived]);

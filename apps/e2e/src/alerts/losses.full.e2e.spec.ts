@@ -334,7 +334,10 @@ test(
     await sendDelta(system, '<b>orders</b>');
     await expect.poll(() => system.warnings(), WAIT).not.toBe('');
     const warning = await system.warnings();
-    expect(await system.cli('health')).toEqual({ code: 0, output: `warning: ${warning}\n` });
+    expect(await system.cli('health')).toEqual({
+      code: 0,
+      output: `warning: ${warning}\nThe Alerts page and \`ringwatch alerts --json\` give the remedies.\n`,
+    });
     expect(await system.health()).toEqual({ healthy: true, problems: [], warnings: [warning] });
     expect(await system.health('--strict')).toMatchObject({ healthy: false, problems: [warning] });
     expect(await system.cli('health', '--strict')).toMatchObject({ code: 1 });
