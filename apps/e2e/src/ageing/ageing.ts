@@ -145,8 +145,9 @@ async function checkHistory(
   }
   await checkPods(reader, model, all);
   await checkPods(reader, model, { startMs: endMs - DAY_MS, endMs });
-  if (reader.retries > 0)
-    throw new Error(`${reader.retries} responses of ${reader.address} failed or had a gap`);
+  const { address, retried } = reader;
+  if (retried.length > 0)
+    throw new Error(`${retried.length} responses of ${address} failed or had a gap: ${retried[0]}`);
   return compared;
 }
 

@@ -23,8 +23,8 @@ export interface QueryOutcome<T> {
 }
 
 export class BrokerReader {
-  /** The number of responses that failed or reported a gap, and were requested again. */
-  retries = 0;
+  /** The faults of the responses that failed or reported a gap, and were requested again. */
+  readonly retried: string[] = [];
   readonly address: string;
   readonly #queries: BrokerQueries;
 
@@ -69,8 +69,8 @@ export class BrokerReader {
         return await read();
       } catch (error) {
         if (!(error instanceof Fault) || performance.now() > deadlineMs) throw error;
+        this.retried.push(error.detail);
       }
-      this.retries++;
       await delay(RETRY_MS);
     }
   }

@@ -1,6 +1,6 @@
 /**
  * Preloaded into every thread of the ageing trial. When the folder `HEAP_PROBE_FOLDER/PID` exists, each
- * permanent thread collects its garbage, and writes the size of its heap and buffers to a file in that folder.
+ * permanent thread collects its garbage, and writes the size of its heap and buffers to a file there.
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

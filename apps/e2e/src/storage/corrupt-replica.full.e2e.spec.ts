@@ -130,7 +130,6 @@ test.each([
     .poll(async () => (await cli(other, 'health')).output, WAIT)
     .toContain('RingwatchHistoryCorrupt');
   expect(await cli(other, 'health', '--strict')).toMatchObject({ code: 1 });
-  console.log(backup, await cli(other, 'health'), await cli(other, 'losses'));
   expect((await cli(other, 'losses')).output).toMatch(/corrupt +embedded/);
 
   // Without the other stores, only a repaired replica has all data.
