@@ -16,8 +16,8 @@ import type { PartitionTarget } from '../policy/ports.ts';
 import { targetOf } from '../policy/store-target.ts';
 
 const DAY_MS = 86_400_000;
-/** The start of a past hour, in Unix seconds. */
-const HOUR = Math.floor(Date.now() / 3_600_000) * 3_600 - 4 * 3_600;
+/** The start of a past hour, in Unix seconds. Rollups are built per day, so no midnight follows soon. */
+const HOUR = Math.floor(Date.now() / 14_400_000) * 14_400 - 4 * 3_600;
 const ALL = new MetricSelection([]);
 const server = testServer('redis');
 const REDIS = server.available ? (['packed', 'raw json', 'raw columns'] as const) : [];
