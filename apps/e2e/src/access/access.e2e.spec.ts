@@ -138,7 +138,11 @@ test.each(APPS)('%s enforces the rights of a token on every route', async (name)
     for (const who of ['nothing', 'garbage', 'expired', 'revoked'])
       await expected(route, who, isOpen ? undefined : 401);
     const needed = route.right.replace(/^member or |:.*$/, '');
-    for (const right of RIGHTS) await expected(route, right, isOpen || right === needed ? undefined : 403);
+    // A deletion selects series like a query, so it also needs the right to read them.
+    const needsTwo = route.url.endsWith('delete_series');
+    for (const right of RIGHTS)
+      await expected(route, right, isOpen || (right === needed && !needsTwo) ? undefined : 403);
+    if (needsTwo) await expected(route, 'admin', undefined);
     // The token is restricted to hosts other than the requested one.
     const isForAll = /(^|or )(report|read)$/.test(route.right) && !route.url.includes(':hostId');
     await expected(route, 'web', isOpen || isForAll ? undefined : 403);
