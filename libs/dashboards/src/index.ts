@@ -22,13 +22,15 @@ export {
   DASHBOARD_BYTES_MAX,
   FILE_BYTES_MAX,
   GRID_COLUMNS,
+  LINKS_MAX,
   OPTIONS_MAX,
   PANEL_HEIGHT_MAX,
   QUERIES_MAX,
   QUERY_SERIES_MAX,
   REPEATS_MAX,
 } from './limits.ts';
-export type { Dashboard, Panel, PanelQuery, Row, Style, Variable } from './schema.ts';
+export { expandLink, isSafeUrl, type ExpandedLink, type LinkContext } from './links.ts';
+export type { Dashboard, Link, Panel, PanelQuery, Row, Style, TagLink, Variable } from './schema.ts';
 export {
   interpolateQuery,
   interpolateText,

@@ -6,6 +6,8 @@ export const PANELS_MAX = 500;
 export const ROWS_MAX = 100;
 export const VARIABLES_MAX = 50;
 export const QUERIES_MAX = 50;
+/** The links of one dashboard, panel or style. */
+export const LINKS_MAX = 50;
 /** The copies of one repeated row or panel. */
 export const REPEATS_MAX = 50;
 /** The values that one variable offers. */

@@ -5,6 +5,7 @@ import { z } from 'zod';
 import {
   DASHBOARD_BYTES_MAX,
   GRID_COLUMNS,
+  LINKS_MAX,
   OPTIONS_MAX,
   PANEL_HEIGHT_MAX,
   PANELS_MAX,
@@ -12,6 +13,7 @@ import {
   ROWS_MAX,
   VARIABLES_MAX,
 } from './limits.ts';
+import { isSafeTemplate } from './links.ts';
 import { patternBudgetError, patternError } from './pattern.ts';
 import { COLOURS, PANEL_TYPES, REDUCERS } from './vocabulary.ts';
 
@@ -38,6 +40,23 @@ const pattern = name.superRefine((text, context) => {
   if (error !== undefined) context.addIssue(error);
 });
 
+const linkOptions = {
+  title: name.optional(),
+  /** The link passes on the time range. */
+  keepTime: flag,
+  /** The link passes on the values of all variables. */
+  keepVariables: flag,
+  newTab: flag,
+};
+/** `expandLink` fills in variables and macros. `/d/UID` opens the dashboard with that uid. */
+export const linkSchema = z.strictObject({
+  url: z.string().min(1).max(4_000).refine(isSafeTemplate, 'expected an http, https or relative URL'),
+  ...linkOptions,
+});
+const links = z.array(linkSchema).max(LINKS_MAX);
+/** Stands for one link to each other dashboard that has all the tags. */
+const tagLink = z.strictObject({ tags: z.array(name).max(50), ...linkOptions });
+
 /** A mapping applies to one value, to an inclusive range, to a pattern, or to a missing value and NaN. */
 const mapping = z
   .strictObject({
@@ -58,7 +77,20 @@ const style = z
     decimals: z.int().min(0).max(20),
     min: z.number(),
     max: z.number(),
+    /** The axis covers at least this range, and grows with the data. `min` and `max` take precedence. */
+    softMin: z.number(),
+    softMax: z.number(),
+    /** The axis is logarithmic. It has no place for zero and negative values. */
+    log: z.boolean(),
+    /** Zero is in the middle of the axis. */
+    centred: z.boolean(),
+    axisLabel: name,
     colour,
+    /**
+     * The colours of the values from `min` to `max`, in place of thresholds. A series of a chart has the
+     * colour of its last value. In an override, an empty list returns to the thresholds.
+     */
+    colourScale: z.array(colour).max(10),
     thresholds: z.array(z.strictObject({ from: z.number().optional(), colour: colour.optional() })).max(50),
     /** Thresholds are percentages of the range from `min` to `max`. */
     relative: z.boolean(),
@@ -69,15 +101,23 @@ const style = z
     stack: z.enum(['none', 'normal', 'percent']),
     /** Only the series of one group are stacked on each other. The default is `A`. */
     stackGroup: name,
+    /** A step without a sample interrupts a line, unless it is bridged (`connect`) or drawn as zero. */
+    gaps: z.enum(['show', 'connect', 'zero']),
     fill: z.boolean(),
     dashed: z.boolean(),
     /** The series is drawn below the axis. */
     mirrored: z.boolean(),
     rightAxis: z.boolean(),
     hidden: z.boolean(),
-    cell: z.enum(['plain', 'colour', 'bar']),
+    /** The series is drawn, but the legend omits it. */
+    unlisted: z.boolean(),
+    cell: z.enum(['plain', 'colour', 'background', 'bar']),
+    /** The links of a series, a reading or a cell. */
+    links,
   })
   .partial();
+
+const comparison = z.enum(['==', '!=', '<', '<=', '>', '>=']);
 
 /** A field matches if it meets any condition. `except` inverts the result. */
 const fieldMatch = z
@@ -86,6 +126,9 @@ const fieldMatch = z
     pattern,
     query: name,
     type: z.enum(['time', 'number', 'text']),
+    /** Every value of the field is zero, or is missing. */
+    only: z.enum(['zero', 'missing']),
+    reduced: z.strictObject({ reducer, operator: comparison, value: z.number() }),
     except: z.boolean(),
   })
   .partial();
@@ -94,7 +137,7 @@ const operand = z.union([name, z.number()]);
 const calculation = { name, replace: flag };
 const condition = z.strictObject({
   field: name,
-  operator: z.enum(['==', '!=', '<', '<=', '>', '>=']),
+  operator: comparison,
   value: operand.nullable(),
 });
 
@@ -170,6 +213,8 @@ export const panelSchema = z.strictObject({
   /** A duration, or a variable that holds one. */
   minStep: name.optional(),
   points: z.int().min(1).max(2_000).optional(),
+  /** Multiplies the step that follows from `minStep` and `points`, and with it `$__interval`. */
+  stepFactor: z.int().min(1).max(10).optional(),
   range: duration.optional(),
   shift: duration.optional(),
   transforms: z.array(transform).max(50).optional(),
@@ -183,9 +228,36 @@ export const panelSchema = z.strictObject({
   fields: fieldMatch.optional(),
   show: z.enum(['value', 'name', 'both']).optional(),
   sparkline: flag,
+  /** The colour of a stat fills its tile. */
+  background: flag,
   legend: z.union([z.literal(false), reducers]).optional(),
+  legendSort: z.strictObject({ by: z.enum([...REDUCERS, 'name']), descending: flag }).optional(),
   sort: z.strictObject({ field: name, descending: flag }).optional(),
   text: longText.optional(),
+  links: links.optional(),
+  /** The filter of the type `alerts`, which lists firing and pending alerts. Texts may contain variables. */
+  alerts: z
+    .strictObject({
+      /** Label matchers, such as `{job=~"$job"}`. */
+      selector: longText,
+      /** A part of the alert's name, in any case. */
+      name,
+      state: z.enum(['firing', 'pending']),
+      limit: z.int().min(1).max(ITEMS_MAX),
+    })
+    .partial()
+    .optional(),
+  /** The filter of the type `dashboards`, which links to the dashboards that have all words and tags. */
+  dashboards: z
+    .strictObject({
+      search: name,
+      tags: z.array(name).max(50),
+      limit: z.int().min(1).max(ITEMS_MAX),
+      keepTime: z.boolean(),
+      keepVariables: z.boolean(),
+    })
+    .partial()
+    .optional(),
   /** The reason why an import could not convert the panel. The panel shows it instead of data. */
   unsupported: name.optional(),
 });
@@ -193,6 +265,7 @@ export const panelSchema = z.strictObject({
 export const variableSchema = z.strictObject({
   name: variableName,
   label: name.optional(),
+  description: name.optional(),
   type: z.enum(['label', 'labelNames', 'query', 'list', 'text']),
   /** The label whose values are the options of the type `label`. */
   labelName: name.optional(),
@@ -204,7 +277,13 @@ export const variableSchema = z.strictObject({
     .optional(),
   /** Filters the options. Its first group, or its groups `value` and `text`, extract a part. */
   pattern: pattern.optional(),
+  /** Every match of the pattern in a value is an option, instead of the first. */
+  everyMatch: flag,
   descending: flag,
+  /** The options keep the order of the response. */
+  unsorted: flag,
+  /** The option `$__auto` is the time range divided by `steps`, rounded, and at least `min`. */
+  auto: z.strictObject({ steps: z.int().min(1).max(10_000), min: duration.optional() }).optional(),
   default: names.optional(),
   multiple: flag,
   all: flag,
@@ -225,8 +304,14 @@ const row = z.strictObject({
 export const dashboardSchema = z
   .strictObject({
     title: name.regex(/\S/, 'expected a title'),
+    /** The identifier of an imported dashboard in Grafana, by which other dashboards link to it. */
+    uid: z.string().min(1).max(100).optional(),
     description: longText.optional(),
     tags: z.array(name).max(50).optional(),
+    links: z
+      .array(z.union([linkSchema, tagLink]))
+      .max(LINKS_MAX)
+      .optional(),
     range: duration.optional(),
     refresh: duration.optional(),
     scrapeInterval: duration.optional(),
@@ -248,6 +333,8 @@ export type Panel = z.infer<typeof panelSchema>;
 export type PanelQuery = z.infer<typeof query>;
 export type Variable = z.infer<typeof variableSchema>;
 export type Style = z.infer<typeof style>;
+export type Link = z.infer<typeof linkSchema>;
+export type TagLink = z.infer<typeof tagLink>;
 export type Mapping = z.infer<typeof mapping>;
 export type FieldMatch = z.infer<typeof fieldMatch>;
 export type Transform<Type = string> = Extract<z.infer<typeof transform>, { type: Type }>;

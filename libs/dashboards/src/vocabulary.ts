@@ -9,6 +9,9 @@ export const PANEL_TYPES = [
   'pie',
   'heatmap',
   'text',
+  'timeline',
+  'alerts',
+  'dashboards',
 ] as const;
 
 /** `last` may return NaN. All other reducers skip it. */

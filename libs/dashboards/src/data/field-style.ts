@@ -2,6 +2,7 @@
 import { patternReplacer } from '../pattern.ts';
 import type { Mapping, Panel, Style } from '../schema.ts';
 import type { Scope } from '../variables/interpolate.ts';
+import { COLOURS } from '../vocabulary.ts';
 import { fieldTest, renamed, type Cell, type Field, type Frame } from './frame.ts';
 import { fillName } from './query-frames.ts';
 
@@ -21,7 +22,8 @@ export function styleFrames(frames: readonly Frame[], panel: Panel, scope: Scope
   const overrides = (panel.overrides ?? []).map(({ match, style }) => ({ matches: fieldTest(match), style }));
   const apply = (field: StyledField, style: Style): StyledField => {
     const name = style.name && fillName(style.name, { ...field.labels, __field: field.name }, scope);
-    return { ...renamed(field, name || undefined), style: { ...field.style, ...style } };
+    const inherited = style.colourScale ? { ...field.style, colour: undefined } : field.style;
+    return { ...renamed(field, name || undefined), style: { ...inherited, ...style } };
   };
   const styleField = (field: Field): StyledField => {
     // The panel's unit is that of its numbers: a label such as "500" must not become "500 B".
@@ -69,7 +71,25 @@ export function appearanceOf(cell: Cell, style: Style, bounds: Bounds): Pick<Map
   const mapped = mapCell(cell, style.mappings ?? []);
   if (cell === null) return { text: mapped?.text ?? style.noValue, colour: mapped?.colour };
   const threshold = thresholdsOf(style, bounds).findLast(({ from }) => Number(cell) >= from);
-  return { text: mapped?.text, colour: mapped?.colour ?? style.colour ?? threshold?.colour };
+  const scaled = scaleColour(Number(cell), style.colourScale ?? [], bounds);
+  return { text: mapped?.text, colour: mapped?.colour ?? style.colour ?? scaled ?? threshold?.colour };
+}
+
+/** Blends the two colours of the scale between which the value lies. */
+function scaleColour(value: number, scale: readonly string[], { min, max }: Bounds): string | undefined {
+  if (scale.length === 0 || Number.isNaN(value)) return undefined;
+  const share = Math.min(1, Math.max(0, (value - min) / (max - min) || 0));
+  const position = share * (scale.length - 1);
+  const channelOf = (index: number, at: number): number => {
+    const colour = scale[index] ?? '';
+    return Number.parseInt((COLOURS.get(colour) ?? colour).slice(at, at + 2), 16);
+  };
+  const channels = [1, 3, 5].map((at) => {
+    const below = channelOf(Math.floor(position), at);
+    const above = channelOf(Math.ceil(position), at);
+    return Math.round(below + (above - below) * (position % 1));
+  });
+  return `#${channels.map((channel) => channel.toString(16).padStart(2, '0')).join('')}`;
 }
 
 function mapCell(cell: Cell, mappings: readonly Mapping[]): Mapping | undefined {

@@ -11,6 +11,8 @@ export interface UnitScale {
   readonly after?: string;
   /** The texts for zero and for other values. */
   readonly words?: readonly [string, string];
+  /** An instant is written as its distance from now, such as `5 min ago`. */
+  readonly isRelative?: boolean;
 }
 
 const UNITS = new Map<string, UnitScale>();
@@ -35,6 +37,7 @@ define('none string locale', 'plain');
 define('percentunit', 'percent');
 define('percent humidity', 'percent', { factor: 0.01 });
 define('unixSeconds', 'instant');
+define('dateTimeFromNow', 'instant', { factor: 0.001, isRelative: true });
 define('perSecond', 'number', { after: '/s' });
 define('celsius', 'celsius');
 defineMultiples('bytes kbytes mbytes gbytes tbytes pbytes', 1_024, 'bytes');

@@ -37,6 +37,9 @@ const TYPE_TITLES: Readonly<Record<Panel['type'], string>> = {
   pie: 'Pie',
   heatmap: 'Heatmap',
   text: 'Text',
+  timeline: 'State timeline',
+  alerts: 'Alert list',
+  dashboards: 'Dashboard list',
 };
 const UNIT_TITLES = {
   short: 'Number',

@@ -10,7 +10,7 @@ import {
 } from '@ringwatch/dashboards';
 import type { ValueAxis } from '../../chart/chart-shape.ts';
 import type { Ends } from '../../format/axis.ts';
-import { formatExact, formatTicks } from '../../format/units.ts';
+import { formatAge, formatExact, formatTicks } from '../../format/units.ts';
 import { shownText } from '../../shell/shown-name.ts';
 
 const NO_BOUNDS: Bounds = { min: 0, max: 0 };
@@ -20,10 +20,16 @@ function withAffixes(text: string, { symbol, before = '', after = '' }: UnitScal
   return `${before}${text}${space}${symbol ?? ''}${after}`;
 }
 
+function formatFromNow(timeMs: number): string {
+  const ageMs = Date.now() - timeMs;
+  return ageMs < 0 ? `in ${formatAge(-ageMs)}` : `${formatAge(ageMs)} ago`;
+}
+
 export function formatNumber(value: number, { unit, decimals }: Style): string {
   const scale = unitScaleOf(unit);
   if (!Number.isFinite(value)) return String(value).replace('Infinity', '∞');
   if (scale.words) return scale.words[value === 0 ? 0 : 1];
+  if (scale.isRelative) return formatFromNow(value * scale.factor * 1_000);
   return withAffixes(formatExact(value * scale.factor, scale.base, decimals), scale);
 }
 
