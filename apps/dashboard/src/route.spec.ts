@@ -6,8 +6,9 @@ import {
   formatRoute,
   hostRoute,
   parseRoute,
-  RANGES,
-  type Range,
+  rangeOfSeconds,
+  secondsOfRange,
+  type HostRoute,
   type Route,
 } from './route.ts';
 
@@ -43,8 +44,10 @@ test('every route round-trips through its URL', () => {
     .tuple(fc.integer({ min: 0, max: 2e12 }), fc.integer({ min: 1, max: 1e9 }))
     .map(([startMs, lengthMs]) => ({ start: startMs / 1000, end: (startMs + lengthMs) / 1000 }));
   const frozen = fc.option(span, { nil: undefined });
+  const range = fc.integer({ min: 1, max: 3e8 }).map(rangeOfSeconds);
   const fleet = fc.record({
     page: fc.constant('fleet' as const),
+    range: fc.option(range, { nil: undefined }),
     metric: text,
     view: fc.constantFrom('map', 'table'),
     find: fc.oneof(text, fc.constant('')),
@@ -61,7 +64,8 @@ test('every route round-trips through its URL', () => {
   const host = fc.record({
     page: fc.constant('host' as const),
     hostId: text,
-    range: fc.constantFrom(...(Object.keys(RANGES) as Range[])),
+    range,
+    compare: fc.option(range, { nil: undefined }),
     frozen,
     refusedTime: fc.constant(undefined),
     details: fc.boolean(),
@@ -100,6 +104,12 @@ test.each([
   ['from=1&to=1e400', 'to: “1e400” is not a time'],
   ['from=5&to=4', 'from is not before to'],
   ['from=5&to=5', 'from is not before to'],
+  ['range=toString', 'range: “toString” is not a duration from 1s to 10y'],
+  ['range=0s', 'range: “0s” is not a duration'],
+  ['range=11y', 'range: “11y” is not a duration'],
+  ['compare=yesterday', 'compare: “yesterday” is not a duration'],
+  ['from=now/d&to=now', 'from: “now/d” is not a time'],
+  ['from=now-1h&to=now-2h', 'from is not before to'],
   ['from=1', 'to is missing'],
   ['to=1', 'from is missing'],
 ])('an invalid time range is rejected with a reason: %s', (search, reason) => {
@@ -119,6 +129,39 @@ test('an escaped slash in a path is part of the host id', () => {
   expect(parseRoute('/hosts/a%2Fb', '')).toEqual(hostRoute('a/b'));
 });
 
-test('a range that is a name of Object.prototype is the default', () => {
-  expect(parseRoute('/hosts/a', '?range=toString')).toEqual(hostRoute('a'));
+test.each([
+  ['range=3h', 10_800],
+  ['range=1h30m', 5_400],
+  ['from=now-3h&to=now', 10_800],
+  ['from=now-1M', 2_592_000],
+])('%s follows the last %d seconds on every page', (search, seconds) => {
+  for (const path of [
+    '/',
+    '/hosts/a',
+    '/explore',
+    '/top',
+    '/alerts',
+    '/alerts/history',
+    '/system',
+    '/dashboards/a',
+  ]) {
+    const { range, frozen, refusedTime } = parseRoute(path, `?${search}`) as HostRoute;
+    expect(secondsOfRange(range)).toBe(seconds);
+    expect(frozen).toBeUndefined();
+    expect(refusedTime).toBeUndefined();
+  }
+});
+
+test('relative times that end in the past select a fixed range', () => {
+  const { start, end } = parseRoute('/', '?from=now-2d&to=now-1d').frozen!;
+  expect(end - start).toBe(86_400);
+  expect(end).toBeCloseTo(Date.now() / 1_000 - 86_400, -2);
+});
+
+test('a range keeps its length as text', () => {
+  fc.assert(
+    fc.property(fc.integer({ min: 1, max: 3e8 }), (seconds) => {
+      expect(secondsOfRange(rangeOfSeconds(seconds))).toBe(seconds);
+    }),
+  );
 });

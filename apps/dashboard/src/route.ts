@@ -5,7 +5,7 @@
  */
 import { signal } from '@preact/signals';
 import { addChartViews, addFrozen, chartsOf, type ChartsRoute, type TimeSpan } from './chart/chart-params.ts';
-import { RANGES, type Range } from './chart/ranges.ts';
+import type { Range } from './chart/ranges.ts';
 import {
   configurationQueryOf,
   parseConfigurationParams,
@@ -19,7 +19,7 @@ import { withBase, withoutBase } from './live/base-path.ts';
 import { addTopParams, parseTopParams, type TopParams } from './top/top-params.ts';
 
 export type { TimeSpan } from './chart/chart-params.ts';
-export { rangeCovering, RANGES, type Range } from './chart/ranges.ts';
+export { rangeOfSeconds, secondsOfRange, type Range } from './chart/ranges.ts';
 
 export type Route =
   | FleetRoute
@@ -36,6 +36,8 @@ export type Route =
 
 export interface FleetRoute extends ChartsRoute {
   readonly page: 'fleet';
+  /** The range of the charts. Undefined chooses it by the size of the fleet. */
+  readonly range: Range | undefined;
   readonly metric: string;
   readonly view: 'map' | 'table';
   readonly find: string;
@@ -154,16 +156,16 @@ export function parseRoute(path: string, search: string): Route {
   if (path === CONFIGURATION_PATH)
     return { ...CLUSTER, page: 'configuration', ...parseConfigurationParams(query) };
   if (path === TOP_PATH || path === EXPLORE_PATH) {
-    const range = keyOf(RANGES, query.get('range')) ?? QUERY_RANGE;
-    if (path === TOP_PATH) return { page: 'top', range, ...parseTopParams(query), ...chartsOf(query) };
-    return { page: 'explore', range, ...parseExploreParams(query), ...chartsOf(query) };
+    const charts = chartsOf(query, QUERY_RANGE);
+    if (path === TOP_PATH) return { page: 'top', ...parseTopParams(query), ...charts };
+    return { page: 'explore', ...parseExploreParams(query), ...charts };
   }
   if (path === ALERT_HISTORY_PATH) {
-    const range = keyOf(RANGES, query.get('range')) ?? HISTORY_RANGE;
-    return { ...(parseRoute(ALERTS_PATH, search) as AlertsRoute), range, isHistory: true };
+    const alerts = parseRoute(ALERTS_PATH, search) as AlertsRoute;
+    return { ...alerts, ...chartsOf(query, HISTORY_RANGE), isHistory: true };
   }
   if (path === ALERTS_PATH || path === SYSTEM_PATH) {
-    const charts = { range: keyOf(RANGES, query.get('range')) ?? STATUS_RANGE, ...chartsOf(query) };
+    const charts = chartsOf(query, STATUS_RANGE);
     if (path === SYSTEM_PATH) return { page: 'system', ...charts };
     return { page: 'alerts', find: query.get('find') ?? '', host: query.get('host') ?? undefined, ...charts };
   }
@@ -171,9 +173,8 @@ export function parseRoute(path: string, search: string): Route {
     return {
       page: 'dashboards',
       key: decodeName(path.slice(DASHBOARDS_PATH.length + 1)),
-      range: keyOf(RANGES, query.get('range')),
       variables: parseVariableParams(query),
-      ...chartsOf(query),
+      ...chartsOf(query, undefined),
     };
   }
   const hostId = hostIdOf(path, query);
@@ -181,8 +182,7 @@ export function parseRoute(path: string, search: string): Route {
     return {
       page: 'host',
       hostId,
-      range: keyOf(RANGES, query.get('range')) ?? DEFAULT_RANGE,
-      ...chartsOf(query),
+      ...chartsOf(query, DEFAULT_RANGE),
       details: query.get('details') === 'open',
       find: query.get('find') || undefined,
     };
@@ -200,7 +200,7 @@ export function parseRoute(path: string, search: string): Route {
     sort: keyOf(FLEET_ORDERS, query.get('sort')) ?? DEFAULT_ORDER,
     hosts: hosts === 'all' || hosts === 'with' ? hosts : undefined,
     tablePage: Number.isSafeInteger(page) && page > 1 ? page : 1,
-    ...chartsOf(query),
+    ...chartsOf(query, undefined),
   };
 }
 
@@ -246,6 +246,7 @@ function pathOf(route: Route): string {
   if (route.sort !== DEFAULT_ORDER) query.set('sort', route.sort);
   if (route.hosts !== undefined) query.set('hosts', route.hosts);
   if (route.tablePage !== 1) query.set('page', String(route.tablePage));
+  if (route.range !== undefined) query.set('range', route.range);
   addFrozen(query, route.frozen);
   addChartViews(query, route);
   return withQuery('/', query);

@@ -29,13 +29,16 @@ export function activeAlerts(groups: readonly RuleGroup[]): ActiveAlert[] {
 }
 
 function activeAlertOf(alert: Alert, rule: AlertRule): ActiveAlert {
-  const { severity } = alert.labels;
-  const name = severity?.toLowerCase();
-  const level = LEVELS.find((each) => each === name) ?? (name === 'none' ? 'info' : 'warning');
-  return { ...alert, rule, level, activeAtMs: Date.parse(alert.activeAt), hostId: hostOf(alert.labels) };
+  const { labels, activeAt } = alert;
+  return { ...alert, rule, level: levelOf(labels), activeAtMs: Date.parse(activeAt), hostId: hostOf(labels) };
 }
 
-/** Returns undefined for an alert that names no machine. */
+export function levelOf({ severity }: Labels): AlertLevel {
+  const name = severity?.toLowerCase();
+  return LEVELS.find((each) => each === name) ?? (name === 'none' ? 'info' : 'warning');
+}
+
+/** Returns undefined for an alert or a series that names no machine. */
 export function hostOf(labels: Labels): string | undefined {
   const label = (name: string): string | undefined => labels[name];
   return namesMachine(label) ? ownerOfSeries(label) : undefined;

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { QueryChart } from '../chart/query-chart.tsx';
 import { formatTimeAmong } from '../format/instant.ts';
-import { RANGES, type AlertsRoute } from '../route.ts';
+import { secondsOfRange, type AlertsRoute } from '../route.ts';
 import { HostLink } from '../shell/host-link.tsx';
 import { shownName } from '../shell/shown-name.ts';
 import { SYSTEM_JOB } from '../system/system-job.ts';
@@ -97,7 +97,7 @@ export function AlertChart({
       title={title.length > TITLE_LENGTH_MAX ? rule.name : title.replaceAll(/\s+/g, ' ')}
       unit={unit}
       height={height}
-      rangeSeconds={RANGES[route.range]}
+      rangeSeconds={secondsOfRange(route.range)}
       queries={[
         { expr: value, legend: 'value' },
         ...limit.map((query) => ({ ...query, colour: THRESHOLD_COLOUR })),

@@ -2,12 +2,11 @@
 import type { JSX } from 'preact';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import { QueryNotes } from '../chart/query-notes.tsx';
-import { lastSeconds } from '../chart/query-steps.ts';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
 import { usePolled } from '../chart/use-polled.ts';
 import { formatTime } from '../format/instant.ts';
-import { navigate, RANGES, type AlertsRoute } from '../route.ts';
+import { navigate, type AlertsRoute } from '../route.ts';
 import { FindField } from '../shell/find-field.tsx';
 import { shownName } from '../shell/shown-name.ts';
 import { alertMatches, withholdingOf, type ActiveAlert } from './active-alerts.ts';
@@ -42,7 +41,7 @@ export function AlertsView({ route }: { readonly route: AlertsRoute }): JSX.Elem
             <h1>Alerts</h1>
             {listing && <span class="muted">updated {formatTime(atMs / 1_000)}</span>}
           </div>
-          <RangeControls route={route} span={() => route.frozen ?? lastSeconds(RANGES[route.range])} />
+          <RangeControls range={route.range} />
         </div>
         <RefusedTime />
         <Filter route={route} />

@@ -1,17 +1,15 @@
 /** The page of past alerts and recent deliveries. The link in a notification opens it with a chart. */
-import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import type { JSX } from 'preact';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import type { Labels } from '../chart/prometheus-api.ts';
 import { QueryNotes } from '../chart/query-notes.tsx';
-import { lastSeconds } from '../chart/query-steps.ts';
+import { shownSpan } from '../chart/query-steps.ts';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
 import { usePolled } from '../chart/use-polled.ts';
 import { formatInstant } from '../format/instant.ts';
 import { formatAge } from '../format/units.ts';
-import { getJson } from '../live/rest.ts';
-import { formatRoute, navigate, RANGES, type AlertsRoute, type TimeSpan } from '../route.ts';
+import { formatRoute, navigate, type AlertsRoute } from '../route.ts';
 import { FindField } from '../shell/find-field.tsx';
 import { followLink } from '../shell/host-link.tsx';
 import { shownName } from '../shell/shown-name.ts';
@@ -20,11 +18,9 @@ import { AlertChart } from './alert-card.tsx';
 import { AlertTabs } from './alert-tabs.tsx';
 import './alerts.css';
 import { DeliveryList } from './delivery-list.tsx';
+import { getHistory, type Period } from './history-api.ts';
 import { getRules, type AlertRule } from './rules-api.ts';
 import { usePages } from './use-pages.tsx';
-
-type History = GatewayResponses['getAlertHistory'];
-type Period = History['periods'][number];
 
 const REFRESH_MS = 30_000;
 const FIRST_PERIODS = 50;
@@ -38,10 +34,9 @@ const MATCHERS = new RegExp(String.raw`^(?:(?:\w+|${QUOTED})(?:=~?|![=~])${QUOTE
 export function AlertHistoryView({ route }: { readonly route: AlertsRoute }): JSX.Element {
   const { find, host, frozen, range } = route;
   const matchers = MATCHERS.test(find.trim()) ? find : '';
-  const span = (): TimeSpan => frozen ?? lastSeconds(RANGES[range]);
   const polled = usePolled(
     JSON.stringify([matchers, frozen ?? range]),
-    (signal) => getHistory(span(), matchers, signal),
+    (signal) => getHistory(shownSpan(route), matchers, signal),
     frozen && frozen.end < Date.now() / 1_000 ? undefined : REFRESH_MS,
   );
   const { value: history } = polled;
@@ -57,7 +52,7 @@ export function AlertHistoryView({ route }: { readonly route: AlertsRoute }): JS
           <h1>Alert history</h1>
           {history && <span class="muted">accurate to {formatAge(history.stepSeconds * 1_000)}</span>}
         </div>
-        <RangeControls route={route} span={span} />
+        <RangeControls range={range} />
       </div>
       <RefusedTime />
       <div class="toolbar alert-filter">
@@ -76,12 +71,6 @@ export function AlertHistoryView({ route }: { readonly route: AlertsRoute }): JS
       <PausedBar counts={false} />
     </main>
   );
-}
-
-/** @throws {Problem} */
-function getHistory({ start, end }: TimeSpan, matchers: string, signal: AbortSignal): Promise<History> {
-  const query = new URLSearchParams({ start: String(start), end: String(end), matchers });
-  return getJson(`/api/v1/alerts/history?${query.toString()}`, signal);
 }
 
 function PeriodChart({

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { EXPLORE, formatRoute, navigate, rangeCovering, route, type TimeSpan } from '../route.ts';
+import { EXPLORE, formatRoute, navigate, rangeOfSeconds, route, type TimeSpan } from '../route.ts';
 import { followLink } from '../shell/host-link.tsx';
 import type { ChartShape } from './chart-shape.ts';
 import { enlarge, toggleTable } from './chart-time.ts';
@@ -21,8 +21,15 @@ export const ICONS = {
 /** The buttons of a chart: Numbers, Open in Explore, and Enlarge or Close. */
 export function ChartActions({ shape, span, queries, enlarged }: ChartActionsProps): JSX.Element {
   const { id, title, unit } = shape;
-  const { frozen, tables } = route.value;
-  const explore = { ...EXPLORE, queries, unit, frozen, range: rangeCovering(span.end - span.start) };
+  const { frozen, compare, tables } = route.value;
+  const explore = {
+    ...EXPLORE,
+    queries,
+    unit,
+    frozen,
+    compare,
+    range: rangeOfSeconds(span.end - span.start),
+  };
   return (
     <div class="chart-actions">
       <button

@@ -1,6 +1,7 @@
 /** A chart for any data source: title, plot or table, a legend with the values at the cursor, and actions. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
+import { useAlertPeriods } from '../alerts/alert-periods.ts';
 import { formatTimeAmong } from '../format/instant.ts';
 import { digitsAmong, formatValue } from '../format/units.ts';
 import { nowMs } from '../live/live-state.ts';
@@ -8,10 +9,12 @@ import { route } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
 import { palette } from '../theme.ts';
 import { ChartActions } from './chart-actions.tsx';
+import { ChartAlerts } from './chart-alerts.tsx';
 import { colourOf, isDashed } from './chart-options.ts';
 import { ChartTable } from './chart-table.tsx';
 import { cursorTime, enlarge } from './chart-time.ts';
-import { pointsWithin, type Column } from './columns.ts';
+import { ComparisonNote } from './comparison-note.tsx';
+import { pointAt, pointsWithin, type Column } from './columns.ts';
 import { Plot, type PlotProps } from './plot.tsx';
 
 /** The fraction of the window's height that an enlarged plot fills. */
@@ -33,10 +36,11 @@ export interface ChartCardProps extends PlotProps {
 }
 
 export function ChartCard(props: ChartCardProps): JSX.Element {
+  const alerts = useAlertPeriods(props.shape.hosts, props.span);
   return (
     <>
-      <ChartSection {...props} enlarged={false} />
-      {route.value.enlarged === props.shape.id && <EnlargedChart {...props} />}
+      <ChartSection {...props} alerts={alerts} enlarged={false} />
+      {route.value.enlarged === props.shape.id && <EnlargedChart {...props} alerts={alerts} />}
     </>
   );
 }
@@ -62,11 +66,12 @@ function EnlargedChart(props: ChartCardProps): JSX.Element {
 }
 
 function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): JSX.Element {
-  const { shape, points, span, headline, emptyText, enlarged } = props;
-  const { times, columns } = points;
+  const { shape, points, span, headline, emptyText, enlarged, alerts } = props;
+  const { times, columns, earlier } = points;
   const asTable = route.value.tables.includes(shape.id);
   const shown = pointsWithin(times, span);
   const at = cursorTime.value === undefined ? shown.after - 1 : times.lastIndexOf(cursorTime.value);
+  const earlierAt = earlier ? pointAt(earlier.times, times[at] ?? span.end, earlier.gapSeconds) : -1;
   const digits = useMemo(() => digitsAmong(columns), [columns]);
   const isEmpty = columns.every((column) => column.slice(shown.first, shown.after).every((v) => v === null));
   return (
@@ -87,7 +92,7 @@ function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): J
         <ChartActions shape={shape} span={span} queries={props.queries} enlarged={enlarged} />
       </header>
       <div class="plot-frame" hidden={asTable}>
-        <Plot shape={shape} points={points} span={span} height={props.height} />
+        <Plot shape={shape} points={points} span={span} alerts={alerts} height={props.height} />
         {isEmpty && emptyText && <p class="plot-note">{emptyText}</p>}
       </div>
       {asTable && <ChartTable shape={shape} times={times} columns={columns} shown={shown} digits={digits} />}
@@ -106,9 +111,16 @@ function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): J
             <data value={String(columns[i]?.[at] ?? '')}>
               {formatValue(columns[i]?.[at], shape.unit, digits)}
             </data>
+            {earlier && (
+              <span class="muted earlier">
+                was {formatValue(earlier.columns[i]?.[earlierAt], shape.unit, digits)}
+              </span>
+            )}
           </li>
         ))}
       </ul>
+      <ComparisonNote earlier={earlier} />
+      <ChartAlerts periods={alerts ?? []} span={span} namesHosts={shape.hosts?.length !== 1} />
       {props.children}
     </section>
   );

@@ -9,8 +9,8 @@ import { formatTicks } from '../format/units.ts';
 import type { TimeSpan } from '../route.ts';
 import type { Palette } from '../theme.ts';
 import type { ChartShape, SeriesShape, ValueAxis } from './chart-shape.ts';
-import { lonePoints } from './columns.ts';
-import { stackOf } from './drawn-data.ts';
+import { lonePoints, pointsWithin, type Column } from './columns.ts';
+import { stackOf, type DrawnData } from './drawn-data.ts';
 
 /** Minimum chart height. Very wide charts are taller. */
 const HEIGHT_MIN = 190;
@@ -46,6 +46,8 @@ export interface ChartHooks {
   span(): TimeSpan;
   /** The factor by which drawn values were scaled down; see `drawn-data.ts`. */
   magnitude(): number;
+  /** The compared period, which the value axes also cover. */
+  earlier(): DrawnData | undefined;
   onCursor(time: number | undefined): void;
   onDraw(chart: uPlot): void;
   onSelect(span: TimeSpan): void;
@@ -193,15 +195,23 @@ function valueRange(
 ): [number, number] {
   const { unit, ends } = shape.axes?.[index] ?? { unit: shape.unit };
   const magnitude = hooks.magnitude();
-  const drawn = [drawnMin, drawnMax].filter((value) => value !== null).map((value) => value * magnitude);
-  const min = drawn.at(0) ?? null;
-  const max = drawn.at(-1) ?? null;
+  const drawn = [drawnMin, drawnMax, ...earlierValues(shape, index, hooks)].filter((value) => value !== null);
+  const min = drawn.length === 0 ? null : drawn.reduce((a, b) => Math.min(a, b)) * magnitude;
+  const max = drawn.length === 0 ? null : drawn.reduce((a, b) => Math.max(a, b)) * magnitude;
   // The size of an area or a bar is its value, so it must start at zero.
   const hasAreas = shape.series.some((series) => (series.axis ?? 0) === index && isSolid(shape, series));
   const automatic =
     hasAreas || shape.full !== undefined ? axisEnds(min, max, unit, shape.full) : fittedEnds(min, max, unit);
   const { low, high } = ends?.(automatic, min, max) ?? automatic;
   return [low / magnitude, high / magnitude];
+}
+
+function earlierValues({ series }: ChartShape, index: number, hooks: ChartHooks): Column {
+  const [times = [], ...columns] = (hooks.earlier()?.data ?? []) as [number[]?, ...Column[]];
+  const { first, after } = pointsWithin(times, hooks.span());
+  return columns.flatMap((column, at) =>
+    (series[at]?.axis ?? 0) === index ? column.slice(first, after) : [],
+  );
 }
 
 /** Computes ticks and labels here, because uPlot's steps do not cover the full range of doubles. */

@@ -1,5 +1,6 @@
 /** The URL parameters that all pages with charts share. */
 import { timeUnitFault } from '@ringwatch/metrics';
+import { isRange, RANGE_FORM, secondsOfRange, type Range } from './ranges.ts';
 
 /** Unix seconds. */
 export interface TimeSpan {
@@ -16,6 +17,8 @@ export interface ChartsRoute {
   readonly frozen: TimeSpan | undefined;
   /** Why the time range in the URL is invalid. Undefined if it is valid or absent. */
   readonly refusedTime: string | undefined;
+  /** The charts also draw the data from this much earlier. */
+  readonly compare?: Range | undefined;
   /** Ids of the charts that are shown as tables. */
   readonly tables: readonly string[];
   /** The id of the enlarged chart. */
@@ -26,34 +29,68 @@ const TABLES_MAX = 100;
 /** Maximum characters of an invalid parameter that its error message repeats. */
 const GIVEN_SHOWN = 40;
 
-function timeOf(query: URLSearchParams): Pick<ChartsRoute, 'frozen' | 'refusedTime'> {
+/** The time that a URL asks for. `range` is undefined if the view's default applies. */
+interface AskedTime extends Pick<ChartsRoute, 'frozen' | 'refusedTime' | 'compare'> {
+  readonly range: Range | undefined;
+}
+
+function timeOf(query: URLSearchParams): AskedTime {
+  const errors: string[] = [];
+  const durationOf = (name: string): Range | undefined => {
+    const text = query.get(name) ?? undefined;
+    if (text === undefined || isRange(text)) return text;
+    errors.push(`${name}: “${text.slice(0, GIVEN_SHOWN)}” is not ${RANGE_FORM}`);
+    return undefined;
+  };
+  const asked = { range: durationOf('range'), compare: durationOf('compare') };
+  const time = { ...asked, frozen: undefined, refusedTime: errors[0] };
   const from = query.get('from');
   const to = query.get('to');
-  if (from === null && to === null) return { frozen: undefined, refusedTime: undefined };
-  const refusedTime = timeErrorOf('from', from) ?? timeErrorOf('to', to);
-  if (refusedTime !== undefined) return { frozen: undefined, refusedTime };
-  const start = Number(from);
-  const end = Number(to);
-  if (start < end) return { frozen: { start, end }, refusedTime: undefined };
-  return { frozen: undefined, refusedTime: 'from is not before to' };
+  if (from === null && to === null) return time;
+  const ago = agoOf(from);
+  if (ago !== undefined && (to ?? 'now') === 'now') return { ...time, range: ago };
+  const error = timeErrorOf('from', from) ?? timeErrorOf('to', to);
+  if (error !== undefined) return { ...time, refusedTime: error };
+  const now = Math.floor(Date.now() / 1_000);
+  const frozen = { start: secondsOfTime(from, now), end: secondsOfTime(to, now) };
+  return frozen.start < frozen.end ? { ...time, frozen } : { ...time, refusedTime: 'from is not before to' };
+}
+
+/** Returns the duration of a relative time as Grafana writes it: `now-3h`. */
+function agoOf(text: string | null): Range | undefined {
+  const duration = text?.startsWith('now-') ? text.slice('now-'.length) : '';
+  return isRange(duration) ? duration : undefined;
+}
+
+function secondsOfTime(text: string | null, now: number): number {
+  if (text === 'now') return now;
+  const ago = agoOf(text);
+  return ago === undefined ? Number(text) : now - secondsOfRange(ago);
 }
 
 /** Explains why a parameter is not a valid time. Handwritten URLs often use milliseconds by mistake. */
 function timeErrorOf(name: string, text: string | null): string | undefined {
   if (text === null) return `${name} is missing`;
+  if (text === 'now' || agoOf(text) !== undefined) return undefined;
   const seconds = text.trim() === '' ? Number.NaN : Number(text);
   const unit = timeUnitFault(seconds);
   if (unit !== undefined) return `${name}: ${unit.detail}`;
   if (seconds >= 0 && Number.isFinite(seconds)) return undefined;
-  return `${name}: “${text.slice(0, GIVEN_SHOWN)}” is not a time in Unix seconds`;
+  return `${name}: “${text.slice(0, GIVEN_SHOWN)}” is not a time in Unix seconds, or a time such as now-3h`;
 }
 
-export function chartsOf(query: URLSearchParams): ChartsRoute {
+/** @param defaultRange applies if the URL has no valid range. */
+export function chartsOf<Default extends Range | undefined>(
+  query: URLSearchParams,
+  defaultRange: Default,
+): ChartsRoute & { readonly range: Range | Default } {
   const tables = query.getAll('table').slice(0, TABLES_MAX);
-  return { ...timeOf(query), tables, enlarged: query.get('enlarge') ?? undefined };
+  const time = timeOf(query);
+  return { ...time, range: time.range ?? defaultRange, tables, enlarged: query.get('enlarge') ?? undefined };
 }
 
-export function addChartViews(query: URLSearchParams, { tables, enlarged }: ChartsRoute): void {
+export function addChartViews(query: URLSearchParams, { compare, tables, enlarged }: ChartsRoute): void {
+  if (compare !== undefined) query.set('compare', compare);
   for (const table of tables) query.append('table', table);
   if (enlarged !== undefined) query.set('enlarge', enlarged);
 }

@@ -53,6 +53,8 @@ export interface ChartShape {
   readonly series: readonly SeriesShape[];
   /** The first axis is on the left, and all others are on the right. The default is one axis of `unit`. */
   readonly axes?: readonly ValueAxis[];
+  /** The chart marks the alerts of these hosts. */
+  readonly hosts?: readonly string[] | undefined;
   /** Replaces the generated description for screen readers. */
   readonly summary?: string;
   /** Draws on top of the series. `yOf` gives the canvas position of a value on the first axis. */
@@ -67,6 +69,8 @@ export interface ChartPoints {
   readonly columns: readonly Column[];
   /** A line breaks between two points that are further apart. */
   readonly gapSeconds: number;
+  /** The same series in the compared period, with their times moved to the displayed period. */
+  readonly earlier?: ChartPoints | undefined;
 }
 
 /** Maximum number of lines that stay readable in one chart. */

@@ -2,12 +2,19 @@
 import { computed, effect, signal } from '@preact/signals';
 import { view } from '../live/live-state.ts';
 import { navigate, route, type TimeSpan } from '../route.ts';
+import { RANGE_MAX_SECONDS, rangeOfSeconds, secondsOfRange, type Range } from './ranges.ts';
 
 /** The instant under the pointer in any chart, Unix seconds. */
 export const cursorTime = signal<number | undefined>(undefined);
 
 /** The range that the viewer zoomed into or paused at. Undefined while the charts follow live data. */
 export const frozen = computed(() => route.value.frozen);
+
+/** The charts also draw the data from this many seconds earlier. Undefined without a comparison. */
+export const compareSeconds = computed(() => {
+  const { compare } = route.value;
+  return compare === undefined ? undefined : secondsOfRange(compare);
+});
 
 effect(() => view(frozen.value === undefined ? 'follow' : 'pause'));
 
@@ -20,10 +27,28 @@ export function freeze({ start, end }: TimeSpan): void {
   navigate({ ...route.peek(), frozen: { start: start - spare, end: end + spare } });
 }
 
-/** Doubles the displayed range around its middle. The result does not reach into the future. */
+/** Follows live data over `range`. */
+export function showLast(range: Range): void {
+  const here = route.peek();
+  if ('range' in here) navigate({ ...here, range, frozen: undefined });
+}
+
+/** Doubles the displayed range. Live charts stay live, and a paused range grows around its middle. */
 export function zoomOut({ start, end }: TimeSpan): void {
+  const length = Math.min(RANGE_MAX_SECONDS, 2 * (end - start));
+  if (frozen.peek() === undefined) return showLast(rangeOfSeconds(length));
   const later = Math.max(end, Math.min(Math.floor(Date.now() / 1_000), end + (end - start) / 2));
-  freeze({ start: Math.max(0, later - 2 * (end - start)), end: later });
+  freeze({ start: Math.max(0, later - length), end: later });
+}
+
+/** Moves the displayed range by half its length. A range that reaches the present follows live data. */
+export function stepTime({ start, end }: TimeSpan, direction: 'earlier' | 'later'): void {
+  const half = (end - start) / 2;
+  const seconds = direction === 'later' ? half : -Math.min(half, start);
+  // Half a step of tolerance covers the time that has passed since the user left live data.
+  const reachesNow = direction === 'later' && end + 1.5 * half >= Date.now() / 1_000;
+  if (reachesNow) showLast(rangeOfSeconds(end - start));
+  else freeze({ start: start + seconds, end: end + seconds });
 }
 
 /** Returns to live data. */

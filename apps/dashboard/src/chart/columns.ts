@@ -14,6 +14,12 @@ export function pointsWithin(
   return { first: first < 0 ? after : Math.min(first, after), after };
 }
 
+/** Returns the index of the point that was current at `time`, or -1 if `time` lies in a gap. */
+export function pointAt(times: readonly number[], time: number, gapSeconds: number): number {
+  const at = times.findLastIndex((each) => each <= time);
+  return time - (times[at] ?? 0) <= gapSeconds ? at : -1;
+}
+
 /** Returns the indexes of points without neighbours. No line reaches them, so they need a dot. */
 export function lonePoints(column: ArrayLike<number | null | undefined>): number[] {
   const at = (i: number): boolean => typeof column[i] === 'number';

@@ -22,9 +22,10 @@ export function drawnData(
   kind: ChartShape['kind'],
   gapSeconds: number,
   series: readonly SeriesShape[] = [],
+  givenMagnitude?: number,
 ): DrawnData {
   const gapped = withGaps(times, layered(columns, kind, series), gapSeconds);
-  const magnitude = magnitudeOf(gapped.columns);
+  const magnitude = givenMagnitude ?? magnitudeOf(gapped.columns);
   const drawn =
     magnitude === 1
       ? gapped.columns

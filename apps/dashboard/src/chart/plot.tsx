@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
+import type { AlertPeriod } from '../alerts/alert-periods.ts';
 import { useSize } from '../fleet/use-size.ts';
 import { timeZone } from '../format/time-zone.ts';
 import { digitsAmong, formatValue } from '../format/units.ts';
@@ -12,8 +13,9 @@ import { chartHeight, chartOptions } from './chart-options.ts';
 import type { ChartPoints, ChartShape } from './chart-shape.ts';
 import { cursorTime, follow, freeze } from './chart-time.ts';
 import type { Column } from './columns.ts';
-import { drawnData } from './drawn-data.ts';
-import { paintZeros } from './plot-layers.ts';
+import { drawnData, type DrawnData } from './drawn-data.ts';
+import { paintAlerts, paintEarlier, paintZeros } from './plot-layers.ts';
+import { selectByTouch } from './touch-selection.ts';
 
 const SUMMARY_EVERY_MS = 5_000;
 const SERIES_KEYS = ['label', 'colour', 'area', 'stroke', 'dashed', 'draw', 'stack', 'mirrored', 'axis'];
@@ -24,13 +26,25 @@ export interface PlotProps {
   readonly span: TimeSpan;
   /** The height in CSS pixels. By default it follows the width. */
   readonly height?: number | undefined;
+  readonly alerts?: readonly AlertPeriod[] | undefined;
 }
 
-export function Plot({ shape, points, span, height: fixed }: PlotProps): JSX.Element {
+/** The state that uPlot's hooks read. */
+interface Drawing {
+  span: TimeSpan;
+  shape: ChartShape;
+  magnitude: number;
+  alerts?: PlotProps['alerts'];
+  earlier?: DrawnData | undefined;
+  chart?: uPlot | undefined;
+}
+
+export function Plot({ shape, points, span, alerts, height: fixed }: PlotProps): JSX.Element {
   const [element, { width }] = useSize<HTMLDivElement>();
   const height = fixed ?? chartHeight(width);
   const colours = palette.value;
-  const drawing = useRef({ span, shape, magnitude: 1, chart: undefined as uPlot | undefined }).current;
+  const drawing = useRef<Drawing>({ span, shape, magnitude: 1 }).current;
+  drawing.alerts = alerts;
   drawing.span = span;
   drawing.shape = shape;
   const lines = JSON.stringify([
@@ -43,15 +57,19 @@ export function Plot({ shape, points, span, height: fixed }: PlotProps): JSX.Ele
     const hooks = {
       span: () => drawing.span,
       magnitude: () => drawing.magnitude,
+      earlier: () => drawing.earlier,
       onCursor: (time: number | undefined) => void (cursorTime.value = time),
       onDraw: (chart: uPlot) => {
         paintZeros(chart, drawing.shape, colours);
+        if (drawing.earlier) paintEarlier(chart, drawing.shape, colours, drawing.earlier);
         drawing.shape.paint?.(chart, (value) => chart.valToPos(value / drawing.magnitude, 'y', true));
+        paintAlerts(chart, drawing.alerts ?? [], colours);
       },
       onSelect: freeze,
       onDoubleClick: follow,
     };
     drawing.chart = new uPlot(chartOptions(shape, colours, { width, height }, hooks), [[]], element.current);
+    selectByTouch(drawing.chart);
     return () => {
       drawing.chart?.destroy();
       drawing.chart = undefined;
@@ -59,16 +77,13 @@ export function Plot({ shape, points, span, height: fixed }: PlotProps): JSX.Ele
     };
   }, options);
   useLayoutEffect(() => {
-    const { data, magnitude } = drawnData(
-      points.times,
-      points.columns,
-      shape.kind,
-      points.gapSeconds,
-      shape.series,
-    );
+    const drawn = ({ times, columns, gapSeconds }: ChartPoints, magnitude?: number): DrawnData =>
+      drawnData(times, columns, shape.kind, gapSeconds, shape.series, magnitude);
+    const { data, magnitude } = drawn(points);
     drawing.magnitude = magnitude;
+    drawing.earlier = points.earlier && drawn(points.earlier, magnitude);
     drawing.chart?.setData(data);
-  }, [...options, points, span.start, span.end]);
+  }, [...options, points, alerts, span.start, span.end]);
   // The summary for screen readers is throttled, so that it is not announced every second.
   const turn = Math.floor(nowMs.value / SUMMARY_EVERY_MS);
   const summary = useMemo(

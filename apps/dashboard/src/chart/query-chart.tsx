@@ -10,11 +10,13 @@ import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { ChartCard } from './chart-card.tsx';
 import { SERIES_MAX, type ChartShape } from './chart-shape.ts';
-import { frozen } from './chart-time.ts';
-import { queryRange, type QueryResult } from './prometheus-api.ts';
+import { compareSeconds, frozen } from './chart-time.ts';
+import { queryEarlier } from './compared-query.ts';
+import { queryRange, type QueryResult, type Steps } from './prometheus-api.ts';
 import { linesOf, type ChartQuery } from './query-lines.ts';
 import { QueryNotes } from './query-notes.tsx';
 import { lastSeconds, refreshMsFor, stepFor, stepsWithin } from './query-steps.ts';
+import { settle, settleAll, warningsOf } from './settled-queries.ts';
 import { usePolled } from './use-polled.ts';
 
 /** The chart picks its highest lines from this many series per query. */
@@ -40,25 +42,34 @@ export interface QueryChartProps extends Pick<
 export function QueryChart(props: QueryChartProps): JSX.Element {
   const { queries, rangeSeconds, refreshMs, stepMin = 0, height, kind = 'lines', ...shape } = props;
   const { value: fixed } = frozen;
+  const { value: shift } = compareSeconds;
   const step = Math.max(stepMin, stepFor(fixed ? fixed.end - fixed.start : rangeSeconds));
   const expressions = queries.map(({ expr }) => expr);
   const polled = usePolled(
-    JSON.stringify([expressions, step, fixed ?? rangeSeconds]),
+    JSON.stringify([expressions, step, fixed ?? rangeSeconds, shift]),
     async (signal) => {
       const span = fixed ?? lastSeconds(rangeSeconds);
       const steps = stepsWithin(span, step);
-      const results = await Promise.all(
-        expressions.map((expr) => queryRange(expr, steps, LOADED_SERIES_MAX, signal)),
-      );
-      return { span, steps, queries, results };
+      const runs = expressions.map((expr) => (at: Steps) => queryRange(expr, at, LOADED_SERIES_MAX, signal));
+      const [results, earlier] = await Promise.all([
+        settleAll(runs.map((run) => run(steps))),
+        shift ? Promise.all(runs.map((run) => settle(queryEarlier(steps, shift, run)))) : undefined,
+      ]);
+      return { span, steps, queries, results, earlier };
     },
     fixed ? undefined : (refreshMs ?? refreshMsFor(step)),
   );
   const { value, loading, problem } = polled;
-  const { series, points, truncated } = useMemo(() => linesOf(value, SERIES_MAX), [value]);
+  const { series, points, hosts, truncated } = useMemo(() => linesOf(value, SERIES_MAX), [value]);
   return (
     <ChartCard
-      shape={{ ...shape, kind, series, ...(truncated && { note: describeSelection(value?.results ?? []) }) }}
+      shape={{
+        ...shape,
+        kind,
+        series,
+        hosts,
+        ...(truncated && { note: describeSelection(value?.results ?? []) }),
+      }}
       points={points}
       span={value?.span ?? fixed ?? lastSeconds(rangeSeconds)}
       height={height}
@@ -66,7 +77,7 @@ export function QueryChart(props: QueryChartProps): JSX.Element {
       emptyText={loading ? 'Loading …' : problem ? undefined : 'No value in the time shown.'}
       queries={expressions}
     >
-      <QueryNotes polled={polled} warnings={value?.results.flatMap(({ warnings }) => warnings) ?? []} />
+      <QueryNotes polled={polled} warnings={warningsOf(value?.results, value?.earlier)} />
     </ChartCard>
   );
 }

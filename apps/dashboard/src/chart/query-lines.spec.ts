@@ -60,3 +60,26 @@ test('the series with the highest peaks are drawn, in the order of the result', 
   const lines = linesOf({ steps: STEPS, queries: [{ expr: 'x' }], results }, 2);
   expect(lines.series.map(({ label }) => label)).toEqual(['c', 'e']);
 });
+
+test('a comparison pairs series by their labels, and keeps a series that has ended since', () => {
+  const resultOf = (values: Record<string, number>) => ({
+    series: Object.entries(values).map(([pod, value]) => ({
+      metric: { pod },
+      values: [[0, String(value)] as const],
+    })),
+    truncated: false,
+    warnings: [],
+  });
+  const { series, points } = linesOf(
+    {
+      steps: { start: 0, end: 0, step: 1 },
+      queries: [{ expr: 'up' }],
+      results: [resultOf({ new: 1, both: 2 })],
+      earlier: [resultOf({ both: 3, old: 4 })],
+    },
+    10,
+  );
+  expect(series.map(({ label }) => label)).toEqual(['new', 'both', 'old']);
+  expect(points.columns).toEqual([[1], [2], [null]]);
+  expect(points.earlier?.columns).toEqual([[null], [3], [4]]);
+});

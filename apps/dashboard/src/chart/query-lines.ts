@@ -1,8 +1,10 @@
 /** Converts the results of range queries to the lines of a chart. */
+import { chartedHosts } from '../alerts/charted-hosts.ts';
 import type { ChartPoints, SeriesShape } from './chart-shape.ts';
 import type { Labels, QueryResult, Sample, Steps } from './prometheus-api.ts';
 import { seriesNames } from './promql-text.ts';
 import { columnOf, timesOf } from './query-steps.ts';
+import type { SettledResult } from './settled-queries.ts';
 
 export interface ChartQuery {
   readonly expr: string;
@@ -20,12 +22,15 @@ export interface RangeResults {
   readonly steps: Steps;
   readonly queries: readonly ChartQuery[];
   /** One result per query. */
-  readonly results: readonly QueryResult[];
+  readonly results: readonly SettledResult[];
+  /** One result per query for the compared period, at the same steps. */
+  readonly earlier?: readonly SettledResult[] | undefined;
 }
 
 export interface QueryLines {
   readonly series: readonly SeriesShape[];
   readonly points: ChartPoints;
+  readonly hosts: readonly string[];
   /** True if some series are not drawn. */
   readonly truncated: boolean;
 }
@@ -33,6 +38,7 @@ export interface QueryLines {
 const NO_LINES: QueryLines = {
   series: [],
   points: { times: [], columns: [], gapSeconds: 0 },
+  hosts: [],
   truncated: false,
 };
 
@@ -42,28 +48,49 @@ const NO_LINES: QueryLines = {
  */
 export function linesOf(loaded: RangeResults | undefined, seriesMax: number): QueryLines {
   if (loaded === undefined) return NO_LINES;
-  const { steps, queries, results } = loaded;
-  const all = results.flatMap(({ series }, q) => {
+  const { steps, queries, results, earlier } = loaded;
+  const all = results.flatMap((result, q) => {
+    const series = pairSeries(result, earlier?.[q]);
     const names = namesOf(
       queries[q] as ChartQuery,
       series.map(({ metric }) => metric),
     );
     const ranks = ranksOf(series.map(({ values }) => peakOf(values)));
-    return series.map(({ values }, i) => ({
-      label: names[i] as string,
-      values,
-      rank: ranks[i] as number,
-      q,
-    }));
+    return series.map((each, i) => ({ ...each, label: names[i] as string, rank: ranks[i] as number, q }));
   });
   const kept = new Set(all.toSorted((a, b) => a.rank - b.rank).slice(0, seriesMax));
   const lines = all.filter((line) => kept.has(line));
-  const columns = lines.map(({ values }) => columnOf(values, steps));
+  const pointsOf = (period: 'values' | 'earlierValues'): ChartPoints => ({
+    times: timesOf(steps),
+    columns: lines.map((line) => columnOf(line[period], steps)),
+    gapSeconds: Infinity,
+  });
   return {
     series: lines.map(({ label, q }, i) => ({ label, colour: queries[q]?.colour ?? i })),
-    points: { times: timesOf(steps), columns, gapSeconds: Infinity },
+    points: { ...pointsOf('values'), earlier: earlier && pointsOf('earlierValues') },
+    hosts: chartedHosts(
+      lines.map(({ metric }) => metric),
+      queries.map(({ expr }) => expr),
+    ),
     truncated: lines.length < all.length || results.some(({ truncated }) => truncated),
   };
+}
+
+interface PairedSeries {
+  readonly metric: Labels;
+  readonly values: readonly Sample[];
+  readonly earlierValues: readonly Sample[];
+}
+
+/** A series that exists only in the compared period is kept, because its absence may be the incident. */
+function pairSeries(result: QueryResult, earlier: QueryResult | undefined): PairedSeries[] {
+  const keyOf = (metric: Labels): string => JSON.stringify(metric, Object.keys(metric).sort());
+  const pairs = new Map<string, PairedSeries>();
+  for (const { metric, values } of result.series)
+    pairs.set(keyOf(metric), { metric, values, earlierValues: [] });
+  for (const { metric, values } of earlier?.series ?? [])
+    pairs.set(keyOf(metric), { metric, values: [], ...pairs.get(keyOf(metric)), earlierValues: values });
+  return [...pairs.values()];
 }
 
 /** Returns the highest value that can be drawn. A series without such a value ranks last. */

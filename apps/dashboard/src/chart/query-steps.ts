@@ -2,6 +2,7 @@
 import type { TimeSpan } from '../route.ts';
 import type { Column } from './columns.ts';
 import type { Sample, Steps } from './prometheus-api.ts';
+import { secondsOfRange, type Range } from './ranges.ts';
 
 const POINTS_MAX = 360;
 const DAY = 86_400;
@@ -25,6 +26,11 @@ export function stepsWithin({ start, end }: TimeSpan, step: number): Steps {
 export function lastSeconds(seconds: number): TimeSpan {
   const end = Math.floor(Date.now() / 1_000);
   return { start: end - seconds, end };
+}
+
+/** Returns the time that a page shows: its paused range, or else the range that ends now. */
+export function shownSpan({ frozen, range }: { frozen: TimeSpan | undefined; range: Range }): TimeSpan {
+  return frozen ?? lastSeconds(secondsOfRange(range));
 }
 
 /** Returns the refresh interval of a live query: one step, within limits. */

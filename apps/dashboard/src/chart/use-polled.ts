@@ -72,6 +72,6 @@ function asProblem(error: unknown): Problem {
   return error instanceof Problem ? error : new Problem(0, 'The request failed', String(error), undefined);
 }
 
-function isTransient({ status }: Problem): boolean {
+export function isTransient({ status }: Problem): boolean {
   return status === 0 || status === 429 || status > 500;
 }

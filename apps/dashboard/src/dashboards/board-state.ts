@@ -16,7 +16,7 @@ import { useContext, useMemo } from 'preact/hooks';
 import { callApi, isPartial, queryInstant } from '../chart/prometheus-api.ts';
 import { lastSeconds, stepFor } from '../chart/query-steps.ts';
 import { usePolled } from '../chart/use-polled.ts';
-import { RANGES, type DashboardsRoute, type TimeSpan } from '../route.ts';
+import { secondsOfRange, type DashboardsRoute, type TimeSpan } from '../route.ts';
 
 export interface BoardTime {
   readonly frozen: TimeSpan | undefined;
@@ -35,6 +35,7 @@ export interface BoardState {
   readonly warnings: readonly string[];
 }
 
+const DEFAULT_RANGE_SECONDS = 3_600;
 const VARIABLES_REFRESH_MS = 60_000;
 const RETRY_MS = 5_000;
 
@@ -51,7 +52,7 @@ export function boardTimeOf(
 ): BoardTime {
   return {
     frozen,
-    rangeSeconds: range ? RANGES[range] : (secondsOf(dashboard.range) ?? RANGES['1h']),
+    rangeSeconds: range ? secondsOfRange(range) : (secondsOf(dashboard.range) ?? DEFAULT_RANGE_SECONDS),
     scrapeInterval: secondsOf(dashboard.scrapeInterval) ?? DEFAULT_SCRAPE_SECONDS,
     refreshSeconds: secondsOf(dashboard.refresh),
     reloads,

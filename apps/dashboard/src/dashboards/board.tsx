@@ -13,12 +13,12 @@ import { useMemo, useState } from 'preact/hooks';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
-import { rangeCovering, RANGES, type DashboardsRoute } from '../route.ts';
+import { rangeOfSeconds, type DashboardsRoute } from '../route.ts';
 import { shownText } from '../shell/shown-name.ts';
-import { BoardContext, boardTimeOf, spanOf, useBoard, useBoardState } from './board-state.ts';
+import { BoardContext, boardTimeOf, useBoard, useBoardState } from './board-state.ts';
 import { PanelCard } from './panels/panel-card.tsx';
 import { useIsVisible } from './use-is-visible.ts';
-import { VariableBar } from './variable-bar.tsx';
+import { VariableBar, VariableNotes } from './variable-bar.tsx';
 
 export interface BoardProps {
   readonly dashboard: Dashboard;
@@ -36,26 +36,24 @@ export function Board({ dashboard, route, children, editor }: BoardProps): JSX.E
   const [reloads, setReloads] = useState(0);
   const time = boardTimeOf(dashboard, route, reloads);
   const { state, loading } = useBoardState(dashboard, route.variables, time);
-  const preset = rangeCovering(time.rangeSeconds);
-  const range = RANGES[preset] === time.rangeSeconds ? preset : undefined;
   return (
     <main class="page board" aria-busy={loading}>
-      <div class="page-head range-head">
-        <div class="toolbar board-title">
-          <h1 title={dashboard.description}>{shownText(dashboard.title)}</h1>
-          {children}
-        </div>
-        <RangeControls route={{ ...route, range }} span={() => spanOf(time)}>
-          <button type="button" class="button" onClick={() => setReloads(reloads + 1)}>
-            Refresh
-          </button>
-        </RangeControls>
+      <div class="toolbar board-title">
+        <h1 title={dashboard.description}>{shownText(dashboard.title)}</h1>
+        <button type="button" class="button" onClick={() => setReloads(reloads + 1)}>
+          Refresh
+        </button>
+        {children}
+      </div>
+      <div class="board-bar">
+        {state && <VariableBar route={route} variables={state.variables} />}
+        <RangeControls range={route.range ?? rangeOfSeconds(time.rangeSeconds)} />
       </div>
       <RefusedTime />
       {state === undefined && <p class="muted">Loading the variables …</p>}
       {state && (
         <BoardContext.Provider value={state}>
-          <VariableBar route={route} />
+          <VariableNotes />
           <h2 class="visually-hidden">Panels</h2>
           {editor ??
             dashboard.rows.map((row, index) => <RepeatedRow key={index} id={String(index)} row={row} />)}

@@ -2,7 +2,9 @@
 import {
   ALL,
   dependenciesOf,
+  interpolateText,
   OPTIONS_MAX,
+  scopeOf,
   type ResolvedVariable,
   type Variable,
 } from '@ringwatch/dashboards';
@@ -16,8 +18,14 @@ import { useBoard } from './board-state.ts';
 /** A longer list gets a search field, and shows only this many matches. */
 const LISTED_MAX = 100;
 
-export function VariableBar({ route }: { readonly route: DashboardsRoute }): JSX.Element {
-  const { variables, warnings } = useBoard();
+export interface VariableBarProps {
+  readonly route: DashboardsRoute;
+  readonly variables: readonly ResolvedVariable[];
+}
+
+/** On a phone, the fields open from a line with their values, so that the bar can stay in view. */
+export function VariableBar({ route, variables }: VariableBarProps): JSX.Element | null {
+  const [isOpen, setOpen] = useState(false);
   const chosen = new Map(Object.entries(route.variables));
   const choose = (name: string, values: readonly string[]): void => {
     const affected = withDependents(
@@ -30,24 +38,38 @@ export function VariableBar({ route }: { readonly route: DashboardsRoute }): JSX
       variables: Object.fromEntries(values.length > 0 ? [...kept, [name, values]] : kept),
     });
   };
+  const shown = variables.filter(({ variable }) => !variable.hidden);
+  if (shown.length === 0) return null;
+  const scope = scopeOf(shown);
+  const values = shown.map(({ variable }) => interpolateText(`$${variable.name}`, scope) || 'None');
+  return (
+    <>
+      <button type="button" class="variable-summary" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        <span class="muted">Variables</span> {shownText(values.join(' · '))}
+      </button>
+      <div class="toolbar variable-bar">
+        {shown.map((resolved) => {
+          const { name } = resolved.variable;
+          return (
+            <VariableField
+              key={name}
+              {...resolved}
+              chosen={chosen.get(name)}
+              onChoose={(values) => choose(name, values)}
+            />
+          );
+        })}
+      </div>
+    </>
+  );
+}
+
+/** The failures and gaps of the variables' queries. */
+export function VariableNotes(): JSX.Element {
+  const { variables, warnings } = useBoard();
   const failed = variables.find(({ error }) => error !== undefined);
   return (
     <>
-      <div class="toolbar variable-bar">
-        {variables
-          .filter(({ variable }) => !variable.hidden)
-          .map((resolved) => {
-            const { name } = resolved.variable;
-            return (
-              <VariableField
-                key={name}
-                {...resolved}
-                chosen={chosen.get(name)}
-                onChoose={(values) => choose(name, values)}
-              />
-            );
-          })}
-      </div>
       {failed && (
         <p class="note note-error query-note" role="alert">
           <b>The values of ${failed.variable.name} could not be loaded.</b> {failed.error}

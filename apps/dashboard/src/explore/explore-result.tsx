@@ -118,6 +118,7 @@ export function ExploreResult({ results, route, loading }: ExploreResultProps): 
             unit,
             kind: 'lines',
             series: lines.series,
+            hosts: lines.hosts,
           }}
           points={lines.points}
           span={results.span}

@@ -1,9 +1,11 @@
 /** Runs the queries of the Explore page. */
+import { queryEarlier } from '../chart/compared-query.ts';
 import { queryInstant, queryRange, type QueryResult, type Steps } from '../chart/prometheus-api.ts';
 import type { RangeResults } from '../chart/query-lines.ts';
 import { stepsWithin } from '../chart/query-steps.ts';
+import { settle, settleAll } from '../chart/settled-queries.ts';
 import { Problem } from '../live/rest.ts';
-import type { TimeSpan } from '../route.ts';
+import { secondsOfRange, type ExploreRoute, type TimeSpan } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
 import type { ExploreParams } from './explore-params.ts';
 
@@ -32,29 +34,34 @@ export function queryName(index: number): string {
   return String.fromCodePoint(0x41 + index);
 }
 
-/** @throws {Problem} the error of the first query that failed. */
+/** A rejected query has an empty result with its error. @throws {Problem} if every query failed. */
 export async function runQueries(
-  { queries, view }: ExploreParams,
+  { queries, view, compare }: ExploreRoute,
   span: TimeSpan,
   step: number,
   signal: AbortSignal,
 ): Promise<ExploreResults> {
   const steps = stepsWithin(span, step);
-  const run = (expr: string): Promise<QueryResult> =>
-    view === 'chart'
-      ? queryHighest(expr, steps, signal)
-      : queryInstant(expr, span.end, LOADED_SERIES_MAX, signal);
-  const results = (await Promise.allSettled(queries.map(run))).map((outcome, index) => {
-    if (outcome.status === 'fulfilled') return outcome.value;
-    const error: unknown = outcome.reason;
-    throw error instanceof Problem && [400, 413, 422].includes(error.status)
-      ? new RejectedQuery(index, error)
-      : error;
-  });
+  const run = async (expr: string, index: number): Promise<QueryResult> => {
+    try {
+      if (view === 'chart') return await queryHighest(expr, steps, signal);
+      return await queryInstant(expr, span.end, LOADED_SERIES_MAX, signal);
+    } catch (error) {
+      const isRejected = error instanceof Problem && [400, 413, 422].includes(error.status);
+      throw isRejected ? new RejectedQuery(index, error) : error;
+    }
+  };
+  const shift = view === 'chart' && compare !== undefined ? secondsOfRange(compare) : undefined;
+  const runEarlier = (expr: string): Promise<QueryResult> =>
+    settle(queryEarlier(steps, shift ?? 0, (at) => queryHighest(expr, at, signal)));
+  const [results, earlier] = await Promise.all([
+    settleAll(queries.map(run)),
+    shift === undefined ? undefined : Promise.all(queries.map(runEarlier)),
+  ]);
   const named = queries.map((expr, i) =>
     queries.length > 1 ? { expr, legend: legendOf(i, results[i]) } : { expr },
   );
-  return { view, span, steps, queries: named, results };
+  return { view, span, steps, queries: named, results, earlier };
 }
 
 /** The API truncates a result by label order, so a second query selects the series with the highest peaks. */

@@ -4,12 +4,13 @@ import { useMemo } from 'preact/hooks';
 import { SERIES_MAX } from '../chart/chart-shape.ts';
 import { rateWindow } from '../chart/promql-text.ts';
 import { QueryChart } from '../chart/query-chart.tsx';
-import { RANGES, type FleetRoute } from '../route.ts';
+import { refreshMsFor, stepFor } from '../chart/query-steps.ts';
+import type { FleetRoute } from '../route.ts';
 import type { FleetMetric } from './fleet-metrics.ts';
 import { isImported, type FleetHost } from './fleet-store.ts';
 import { labelNames } from './group-hosts.ts';
 import { UNSTATED_INTERVAL_MS } from './host-status.ts';
-import { groupQuery, hostFilter, spreadQueries } from './overview-queries.ts';
+import { groupQuery, hostFilter, INSTANT_STEP_MAX_SECONDS, spreadQueries } from './overview-queries.ts';
 import { isFalling, type Thresholds } from './thresholds.ts';
 
 export interface FleetOverviewProps {
@@ -19,10 +20,11 @@ export interface FleetOverviewProps {
   /** The hosts whose names and labels match the search. */
   readonly hosts: readonly FleetHost[];
   readonly all: readonly FleetHost[];
+  readonly rangeSeconds: number;
 }
 
 /** The cost of a query grows with the hosts, so a larger fleet gets a shorter range and fewer refreshes. */
-const LARGE_HOSTS = 300;
+export const LARGE_HOSTS = 300;
 const REFRESH_MS_PER_HOST = 30;
 const REFRESH_MS_PER_IMPORTED_HOST = 60;
 /** A usual scrape interval. Shorter steps would repeat values. */
@@ -31,14 +33,17 @@ const REFRESH_STEP_MS = 5_000;
 /** A host may have reported less often in the past. */
 const PAST_WINDOW_SECONDS = 300;
 
-export function FleetOverview({ route, metric, thresholds, hosts, all }: FleetOverviewProps): JSX.Element {
+export function FleetOverview(props: FleetOverviewProps): JSX.Element {
+  const { route, metric, thresholds, hosts, all, rangeSeconds } = props;
   const isAgentOnly = !all.some(isImported);
   const filter = useMemo(() => hostFilter(idsOf(hosts), idsOf(all), isAgentOnly), [hosts, all, isAgentOnly]);
   const covered = filter === undefined ? all : hosts;
   const { intervalSeconds, usualLabel } = useMemo(() => traitsOf(covered), [covered]);
   const isLarge = covered.length > LARGE_HOSTS;
-  const window = rateWindow(route.frozen ? PAST_WINDOW_SECONDS : 0, intervalSeconds);
-  const scope = { metric, hosts: filter, window, isLarge, isAgentOnly, isInstant: true };
+  const step = stepFor(route.frozen ? route.frozen.end - route.frozen.start : rangeSeconds);
+  const window = rateWindow(Math.max(step, route.frozen ? PAST_WINDOW_SECONDS : 0), intervalSeconds);
+  const isInstant = step <= INSTANT_STEP_MAX_SECONDS;
+  const scope = { metric, hosts: filter, window, isLarge, isAgentOnly, isInstant };
   const importedCount = covered.filter(isImported).length;
   const refreshMs =
     (covered.length - importedCount) * REFRESH_MS_PER_HOST + importedCount * REFRESH_MS_PER_IMPORTED_HOST;
@@ -46,9 +51,9 @@ export function FleetOverview({ route, metric, thresholds, hosts, all }: FleetOv
   const shared = {
     unit: metric.unit,
     full: metric.full,
-    rangeSeconds: isLarge ? RANGES['5m'] : RANGES['15m'],
+    rangeSeconds,
     stepMin: importedCount * 2 > covered.length ? IMPORTED_STEP_SECONDS : 0,
-    refreshMs: Math.ceil(refreshMs / REFRESH_STEP_MS) * REFRESH_STEP_MS,
+    refreshMs: Math.max(refreshMsFor(step), Math.ceil(refreshMs / REFRESH_STEP_MS) * REFRESH_STEP_MS),
   };
   return (
     <section class="overview" aria-label="Overview">

@@ -6,7 +6,6 @@ import { FLEET_METRICS, idOfMetric, offeredNames, type FleetMetric } from './fle
 import type { FleetOrder } from './fleet-orders.ts';
 import type { FleetHost } from './fleet-store.ts';
 import { labelNames } from './group-hosts.ts';
-import { showPast } from './past-bar.tsx';
 import { defaultThresholds } from './thresholds.ts';
 import { useMetricNames } from './use-metric-names.ts';
 
@@ -74,11 +73,6 @@ export function FleetToolbar({ route, metric, hosts, change }: FleetToolbarProps
           </button>
         ))}
       </div>
-      {route.frozen === undefined && (
-        <button type="button" class="button" onClick={showPast}>
-          Past …
-        </button>
-      )}
     </div>
   );
 }

@@ -5,9 +5,10 @@ import { isCutOff } from '@ringwatch/live-client';
 import { scaleEnds, type Ends } from '../format/axis.ts';
 import { PastNote } from '../host/past-note.tsx';
 import { QueryNotes } from '../chart/query-notes.tsx';
+import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
 import { live } from '../live/live-state.ts';
-import { navigate, type FleetRoute } from '../route.ts';
+import { navigate, secondsOfRange, type FleetRoute, type Range } from '../route.ts';
 import { lazyPart } from '../shell/lazy-view.tsx';
 import { shownName } from '../shell/shown-name.ts';
 import { Waiting } from '../shell/waiting.tsx';
@@ -16,13 +17,13 @@ import { compileFind } from './find-hosts.ts';
 import { FleetCounts } from './fleet-counts.tsx';
 import { FLEET_METRICS, fleetMetric, type FleetMetric } from './fleet-metrics.ts';
 import { FleetMap } from './fleet-map.tsx';
-import { FleetOverview } from './fleet-overview.tsx';
+import { FleetOverview, LARGE_HOSTS } from './fleet-overview.tsx';
 import { isImported, type FleetHost } from './fleet-store.ts';
 import { FleetToolbar } from './fleet-toolbar.tsx';
 import { HeatLegend } from './heat-legend.tsx';
 import { NoHistory, PastBar } from './past-bar.tsx';
 import { parseThresholds } from './thresholds.ts';
-import { TrendCharts } from './trend-charts.tsx';
+import { TREND_SECONDS, TrendCharts } from './trend-charts.tsx';
 import { useFleet } from './use-fleet.ts';
 import { onlyWithMetric, useShownHosts } from './use-shown-hosts.ts';
 
@@ -60,23 +61,31 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
     navigate({ ...route, tablePage: 1, ...part }, how);
   };
   const few = hosts.length <= FEW_HOSTS;
-  const HostCharts = few && hosts.some(isImported) ? MeasureCharts : TrendCharts;
+  const range = route.range ?? defaultRange(named.length);
+  const rangeSeconds = secondsOfRange(range);
+  // Live reports cover only the default range.
+  const isTrend = frozen ? frozen.end - frozen.start <= TREND_SECONDS : rangeSeconds === TREND_SECONDS;
+  const needsQueries = !isTrend || route.compare !== undefined || hosts.some(isImported);
+  const HostCharts = needsQueries ? MeasureCharts : TrendCharts;
   const isStrip = few && route.view === 'map' && hosts.length > 0;
   return (
     <main
       class={few || route.view === 'table' ? 'page' : 'page filling'}
       aria-busy={past.state === 'loading' || imported.loading}
     >
-      <div class="page-head">
-        <h1>Fleet</h1>
-        <FleetCounts
-          statuses={statuses}
-          total={all.length}
-          chosen={route.status}
-          choose={(status) => change({ status })}
-        />
-        <MissingMetricToggle route={route} metric={store.metric} lacking={lacking} change={change} />
-        {route.view === 'map' && <HeatLegend metric={store.metric} scale={scale} thresholds={thresholds} />}
+      <div class="page-head range-head">
+        <div class="page-head fleet-title">
+          <h1>Fleet</h1>
+          <FleetCounts
+            statuses={statuses}
+            total={all.length}
+            chosen={route.status}
+            choose={(status) => change({ status })}
+          />
+          <MissingMetricToggle route={route} metric={store.metric} lacking={lacking} change={change} />
+          {route.view === 'map' && <HeatLegend metric={store.metric} scale={scale} thresholds={thresholds} />}
+        </div>
+        <RangeControls range={range} />
       </div>
       <FleetToolbar route={route} metric={metric} hosts={all} change={change} />
       <RefusedTime />
@@ -98,9 +107,13 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
             stripHeight={few ? stripHeight(hosts.length) : undefined}
           />
           {isStrip && <SampleHosts route={route} />}
-          {few && <HostCharts hostIds={hosts.map(({ id }) => id).sort()} />}
+          {few && <HostCharts hostIds={hosts.map(({ id }) => id).sort()} rangeSeconds={rangeSeconds} />}
           {named.length > 1 && (
-            <FleetOverview {...{ route, thresholds, all }} metric={store.metric} hosts={named} />
+            <FleetOverview
+              {...{ route, thresholds, all, rangeSeconds }}
+              metric={store.metric}
+              hosts={named}
+            />
           )}
         </div>
       )}
@@ -110,6 +123,11 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
       {!isStrip && <SampleHosts route={route} />}
     </main>
   );
+}
+
+/** A small fleet has live charts, and the cost of a large fleet's queries grows with their range. */
+function defaultRange(hosts: number): Range {
+  return hosts <= FEW_HOSTS || hosts > LARGE_HOSTS ? '5m' : '15m';
 }
 
 interface LackingProps {

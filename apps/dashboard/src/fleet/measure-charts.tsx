@@ -1,18 +1,27 @@
 import type { JSX } from 'preact';
 import { measureExpr } from '@ringwatch/host-measures';
+import { frozen } from '../chart/chart-time.ts';
 import type { Labels } from '../chart/prometheus-api.ts';
 import { hostFilters, rateWindow } from '../chart/promql-text.ts';
 import { QueryChart } from '../chart/query-chart.tsx';
-import { RANGES } from '../route.ts';
+import { stepFor } from '../chart/query-steps.ts';
 import { shownName } from '../shell/shown-name.ts';
 import { TREND_METRICS } from './fleet-trend.ts';
 import { UNSTATED_INTERVAL_MS } from './host-status.ts';
+import { INSTANT_STEP_MAX_SECONDS } from './overview-queries.ts';
 
-const RATES = { window: rateWindow(0, UNSTATED_INTERVAL_MS / 1_000), isInstant: true };
 const STEP_SECONDS = 5;
 
-/** The charts of a small fleet that has imported series: one query per measure, with one line per host. */
-export function MeasureCharts({ hostIds }: { readonly hostIds: readonly string[] }): JSX.Element {
+export interface MeasureChartsProps {
+  readonly hostIds: readonly string[];
+  readonly rangeSeconds: number;
+}
+
+/** The charts of a small fleet from queries: one per measure, with one line per host. */
+export function MeasureCharts({ hostIds, rangeSeconds }: MeasureChartsProps): JSX.Element {
+  const step = stepFor(frozen.value ? frozen.value.end - frozen.value.start : rangeSeconds);
+  const window = rateWindow(step, UNSTATED_INTERVAL_MS / 1_000);
+  const isInstant = step <= INSTANT_STEP_MAX_SECONDS;
   const legend = (labels: Labels): string => shownName(labels['instance'] ?? '');
   return (
     <section aria-label="Charts of these hosts" class="trend">
@@ -25,10 +34,10 @@ export function MeasureCharts({ hostIds }: { readonly hostIds: readonly string[]
             title={metric.title}
             unit={metric.unit}
             full={metric.full}
-            rangeSeconds={RANGES['5m']}
+            rangeSeconds={rangeSeconds}
             stepMin={STEP_SECONDS}
             queries={hostFilters(hostIds).map((hosts) => ({
-              expr: measureExpr(metric, { ...RATES, hosts }),
+              expr: measureExpr(metric, { window, isInstant, hosts }),
               legend,
             }))}
           />

@@ -63,3 +63,6 @@ export function hostFilter(
   if (pattern.length > (isAgentOnly ? PATTERN_LENGTH_MAX : MIXED_PATTERN_LENGTH_MAX)) return undefined;
   return { operator: isMinority ? '=~' : '!~', pattern };
 }
+
+/** With longer steps, a rate of the last two samples would skip most of each step. */
+export const INSTANT_STEP_MAX_SECONDS = 15;

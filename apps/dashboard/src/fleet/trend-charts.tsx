@@ -9,10 +9,10 @@ import { frozen } from '../chart/chart-time.ts';
 import { hostFilters, rateWindow } from '../chart/promql-text.ts';
 import { ColumnReader } from '../host/column-reader.ts';
 import { live, view, viewing } from '../live/live-state.ts';
-import { RANGES, type TimeSpan } from '../route.ts';
+import type { TimeSpan } from '../route.ts';
 import { FleetTrend, TREND_NAMES, trendPanels } from './fleet-trend.ts';
 
-const SECONDS = RANGES['5m'];
+export const TREND_SECONDS = 300;
 const MARGIN_SECONDS = 10;
 
 export function TrendCharts({ hostIds }: { readonly hostIds: readonly string[] }): JSX.Element {
@@ -34,6 +34,7 @@ export function TrendCharts({ hostIds }: { readonly hostIds: readonly string[] }
             panel={panel}
             reader={reader}
             span={span}
+            hosts={hostIds}
             queries={queriesOf(panel.id, hostIds)}
           />
         ))}
@@ -60,7 +61,7 @@ function trendOf(hostIds: readonly string[]) {
     const unfollow = trend.window.changed.subscribe(() => {
       view('update');
       if (viewing.peek().mode === 'following') {
-        trend.window.trim((trend.window.newest ?? 0) - SECONDS - MARGIN_SECONDS);
+        trend.window.trim((trend.window.newest ?? 0) - TREND_SECONDS - MARGIN_SECONDS);
       }
     });
     const unmove = frozen.subscribe((stopped) => past.moved(stopped));
@@ -124,5 +125,5 @@ class TrendPast {
 
 /** Returns the chart range that ends at `end` (Unix seconds). */
 function until(end: number): TimeSpan {
-  return { start: end - SECONDS, end };
+  return { start: end - TREND_SECONDS, end };
 }

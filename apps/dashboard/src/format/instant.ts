@@ -37,6 +37,15 @@ export function formatTimeAmong(seconds: number, first: number, nowSeconds: numb
     : `${dayOf(seconds)} ${formatTime(seconds)}`;
 }
 
+/** Formats `06:32 to 07:32`, with the seconds of a short span, and with the days unless it is today's. */
+export function formatSpan({ start, end }: { readonly start: number; readonly end: number }): string {
+  const clock = (seconds: number): string => formatTime(seconds).slice(0, end - start < 600 ? undefined : 5);
+  const isOneDay = dateOf(start) === dateOf(end);
+  const isToday = isOneDay && dateOf(start) === dateOf(Date.now() / 1000);
+  const from = isToday ? clock(start) : `${dayOf(start)} ${clock(start)}`;
+  return `${from} to ${isOneDay ? clock(end) : `${dayOf(end)} ${clock(end)}`}`;
+}
+
 /** Formats a time axis tick: `06:32`, `06:32:08` for steps below a minute, or `11-29` at midnight. */
 export function formatTimeTick(seconds: number, stepSeconds: number): string {
   const clock = formatTime(seconds);

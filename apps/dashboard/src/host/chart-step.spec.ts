@@ -1,10 +1,11 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { RANGES } from '../route.ts';
+import { secondsOfRange } from '../route.ts';
 import { stepFor } from './chart-step.ts';
 
 test('short ranges are not downsampled, and long ranges are reduced to a drawable number of points', () => {
-  const steps = Object.values(RANGES).map((end) => stepFor({ start: 0, end }));
+  const ranges = ['1m', '5m', '15m', '30m', '1h', '6h', '24h', '7d', '15d', '90d'];
+  const steps = ranges.map((range) => stepFor({ start: 0, end: secondsOfRange(range) }));
   expect(steps).toEqual([0, 0, 0, 2, 5, 30, 120, 900, 1_800, 10_800]);
 });
 

@@ -10,27 +10,35 @@ import { live } from '../live/live-state.ts';
 import type { TimeSpan } from '../route.ts';
 import type { ColumnReader } from './column-reader.ts';
 import type { Panel } from './panel.ts';
+import type { EarlierReports } from './use-earlier-reports.ts';
 
 export interface ChartProps {
   readonly panel: Panel;
   readonly reader: ColumnReader;
   readonly span: () => TimeSpan;
+  readonly hosts: readonly string[];
+  readonly earlier?: EarlierReports | undefined;
   /** True while more data is loading. */
   readonly loading?: boolean;
   /** The PromQL expressions for "Open in Explore". */
   readonly queries?: readonly string[];
 }
 
-export function Chart({ panel, reader, span, loading = false, queries = [] }: ChartProps): JSX.Element {
+export function Chart(props: ChartProps): JSX.Element {
+  const { panel, reader, span, hosts, earlier, loading = false, queries = [] } = props;
   const version = reader.window.changed.value;
-  const points = useMemo((): ChartPoints => {
-    const columns = panel.series.map(({ read }) => read(reader));
-    return { times: [...reader.times], columns, gapSeconds: reader.gapSeconds };
-  }, [panel, reader, version]);
+  const compared = useMemo(
+    () => earlier && pointsOf(panel, earlier.reader, earlier.seconds),
+    [panel, earlier],
+  );
+  const points = useMemo(
+    () => ({ ...pointsOf(panel, reader, 0), earlier: compared }),
+    [panel, reader, version, compared],
+  );
   const shown = span();
   return (
     <ChartCard
-      shape={panel}
+      shape={{ ...panel, hosts }}
       points={points}
       span={shown}
       loading={loading}
@@ -39,6 +47,11 @@ export function Chart({ panel, reader, span, loading = false, queries = [] }: Ch
       queries={queries}
     />
   );
+}
+
+function pointsOf({ series }: Panel, reader: ColumnReader, shiftSeconds: number): ChartPoints {
+  const times = reader.times.map((time) => time + shiftSeconds);
+  return { times, columns: series.map(({ read }) => read(reader)), gapSeconds: reader.gapSeconds };
 }
 
 /** Explains why a chart may be empty. Undefined if the connection banner explains it. */

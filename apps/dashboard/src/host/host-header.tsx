@@ -22,16 +22,17 @@ export function HostHeader({ route, window, stepSeconds, span }: HostHeaderProps
   const labels = window.about.value?.labels ?? {};
   const names = Object.entries(labels).filter(([name]) => name !== 'synthetic');
   return (
-    <div class="page-head range-head">
-      <div class="host-title">
-        <h1 dir="auto">{shownName(route.hostId)}</h1>
-        {isDemo(labels) && <span class="badge">demo</span>}
-        <Freshness window={window} />
-        {stepSeconds > 0 && <span class="muted">Each point covers {formatAge(stepSeconds * 1000)}.</span>}
+    <>
+      <div class="page-head range-head">
+        <div class="host-title">
+          <h1 dir="auto">{shownName(route.hostId)}</h1>
+          {isDemo(labels) && <span class="badge">demo</span>}
+          <Freshness window={window} />
+          {stepSeconds > 0 && <span class="muted">Each point covers {formatAge(stepSeconds * 1000)}.</span>}
+          <DeleteHost hostId={route.hostId} />
+        </div>
+        <RangeControls range={route.range} span={span} />
       </div>
-      <RangeControls route={route} span={span}>
-        <DeleteHost hostId={route.hostId} />
-      </RangeControls>
       {names.length > 0 && (
         <ul class="labels" aria-label="Labels">
           {names.map(([name, value]) => (
@@ -41,7 +42,7 @@ export function HostHeader({ route, window, stepSeconds, span }: HostHeaderProps
           ))}
         </ul>
       )}
-    </div>
+    </>
   );
 }
 

@@ -4,7 +4,7 @@ import { useMemo } from 'preact/hooks';
 import { HostAlerts } from '../alerts/alert-marks.tsx';
 import { rateWindow } from '../chart/promql-text.ts';
 import { stepFor } from '../chart/query-steps.ts';
-import { navigate, RANGES, type HostRoute } from '../route.ts';
+import { navigate, secondsOfRange, type HostRoute } from '../route.ts';
 import { lazyPart } from '../shell/lazy-view.tsx';
 import { shownName } from '../shell/shown-name.ts';
 import { Waiting } from '../shell/waiting.tsx';
@@ -24,6 +24,7 @@ import { RefusedTime } from '../chart/refused-time.tsx';
 import { SeriesIndex } from './series-index.ts';
 import { systemPanels } from './system-panels.ts';
 import { useChartData } from './use-chart-data.ts';
+import { useEarlierReports } from './use-earlier-reports.ts';
 import { useKnownHost } from './use-known-host.ts';
 
 const SampleHostView = lazyPart(async () => (await import('../samples/sample-host-view.tsx')).SampleHostView);
@@ -34,6 +35,7 @@ export function HostView({ route }: { route: HostRoute }): JSX.Element {
   const { reader, live, span } = shown;
   const panels = usePanels(live, reader.window);
   void live.changed.value; // Read so that the first point replaces the waiting page.
+  const compared = useEarlierReports(route.hostId, span(), live);
   const known = useKnownHost(route.hostId, live.newest !== undefined);
   if (live.newest === undefined && known === 'missing') return <MissingHost hostId={route.hostId} />;
   const sampled = known !== 'missing' && known?.source !== undefined ? known : undefined;
@@ -43,7 +45,7 @@ export function HostView({ route }: { route: HostRoute }): JSX.Element {
   const past = asked.past.value;
   const { frozen, range } = route;
   const window = rateWindow(
-    stepFor(frozen ? frozen.end - frozen.start : RANGES[range]),
+    stepFor(frozen ? frozen.end - frozen.start : secondsOfRange(range)),
     statedInterval(live),
   );
   const chart = (panel: Panel): JSX.Element => (
@@ -52,6 +54,8 @@ export function HostView({ route }: { route: HostRoute }): JSX.Element {
       panel={panel}
       reader={reader}
       span={span}
+      hosts={[route.hostId]}
+      earlier={compared.earlier}
       loading={past.state === 'loading'}
       queries={panelQueries(panel, route.hostId, window)}
     />
@@ -63,6 +67,7 @@ export function HostView({ route }: { route: HostRoute }): JSX.Element {
       <HostAlerts hostId={route.hostId} />
       <ClockNote window={live} />
       <PastNote past={past.state === 'failed' ? past : shown.past.value} />
+      <PastNote past={compared.past} />
       <h2 class="visually-hidden">System</h2>
       <div class="charts main">{panels.system.map(chart)}</div>
       {panels.custom.length > 0 && (

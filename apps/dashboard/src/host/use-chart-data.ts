@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks';
-import { RANGES, type HostRoute } from '../route.ts';
+import { secondsOfRange, type HostRoute } from '../route.ts';
 import { newestData, stoppedData, type ChartData } from './chart-data.ts';
 
 export interface HostCharts {
@@ -11,7 +11,7 @@ export interface HostCharts {
 
 /** The data that the charts of a host's page show, loaded while mounted. */
 export function useChartData({ hostId, range, frozen }: HostRoute): HostCharts {
-  const newest = useMemo(() => newestData(hostId, RANGES[range]), [hostId, range]);
+  const newest = useMemo(() => newestData(hostId, secondsOfRange(range)), [hostId, range]);
   useEffect(newest.start, [newest]);
   const stopped = useMemo(
     () => frozen && stoppedData(hostId, frozen, newest.live),

@@ -2,12 +2,11 @@
 import type { JSX } from 'preact';
 import { HostAlerts } from '../alerts/alert-marks.tsx';
 import { PausedBar } from '../chart/paused-bar.tsx';
-import { lastSeconds } from '../chart/query-steps.ts';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
 import { DeleteHost } from '../host/delete-host.tsx';
 import type { KnownHost } from '../live/rest.ts';
-import { RANGES, type HostRoute } from '../route.ts';
+import type { HostRoute } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
 import { SampleAge } from './sample-age.tsx';
 import { SeriesCharts } from './series-charts.tsx';
@@ -26,10 +25,9 @@ export function SampleHostView({ route, host }: SampleHostViewProps): JSX.Elemen
           <span class="muted">
             last samples received <SampleAge host={host} />
           </span>
-        </div>
-        <RangeControls route={route} span={() => route.frozen ?? lastSeconds(RANGES[route.range])}>
           <DeleteHost hostId={route.hostId} />
-        </RangeControls>
+        </div>
+        <RangeControls range={route.range} />
       </div>
       <RefusedTime />
       <HostAlerts hostId={route.hostId} />

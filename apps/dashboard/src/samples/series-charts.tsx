@@ -4,9 +4,9 @@ import { hasWords } from '../alerts/active-alerts.ts';
 import { rateWindow } from '../chart/promql-text.ts';
 import { QueryChart } from '../chart/query-chart.tsx';
 import { QueryNotes } from '../chart/query-notes.tsx';
-import { lastSeconds, refreshMsFor, stepFor } from '../chart/query-steps.ts';
+import { refreshMsFor, shownSpan, stepFor } from '../chart/query-steps.ts';
 import { usePolled } from '../chart/use-polled.ts';
-import { RANGES, type HostRoute } from '../route.ts';
+import { secondsOfRange, type HostRoute } from '../route.ts';
 import { FindField } from '../shell/find-field.tsx';
 import { loadHostMetrics } from './host-series.ts';
 import { byRelevance, SeriesQueries, type SeriesChart } from './series-queries.ts';
@@ -35,14 +35,14 @@ export function SeriesCharts({ route, hasReports, hasSystemCharts }: SeriesChart
   const polled = usePolled(
     JSON.stringify(frozen ?? range),
     (signal) => {
-      const { start, end } = frozen ?? lastSeconds(RANGES[range]);
+      const { start, end } = shownSpan(route);
       const more = hasReports ? ['job!="ringwatch"'] : [];
       return loadHostMetrics(hostId, more, { start: start - LOOKBACK_SECONDS, end }, signal);
     },
     frozen ? undefined : NAMES_REFRESH_MS,
   );
   const { byName = new Map<string, never>(), warnings = [] } = polled.value ?? {};
-  const step = stepFor(frozen ? frozen.end - frozen.start : RANGES[range]);
+  const step = stepFor(frozen ? frozen.end - frozen.start : secondsOfRange(range));
   const queries = new SeriesQueries(byName, rateWindow(step, SCRAPE_SECONDS));
   const overview = hasSystemCharts ? [] : queries.overview();
   const names = [...byName.keys()].filter((name) => hasWords(find, [name])).sort(byRelevance);
@@ -51,7 +51,7 @@ export function SeriesCharts({ route, hasReports, hasSystemCharts }: SeriesChart
       key={shape.id}
       {...shape}
       height={CHART_HEIGHT}
-      rangeSeconds={RANGES[range]}
+      rangeSeconds={secondsOfRange(range)}
       refreshMs={refreshMsFor(Math.max(step, SCRAPE_SECONDS / 2))}
     />
   );

@@ -18,6 +18,7 @@ interface CarriedTime {
   /** Undefined until the user chooses a range. Each view has its own default until then. */
   readonly range: Range | undefined;
   readonly frozen: TimeSpan | undefined;
+  readonly compare?: Range | undefined;
 }
 
 const DEFAULT_ROUTES = [ALERT_HISTORY, ALERTS, DASHBOARDS, EXPLORE, SYSTEM, TOP, hostRoute('')];
@@ -29,16 +30,18 @@ route.subscribe((here) => {
 });
 
 function timeAfter(before: CarriedTime, here: Route): CarriedTime {
-  if (here.page === 'fleet') return { range: before.range, frozen: here.frozen };
   if (!('range' in here)) return before;
+  const { frozen, compare } = here;
+  if (here.page === 'fleet') return { range: here.range ?? before.range, frozen, compare };
   const isDefault = DEFAULT_ROUTES.some(({ page, range }) => page === here.page && range === here.range);
   const isChosen = before.range !== undefined || !isDefault;
-  return { range: isChosen ? here.range : undefined, frozen: here.frozen };
+  return { range: isChosen ? here.range : undefined, frozen, compare };
 }
 
 /** Returns the target of a link to another view, with the current time range. */
 export function withCarriedTime<To extends Route>(to: To): To {
-  const { range, frozen } = carried.value;
-  if ('range' in to) return { ...to, range: range ?? to.range, frozen };
-  return to.page === 'fleet' ? { ...to, frozen } : to;
+  const { range, frozen, compare } = carried.value;
+  if (!('range' in to)) return to;
+  // The fleet's charts read every host, so a long range applies to them only if it is chosen there.
+  return { ...to, range: to.page === 'fleet' ? to.range : (range ?? to.range), frozen, compare };
 }

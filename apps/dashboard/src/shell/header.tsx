@@ -1,5 +1,7 @@
 import type { JSX } from 'preact';
+import { useLayoutEffect } from 'preact/hooks';
 import { AlertCount } from '../alerts/alert-marks.tsx';
+import { useSize } from '../fleet/use-size.ts';
 import { live } from '../live/live-state.ts';
 import { viewer } from '../live/viewer.ts';
 import { ALERTS, DASHBOARDS, EXPLORE, FLEET, formatRoute, navigate, route, TOP } from '../route.ts';
@@ -19,8 +21,11 @@ import { ViewLink } from './view-link.tsx';
 export function Header(): JSX.Element {
   const here = route.value;
   const { client } = viewer.value;
+  const [element, { height }] = useSize<HTMLElement>();
+  // The time control sticks below the header, which wraps on narrow screens.
+  useLayoutEffect(() => document.documentElement.style.setProperty('--top', `${height + 1}px`), [height]);
   return (
-    <header class="top">
+    <header ref={element} class="top">
       <a
         class="brand"
         href={formatRoute(FLEET)}

@@ -28,7 +28,6 @@ const SHORTCUTS: readonly Shortcuts[] = [
       ['← ↑ ↓ →', 'move between hosts'],
       ['Enter', 'open the marked host'],
       ['Esc', 'unmark it'],
-      ['L', 'back to live'],
     ],
   },
   {
@@ -36,6 +35,8 @@ const SHORTCUTS: readonly Shortcuts[] = [
     keys: [
       ['Space', 'pause or resume all charts'],
       ['L', 'back to live'],
+      ['[ ]', 'move earlier or later'],
+      ['-', 'zoom out'],
       ['Drag on a chart', 'zoom all charts to a time range'],
       ['Double click', 'back to live'],
     ],

@@ -5,12 +5,12 @@ import { queryInstant } from '../chart/prometheus-api.ts';
 import { rateWindow } from '../chart/promql-text.ts';
 import { QueryChart } from '../chart/query-chart.tsx';
 import { QueryNotes } from '../chart/query-notes.tsx';
-import { lastSeconds, refreshMsFor, stepFor } from '../chart/query-steps.ts';
+import { refreshMsFor, shownSpan, stepFor } from '../chart/query-steps.ts';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
 import { usePolled } from '../chart/use-polled.ts';
 import { viewer } from '../live/viewer.ts';
-import { RANGES, type SystemRoute, type TimeSpan } from '../route.ts';
+import { secondsOfRange, type SystemRoute, type TimeSpan } from '../route.ts';
 import { systemSections, systemSelector } from './system-charts.ts';
 import { SYSTEM_JOB } from './system-job.ts';
 
@@ -20,7 +20,7 @@ const CHART_HEIGHT = 150;
 
 export function SystemView({ route }: { readonly route: SystemRoute }): JSX.Element {
   const { rights } = viewer.value;
-  const span = (): TimeSpan => route.frozen ?? lastSeconds(RANGES[route.range]);
+  const span = (): TimeSpan => shownSpan(route);
   const mayRead = rights.includes('read:*');
   return (
     <main class="page">
@@ -29,7 +29,7 @@ export function SystemView({ route }: { readonly route: SystemRoute }): JSX.Elem
           <h1>System</h1>
           <span class="muted">Metrics of brokers, gateways and config-sync</span>
         </div>
-        {mayRead && <RangeControls route={route} span={span} />}
+        {mayRead && <RangeControls range={route.range} />}
       </div>
       <RefusedTime />
       {mayRead && <SystemCharts route={route} span={span} />}
@@ -76,7 +76,7 @@ function SystemCharts({ route, span }: { readonly route: SystemRoute; span(): Ti
                 key={chart.id}
                 {...chart}
                 height={CHART_HEIGHT}
-                rangeSeconds={RANGES[route.range]}
+                rangeSeconds={secondsOfRange(route.range)}
                 refreshMs={refreshMs}
               />
             ))}

@@ -10,7 +10,7 @@ test('the URL holds all options, and invalid ones fall back to their defaults', 
   const search =
     '?metric=load1&function=p95&k=20&order=bottom&label=role%3Ddb&label=a%3Db&range=6h&enlarge=top';
   expect(formatRoute(parseRoute('/top', search))).toBe(`/top${search}`);
-  expect(parseRoute('/top', '?function=constructor&k=-1&order=up&range=2y')).toEqual(TOP);
+  expect(parseRoute('/top', '?function=constructor&k=-1&order=up')).toEqual(TOP);
   expect(parseRoute('/top', '?k=5000')).toMatchObject({ k: 100 });
 });
 

@@ -6,13 +6,13 @@ import type { Labels } from '../chart/prometheus-api.ts';
 import { hostFilters } from '../chart/promql-text.ts';
 import { QueryChart } from '../chart/query-chart.tsx';
 import { QueryNotes } from '../chart/query-notes.tsx';
-import { lastSeconds, refreshMsFor, stepFor } from '../chart/query-steps.ts';
+import { refreshMsFor, shownSpan, stepFor } from '../chart/query-steps.ts';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
 import { usePolled } from '../chart/use-polled.ts';
 import { QueryError } from '../explore/query-error.tsx';
 import { formatTime } from '../format/instant.ts';
-import { RANGES, type TimeSpan, type TopRoute } from '../route.ts';
+import { secondsOfRange, type TimeSpan, type TopRoute } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
 import { historyStep, loadHistories } from './histories.ts';
 import { loadRanking, type Ranking } from './ranking.ts';
@@ -28,7 +28,7 @@ const OVER_LIMIT = 422;
 export function TopView({ route }: { readonly route: TopRoute }): JSX.Element {
   const [isLarge, setLarge] = useState(false);
   const { frozen, range, k, source } = route;
-  const span = (): TimeSpan => frozen ?? lastSeconds(RANGES[range]);
+  const span = (): TimeSpan => shownSpan(route);
   const query = topQueryOf(route, historyStep(span()), isLarge);
   const polled = usePolled(
     JSON.stringify([query?.parameters, k, frozen ?? range]),
@@ -37,7 +37,7 @@ export function TopView({ route }: { readonly route: TopRoute }): JSX.Element {
       const ranking = await loadRanking(query, k, span(), signal);
       return { ranking, histories: await loadHistories(ranking, signal) };
     },
-    frozen ? undefined : refreshMsFor(stepFor(RANGES[range])),
+    frozen ? undefined : refreshMsFor(stepFor(secondsOfRange(range))),
   );
   const { value, problem, loading, atMs } = polled;
   useLayoutEffect(() => {
@@ -56,7 +56,7 @@ export function TopView({ route }: { readonly route: TopRoute }): JSX.Element {
             </span>
           )}
         </div>
-        <RangeControls route={route} span={span} />
+        <RangeControls range={range} />
       </div>
       <RefusedTime />
       <TopControls route={route} reducer={query?.function ?? route.function ?? 'avg'} />

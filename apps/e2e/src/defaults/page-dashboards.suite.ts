@@ -153,10 +153,11 @@ test('only visible panels query, and a refresh requests only the newest steps', 
 test('the link holds the range and the variables, and a phone shows one column', async () => {
   await click('shop: All');
   for (const name of [ODD, 'b']) await page.getByRole('checkbox', { name, exact: true }).check();
+  await click(/^Time range/);
   await click('6h');
   await page.reload();
   await expectValues('stat', [6]);
-  await page.getByRole('button', { name: '6h', pressed: true }).waitFor();
+  await page.getByRole('button', { name: 'Time range: Last 6h' }).waitFor();
   await page.setViewportSize({ width: 390, height: 844 });
   expect(
     new Set(

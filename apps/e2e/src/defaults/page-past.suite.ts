@@ -44,6 +44,13 @@ const firstCell = (on = page): Promise<string> => firstCellOf(on);
 const search = (): string => new URL(page.url()).search;
 const pastBar = (on = page) => on.getByRole('region', { name: 'The past' });
 
+async function showUntil(end: number): Promise<void> {
+  await page.getByRole('button', { name: 'Time range' }).click();
+  await page.getByLabel('From').fill(fieldText(end - 300));
+  await page.getByLabel('To', { exact: true }).fill(fieldText(end));
+  await page.getByRole('button', { name: 'Show', exact: true }).click();
+}
+
 beforeAll(async () => {
   [system, browser] = await Promise.all([sharedSystem(), openContext()]);
   await report(THEN, 0.9);
@@ -63,14 +70,12 @@ test(
     await page.goto(`${system.url}?metric=load&find=app`);
     await page.waitForSelector('.fleet-map canvas', WAIT);
     await expect.poll(() => firstCell(), WAIT).toBe('app-10, online: Load (1 min) 2');
-    await page.getByRole('button', { name: 'Past …' }).click();
-    await pastBar().getByText('10 min ago').waitFor(WAIT);
-    await pastBar()
-      .getByLabel('Time shown')
-      .fill(fieldText(THEN + 3_600));
+    await page.getByRole('button', { name: 'Earlier' }).click();
+    await pastBar().getByText('7 min ago').waitFor(WAIT);
+    await showUntil(THEN + 3_600);
     await expect.poll(search, WAIT).toBe(`?metric=load&find=app&from=${THEN + 3_300}&to=${THEN + 3_600}`);
     await page.getByText('No host reported at that time.').waitFor(WAIT);
-    await page.getByRole('button', { name: '−1 h' }).click();
+    await showUntil(THEN);
     await expect.poll(() => firstCell(), WAIT).toBe('app-10, online: Load (1 min) 9');
     expect(
       await page.evaluate(`${AXE};axe.run().then(({ violations }) => violations.map(({ id }) => id))`),
@@ -110,7 +115,7 @@ test('the table and the search show the same moment, and a host’s page opens a
 test('the charts of a small fleet follow the selected time', { tags: ['full'] }, async () => {
   await page.goto(`${system.url}?find=app-1*&from=${THEN - 3_900}&to=${THEN - 3_600}`);
   await page.getByText('No host reported at that time.').waitFor(WAIT);
-  await page.getByRole('button', { name: '+1 h' }).click();
+  await showUntil(THEN);
   const values = page.locator('section.chart').first().locator('.legend data');
   await expect.poll(async () => new Set(await values.allTextContents()), WAIT).toEqual(new Set(['90 %']));
   await page.keyboard.press('KeyL');

@@ -109,7 +109,7 @@ test('the time zone applies to tables and to the custom range, and survives a re
   await button(/^Time zone: local/).click();
   await expect.poll(newest, WAIT).toContain(`${isoMinute(NOW).slice(-5)}:00`);
   await page.reload();
-  await button('Other …').click();
+  await button(/^Time range/).click();
   expect(await page.getByLabel('To', { exact: true }).inputValue()).toBe(isoMinute(NOW));
   await page.getByLabel('From').fill(isoMinute(NOW - 120));
   await button('Show').click();

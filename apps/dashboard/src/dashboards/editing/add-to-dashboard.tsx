@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks';
 import { ChoiceField } from '../../chart/choice-field.tsx';
 import { usePolled } from '../../chart/use-polled.ts';
 import type { Unit } from '../../format/units.ts';
-import type { ExploreRoute } from '../../route.ts';
+import { rangeOfSeconds, secondsOfRange, type ExploreRoute } from '../../route.ts';
 import { shownText } from '../../shell/shown-name.ts';
 import { DashboardLink } from '../dashboard-link.tsx';
 import { createDashboard, getDashboard, listDashboards, saveDashboard } from '../dashboards-api.ts';
@@ -51,7 +51,11 @@ export function AddToDashboard({ route }: { readonly route: ExploreRoute }): JSX
       storeDraft(key, { ...draft, value: addPanel(draft.value, panel) });
       return setOutcome('The panel was added to your unsaved changes.');
     }
-    const empty: Dashboard = { title: name.trim(), range: route.range, rows: [] };
+    const empty: Dashboard = {
+      title: name.trim(),
+      range: rangeOfSeconds(secondsOfRange(route.range)),
+      rows: [],
+    };
     if (key === NEW) lastKey = await createDashboard(addPanel(empty, panel));
     else await addToSaved(key, panel);
     setOutcome('The panel is saved.');

@@ -1,6 +1,8 @@
 /** A plot that fills its panel, with a tooltip for the step under the pointer. */
 import { useSignal, type Signal } from '@preact/signals';
 import type { JSX } from 'preact';
+import { useAlertPeriods } from '../../alerts/alert-periods.ts';
+import { AlertsAt } from '../../chart/chart-alerts.tsx';
 import { cursorTime } from '../../chart/chart-time.ts';
 import { Plot, type PlotProps } from '../../chart/plot.tsx';
 import { useSize } from '../../fleet/use-size.ts';
@@ -25,13 +27,16 @@ const OFFSET_PIXELS = 14;
 export function HoverPlot(props: HoverPlotProps): JSX.Element {
   const [element, { height }] = useSize<HTMLDivElement>();
   const pointer = useSignal<Pointer>(undefined);
+  const alerts = useAlertPeriods(props.shape.hosts, props.span);
   const follow = ({ type, clientX, clientY }: MouseEvent): void => {
     pointer.value = type === 'mouseleave' ? undefined : { x: clientX, y: clientY };
   };
   return (
     <div ref={element} class="panel-plot" onMouseMove={follow} onMouseLeave={follow}>
-      {height > 0 && <Plot shape={props.shape} points={props.points} span={props.span} height={height} />}
-      <Tooltip {...props} pointer={pointer} />
+      {height > 0 && (
+        <Plot shape={props.shape} points={props.points} span={props.span} alerts={alerts} height={height} />
+      )}
+      <Tooltip {...props} alerts={alerts} pointer={pointer} />
     </div>
   );
 }
@@ -39,6 +44,7 @@ export function HoverPlot(props: HoverPlotProps): JSX.Element {
 function Tooltip({
   pointer,
   points,
+  alerts = [],
   linesAt,
 }: HoverPlotProps & { readonly pointer: Signal<Pointer> }): JSX.Element | null {
   if (pointer.value === undefined || cursorTime.value === undefined) return null;
@@ -53,6 +59,7 @@ function Tooltip({
   return (
     <div class="card panel-tooltip" role="tooltip" style={position}>
       <time>{formatInstant(cursorTime.value)}</time>
+      <AlertsAt periods={alerts} time={cursorTime.value} />
       {lines.slice(0, LINES_MAX).map(({ name, colour, value, text }, index) => (
         <div key={index}>
           <i style={{ background: colour }} />

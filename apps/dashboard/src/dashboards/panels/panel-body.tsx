@@ -8,15 +8,18 @@ import {
   transformFrames,
   type Panel,
   type Scope,
+  type StyledFrame,
 } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
+import { chartedHosts } from '../../alerts/charted-hosts.ts';
 import { isInfo, type Labels } from '../../chart/prometheus-api.ts';
 import { seriesNames } from '../../chart/promql-text.ts';
 import { QueryNotes } from '../../chart/query-notes.tsx';
 import { lazyPart } from '../../shell/lazy-view.tsx';
 import { ErrorNote } from '../use-action.tsx';
 import { Heatmap } from './heatmap.tsx';
+import { toEarlierSeries, useComparison } from './panel-comparison.ts';
 import { isChart, usePanelData, type PanelCache, type PanelData } from './panel-data.ts';
 import { PanelTable } from './panel-table.tsx';
 import { Pie } from './pie.tsx';
@@ -50,15 +53,16 @@ export function PanelBody(props: PanelBodyProps): JSX.Element {
 function DataPanel({ panel, scope, cache }: PanelBodyProps): JSX.Element {
   const polled = usePanelData(panel, scope, cache);
   const { value: data, loading, problem } = polled;
+  const comparison = useComparison(panel, scope, cache);
   const view = useMemo(() => {
     try {
-      return data && viewOf(panel, scope, data);
+      return data && viewOf(panel, scope, data, comparison.data);
     } catch (error) {
       return <ErrorNote error={error} />;
     }
-  }, [panel, scope, data]);
+  }, [panel, scope, data, comparison.data]);
   // Notices concern the author of a query, and would cover small panels.
-  const warnings = data?.warnings.filter((warning) => !isInfo(warning)) ?? [];
+  const warnings = [...(data?.warnings ?? []), ...comparison.warnings].filter((warning) => !isInfo(warning));
   return (
     <div class="panel-body" aria-busy={loading}>
       {view ?? (loading && <p class="panel-empty">Loading …</p>)}
@@ -83,13 +87,17 @@ function shortNamesOf(
   return new Map(all.map((labels, at) => [labels, names[at]]));
 }
 
-function viewOf(panel: Panel, scope: Scope, data: PanelData): JSX.Element {
+function styledFramesOf(panel: Panel, scope: Scope, data: PanelData): readonly StyledFrame[] {
   const transformed = transformFrames(
     framesOf(data.results, scope, shortNamesOf(panel, data)),
     panel.transforms,
   );
   const needsMerge = panel.type === 'table' && transformed.length > 1;
-  const frames = styleFrames(needsMerge ? [mergeFrames(transformed)] : transformed, panel, scope);
+  return styleFrames(needsMerge ? [mergeFrames(transformed)] : transformed, panel, scope);
+}
+
+function viewOf(panel: Panel, scope: Scope, data: PanelData, compared: PanelData | undefined): JSX.Element {
+  const frames = styledFramesOf(panel, scope, data);
   const empty = (
     <p class="panel-empty">{appearanceOf(null, panel.style ?? {}, { min: 0, max: 0 }).text ?? 'No data'}</p>
   );
@@ -98,10 +106,24 @@ function viewOf(panel: Panel, scope: Scope, data: PanelData): JSX.Element {
   if (isChart(panel)) {
     const series = seriesOf(frames, data.steps);
     const Chart = panel.type === 'heatmap' ? Heatmap : TimeSeries;
+    const earlier =
+      compared &&
+      toEarlierSeries(seriesOf(styledFramesOf(panel, scope, compared), compared.steps), compared.steps);
+    const hosts = chartedHosts(
+      series.map(({ labels = {} }) => labels),
+      data.results.map(({ query }) => query.expr),
+    );
     return series.length === 0 ? (
       empty
     ) : (
-      <Chart panel={panel} series={series} span={data.span} steps={data.steps} />
+      <Chart
+        panel={panel}
+        series={series}
+        span={data.span}
+        steps={data.steps}
+        earlier={earlier}
+        hosts={hosts}
+      />
     );
   }
   const readings = readingsOf(frames, panel);

@@ -5,7 +5,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { Icon, ICONS } from '../../chart/chart-actions.tsx';
 import { enlarge, follow } from '../../chart/chart-time.ts';
 import { QUERIES_MAX } from '../../explore/explore-params.ts';
-import { EXPLORE, navigate, rangeCovering, route } from '../../route.ts';
+import { EXPLORE, navigate, rangeOfSeconds, route } from '../../route.ts';
 import { shownText } from '../../shell/shown-name.ts';
 import { useBoard } from '../board-state.ts';
 import { ErrorNote, useAction } from '../use-action.tsx';
@@ -81,7 +81,7 @@ function EnlargedPanel({
     const queries = planPanel(panel, scope, time)
       .queries.slice(0, QUERIES_MAX)
       .map(({ expr }) => expr);
-    navigate({ ...EXPLORE, queries, frozen: time.frozen, range: rangeCovering(time.rangeSeconds) });
+    navigate({ ...EXPLORE, queries, frozen: time.frozen, range: rangeOfSeconds(time.rangeSeconds) });
   };
   const title = titleOf(placed) || 'Panel';
   return (

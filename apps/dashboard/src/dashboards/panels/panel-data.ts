@@ -41,6 +41,8 @@ export interface PanelCache {
   key?: string;
   data?: PanelData | undefined;
   ranges?: Map<string, LoadedRange>;
+  /** The cache of the compared period. */
+  earlier?: PanelCache;
 }
 
 export interface PanelPlan {

@@ -9,11 +9,21 @@ export interface Series extends StyledField {
   readonly column: Column;
 }
 
+/** The series of the period that a chart is compared with. */
+export interface EarlierSeries {
+  readonly series: readonly Series[];
+  /** They are moved to the displayed period. */
+  readonly steps: Steps;
+}
+
 export interface ChartProps {
   readonly panel: Panel;
   readonly series: readonly Series[];
   readonly span: TimeSpan;
   readonly steps: Steps;
+  readonly earlier?: EarlierSeries | undefined;
+  /** The chart marks the alerts of these hosts. */
+  readonly hosts?: readonly string[];
 }
 
 /** Aligns the numeric fields with the steps. The result of an instant query falls on the last step. */

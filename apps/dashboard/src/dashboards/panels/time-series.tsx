@@ -6,6 +6,7 @@ import { palette } from '../../theme.ts';
 import { formatCell } from './cell-format.ts';
 import { markColour } from './colours.ts';
 import { HoverPlot, type TooltipLine } from './hover-plot.tsx';
+import { earlierPointsOf, earlierTextsAt } from './panel-comparison.ts';
 import { REDUCER_TITLES } from './reducer-titles.ts';
 import { chartOf, type Line } from './series-chart.ts';
 import type { ChartProps, Series } from './series.ts';
@@ -14,7 +15,7 @@ const LINES_MAX = 100;
 /** A panel of this width has room for a table legend beside its plot. */
 const WIDE_COLUMNS = 16;
 
-export function TimeSeries({ panel, series, span, steps }: ChartProps): JSX.Element {
+export function TimeSeries({ panel, series, span, steps, earlier, hosts }: ChartProps): JSX.Element {
   const [showsAll, setShowsAll] = useState(false);
   const [chosen, setChosen] = useState<string>();
   const lines = useMemo(
@@ -24,20 +25,26 @@ export function TimeSeries({ panel, series, span, steps }: ChartProps): JSX.Elem
   const isolated = lines.some(({ name }) => name === chosen) ? chosen : undefined;
   const drawn = lines.filter(({ name }) => isolated === undefined || name === isolated);
   const chart = useMemo(() => chartOf(drawn, series, steps), [lines, isolated]);
-  const linesAt = (step: number): TooltipLine[] =>
-    drawn
+  const points = useMemo(
+    () => ({ ...chart.points, earlier: earlier && earlierPointsOf(drawn, earlier) }),
+    [chart, earlier],
+  );
+  const linesAt = (step: number): TooltipLine[] => {
+    const earlierText = earlierTextsAt(earlier, points.times[step] ?? 0);
+    return drawn
       .filter(({ column }) => typeof column[step] === 'number')
       .sort((a, b) => Number(b.column[step]) - Number(a.column[step]))
       .map((line) => ({
         name: line.name,
         colour: line.colour,
         value: Number(line.column[step]),
-        text: formatCell(line.column[step] ?? null, line),
+        text: formatCell(line.column[step] ?? null, line) + earlierText(line),
       }));
+  };
   return (
     <>
       <div class={panel.legend && panel.w >= WIDE_COLUMNS ? 'series-chart side-legend' : 'series-chart'}>
-        <HoverPlot {...chart} span={span} linesAt={linesAt} />
+        <HoverPlot shape={{ ...chart.shape, hosts }} points={points} span={span} linesAt={linesAt} />
         {panel.legend !== false && (
           <Legend lines={lines} reducers={panel.legend ?? []} isolated={isolated} onIsolate={setChosen} />
         )}

@@ -1,0 +1,16 @@
+/** Queries the period that the charts are compared with. */
+import type { QueryResult, Steps } from './prometheus-api.ts';
+
+/** Runs `query` over steps that are `seconds` earlier, and moves its samples to `steps`. */
+export async function queryEarlier(
+  steps: Steps,
+  seconds: number,
+  query: (steps: Steps) => Promise<QueryResult>,
+): Promise<QueryResult> {
+  const result = await query({ ...steps, start: steps.start - seconds, end: steps.end - seconds });
+  const series = result.series.map(({ metric, values }) => ({
+    metric,
+    values: values.map(([time, value]) => [time + seconds, value] as const),
+  }));
+  return { ...result, series };
+}
