@@ -10,6 +10,7 @@ import { labelPairs, type ActiveAlert } from './active-alerts.ts';
 import { AlertSince } from './alert-marks.tsx';
 import { alertQueries } from './alert-queries.ts';
 import { AlertmanagerLink, forwardedMatchersOf, RoutingNote } from './alert-routing.tsx';
+import { OtherAnnotations, RunbookLink, Summary } from './annotations.tsx';
 import { SilenceButton } from './silence-dialog.tsx';
 
 /** A chart of a longer expression has the name of the rule as its title. */
@@ -29,16 +30,15 @@ const THRESHOLD_COLOUR = 9;
 /** One alert with its annotations, labels and chart. */
 export function AlertCard({ alert, route, hasChart }: AlertCardProps): JSX.Element {
   const [isRequested, setRequested] = useState(false);
-  const { rule, state, level, hostId } = alert;
+  const { rule, state, level, hostId, annotations } = alert;
   const showsChart = hasChart || isRequested;
   const firesAt = alert.activeAtMs / 1_000 + rule.duration;
   const { alertname: _name, ...labels } = alert.labels;
-  const { summary, description, ...others } = alert.annotations;
   return (
     <li class={`alert-card ${state} level-${level}`}>
       <div class="alert-text">
         <div class="alert-title">
-          {summary && <p class="annotation summary">{summary}</p>}
+          <Summary annotations={annotations} />
           {hostId !== undefined && labels['job'] !== SYSTEM_JOB && (
             <HostLink hostId={hostId} frozen={route.frozen} range={route.range} />
           )}
@@ -50,18 +50,14 @@ export function AlertCard({ alert, route, hasChart }: AlertCardProps): JSX.Eleme
           )}
         </p>
         <RoutingNote alert={alert} />
-        {description && <p class="annotation muted">{description}</p>}
-        {Object.entries(others).map(([name, text]) => (
-          <p key={name} class="annotation">
-            <span class="muted">{shownName(name)}:</span> {text}
-          </p>
-        ))}
+        <OtherAnnotations annotations={annotations} />
         <ul class="labels" aria-label="Labels">
           {labelPairs(labels).map((pair) => (
             <li key={pair}>{shownName(pair)}</li>
           ))}
         </ul>
         <div class="alert-actions">
+          <RunbookLink annotations={annotations} />
           {!showsChart && rule.query !== '' && (
             <button type="button" class="button" onClick={() => setRequested(true)}>
               Show chart

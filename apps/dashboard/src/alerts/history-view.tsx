@@ -1,7 +1,6 @@
 /** The page of past alerts and recent deliveries. The link in a notification opens it with a chart. */
 import type { JSX } from 'preact';
 import { PausedBar } from '../chart/paused-bar.tsx';
-import type { Labels } from '../chart/prometheus-api.ts';
 import { QueryNotes } from '../chart/query-notes.tsx';
 import { shownSpan } from '../chart/query-steps.ts';
 import { RangeControls } from '../chart/range-controls.tsx';
@@ -14,17 +13,15 @@ import { FindField } from '../shell/find-field.tsx';
 import { followLink } from '../shell/host-link.tsx';
 import { shownName } from '../shell/shown-name.ts';
 import { hasWords, hostOf, labelPairs, toMatchers } from './active-alerts.ts';
-import { AlertChart } from './alert-card.tsx';
+import { AlertDetails } from './alert-details.tsx';
 import { AlertTabs } from './alert-tabs.tsx';
 import './alerts.css';
 import { DeliveryList } from './delivery-list.tsx';
 import { getHistory, type Period } from './history-api.ts';
-import { getRules, type AlertRule } from './rules-api.ts';
 import { usePages } from './use-pages.tsx';
 
 const REFRESH_MS = 30_000;
 const FIRST_PERIODS = 50;
-const CHART_HEIGHT = 220;
 /** A chart shows this much before and after its alert. */
 const MARGIN_SECONDS = 1_800;
 const QUOTED = String.raw`"(?:[^"\\]|\\.)*"`;
@@ -65,35 +62,11 @@ export function AlertHistoryView({ route }: { readonly route: AlertsRoute }): JS
         )}
       </div>
       <QueryNotes polled={polled} warnings={history?.warnings ?? []} />
-      {matchers !== '' && periods[0] && <PeriodChart labels={periods[0].labels} route={route} />}
+      {matchers !== '' && periods[0] && <AlertDetails labels={periods[0].labels} route={route} />}
       {history && <PeriodTable periods={periods} route={route} />}
       <DeliveryList />
       <PausedBar counts={false} />
     </main>
-  );
-}
-
-function PeriodChart({
-  labels,
-  route,
-}: {
-  readonly labels: Labels;
-  readonly route: AlertsRoute;
-}): JSX.Element | null {
-  const { value: listing } = usePolled('', getRules, undefined);
-  const named = (listing?.groups ?? [])
-    .flatMap(({ rules }) => rules)
-    .filter((rule): rule is AlertRule => rule.type !== 'recording' && rule.name === labels['alertname']);
-  const hasLabels = (rule: AlertRule): boolean =>
-    Object.entries(rule.labels).every(([name, value]) => value.includes('{{') || labels[name] === value);
-  const rule = named.find(hasLabels) ?? named[0];
-  if (rule === undefined)
-    return listing ? <p class="muted">The alert has no chart, because its rule was removed.</p> : null;
-  return (
-    <section class="alert-list">
-      <h2>{shownName(rule.name)}</h2>
-      <AlertChart alert={{ rule, labels }} route={route} height={CHART_HEIGHT} />
-    </section>
   );
 }
 

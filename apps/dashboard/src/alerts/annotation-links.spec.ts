@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest';
+import { fillAnnotations, splitLinks } from './annotation-links.ts';
+
+test.each([
+  ['https://runbooks.example/a_(b)', ['https://runbooks.example/a_(b)']],
+  ['See http://a.example/x?y=1, or (HTTPS://b.example).', ['http://a.example/x?y=1', 'HTTPS://b.example']],
+  ['<a href="https://a.example" onclick="alert(1)">', ['https://a.example']],
+  ['javascript:alert(1)', []],
+  [' java\nscript:alert(1)', []],
+  ['data:text/html,<script>alert(1)</script>', []],
+  ['//a.example /explore http://[', []],
+])('the links of %j are %j, and its text is kept', (annotation, links) => {
+  const parts = splitLinks(annotation);
+  expect(parts.filter(({ isLink }) => isLink).map(({ text }) => text)).toEqual(links);
+  expect(parts.map(({ text }) => text).join('')).toBe(annotation);
+});
+
+test('a past alert has the annotations that need only its labels', () => {
+  const templates = {
+    summary: '{{ $labels.instance }} is slow{{$labels.toString}}',
+    description: '{{ $labels.instance }} takes {{ $value }} s',
+    runbook_url: 'https://runbooks.example/slow',
+  };
+  expect(fillAnnotations(templates, { instance: 'db' })).toEqual({
+    summary: 'db is slow',
+    runbook_url: 'https://runbooks.example/slow',
+  });
+});
