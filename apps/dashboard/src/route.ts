@@ -95,6 +95,8 @@ export interface DashboardsRoute extends ChartsRoute {
   /** Undefined uses the dashboard's own range. */
   readonly range: Range | undefined;
   readonly variables: VariableParams;
+  /** The ids of the rows that the viewer has opened or collapsed, against the dashboard's setting. */
+  readonly toggledRows: readonly string[];
 }
 
 export interface AlertsRoute extends ChartsRoute {
@@ -174,6 +176,7 @@ export function parseRoute(path: string, search: string): Route {
       page: 'dashboards',
       key: decodeName(path.slice(DASHBOARDS_PATH.length + 1)),
       variables: parseVariableParams(query),
+      toggledRows: query.getAll('row'),
       ...chartsOf(query, undefined),
     };
   }
@@ -268,6 +271,7 @@ function dashboardsPathOf(route: DashboardsRoute): string {
   const query = new URLSearchParams();
   if (route.range !== undefined) query.set('range', route.range);
   addVariableParams(query, route.variables);
+  for (const id of route.toggledRows) query.append('row', id);
   addFrozen(query, route.frozen);
   addChartViews(query, route);
   if (route.key === undefined) return withQuery(DASHBOARDS_PATH, query);

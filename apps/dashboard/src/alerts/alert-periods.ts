@@ -1,10 +1,10 @@
 /** The periods in which the alerts of a chart's hosts fired. */
-import { literalPattern } from '@ringwatch/host-measures';
 import { useMemo } from 'preact/hooks';
 import type { Labels } from '../chart/prometheus-api.ts';
 import { stepFor } from '../chart/query-steps.ts';
 import { usePolled } from '../chart/use-polled.ts';
 import type { TimeSpan } from '../route.ts';
+import { instancePattern } from '../samples/host-series.ts';
 import { hostOf, levelOf, type AlertLevel } from './active-alerts.ts';
 import { getHistory, type History, type Period } from './history-api.ts';
 
@@ -52,9 +52,9 @@ async function loadPeriods(span: TimeSpan, hosts: readonly string[]): Promise<re
   const all = await getSharedHistory(span, '');
   if (all.warnings.length === 0 || hosts.length > SELECTED_HOSTS_MAX) return all.periods;
   // In an alert storm, the history of all hosts is truncated.
-  const pattern = String.raw`\[?(${hosts.map(literalPattern).join('|')})\]?(:\d+)?`;
+  const pattern = hosts.map(instancePattern).join('|');
   const own = await getSharedHistory(span, `instance=~${JSON.stringify(pattern)}`);
-  const isSelected = new RegExp(`^${pattern}$`);
+  const isSelected = new RegExp(`^(${pattern})$`);
   const others = all.periods.filter(({ labels }) => !isSelected.test(labels['instance'] ?? ''));
   return [...own.periods, ...others].sort((a, b) => b.start - a.start);
 }

@@ -57,7 +57,8 @@ export function QueryChart(props: QueryChartProps): JSX.Element {
       ]);
       return { span, steps, queries, results, earlier };
     },
-    fixed ? undefined : (refreshMs ?? refreshMsFor(step)),
+    // The link of a notification can reach into the future.
+    fixed && fixed.end <= Date.now() / 1_000 ? undefined : (refreshMs ?? refreshMsFor(step)),
   );
   const { value, loading, problem } = polled;
   const { series, points, hosts, truncated } = useMemo(() => linesOf(value, SERIES_MAX), [value]);

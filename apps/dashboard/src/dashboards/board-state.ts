@@ -1,11 +1,9 @@
 /** The time range and the variables, which all panels of a dashboard share. */
 import {
   DEFAULT_SCRAPE_SECONDS,
-  OPTIONS_MAX,
   resolveVariables,
   scopeOf,
   secondsOf,
-  seriesText,
   type Dashboard,
   type ResolvedVariable,
   type Scope,
@@ -13,17 +11,19 @@ import {
 } from '@ringwatch/dashboards';
 import { createContext } from 'preact';
 import { useContext, useMemo } from 'preact/hooks';
-import { callApi, isPartial, queryInstant } from '../chart/prometheus-api.ts';
 import { lastSeconds, stepFor } from '../chart/query-steps.ts';
+import { measureSelectors, rangeSelectorsOf } from '../chart/scrape-interval.ts';
 import { usePolled } from '../chart/use-polled.ts';
 import { secondsOfRange, type DashboardsRoute, type TimeSpan } from '../route.ts';
+import { OptionLister, type Listing } from './variable-options.ts';
 
 export interface BoardTime {
   readonly frozen: TimeSpan | undefined;
   readonly rangeSeconds: number;
+  /** The least scrape interval. The samples may show a longer one. */
   readonly scrapeInterval: number;
   readonly refreshSeconds: number | undefined;
-  /** Counts the clicks on Refresh, each of which discards all loaded data. */
+  /** Counts the clicks on Refresh, each of which loads all data again. */
   readonly reloads: number;
 }
 
@@ -33,6 +33,8 @@ export interface BoardState {
   readonly scope: Scope;
   /** The gaps in the data from which the options were listed. */
   readonly warnings: readonly string[];
+  /** When the options were listed, if their refresh failed. */
+  readonly outdatedSinceMs: number | undefined;
 }
 
 const DEFAULT_RANGE_SECONDS = 3_600;
@@ -63,8 +65,12 @@ export function spanOf({ frozen, rangeSeconds }: BoardTime): TimeSpan {
   return frozen ?? lastSeconds(rangeSeconds);
 }
 
-function refreshMsOf({ variables, warnings }: Omit<BoardState, 'scope'>): number {
-  return warnings.length > 0 || variables.some(({ error }) => error) ? RETRY_MS : VARIABLES_REFRESH_MS;
+type LoadedState = Omit<BoardState, 'scope'>;
+
+function refreshMsOf({ variables, warnings, outdatedSinceMs }: LoadedState): number {
+  const isHealthy =
+    warnings.length === 0 && outdatedSinceMs === undefined && !variables.some(({ error }) => error);
+  return isHealthy ? VARIABLES_REFRESH_MS : RETRY_MS;
 }
 
 /** The range and the variables change together, so that a panel queries once for a change. */
@@ -73,59 +79,45 @@ export function useBoardState(
   chosen: DashboardsRoute['variables'],
   time: BoardTime,
 ): { state: BoardState | undefined; loading: boolean } {
+  const lister = useMemo(() => new OptionLister(), []);
   const { value, loading } = usePolled(
     JSON.stringify([variables, chosen, time]),
-    async (signal): Promise<Omit<BoardState, 'scope'>> => {
-      const span = spanOf(time);
-      const { scrapeInterval } = time;
-      const timing = {
-        ...span,
-        scrapeInterval,
-        step: Math.max(scrapeInterval, stepFor(span.end - span.start)),
-      };
-      const warnings: string[] = [];
-      const resolved = await resolveVariables(
-        variables,
-        new Map(Object.entries(chosen)),
-        timing,
-        async (variable) => {
-          const listed = await listOptions(variable, span, signal);
-          warnings.push(...(listed.warnings ?? []).filter(isPartial));
-          return listed.data;
-        },
-      );
-      return { time, variables: resolved, warnings };
-    },
+    (signal) => loadState(variables, chosen, time, (variable, span) => lister.list(variable, span, signal)),
     refreshMsOf,
   );
   const state = useMemo(() => value && { ...value, scope: scopeOf(value.variables) }, [value]);
   return { state, loading };
 }
 
-interface Listed {
-  readonly data: readonly string[];
-  readonly warnings?: readonly string[];
-}
-
-async function listOptions(
-  { type, expr = '', labelName = '' }: Variable,
-  { start, end }: TimeSpan,
-  signal: AbortSignal,
-): Promise<Listed> {
-  const limit = OPTIONS_MAX + 1;
-  if (type === 'query') {
-    const { series, warnings } = await queryInstant(expr, end, limit, signal);
-    // Patterns of imported dashboards expect the value and the time after the labels.
-    return {
-      data: series.map(({ metric, values }) => `${seriesText(metric)} ${values[0]?.[1]} ${end * 1_000}`),
-      warnings,
-    };
-  }
-  const form = new URLSearchParams({ start: String(start), end: String(end), limit: String(limit) });
-  if (expr !== '') form.set('match[]', expr);
-  return callApi<Listed>(
-    type === 'label' ? `label/${encodeURIComponent(labelName)}/values` : 'labels',
-    form,
-    signal,
-  );
+async function loadState(
+  variables: readonly Variable[],
+  chosen: DashboardsRoute['variables'],
+  time: BoardTime,
+  list: (variable: Variable, span: TimeSpan) => Promise<Listing>,
+): Promise<LoadedState> {
+  const span = spanOf(time);
+  const timing = { ...span, step: Math.max(time.scrapeInterval, stepFor(span.end - span.start)) };
+  const rated = variables.filter(({ expr }) => expr?.includes('__rate_interval')).map(({ name }) => name);
+  const selectors: string[] = [];
+  const resolve = async (scrapeInterval: number): Promise<LoadedState> => {
+    const listings: Listing[] = [];
+    const resolved = await resolveVariables(
+      variables,
+      new Map(Object.entries(chosen)),
+      { ...timing, scrapeInterval },
+      async (variable) => {
+        if (rated.includes(variable.name)) selectors.push(...rangeSelectorsOf(variable.expr ?? ''));
+        const listing = await list(variable, span);
+        listings.push(listing);
+        return listing.options;
+      },
+    );
+    const warnings = listings.flatMap(({ gaps }) => gaps);
+    const outdatedSinceMs = listings.find(({ isOutdated }) => isOutdated)?.atMs;
+    return { time, variables: resolved, warnings, outdatedSinceMs };
+  };
+  // A selector can contain other variables, so it is known only after a first pass.
+  const state = await resolve(time.scrapeInterval);
+  const measured = (await measureSelectors(selectors, timing)) ?? 0;
+  return measured > time.scrapeInterval ? resolve(measured) : state;
 }

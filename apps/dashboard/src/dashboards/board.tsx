@@ -13,12 +13,14 @@ import { useMemo, useState } from 'preact/hooks';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
-import { rangeOfSeconds, type DashboardsRoute } from '../route.ts';
+import { navigate, rangeOfSeconds, type DashboardsRoute } from '../route.ts';
 import { shownText } from '../shell/shown-name.ts';
+import { BoardNotices } from './board-notices.tsx';
 import { BoardContext, boardTimeOf, useBoard, useBoardState } from './board-state.ts';
 import { PanelCard } from './panels/panel-card.tsx';
 import { useIsVisible } from './use-is-visible.ts';
 import { VariableBar, VariableNotes } from './variable-bar.tsx';
+import { usePinnedVariables } from './variable-pins.ts';
 
 export interface BoardProps {
   readonly dashboard: Dashboard;
@@ -36,6 +38,8 @@ export function Board({ dashboard, route, children, editor }: BoardProps): JSX.E
   const [reloads, setReloads] = useState(0);
   const time = boardTimeOf(dashboard, route, reloads);
   const { state, loading } = useBoardState(dashboard, route.variables, time);
+  // In the editor, a value in the URL would hide a change of the variable's default.
+  usePinnedVariables(route, loading || editor ? undefined : state);
   return (
     <main class="page board" aria-busy={loading}>
       <div class="toolbar board-title">
@@ -54,9 +58,12 @@ export function Board({ dashboard, route, children, editor }: BoardProps): JSX.E
       {state && (
         <BoardContext.Provider value={state}>
           <VariableNotes />
+          <BoardNotices time={JSON.stringify([state.time.frozen, state.time.rangeSeconds])} />
           <h2 class="visually-hidden">Panels</h2>
           {editor ??
-            dashboard.rows.map((row, index) => <RepeatedRow key={index} id={String(index)} row={row} />)}
+            dashboard.rows.map((row, index) => (
+              <RepeatedRow key={index} id={String(index)} row={row} route={route} />
+            ))}
           {dashboard.rows.every(({ panels }) => panels.length === 0) && (
             <p class="note note-info">
               This dashboard has no panels. Choose “{editor ? 'Add panel' : 'Edit'}” to add one.
@@ -72,28 +79,45 @@ export function Board({ dashboard, route, children, editor }: BoardProps): JSX.E
 interface RowProps {
   readonly id: string;
   readonly row: Row;
+  readonly route: DashboardsRoute;
 }
 
-function RepeatedRow({ id, row }: RowProps): JSX.Element {
+function RepeatedRow({ id, row, route }: RowProps): JSX.Element {
   const { scope } = useBoard();
   const { copies, omitted } = useMemo(() => repeatFor(row.repeat, scope), [row, scope]);
   return (
     <>
       {copies.map((copy) => (
-        <RowSection key={copy.key} id={`${id} ${copy.key}`} row={row} scope={copy.scope} />
+        <RowSection key={copy.key} id={joinIds(id, copy.key)} row={row} route={route} scope={copy.scope} />
       ))}
       <Omitted count={omitted} />
     </>
   );
 }
 
-function RowSection({ id, row, scope }: RowProps & { readonly scope: Scope }): JSX.Element {
-  const [isOpen, setOpen] = useState(!row.collapsed);
+function joinIds(outer: string, inner: string): string {
+  return `${outer} ${inner}`.trim().replaceAll(/ +/g, '-');
+}
+
+function holdsEnlarged({ id, route }: RowProps): boolean {
+  return route.enlarged?.startsWith(`${id}-`) ?? false;
+}
+
+function RowSection(props: RowProps & { readonly scope: Scope }): JSX.Element {
+  const { id, row, scope, route } = props;
+  const isToggled = route.toggledRows.includes(id);
+  const isOpen = isToggled === (row.collapsed ?? false) || holdsEnlarged(props);
+  const toggle = (): void => {
+    const toggledRows = isToggled
+      ? route.toggledRows.filter((each) => each !== id)
+      : [...route.toggledRows, id];
+    navigate({ ...route, toggledRows }, 'replace');
+  };
   return (
     <div class="board-row">
       {(row.title || row.collapsed) && (
         <h2>
-          <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          <button type="button" aria-expanded={isOpen} onClick={toggle}>
             {shownText(interpolateText(row.title ?? '', scope)) || 'Row'}{' '}
             {!isOpen && (
               <span class="muted">
@@ -103,24 +127,23 @@ function RowSection({ id, row, scope }: RowProps & { readonly scope: Scope }): J
           </button>
         </h2>
       )}
-      {isOpen && <PanelGrid id={id} row={row} scope={scope} />}
+      {isOpen && <PanelGrid {...props} />}
     </div>
   );
 }
 
-function PanelGrid({ id, row, scope }: RowProps & { readonly scope: Scope }): JSX.Element {
+function PanelGrid(props: RowProps & { readonly scope: Scope }): JSX.Element {
+  const { id, row, scope } = props;
   const { placed, omitted } = useMemo(() => placePanels(row.panels, scope), [row, scope]);
   // Repeated rows can have 25,000 panels, so they get their elements when they are scrolled to.
   const [element, wasVisible] = useIsVisible<HTMLDivElement>({ once: true });
-  const isMounted = wasVisible || row.repeat === undefined;
+  const isMounted = wasVisible || row.repeat === undefined || holdsEnlarged(props);
   const height = Math.max(0, ...placed.map(({ y, h }) => y + h)) * GRID_ROW_PIXELS;
   return (
     <>
       <div ref={element} class="panel-grid" style={{ minHeight: `${isMounted ? 0 : height}px` }}>
         {isMounted &&
-          placed.map((each) => (
-            <PanelCard key={each.key} id={`${id} ${each.key}`.trim().replaceAll(/ +/g, '-')} placed={each} />
-          ))}
+          placed.map((each) => <PanelCard key={each.key} id={joinIds(id, each.key)} placed={each} />)}
       </div>
       <Omitted count={omitted} />
     </>

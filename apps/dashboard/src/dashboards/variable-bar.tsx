@@ -11,6 +11,7 @@ import {
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { ChoiceField } from '../chart/choice-field.tsx';
+import { formatTime } from '../format/instant.ts';
 import { navigate, type DashboardsRoute } from '../route.ts';
 import { shownText } from '../shell/shown-name.ts';
 import { useBoard } from './board-state.ts';
@@ -66,13 +67,19 @@ export function VariableBar({ route, variables }: VariableBarProps): JSX.Element
 
 /** The failures and gaps of the variables' queries. */
 export function VariableNotes(): JSX.Element {
-  const { variables, warnings } = useBoard();
+  const { variables, warnings, outdatedSinceMs } = useBoard();
   const failed = variables.find(({ error }) => error !== undefined);
   return (
     <>
       {failed && (
         <p class="note note-error query-note" role="alert">
           <b>The values of ${failed.variable.name} could not be loaded.</b> {failed.error}
+        </p>
+      )}
+      {outdatedSinceMs !== undefined && (
+        <p class="note note-warn query-note" role="status">
+          <b>The variables' values are from {formatTime(outdatedSinceMs / 1_000)}.</b> Their refresh failed,
+          and is retried.
         </p>
       )}
       {warnings.length > 0 && (

@@ -11,6 +11,8 @@ export interface ExploreParams {
   readonly step: number | undefined;
   /** Whether the chart draws all loaded series, instead of the highest. */
   readonly drawsAll: boolean;
+  /** Whether the value axis includes zero, instead of fitting the data. */
+  readonly isFromZero: boolean;
 }
 
 export const QUERIES_MAX = 8;
@@ -26,6 +28,11 @@ export const UNIT_TITLES: Readonly<Record<Unit, string>> = {
   celsius: 'Celsius',
 };
 
+/** Returns whether an expression may contain a macro, such as `$__rate_interval` or `${__range}`. */
+export function hasMacro(expr: string): boolean {
+  return /(\$\{?|\[\[)__/.test(expr);
+}
+
 export function parseExploreParams(query: URLSearchParams): ExploreParams {
   const unit = query.get('unit') ?? '';
   const step = Number(query.get('step'));
@@ -38,14 +45,16 @@ export function parseExploreParams(query: URLSearchParams): ExploreParams {
     unit: Object.hasOwn(UNIT_TITLES, unit) ? (unit as Unit) : 'number',
     step: Number.isSafeInteger(step) && step > 0 ? step : undefined,
     drawsAll: query.get('series') === 'all',
+    isFromZero: query.get('axis') === 'zero',
   };
 }
 
 export function addExploreParams(query: URLSearchParams, params: ExploreParams): void {
-  const { queries, view, unit, step, drawsAll } = params;
+  const { queries, view, unit, step, drawsAll, isFromZero } = params;
   for (const text of queries) query.append('query', text);
   if (view !== 'chart') query.set('view', view);
   if (unit !== 'number') query.set('unit', unit);
   if (step !== undefined) query.set('step', String(step));
   if (drawsAll) query.set('series', 'all');
+  if (isFromZero) query.set('axis', 'zero');
 }

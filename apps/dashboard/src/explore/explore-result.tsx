@@ -2,8 +2,10 @@
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { ChartCard } from '../chart/chart-card.tsx';
+import type { ValueAxis } from '../chart/chart-shape.ts';
 import { ChoiceField } from '../chart/choice-field.tsx';
 import { linesOf } from '../chart/query-lines.ts';
+import { axisEnds } from '../format/axis.ts';
 import { formatInstant } from '../format/instant.ts';
 import { formatTick, type Unit } from '../format/units.ts';
 import { navigate, type ExploreRoute, type TimeSpan } from '../route.ts';
@@ -31,6 +33,8 @@ export interface ResultOptionsProps {
 }
 
 export function ResultOptions({ route, span, results }: ResultOptionsProps): JSX.Element {
+  // A rule cannot contain macros.
+  const expanded = results?.queries.map(({ expr }) => expr);
   return (
     <div class="toolbar result-options">
       <div class="segments" role="group" aria-label="View">
@@ -59,10 +63,18 @@ export function ResultOptions({ route, span, results }: ResultOptionsProps): JSX
           onChoose={(step) => navigate({ ...route, step: Number(step) || undefined })}
         />
       )}
+      {route.view === 'chart' && (
+        <ChoiceField
+          title="Axis"
+          value={route.isFromZero ? 'zero' : 'fitted'}
+          choices={Object.entries({ fitted: 'Fit the data', zero: 'From zero' })}
+          onChoose={(axis) => navigate({ ...route, isFromZero: axis === 'zero' })}
+        />
+      )}
       <div class="result-actions">
         <DialogButton title="Add to dashboard">{() => <AddToDashboard route={route} />}</DialogButton>
         <DialogButton title="Create alert">
-          {() => <AlertForm queries={route.queries} unit={route.unit} span={span} />}
+          {() => <AlertForm queries={expanded ?? route.queries} unit={route.unit} span={span} />}
         </DialogButton>
         <button
           type="button"
@@ -75,6 +87,10 @@ export function ResultOptions({ route, span, results }: ResultOptionsProps): JSX
       </div>
     </div>
   );
+}
+
+function axisFromZero(unit: Unit): ValueAxis {
+  return { id: 'zero', unit, ends: (_automatic, min, max) => axisEnds(min, max, unit) };
 }
 
 export interface ExploreResultProps {
@@ -119,6 +135,7 @@ export function ExploreResult({ results, route, loading }: ExploreResultProps): 
             kind: 'lines',
             series: lines.series,
             hosts: lines.hosts,
+            ...(route.isFromZero && { axes: [axisFromZero(unit)] }),
           }}
           points={lines.points}
           span={results.span}

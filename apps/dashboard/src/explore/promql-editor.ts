@@ -18,6 +18,7 @@ import { tags } from '@lezer/highlight';
 import { newCompleteStrategy, PromQLExtension } from '@prometheus-io/codemirror-promql';
 import { PROMETHEUS_API } from '../chart/prometheus-api.ts';
 import { request } from '../live/rest.ts';
+import { hasMacro } from './explore-params.ts';
 import { onlySupported } from './supported-completions.ts';
 
 export interface EditorOptions {
@@ -80,6 +81,8 @@ export function createEditor(host: HTMLElement, options: EditorOptions): Editor 
     },
   });
   const promql = new PromQLExtension().setComplete({ completeStrategy: onlySupported(completions) });
+  const lint = promql.getLinter().promQL();
+  promql.setLinter({ promQL: () => (editor) => (hasMacro(editor.state.doc.toString()) ? [] : lint(editor)) });
   promql.activateLinter(!options.hasVariables);
   const run = (editor: EditorView): boolean => {
     closeCompletion(editor);

@@ -58,7 +58,7 @@ export function QueryList({ queries, span, rejected, onRun }: QueryListProps): J
               ×
             </button>
           )}
-          {rejected?.index === i && <QueryError expression={queries[i] ?? ''} error={rejected.detail} />}
+          {rejected?.index === i && <QueryError expression={rejected.expr} error={rejected.detail} />}
         </div>
       ))}
       <div class="query-buttons">

@@ -7,7 +7,7 @@ import { settle, settleAll } from '../chart/settled-queries.ts';
 import { Problem } from '../live/rest.ts';
 import { secondsOfRange, type ExploreRoute, type TimeSpan } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
-import type { ExploreParams } from './explore-params.ts';
+import { hasMacro, type ExploreParams } from './explore-params.ts';
 
 /** The number of series that the page loads per query, for the table and the CSV file. */
 export const LOADED_SERIES_MAX = 500;
@@ -23,6 +23,8 @@ export interface ExploreResults extends RangeResults {
 export class RejectedQuery extends Problem {
   constructor(
     readonly index: number,
+    /** The query with its macros expanded, to which the error's position refers. */
+    readonly expr: string,
     { status, title, detail, traceId }: Problem,
   ) {
     super(status, title, detail, traceId);
@@ -36,19 +38,21 @@ export function queryName(index: number): string {
 
 /** A rejected query has an empty result with its error. @throws {Problem} if every query failed. */
 export async function runQueries(
-  { queries, view, compare }: ExploreRoute,
+  { queries: written, view, compare }: ExploreRoute,
   span: TimeSpan,
   step: number,
   signal: AbortSignal,
 ): Promise<ExploreResults> {
   const steps = stepsWithin(span, step);
+  const macros = written.some(hasMacro) ? await import('./expand-macros.ts') : undefined;
+  const queries = (await macros?.expandMacros(written, span, step)) ?? written;
   const run = async (expr: string, index: number): Promise<QueryResult> => {
     try {
       if (view === 'chart') return await queryHighest(expr, steps, signal);
       return await queryInstant(expr, span.end, LOADED_SERIES_MAX, signal);
     } catch (error) {
       const isRejected = error instanceof Problem && [400, 413, 422].includes(error.status);
-      throw isRejected ? new RejectedQuery(index, error) : error;
+      throw isRejected ? new RejectedQuery(index, expr, error) : error;
     }
   };
   const shift = view === 'chart' && compare !== undefined ? secondsOfRange(compare) : undefined;

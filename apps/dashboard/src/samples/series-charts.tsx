@@ -1,3 +1,4 @@
+import { promqlString } from '@ringwatch/host-measures';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { hasWords } from '../alerts/active-alerts.ts';
@@ -5,10 +6,11 @@ import { rateWindow } from '../chart/promql-text.ts';
 import { QueryChart } from '../chart/query-chart.tsx';
 import { QueryNotes } from '../chart/query-notes.tsx';
 import { refreshMsFor, shownSpan, stepFor } from '../chart/query-steps.ts';
+import { measureSelectors } from '../chart/scrape-interval.ts';
 import { usePolled } from '../chart/use-polled.ts';
 import { secondsOfRange, type HostRoute } from '../route.ts';
 import { FindField } from '../shell/find-field.tsx';
-import { loadHostMetrics } from './host-series.ts';
+import { loadHostMetrics, type HostMetrics } from './host-series.ts';
 import { byRelevance, SeriesQueries, type SeriesChart } from './series-queries.ts';
 
 export interface SeriesChartsProps {
@@ -23,7 +25,7 @@ export interface SeriesChartsProps {
 const CHARTS_PER_PAGE = 12;
 const CHART_HEIGHT = 150;
 const NAMES_REFRESH_MS = 60_000;
-/** Samples state no interval. Rates over four times this value have two samples at Prometheus' default. */
+/** The least interval. Rates over four times this value have two samples at Prometheus' default. */
 const SCRAPE_SECONDS = 30;
 /** PromQL's lookback: a chart can show a sample that is this much older than its range. */
 const LOOKBACK_SECONDS = 300;
@@ -34,16 +36,18 @@ export function SeriesCharts({ route, hasReports, hasSystemCharts }: SeriesChart
   const [count, setCount] = useState(CHARTS_PER_PAGE);
   const polled = usePolled(
     JSON.stringify(frozen ?? range),
-    (signal) => {
+    async (signal) => {
       const { start, end } = shownSpan(route);
       const more = hasReports ? ['job!="ringwatch"'] : [];
-      return loadHostMetrics(hostId, more, { start: start - LOOKBACK_SECONDS, end }, signal);
+      const metrics = await loadHostMetrics(hostId, more, { start: start - LOOKBACK_SECONDS, end }, signal);
+      const timing = { start, end, step: stepFor(end - start) };
+      return { ...metrics, interval: await measureSelectors(probedSelectors(metrics), timing) };
     },
     frozen ? undefined : NAMES_REFRESH_MS,
   );
-  const { byName = new Map<string, never>(), warnings = [] } = polled.value ?? {};
+  const { byName = new Map<string, never>(), warnings = [], interval = 0 } = polled.value ?? {};
   const step = stepFor(frozen ? frozen.end - frozen.start : secondsOfRange(range));
-  const queries = new SeriesQueries(byName, rateWindow(step, SCRAPE_SECONDS));
+  const queries = new SeriesQueries(byName, rateWindow(step, Math.max(SCRAPE_SECONDS, interval)));
   const overview = hasSystemCharts ? [] : queries.overview();
   const names = [...byName.keys()].filter((name) => hasWords(find, [name])).sort(byRelevance);
   const chart = (shape: SeriesChart): JSX.Element => (
@@ -85,5 +89,13 @@ export function SeriesCharts({ route, hasReports, hasSystemCharts }: SeriesChart
         </p>
       )}
     </>
+  );
+}
+
+/** Every scraped target has `up`. One counter stands for the series that arrive without it. */
+function probedSelectors({ byName }: HostMetrics): string[] {
+  const counter = [...byName.keys()].find((name) => name.endsWith('_total')) ?? '';
+  return ['up', counter].flatMap((name) =>
+    (byName.get(name) ?? []).map((matchers) => `{__name__=${promqlString(name)}, ${matchers.join(', ')}}`),
   );
 }

@@ -27,7 +27,9 @@ const timesUntil = (end: number, count = 41): number[] =>
 beforeAll(async () => {
   system = await sharedSystem();
   // By default, brokers reject the reports of yesterday.
-  await configure({ http: system.configSync }, 'brokers/settings', { limits: { pastMaxMs: 2 * DAY * 1_000 } });
+  await configure({ http: system.configSync }, 'brokers/settings', {
+    limits: { pastMaxMs: 2 * DAY * 1_000 },
+  });
   for (const [end, value] of [
     [NOW - DAY, 0.9999],
     [NOW, 0.996],

@@ -43,7 +43,7 @@ export function SettingsForm({ dashboard, onApply }: SettingsProps): JSX.Element
       <div class="form-line">
         {duration('range', 'Default range', '1h')}
         {duration('refresh', 'Refresh interval', 'automatic')}
-        {duration('scrapeInterval', 'Scrape interval of the data', '15s')}
+        {duration('scrapeInterval', 'Minimum scrape interval', '15s')}
       </div>
       <p class="muted">
         A variable is a menu of a label's values. Queries use it as{' '}

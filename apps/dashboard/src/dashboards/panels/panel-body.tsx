@@ -17,6 +17,7 @@ import { isInfo, type Labels } from '../../chart/prometheus-api.ts';
 import { seriesNames } from '../../chart/promql-text.ts';
 import { QueryNotes } from '../../chart/query-notes.tsx';
 import { lazyPart } from '../../shell/lazy-view.tsx';
+import { useBoardNotices } from '../board-notices.tsx';
 import { ErrorNote } from '../use-action.tsx';
 import { Heatmap } from './heatmap.tsx';
 import { toEarlierSeries, useComparison } from './panel-comparison.ts';
@@ -61,7 +62,7 @@ function DataPanel({ panel, scope, cache }: PanelBodyProps): JSX.Element {
       return <ErrorNote error={error} />;
     }
   }, [panel, scope, data, comparison.data]);
-  // Notices concern the author of a query, and would cover small panels.
+  useBoardNotices(data?.warnings);
   const warnings = [...(data?.warnings ?? []), ...comparison.warnings].filter((warning) => !isInfo(warning));
   return (
     <div class="panel-body" aria-busy={loading}>

@@ -78,7 +78,7 @@ function EnlargedPanel({
     return () => element?.close();
   }, []);
   const explore = (): void => {
-    const queries = planPanel(panel, scope, time)
+    const queries = planPanel(panel, scope, time, cache.scrapeInterval)
       .queries.slice(0, QUERIES_MAX)
       .map(({ expr }) => expr);
     navigate({ ...EXPLORE, queries, frozen: time.frozen, range: rangeOfSeconds(time.rangeSeconds) });

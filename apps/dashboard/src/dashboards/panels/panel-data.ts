@@ -23,6 +23,7 @@ import {
   type Steps,
 } from '../../chart/prometheus-api.ts';
 import { lastSeconds, refreshMsFor, stepFor, stepsWithin } from '../../chart/query-steps.ts';
+import { measureQueries } from '../../chart/scrape-interval.ts';
 import { usePolled, type Polled } from '../../chart/use-polled.ts';
 import { Problem } from '../../live/rest.ts';
 import type { TimeSpan } from '../../route.ts';
@@ -40,7 +41,13 @@ export interface PanelData {
 export interface PanelCache {
   key?: string;
   data?: PanelData | undefined;
+  /** When `data` arrived. */
+  atMs?: number;
+  /** The clicks on Refresh before `ranges` were loaded. */
+  reloads?: number;
   ranges?: Map<string, LoadedRange>;
+  /** The measured interval of the panel's samples, in seconds. */
+  scrapeInterval?: number | undefined;
   /** The cache of the compared period. */
   earlier?: PanelCache;
 }
@@ -81,9 +88,10 @@ function timingOf(
 }
 
 /** @throws {Fault} if a variable's value is not allowed in a query. */
-export function planPanel(panel: Panel, scope: Scope, time: BoardTime): PanelPlan {
+export function planPanel(panel: Panel, scope: Scope, time: BoardTime, measuredInterval = 0): PanelPlan {
   const timing = timingOf(panel, scope, time);
-  const extended = withMacros(scope, timing);
+  const scrapeInterval = Math.max(timing.scrapeInterval, measuredInterval);
+  const extended = withMacros(scope, { ...timing, scrapeInterval });
   const undefinedNames = (panel.queries ?? []).flatMap(({ expr }) => undefinedVariable(expr, extended) ?? []);
   const queries = (panel.queries ?? []).map((query) => ({
     ...query,
@@ -110,25 +118,36 @@ export function usePanelData(panel: Panel, scope: Scope, cache: PanelCache): Pol
     panel.minStep,
     needsLatest(panel),
     step,
-    time,
+    { ...time, reloads: 0 },
     values,
     failed?.error,
   ]);
   if (cache.key !== key) Object.assign(cache, { key, data: undefined, ranges: new Map() });
+  const { reloads } = time;
+  if (cache.reloads !== reloads) cache.ranges = new Map();
   const refreshMs = time.refreshSeconds
     ? Math.max(REFRESH_MIN_SECONDS, time.refreshSeconds) * 1_000
     : refreshMsFor(step);
   const polled = usePolled(
-    key,
+    `${reloads} ${key}`,
     async (signal) => {
-      if (time.frozen && cache.data) return cache.data;
-      const { data, ranges } = await loadPanel(checkedPlan(panel, scope, time, failed), panel, cache, signal);
-      if (cache.key === key) Object.assign(cache, { data, ranges });
+      if (time.frozen && cache.data && cache.reloads === reloads) return cache.data;
+      const planFor = (interval?: number): PanelPlan => checkedPlan(panel, scope, time, failed, interval);
+      const measured = await measureQueries(
+        (interval) => planFor(interval).queries.map(({ expr }) => expr),
+        timingOf(panel, scope, time),
+      );
+      const scrapeInterval = measured ?? cache.scrapeInterval;
+      const { data, ranges } = await loadPanel(planFor(scrapeInterval), panel, cache, signal);
+      if (cache.key === key)
+        Object.assign(cache, { data, ranges, scrapeInterval, reloads, atMs: Date.now() });
       return data;
     },
     time.frozen ? undefined : refreshMs,
   );
-  return polled.loading ? { ...polled, value: cache.data ?? polled.value } : polled;
+  // During an outage, a panel keeps its data after Refresh, and when it is scrolled into view again.
+  const usesCache = cache.data !== undefined && (polled.loading || polled.value === undefined);
+  return usesCache ? { ...polled, value: cache.data, atMs: cache.atMs ?? 0 } : polled;
 }
 
 function checkedPlan(
@@ -136,6 +155,7 @@ function checkedPlan(
   scope: Scope,
   time: BoardTime,
   failed: BoardState['variables'][number] | undefined,
+  measuredInterval: number | undefined,
 ): PanelPlan {
   if (failed)
     throw new Problem(
@@ -145,7 +165,7 @@ function checkedPlan(
       undefined,
     );
   try {
-    return planPanel(panel, scope, time);
+    return planPanel(panel, scope, time, measuredInterval);
   } catch (error) {
     throw new Problem(400, 'Invalid variable', messageOf(error), undefined);
   }
