@@ -112,8 +112,8 @@ test.each([
   await Promise.all(aged.cluster.brokers.map(ready));
   await aged.feed.sendUntil(aged.first, endMs);
   await aged.stop(how);
-  // A broker flushes its log after the end of the current window.
-  setClock(LAST_HOUR_MS + 20 * DAY_MS - 40_000);
+  // The next regular flush is ten minutes away.
+  setClock(LAST_HOUR_MS + 20 * DAY_MS);
   await aged.resume();
   // No response may be short without a warning, even before the rollups exist.
   await aged.onEach((reader) => checkHours(reader, aged.model, history));

@@ -1,11 +1,28 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { loadReport as report, ReplicaBench } from '../fake.ts';
+import { Ledger } from '../log/ledger.ts';
 import { WriteBatcher } from './batching.ts';
 
 function newBench(): ReplicaBench {
   const bench = new ReplicaBench();
   onTestFinished(() => bench.close());
   return bench;
+}
+
+/** Entries 4 to 9 have waited since time 0. */
+function newBatcher(nowMs: number) {
+  const ledger = new Ledger();
+  for (let index = 4; index <= 9; index++) ledger.append(index, 0, 1);
+  const retained = { firstIndex: 4, newestReports: 9, ledger };
+  const options = {
+    retained,
+    clock: { nowMs: () => nowMs, monotonicMs: () => 0 },
+    state: { appliedIndex: 9 },
+    target: { gatherMs: 600_000 },
+    random: { next: () => 0 },
+    nowMs: () => 0,
+  };
+  return { batcher: new WriteBatcher(options as never), retained };
 }
 
 test('writes a full batch immediately', async () => {
@@ -82,17 +99,13 @@ test('does not wait if the unflushed entries have no reports', async () => {
 });
 
 test('a trim that passes the target ends the wait', () => {
-  const retained = { firstIndex: 4, newestReports: 9, ledger: { bytesAfter: () => 1 } };
-  const options = {
-    retained,
-    clock: newBench().clock,
-    state: { appliedIndex: 9 },
-    target: { gatherMs: 600_000 },
-    random: { next: () => 0 },
-    nowMs: () => 0,
-  };
-  const batcher = new WriteBatcher(options as never);
+  const { batcher, retained } = newBatcher(0);
   expect(batcher.leftMs(3)).toBeGreaterThan(600_000);
   retained.firstIndex = 5;
   expect(batcher.leftMs(3)).toBe(0);
+});
+
+test('an entry from before a long stop is due at once', () => {
+  expect(newBatcher(60_000).batcher.leftMs(3)).toBeGreaterThan(600_000);
+  expect(newBatcher(7_200_000).batcher.leftMs(3)).toBe(0);
 });

@@ -6,6 +6,7 @@
  * 2. At the deadline, everything batched so far is written, however many writes that takes.
  * 3. A trim that passes the target ends the wait, because the target has a gap that must be backfilled.
  * 4. So does a step of a series deletion, because the next step waits for it.
+ * 5. So does an entry whose deadline passed while the broker was down: its data may need rollups by now.
  *
  * Tested by batching.spec.ts.
  */
@@ -17,6 +18,8 @@ export const WRITE_BYTES = 64 * 1024;
 const SPREAD_PART = 0.1;
 /** Batching continues for this fraction past the interval, so that its last reports have arrived. */
 const LATE_PART = 0.02;
+/** An entry that is this much older than the batch interval has missed its deadline, despite clock skew. */
+const OVERDUE_MS = 3_600_000;
 
 export class WriteBatcher {
   /** Reports up to this index have reached their deadline. */
@@ -35,6 +38,11 @@ export class WriteBatcher {
     if ((this.options.state.seriesDeletions?.lastStepIndex ?? 0) > Math.max(flushed, this.#dueIndex))
       this.end();
     if (flushed < this.#dueIndex) return 0;
+    // The log's time stands still while no entry arrives, so only the clock shows a long stop.
+    if (clock.nowMs() - retained.ledger.timeAfter(flushed) > gatherMs + OVERDUE_MS) {
+      this.end();
+      return 0;
+    }
     this.#dueMs ??=
       clock.monotonicMs() + (1 + LATE_PART + random.next() * SPREAD_PART) * gatherMs - (nowMs() % gatherMs);
     if (retained.ledger.bytesAfter(flushed) >= writeBytes) return 0;

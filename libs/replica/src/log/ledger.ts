@@ -57,6 +57,12 @@ export class Ledger {
     return this.#bytesBefore(this.#end) - this.#bytesBefore(this.#search(this.#indices, index + 1));
   }
 
+  /** Time of the first entry after `index`, in Unix milliseconds. It is infinite if there is none. */
+  timeAfter(index: number): number {
+    const position = this.#search(this.#indices, index + 1);
+    return position < this.#end ? (this.#timesMs[position] as number) : Infinity;
+  }
+
   /** Returns the index of the first entry at or after `timeMs`, or undefined if there is none. */
   since(timeMs: number): number | undefined {
     return this.#indexAt(this.#search(this.#timesMs, timeMs));
