@@ -149,8 +149,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     others.setConditionSource(() => ({ seriesUsage: partitions.seriesBudget.usage, losses: losses.own }));
     copying.start(partitions);
     if (sealed !== undefined)
-      sealed.unflushedFrom = (partition) =>
-        partitions.local.get(partition)?.replica.unflushedFrom ?? Infinity;
+      sealed.unflushedFrom = (partition) => partitions.local.get(partition)?.unflushedFrom ?? Infinity;
     sealed?.start();
     const openTiers = () => (clusters ? [...clusters.stores, ...clusters.packedStores] : [store]);
     // A migration adds the hosts itself, with their reports in order.

@@ -2,9 +2,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { blockViewOf } from '@ringwatch/history-blocks';
 import { MetricSelection } from '@ringwatch/metrics';
 import { RollupPage } from '@ringwatch/samples/internal';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import {
   createReports,
   createSeries,
@@ -40,7 +41,7 @@ async function open() {
     const rollups = pages.flatMap(({ bytes }) => new RollupPage(bytes).rollupsOf(0));
     return { reports: hours.map(({ reports }) => reports), samples: rollups.map(({ count }) => count) };
   };
-  return { store, sealed, flush, countRolledUp };
+  return { store, sealed, target, flush, countRolledUp };
 }
 
 const WHOLE_HOUR = { reports: [ROWS_PER_HOUR], samples: [ROWS_PER_HOUR] };
@@ -73,4 +74,21 @@ test('an expired block waits for the part of its hour that is still in the log',
   await sealed.maintain();
   expect(await countRolledUp()).toEqual(WHOLE_HOUR);
   expect(sealed.history.rawBlocks).toEqual([]);
+});
+
+test('an expired block waits for the rows that are flushed during its pass', async () => {
+  const { sealed, target, flush, countRolledUp } = await open();
+  await flush(0, ROWS_PER_HOUR / 2);
+  const { history } = sealed;
+  const commit = history.commit.bind(history);
+  vi.spyOn(history, 'commit').mockImplementationOnce(async (...change) => {
+    await commit(...change);
+    await flush(ROWS_PER_HOUR / 2, ROWS_PER_HOUR);
+  });
+  await sealed.maintain();
+  expect(blockViewOf(target)?.unrolledFrom).toBeLessThan(KEPT_DAY + HOUR);
+  await sealed.maintain();
+  expect(blockViewOf(target)?.unrolledFrom).toBe(Infinity);
+  expect(await countRolledUp()).toEqual(WHOLE_HOUR);
+  expect(history.rawBlocks).toEqual([]);
 });

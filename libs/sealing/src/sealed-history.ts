@@ -18,6 +18,7 @@ import {
 } from '@ringwatch/history-blocks';
 import { TimeSlices, type Clock } from '@ringwatch/kernel';
 import type { BlockHint, BlockMark } from '@ringwatch/metrics/internal';
+import { ExpiredWrites } from './expired-writes.ts';
 
 /** For the reads on the main thread. The query thread has a cache of its own. */
 const INDEX_CACHE_BYTES = 32 * 1024 * 1024;
@@ -35,6 +36,7 @@ export class SealedHistory {
   readonly partitions: readonly number[];
   /** The names of the blocks that are being copied from another broker. */
   readonly arriving = new Set<string>();
+  readonly expiredWrites = new ExpiredWrites();
   readonly #owner = randomUUID();
   /** Rises with every change of any catalogue. */
   #generation = 0;

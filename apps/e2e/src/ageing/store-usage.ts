@@ -1,8 +1,11 @@
 /** The disk space of a broker's embedded store, from its files. */
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 
 const SECTOR_BYTES = 512;
+/** Longer than the pause between two passes of the store's background work. */
+const STEADY_MS = 12_000;
 
 /** Allocated bytes. */
 export interface StoreUsage {
@@ -10,6 +13,7 @@ export interface StoreUsage {
   /** The raw blocks and the database, which holds the windows. */
   readonly rawBytes: number;
   readonly rawBlockBytes: number;
+  readonly databaseBytes: number;
   readonly hourlyBytes: number;
   /** The paths of the raw blocks. */
   readonly rawBlocks: readonly string[];
@@ -26,9 +30,20 @@ export function measureStore(dataDir: string): StoreUsage {
     totalBytes: bytesOf(paths),
     rawBytes: bytesOf([...rawBlocks, ...matching(/\/data\.mdb$/)]),
     rawBlockBytes: bytesOf(rawBlocks),
+    databaseBytes: bytesOf(matching(/\/data\.mdb$/)),
     hourlyBytes: bytesOf(matching(/\/hourly_[^/]*\.block$/)),
     rawBlocks,
   };
+}
+
+/** Measures a running broker's store once its size has stopped changing, so with all window summaries. */
+export async function measureSteadyStore(dataDir: string): Promise<StoreUsage> {
+  for (;;) {
+    const { totalBytes } = measureStore(dataDir);
+    await delay(STEADY_MS);
+    const usage = measureStore(dataDir);
+    if (usage.totalBytes === totalBytes) return usage;
+  }
 }
 
 /** A running broker may remove a folder at any time. */

@@ -3,7 +3,7 @@ import { stopAll } from '@ringwatch/testing';
 import { afterEach, expect, test } from 'vitest';
 import { checkHours, checkPods, checkSamples, waitForBlocks } from '../ageing/fleet-checks.ts';
 import { DAY_MS, floorTo, HOUR_MS } from '../ageing/fleet-model.ts';
-import { measureStore } from '../ageing/store-usage.ts';
+import { measureSteadyStore, measureStore } from '../ageing/store-usage.ts';
 import { ready } from '../chaos/clusters.ts';
 import { AgedCluster, NOW_MS, setClock, SHORT_LOG } from './aged-cluster.ts';
 
@@ -24,7 +24,9 @@ async function startSealed(gauges: number) {
 async function startLarge(gauges = 200) {
   const aged = await startSealed(gauges);
   const measure = () => measureStore(aged.cluster.folderOf(0));
-  await expect.poll(() => measure().rawBytes - measure().rawBlockBytes, WAIT).toBeLessThan(2 * 2 ** 20);
+  const { databaseBytes, rawBlockBytes } = await measureSteadyStore(aged.cluster.folderOf(0));
+  // The windows were larger than their blocks. Their summaries stay, and each covers only ten reports here.
+  expect(databaseBytes).toBeLessThan(0.6 * rawBlockBytes);
   await aged.stop();
   expect(measure().rawBlockBytes).toBeGreaterThan(8 * 2 ** 20);
   return { aged, measure };
@@ -38,7 +40,7 @@ test('a lower --store-bytes-max frees disk space, and keeps the newest samples a
   aged.cluster.flags = [...aged.cluster.flags, `--store-bytes-max=${limit}`];
   await aged.resume();
   await expect.poll(() => measure().rawBlockBytes, WAIT).toBeLessThan(limit);
-  expect(measure().totalBytes).toBeLessThan(0.6 * before.totalBytes);
+  expect(before.totalBytes - measure().totalBytes).toBeGreaterThan(0.4 * before.rawBlockBytes);
   const newest = { ...SETTLED, startMs: SETTLED.endMs - HOUR_MS };
   await aged.onEach((reader) => checkSamples(reader, aged.model, newest));
   await aged.onEach((reader) => checkHours(reader, aged.model, SETTLED));
@@ -50,7 +52,7 @@ test('expiry frees the disk space of the samples, and keeps their rollups', asyn
   setClock(NOW_MS + 16 * DAY_MS);
   await aged.resume();
   await expect.poll(() => measure().rawBlocks, WAIT).toEqual([]);
-  expect(measure().totalBytes).toBeLessThan(0.3 * before.totalBytes);
+  await expect.poll(() => measure().totalBytes, WAIT).toBeLessThan(0.3 * before.totalBytes);
   await aged.onEach((reader) => checkHours(reader, aged.model, SETTLED));
 });
 

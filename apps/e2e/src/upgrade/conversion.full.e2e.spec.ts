@@ -9,7 +9,7 @@ import { BrokerReader } from '../ageing/broker-reader.ts';
 import { checkHours, checkReports, checkSamples } from '../ageing/fleet-checks.ts';
 import { FleetFeed } from '../ageing/fleet-feed.ts';
 import { DAY_MS, FleetModel, HOUR_MS } from '../ageing/fleet-model.ts';
-import { measureStore } from '../ageing/store-usage.ts';
+import { measureSteadyStore, measureStore } from '../ageing/store-usage.ts';
 import { SmallDisk } from '../durability/failing-disk.ts';
 import { launch, stopLaunchers, type Launched } from '../launcher.ts';
 import { scrape } from '../scrape.ts';
@@ -134,7 +134,7 @@ test.each(['0.2.0', ...RELEASES_BEFORE_VERSION_8])(
   async (release) => {
     const upgraded = await upgrade(release);
     const { dataDir, added } = upgraded;
-    const before = measureStore(dataDir);
+    let before = measureStore(dataDir);
     expect(before.rawBlocks).toEqual([]);
     let peakBytes = 0;
     watch(() => (peakBytes = Math.max(peakBytes, measureStore(dataDir).totalBytes)));
@@ -142,6 +142,8 @@ test.each(['0.2.0', ...RELEASES_BEFORE_VERSION_8])(
     if (added !== undefined) {
       await expectWhole(first, upgraded);
       expect(await readProgress(first)).toMatchObject({ blockBytes: 0 });
+      // The added hours get their window summaries only now, with or without a conversion.
+      before = await measureSteadyStore(dataDir);
     }
     await killAtFirstBlock(first, upgraded, () => finalise(first));
     expect(await hasWindows(upgraded)).toBe(true);

@@ -108,6 +108,11 @@ export class HostedPartition {
     return this.#isStarted && this.failed === undefined;
   }
 
+  /** See {@link Replica.unflushedFrom}. The entries that are not applied yet may have data of any time. */
+  get unflushedFrom(): number {
+    return this.hasCaughtUp ? this.#replica.unflushedFrom : 0;
+  }
+
   get hasGap(): boolean {
     return this.#replica.lostUntil !== undefined;
   }

@@ -20,6 +20,8 @@ export interface BlockView {
   readonly mark: BlockMark;
   /** The store has no earlier window now, in any partition. Unix seconds. */
   readonly unsealedFrom: (resolution: Resolution) => number;
+  /** The partition's rollups may lack the rows from this time on, which arrived expired. Unix seconds. */
+  readonly unrolledFrom: number;
   /** The store has evicted raw history before this time, in Unix seconds. */
   readonly keptSince: number;
 }

@@ -92,7 +92,7 @@ export class Maintenance {
 
   /** Runs each task once, also after a failed one, because a later task may free space. Never rejects. */
   async pass(): Promise<void> {
-    const { store, runner, logger } = this.options;
+    const { store, history, runner, logger } = this.options;
     const faults: Fault[] = [];
     const attempt = async <T>(task: () => Promise<T>): Promise<T | undefined> => {
       if (this.#stop.signal.aborted || this.#tables.transactions.isBroken) return undefined;
@@ -107,9 +107,13 @@ export class Maintenance {
       }
     };
     await attempt(() => this.#deleteLeftovers());
+    const forgetExpiredWrites = history.expiredWrites.watch();
     const hasSealed = await attempt(() => this.#sealSettled());
     this.#canSeal = hasSealed !== undefined;
-    await attempt(() => this.#compactor.rollUpExpiring());
+    await attempt(async () => {
+      await this.#compactor.rollUpExpiring();
+      if (this.#canSeal) forgetExpiredWrites();
+    });
     // The rollups of late rows need the other blocks of their hours, so expiry comes after them.
     await attempt(() => this.#compactor.expire((block) => this.#awaitsLog(block)));
     await attempt(() => this.#enforceLimit());
@@ -165,7 +169,9 @@ export class Maintenance {
   #awaitsLog({ partition, resolution, endMs }: LiveBlock): boolean {
     if (resolution !== 'raw' || this.#tables.clock.monotonicMs() - this.#startedMs >= AWAIT_LOG_MS_MAX)
       return false;
-    return hourStartMs(this.options.unflushedFrom(partition) * 1_000) < endMs;
+    const { history, unflushedFrom } = this.options;
+    const awaitedFrom = Math.min(unflushedFrom(partition), history.expiredWrites.oldestOf(partition));
+    return hourStartMs(awaitedFrom * 1_000) < endMs;
   }
 
   async #deleteLeftovers(): Promise<void> {

@@ -1,5 +1,6 @@
 /** Presents the windows and the blocks of a partition as one storage target. */
 import type { WithBlocks } from '@ringwatch/history-blocks';
+import type { TargetWrite } from '@ringwatch/replica';
 import { HOUR_MS } from '@ringwatch/samples/internal';
 import type { SealedHistory } from '../sealed-history.ts';
 import { sealedEndMs, type PackedTarget } from './host-blocks.ts';
@@ -11,6 +12,8 @@ import { SealedSamples } from './sealed-samples.ts';
 const ROLLED_UP_RETENTION_MS_MIN = 12 * HOUR_MS;
 /** The store builds rollups itself for the windows that are still unsealed after this time. */
 const OWN_ROLLUPS_AFTER_MS = 4 * HOUR_MS;
+/** A younger row cannot be sealed, so the store builds its rollups. */
+const SETTLED_AGE_MS_MIN = HOUR_MS;
 
 export interface SealedTargetOptions extends WithBlocks {
   readonly history: SealedHistory;
@@ -22,11 +25,27 @@ export function withBlocks(windows: PackedTarget, options: SealedTargetOptions):
   const { history, partition, isSealing, viewBlocks } = options;
   const reports = new SealedReports(history, windows);
   const samples = new SealedSamples(history, windows);
+  const noteIfExpired = (hostId: string, timeMs: number, { retentionMs }: TargetWrite): void => {
+    const ageMs = history.clock.nowMs() - timeMs;
+    if (ageMs > SETTLED_AGE_MS_MIN && ageMs >= retentionMs(hostId) && isSealing())
+      history.expiredWrites.add(partition, timeMs / 1_000);
+  };
   return {
     ...windows,
     viewBlocks,
-    write: (...request) => history.writing(() => reports.write(partition, ...request)),
-    writeSamples: (...request) => history.writing(() => samples.write(partition, ...request)),
+    async write(written, write) {
+      const outcomes = await history.writing(() => reports.write(partition, written, write));
+      for (const { hostId, timestamp } of written) noteIfExpired(hostId, timestamp * 1_000, write);
+      return outcomes;
+    },
+    async writeSamples(hosts, write) {
+      const counts = await history.writing(() => samples.write(partition, hosts, write));
+      for (const { hostId, series } of hosts) {
+        const oldestMs = series.reduce((ms, { timestamps }) => Math.min(ms, timestamps[0] ?? ms), Infinity);
+        noteIfExpired(hostId, oldestMs, write);
+      }
+      return counts;
+    },
     forget: (hostIds, ...rest) =>
       history.delete(partition, [{ hostIds }], () => windows.forget(hostIds, ...rest)),
     point: (...request) => reports.point(...request),

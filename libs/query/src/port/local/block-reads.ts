@@ -55,7 +55,7 @@ function describeBlocks(
     if (!needsScan && hosts.importing.length + hosts.reporting.length === 0) continue;
     const isKnown = generations[hosts.partition] === view.mark.generation;
     partitions.push({ ...hosts, blocks: isKnown ? undefined : view.blocks });
-    sealedUntil = Math.min(sealedUntil, needsScan ? 0 : replica.unflushedFrom);
+    sealedUntil = Math.min(sealedUntil, needsScan ? 0 : replica.unflushedFrom, view.unrolledFrom);
     rolledUntil = Math.max(rolledUntil, ceilHour(keptSince));
   }
   if (store === undefined) return {};

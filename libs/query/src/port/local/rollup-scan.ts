@@ -4,6 +4,7 @@
  * 1. Hours in which samples may have expired come from rollups. An expired range without them is a gap.
  * 2. A later hour comes from rollups only if that cannot change the result. The scan then skips its windows.
  */
+import { blockViewOf } from '@ringwatch/history-blocks';
 import { toFault } from '@ringwatch/kernel';
 import type { Schema } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
@@ -140,9 +141,7 @@ export class RollupScan {
       uncovered.add(expiredGaps(expiry, intersect(range, request)));
     const addGap = (gap: Missing): void => this.#gaps.add([gap]);
     addUncovered({ start: 0, end: start });
-    // After a long stop, expired rows get their rollups only once the log is flushed.
-    const unflushedFrom = replica.targets.isShared ? 0 : replica.unflushedFrom;
-    if (unflushedFrom > 0) addUncovered({ start: unflushedFrom, end });
+    addUncovered({ start: Math.min(unrolledFromOf(replica), end), end });
     try {
       if (start < end) yield* read({ host, expiry, expired, start, end, addUncovered, addGap });
     } catch (error) {
@@ -207,4 +206,13 @@ export async function evictedUntilOf(
   const target = targets.isShared ? undefined : targets.soleHistoryOf(hostId)?.target;
   const stored = await target?.pages?.(hostId, { start, end: 0 }).catch(() => undefined);
   return stored?.keptSince ?? 0;
+}
+
+/** After a long stop, the log's rows get their rollups only once they are flushed and sealed. */
+function unrolledFromOf(replica: Replica): number {
+  const { isShared, histories } = replica.targets;
+  if (isShared) return Infinity;
+  const unflushedFrom = replica.unflushedFrom > 0 ? replica.unflushedFrom : Infinity;
+  const unsealed = histories.map(({ target }) => blockViewOf(target)?.unrolledFrom ?? Infinity);
+  return Math.min(unflushedFrom, ...unsealed);
 }
