@@ -68,8 +68,11 @@ test.each([
   await aged.resume();
   await expect.poll(() => measureStore(folder).hourlyBytes, WAIT).toBeGreaterThan(0);
   await aged.onEach((reader) => checkHours(reader, aged.model, SETTLED));
+  // The rollups that the store has built itself are sealed by the next pass.
+  await measureSteadyStore(folder);
   await aged.stop();
   await aged.resume();
+  await ready(aged.first);
   const range = { startMs: SETTLED.startMs - DAY_MS, endMs: nowMs };
   const unmatched = { ...range, kind: 'query_range', stepMs: HOUR_MS };
   const requests = [
@@ -121,7 +124,8 @@ test.each([
   await aged.onEach((reader) => checkHours(reader, aged.model, history));
   for (const i of aged.cluster.brokers.keys()) {
     const measure = () => measureStore(aged.cluster.folderOf(i));
-    await expect.poll(() => measure().hourlyBytes > 0 && measure().rawBlocks.length === 0, WAIT).toBe(true);
+    await expect.poll(() => measure().hourlyBytes, WAIT).toBeGreaterThan(0);
+    await expect.poll(() => measure().rawBlocks, WAIT).toEqual([]);
   }
   await aged.stop();
   await aged.resume();
