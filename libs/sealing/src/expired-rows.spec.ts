@@ -24,10 +24,10 @@ async function open() {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-expired-rows-'));
   const { store, sealed, target } = await openFixtureStore(folder, NOW);
   onTestFinished(() => store.close().then(() => rmSync(folder, { recursive: true })));
-  const flush = async (from: number, to: number, accepted = KEPT_DAY + HOUR) => {
+  const flush = async (from: number, to: number, accepted = KEPT_DAY + HOUR, logTime = NOW) => {
     const options = {
       retentionMs: () => RETENTION * 1_000,
-      nowMs: NOW * 1_000,
+      nowMs: logTime * 1_000,
       acceptedMs: accepted * 1_000,
     };
     const [{ key, timestamps, values }] = createSeries(HOST, KEPT_DAY);
@@ -92,3 +92,17 @@ test('an expired block waits for the rows that are flushed during its pass', asy
   expect(await countRolledUp()).toEqual(WHOLE_HOUR);
   expect(history.rawBlocks).toEqual([]);
 });
+
+test.each([0, ROWS_PER_HOUR / 2])(
+  "rows that are flushed before the log's time has advanced join the %d earlier rows of their hour",
+  async (earlier) => {
+    const { sealed, flush, countRolledUp } = await open();
+    if (earlier > 0) await flush(0, earlier);
+    sealed.unflushedFrom = () => KEPT_DAY + HOUR / 2;
+    await sealed.maintain();
+    await flush(earlier, ROWS_PER_HOUR, KEPT_DAY + HOUR, KEPT_DAY + HOUR);
+    sealed.unflushedFrom = () => Infinity;
+    await sealed.maintain();
+    expect(await countRolledUp()).toEqual(WHOLE_HOUR);
+  },
+);

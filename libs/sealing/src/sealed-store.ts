@@ -150,7 +150,7 @@ export class SealedStore {
       blocks: history.blocksOf(partition),
       mark: history.mark,
       unsealedFrom: (resolution) => this.#windows.oldest(resolution),
-      unrolledFrom: history.expiredWrites.oldestOf(partition),
+      unrolledFrom: history.expiredWrites.rangeOf(partition).start,
       keptSince: this.#tables.keptSince,
     });
     const target = withBlocks(windows, { history, partition, viewBlocks, isSealing: () => this.isAllowed() });

@@ -5,6 +5,7 @@ import { checkHours, checkPods, checkSamples, waitForBlocks } from '../ageing/fl
 import { DAY_MS, floorTo, HOUR_MS } from '../ageing/fleet-model.ts';
 import { measureSteadyStore, measureStore } from '../ageing/store-usage.ts';
 import { ready } from '../chaos/clusters.ts';
+import { request } from '../json-request.ts';
 import { AgedCluster, NOW_MS, setClock, SHORT_LOG } from './aged-cluster.ts';
 
 const WAIT = { timeout: 180_000, interval: 500 };
@@ -30,6 +31,13 @@ async function startLarge(gauges = 200) {
   await aged.stop();
   expect(measure().rawBlockBytes).toBeGreaterThan(8 * 2 ** 20);
   return { aged, measure };
+}
+
+/** The first reports after a stop advance the time of the logs. */
+async function reportAgain({ cluster, first, model }: AgedCluster, nowMs: number) {
+  await Promise.all(cluster.brokers.map(ready));
+  const reports = model.hostIds.map((hostId) => ({ hostId, timestamp: nowMs / 1_000, metrics: { load: 1 } }));
+  expect(await request(`${first.http}/api/v1/reports`, 'POST', reports)).toMatchObject({ accepted: 4 });
 }
 
 test('a lower --store-bytes-max frees disk space, and keeps the newest samples and all rollups', async () => {
@@ -121,7 +129,8 @@ test.each([
   setClock(LAST_HOUR_MS + 20 * DAY_MS);
   await aged.resume();
   // No response may be short without a warning, even before the rollups exist.
-  await aged.onEach((reader) => checkHours(reader, aged.model, history));
+  const checked = aged.onEach((reader) => checkHours(reader, aged.model, history));
+  await Promise.all([checked, reportAgain(aged, LAST_HOUR_MS + 20 * DAY_MS)]);
   for (const i of aged.cluster.brokers.keys()) {
     const measure = () => measureStore(aged.cluster.folderOf(i));
     await expect.poll(() => measure().hourlyBytes, WAIT).toBeGreaterThan(0);

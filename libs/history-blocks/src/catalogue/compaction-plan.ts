@@ -86,12 +86,22 @@ function isWorthwhile(reread: readonly LiveBlock[], added: readonly LiveBlock[])
   return totalBytes(reread) <= Math.max(SMALL_BLOCK_BYTES, totalBytes(added) / ADDED_PART_MIN);
 }
 
-/** A day is rolled up when it is over. A little late data waits until its rows are about to expire. */
-export function planRollUp(blocks: readonly LiveBlock[], state: CompactionState): LiveBlock[] | undefined {
+/**
+ * A day is rolled up when it is over. A little late data waits until its hours are about to expire.
+ * @param expiredUntilMs rows before this time count as expired, whatever the lifetime of their block.
+ */
+export function planRollUp(
+  blocks: readonly LiveBlock[],
+  state: CompactionState,
+  expiredUntilMs = 0,
+): LiveBlock[] | undefined {
+  const isExpiring = ({ startMs, lifetimeSeconds }: LiveBlock): boolean =>
+    startMs < expiredUntilMs || startMs + lifetimeSeconds * 1_000 - ROLLUP_LEAD_MS <= state.nowMs;
   for (const block of blocks.filter((one) => !isRemovable(one))) {
-    const isUrgent = block.startMs + block.lifetimeSeconds * 1_000 - ROLLUP_LEAD_MS <= state.nowMs;
-    if (!isUrgent && dayStartMs(block.startMs) + DAY_MS > state.sealedUntilMs) continue;
     const inputs = blocksSharingHours(blocks, block);
+    // Another part of an hour may have a shorter lifetime.
+    const isUrgent = inputs.some(isExpiring);
+    if (!isUrgent && dayStartMs(block.startMs) + DAY_MS > state.sealedUntilMs) continue;
     if (
       isUrgent ||
       isWorthwhile(

@@ -16,11 +16,11 @@ function newBatcher(nowMs: number) {
   const retained = { firstIndex: 4, newestReports: 9, ledger };
   const options = {
     retained,
-    clock: { nowMs: () => nowMs, monotonicMs: () => 0 },
+    clock: newBench().clock,
     state: { appliedIndex: 9 },
     target: { gatherMs: 600_000 },
     random: { next: () => 0 },
-    nowMs: () => 0,
+    nowMs: () => nowMs,
   };
   return { batcher: new WriteBatcher(options as never), retained };
 }
@@ -106,6 +106,6 @@ test('a trim that passes the target ends the wait', () => {
 });
 
 test('an entry from before a long stop is due at once', () => {
-  expect(newBatcher(60_000).batcher.leftMs(3)).toBeGreaterThan(600_000);
+  expect(newBatcher(60_000).batcher.leftMs(3)).toBeGreaterThan(540_000);
   expect(newBatcher(7_200_000).batcher.leftMs(3)).toBe(0);
 });

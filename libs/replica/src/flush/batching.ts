@@ -18,7 +18,7 @@ export const WRITE_BYTES = 64 * 1024;
 const SPREAD_PART = 0.1;
 /** Batching continues for this fraction past the interval, so that its last reports have arrived. */
 const LATE_PART = 0.02;
-/** An entry that is this much older than the batch interval has missed its deadline, despite clock skew. */
+/** An entry that is this much older than the batch interval has missed its deadline. */
 const OVERDUE_MS = 3_600_000;
 
 export class WriteBatcher {
@@ -38,8 +38,7 @@ export class WriteBatcher {
     if ((this.options.state.seriesDeletions?.lastStepIndex ?? 0) > Math.max(flushed, this.#dueIndex))
       this.end();
     if (flushed < this.#dueIndex) return 0;
-    // The log's time stands still while no entry arrives, so only the clock shows a long stop.
-    if (clock.nowMs() - retained.ledger.timeAfter(flushed) > gatherMs + OVERDUE_MS) {
+    if (nowMs() - retained.ledger.timeAfter(flushed) > gatherMs + OVERDUE_MS) {
       this.end();
       return 0;
     }

@@ -68,7 +68,9 @@ export class Compactor {
     const { history } = this.context;
     const state = { nowMs: history.clock.nowMs(), sealedUntilMs: 0, blockBytesMax: 0 };
     for (const partition of history.partitions) {
-      const plan = (): LiveBlock[] | undefined => planRollUp(history.blocksOf(partition), state);
+      const expiredUntilMs = history.expiredWrites.rangeOf(partition).end * 1_000;
+      const plan = (): LiveBlock[] | undefined =>
+        planRollUp(history.blocksOf(partition), state, expiredUntilMs);
       for (let inputs = plan(); inputs !== undefined; inputs = plan()) await this.#run('roll-up', inputs);
     }
   }

@@ -170,7 +170,7 @@ export class Maintenance {
     if (resolution !== 'raw' || this.#tables.clock.monotonicMs() - this.#startedMs >= AWAIT_LOG_MS_MAX)
       return false;
     const { history, unflushedFrom } = this.options;
-    const awaitedFrom = Math.min(unflushedFrom(partition), history.expiredWrites.oldestOf(partition));
+    const awaitedFrom = Math.min(unflushedFrom(partition), history.expiredWrites.rangeOf(partition).start);
     return hourStartMs(awaitedFrom * 1_000) < endMs;
   }
 

@@ -26,9 +26,10 @@ export function withBlocks(windows: PackedTarget, options: SealedTargetOptions):
   const reports = new SealedReports(history, windows);
   const samples = new SealedSamples(history, windows);
   const noteIfExpired = (hostId: string, timeMs: number, { retentionMs }: TargetWrite): void => {
-    const ageMs = history.clock.nowMs() - timeMs;
-    if (ageMs > SETTLED_AGE_MS_MIN && ageMs >= retentionMs(hostId) && isSealing())
-      history.expiredWrites.add(partition, timeMs / 1_000);
+    const nowMs = history.clock.nowMs();
+    if (nowMs - timeMs <= SETTLED_AGE_MS_MIN || !isSealing()) return;
+    const expired = { start: timeMs / 1_000, end: (nowMs - retentionMs(hostId)) / 1_000 };
+    if (expired.start < expired.end) history.expiredWrites.add(partition, expired);
   };
   return {
     ...windows,
