@@ -1,6 +1,6 @@
 import { Module, type DynamicModule } from '@nestjs/common';
 import { ConfigStore } from '@ringwatch/config-store';
-import { ConsumerTable } from '@ringwatch/config-store/internal';
+import { ConsumerTable, DashboardIndex } from '@ringwatch/config-store/internal';
 import { ConsulModule, type ConsulModuleOptions } from '@ringwatch/consul-client/nest';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Clients } from '@ringwatch/service';
@@ -12,6 +12,7 @@ import { StoredAnswers, type AuthorityName } from './document-answer.ts';
 import { DocumentsController } from './documents.controller.ts';
 import { PlanController } from './plan.controller.ts';
 import { ModeController } from './mode.controller.ts';
+import type { OpenConfigStore } from './open-config-store.ts';
 import { StatusController } from './status.controller.ts';
 
 /** Wires the handlers of config-sync. The embedded store's routes are in `kv-routes.ts`, outside Nest. */
@@ -19,7 +20,7 @@ import { StatusController } from './status.controller.ts';
 export class ConfigSyncModule {
   /** @param consul the Consul in which to register the service, if any. */
   static of(
-    store: ConfigStore,
+    { store, kv }: Pick<OpenConfigStore, 'store' | 'kv'>,
     status: ConfigStatus,
     authority: AuthorityName,
     clients: Clients,
@@ -39,6 +40,7 @@ export class ConfigSyncModule {
       ],
       providers: [
         { provide: ConfigStore, useValue: store },
+        { provide: DashboardIndex, useValue: new DashboardIndex(kv) },
         { provide: Clients, useValue: clients },
         { provide: ConsumerTable, useValue: new ConsumerTable(systemClock) },
         { provide: ConfigStatus, useValue: status },

@@ -3,10 +3,10 @@ import { GrpcMethod } from '@nestjs/microservices';
 import {
   ConfigStore,
   formatVersion,
-  type FamilyValue,
   type HistoryVersion,
   type StoredDocument,
 } from '@ringwatch/config-store';
+import { DashboardIndex } from '@ringwatch/config-store/internal';
 import type * as wire from '@ringwatch/contracts/internal/dashboards';
 import { Fault } from '@ringwatch/kernel';
 import { Clients } from '@ringwatch/service';
@@ -24,17 +24,13 @@ const AUTHOR_CHARS_MAX = 256;
 export class DashboardsController {
   constructor(
     private readonly store: ConfigStore,
+    private readonly index: DashboardIndex,
     private readonly clients: Clients,
   ) {}
 
   @GrpcMethod('DashboardService', 'ListDashboards')
   async list(): Promise<wire.ListDashboardsReply> {
-    const { documents } = await this.store.list(FAMILY);
-    const dashboards = documents.map(({ key, value }) => {
-      const { title, tags = [] } = value as FamilyValue<typeof FAMILY>;
-      return { key, title, tags };
-    });
-    return { dashboards };
+    return { dashboards: await this.index.list() };
   }
 
   @GrpcMethod('DashboardService', 'GetDashboard')

@@ -57,7 +57,7 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
   const trustedProxies = new TrustedProxies(config.trustedProxies);
   const running = await bootstrap({
     module: ConfigSyncModule.of(
-      store,
+      opened,
       status,
       authority,
       new Clients(service.access, trustedProxies),

@@ -37,6 +37,7 @@ const VIEWS = [
   '/explore',
   '/dashboards',
   '/dashboards/*',
+  '/d/*',
   '/alerts',
   '/alerts/history',
   '/system',

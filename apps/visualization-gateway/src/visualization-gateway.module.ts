@@ -1,4 +1,5 @@
 import { Module, type DynamicModule } from '@nestjs/common';
+import { DashboardMirror } from '@ringwatch/config-store/internal';
 import { ConsulModule, type ConsulModuleOptions } from '@ringwatch/consul-client/nest';
 import {
   FleetViews,
@@ -56,6 +57,7 @@ export interface GatewayParts {
   readonly cache: QueryCache;
   readonly configSync: ConfigSyncApi;
   readonly dashboards: DashboardClient;
+  readonly dashboardMirror: DashboardMirror;
   /** The gateway's registration in Consul; undefined without Consul. */
   readonly consul: ConsulModuleOptions | undefined;
 }
@@ -78,6 +80,7 @@ export class VisualizationGatewayModule {
     cache,
     configSync,
     dashboards,
+    dashboardMirror,
     consul,
   }: GatewayParts): DynamicModule {
     return {
@@ -112,6 +115,7 @@ export class VisualizationGatewayModule {
         { provide: QueryCache, useValue: cache },
         { provide: ConfigSyncApi, useValue: configSync },
         { provide: DashboardClient, useValue: dashboards },
+        { provide: DashboardMirror, useValue: dashboardMirror },
         { provide: Clients, useValue: clients },
         { provide: BrowserSessions, useValue: sessions },
         { provide: Admission, useValue: admission },

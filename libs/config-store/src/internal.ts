@@ -4,6 +4,8 @@ export { consumerSchema, ConsumerTable, type Consumer } from './consumers/consum
 export { familyOfId } from './consumers/version-report.ts';
 export { reportVersions } from './consumers/version-reporter.ts';
 export { pageOfDocuments } from './consumers/document-page.ts';
+export { DashboardIndex } from './dashboards/dashboard-index.ts';
+export { DashboardMirror } from './dashboards/dashboard-mirror.ts';
 export { checkKey } from './families.ts';
 export { idOf, type AuthorityState } from './document.ts';
 export { Wakeup } from './wakeup.ts';

@@ -41,6 +41,7 @@ const OPEN_PAGE = [
     '/explore',
     '/dashboards',
     '/dashboards/*',
+    '/d/*',
     '/alerts',
     '/alerts/history',
     '/system',

@@ -1,5 +1,5 @@
 import type { ConfigReader } from '@ringwatch/config-store';
-import { ConfigSyncFinder, reportVersions } from '@ringwatch/config-store/internal';
+import { ConfigSyncFinder, DashboardMirror, reportVersions } from '@ringwatch/config-store/internal';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { ConsulLogin, ServiceProcess } from '@ringwatch/service';
@@ -12,7 +12,7 @@ import { DashboardClient } from '../dashboards/dashboard-client.ts';
 import { ConfigSyncApi } from './config-sync-api.ts';
 
 /**
- * Reports this gateway's configuration versions to config-sync until the gateway stops.
+ * Reports this gateway's configuration versions to config-sync, and mirrors the dashboards, until it stops.
  * @returns the clients that call config-sync for viewers.
  */
 export function connectConfigSync(
@@ -20,7 +20,7 @@ export function connectConfigSync(
   reader: ConfigReader,
   consul: ConsulLogin | undefined,
   certificates: Certificates | undefined,
-): { configSync: ConfigSyncApi; dashboards: DashboardClient } {
+): { configSync: ConfigSyncApi; dashboards: DashboardClient; dashboardMirror: DashboardMirror } {
   const finder = new ConfigSyncFinder(consul, { dataDir: config.dataDir, logger });
   const credentials = channelCredentials(certificates, ['config-sync']);
   const service = { package: PACKAGE, packageDefinition, service: 'ConsumerService' };
@@ -41,5 +41,13 @@ export function connectConfigSync(
   });
   const dashboards = new DashboardClient(() => finder.grpcAddresses(config.configSyncGrpc), credentials);
   lifecycle.on('close', 'dashboards', () => dashboards.close());
-  return { configSync: new ConfigSyncApi(config, finder), dashboards };
+  const dashboardMirror = new DashboardMirror(
+    {
+      list: async () => (await dashboards.read('ListDashboards')).dashboards,
+      get: (key) => dashboards.read('GetDashboard', key),
+    },
+    systemClock,
+  );
+  void dashboardMirror.run(lifecycle.signal);
+  return { configSync: new ConfigSyncApi(config, finder), dashboards, dashboardMirror };
 }

@@ -69,7 +69,8 @@ export class DashboardClient {
 
   async #call(method: Method, request: object): Promise<unknown> {
     const addresses = await this.findAddresses().catch((cause: unknown) => {
-      throw unavailable('the gateway cannot look up config-sync in Consul', cause);
+      // Without an external Consul, config-sync is its own registry.
+      throw unavailable('config-sync, or the service registry that lists it, is not responding', cause);
     });
     let failure: Fault | undefined;
     for (const address of addresses) {
@@ -87,7 +88,7 @@ export class DashboardClient {
           throw unavailable('config-sync did not confirm the write; check the history, then retry', fault);
       }
     }
-    const detail = 'the gateway cannot find config-sync in Consul; start the gateway with --config-sync-grpc';
+    const detail = 'no config-sync is registered; start it, or start the gateway with --config-sync-grpc';
     throw failure ?? new Fault('failed_precondition', detail, { reason: 'config_sync_unknown' });
   }
 
@@ -108,7 +109,7 @@ function toViewerFault(fault: Fault): Fault {
 }
 
 function unavailable(problem: string, cause: unknown): Fault {
-  return new Fault('unavailable', `dashboards are unavailable: ${problem}`, {
+  return new Fault('unavailable', `cannot reach the dashboard store: ${problem}`, {
     reason: 'config_sync_unavailable',
     cause,
   });

@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Body, Controller, Header, Headers, Param, Query } from '@nestjs/common';
 import { formatVersion, NO_VERSION } from '@ringwatch/config-store';
+import { DashboardMirror } from '@ringwatch/config-store/internal';
 import { Clients } from '@ringwatch/service';
 import type { z } from 'zod';
 import { Route } from '../route.ts';
@@ -8,6 +9,7 @@ import { DashboardClient } from './dashboard-client.ts';
 import * as schemas from './dashboard-schemas.ts';
 
 type KeyPath = z.output<typeof schemas.keyPath>;
+type ReadQuery = z.output<typeof schemas.readQuery>;
 type WriteResponse = z.output<typeof schemas.writeResponse>;
 
 /** Saved dashboards. Every viewer may read them: a viewer's scope applies to the queries of the panels. */
@@ -15,6 +17,7 @@ type WriteResponse = z.output<typeof schemas.writeResponse>;
 export class DashboardsController {
   constructor(
     private readonly dashboards: DashboardClient,
+    private readonly mirror: DashboardMirror,
     private readonly clients: Clients,
   ) {}
 
@@ -23,12 +26,14 @@ export class DashboardsController {
     right: 'read',
     id: 'listDashboards',
     summary: 'Lists the saved dashboards, by key',
+    query: schemas.readQuery,
     response: schemas.listResponse,
   })
   @Header('cache-control', 'no-store')
-  async list(@Headers() headers: IncomingHttpHeaders): Promise<object> {
-    const { dashboards } = await this.dashboards.read('ListDashboards');
-    return { dashboards, maySave: this.clients.mayConfigure(headers, 'dashboards') };
+  async list(@Query() query: ReadQuery, @Headers() headers: IncomingHttpHeaders): Promise<object> {
+    const { value, stale } = await this.mirror.list(query.stale === 'true');
+    const dashboards = value.map(({ key, title, tags, uid }) => ({ key, title, tags, uid }));
+    return { dashboards, stale, maySave: this.clients.mayConfigure(headers, 'dashboards') };
   }
 
   @Route({
@@ -37,16 +42,19 @@ export class DashboardsController {
     id: 'getDashboard',
     summary: 'Returns a dashboard',
     params: schemas.keyPath,
+    query: schemas.readQuery,
     response: schemas.dashboardResponse,
   })
   @Header('cache-control', 'no-store')
   async get(
     @Param() { key }: KeyPath,
+    @Query() query: ReadQuery,
     @Headers() headers: IncomingHttpHeaders,
   ): Promise<z.output<typeof schemas.dashboardResponse>> {
-    const { version, valueJson } = await this.dashboards.read('GetDashboard', key);
+    const { value: text, stale } = await this.mirror.get(key, query.stale === 'true');
+    const { version, valueJson } = text;
     const value: unknown = JSON.parse(valueJson);
-    return { key, version, value, maySave: this.clients.mayConfigure(headers, 'dashboards') };
+    return { key, version, value, stale, maySave: this.clients.mayConfigure(headers, 'dashboards') };
   }
 
   @Route({
@@ -89,6 +97,7 @@ export class DashboardsController {
       ifVersion: body.version ?? formatVersion(NO_VERSION),
       author: this.clients.nameOf(headers),
     });
+    void this.mirror.refresh();
     return { key, version };
   }
 
@@ -108,6 +117,7 @@ export class DashboardsController {
   ): Promise<WriteResponse> {
     const author = this.clients.nameOf(headers);
     const { version } = await this.dashboards.write({ key, ifVersion: query.version, author });
+    void this.mirror.refresh();
     return { key, version };
   }
 }

@@ -2087,9 +2087,18 @@ export interface GatewayResponses {
       readonly key: string;
       readonly title: string;
       readonly tags: ReadonlyArray<string>;
+      /** The identifier of an imported dashboard in Grafana */
+      readonly uid?: string;
     }>;
     /** Whether the caller has the right configure:dashboards */
     readonly maySave: boolean;
+    /** Present if the response is the gateway's last known copy */
+    readonly stale?: {
+      /** When config-sync last confirmed the copy, in Unix milliseconds */
+      readonly confirmedAtMs: number;
+      /** Why the read from config-sync failed */
+      readonly cause: string;
+    };
   };
   readonly getDashboard: {
     readonly key: string;
@@ -2098,6 +2107,13 @@ export interface GatewayResponses {
     readonly value: unknown;
     /** Whether the caller has the right configure:dashboards */
     readonly maySave: boolean;
+    /** Present if the response is the gateway's last known copy */
+    readonly stale?: {
+      /** When config-sync last confirmed the copy, in Unix milliseconds */
+      readonly confirmedAtMs: number;
+      /** Why the read from config-sync failed */
+      readonly cause: string;
+    };
   };
   readonly saveDashboard: {
     readonly key: string;

@@ -122,6 +122,12 @@ export interface DashboardSummary {
   readonly key: string;
   readonly title: string;
   readonly tags: readonly string[];
+  /** The identifier of an imported dashboard in Grafana. */
+  readonly uid?:
+    | string
+    | undefined;
+  /** The SHA-256 of the document's canonical JSON, in hex. */
+  readonly hash?: string | undefined;
 }
 
 export interface GetDashboardRequest {
@@ -998,7 +1004,7 @@ export const ListDashboardsReply: MessageFns<ListDashboardsReply> = {
 };
 
 function createBaseDashboardSummary(): DashboardSummary {
-  return { key: "", title: "", tags: [] };
+  return { key: "", title: "", tags: [], uid: undefined, hash: undefined };
 }
 
 export const DashboardSummary: MessageFns<DashboardSummary> = {
@@ -1011,6 +1017,12 @@ export const DashboardSummary: MessageFns<DashboardSummary> = {
     }
     for (const v of message.tags) {
       writer.uint32(26).string(v!);
+    }
+    if (message.uid !== undefined) {
+      writer.uint32(34).string(message.uid);
+    }
+    if (message.hash !== undefined) {
+      writer.uint32(42).string(message.hash);
     }
     return writer;
   },
@@ -1050,6 +1062,22 @@ export const DashboardSummary: MessageFns<DashboardSummary> = {
             }
 
             message.tags.push(reader.string());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.uid = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.hash = reader.string();
             continue;
           }
         }
