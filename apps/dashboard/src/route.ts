@@ -92,6 +92,8 @@ export interface DashboardsRoute extends ChartsRoute {
   readonly page: 'dashboards';
   /** The key of the open dashboard. Undefined shows the list. */
   readonly key: string | undefined;
+  /** `UID/SLUG` of a Grafana URL, until the view has found its key. */
+  readonly grafanaPath?: string | undefined;
   /** Undefined uses the dashboard's own range. */
   readonly range: Range | undefined;
   readonly variables: VariableParams;
@@ -133,6 +135,7 @@ const TARGETS_PATH = '/targets';
 const TOP_PATH = '/top';
 const EXPLORE_PATH = '/explore';
 const DASHBOARDS_PATH = '/dashboards';
+const GRAFANA_PREFIX = '/d/';
 const ALERTS_PATH = '/alerts';
 const ALERT_HISTORY_PATH = '/alerts/history';
 const SYSTEM_PATH = '/system';
@@ -170,6 +173,10 @@ export function parseRoute(path: string, search: string): Route {
     const charts = chartsOf(query, STATUS_RANGE);
     if (path === SYSTEM_PATH) return { page: 'system', ...charts };
     return { page: 'alerts', find: query.get('find') ?? '', host: query.get('host') ?? undefined, ...charts };
+  }
+  if (path.startsWith(GRAFANA_PREFIX)) {
+    const list = parseRoute(DASHBOARDS_PATH, search) as DashboardsRoute;
+    return { ...list, grafanaPath: path.slice(GRAFANA_PREFIX.length) };
   }
   if (path === DASHBOARDS_PATH || path.startsWith(`${DASHBOARDS_PATH}/`)) {
     return {
@@ -274,6 +281,7 @@ function dashboardsPathOf(route: DashboardsRoute): string {
   for (const id of route.toggledRows) query.append('row', id);
   addFrozen(query, route.frozen);
   addChartViews(query, route);
+  if (route.grafanaPath) return withQuery(GRAFANA_PREFIX + route.grafanaPath, query);
   if (route.key === undefined) return withQuery(DASHBOARDS_PATH, query);
   return withQuery(`${DASHBOARDS_PATH}/${encodeURIComponent(route.key)}`, query);
 }
@@ -320,9 +328,13 @@ export const route = signal<Route>(FLEET);
 
 /** Reads the URL and follows the browser's Back and Forward. Call it once at startup. */
 export function followAddress(): void {
-  const read = (): void => arrive(parseRoute(withoutBase(location.pathname), location.search));
-  addEventListener('popstate', read);
-  read();
+  addEventListener('popstate', readAddress);
+  readAddress();
+}
+
+/** Shows the view of the browser's URL. */
+export function readAddress(): void {
+  arrive(parseRoute(withoutBase(location.pathname), location.search));
 }
 
 /**

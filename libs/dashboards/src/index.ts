@@ -9,7 +9,7 @@ export {
   type StyledField,
   type StyledFrame,
 } from './data/field-style.ts';
-export { findField, groupBy, rowsOf, sortedRows, type Cell } from './data/frame.ts';
+export { findField, groupBy, rowsOf, sortedRows, type Cell, type Frame } from './data/frame.ts';
 export { defaultQueryId, framesOf, seriesText, type QueryData } from './data/query-frames.ts';
 export { concatSeries, refreshRange, type LoadedRange } from './data/range-refresh.ts';
 export { readingsOf, type Reading } from './data/readings.ts';
@@ -29,8 +29,10 @@ export {
   QUERY_SERIES_MAX,
   REPEATS_MAX,
 } from './limits.ts';
+export { compileAlertFilter } from './alert-filter.ts';
 export { expandLink, isSafeUrl, type ExpandedLink, type LinkContext } from './links.ts';
 export type { Dashboard, Link, Panel, PanelQuery, Row, Style, TagLink, Variable } from './schema.ts';
+export { findByGrafanaPath, rankTags, searchDashboards, type ListedDashboard } from './search.ts';
 export {
   interpolateQuery,
   interpolateText,

@@ -87,7 +87,7 @@ function PeriodTable({
   return (
     <section class="alert-list" aria-label="Past alerts">
       <div class="card table-card" tabIndex={0} role="group" aria-label="Periods">
-        <table class="history-table">
+        <table class="history-table period-table">
           <thead>
             <tr>
               <th scope="col">Alert</th>

@@ -17,7 +17,10 @@ import { navigate, rangeOfSeconds, type DashboardsRoute } from '../route.ts';
 import { shownText } from '../shell/shown-name.ts';
 import { BoardNotices } from './board-notices.tsx';
 import { BoardContext, boardTimeOf, useBoard, useBoardState } from './board-state.ts';
+import { Description } from './description.tsx';
+import { LinkBar } from './links/dashboard-links.tsx';
 import { PanelCard } from './panels/panel-card.tsx';
+import { withPanelMacros } from './panels/panel-data.ts';
 import { useIsVisible } from './use-is-visible.ts';
 import { VariableBar, VariableNotes } from './variable-bar.tsx';
 import { usePinnedVariables } from './variable-pins.ts';
@@ -27,6 +30,8 @@ export interface BoardProps {
   readonly route: DashboardsRoute;
   /** The buttons beside the title. */
   readonly children?: ComponentChildren;
+  /** A note above the rows. */
+  readonly note?: JSX.Element;
   /** Replaces the rows while the dashboard is edited. */
   readonly editor?: JSX.Element;
 }
@@ -34,7 +39,7 @@ export interface BoardProps {
 /** The height of a grid row with its gap, as in dashboards.css. */
 export const GRID_ROW_PIXELS = 38;
 
-export function Board({ dashboard, route, children, editor }: BoardProps): JSX.Element {
+export function Board({ dashboard, route, children, note, editor }: BoardProps): JSX.Element {
   const [reloads, setReloads] = useState(0);
   const time = boardTimeOf(dashboard, route, reloads);
   const { state, loading } = useBoardState(dashboard, route.variables, time);
@@ -43,7 +48,14 @@ export function Board({ dashboard, route, children, editor }: BoardProps): JSX.E
   return (
     <main class="page board" aria-busy={loading}>
       <div class="toolbar board-title">
-        <h1 title={dashboard.description}>{shownText(dashboard.title)}</h1>
+        <div class="board-name">
+          <h1>{shownText(dashboard.title)}</h1>
+          {state && (
+            <BoardContext.Provider value={state}>
+              <Description owner="the dashboard" text={dashboard.description} scope={state.scope} />
+            </BoardContext.Provider>
+          )}
+        </div>
         <button type="button" class="button" onClick={() => setReloads(reloads + 1)}>
           Refresh
         </button>
@@ -54,9 +66,11 @@ export function Board({ dashboard, route, children, editor }: BoardProps): JSX.E
         <RangeControls range={route.range ?? rangeOfSeconds(time.rangeSeconds)} />
       </div>
       <RefusedTime />
+      {note}
       {state === undefined && <p class="muted">Loading the variables …</p>}
       {state && (
         <BoardContext.Provider value={state}>
+          {dashboard.links && <LinkBar links={dashboard.links} ownKey={route.key} />}
           <VariableNotes />
           <BoardNotices time={JSON.stringify([state.time.frozen, state.time.rangeSeconds])} />
           <h2 class="visually-hidden">Panels</h2>
@@ -105,6 +119,7 @@ function holdsEnlarged({ id, route }: RowProps): boolean {
 
 function RowSection(props: RowProps & { readonly scope: Scope }): JSX.Element {
   const { id, row, scope, route } = props;
+  const { time } = useBoard();
   const isToggled = route.toggledRows.includes(id);
   const isOpen = isToggled === (row.collapsed ?? false) || holdsEnlarged(props);
   const toggle = (): void => {
@@ -118,7 +133,7 @@ function RowSection(props: RowProps & { readonly scope: Scope }): JSX.Element {
       {(row.title || row.collapsed) && (
         <h2>
           <button type="button" aria-expanded={isOpen} onClick={toggle}>
-            {shownText(interpolateText(row.title ?? '', scope)) || 'Row'}{' '}
+            {shownText(interpolateText(row.title ?? '', withPanelMacros({}, scope, time))) || 'Row'}{' '}
             {!isOpen && (
               <span class="muted">
                 {row.panels.length} {row.panels.length === 1 ? 'panel' : 'panels'}

@@ -1,15 +1,15 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { usePolled } from '../chart/use-polled.ts';
-import { formatRoute, navigate, type DashboardsRoute } from '../route.ts';
+import type { DashboardsRoute } from '../route.ts';
 import { DialogButton } from '../shell/dialog-button.tsx';
-import { followLink } from '../shell/host-link.tsx';
 import { lazyPart } from '../shell/lazy-view.tsx';
-import { shownText } from '../shell/shown-name.ts';
+import { DashboardFinder } from './dashboard-finder.tsx';
 import { openDashboard } from './dashboard-link.tsx';
 import { createDashboard, getDashboard, listDashboards } from './dashboards-api.ts';
 import { storeDraft } from './editing/draft.ts';
 import { Form, TextField } from './editing/form.tsx';
+import { StaleNote } from './stale-note.tsx';
 import { ErrorNote } from './use-action.tsx';
 
 const REFRESH_MS = 30_000;
@@ -18,19 +18,15 @@ const ImportForm = lazyPart(async () => (await import('./editing/import-form.tsx
 
 export function DashboardList({ route }: { readonly route: DashboardsRoute }): JSX.Element {
   const { value, problem, loading } = usePolled('', listDashboards, REFRESH_MS);
-  const [find, setFind] = useState('');
   useEffect(() => {
     document.title = 'Dashboards · ringwatch';
   }, []);
-  const all = value?.dashboards.toSorted((a, b) => a.title.localeCompare(b.title)) ?? [];
-  const found = all.filter(({ title, tags }) =>
-    [title, ...tags].join(' ').toLowerCase().includes(find.trim().toLowerCase()),
-  );
+  const all = value?.dashboards ?? [];
   return (
     <main class="page" aria-busy={loading}>
       <div class="page-head range-head">
         <h1>Dashboards</h1>
-        {value?.maySave && (
+        {value?.maySave && !value.stale && (
           <div class="toolbar">
             <DialogButton title="Import">{() => <ImportForm listing={value} />}</DialogButton>
             <DialogButton title="New dashboard">{() => <NewDashboard />}</DialogButton>
@@ -38,12 +34,8 @@ export function DashboardList({ route }: { readonly route: DashboardsRoute }): J
         )}
       </div>
       <ErrorNote error={problem} />
-      {all.length > 0 && (
-        <div class="toolbar">
-          <TextField title="Find by title or tag" value={find} onChange={setFind} />
-        </div>
-      )}
-      {all.length > 0 && found.length === 0 && <p class="muted">No dashboard matches.</p>}
+      <StaleNote subject="This list" stale={value?.stale} />
+      {all.length > 0 && <DashboardFinder dashboards={all} route={route} />}
       {value && all.length === 0 && (
         <p class="note note-info">
           No dashboard is saved yet.{' '}
@@ -52,22 +44,6 @@ export function DashboardList({ route }: { readonly route: DashboardsRoute }): J
             : 'Saving needs the right configure:dashboards.'}
         </p>
       )}
-      <ul class="dashboard-list">
-        {found.map(({ key, title, tags }) => {
-          const to = { ...route, key };
-          const open = (): void => {
-            navigate(to);
-            scrollTo(0, 0);
-          };
-          return (
-            <li key={key}>
-              <a class="card" href={formatRoute(to)} onClick={(event) => followLink(event, open)}>
-                <b>{shownText(title)}</b> <span class="muted">{shownText(tags.join(', '))}</span>
-              </a>
-            </li>
-          );
-        })}
-      </ul>
     </main>
   );
 }

@@ -23,12 +23,18 @@ export function isConflict(error: unknown): boolean {
   return error instanceof Problem && error.status === 409;
 }
 
+/** During an outage of config-sync, the response is the gateway's copy. */
 export function listDashboards(signal: AbortSignal): Promise<Listing> {
-  return getJson(PATH, signal);
+  return getJson(`${PATH}?stale=true`, signal);
 }
 
 export function getDashboard(key: string, signal = AbortSignal.timeout(TIMEOUT_MS)): Promise<SavedDashboard> {
   return getJson(pathOf(key), signal);
+}
+
+/** Like {@link getDashboard}, but accepts the gateway's copy during an outage of config-sync. */
+export function getDashboardOrCopy(key: string, signal: AbortSignal): Promise<SavedDashboard> {
+  return getJson(`${pathOf(key)}?stale=true`, signal);
 }
 
 export async function getVersions(

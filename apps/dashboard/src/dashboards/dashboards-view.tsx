@@ -7,16 +7,19 @@ import { DialogButton } from '../shell/dialog-button.tsx';
 import { lazyPart } from '../shell/lazy-view.tsx';
 import { Waiting } from '../shell/waiting.tsx';
 import { Board } from './board.tsx';
-import { DashboardLink } from './dashboard-link.tsx';
 import { DashboardList } from './dashboard-list.tsx';
-import { getDashboard } from './dashboards-api.ts';
+import { getDashboard, getDashboardOrCopy, type SavedDashboard } from './dashboards-api.ts';
 import { useDraft } from './editing/draft.ts';
+import { GrafanaRedirect } from './links/grafana-redirect.tsx';
+import { OpenFailure } from './open-failure.tsx';
+import { recordVisit } from './recent-dashboards.ts';
 import { ShareLink } from './share-link.tsx';
-import { ErrorNote } from './use-action.tsx';
+import { StaleNote } from './stale-note.tsx';
 import './dashboards.css';
 
 /** A wall display picks up an edit after this long. */
 const DOCUMENT_REFRESH_MS = 60_000;
+const STALE_REFRESH_MS = 5_000;
 
 const DashboardEditor = lazyPart(
   async () => (await import('./editing/dashboard-editor.tsx')).DashboardEditor,
@@ -24,8 +27,13 @@ const DashboardEditor = lazyPart(
 const VersionList = lazyPart(async () => (await import('./editing/version-list.tsx')).VersionList);
 
 export function DashboardsView({ route }: { readonly route: DashboardsRoute }): JSX.Element {
+  if (route.grafanaPath) return <GrafanaRedirect path={route.grafanaPath} />;
   if (route.key === undefined) return <DashboardList route={route} />;
   return <DashboardPage key={route.key} id={route.key} route={route} />;
+}
+
+function chooseRefreshMs({ stale }: SavedDashboard): number {
+  return stale ? STALE_REFRESH_MS : DOCUMENT_REFRESH_MS;
 }
 
 function DashboardPage({ id, route }: { readonly id: string; readonly route: DashboardsRoute }): JSX.Element {
@@ -33,12 +41,14 @@ function DashboardPage({ id, route }: { readonly id: string; readonly route: Das
   const [draft, setDraft] = useDraft(id);
   const { value, problem, loading } = usePolled(
     String(saves),
-    (signal) => getDashboard(id, signal),
-    DOCUMENT_REFRESH_MS,
+    (signal) => getDashboardOrCopy(id, signal),
+    chooseRefreshMs,
   );
   const saved = useMemo(() => value, [value?.version, value?.maySave]);
   useEffect(() => {
-    if (saved) document.title = `${saved.value.title} · ringwatch`;
+    if (saved === undefined) return;
+    recordVisit(id);
+    document.title = `${saved.value.title} · ringwatch`;
   }, [saved]);
   const reload = (): void => {
     setDraft(undefined);
@@ -47,21 +57,17 @@ function DashboardPage({ id, route }: { readonly id: string; readonly route: Das
   if (draft)
     return <DashboardEditor id={id} route={route} draft={draft} onChange={setDraft} onDone={reload} />;
   if (loading) return <Waiting what="the dashboard" />;
-  if (saved === undefined || problem?.status === 404) {
-    return (
-      <main class="page">
-        <h1>The dashboard could not be opened</h1>
-        <ErrorNote error={problem} />
-        <DashboardLink>All dashboards</DashboardLink>
-      </main>
-    );
-  }
+  if (saved === undefined || problem?.status === 404) return <OpenFailure error={problem} />;
   // The displayed version may be a minute old, and an edit of it would end in a conflict.
   const edit = async (): Promise<void> => setDraft(await getDashboard(id).catch(() => saved));
   return (
-    <Board dashboard={saved.value} route={route}>
+    <Board
+      dashboard={saved.value}
+      route={route}
+      note={<StaleNote subject="This dashboard's definition" stale={value?.stale} />}
+    >
       <DialogButton title="Share">{() => <ShareLink saved={saved} />}</DialogButton>
-      {saved.maySave && (
+      {saved.maySave && !value?.stale && (
         <>
           <DialogButton title="History">{() => <VersionList id={id} onRestore={reload} />}</DialogButton>
           <button type="button" class="button" onClick={() => void edit()}>

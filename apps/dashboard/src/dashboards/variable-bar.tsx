@@ -50,14 +50,15 @@ export function VariableBar({ route, variables }: VariableBarProps): JSX.Element
       </button>
       <div class="toolbar variable-bar">
         {shown.map((resolved) => {
-          const { name } = resolved.variable;
+          const { name, description } = resolved.variable;
           return (
-            <VariableField
-              key={name}
-              {...resolved}
-              chosen={chosen.get(name)}
-              onChoose={(values) => choose(name, values)}
-            />
+            <div key={name} class="variable" title={description}>
+              <VariableField
+                {...resolved}
+                chosen={chosen.get(name)}
+                onChoose={(values) => choose(name, values)}
+              />
+            </div>
           );
         })}
       </div>

@@ -8,6 +8,9 @@ export interface Reading {
   readonly name: string;
   readonly value: Cell;
   readonly field: StyledField;
+  /** The source of the value, for data links. A reduced value has the last row. */
+  readonly frame: StyledFrame;
+  readonly row: number;
 }
 
 export function readingsOf(
@@ -18,13 +21,19 @@ export function readingsOf(
   return frames.flatMap((frame) => {
     const shown = frame.filter((field) => isShown(field) && field.values.length > 0);
     if (reduce !== 'rows')
-      return shown.map((field) => ({ name: field.name, value: reduceCells(field.values, reduce), field }));
+      return shown.map((field) => ({
+        name: field.name,
+        value: reduceCells(field.values, reduce),
+        field,
+        frame,
+        row: field.values.length - 1,
+      }));
     const texts = frame.filter((field) => field.type === 'text' && !shown.includes(field));
     return shown.flatMap((field) =>
       field.values.map((value, row) => {
         const parts = texts.map(({ values }) => values[row]);
         if (parts.length === 0 || shown.length > 1) parts.push(field.name);
-        return { name: parts.join(' '), value, field };
+        return { name: parts.join(' '), value, field, frame, row };
       }),
     );
   });

@@ -25,6 +25,11 @@ export function addPanel(dashboard: Dashboard, panel: Panel, row = defaultRow(da
   return withPanels(dashboard, row, appendPanel(dashboard.rows[row]?.panels ?? [], panel));
 }
 
+/** Adds a copy of a panel at the end of its row, where it moves no other panel. */
+export function duplicatePanel(panels: readonly Panel[], panel: Panel): Panel[] {
+  return appendPanel(panels, { ...panel, title: panel.title && `${panel.title} (copy)` });
+}
+
 export const NEW_PANEL: Panel = { type: 'timeseries', x: 0, y: 0, w: 12, h: 8 };
 
 /** Changes the type, together with the form of results that the new type needs. */

@@ -5,7 +5,7 @@ import { useRef, useState } from 'preact/hooks';
 import { Icon } from '../../chart/chart-actions.tsx';
 import { GRID_ROW_PIXELS } from '../board.tsx';
 import { PanelCard, titleOf } from '../panels/panel-card.tsx';
-import { adjustPanel, stepPanel } from './document-edits.ts';
+import { adjustPanel, duplicatePanel, stepPanel } from './document-edits.ts';
 
 export interface EditableGridProps {
   readonly panels: readonly Panel[];
@@ -25,6 +25,7 @@ const ARROWS: Readonly<Record<string, readonly [x: number, y: number]>> = {
 };
 const MOVE_ICON = 'M8 1.5v13M1.5 8h13M6 3.5l2-2 2 2M6 12.5l2 2 2-2M3.5 6l-2 2 2 2M12.5 6l2 2-2 2';
 const RESIZE_ICON = 'M14 6l-8 8M14 11l-3 3';
+const DUPLICATE_ICON = 'M5.5 5.5h8v8h-8zM2.5 10.5v-8h8';
 const DELETE_ICON = 'M2.5 4h11M6 4V2h4v2M4 4l.6 10h6.8l.6-10';
 
 export function EditableGrid({ panels, scope, children, onChange }: EditableGridProps): JSX.Element {
@@ -78,6 +79,15 @@ export function EditableGrid({ panels, scope, children, onChange }: EditableGrid
               <Icon path={MOVE_ICON} />
             </button>
             {children(panel, index, title)}
+            <button
+              type="button"
+              class="quiet"
+              title="Duplicate"
+              aria-label={`Duplicate ${title}`}
+              onClick={() => onChange(duplicatePanel(panels, panel))}
+            >
+              <Icon path={DUPLICATE_ICON} />
+            </button>
             <button
               type="button"
               class="quiet"

@@ -1,6 +1,7 @@
 /** The parts of the editor's forms. */
+import type { Panel } from '@ringwatch/dashboards';
 import type { ComponentChildren, JSX } from 'preact';
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { ErrorNote, useAction } from '../use-action.tsx';
 import './editing.css';
 
@@ -27,14 +28,19 @@ export function Form({ submit, children, onSubmit }: FormProps): JSX.Element {
   return (
     <form ref={form} class="dialog-fields board-form" onSubmit={action.handler(onSubmit)}>
       {children}
-      <ErrorNote error={action.error} />
-      <div class="form-buttons">
+      <div class="form-buttons form-footer">
+        <ErrorNote error={action.error} />
         <button type="submit" class="button primary" disabled={action.isBusy}>
           {submit}
         </button>
       </div>
     </form>
   );
+}
+
+export interface PanelFieldsProps {
+  readonly panel: Panel;
+  onChange(fields: Partial<Panel>): void;
 }
 
 interface FieldProps<T> {
@@ -66,7 +72,27 @@ export function TextField({ title, value = '', onChange, ...rest }: TextProps): 
   );
 }
 
-export function NumberField({ title, value, onChange }: FieldProps<number | undefined>): JSX.Element {
+export function TagsField({
+  value = [],
+  onChange,
+}: Omit<FieldProps<string[] | undefined>, 'title'>): JSX.Element {
+  const [text, setText] = useState(value.join(', '));
+  const change = (next: string): void => {
+    const tags = new Set(next.split(',').map((tag) => tag.trim()));
+    tags.delete('');
+    setText(next);
+    onChange(tags.size > 0 ? [...tags] : undefined);
+  };
+  return <TextField title="Tags, separated by commas" value={text} onChange={change} />;
+}
+
+interface NumberProps extends FieldProps<number | undefined> {
+  readonly min?: number;
+  readonly max?: number;
+  readonly step?: number;
+}
+
+export function NumberField({ title, value, onChange, ...limits }: NumberProps): JSX.Element {
   // Writing the value back while the user types would turn "0.0" into "0".
   const input = useRef<HTMLInputElement>(null);
   useLayoutEffect(() => {
@@ -79,6 +105,7 @@ export function NumberField({ title, value, onChange }: FieldProps<number | unde
         ref={input}
         type="number"
         step="any"
+        {...limits}
         onInput={({ currentTarget }) =>
           onChange(currentTarget.value === '' ? undefined : currentTarget.valueAsNumber)
         }

@@ -1,13 +1,5 @@
 /** The form for a panel, with a preview. Options that it lacks are kept, and are edited as JSON. */
-import {
-  COLOURS,
-  PANEL_TYPES,
-  REDUCERS,
-  type Panel,
-  type PanelQuery,
-  type Row,
-  type Style,
-} from '@ringwatch/dashboards';
+import { PANEL_TYPES, type Panel, type PanelQuery, type Row } from '@ringwatch/dashboards';
 import { panelSchema, schemaError } from '@ringwatch/dashboards/schema';
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
@@ -15,10 +7,11 @@ import { ChoiceField } from '../../chart/choice-field.tsx';
 import { QueryField } from '../../explore/query-field.tsx';
 import { useBoard } from '../board-state.ts';
 import { PanelBody } from '../panels/panel-body.tsx';
-import { isChart, type PanelCache } from '../panels/panel-data.ts';
-import { REDUCER_TITLES } from '../panels/reducer-titles.ts';
+import { isChart, needsQueries, type PanelCache } from '../panels/panel-data.ts';
 import { withType } from './document-edits.ts';
-import { FlagField, Form, ListField, NumberField, TextField } from './form.tsx';
+import { AlertFilterFields, DashboardFilterFields } from './filter-fields.tsx';
+import { FlagField, Form, ListField, TextField } from './form.tsx';
+import { StyleFields } from './style-fields.tsx';
 
 export interface PanelFormProps {
   readonly initial: Panel;
@@ -41,25 +34,6 @@ const TYPE_TITLES: Readonly<Record<Panel['type'], string>> = {
   alerts: 'Alert list',
   dashboards: 'Dashboard list',
 };
-const UNIT_TITLES = {
-  short: 'Number',
-  none: 'Number, unscaled',
-  percentunit: 'Percent (0 to 1)',
-  percent: 'Percent (0 to 100)',
-  bytes: 'Bytes',
-  binBps: 'Bytes per second',
-  bps: 'Bits per second',
-  reqps: 'Requests per second',
-  ops: 'Operations per second',
-  s: 'Seconds',
-  ms: 'Milliseconds',
-  celsius: 'Celsius',
-};
-const STACKS = [
-  ['none', 'Off'],
-  ['normal', 'Stacked'],
-  ['percent', '100 %'],
-] as const;
 
 function withoutBlanks(panel: Panel): Panel {
   const queries = panel.queries?.filter(({ expr }) => expr.trim() !== '');
@@ -82,7 +56,7 @@ export function PanelForm({ initial, rows, row: initialRow, onApply }: PanelForm
   const change = (fields: Partial<Panel>): void => setPanel((before) => ({ ...before, ...fields }));
   const apply = (): void => {
     const finished = withoutBlanks(panel);
-    if (panel.type !== 'text' && !finished.queries)
+    if (needsQueries(panel) && !finished.queries)
       throw new Error('The panel has no query. Enter a PromQL expression.');
     onApply(finished, Number(row));
   };
@@ -108,14 +82,17 @@ export function PanelForm({ initial, rows, row: initialRow, onApply }: PanelForm
           />
         )}
       </div>
-      {panel.type === 'text' ? (
+      {panel.type === 'alerts' && <AlertFilterFields panel={panel} onChange={change} />}
+      {panel.type === 'dashboards' && <DashboardFilterFields panel={panel} onChange={change} />}
+      {panel.type === 'text' && (
         <TextField
           title="Markdown"
           rows={6}
           value={panel.text}
           onChange={(text) => change({ text, unsupported: undefined })}
         />
-      ) : (
+      )}
+      {needsQueries(panel) && (
         <ListField
           noun="query"
           items={panel.queries}
@@ -155,74 +132,13 @@ export function PanelForm({ initial, rows, row: initialRow, onApply }: PanelForm
       <div class="card panel-preview" role="group" aria-label="Preview">
         <PanelBody panel={preview} scope={scope} cache={cache} />
       </div>
-      {panel.type !== 'text' && <StyleFields panel={panel} onChange={change} />}
+      {needsQueries(panel) && <StyleFields panel={panel} onChange={change} />}
+      <TextField
+        title="Description"
+        rows={2}
+        value={panel.description}
+        onChange={(text) => change({ description: text || undefined })}
+      />
     </Form>
-  );
-}
-
-function StyleFields({
-  panel,
-  onChange,
-}: {
-  readonly panel: Panel;
-  onChange(fields: Partial<Panel>): void;
-}): JSX.Element {
-  const { type, style = {} } = panel;
-  const change = (fields: Style): void => onChange({ style: { ...style, ...fields } });
-  const hasScale = type !== 'pie' && type !== 'heatmap';
-  const visible: Style = type === 'table' ? { cell: style.cell ?? 'colour' } : { thresholdLines: true };
-  return (
-    <>
-      <div class="form-line">
-        <ChoiceField
-          title="Unit"
-          value={style.unit ?? 'short'}
-          choices={Object.entries(UNIT_TITLES)}
-          onChoose={(unit) => change({ unit })}
-        />
-        {type === 'timeseries' && (
-          <ChoiceField
-            title="Stacking"
-            value={style.stack ?? 'none'}
-            choices={STACKS}
-            onChoose={(stack) => change({ stack })}
-          />
-        )}
-        {!isChart(panel) && type !== 'table' && (
-          <ChoiceField<NonNullable<Panel['reduce']>>
-            title="Value"
-            value={panel.reduce ?? 'lastNumber'}
-            choices={REDUCERS.map((id) => [id, REDUCER_TITLES[id]])}
-            onChoose={(reduce) => onChange({ reduce })}
-          />
-        )}
-        {hasScale && <NumberField title="Min" value={style.min} onChange={(min) => change({ min })} />}
-        {hasScale && <NumberField title="Max" value={style.max} onChange={(max) => change({ max })} />}
-      </div>
-      {hasScale && (
-        <ListField
-          noun="threshold"
-          items={style.thresholds}
-          fresh={{ from: style.unit === 'percentunit' ? 0.8 : 80, colour: 'red' }}
-          onChange={(thresholds) => change({ thresholds, ...visible })}
-        >
-          {({ from, colour = 'grey' }, changeStep) => (
-            <>
-              <NumberField
-                title="At or above (empty: base colour)"
-                value={from}
-                onChange={(next) => changeStep({ from: next })}
-              />
-              <ChoiceField
-                title="Colour"
-                value={colour}
-                choices={[...COLOURS.keys()].map((name) => [name, name])}
-                onChoose={(next) => changeStep({ colour: next })}
-              />
-            </>
-          )}
-        </ListField>
-      )}
-    </>
   );
 }

@@ -4,7 +4,7 @@ import { parseJson } from '@ringwatch/kernel/internal/text';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { SYSTEM_JOB } from '../../system/system-job.ts';
-import { FlagField, Form, ListField, TextField } from './form.tsx';
+import { FlagField, Form, ListField, TagsField, TextField } from './form.tsx';
 
 export interface SettingsProps {
   readonly dashboard: Dashboard;
@@ -40,6 +40,13 @@ export function SettingsForm({ dashboard, onApply }: SettingsProps): JSX.Element
   return (
     <Form submit="Apply" onSubmit={() => onApply(value)}>
       <TextField title="Title" required value={value.title} onChange={(title) => change({ title })} />
+      <TextField
+        title="Description"
+        rows={2}
+        value={value.description}
+        onChange={(text) => change({ description: text || undefined })}
+      />
+      <TagsField value={value.tags} onChange={(tags) => change({ tags })} />
       <div class="form-line">
         {duration('range', 'Default range', '1h')}
         {duration('refresh', 'Refresh interval', 'automatic')}

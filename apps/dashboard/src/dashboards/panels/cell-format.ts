@@ -8,14 +8,12 @@ import {
   type StyledField,
   type UnitScale,
 } from '@ringwatch/dashboards';
-import type { ValueAxis } from '../../chart/chart-shape.ts';
-import type { Ends } from '../../format/axis.ts';
-import { formatAge, formatExact, formatTicks } from '../../format/units.ts';
+import { formatAge, formatExact } from '../../format/units.ts';
 import { shownText } from '../../shell/shown-name.ts';
 
 const NO_BOUNDS: Bounds = { min: 0, max: 0 };
 
-function withAffixes(text: string, { symbol, before = '', after = '' }: UnitScale): string {
+export function withAffixes(text: string, { symbol, before = '', after = '' }: UnitScale): string {
   const space = symbol !== undefined && /\d$/.test(text) ? ' ' : '';
   return `${before}${text}${space}${symbol ?? ''}${after}`;
 }
@@ -42,18 +40,4 @@ export function formatCell(cell: Cell, { style, type }: Pick<StyledField, 'style
   // A label such as a version stays as it is, unless it has a real unit.
   const hasUnit = !['short', 'none', 'string'].includes(style.unit ?? 'none');
   return hasUnit && /^-?\d+(\.\d+)?$/.test(cell) ? formatNumber(Number(cell), style) : shownText(cell);
-}
-
-/** The axis is in the base unit, so that its ticks are round. */
-export function axisOf({ unit: id = 'short', min, max }: Style): ValueAxis {
-  const scale = unitScaleOf(id);
-  const unit = scale.base === 'plain' ? 'number' : scale.base;
-  const labels = (ticks: readonly number[]): string[] =>
-    formatTicks(ticks, unit).map((text) => withAffixes(text, scale).slice(0, 20));
-  const ends = (automatic: Ends): Ends => {
-    const low = min === undefined ? automatic.low : min * scale.factor;
-    const high = max === undefined ? automatic.high : max * scale.factor;
-    return low < high ? { low, high } : automatic;
-  };
-  return { id: JSON.stringify([id, min, max]), unit, ends, labels };
 }

@@ -48,3 +48,16 @@ export function markColour(colour: string | undefined, index = 0): string {
     ? (series[index % series.length] as string)
     : withContrast(colour, MARK_CONTRAST);
 }
+
+/** Returns black or white, whichever has the higher contrast with `ground`. That is at least 4.58. */
+export function textColourOn(ground: string): string {
+  const luminance = luminanceOf(channelsOf(ground)) + 0.05;
+  return luminance / 0.05 >= 1.05 / luminance ? '#000000' : '#ffffff';
+}
+
+/** The CSS properties of a tile or a cell that `colour` fills. */
+export function fillStyle(colour: string | undefined): { background?: string; color?: string } {
+  if (colour === undefined) return {};
+  const background = markColour(colour);
+  return { background, color: textColourOn(background) };
+}

@@ -1,13 +1,14 @@
 /** One row per bucket. The panel's unit is that of the buckets' bounds. */
 import { groupBy, reduceCells } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
-import type { ChartShape, ValueAxis } from '../../chart/chart-shape.ts';
+import type { ChartShape } from '../../chart/chart-shape.ts';
 import type { Column } from '../../chart/columns.ts';
 import { timesOf } from '../../chart/query-steps.ts';
 import { shownText } from '../../shell/shown-name.ts';
 import { formatNumber } from './cell-format.ts';
 import { markColour } from './colours.ts';
 import { HoverPlot, type TooltipLine } from './hover-plot.tsx';
+import { buildRowChart } from './row-chart.ts';
 import type { ChartProps } from './series.ts';
 
 /** Keeps the smallest count visible. */
@@ -24,14 +25,6 @@ export function Heatmap(props: ChartProps): JSX.Element {
     ),
   );
   const colour = markColour(undefined);
-  const axis: ValueAxis = {
-    id: rows.map(({ name }) => name).join('\n'),
-    unit: 'number',
-    ends: () => ({ low: 0, high: rows.length }),
-    ticks: (room) =>
-      rows.flatMap((_, row) => (row % Math.ceil(rows.length / (2 * room)) === 0 ? [row + 0.5] : [])),
-    labels: (ticks) => ticks.map((tick) => rows[Math.floor(tick)]?.name.slice(0, 20) ?? ''),
-  };
   const paint: ChartShape['paint'] = (chart, yOf) => {
     const { ctx } = chart;
     const xOf = (time: number): number =>
@@ -61,25 +54,14 @@ export function Heatmap(props: ChartProps): JSX.Element {
       }))
       .reverse();
   const summary = `Heatmap of ${rows.length} buckets. The highest value is ${formatNumber(highest, {})}.`;
-  // An empty series gives the plot its value axis and its cursor.
-  const shape: ChartShape = {
-    id: '',
-    title: '',
-    unit: 'number',
-    kind: 'lines',
-    series: [{ label: '', colour: 0 }],
-    axes: [axis],
-    summary,
-    paint,
-  };
+  const chart = buildRowChart(
+    rows.map(({ name }) => name),
+    times,
+    { summary, paint },
+  );
   return (
     <>
-      <HoverPlot
-        shape={shape}
-        points={{ times, columns: [times.map(() => null)], gapSeconds: Infinity }}
-        span={span}
-        linesAt={linesAt}
-      />
+      <HoverPlot {...chart} span={span} linesAt={linesAt} />
       <p class="heatmap-scale muted">
         0 <i /> {formatNumber(highest, {})}
       </p>

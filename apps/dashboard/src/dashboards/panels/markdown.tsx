@@ -1,11 +1,12 @@
 /**
  * Renders Markdown and HTML without inserting any markup into the page. The text is parsed into an inert
- * template, and new elements are built from a list of tags. The only copied attribute is an HTTP link.
+ * template, and new elements are built from a list of tags. The only copied attribute is a checked link.
  */
 import { interpolateText, type Scope } from '@ringwatch/dashboards';
 import { marked } from 'marked';
 import { h, type ComponentChildren, type JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
+import { Anchor, useLinks } from '../links/links.tsx';
 
 const TAGS = new Set(
   'p div br hr b strong i em del sub sup code pre blockquote ul ol li table thead tbody tr th td'.split(' '),
@@ -49,11 +50,25 @@ function rebuild(node: Node, scope: Scope, depth: number): ComponentChildren {
   if (/^h[1-6]$/.test(tag)) return <div class="h2">{children}</div>;
   const href =
     node instanceof HTMLAnchorElement && node.textContent?.trim() ? node.getAttribute('href') : null;
-  if (href && /^https?:\/\//i.test(href))
+  if (href)
     return (
-      <a href={href} target="_blank" rel="noopener noreferrer">
+      <TextLink href={href} scope={scope}>
         {children}
-      </a>
+      </TextLink>
     );
   return TAGS.has(tag) ? h(tag, null, ...children) : children;
+}
+
+interface TextLinkProps {
+  readonly href: string;
+  readonly scope: Scope;
+  readonly children: ComponentChildren;
+}
+
+function TextLink({ href, scope, children }: TextLinkProps): JSX.Element {
+  const expand = useLinks(scope);
+  // The Markdown parser encodes the braces of a variable.
+  const url = href.replaceAll(/\$%7B([\w:]+)%7D/g, '$${$1}');
+  const [link] = expand([{ url, newTab: /^https?:/i.test(url) }]);
+  return link ? <Anchor link={link}>{children}</Anchor> : <>{children}</>;
 }

@@ -2,66 +2,100 @@
 import {
   appearanceOf,
   framesOf,
+  interpolateText,
   mergeFrames,
   readingsOf,
   styleFrames,
   transformFrames,
+  type Frame,
   type Panel,
   type Scope,
-  type StyledFrame,
 } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
-import { useMemo } from 'preact/hooks';
+import { useEffect, useMemo } from 'preact/hooks';
 import { chartedHosts } from '../../alerts/charted-hosts.ts';
 import { isInfo, type Labels } from '../../chart/prometheus-api.ts';
 import { seriesNames } from '../../chart/promql-text.ts';
 import { QueryNotes } from '../../chart/query-notes.tsx';
 import { lazyPart } from '../../shell/lazy-view.tsx';
 import { useBoardNotices } from '../board-notices.tsx';
+import { useBoard } from '../board-state.ts';
+import { DashboardsPanel } from '../links/dashboard-links.tsx';
+import { LinkScope } from '../links/links.tsx';
 import { ErrorNote } from '../use-action.tsx';
 import { Heatmap } from './heatmap.tsx';
 import { toEarlierSeries, useComparison } from './panel-comparison.ts';
-import { isChart, usePanelData, type PanelCache, type PanelData } from './panel-data.ts';
+import {
+  isChart,
+  needsQueries,
+  usePanelData,
+  withPanelMacros,
+  type PanelCache,
+  type PanelData,
+} from './panel-data.ts';
 import { PanelTable } from './panel-table.tsx';
 import { Pie } from './pie.tsx';
 import { Readings } from './readings.tsx';
-import { seriesOf } from './series.ts';
+import { seriesOf, type ChartProps, type Series } from './series.ts';
 import { TimeSeries } from './time-series.tsx';
+import { Timeline } from './timeline.tsx';
 import './panels.css';
 
 export const Markdown = lazyPart(async () => (await import('./markdown.tsx')).Markdown);
+const AlertList = lazyPart(async () => (await import('./alert-list.tsx')).AlertList);
+
+const CHARTS: Partial<Record<Panel['type'], (props: ChartProps) => JSX.Element>> = {
+  heatmap: Heatmap,
+  timeline: Timeline,
+};
 
 export interface PanelBodyProps {
   readonly panel: Panel;
   readonly scope: Scope;
   readonly cache: PanelCache;
+  /** Reports the measured scrape interval, on which a title with `$__rate_interval` depends. */
+  onMeasure?(seconds: number | undefined): void;
 }
 
 export function PanelBody(props: PanelBodyProps): JSX.Element {
-  const { type, text = '', unsupported } = props.panel;
-  if (type !== 'text' && unsupported === undefined) return <DataPanel {...props} />;
+  const { panel, scope } = props;
+  const { time } = useBoard();
+  if (needsQueries(panel) && panel.unsupported === undefined) return <DataPanel {...props} />;
   return (
     <div class="panel-body scrolls" tabIndex={0}>
-      {unsupported === undefined ? (
-        <Markdown text={text} scope={props.scope} />
-      ) : (
-        <p class="panel-empty">Not imported: {unsupported}.</p>
-      )}
+      <QuerylessPanel {...props} scope={withPanelMacros(panel, scope, time)} />
     </div>
   );
 }
 
-function DataPanel({ panel, scope, cache }: PanelBodyProps): JSX.Element {
+function QuerylessPanel({ panel, scope }: PanelBodyProps): JSX.Element {
+  const { type, text = '', unsupported } = panel;
+  if (unsupported !== undefined) return <p class="panel-empty">Not imported: {unsupported}.</p>;
+  if (type === 'alerts') return <AlertList panel={panel} scope={scope} />;
+  if (type === 'dashboards') return <DashboardsPanel panel={panel} scope={scope} />;
+  return <Markdown text={text} scope={scope} />;
+}
+
+function DataPanel({ panel, scope, cache, onMeasure }: PanelBodyProps): JSX.Element {
+  const { time } = useBoard();
   const polled = usePanelData(panel, scope, cache);
   const { value: data, loading, problem } = polled;
   const comparison = useComparison(panel, scope, cache);
   const view = useMemo(() => {
     try {
-      return data && viewOf(panel, scope, data, comparison.data);
+      const extended = withPanelMacros(panel, scope, time, cache.scrapeInterval);
+      return (
+        data && (
+          <LinkScope.Provider value={extended}>
+            {viewOf(panel, extended, data, comparison.data)}
+          </LinkScope.Provider>
+        )
+      );
     } catch (error) {
       return <ErrorNote error={error} />;
     }
   }, [panel, scope, data, comparison.data]);
+  useEffect(() => onMeasure?.(cache.scrapeInterval), [data]);
   useBoardNotices(data?.warnings);
   const warnings = [...(data?.warnings ?? []), ...comparison.warnings].filter((warning) => !isInfo(warning));
   return (
@@ -88,28 +122,31 @@ function shortNamesOf(
   return new Map(all.map((labels, at) => [labels, names[at]]));
 }
 
-function styledFramesOf(panel: Panel, scope: Scope, data: PanelData): readonly StyledFrame[] {
+function buildFrames(panel: Panel, scope: Scope, data: PanelData): readonly Frame[] {
   const transformed = transformFrames(
     framesOf(data.results, scope, shortNamesOf(panel, data)),
     panel.transforms,
   );
   const needsMerge = panel.type === 'table' && transformed.length > 1;
-  return styleFrames(needsMerge ? [mergeFrames(transformed)] : transformed, panel, scope);
+  return needsMerge ? [mergeFrames(transformed)] : transformed;
+}
+
+function buildSeries(panel: Panel, scope: Scope, data: PanelData): Series[] {
+  const frames = styleFrames(buildFrames(panel, scope, data), panel, scope);
+  return seriesOf(frames, data.steps).map((series) => {
+    const axisLabel = series.style.axisLabel && interpolateText(series.style.axisLabel, scope);
+    return { ...series, style: { ...series.style, axisLabel } };
+  });
 }
 
 function viewOf(panel: Panel, scope: Scope, data: PanelData, compared: PanelData | undefined): JSX.Element {
-  const frames = styledFramesOf(panel, scope, data);
   const empty = (
     <p class="panel-empty">{appearanceOf(null, panel.style ?? {}, { min: 0, max: 0 }).text ?? 'No data'}</p>
   );
-  if (panel.type === 'table')
-    return frames[0]?.[0]?.values.length ? <PanelTable panel={panel} frame={frames[0]} /> : empty;
   if (isChart(panel)) {
-    const series = seriesOf(frames, data.steps);
-    const Chart = panel.type === 'heatmap' ? Heatmap : TimeSeries;
-    const earlier =
-      compared &&
-      toEarlierSeries(seriesOf(styledFramesOf(panel, scope, compared), compared.steps), compared.steps);
+    const series = buildSeries(panel, scope, data);
+    const Chart = CHARTS[panel.type] ?? TimeSeries;
+    const earlier = compared && toEarlierSeries(buildSeries(panel, scope, compared), compared.steps);
     const hosts = chartedHosts(
       series.map(({ labels = {} }) => labels),
       data.results.map(({ query }) => query.expr),
@@ -127,6 +164,14 @@ function viewOf(panel: Panel, scope: Scope, data: PanelData, compared: PanelData
       />
     );
   }
+  const sources = buildFrames(panel, scope, data);
+  const frames = styleFrames(sources, panel, scope);
+  if (panel.type === 'table')
+    return frames[0]?.[0]?.values.length ? (
+      <PanelTable panel={panel} frame={frames[0]} source={sources[0] ?? []} />
+    ) : (
+      empty
+    );
   const readings = readingsOf(frames, panel);
   if (readings.length === 0) return empty;
   return panel.type === 'pie' ? <Pie readings={readings} /> : <Readings panel={panel} readings={readings} />;

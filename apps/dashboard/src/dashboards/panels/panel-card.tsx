@@ -1,17 +1,19 @@
 /** The frame of a panel on the grid. Its content exists, and queries, only while it is visible. */
 import { interpolateText, type PlacedPanel } from '@ringwatch/dashboards';
 import type { ComponentChildren, JSX } from 'preact';
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { Icon, ICONS } from '../../chart/chart-actions.tsx';
 import { enlarge, follow } from '../../chart/chart-time.ts';
 import { QUERIES_MAX } from '../../explore/explore-params.ts';
 import { EXPLORE, navigate, rangeOfSeconds, route } from '../../route.ts';
 import { shownText } from '../../shell/shown-name.ts';
 import { useBoard } from '../board-state.ts';
+import { Description } from '../description.tsx';
+import { LinkMenu, useLinks } from '../links/links.tsx';
 import { ErrorNote, useAction } from '../use-action.tsx';
 import { useIsVisible } from '../use-is-visible.ts';
 import { Markdown, PanelBody } from './panel-body.tsx';
-import { planPanel, type PanelCache } from './panel-data.ts';
+import { planPanel, withPanelMacros, type PanelCache } from './panel-data.ts';
 
 export interface PanelCardProps {
   /** Identifies the enlarged panel in the URL. */
@@ -29,7 +31,11 @@ export function PanelCard({ id, placed, children }: PanelCardProps): JSX.Element
   const { panel, scope, x, y, w, h } = placed;
   const [element, isVisible] = useIsVisible<HTMLElement>();
   const cache = useRef<PanelCache>({}).current;
-  const title = titleOf(placed);
+  const { time } = useBoard();
+  const [scrapeInterval, setScrapeInterval] = useState<number>();
+  const extended = withPanelMacros(panel, scope, time, scrapeInterval);
+  const title = titleOf({ panel, scope: extended });
+  const expand = useLinks(extended);
   const ownRange = panel.range && !route.value.frozen && `last ${panel.range}`;
   const ownTime = [ownRange, panel.shift && `${panel.shift} earlier`].filter(Boolean).join(', ');
   const position = { '--x': String(x + 1), '--y': String(y + 1), '--w': String(w), '--h': String(h) };
@@ -41,7 +47,13 @@ export function PanelCard({ id, placed, children }: PanelCardProps): JSX.Element
       style={position}
     >
       <header>
-        {title && <h3 title={[title, panel.description].filter(Boolean).join('\n\n')}>{title}</h3>}
+        {title && <h3 title={title}>{title}</h3>}
+        {children === undefined && (
+          <>
+            <Description owner={title || 'the panel'} text={panel.description} scope={extended} />
+            <LinkMenu owner={title || 'the panel'} links={expand(panel.links)} />
+          </>
+        )}
         {ownTime && <span class="muted">{ownTime}</span>}
         {children ?? (
           <button
@@ -55,7 +67,7 @@ export function PanelCard({ id, placed, children }: PanelCardProps): JSX.Element
           </button>
         )}
       </header>
-      {isVisible && <PanelBody panel={panel} scope={scope} cache={cache} />}
+      {isVisible && <PanelBody panel={panel} scope={scope} cache={cache} onMeasure={setScrapeInterval} />}
       {route.value.enlarged === id && <EnlargedPanel placed={placed} cache={cache} />}
     </article>
   );
@@ -83,7 +95,8 @@ function EnlargedPanel({
       .map(({ expr }) => expr);
     navigate({ ...EXPLORE, queries, frozen: time.frozen, range: rangeOfSeconds(time.rangeSeconds) });
   };
-  const title = titleOf(placed) || 'Panel';
+  const extended = withPanelMacros(panel, scope, time, cache.scrapeInterval);
+  const title = titleOf({ panel, scope: extended }) || 'Panel';
   return (
     <dialog
       ref={dialog}
@@ -108,7 +121,7 @@ function EnlargedPanel({
         </button>
       </div>
       <ErrorNote error={action.error} />
-      {panel.description && <Markdown text={panel.description} scope={scope} />}
+      {panel.description && <Markdown text={panel.description} scope={extended} />}
       <PanelBody panel={panel} scope={scope} cache={cache} />
     </dialog>
   );

@@ -14,6 +14,7 @@ import {
   type PanelQuery,
   type QueryData,
   type Scope,
+  type Timing,
 } from '@ringwatch/dashboards';
 import {
   isPartial,
@@ -24,6 +25,7 @@ import {
 } from '../../chart/prometheus-api.ts';
 import { lastSeconds, refreshMsFor, stepFor, stepsWithin } from '../../chart/query-steps.ts';
 import { measureQueries } from '../../chart/scrape-interval.ts';
+import { settleAll, warningsOf } from '../../chart/settled-queries.ts';
 import { usePolled, type Polled } from '../../chart/use-polled.ts';
 import { Problem } from '../../live/rest.ts';
 import type { TimeSpan } from '../../route.ts';
@@ -61,37 +63,53 @@ export interface PanelPlan {
 
 const POINTS = 720;
 const HEATMAP_POINTS = 120;
+/** A status history draws each step as a cell. */
+const STATUS_POINTS = 60;
 const LONG_STEP_SECONDS = 60;
 const REFRESH_MIN_SECONDS = 5;
 const TRUNCATED = `a query returned more than ${QUERY_SERIES_MAX} series, and the others are left out`;
 
 export function isChart({ type }: Panel): boolean {
-  return type === 'timeseries' || type === 'heatmap';
+  return type === 'timeseries' || type === 'heatmap' || type === 'timeline';
 }
 
-function timingOf(
-  panel: Panel,
-  scope: Scope,
-  time: BoardTime,
-): TimeSpan & { step: number; scrapeInterval: number } {
+export function needsQueries({ type }: Pick<Panel, 'type'>): boolean {
+  return type !== 'text' && type !== 'alerts' && type !== 'dashboards';
+}
+
+function defaultPoints({ type, style }: Partial<Panel>): number {
+  if (type === 'timeline' && style?.draw === 'bars') return STATUS_POINTS;
+  return type === 'heatmap' ? HEATMAP_POINTS : POINTS;
+}
+
+function timingOf(panel: Partial<Panel>, scope: Scope, time: BoardTime, measuredInterval = 0): Timing {
   const { start, end } = time.frozen ?? lastSeconds(secondsOf(panel.range) ?? time.rangeSeconds);
   const shift = secondsOf(panel.shift) ?? 0;
   const minStep = secondsOf(interpolateText(panel.minStep ?? '', scope)) ?? time.scrapeInterval;
-  const points = panel.points ?? (panel.type === 'heatmap' ? HEATMAP_POINTS : POINTS);
-  const step = Math.max(minStep, stepFor(end - start, points));
+  const points = panel.points ?? defaultPoints(panel);
+  const step = Math.max(minStep, stepFor(end - start, points)) * (panel.stepFactor ?? 1);
   return {
     start: start - shift,
     end: end - shift,
     step,
-    scrapeInterval: Math.max(minStep, time.scrapeInterval),
+    scrapeInterval: Math.max(minStep, time.scrapeInterval, measuredInterval),
   };
+}
+
+/** Adds the macros for titles, legends and links. They have the same values as in the panel's queries. */
+export function withPanelMacros(
+  panel: Partial<Panel>,
+  scope: Scope,
+  time: BoardTime,
+  measuredInterval = 0,
+): Scope {
+  return withMacros(scope, timingOf(panel, scope, time, measuredInterval));
 }
 
 /** @throws {Fault} if a variable's value is not allowed in a query. */
 export function planPanel(panel: Panel, scope: Scope, time: BoardTime, measuredInterval = 0): PanelPlan {
-  const timing = timingOf(panel, scope, time);
-  const scrapeInterval = Math.max(timing.scrapeInterval, measuredInterval);
-  const extended = withMacros(scope, { ...timing, scrapeInterval });
+  const timing = timingOf(panel, scope, time, measuredInterval);
+  const extended = withMacros(scope, timing);
   const undefinedNames = (panel.queries ?? []).flatMap(({ expr }) => undefinedVariable(expr, extended) ?? []);
   const queries = (panel.queries ?? []).map((query) => ({
     ...query,
@@ -203,10 +221,10 @@ async function loadPanel(
     const mayBeNew = isChart(panel) && result.series.length === 0 && steps.step > LONG_STEP_SECONDS;
     return mayBeNew ? concatResults([result, await instant(query.expr)]) : result;
   };
-  const results = await Promise.all(queries.map(async (query) => ({ query, ...(await run(query)) })));
-  const warnings = results.flatMap((result) =>
-    result.truncated ? [TRUNCATED, ...result.warnings] : result.warnings,
-  );
+  const settled = await settleAll(queries.map(run));
+  const results = queries.map((query, index) => ({ query, series: settled[index]?.series ?? [] }));
+  const warnings = warningsOf(settled);
+  if (settled.some(({ truncated }) => truncated)) warnings.unshift(TRUNCATED);
   warnings.push(...undefinedNames.map((name) => `the dashboard has no variable $${name}`));
   return { data: { span, steps, results, warnings }, ranges };
 }

@@ -5,6 +5,7 @@ import {
   rowsOf,
   sortedRows,
   type Bounds,
+  type Frame,
   type Panel,
   type StyledField,
   type StyledFrame,
@@ -12,8 +13,9 @@ import {
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { shownText } from '../../shell/shown-name.ts';
+import { LinkedValue, useLinks } from '../links/links.tsx';
 import { formatCell } from './cell-format.ts';
-import { textColour } from './colours.ts';
+import { fillStyle, textColour } from './colours.ts';
 import { Bar, shareOf } from './readings.tsx';
 
 const PAGE_ROWS = 100;
@@ -22,9 +24,12 @@ const COLUMNS_MAX = 100;
 export function PanelTable({
   panel,
   frame,
+  source,
 }: {
   readonly panel: Panel;
   readonly frame: StyledFrame;
+  /** The frame before styling. A data link may refer to its hidden columns. */
+  readonly source: Frame;
 }): JSX.Element {
   const [sort, setSort] = useState(panel.sort);
   const [shown, setShown] = useState(PAGE_ROWS);
@@ -33,6 +38,7 @@ export function PanelTable({
   const columns = frame
     .slice(0, COLUMNS_MAX)
     .map((field) => ({ field, bounds: boundsOf(field.style, field.values) }));
+  const linked = [...source, ...frame];
   const direction = sort?.descending ? 'descending' : 'ascending';
   const sortBy = (field: StyledField): void =>
     setSort({ field: field.name, descending: field === sorted ? !sort?.descending : field.type !== 'text' });
@@ -64,7 +70,7 @@ export function PanelTable({
           {rows.slice(0, shown).map((row) => (
             <tr key={row}>
               {columns.map((column, index) => (
-                <TableCell key={index} {...column} row={row} />
+                <TableCell key={index} {...column} frame={linked} row={row} />
               ))}
             </tr>
           ))}
@@ -82,18 +88,25 @@ export function PanelTable({
 function TableCell({
   field,
   bounds,
+  frame,
   row,
 }: {
   readonly field: StyledField;
   readonly bounds: Bounds;
+  readonly frame: Frame;
   readonly row: number;
 }): JSX.Element {
   const value = field.values[row] ?? null;
   const { cell } = field.style;
   const { colour } = appearanceOf(value, field.style, bounds);
+  const expand = useLinks();
+  const valueText = formatCell(value, field);
+  const links = value === null ? [] : expand(field.style.links, { field, frame, row, value, valueText });
+  const style =
+    cell === 'background' ? fillStyle(colour) : { color: cell === 'colour' ? textColour(colour) : undefined };
   return (
-    <td data-type={field.type} style={{ color: cell === 'colour' ? textColour(colour) : undefined }}>
-      {formatCell(value, field)}
+    <td data-type={field.type} style={style}>
+      <LinkedValue links={links}>{valueText}</LinkedValue>
       {cell === 'bar' && <Bar share={shareOf(value, bounds)} colour={colour} />}
     </td>
   );

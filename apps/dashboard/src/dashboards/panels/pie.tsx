@@ -1,6 +1,7 @@
-import type { Reading } from '@ringwatch/dashboards';
+import { appearanceOf, boundsOf, type Reading } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
 import { shownText } from '../../shell/shown-name.ts';
+import { LinkedValue, useLinks } from '../links/links.tsx';
 import { formatCell, formatNumber } from './cell-format.ts';
 import { markColour } from './colours.ts';
 import { Arc } from './readings.tsx';
@@ -18,9 +19,14 @@ function totalOf(readings: readonly Reading[]): number {
 
 export function Pie({ readings }: { readonly readings: readonly Reading[] }): JSX.Element {
   const total = totalOf(readings) || 1;
+  const expand = useLinks();
+  const extremes = [Math.max(...readings.map(sizeOf))];
+  const chooseColour = ({ value, field: { style } }: Reading): string | undefined =>
+    style.colourScale?.length ? appearanceOf(value, style, boundsOf(style, extremes)).colour : style.colour;
   const slices = readings.map((reading, index) => ({
     ...reading,
-    colour: markColour(reading.field.style.colour, index),
+    colour: markColour(chooseColour(reading), index),
+    links: reading.field.style.links,
   }));
   slices.sort((a, b) => sizeOf(b) - sizeOf(a));
   const rest = slices.splice(SLICES_MAX);
@@ -30,6 +36,7 @@ export function Pie({ readings }: { readonly readings: readonly Reading[] }): JS
       name: `${rest.length} others`,
       value: totalOf(rest),
       colour: markColour('grey'),
+      links: undefined,
     });
   const turnBefore = (index: number): number => totalOf(slices.slice(0, index)) / total;
   return (
@@ -51,7 +58,9 @@ export function Pie({ readings }: { readonly readings: readonly Reading[] }): JS
         {slices.map((slice, index) => (
           <li key={index}>
             <i style={{ background: slice.colour }} />
-            <span title={shownText(slice.name)}>{shownText(slice.name)}</span>
+            <span title={shownText(slice.name)}>
+              <LinkedValue links={expand(slice.links, slice)}>{shownText(slice.name)}</LinkedValue>
+            </span>
             <data value={String(slice.value)}>{formatCell(slice.value, slice.field)}</data>
             <small>{formatNumber(sizeOf(slice) / total, { unit: 'percentunit', decimals: 0 })}</small>
           </li>

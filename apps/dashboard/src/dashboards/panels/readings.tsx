@@ -6,15 +6,21 @@ import {
   thresholdsOf,
   type Bounds,
   type Cell,
+  type ExpandedLink,
   type Panel,
   type Reading,
+  type Style,
 } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
+import { useSize } from '../../fleet/use-size.ts';
 import { shownText } from '../../shell/shown-name.ts';
+import { LinkedValue, useLinks } from '../links/links.tsx';
 import { formatCell, formatNumber } from './cell-format.ts';
-import { markColour, textColour } from './colours.ts';
+import { fillStyle, markColour, textColour } from './colours.ts';
+import { fitTiles } from './tile-grid.ts';
 
-const READINGS_MAX = 200;
+const GAUGES_MAX = 200;
+const TILES_MAX = 2_000;
 /** The share of a full circle that a gauge covers. */
 const SWEEP = 0.7;
 
@@ -40,32 +46,78 @@ export function Readings({
   const samples = [...new Set(readings.map(({ field }) => field))].flatMap(({ values }) => values);
   const cells = [...samples, ...readings.map(({ value }) => value)];
   const extremes = [reduceCells(cells, 'min'), reduceCells(cells, 'max')];
+  const [element, area] = useSize<HTMLDivElement>();
+  const expand = useLinks();
+  const shown = readings.slice(0, type === 'stat' ? TILES_MAX : GAUGES_MAX).map((reading): ReadingProps => {
+    const { field, value } = reading;
+    const name = shownText(reading.name);
+    const bounds = boundsOf(field.style, extremes);
+    const { colour } = appearanceOf(value, field.style, bounds);
+    return { ...reading, name, bounds, colour, text: show === 'name' ? name : formatCell(value, field) };
+  });
+  const grid = type === 'stat' && area.width > 0 ? fitTiles(shown.length, area) : undefined;
+  // Tiles without text and colour would show nothing, so such a list scrolls.
+  const isBlank = grid?.detail === 'colour' && !shown.some(({ field }) => coloursByValue(field.style));
+  const detail = isBlank ? undefined : grid?.detail;
+  const isFilled = type === 'stat' && (panel.background || detail === 'colour');
   return (
-    <ul class={`readings readings-${type}`} tabIndex={0}>
-      {readings.slice(0, READINGS_MAX).map((reading, index) => {
-        const { field, value } = reading;
-        const name = shownText(reading.name);
-        const bounds = boundsOf(field.style, extremes);
-        const { colour } = appearanceOf(value, field.style, bounds);
-        const text = show === 'name' ? name : formatCell(value, field);
-        const props = { ...reading, text, bounds, colour };
-        return (
-          <li key={index} style={{ '--characters': String(Math.max(4, text.length)) }}>
-            {show === 'both' && <span title={name}>{name}</span>}
-            {type === 'gauge' ? (
-              <Gauge {...props} />
-            ) : (
-              <data value={String(value)} title={text} style={{ color: textColour(colour) }}>
-                {text}
-              </data>
-            )}
-            {type === 'bargauge' && <Bar share={shareOf(value, bounds)} colour={colour} />}
-            {type === 'stat' && panel.sparkline && panel.reduce !== 'rows' && <Trend {...props} />}
-          </li>
-        );
-      })}
-      {readings.length > READINGS_MAX && <li class="muted">and {readings.length - READINGS_MAX} more</li>}
-    </ul>
+    <>
+      <div ref={element} class="readings-area">
+        <ul
+          class={`readings readings-${type}`}
+          data-detail={detail}
+          style={{ '--columns': String(grid?.columns ?? 1) }}
+          tabIndex={0}
+        >
+          {shown.map((reading, index) => {
+            const { name, field, value, text, bounds, colour } = reading;
+            const valueText = formatCell(value, field);
+            const colours = isFilled ? fillStyle(colour) : { color: textColour(colour) };
+            return (
+              <li
+                key={index}
+                class={isFilled ? 'filled' : undefined}
+                title={`${name}: ${valueText}`}
+                style={{ ...colours, '--characters': String(Math.max(4, text.length)) }}
+              >
+                {show === 'both' && <span>{name}</span>}
+                {type === 'gauge' ? <Gauge {...reading} /> : <data value={String(value)}>{text}</data>}
+                {type === 'bargauge' && <Bar share={shareOf(value, bounds)} colour={colour} />}
+                {type === 'stat' && panel.sparkline && panel.reduce !== 'rows' && <Trend {...reading} />}
+                <TileLinks name={name} links={expand(field.style.links, { ...reading, valueText })} />
+              </li>
+            );
+          })}
+        </ul>
+      </div>
+      {readings.length > shown.length && <p class="muted">and {readings.length - shown.length} more</p>}
+    </>
+  );
+}
+
+function coloursByValue({ mappings = [], thresholds = [], colourScale = [] }: Style): boolean {
+  return (
+    colourScale.length > 0 ||
+    mappings.some(({ colour }) => colour) ||
+    thresholds.some(({ from }) => from !== undefined)
+  );
+}
+
+/** The link covers its tile. */
+function TileLinks({
+  name,
+  links,
+}: {
+  readonly name: string;
+  readonly links: readonly ExpandedLink[];
+}): JSX.Element | null {
+  if (links.length === 0) return null;
+  // The title of a single link would replace the tile's tooltip, which names the series.
+  const shown = links.length === 1 ? links.map((link) => ({ ...link, title: '' })) : links;
+  return (
+    <LinkedValue links={shown}>
+      <b class="visually-hidden">{name || 'Value'}</b>
+    </LinkedValue>
   );
 }
 

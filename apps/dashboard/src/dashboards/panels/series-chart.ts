@@ -4,9 +4,11 @@ import type { ChartPoints, ChartShape, SeriesShape } from '../../chart/chart-sha
 import type { Column } from '../../chart/columns.ts';
 import type { Steps } from '../../chart/prometheus-api.ts';
 import { timesOf } from '../../chart/query-steps.ts';
-import { axisOf, formatCell } from './cell-format.ts';
+import { formatCell } from './cell-format.ts';
 import { markColour } from './colours.ts';
+import { fillGaps } from './gaps.ts';
 import type { Series } from './series.ts';
+import { axisOf } from './value-axis.ts';
 
 export interface Line extends Series {
   readonly colour: string;
@@ -17,12 +19,23 @@ const AREAS_MAX = 4;
 const SUMMARISED_MAX = 10;
 
 function axisStyleOf({ style }: Series): Style {
-  return style.stack === 'percent' ? { unit: 'percentunit', max: 1 } : style;
+  return style.stack === 'percent' ? { unit: 'percentunit', max: 1, axisLabel: style.axisLabel } : style;
 }
 
-/** Series share an axis only if they have the same unit. */
+/** Series share an axis only if they have the same unit and scale. */
 function axisKeyOf(series: Series): string {
-  return `${series.style.rightAxis ? 'right' : 'left'} ${axisStyleOf(series).unit ?? 'short'}`;
+  const { unit = 'short', log = false } = axisStyleOf(series);
+  return `${series.style.rightAxis ? 'right' : 'left'} ${unit} ${log}`;
+}
+
+/** An axis has the style of its first series, and the first label that any of its series has. */
+function sharedAxisStyle(members: readonly Series[]): Style {
+  const axisLabel = members.find(({ style }) => style.axisLabel)?.style.axisLabel;
+  return { ...axisStyleOf(members[0] as Series), axisLabel };
+}
+
+function withFilledGaps(series: Series): Series {
+  return { ...series, column: fillGaps(series.column, series.style) };
 }
 
 function stackKeyOf(series: Series): string | undefined {
@@ -40,6 +53,8 @@ function totalOf(members: readonly Series[], times: readonly number[]): Column {
 /** A missing layer counts as zero while its stack has data, or it would cut a hole into the layers above. */
 function drawnColumn({ column, style }: Series, totals: Column | undefined): Column {
   const { factor } = unitScaleOf(style.unit);
+  if (totals === undefined && style.log)
+    return column.map((value) => (value !== null && value > 0 ? value * factor : null));
   if (totals === undefined) return column.map((value) => value && value * factor);
   return totals.map((total, at) => {
     const value = column[at] ?? 0;
@@ -55,13 +70,13 @@ export function chartOf(
   steps: Steps,
 ): { shape: ChartShape; points: ChartPoints } {
   const times = timesOf(steps);
-  const stacks = groupBy(all.filter(stackKeyOf), stackKeyOf);
+  const stacks = groupBy(all.filter(stackKeyOf).map(withFilledGaps), stackKeyOf);
   const totals = new Map([...stacks].map(([key, members]) => [key, totalOf(members, times)]));
   const leftFirst = lines.toSorted((a, b) => Number(a.style.rightAxis ?? 0) - Number(b.style.rightAxis ?? 0));
   const byAxis = groupBy(leftFirst, axisKeyOf);
   const layers = groupBy(lines, stackKeyOf);
   const axisKeys = [...byAxis.keys()];
-  const styles = [...byAxis.values()].map(([first]) => axisStyleOf(first as Line));
+  const styles = [...byAxis.values()].map(sharedAxisStyle);
   const series = lines.map((line): SeriesShape => ({
     label: line.name,
     colour: 0,
@@ -91,7 +106,7 @@ export function chartOf(
     },
     points: {
       times,
-      columns: lines.map((line) => drawnColumn(line, totals.get(stackKeyOf(line)))),
+      columns: lines.map((line) => drawnColumn(withFilledGaps(line), totals.get(stackKeyOf(line)))),
       gapSeconds: Infinity,
     },
   };

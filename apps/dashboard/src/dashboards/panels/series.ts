@@ -1,12 +1,22 @@
-import type { Panel, StyledField, StyledFrame } from '@ringwatch/dashboards';
+import {
+  reduceCells,
+  type Cell,
+  type Panel,
+  type StyledField,
+  type StyledFrame,
+} from '@ringwatch/dashboards';
 import type { Column } from '../../chart/columns.ts';
 import type { Steps } from '../../chart/prometheus-api.ts';
 import { timesOf } from '../../chart/query-steps.ts';
 import type { TimeSpan } from '../../route.ts';
+import type { LinkData } from '../links/links.tsx';
+import { formatCell } from './cell-format.ts';
 
 export interface Series extends StyledField {
   /** One value per step. */
   readonly column: Column;
+  /** The frame that contains the series. */
+  readonly frame: StyledFrame;
 }
 
 /** The series of the period that a chart is compared with. */
@@ -42,7 +52,22 @@ export function seriesOf(frames: readonly StyledFrame[], steps: Steps): Series[]
           const at = Math.floor((Number(times[row]) / 1_000 - steps.start) / steps.step);
           if (at >= 0 && at < length && Number.isFinite(value)) column[at] = Number(value);
         }
-        return { ...field, column };
+        return { ...field, column, frame };
       });
   });
+}
+
+/** Returns the least and the greatest value, over which a colour scale runs. */
+export function findExtremes(series: readonly Series[]): Cell[] {
+  const cells = series.flatMap(({ column }) => [reduceCells(column, 'min'), reduceCells(column, 'max')]);
+  return [reduceCells(cells, 'min'), reduceCells(cells, 'max')];
+}
+
+/** Returns the sample that a data link refers to: that at `time` in Unix seconds, or else the last one. */
+export function linkDataAt(series: Series, time = Infinity): LinkData {
+  const { frame, values } = series;
+  const timesMs = frame.find(({ type }) => type === 'time')?.values ?? [];
+  const row = timesMs.findLastIndex((timeMs) => Number(timeMs) <= time * 1_000);
+  const value = values[row] ?? null;
+  return { field: series, frame, row, value, valueText: formatCell(value, series) };
 }

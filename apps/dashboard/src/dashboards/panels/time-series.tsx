@@ -1,4 +1,4 @@
-import { reduceCells, type Reducer } from '@ringwatch/dashboards';
+import { appearanceOf, boundsOf, reduceCells } from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { shownText } from '../../shell/shown-name.ts';
@@ -6,25 +6,26 @@ import { palette } from '../../theme.ts';
 import { formatCell } from './cell-format.ts';
 import { markColour } from './colours.ts';
 import { HoverPlot, type TooltipLine } from './hover-plot.tsx';
+import { Legend } from './legend.tsx';
 import { earlierPointsOf, earlierTextsAt } from './panel-comparison.ts';
-import { REDUCER_TITLES } from './reducer-titles.ts';
 import { chartOf, type Line } from './series-chart.ts';
-import type { ChartProps, Series } from './series.ts';
+import { findExtremes, type ChartProps, type Series } from './series.ts';
 
 const LINES_MAX = 100;
 /** A panel of this width has room for a table legend beside its plot. */
 const WIDE_COLUMNS = 16;
 
-export function TimeSeries({ panel, series, span, steps, earlier, hosts }: ChartProps): JSX.Element {
+export function TimeSeries({ panel, series: given, span, steps, earlier, hosts }: ChartProps): JSX.Element {
+  const series = useMemo(() => withUsableScales(given), [given]);
   const [showsAll, setShowsAll] = useState(false);
-  const [chosen, setChosen] = useState<string>();
+  const [chosen, setChosen] = useState<readonly string[]>([]);
   const lines = useMemo(
     () => linesOf(showsAll ? series : highest(series)),
     [series, showsAll, palette.value],
   );
-  const isolated = lines.some(({ name }) => name === chosen) ? chosen : undefined;
-  const drawn = lines.filter(({ name }) => isolated === undefined || name === isolated);
-  const chart = useMemo(() => chartOf(drawn, series, steps), [lines, isolated]);
+  const selected = chosen.filter((name) => lines.some((line) => line.name === name));
+  const drawn = lines.filter(({ name }) => selected.length === 0 || selected.includes(name));
+  const chart = useMemo(() => chartOf(drawn, series, steps), [lines, chosen]);
   const points = useMemo(
     () => ({ ...chart.points, earlier: earlier && earlierPointsOf(drawn, earlier) }),
     [chart, earlier],
@@ -39,6 +40,7 @@ export function TimeSeries({ panel, series, span, steps, earlier, hosts }: Chart
         colour: line.colour,
         value: Number(line.column[step]),
         text: formatCell(line.column[step] ?? null, line) + earlierText(line),
+        series: line,
       }));
   };
   return (
@@ -46,7 +48,7 @@ export function TimeSeries({ panel, series, span, steps, earlier, hosts }: Chart
       <div class={panel.legend && panel.w >= WIDE_COLUMNS ? 'series-chart side-legend' : 'series-chart'}>
         <HoverPlot shape={{ ...chart.shape, hosts }} points={points} span={span} linesAt={linesAt} />
         {panel.legend !== false && (
-          <Legend lines={lines} reducers={panel.legend ?? []} isolated={isolated} onIsolate={setChosen} />
+          <Legend panel={panel} lines={lines} selected={selected} onSelect={setChosen} />
         )}
       </div>
       {lines.length < series.length && (
@@ -58,11 +60,25 @@ export function TimeSeries({ panel, series, span, steps, earlier, hosts }: Chart
   );
 }
 
+/** A logarithmic axis has no place for a mirrored series, and is empty without a positive value. */
+function withUsableScales(series: readonly Series[]): readonly Series[] {
+  const hasPositive = series.some(
+    ({ style, column }) => style.log && column.some((value) => Number(value) > 0),
+  );
+  const correction = hasPositive ? { mirrored: false } : { log: false };
+  return series.map((each) => (each.style.log ? { ...each, style: { ...each.style, ...correction } } : each));
+}
+
 function linesOf(series: readonly Series[]): Line[] {
+  const extremes = findExtremes(series.filter(({ style }) => style.colourScale?.length));
+  const chooseColour = ({ style, values }: Series): string | undefined => {
+    if (!style.colourScale?.length) return style.colour;
+    return appearanceOf(reduceCells(values, 'lastNumber'), style, boundsOf(style, extremes)).colour;
+  };
   return series.map((each, index) => ({
     ...each,
     name: shownText(each.name),
-    colour: markColour(each.style.colour, index),
+    colour: markColour(chooseColour(each), index),
   }));
 }
 
@@ -79,54 +95,4 @@ function highest(series: readonly Series[]): readonly Series[] {
       .map(({ each }) => each),
   );
   return series.filter((each) => kept.has(each));
-}
-
-interface LegendProps {
-  readonly lines: readonly Line[];
-  readonly reducers: readonly Reducer[];
-  /** The name of the only series that is drawn. */
-  readonly isolated: string | undefined;
-  onIsolate(name: string | undefined): void;
-}
-
-function Legend({ lines, reducers, isolated, onIsolate }: LegendProps): JSX.Element {
-  const buttons = lines.map(({ name, colour }, index) => (
-    <button
-      key={index}
-      type="button"
-      title={name}
-      aria-pressed={name === isolated}
-      onClick={() => onIsolate(name === isolated ? undefined : name)}
-    >
-      <i style={{ background: colour }} />
-      <span>{name || 'Series'}</span>
-    </button>
-  ));
-  if (reducers.length === 0) return <div class="panel-legend">{buttons}</div>;
-  return (
-    <div class="panel-legend">
-      <table>
-        <thead>
-          <tr>
-            <th scope="col">Series</th>
-            {reducers.map((reducer) => (
-              <th key={reducer} scope="col">
-                {REDUCER_TITLES[reducer]}
-              </th>
-            ))}
-          </tr>
-        </thead>
-        <tbody>
-          {lines.map((line, index) => (
-            <tr key={index}>
-              <th scope="row">{buttons[index]}</th>
-              {reducers.map((reducer) => (
-                <td key={reducer}>{formatCell(reduceCells(line.values, reducer), line)}</td>
-              ))}
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
-  );
 }
