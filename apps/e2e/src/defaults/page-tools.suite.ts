@@ -111,7 +111,7 @@ test('the time zone applies to tables and to the custom range, and survives a re
   await page.reload();
   await button(/^Time range/).click();
   expect(await page.getByLabel('To', { exact: true }).inputValue()).toBe(isoMinute(NOW));
-  await page.getByLabel('From').fill(isoMinute(NOW - 120));
+  await page.getByLabel('From', { exact: true }).fill(isoMinute(NOW - 120));
   await button('Show').click();
   expect(parameter('from')).toBe(String(NOW - 120));
 });
