@@ -40,6 +40,7 @@ const STREAMING = ['watch', ...PROCESS_COMMANDS.keys()];
 const ARGUMENTS: Readonly<Record<string, string>> = {
   query: 'up',
   top: 'load1',
+  changes: 'web-1',
   'hosts list': '',
   'hosts delete': 'web-1',
   'series delete': 'up --yes',

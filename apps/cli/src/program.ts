@@ -27,6 +27,7 @@ import { addHaPairsCommands } from './ha-pairs-commands.ts';
 import { addLossesCommands } from './losses-commands.ts';
 import { PROCESS_COMMANDS } from './process-commands.ts';
 import { addAlertsCommand } from './query/alerts-command.ts';
+import { addChangesCommand } from './query/changes-command.ts';
 import { addQueryCommand } from './query/query-command.ts';
 import { addSilenceCommands } from './query/silence-commands.ts';
 import { addTargetsCommand } from './query/targets-command.ts';
@@ -73,6 +74,7 @@ export function createProgram(): Command {
   listProcessCommands(program);
   addQueryCommand(program, context);
   addTopCommand(program, context);
+  addChangesCommand(program, context);
   addWatchCommand(program, context);
   addHostsCommands(program, context);
   addSeriesCommands(program, context);

@@ -9,13 +9,13 @@ import { refreshViewer } from './live/viewer.ts';
 import { route, type Route } from './route.ts';
 import { ConnectionBanner } from './shell/connection-banner.tsx';
 import { Header } from './shell/header.tsx';
-import { lazyView } from './shell/lazy-view.tsx';
-import { SignIn } from './shell/sign-in.tsx';
+import { lazyPart, lazyView } from './shell/lazy-view.tsx';
 import { ShortcutsDialog } from './shell/shortcuts-dialog.tsx';
 import { shownName } from './shell/shown-name.ts';
 
 const TopView = lazyView('Top', async () => (await import('./top/top-view.tsx')).TopView);
 const ExploreView = lazyView('Explore', async () => (await import('./explore/explore-view.tsx')).ExploreView);
+const ChangesView = lazyView('Changes', async () => (await import('./changes/changes-view.tsx')).ChangesView);
 const DashboardsView = lazyView(
   'Dashboards',
   async () => (await import('./dashboards/dashboards-view.tsx')).DashboardsView,
@@ -36,6 +36,7 @@ const ConfigurationView = lazyView(
   'Configuration',
   async () => (await import('./configuration/configuration-view.tsx')).ConfigurationView,
 );
+const SignIn = lazyPart(async () => (await import('./shell/sign-in.tsx')).SignIn);
 
 /** The root component: the header, the connection banner and the current view. */
 export function App(): JSX.Element {
@@ -71,6 +72,8 @@ function View({ route: here }: { readonly route: Route }): JSX.Element {
       return <TargetsView route={here} />;
     case 'top':
       return <TopView route={here} />;
+    case 'changes':
+      return <ChangesView route={here} />;
     case 'explore':
       return <ExploreView route={here} />;
     case 'dashboards':
@@ -98,6 +101,8 @@ function titleOf(here: Route): string {
       return 'Targets · ringwatch';
     case 'top':
       return 'Top hosts · ringwatch';
+    case 'changes':
+      return 'What changed? · ringwatch';
     case 'explore':
       return 'Explore · ringwatch';
     case 'dashboards':

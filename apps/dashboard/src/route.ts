@@ -28,6 +28,7 @@ export type Route =
   | CardinalityRoute
   | TargetsRoute
   | TopRoute
+  | ChangesRoute
   | ExploreRoute
   | DashboardsRoute
   | AlertsRoute
@@ -83,6 +84,15 @@ export interface TopRoute extends ChartsRoute, TopParams {
   readonly range: Range;
 }
 
+export interface ChangesRoute extends ChartsRoute {
+  readonly page: 'changes';
+  readonly range: Range;
+  /** Empty for all hosts. */
+  readonly host: string;
+  /** PromQL selectors or expressions. Empty for all series of the host. */
+  readonly matches: readonly string[];
+}
+
 export interface ExploreRoute extends ChartsRoute, ExploreParams {
   readonly page: 'explore';
   readonly range: Range;
@@ -133,6 +143,7 @@ const CLUSTER_PATH = '/cluster';
 const CARDINALITY_PATH = '/cardinality';
 const TARGETS_PATH = '/targets';
 const TOP_PATH = '/top';
+const CHANGES_PATH = '/changes';
 const EXPLORE_PATH = '/explore';
 const DASHBOARDS_PATH = '/dashboards';
 const GRAFANA_PREFIX = '/d/';
@@ -145,6 +156,7 @@ const DEFAULT_RANGE: Range = '5m';
 const QUERY_RANGE: Range = '1h';
 /** The default range of Alerts and System. The retained log covers it while the store is unreachable. */
 const STATUS_RANGE: Range = '15m';
+const CHANGES_RANGE: Range = '15m';
 const HISTORY_RANGE: Range = '24h';
 const DEFAULT_METRIC = 'cpu';
 const DEFAULT_ORDER: FleetOrder = 'name';
@@ -164,6 +176,10 @@ export function parseRoute(path: string, search: string): Route {
     const charts = chartsOf(query, QUERY_RANGE);
     if (path === TOP_PATH) return { page: 'top', ...parseTopParams(query), ...charts };
     return { page: 'explore', ...parseExploreParams(query), ...charts };
+  }
+  if (path === CHANGES_PATH) {
+    const charts = chartsOf(query, CHANGES_RANGE);
+    return { page: 'changes', host: query.get('host') ?? '', matches: query.getAll('match'), ...charts };
   }
   if (path === ALERT_HISTORY_PATH) {
     const alerts = parseRoute(ALERTS_PATH, search) as AlertsRoute;
@@ -235,6 +251,7 @@ function pathOf(route: Route): string {
     return withQuery(route.page === 'top' ? TOP_PATH : EXPLORE_PATH, query);
   }
   if (route.page === 'alerts' || route.page === 'system') return statusPathOf(route);
+  if (route.page === 'changes') return changesPathOf(route);
   if (route.page === 'dashboards') return dashboardsPathOf(route);
   if (route.page === 'host') {
     if (route.range !== DEFAULT_RANGE) query.set('range', route.range);
@@ -274,6 +291,16 @@ function statusPathOf(route: AlertsRoute | SystemRoute): string {
   return withQuery(route.page === 'alerts' ? ALERTS_PATH : SYSTEM_PATH, query);
 }
 
+function changesPathOf(route: ChangesRoute): string {
+  const query = new URLSearchParams();
+  if (route.host !== '') query.set('host', route.host);
+  for (const match of route.matches) query.append('match', match);
+  if (route.range !== CHANGES_RANGE) query.set('range', route.range);
+  addFrozen(query, route.frozen);
+  addChartViews(query, route);
+  return withQuery(CHANGES_PATH, query);
+}
+
 function dashboardsPathOf(route: DashboardsRoute): string {
   const query = new URLSearchParams();
   if (route.range !== undefined) query.set('range', route.range);
@@ -291,6 +318,9 @@ export const FLEET = parseRoute('/', '') as FleetRoute;
 
 /** The default route of the Top page. */
 export const TOP = parseRoute(TOP_PATH, '') as TopRoute;
+
+/** The route of "What changed?" without a host or a selector. */
+export const CHANGES = parseRoute(CHANGES_PATH, '') as ChangesRoute;
 
 /** The route of the Explore page without a query. */
 export const EXPLORE = parseRoute(EXPLORE_PATH, '') as ExploreRoute;

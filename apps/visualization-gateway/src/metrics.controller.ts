@@ -2,11 +2,18 @@ import { Controller, Query, Req, UseInterceptors } from '@nestjs/common';
 import { FleetViews, type FleetView } from '@ringwatch/query-frontend';
 import {
   aggregateResponse,
+  changesResponse,
   latestResponse,
   metricsResponse,
   topResponse,
 } from '@ringwatch/query-frontend/response-schemas';
-import { aggregateQuery, latestQuery, metricsQuery, topQuery } from '@ringwatch/query-frontend/rest-schemas';
+import {
+  aggregateQuery,
+  changesQuery,
+  latestQuery,
+  metricsQuery,
+  topQuery,
+} from '@ringwatch/query-frontend/rest-schemas';
 import { Clients } from '@ringwatch/service';
 import type { z } from 'zod';
 import { TypedResults, type TypedRequest } from './typed-results.ts';
@@ -94,6 +101,23 @@ export class MetricsController {
   ): Promise<z.output<typeof topResponse>> {
     const queries = await this.#openQueries(request);
     return this.results.serve(request, signal, (shared) => queries.top(query, shared));
+  }
+
+  @Route({
+    get: 'changes',
+    right: 'read',
+    id: 'rankChanges',
+    summary: 'Ranks the series of a host or selector by their departure from the preceding period',
+    query: changesQuery,
+    response: changesResponse,
+  })
+  async changes(
+    @Req() request: TypedRequest,
+    @Query() query: z.output<typeof changesQuery>,
+    @ClientSignal() signal: AbortSignal,
+  ): Promise<z.output<typeof changesResponse>> {
+    const queries = await this.#openQueries(request);
+    return this.results.serve(request, signal, (shared) => queries.changes(query, shared));
   }
 
   async #openQueries({ raw, headers }: TypedRequest): Promise<FleetView['queries']> {

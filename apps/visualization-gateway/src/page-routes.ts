@@ -34,6 +34,7 @@ const VIEWS = [
   '/hosts/*',
   '/cluster',
   '/top',
+  '/changes',
   '/explore',
   '/dashboards',
   '/dashboards/*',

@@ -1,5 +1,6 @@
 import type { JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { AlertChangesLink } from '../changes/changes-link.tsx';
 import { QueryChart } from '../chart/query-chart.tsx';
 import { formatTimeAmong } from '../format/instant.ts';
 import { secondsOfRange, type AlertsRoute } from '../route.ts';
@@ -58,6 +59,7 @@ export function AlertCard({ alert, route, hasChart }: AlertCardProps): JSX.Eleme
         </ul>
         <div class="alert-actions">
           <RunbookLink annotations={annotations} />
+          <AlertChangesLink labels={labels} query={rule.query} activeAt={alert.activeAtMs / 1_000} />
           {!showsChart && rule.query !== '' && (
             <button type="button" class="button" onClick={() => setRequested(true)}>
               Show chart

@@ -1,5 +1,6 @@
 /** One alert of the history, with its annotations, its actions and its chart. */
 import type { JSX } from 'preact';
+import { AlertChangesLink } from '../changes/changes-link.tsx';
 import type { Labels } from '../chart/prometheus-api.ts';
 import { usePolled } from '../chart/use-polled.ts';
 import type { AlertsRoute } from '../route.ts';
@@ -21,10 +22,12 @@ const CHART_HEIGHT = 220;
 
 export interface AlertDetailsProps {
   readonly labels: Labels;
+  /** Unix seconds. */
+  readonly firedAt: number;
   readonly route: AlertsRoute;
 }
 
-export function AlertDetails({ labels, route }: AlertDetailsProps): JSX.Element | null {
+export function AlertDetails({ labels, firedAt, route }: AlertDetailsProps): JSX.Element | null {
   const { value: listing } = usePolled('', getRules, undefined);
   const { value: silences } = usePolled('', getSilences, undefined);
   if (listing === undefined) return null;
@@ -35,6 +38,8 @@ export function AlertDetails({ labels, route }: AlertDetailsProps): JSX.Element 
     (alert) => alert.rule.name === rule.name && toMatchers(alert.labels).join() === id,
   );
   const annotations = current?.annotations ?? fillAnnotations(rule.annotations, labels);
+  // The history cuts a period at the start of the displayed range.
+  const activeAt = Math.min(firedAt - rule.duration, (current?.activeAtMs ?? Infinity) / 1_000);
   const hostId = labels['job'] === SYSTEM_JOB ? undefined : hostOf(labels);
   return (
     <MaySilence.Provider value={silences?.mayChange === true}>
@@ -50,6 +55,7 @@ export function AlertDetails({ labels, route }: AlertDetailsProps): JSX.Element 
           <OtherAnnotations annotations={annotations} />
           <div class="alert-actions">
             <RunbookLink annotations={annotations} />
+            <AlertChangesLink labels={labels} query={rule.query} activeAt={activeAt} />
             {current?.isSilenced !== true && <SilenceButton labels={labels} text="Silence" />}
           </div>
         </div>

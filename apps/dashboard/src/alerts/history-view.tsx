@@ -62,7 +62,9 @@ export function AlertHistoryView({ route }: { readonly route: AlertsRoute }): JS
         )}
       </div>
       <QueryNotes polled={polled} warnings={history?.warnings ?? []} />
-      {matchers !== '' && periods[0] && <AlertDetails labels={periods[0].labels} route={route} />}
+      {matchers !== '' && periods[0] && (
+        <AlertDetails labels={periods[0].labels} firedAt={periods[0].start} route={route} />
+      )}
       {history && <PeriodTable periods={periods} route={route} />}
       <DeliveryList />
       <PausedBar counts={false} />

@@ -2,6 +2,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
 import { useAlertPeriods } from '../alerts/alert-periods.ts';
+import { useChartSubject } from '../changes/chart-subjects.ts';
 import { formatTimeAmong } from '../format/instant.ts';
 import { digitsAmong, formatValue } from '../format/units.ts';
 import { nowMs } from '../live/live-state.ts';
@@ -31,6 +32,8 @@ export interface ChartCardProps extends PlotProps {
   readonly emptyText: string | undefined;
   /** The PromQL expressions for "Open in Explore". Without any, the link is absent. */
   readonly queries: readonly string[];
+  /** The expressions for "What changed?". The default is `queries`. */
+  readonly subjectQueries?: readonly string[];
   /** Warnings and errors, below the legend. */
   readonly children?: ComponentChildren;
 }
@@ -68,6 +71,10 @@ function EnlargedChart(props: ChartCardProps): JSX.Element {
 function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): JSX.Element {
   const { shape, points, span, headline, emptyText, enlarged, alerts } = props;
   const { times, columns, earlier } = points;
+  const onPress = useChartSubject({
+    hosts: shape.hosts ?? [],
+    queries: props.subjectQueries ?? props.queries,
+  });
   const asTable = route.value.tables.includes(shape.id);
   const shown = pointsWithin(times, span);
   const at = cursorTime.value === undefined ? shown.after - 1 : times.lastIndexOf(cursorTime.value);
@@ -79,6 +86,7 @@ function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): J
       class={enlarged ? 'chart' : 'card chart'}
       aria-label={shape.label ?? shape.title}
       aria-busy={props.loading}
+      onPointerDown={onPress}
     >
       <header>
         <h3 title={shownName(shape.title)}>{shownName(shape.title)}</h3>

@@ -1,14 +1,17 @@
 import type { JSX } from 'preact';
 import { formatInstant } from '../format/instant.ts';
 import { viewing } from '../live/live-state.ts';
+import { lazyPart } from '../shell/lazy-view.tsx';
 import { follow, frozen } from './chart-time.ts';
+
+const RangeChangesLink = lazyPart(async () => (await import('../changes/changes-link.tsx')).RangeChangesLink);
 
 export interface PausedBarProps {
   /** False on a page that polls, and therefore has no updates to count. */
   readonly counts?: boolean;
 }
 
-/** A sticky bar with the button that returns to live data while the charts are paused. */
+/** A sticky bar for paused charts, which leads to "What changed?" and back to live data. */
 export function PausedBar({ counts = true }: PausedBarProps): JSX.Element | null {
   const state = viewing.value;
   const { value: span } = frozen;
@@ -23,6 +26,7 @@ export function PausedBar({ counts = true }: PausedBarProps): JSX.Element | null
           </span>
         )}
       </span>
+      <RangeChangesLink />
       <button type="button" class="button primary" aria-keyshortcuts="L" onClick={follow}>
         Back to live
       </button>

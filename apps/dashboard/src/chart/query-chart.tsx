@@ -6,8 +6,9 @@
  *   queries={[{ expr: 'quantile(0.5, load1)', legend: 'median' }, { expr: 'max by (role) (load1)' }]} />
  * ```
  */
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
+import type { TimeSpan } from '../route.ts';
 import { ChartCard } from './chart-card.tsx';
 import { SERIES_MAX, type ChartShape } from './chart-shape.ts';
 import { compareSeconds, frozen } from './chart-time.ts';
@@ -24,7 +25,7 @@ const LOADED_SERIES_MAX = 100;
 
 export interface QueryChartProps extends Pick<
   ChartShape,
-  'id' | 'title' | 'label' | 'note' | 'unit' | 'full'
+  'id' | 'title' | 'label' | 'note' | 'unit' | 'full' | 'paint'
 > {
   readonly queries: readonly ChartQuery[];
   /** How far back the chart reaches while the page follows live data. */
@@ -37,11 +38,25 @@ export interface QueryChartProps extends Pick<
   readonly refreshMs?: number;
   /** The shortest step in seconds, for series that have few samples. */
   readonly stepMin?: number;
+  /** Replaces the page's time. */
+  readonly span?: TimeSpan;
+  /** Shown below the legend. */
+  readonly children?: ComponentChildren;
 }
 
 export function QueryChart(props: QueryChartProps): JSX.Element {
-  const { queries, rangeSeconds, refreshMs, stepMin = 0, height, kind = 'lines', ...shape } = props;
-  const { value: fixed } = frozen;
+  const {
+    queries,
+    rangeSeconds,
+    refreshMs,
+    stepMin = 0,
+    height,
+    kind = 'lines',
+    span: ownSpan,
+    children,
+    ...shape
+  } = props;
+  const fixed = ownSpan ?? frozen.value;
   const { value: shift } = compareSeconds;
   const step = Math.max(stepMin, stepFor(fixed ? fixed.end - fixed.start : rangeSeconds));
   const expressions = queries.map(({ expr }) => expr);
@@ -78,6 +93,7 @@ export function QueryChart(props: QueryChartProps): JSX.Element {
       emptyText={loading ? 'Loading …' : problem ? undefined : 'No value in the time shown.'}
       queries={expressions}
     >
+      {children}
       <QueryNotes polled={polled} warnings={warningsOf(value?.results, value?.earlier)} />
     </ChartCard>
   );

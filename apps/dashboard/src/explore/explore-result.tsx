@@ -146,6 +146,7 @@ export function ExploreResult({ results, route, loading }: ExploreResultProps): 
           loading={loading}
           emptyText={series.length === 0 ? 'No series in this range.' : 'All values are NaN or infinite.'}
           queries={[]}
+          subjectQueries={results.queries.map(({ expr }) => expr)}
         />
       ) : (
         <>

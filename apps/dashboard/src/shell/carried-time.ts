@@ -3,6 +3,7 @@ import { signal } from '@preact/signals';
 import {
   ALERT_HISTORY,
   ALERTS,
+  CHANGES,
   DASHBOARDS,
   EXPLORE,
   hostRoute,
@@ -21,7 +22,7 @@ interface CarriedTime {
   readonly compare?: Range | undefined;
 }
 
-const DEFAULT_ROUTES = [ALERT_HISTORY, ALERTS, DASHBOARDS, EXPLORE, SYSTEM, TOP, hostRoute('')];
+const DEFAULT_ROUTES = [ALERT_HISTORY, ALERTS, CHANGES, DASHBOARDS, EXPLORE, SYSTEM, TOP, hostRoute('')];
 
 const carried = signal<CarriedTime>({ range: undefined, frozen: undefined });
 

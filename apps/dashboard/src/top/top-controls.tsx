@@ -1,7 +1,8 @@
 import type { JSX } from 'preact';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { MEASURES } from '@ringwatch/host-measures';
 import { ChoiceField } from '../chart/choice-field.tsx';
+import { TextField, type DraftProps } from '../chart/text-field.tsx';
 import { QueryField } from '../explore/query-field.tsx';
 import { useMetricNames } from '../fleet/use-metric-names.ts';
 import { navigate, type TopRoute } from '../route.ts';
@@ -79,11 +80,6 @@ function labelsOf(text: string): string[] {
     .filter(Boolean);
 }
 
-interface DraftProps {
-  readonly text: string;
-  onCommit(text: string): void;
-}
-
 function MetricField(props: DraftProps): JSX.Element {
   const names = useMetricNames();
   return (
@@ -95,29 +91,6 @@ function MetricField(props: DraftProps): JSX.Element {
         ))}
       </datalist>
     </>
-  );
-}
-
-/** Commits on Enter or when it loses the focus. The draft survives the page's refreshes. */
-function TextField(
-  props: DraftProps & { readonly title: string; readonly hint: string; readonly list?: string },
-): JSX.Element {
-  const input = useRef<HTMLInputElement>(null);
-  useLayoutEffect(() => {
-    if (input.current) input.current.value = props.text;
-  }, [props.text]);
-  return (
-    <label class="field text-field">
-      <span>{props.title}</span>
-      <input
-        ref={input}
-        type="text"
-        spellcheck={false}
-        list={props.list}
-        placeholder={props.hint}
-        onChange={(event) => props.onCommit(event.currentTarget.value)}
-      />
-    </label>
   );
 }
 

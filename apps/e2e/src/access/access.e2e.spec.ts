@@ -38,6 +38,7 @@ const OPEN_PAGE = [
     '/hosts/*',
     '/cluster',
     '/top',
+    '/changes',
     '/explore',
     '/dashboards',
     '/dashboards/*',

@@ -2390,6 +2390,58 @@ export interface GatewayResponses {
       readonly [key: string]: unknown;
     };
   };
+  readonly rankChanges: {
+    /** The changed series, highest score first */
+    readonly series: ReadonlyArray<{
+      /** Id of a host */
+      readonly hostId: string;
+      readonly labels: {
+        readonly [key: string]: string;
+      };
+      readonly kind: "rose" | "fell" | "stalled" | "missing" | "new";
+      /** The departure, as a multiple of the baseline's own variation */
+      readonly score: number;
+      /** True for a counter, whose values are rates per second */
+      readonly isRate: boolean;
+      /** The median of the baseline. Absent for new */
+      readonly before?: number;
+      /** The value during the departure. Absent for missing */
+      readonly during?: number;
+      /** A PromQL expression that charts the series */
+      readonly expr: string;
+    }>;
+    /** The number of selected series */
+    readonly total: number;
+    /** The number of series with enough samples for a score */
+    readonly compared: number;
+    /** The start of the range, in Unix seconds */
+    readonly start: number;
+    /** The end of the range, in Unix seconds */
+    readonly end: number;
+    /** The length of the baseline, in seconds */
+    readonly baseline: number;
+    /** True if data is missing */
+    readonly partial: boolean;
+    /** A description of each gap */
+    readonly missing: ReadonlyArray<string>;
+    /** The coded form of each item of `missing`, in the same order. Absent if there are none */
+    readonly gaps?: ReadonlyArray<{
+      /** Absent if unknown. Later releases may add values */
+      readonly cause?: "expired" | "evicted" | "lost" | "corrupt" | "conflict" | "unreachable" | "unavailable" | "behind" | "limit";
+      /** Unix seconds. Absent if the gap has no lower bound */
+      readonly from?: number;
+      /** Unix seconds. Absent if the gap has no upper bound */
+      readonly to?: number;
+    }>;
+    /** The age of the state that the response reflects, in milliseconds */
+    readonly stalenessMs: number;
+    /** Hints, such as a requested metric that matches no series. Absent if there are none */
+    readonly warnings?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
   readonly listMetricNames: {
     readonly metrics: ReadonlyArray<{
       readonly name: string;

@@ -181,3 +181,42 @@ test('a Top-K query covers five minutes by default, and reports an older broker'
   const unknownMethod = () => Promise.reject(new Fault('unimplemented', 'unknown method'));
   await expect(responseTo(unknownMethod)).rejects.toMatchObject({ reason: 'broker_too_old' });
 });
+
+describe('a ranking of changes', () => {
+  const query = { host: 'web', match: [], k: 5, end: 10_000 };
+  const ranked = { series: [{ kind: 'missing' }], total: 1, compared: 1 };
+
+  test('compares 15 minutes with the hour before them, within the scope of the caller', async () => {
+    const requests: object[] = [];
+    const record = async (request: object) => {
+      requests.push(request);
+      return { json: () => ranked };
+    };
+    const queries = queriesOf(
+      { query: record } as unknown as QueryBrokers,
+      undefined,
+      new HostScope(['web']),
+    );
+    expect(await queries.changes(query)).toMatchObject({ start: 9_100, end: 10_000, baseline: 3_600 });
+    await expect(queries.changes({ ...query, host: 'db' })).rejects.toMatchObject({
+      reason: 'host_not_permitted',
+    });
+    expect(requests).toMatchObject([{ lookbackMs: 3_600_000, onlyHosts: { patterns: ['web'] } }]);
+  });
+
+  test('reports gaps, and warns that they may explain a missing series', async () => {
+    const completeness = { partial: true, missing: [{ what: 'samples', why: 'down', cause: 'unreachable' }] };
+    const brokers = { query: async () => ({ json: () => ranked, completeness }) };
+    expect(await queriesOf(brokers as unknown as QueryBrokers).changes(query)).toMatchObject({
+      partial: true,
+      gaps: [{ cause: 'unreachable' }],
+      warnings: [expect.stringContaining('the response is partial')],
+    });
+  });
+
+  test('reports an older broker', async () => {
+    const brokers = { query: () => Promise.reject(new Fault('unimplemented', 'unknown kind')) };
+    const response = queriesOf(brokers as unknown as QueryBrokers).changes(query);
+    await expect(response).rejects.toMatchObject({ reason: 'broker_too_old' });
+  });
+});

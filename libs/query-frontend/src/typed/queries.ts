@@ -28,9 +28,11 @@ import type { ReportFeed } from '@ringwatch/live/internal';
 import { brokerFault } from '../broker-fault.ts';
 import { explainOf } from '../cache/cache-parameters.ts';
 import { brokerExplanation } from '../cache/query-cache.ts';
+import { findCaveat, resolvePeriods, type RankedChanges } from './changes.ts';
 import { encodeGaps, type GapFields } from './gap-fields.ts';
 import type {
   aggregateResponse,
+  changesResponse,
   host,
   hostsResponse,
   latestResponse,
@@ -41,6 +43,7 @@ import {
   REPORTS_LIMIT_DEFAULT,
   TOP_RANGE_SECONDS_DEFAULT,
   type aggregateQuery,
+  type changesQuery,
   type hostsQuery,
   type latestQuery,
   type metricsQuery,
@@ -66,6 +69,7 @@ export type QueryBrokers = Pick<
   | 'getMetrics'
   | 'aggregateHosts'
   | 'topHosts'
+  | 'query'
   | 'listHosts'
   | 'getHost'
   | 'getLatest'
@@ -223,6 +227,34 @@ export class Queries {
       ...completenessOf(reply.completeness),
       ...annotationsOf(reply),
     };
+  }
+
+  /** @throws {Fault} `host_not_permitted`. */
+  async changes(
+    query: z.output<typeof changesQuery>,
+    signal?: AbortSignal,
+  ): Promise<z.output<typeof changesResponse>> {
+    if (query.host !== undefined) this.#scope.check(query.host);
+    const periods = resolvePeriods(query, Date.now() / 1_000);
+    const request = {
+      kind: 'changes',
+      name: query.host ?? '',
+      selectors: query.match,
+      startMs: Math.round(periods.start * 1_000),
+      endMs: Math.round(periods.end * 1_000),
+      lookbackMs: Math.round(periods.baseline * 1_000),
+      limit: query.k,
+      ...this.#callerFields,
+      ...explainOf(query),
+    };
+    const result = await withPublicFault(this.#brokers.query(request, { signal })).catch((error: Fault) => {
+      throw error.code === 'unimplemented' ? tooOld('rankings of changes') : error;
+    });
+    const ranked = result.json() as RankedChanges;
+    const completeness = completenessOf(result.completeness);
+    const caveat = findCaveat(ranked, completeness.partial);
+    const warnings = caveat === undefined ? undefined : { messages: [caveat] };
+    return { ...ranked, ...periods, ...completeness, ...annotationsOf({ ...result, warnings }) };
   }
 
   async latest(

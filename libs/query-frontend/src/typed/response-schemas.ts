@@ -121,6 +121,31 @@ export const topResponse = z
   })
   .meta({ id: 'Top' });
 
+const change = z.object({
+  hostId,
+  labels,
+  kind: z.enum(['rose', 'fell', 'stalled', 'missing', 'new']),
+  score: z.number().meta({ description: "The departure, as a multiple of the baseline's own variation" }),
+  isRate: z.boolean().meta({ description: 'True for a counter, whose values are rates per second' }),
+  before: z.number().optional().meta({ description: 'The median of the baseline. Absent for new' }),
+  during: z.number().optional().meta({ description: 'The value during the departure. Absent for missing' }),
+  expr: z.string().meta({ description: 'A PromQL expression that charts the series' }),
+});
+
+export const changesResponse = z
+  .object({
+    series: z.array(change).meta({ description: 'The changed series, highest score first' }),
+    total: z.number().meta({ description: 'The number of selected series' }),
+    compared: z.number().meta({ description: 'The number of series with enough samples for a score' }),
+    start: z.number().meta({ description: 'The start of the range, in Unix seconds' }),
+    end: z.number().meta({ description: 'The end of the range, in Unix seconds' }),
+    baseline: z.number().meta({ description: 'The length of the baseline, in seconds' }),
+    ...completeness,
+    warnings,
+    explain,
+  })
+  .meta({ id: 'Changes' });
+
 export const latestResponse = z
   .object({
     reports: z.array(

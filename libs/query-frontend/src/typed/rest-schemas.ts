@@ -22,6 +22,8 @@ const PERCENTILE = /^p(100|\d{1,2}(\.\d{1,3})?)$/;
 const LABELS_MAX = 32;
 const TOP_K_DEFAULT = 10;
 const TOP_K_MAX = 1_000;
+const CHANGES_K_MAX = 100;
+const MATCHES_MAX = 100;
 export const TOP_RANGE_SECONDS_DEFAULT = 300;
 /** The maximum number of characters of an invalid parameter that an error quotes. */
 const GIVEN_SHOWN = 64;
@@ -253,6 +255,29 @@ export const topQuery = z
     ...cacheParameters,
   })
   .refine(({ metric, expr }) => (metric === undefined) !== (expr === undefined), 'give either metric or expr')
+  .refine(({ start = -1, end = Infinity }) => start < end, {
+    error: 'must be before end',
+    path: ['start'],
+  });
+
+export const changesQuery = z
+  .strictObject({
+    host: hostId.optional().meta({ description: 'Ranks the series of this host. Set host, match or both' }),
+    match: repeatable(z.string().min(1), MATCHES_MAX).meta({
+      description: 'A PromQL selector, or an expression, which stands for its selectors. Repeatable',
+      example: ['{job="api"}'],
+    }),
+    start: seconds.optional().meta(describeTime('The start of the range. Default: 15 minutes before end')),
+    end: seconds.optional().meta(describeTime('The end of the range. Default and maximum: now')),
+    baseline: numeric(z.number(insteadOf('a number of seconds, at least 1')).min(1))
+      .optional()
+      .meta({
+        description: 'The seconds before start to compare with. Default: four times the range, at least 600',
+      }),
+    k: limitOf(TOP_K_DEFAULT, CHANGES_K_MAX).meta({ description: 'The number of series to return' }),
+    ...cacheParameters,
+  })
+  .refine(({ host, match }) => host !== undefined || match.length > 0, 'give host, match or both')
   .refine(({ start = -1, end = Infinity }) => start < end, {
     error: 'must be before end',
     path: ['start'],

@@ -14,6 +14,7 @@ import {
 import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { chartedHosts } from '../../alerts/charted-hosts.ts';
+import { usePanelSubject } from '../../changes/panel-subject.ts';
 import { isInfo, type Labels } from '../../chart/prometheus-api.ts';
 import { seriesNames } from '../../chart/promql-text.ts';
 import { QueryNotes } from '../../chart/query-notes.tsx';
@@ -97,9 +98,10 @@ function DataPanel({ panel, scope, cache, onMeasure }: PanelBodyProps): JSX.Elem
   }, [panel, scope, data, comparison.data]);
   useEffect(() => onMeasure?.(cache.scrapeInterval), [data]);
   useBoardNotices(data?.warnings);
+  const onPress = usePanelSubject(data);
   const warnings = [...(data?.warnings ?? []), ...comparison.warnings].filter((warning) => !isInfo(warning));
   return (
-    <div class="panel-body" aria-busy={loading}>
+    <div class="panel-body" aria-busy={loading} onPointerDown={onPress}>
       {view ?? (loading && <p class="panel-empty">Loading …</p>)}
       {(problem || warnings.length > 0) && (
         <div class="panel-notes" tabIndex={0}>

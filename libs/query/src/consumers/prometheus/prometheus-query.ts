@@ -7,6 +7,7 @@ import { treeJsonOf } from '@ringwatch/promql/internal';
 import type { QueryContext } from '../../sources/query-context.ts';
 import type { StepRange } from '../cache/range-plan.ts';
 import type { ResultCache } from '../cache/result-cache.ts';
+import { rankChanges } from '../changes/rank-changes.ts';
 import { tsdbStatus } from '../listings/cardinality.ts';
 import { listMetadata } from '../listings/metadata-listing.ts';
 import { listLabelNames, listLabelValues, listSeries } from '../listings/series-listings.ts';
@@ -43,6 +44,8 @@ export async function runPrometheusQuery(
   const patterns = request.onlyHosts?.patterns.length ?? 0;
   if (patterns > PATTERNS_MAX)
     throw invalid(`the query has ${patterns} host patterns, and the limit is ${PATTERNS_MAX}`);
+  if (request.selectors.length > SELECTORS_MAX)
+    throw invalid(`the query has ${request.selectors.length} selectors, and the limit is ${SELECTORS_MAX}`);
   for (const time of [request.startMs, request.endMs, request.stepMs, request.lookbackMs])
     if (time !== undefined && !Number.isFinite(time)) throw invalid(`a time of the query is ${time}`);
   const run: Run = { request, context, resultCache, out: new JsonWriter(context), warnings: [], infos: [] };
@@ -50,6 +53,7 @@ export async function runPrometheusQuery(
   else if (request.kind === 'format_query') run.out.write(JSON.stringify(format(parse(request.expression))));
   else if (request.kind === 'parse_query')
     run.out.write(JSON.stringify(treeJsonOf(parse(request.expression))));
+  else if (request.kind === 'changes') run.out.write(JSON.stringify(await rankChanges(request, context)));
   else await runListing(run);
   const { gaps, stalenessMs } = context;
   const completeness = { partial: gaps.length > 0, missing: gaps, stalenessMs };
@@ -90,8 +94,6 @@ async function runListing(run: Run): Promise<void> {
   const { request, context, out } = run;
   const { kind, name, limit } = request;
   const scope = request.onlyHosts?.patterns;
-  if (request.selectors.length > SELECTORS_MAX)
-    throw invalid(`the query has ${request.selectors.length} selectors, and the limit is ${SELECTORS_MAX}`);
   const selectors = request.selectors.map(parseSelector);
   const query = {
     selectors: selectors.length === 0 ? [[]] : selectors,

@@ -242,7 +242,7 @@ export interface ReceiverResult {
 export interface QueryRequest {
   /**
    * "query", "query_range", "series", "labels", "label_values", "metadata", "tsdb_status", "format_query" or
-   * "parse_query". "sample_hosts" and "samples" export imported series: see docs/reference/grpc-api.md.
+   * "parse_query". For "sample_hosts", "samples" and "changes", see docs/reference/grpc-api.md.
    */
   readonly kind: string;
   /** The PromQL expression. */

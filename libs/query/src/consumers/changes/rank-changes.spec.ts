@@ -1,0 +1,138 @@
+import type { QueryRequest } from '@ringwatch/contracts';
+import { expect, test } from 'vitest';
+import { ask, RETENTION_SECONDS } from '../../query-bench.suite.ts';
+import type { QueryLimits } from '../../runtime/query-limits.ts';
+import { submitSamples, type Sample } from '../../sample-bench.suite.ts';
+import { minutely, TypedBench } from '../typed/typed-bench.suite.ts';
+import { ChangeRanking } from './change-ranking.ts';
+import type { Changes } from './rank-changes.ts';
+
+const MINUTES = 81;
+/** The last minute of the baseline. */
+const START = 64;
+const noise = (minute: number): number => Math.sin(minute * minute);
+const since = (minute: number): number => Math.max(0, minute - START);
+const step = (minute: number): number => Math.sign(since(minute));
+const namesOf = ({ series }: Changes) => series.map(({ labels }) => labels['__name__']);
+
+type Values = (minute: number) => number | 'stale' | undefined;
+
+function open() {
+  const bench = new TypedBench();
+  const origin = bench.hourAgo(2);
+  const timeMs = (minute: number): number => (origin + minute * 60) * 1_000;
+  const write = (labels: Record<string, string>, values: Values) => {
+    const samples = Array.from({ length: MINUTES }, (_, minute): Sample[] => {
+      const value = values(minute);
+      return value === undefined
+        ? []
+        : [[{ instance: 'web:80', job: 'app', ...labels }, timeMs(minute), value]];
+    });
+    return submitSamples(bench, samples.flat());
+  };
+  const report = (hostId: string, metrics: (minute: number) => Record<string, number>) =>
+    bench.store(minutely(hostId, origin, MINUTES, metrics));
+  const periods = { startMs: timeMs(START), endMs: timeMs(MINUTES - 1), lookbackMs: START * 60_000 };
+  const query = (request: Partial<QueryRequest> = {}, limits: Partial<QueryLimits> = {}) => {
+    const thread = bench.thread(limits, bench.routed, { hasAliases: () => true });
+    return ask(thread, { kind: 'changes', name: 'web', limit: 10, ...periods, ...request });
+  };
+  const changes = async (request?: Partial<QueryRequest>) => (await query(request)).data as Changes;
+  return { write, report, query, changes };
+}
+
+test.each<[string, string, Values, object]>([
+  ['a step', 'x', (m) => 10 + noise(m) + 8 * step(m), { kind: 'rose', isRate: false }],
+  ['a step before the range', 'x', (m) => 10 + noise(m) + 8 * step(m + 4), { kind: 'rose' }],
+  ['a ramp', 'x', (m) => 50 + noise(m) - since(m), { kind: 'fell' }],
+  ['a spike', 'x', (m) => (m === 70 ? 30 : noise(m)), { kind: 'rose', during: 30 }],
+  ['a small loss of availability', 'x', (m) => 0.9999 - 0.005 * step(m), { kind: 'fell', before: 0.9999 }],
+  ['a frozen gauge', 'x', (m) => (m > START ? 0.1 : noise(m)), { kind: 'stalled', during: 0.1 }],
+  ['a stopped counter', 'x_total', (m) => 120 * (m - since(m)), { isRate: true, before: 2, during: 0 }],
+  ['an untyped counter', 'x', (m) => 60 * (m + since(m)), { isRate: true, before: 1, during: 2 }],
+  ['a gauge named like a counter', 'x_count', (m) => 8 + 8 * step(m), { isRate: false, during: 16 }],
+  ['a series that ends', 'x', (m) => (m > START ? 'stale' : 1), { kind: 'missing', before: 1 }],
+  ['a series that begins', 'x', (m) => (m > START ? 7 : undefined), { kind: 'new', during: 7 }],
+  ['a step among infinities', 'x', (m) => (m % 5 === 0 ? Infinity : step(m)), { before: 0, during: 1 }],
+])('%s is a change', async (_, name, values, expected) => {
+  const { write, changes } = open();
+  await write({ __name__: name }, values);
+  expect((await changes()).series).toMatchObject([expected]);
+});
+
+test.each<[string, string, Values]>([
+  ['noise', 'x', (m) => 1e9 * noise(m)],
+  ['a constant', 'x', () => 0],
+  ['a steady trend', 'x', (m) => 1_000 - m],
+  ['a periodic job', 'x', (m) => (m % 10 === 0 ? 100 : 0)],
+  ['the reset of a counter', 'x_total', (m) => 60 * (m > 70 ? m - 70 : m)],
+  ['the reset of a histogram', 'x_bucket', (m) => 60 * (m > 70 ? m - 70 : m)],
+  ['a single event', 'x_total', (m) => (m > 70 ? 1 : 0)],
+  ['a lost sample', 'x', (m) => (m === 70 ? undefined : 1)],
+  ['a series that ended long before', 'x', (m) => (m > 30 ? undefined : 1)],
+])('%s is no change', async (_, name, values) => {
+  const { write, changes } = open();
+  await write({ __name__: name }, values);
+  expect(await changes()).toMatchObject({ series: [], total: 1 });
+});
+
+test('a host ranks its reports and imported series whatever their scale, but no alias or alert', async () => {
+  const { write, report, changes } = open();
+  await report('web', (m) => ({ load1: 1e9 * (noise(m) + 3 * step(m)) }));
+  await report('db', (m) => ({ other: step(m) }));
+  await write({ __name__: 'wait' }, (m) => 1e-6 * (noise(m) + 20 * step(m)));
+  await write({ __name__: 'ALERTS' }, step);
+  expect(namesOf(await changes())).toEqual(['wait', 'load1']);
+  expect(namesOf(await changes({ limit: 1 }))).toEqual(['wait']);
+});
+
+test('an expression selects each series once, within the scope of the caller', async () => {
+  const { report, changes } = open();
+  for (const hostId of ['web', 'db']) await report(hostId, (m) => ({ load: step(m), other: step(m) }));
+  const request = { name: '', selectors: ['sum(load) / max(load{instance="web"})'] };
+  expect(namesOf(await changes(request))).toEqual(['load', 'load']);
+  const onlyHosts = { patterns: ['db'] };
+  expect(await changes({ ...request, onlyHosts })).toMatchObject({ total: 1, series: [{ hostId: 'db' }] });
+  expect(await changes({ onlyHosts })).toEqual({ total: 0, compared: 0, series: [] });
+});
+
+test('a metric has three series in the ranking of a host, and all in that of a selector', async () => {
+  const { write, changes } = open();
+  for (const cpu of '01234') await write({ __name__: 'busy', cpu }, step);
+  expect((await changes()).series).toHaveLength(3);
+  expect((await changes({ selectors: ['busy'] })).series).toHaveLength(5);
+});
+
+test.each(['a.b_total', 'inf'])('the expression of a change of %s returns its value', async (name) => {
+  const { write, changes, query } = open();
+  await write({ __name__: name, 'the path': '"\\\n' }, (m) => 60 * (m + since(m)));
+  const { series } = await changes();
+  const { data } = await query({ kind: 'query', expression: series[0]!.expr });
+  expect(Number(data.result[0].value[1])).toBeCloseTo(2);
+});
+
+test('the limits of queries apply, and an expired baseline is a gap', async () => {
+  const { report, query } = open();
+  await report('web', (m) => ({ a: m, b: m }));
+  await expect(query({}, { seriesMax: 1 })).rejects.toThrow('--query-series-max');
+  await expect(query({}, { samplesMax: 10 })).rejects.toThrow('--query-samples-max');
+  const { warnings } = await query({ lookbackMs: 2 * RETENTION_SECONDS * 1_000 });
+  expect(warnings).toEqual([expect.stringMatching(/^partial response: .* only hourly rollups/)]);
+});
+
+test.each<[Partial<QueryRequest>, string]>([
+  [{ name: '' }, 'give a host or a selector'],
+  [{ limit: 101 }, 'use 1 to 100'],
+  [{ endMs: 1 }, 'the range is empty'],
+  [{ lookbackMs: 1e12 }, 'at most 1000 times the range'],
+  [{ selectors: ['vector(1)'] }, 'have 0 selectors'],
+])('the request %j is refused', async (request, message) => {
+  await expect(open().query(request)).rejects.toThrow(message);
+});
+
+test('a ranking keeps the highest scores of more candidates than it holds', () => {
+  const ranking = new ChangeRanking(3, 2);
+  ranking.add({ labels: { __name__: 'rare' }, score: 1 });
+  for (let i = 0; i < 5_000; i++) ranking.add({ labels: { __name__: 'common' }, score: (i * 7) % 5_000 });
+  expect(ranking.top().map(({ score }) => score)).toEqual([4_999, 4_998, 1]);
+});
