@@ -14,7 +14,7 @@ export const PANEL_TYPES = [
   'dashboards',
 ] as const;
 
-/** `last` may return NaN. All other reducers skip it. */
+/** `last` may return NaN or an empty cell, and the counts include NaN. All other reducers skip both. */
 export const REDUCERS = [
   'lastNumber',
   'last',

@@ -140,11 +140,13 @@ function format(value: number | null | undefined, unit: Unit, style: Style): str
     case 'percent':
       return `${percent(value, style)} %`;
     case 'bytes':
-      return isSmallWhole(value) ? `${value || 0} B` : onLadder(value, BYTES, style);
+      return isSmallWhole(value, style) ? `${value || 0} B` : onLadder(value, BYTES, style);
     case 'bytes-per-second':
       return `${onLadder(value, BYTES, style)}/s`;
     case 'seconds':
-      return value === 0 ? '0 s' : onLadder(value, SECONDS, { ...style, steady: false });
+      return value === 0
+        ? '0 s'
+        : onLadder(value, SECONDS, { ...style, steady: style.decimals !== undefined });
     case 'instant':
       return isInstant(value) ? formatInstant(value) : format(value, 'seconds', style);
     case 'per-second':
@@ -152,7 +154,9 @@ function format(value: number | null | undefined, unit: Unit, style: Style): str
     case 'celsius':
       return `${plain(value, 3, style)} °C`;
     case 'number':
-      return isSmallWhole(value) ? String(value || 0) : onLadder(value, COUNTS, nearWhole(value, style));
+      return isSmallWhole(value, style)
+        ? String(value || 0)
+        : onLadder(value, COUNTS, nearWhole(value, style));
   }
 }
 
@@ -257,6 +261,6 @@ function exponent(value: number, { steady, digitsMin }: Style): string {
 }
 
 /** Most unitless values are counts, which need no decimals. */
-function isSmallWhole(value: number): boolean {
-  return Number.isInteger(value) && Math.abs(value) < 1000;
+function isSmallWhole(value: number, { decimals }: Style): boolean {
+  return !decimals && Number.isInteger(value) && Math.abs(value) < 1000;
 }

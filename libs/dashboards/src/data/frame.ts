@@ -3,6 +3,7 @@ import { Fault } from '@ringwatch/kernel';
 import { CELLS_MAX } from '../limits.ts';
 import { patternTest } from '../pattern.ts';
 import type { FieldMatch } from '../schema.ts';
+import { reduceCells } from './reduce.ts';
 
 /** A time is in Unix milliseconds. */
 export type Cell = number | string | null;
@@ -46,18 +47,34 @@ export function labelOf(labels: Labels | undefined, name: string): string | unde
   return labels !== undefined && Object.hasOwn(labels, name) ? labels[name] : undefined;
 }
 
-export function fieldTest({
-  names = [],
-  pattern,
-  query,
-  type,
-  except = false,
-}: FieldMatch): (field: Field) => boolean {
+export const COMPARISONS = {
+  '==': (a, b) => String(a) === String(b),
+  '!=': (a, b) => String(a) !== String(b),
+  '<': (a, b) => a !== null && Number(a) < Number(b),
+  '<=': (a, b) => a !== null && Number(a) <= Number(b),
+  '>': (a, b) => a !== null && Number(a) > Number(b),
+  '>=': (a, b) => a !== null && Number(a) >= Number(b),
+} satisfies Record<string, (a: Cell, b: Cell) => boolean>;
+
+function matchesValues(values: readonly Cell[], { only, reduced }: FieldMatch): boolean {
+  const isMissing = (cell: Cell): boolean => cell === null || Number.isNaN(cell);
+  if (only === 'missing' && values.every(isMissing)) return true;
+  if (only === 'zero' && values.includes(0) && values.every((cell) => cell === 0 || isMissing(cell)))
+    return true;
+  if (reduced === undefined) return false;
+  return COMPARISONS[reduced.operator](reduceCells(values, reduced.reducer), reduced.value);
+}
+
+export function fieldTest(match: FieldMatch): (field: Field) => boolean {
+  const { names = [], pattern, query, type, except = false } = match;
   const matchesPattern = pattern === undefined ? () => false : patternTest(pattern);
   return (field) => {
     const isNamed = names.includes(field.name) || names.includes(field.origin ?? field.name);
     const isQueried = query !== undefined && field.query === query;
-    return (isNamed || isQueried || field.type === type || matchesPattern(field.name)) !== except;
+    const hasValues = field.type === 'number' && matchesValues(field.values, match);
+    return (
+      (isNamed || isQueried || hasValues || field.type === type || matchesPattern(field.name)) !== except
+    );
   };
 }
 

@@ -3,12 +3,13 @@ import type { Cell } from './frame.ts';
 
 /** Reduces a column to one value. A column without values gives null, except for the counts. */
 export function reduceCells(cells: readonly Cell[], reducer: Reducer): Cell {
-  if (reducer === 'last') return cells.findLast((cell) => cell !== null) ?? null;
-  const present = cells.filter((cell) => cell !== null && !Number.isNaN(cell));
+  if (reducer === 'last') return cells.at(-1) ?? null;
+  const samples = cells.filter((cell) => cell !== null);
+  const present = samples.filter((cell) => !Number.isNaN(cell));
   if (reducer === 'lastNumber') return present.at(-1) ?? null;
   if (reducer === 'first') return present[0] ?? null;
-  if (reducer === 'count') return present.length;
-  if (reducer === 'distinct') return new Set(present).size;
+  if (reducer === 'count') return samples.length;
+  if (reducer === 'distinct') return new Set(samples).size;
   const numbers = present.filter((cell) => typeof cell === 'number');
   return numbers.length === 0 ? null : NUMERIC[reducer](numbers);
 }

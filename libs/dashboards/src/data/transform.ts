@@ -3,6 +3,7 @@ import { patternReplacer } from '../pattern.ts';
 import type { Transform } from '../schema.ts';
 import { joinFrames, mergeFrames, seriesToRows } from './combine-frames.ts';
 import {
+  COMPARISONS,
   fieldTest,
   findField,
   groupBy,
@@ -34,7 +35,7 @@ function applyTransform(frames: readonly Frame[], transform: Transform): readonl
     case 'join':
       return joinFrames(frames, transform.field, transform.inner);
     case 'rows':
-      return [seriesToRows(frames)];
+      return frames.every(isSeries) ? [seriesToRows(frames)] : frames;
     case 'reduce':
       return [reduceSeries(frames, transform)];
     case 'keep': {
@@ -68,7 +69,7 @@ function applyTransform(frames: readonly Frame[], transform: Transform): readonl
     case 'labels':
       return frames.map((frame) => frame.flatMap((field) => labelsToFields(field, transform)));
     case 'group':
-      return frames.map((frame) => groupRows(frame, transform));
+      return frames.flatMap((frame) => groupRows(frame, transform));
     case 'calculate':
     case 'combine': {
       const areSeries = frames.flat().every(({ type }) => type !== 'text');
@@ -77,21 +78,17 @@ function applyTransform(frames: readonly Frame[], transform: Transform): readonl
   }
 }
 
+/** A table has label columns, which a list of samples would lose. */
+function isSeries(frame: Frame): boolean {
+  return frame.some(({ type }) => type === 'time') && frame.every(({ type }) => type !== 'text');
+}
+
 const OPERATORS = {
   '+': (a, b) => a + b,
   '-': (a, b) => a - b,
   '*': (a, b) => a * b,
   '/': (a, b) => a / b,
 } satisfies Record<string, (a: number, b: number) => number>;
-
-const COMPARISONS = {
-  '==': (a, b) => String(a) === String(b),
-  '!=': (a, b) => String(a) !== String(b),
-  '<': (a, b) => a !== null && Number(a) < Number(b),
-  '<=': (a, b) => a !== null && Number(a) <= Number(b),
-  '>': (a, b) => a !== null && Number(a) > Number(b),
-  '>=': (a, b) => a !== null && Number(a) >= Number(b),
-} satisfies Record<string, (a: Cell, b: Cell) => boolean>;
 
 function filterRows(frame: Frame, { conditions, all, except = false }: Transform<'filter'>): Frame {
   const tests = conditions.flatMap(({ field, operator, value }) => {
@@ -122,7 +119,11 @@ function reduceSeries(frames: readonly Frame[], { reducers, labels }: Transform<
   const fields = frames.flat().filter(({ type, values }) => type !== 'time' && values.length > 0);
   const labelNames = labels ? [...new Set(fields.flatMap((field) => Object.keys(field.labels ?? {})))] : [];
   return [
-    { name: 'Field', type: 'text', values: fields.map(({ name }) => name) },
+    {
+      name: 'Field',
+      type: 'text',
+      values: fields.map(({ name, origin = name }) => (labels ? origin : name)),
+    },
     ...labelNames.map((name): Field => ({
       name,
       type: 'text',
@@ -136,8 +137,10 @@ function reduceSeries(frames: readonly Frame[], { reducers, labels }: Transform<
   ];
 }
 
-function groupRows(frame: Frame, { by, reducers }: Transform<'group'>): Frame {
-  const keys = frame.filter(({ name }) => by.includes(name));
+/** A frame that has none of the key columns is dropped. */
+function groupRows(frame: Frame, { by, reducers }: Transform<'group'>): Frame[] {
+  const keys = frame.filter(fieldTest({ names: by }));
+  if (by.length > 0 && keys.length === 0) return [];
   const groups = [
     ...groupBy(rowsOf(frame), (row) => JSON.stringify(keys.map(({ values }) => values[row]))).values(),
   ];
@@ -155,13 +158,8 @@ function groupRows(frame: Frame, { by, reducers }: Transform<'group'>): Frame {
         ),
       })),
   );
-  return [
-    ...pickRows(
-      keys,
-      groups.map(([first]) => first),
-    ),
-    ...reduced,
-  ];
+  const firstRows = groups.map(([first]) => first);
+  return [[...pickRows(keys, firstRows), ...reduced]];
 }
 
 function addColumn(frame: Frame, transform: Transform<'calculate' | 'combine'>): Frame {

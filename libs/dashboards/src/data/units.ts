@@ -41,18 +41,23 @@ define('dateTimeFromNow', 'instant', { factor: 0.001, isRelative: true });
 define('perSecond', 'number', { after: '/s' });
 define('celsius', 'celsius');
 defineMultiples('bytes kbytes mbytes gbytes tbytes pbytes', 1_024, 'bytes');
-defineMultiples('binBps KiBs MiBs GiBs TiBs', 1_024, 'bytes', { after: '/s' });
+defineMultiples('binBps KiBs MiBs GiBs TiBs PiBs', 1_024, 'bytes', { after: '/s' });
 defineMultiples('decbytes deckbytes decmbytes decgbytes dectbytes decpbytes', 1_000, 'number', {
   symbol: 'B',
 });
-defineMultiples('Bps KBs MBs GBs TBs', 1_000, 'number', { symbol: 'B/s' });
-defineMultiples('bps Kbits Mbits Gbits Tbits', 1_000, 'number', { symbol: 'b/s' });
-defineMultiples('binbps Kibits Mibits Gibits', 1_024, 'number', { symbol: 'b/s' });
-defineMultiples('mwatt watt kwatt megwatt', 1_000, 'number', { symbol: 'W', factor: 0.001 });
+defineMultiples('Bps KBs MBs GBs TBs PBs', 1_000, 'number', { symbol: 'B/s' });
+defineMultiples('bps Kbits Mbits Gbits Tbits Pbits', 1_000, 'number', { symbol: 'b/s' });
+defineMultiples('binbps Kibits Mibits Gibits Tibits Pibits', 1_024, 'number', { symbol: 'b/s' });
+defineMultiples('mwatt watt kwatt megwatt gwatt', 1_000, 'number', { symbol: 'W', factor: 0.001 });
 defineMultiples('mvolt volt kvolt', 1_000, 'number', { symbol: 'V', factor: 0.001 });
 defineMultiples('mamp amp kamp', 1_000, 'number', { symbol: 'A', factor: 0.001 });
-defineMultiples('watth kwatth', 1_000, 'number', { symbol: 'Wh' });
+defineMultiples('watth kwatth mwatth', 1_000, 'number', { symbol: 'Wh' });
 defineMultiples('rothz rotkhz rotmhz rotghz', 1_000, 'number', { symbol: 'Hz' });
+defineMultiples('mamph amph kamph', 1_000, 'number', { symbol: 'Ah', factor: 0.001 });
+defineMultiples('mohm ohm kohm Mohm', 1_000, 'number', { symbol: 'Ω', factor: 0.001 });
+defineMultiples('voltamp kvoltamp', 1_000, 'number', { symbol: 'VA' });
+defineMultiples('Hs KHs MHs GHs THs PHs EHs', 1_000, 'number', { symbol: 'H/s' });
+defineMultiples('flops kflops mflops gflops tflops pflops eflops', 1_000, 'number', { symbol: 'FLOPS' });
 define('bits decbits', 'number', { symbol: 'b' });
 define('hertz', 'number', { symbol: 'Hz' });
 define('joule', 'number', { symbol: 'J' });
@@ -89,10 +94,26 @@ for (const [id, noun] of Object.entries(COUNTED)) {
   define(`${id}pm`, 'number', { after: ` ${noun}/min` });
 }
 
-export function unitScaleOf(unit: string | undefined): UnitScale {
+/** Bytes, bits and packets have no thousandths. */
+const DIVISIBLE = /^(W|V|A|Wh|Ah|VA|Ω|J|Hz)$/;
+const SMALL_PREFIXES = ['m', 'µ', 'n'];
+
+function withSmallPrefix(scale: UnitScale, value: number): UnitScale {
+  const power = Math.ceil(-Math.log10(Math.abs(value * scale.factor)) / 3);
+  const prefix = SMALL_PREFIXES[power - 1];
+  if (prefix === undefined || !DIVISIBLE.test(scale.symbol ?? '')) return scale;
+  return { base: 'plain', factor: scale.factor * 1_000 ** power, symbol: `${prefix}${scale.symbol}` };
+}
+
+export function isScaledUnit(unit: string): boolean {
+  return UNITS.has(unit);
+}
+
+/** @param value selects a prefix below 1, as in `4 mV`. An axis omits it, because its ticks share a scale. */
+export function unitScaleOf(unit: string | undefined, value = 0): UnitScale {
   const id = unit || 'short';
   const known = UNITS.get(id);
-  if (known !== undefined) return known;
+  if (known !== undefined) return withSmallPrefix(known, value);
   if (/^(dateTime|time:)/.test(id)) return { base: 'instant', factor: 0.001 };
   const [, kind, text = id] = /^(prefix|currency|suffix|count|si):(.*)$/.exec(id) ?? [];
   if (kind === 'prefix' || kind === 'currency') return { base: 'plain', factor: 1, before: text };

@@ -24,7 +24,7 @@ function formatFromNow(timeMs: number): string {
 }
 
 export function formatNumber(value: number, { unit, decimals }: Style): string {
-  const scale = unitScaleOf(unit);
+  const scale = unitScaleOf(unit, value);
   if (!Number.isFinite(value)) return String(value).replace('Infinity', '∞');
   if (scale.words) return scale.words[value === 0 ? 0 : 1];
   if (scale.isRelative) return formatFromNow(value * scale.factor * 1_000);
