@@ -277,7 +277,7 @@ export const variableSchema = z.strictObject({
     .optional(),
   /** Filters the options. Its first group, or its groups `value` and `text`, extract a part. */
   pattern: pattern.optional(),
-  /** Every match of the pattern in a value is an option, instead of the first. */
+  /** Every match in a value is an option. With the groups `value` and `text`, the matches form one option. */
   everyMatch: flag,
   descending: flag,
   /** The options keep the order of the response. */

@@ -2,7 +2,7 @@
 import { formatDuration, parseDuration } from '@ringwatch/promql/internal/notation';
 import type { Scope, Selection } from './interpolate.ts';
 
-/** The option of a list variable that stands for the query's step. */
+/** The option of a list variable that follows the time range. Without `auto`, it is `$__rate_interval`. */
 export const AUTO = '$__auto';
 export const DEFAULT_SCRAPE_SECONDS = 15;
 
@@ -36,8 +36,12 @@ export function withMacros(scope: Scope, { start, end, step, scrapeInterval }: T
   };
   const extended = new Map(scope);
   for (const [name, value] of Object.entries(macros)) extended.set(name, constant(value));
-  for (const [name, { isAuthored, options }] of scope) {
-    if (isAuthored && options[0]?.value === AUTO) extended.set(name, constant(macros.__rate_interval));
+  for (const [name, { isAuthored, options, autoInterval }] of scope) {
+    const value = isAuthored ? options[0]?.value : undefined;
+    if (value === AUTO) extended.set(name, constant(autoInterval ?? macros.__rate_interval));
+    // An option may be a macro, whose value differs between panels.
+    const macro = extended.get(/^\$\{?(__\w+)\}?$/.exec(value ?? '')?.[1] ?? '');
+    if (macro !== undefined) extended.set(name, macro);
   }
   return extended;
 }

@@ -1,18 +1,19 @@
 /** Loads the options of a dashboard's variables, and selects their values. */
 import { Fault } from '@ringwatch/kernel';
-import { compileRegex } from '@ringwatch/promql/internal/notation';
 import { OPTIONS_MAX } from '../limits.ts';
 import type { Variable } from '../schema.ts';
 import { ALL } from '../vocabulary.ts';
+import { autoInterval } from './auto-interval.ts';
 import {
-  interpolatePattern,
   interpolateQuery,
+  isSafeOutsideQuotes,
   referencesOf,
   type Scope,
   type Selection,
   type VariableOption,
 } from './interpolate.ts';
-import { withMacros, type Timing } from './macros.ts';
+import { AUTO, withMacros, type Timing } from './macros.ts';
+import { buildOptions, expandList } from './options.ts';
 
 /** Lists the raw options of a variable, whose `expr` and `labelName` are already interpolated. */
 export type ListOptions = (variable: Variable) => Promise<readonly string[]>;
@@ -26,15 +27,19 @@ export interface ResolvedVariable {
   readonly isTruncated?: boolean;
 }
 
-const NATURAL = new Intl.Collator('en', { numeric: true });
-
 export function scopeOf(resolved: readonly ResolvedVariable[]): Scope {
   return new Map(resolved.map(({ variable, selection }) => [variable.name, selection]));
 }
 
 /** Returns the names that the options of `variable` depend on. */
-export function dependenciesOf({ expr = '', labelName = '', pattern = '' }: Variable): string[] {
-  return referencesOf(`${expr} ${labelName} ${pattern}`);
+export function dependenciesOf({
+  expr = '',
+  labelName = '',
+  pattern = '',
+  options = [],
+}: Variable): string[] {
+  const listed = options.map(({ value, text = '' }) => `${value} ${text}`);
+  return referencesOf([expr, labelName, pattern, ...listed].join(' '));
 }
 
 /** Independent variables load concurrently. A failure affects only a variable and its dependents. */
@@ -57,8 +62,13 @@ export async function resolveVariables(
     const scope = new Map(withMacros(scopeOf(inputs), timing));
     // Published dashboards filter some variables by themselves. Such a filter accepts every value.
     for (const { name } of circular) scope.set(name, { options: [], isAll: true, allValue: '.*' });
-    const { options, isTruncated } = await loadOptions(variable, scope, list);
-    const selection = select(variable, options, chosen.get(variable.name));
+    const expanded = expandList(variable, scopeOf(inputs));
+    const { options, isTruncated } = await loadOptions(expanded, scope, list);
+    const selection = { ...select(expanded, options, chosen.get(variable.name)) };
+    // An option is only as trusted as the values that were filled into it.
+    if (!inputs.every((input) => isSafeOutsideQuotes(input.selection))) selection.isAuthored = false;
+    if (variable.auto && selection.options[0]?.value === AUTO)
+      selection.autoInterval = autoInterval(variable.auto, timing.end - timing.start);
     if (isTruncated && selection.isAll && variable.allValue === undefined)
       throw new Error(
         `All cannot list more than ${OPTIONS_MAX} values of $${variable.name}; set its allValue`,
@@ -89,27 +99,7 @@ async function loadOptions(
   if (variable.type === 'list' || variable.type === 'text') return { options: variable.options ?? [] };
   const expr = interpolateQuery(variable.expr ?? '', scope);
   const labelName = interpolateQuery(variable.labelName ?? '', scope);
-  const listed = await list({ ...variable, expr, labelName });
-  const texts = listed.slice(0, OPTIONS_MAX);
-  const found: VariableOption[] = variable.pattern
-    ? extractOptions(texts, interpolatePattern(variable.pattern, scope))
-    : texts.map((value) => ({ value }));
-  const options = [...new Map(found.map((option) => [option.value, option])).values()];
-  options.sort((a, b) => NATURAL.compare(a.text ?? a.value, b.text ?? b.value));
-  if (variable.descending) options.reverse();
-  return { options, isTruncated: listed.length > texts.length };
-}
-
-function extractOptions(texts: readonly string[], pattern: string): VariableOption[] {
-  const regex = compileRegex(pattern);
-  const groups = regex.namedGroups() as Record<string, number | undefined>;
-  return texts.flatMap((whole) => {
-    const match = regex.matcher(whole);
-    if (!match.find()) return [];
-    const value = regex.groupCount() === 0 ? whole : match.group(groups['value'] ?? groups['text'] ?? 1);
-    const text = groups['text'] === undefined ? undefined : match.group(groups['text']);
-    return [{ value: value ?? whole, text: text ?? undefined }];
-  });
+  return buildOptions(variable, await list({ ...variable, expr, labelName }), scope);
 }
 
 /**
