@@ -1,5 +1,3 @@
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { parse } from '@ringwatch/promql';
 import { expect, test } from 'vitest';
 import {
@@ -11,26 +9,29 @@ import {
   type Panel,
   type Scope,
 } from './index.ts';
+import { CORPUS_DIR, importJson, readCorpus } from './samples.suite.ts';
 
-const CORPUS = process.env['ECOSYSTEM_DIR'];
 const TIMING = { start: 0, end: 3_600, step: 15, scrapeInterval: 15 };
 
-/** Counts without the converter: a panel has an expression, and names no Loki data source. */
-function countPrometheusPanels(text: string): number {
-  let count = 0;
-  JSON.parse(text, (_, value) => {
+/**
+ * Finds the panels without the converter: a panel has an expression, and names no Loki data source. Each
+ * title gets a number, by which the panel and its notes are found after the import.
+ */
+function numberPrometheusPanels(text: string): { source: unknown; titles: string[] } {
+  const titles: string[] = [];
+  const source: unknown = JSON.parse(text, (_, value) => {
     const targets: { expr?: string; datasource?: unknown }[] = Array.isArray(value?.targets)
       ? value.targets
       : [];
-    if (
-      targets.some(
-        ({ expr, datasource }) => expr && !/loki/i.test(JSON.stringify([datasource, value.datasource])),
-      )
-    )
-      count++;
-    return value;
+    const isPrometheus = targets.some(
+      ({ expr, datasource }) => expr && !/loki/i.test(JSON.stringify([datasource, value.datasource])),
+    );
+    if (!isPrometheus) return value;
+    const title = `#${titles.length} ${value.title}`;
+    titles.push(title);
+    return { ...value, title };
   });
-  return count;
+  return { source, titles };
 }
 
 function hasValidQueries({ queries = [] }: Panel, scope: Scope): boolean {
@@ -41,27 +42,29 @@ function hasValidQueries({ queries = [] }: Panel, scope: Scope): boolean {
   }
 }
 
-test.skipIf(!CORPUS)(
-  'every published dashboard imports, and 95 % of the Prometheus panels give valid PromQL',
-  { timeout: 60_000 },
-  async () => {
-    const entries = readdirSync(join(CORPUS!, 'dashboards'), { recursive: true, withFileTypes: true });
-    const files = entries.filter((entry) => entry.isFile() && entry.name !== 'LICENSE');
-    let total = 0;
-    let converted = 0;
-    for (const { parentPath, name } of files) {
-      const bytes = readFileSync(join(parentPath, name));
-      const { rows, variables = [] } = readDashboardFile(bytes, name).dashboard;
-      const resolved = await resolveVariables(variables, new Map(), TIMING, async () => ['a']);
-      const scope = withMacros(scopeOf(resolved), TIMING);
-      const expected = countPrometheusPanels(bytes.toString());
-      total += expected;
-      converted += Math.min(
-        expected,
-        rows.flatMap(({ panels }) => panels).filter((panel) => hasValidQueries(panel, scope)).length,
-      );
+test.skipIf(!CORPUS_DIR)('every published dashboard imports, and its Prometheus panels convert', async () => {
+  const files = readCorpus();
+  const counts = { total: 0, valid: 0, lossless: 0 };
+  const causes = new Map<string, number>();
+  for (const { name, bytes } of files) {
+    expect(readDashboardFile(bytes, name).dashboards).toHaveLength(1);
+    const { source, titles } = numberPrometheusPanels(bytes.toString());
+    const { dashboard, notes } = importJson(source);
+    const resolved = await resolveVariables(dashboard.variables ?? [], new Map(), TIMING, async () => ['a']);
+    const scope = withMacros(scopeOf(resolved), TIMING);
+    const panels = dashboard.rows.flatMap((row) => row.panels);
+    for (const title of titles) {
+      const isValid = panels.some((panel) => panel.title === title && hasValidQueries(panel, scope));
+      const losses = notes.filter(({ place }) => place === `panel "${title}"`).map(({ message }) => message);
+      if (!isValid && losses.length === 0) losses.push(`invalid query in ${name}`);
+      for (const loss of losses) causes.set(loss, (causes.get(loss) ?? 0) + 1);
+      counts.total++;
+      if (isValid) counts.valid++;
+      if (losses.length === 0) counts.lossless++;
     }
-    console.log(`${files.length} dashboards: ${converted} of ${total} Prometheus panels convert`);
-    expect(converted / total).toBeGreaterThanOrEqual(0.95);
-  },
-);
+  }
+  const largest = [...causes].sort(([, a], [, b]) => b - a).slice(0, 10);
+  console.log(`Prometheus panels of ${files.length} dashboards:`, counts, new Map(largest));
+  expect(counts.valid / counts.total).toBeGreaterThanOrEqual(0.95);
+  expect(counts.lossless / counts.total).toBeGreaterThanOrEqual(0.95);
+});

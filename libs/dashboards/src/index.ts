@@ -1,4 +1,3 @@
-export { readDashboardFile, type DashboardFile } from './dashboard-file.ts';
 export { mergeFrames } from './data/combine-frames.ts';
 export {
   appearanceOf,
@@ -16,7 +15,9 @@ export { readingsOf, type Reading } from './data/readings.ts';
 export { reduceCells } from './data/reduce.ts';
 export { transformFrames } from './data/transform.ts';
 export { unitScaleOf, type UnitScale } from './data/units.ts';
-export type { ImportNote } from './grafana/convert.ts';
+export { readDashboardFile, type ConvertedDashboard, type DashboardFile } from './files/dashboard-file.ts';
+export { mayHoldDashboards } from './files/manifests.ts';
+export type { ImportNote } from './grafana/omissions.ts';
 export { appendPanel, placePanels, repeatFor, type Box, type PlacedPanel } from './layout.ts';
 export {
   DASHBOARD_BYTES_MAX,
@@ -41,5 +42,6 @@ export {
   type Scope,
 } from './variables/interpolate.ts';
 export { DEFAULT_SCRAPE_SECONDS, secondsOf, withMacros, type Timing } from './variables/macros.ts';
+export { listingLimitOf } from './variables/options.ts';
 export { dependenciesOf, resolveVariables, scopeOf, type ResolvedVariable } from './variables/resolve.ts';
 export { ALL, COLOURS, keyOfTitle, PANEL_TYPES, REDUCERS, type Reducer } from './vocabulary.ts';

@@ -3,14 +3,17 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { extname, join, resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { FILE_BYTES_MAX, readDashboardFile } from '@ringwatch/dashboards';
+import {
+  FILE_BYTES_MAX,
+  mayHoldDashboards,
+  readDashboardFile,
+  type DashboardFile,
+} from '@ringwatch/dashboards';
 import { Failure } from '@ringwatch/operator-client';
 import { glob } from 'tinyglobby';
 
 const FILES_MAX = 10_000;
 const SNIFFED_BYTES = 1_024;
-
-export type ConvertedFile = ReturnType<typeof readDashboardFile>;
 
 /** A file that is named twice is listed once. A missing file is listed, so that reading it fails. */
 export async function findDashboardFiles(args: readonly string[]): Promise<string[]> {
@@ -25,7 +28,7 @@ export async function findDashboardFiles(args: readonly string[]): Promise<strin
 }
 
 /** @throws a `Fault` for the content, or an error of the file system. */
-export async function convertFile(file: string): Promise<ConvertedFile> {
+export async function convertFile(file: string): Promise<DashboardFile> {
   const bytes = await readStart(file, FILE_BYTES_MAX + 1);
   if (bytes.length <= FILE_BYTES_MAX) return readDashboardFile(bytes, file);
   throw new Failure(`the file exceeds the limit of ${FILE_BYTES_MAX} bytes; split the dashboard`);
@@ -36,10 +39,12 @@ async function findInFolder(folder: string): Promise<string[]> {
   const files: string[] = [];
   for (const name of names.sort()) {
     const file = join(folder, name);
-    if (await isJsonFile(file)) files.push(file);
+    if ((await isJsonFile(file)) || (await isManifest(file))) files.push(file);
   }
   if (files.length > 0) return files;
-  throw new Failure(`found no JSON file in ${folder}; check the path, or name the files`);
+  throw new Failure(
+    `found no JSON file and no ConfigMap of dashboards in ${folder}; check the path, or name the files`,
+  );
 }
 
 /** Mixins generate dashboards without an extension. The first character tells them from a LICENSE. */
@@ -49,6 +54,13 @@ async function isJsonFile(file: string): Promise<boolean> {
   const start = await readStart(file, SNIFFED_BYTES).catch(() => undefined);
   // An unreadable file is included, so that the import reports it. The pattern skips a byte order mark.
   return start === undefined || /^[^!-~]*\{/.test(start.toString('latin1'));
+}
+
+async function isManifest(file: string): Promise<boolean> {
+  if (!/\.ya?ml$/i.test(file)) return false;
+  const start = await readStart(file, FILE_BYTES_MAX).catch(() => undefined);
+  // Without its zero bytes, UTF-16 has the same keywords.
+  return start === undefined || mayHoldDashboards(start.toString('latin1').replaceAll('\0', ''));
 }
 
 function readStart(file: string, bytesMax: number): Promise<Buffer> {

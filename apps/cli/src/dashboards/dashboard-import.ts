@@ -3,15 +3,16 @@
  *
  * 1. A stored dashboard with other content is replaced only with `--replace`.
  * 2. A file never replaces the dashboard of an earlier file of the same run.
- * 3. A refused file does not stop the run. A failure that would affect every file does.
+ * 3. A refused file or dashboard does not stop the run. A failure that would affect every file does.
  */
 import { canonicalJson, hashOf } from '@ringwatch/config-store';
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
+import type { ConvertedDashboard, DashboardFile } from '@ringwatch/dashboards';
 import { Fault } from '@ringwatch/kernel';
 import { EXIT, Failure, type BrokerApi } from '@ringwatch/operator-client';
 import { describeFileError } from '../config/document-folder.ts';
 import { requestGateway } from '../query/gateway-flag.ts';
-import { convertFile, type ConvertedFile } from './dashboard-files.ts';
+import { convertFile } from './dashboard-files.ts';
 
 export interface ImportFlags {
   readonly dryRun?: boolean;
@@ -19,7 +20,7 @@ export interface ImportFlags {
   readonly replace?: boolean;
 }
 
-export interface ImportedDashboard extends Omit<ConvertedFile, 'dashboard'> {
+export interface ImportedDashboard extends Omit<ConvertedDashboard, 'dashboard'> {
   readonly file: string;
   readonly title: string;
   readonly action: 'create' | 'replace' | 'unchanged';
@@ -47,13 +48,21 @@ export class DashboardImport {
 
   /** Adds the outcome to {@link dashboards} or {@link errors}. @throws {Failure} as in invariant 3. */
   async add(file: string): Promise<void> {
-    let converted: ConvertedFile;
+    let converted: DashboardFile;
     try {
       converted = await convertFile(file);
     } catch (error) {
       this.errors.push({ file, detail: error instanceof Fault ? error.detail : describeFileError(error) });
       return;
     }
+    const count = converted.dashboards.length + converted.errors.length;
+    if (this.flags.key !== undefined && count > 1)
+      throw new Failure(`--key names one dashboard, but ${file} has ${count}; omit --key`, EXIT.usage);
+    for (const detail of converted.errors) this.errors.push({ file, detail });
+    for (const dashboard of converted.dashboards) await this.#addDashboard(file, dashboard);
+  }
+
+  async #addDashboard(file: string, converted: ConvertedDashboard): Promise<void> {
     const { dashboard, notes, panels } = converted;
     const key = this.flags.key ?? converted.key;
     try {
@@ -70,6 +79,7 @@ export class DashboardImport {
     const hash = contentHash(value);
     const earlier = this.#filesByKey.get(key);
     if (earlier?.hash === hash) return 'unchanged';
+    if (earlier?.file === file) throw conflict(`two dashboards have the same key "${key}"; change one title`);
     if (earlier !== undefined)
       throw conflict(`${earlier.file} has the same key "${key}"; import this file separately with --key`);
     const stored = await this.#read(key);

@@ -21,7 +21,7 @@ export function addDashboardsCommands(program: Command, context: CommandContext)
   const dashboards = program.command('dashboards').description('import and list saved dashboards');
   dashboards
     .command('import <files...>')
-    .description('save the Grafana or ringwatch dashboards in JSON files or folders')
+    .description('save the Grafana or ringwatch dashboards in JSON files, ConfigMap files or folders')
     .addOption(gatewayOption())
     .option('--key <key>', 'the key in the URL, for a single file; default: derived from the dashboard')
     .option('--replace', 'replace a different saved dashboard that has the same key')
@@ -77,7 +77,9 @@ async function importDashboards(
     for (const cause of causes) process.stderr.write(asLines([`error: ${cause}`]));
   }
   if (errors.length > 0)
-    throw new Failure(`cannot import ${errors.length} of ${plural(files.length, 'file')}`);
+    throw new Failure(
+      `cannot import ${errors.length} of ${plural(errors.length + dashboards.length, 'dashboard')}`,
+    );
 }
 
 function describeImported(

@@ -1,5 +1,5 @@
 /** Lists the options of a dashboard's variables. */
-import { OPTIONS_MAX, seriesText, type Variable } from '@ringwatch/dashboards';
+import { listingLimitOf, seriesText, type Variable } from '@ringwatch/dashboards';
 import { callApi, isPartial, queryInstant } from '../chart/prometheus-api.ts';
 import type { TimeSpan } from '../route.ts';
 
@@ -41,11 +41,12 @@ export class OptionLister {
 }
 
 async function requestOptions(
-  { type, expr = '', labelName = '' }: Variable,
+  variable: Variable,
   { start, end }: TimeSpan,
   signal: AbortSignal,
 ): Promise<Response> {
-  const limit = OPTIONS_MAX + 1;
+  const { type, expr = '', labelName = '' } = variable;
+  const limit = listingLimitOf(variable) + 1;
   if (type === 'query') {
     const { series, warnings } = await queryInstant(expr, end, limit, signal);
     // Patterns of imported dashboards expect the value and the time after the labels.

@@ -154,3 +154,17 @@ test('an import prints its notes, is idempotent, and overwrites nothing silently
   expect(run('grafana/a', '--key', 'copy')).toMatchObject({ status: 0 });
   expect(ringwatch('dashboards', 'list').stdout).toMatch(/^copy +Load/m);
 });
+
+test('an import finds the ConfigMaps of a folder, and saves each valid dashboard', () => {
+  const entries = ['One', 'Two'].map((title) => `    ${title}.json: '{"title": "${title}", "panels": []}'`);
+  const manifest = ['kind: ConfigMapList', 'items:', '- data:', ...entries, '    broken.json: "{"'];
+  mkdirSync(join(folder, 'manifests'));
+  writeFileSync(join(folder, 'manifests/boards.yaml'), manifest.join('\n'));
+  writeFileSync(join(folder, 'manifests/service.yaml'), 'kind: Service');
+  expect(ringwatch('dashboards', 'import', 'manifests', '--key', 'a').stderr).toContain('omit --key');
+  expect(ringwatch('dashboards', 'import', 'manifests')).toMatchObject({
+    status: 1,
+    stdout: expect.stringMatching(/created one[^]*created two/),
+    stderr: expect.stringMatching(/broken\.json[^]*1 of 3 dashboards/),
+  });
+});

@@ -3,17 +3,9 @@ import { Fault } from '@ringwatch/kernel';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { seedCount } from '../../../../tools/services/seeds.mjs';
-import {
-  appearanceOf,
-  framesOf,
-  keyOfTitle,
-  readDashboardFile,
-  readingsOf,
-  styleFrames,
-  transformFrames,
-} from '../index.ts';
+import { appearanceOf, framesOf, keyOfTitle, readingsOf, styleFrames, transformFrames } from '../index.ts';
+import { importJson as read, SAMPLE } from '../samples.suite.ts';
 
-const read = (json: unknown) => readDashboardFile(Buffer.from(JSON.stringify(json)), 'a.json');
 const panelOf = (panel: object) =>
   read({ panels: [{ type: 'stat', targets: [{ expr: 'used' }], ...panel }] }).dashboard.rows[0]!.panels[0]!;
 const series = (metric: Record<string, string>, ...values: number[]) => ({
@@ -265,7 +257,7 @@ test('a converted document and an API response read the same, and other files na
   expect(read(dashboard).dashboard).toEqual(dashboard);
   expect(read({ dashboard: OLD, meta: {} }).dashboard).toEqual(dashboard);
   expect(() => read({ groups: [] })).toThrow('a.json: the file is not a dashboard');
-  expect(() => read({ spec: { elements: {} } })).toThrow('"Classic"');
+  expect(() => read({ spec: { elements: {} } })).toThrow('"layout"');
   expect(() => read({ panels: Array.from({ length: 501 }, () => ({})) })).toThrow('the limit is 500');
   expect(new Set(['概览', '节点', 'Café / API'].map(keyOfTitle)).size).toBe(3);
 });
@@ -304,11 +296,100 @@ test('a file with values of any type imports or is refused, and never crashes th
 
 test('a series outside the stack is not added to it, and an uncoloured stat has no thresholds', () => {
   const styleOf = (group: unknown) =>
-    panelOf({ fieldConfig: { defaults: { custom: { stacking: { mode: 'normal', group } } } } }).style;
+    panelOf({ fieldConfig: { defaults: { unit: 'short', custom: { stacking: { mode: 'normal', group } } } } })
+      .style;
   expect(['A', 'B', false].map(styleOf)).toEqual([
     { stack: 'normal' },
     { stack: 'normal', stackGroup: 'B' },
     undefined,
   ]);
   expect(panelOf({ ...STYLED, options: { colorMode: 'none' } }).style).not.toHaveProperty('thresholds');
+});
+
+test('links, axes, legend orders, colours, timelines and lists convert', () => {
+  const { dashboard, notes } = read(SAMPLE);
+  expect(notes).toEqual([{ place: 'dashboard', message: 'the option timezone = "utc" is left out' }]);
+  expect(dashboard).toMatchObject({
+    uid: 'shop-1',
+    links: [
+      { tags: ['shop'], keepVariables: true },
+      { title: 'Runbook', url: 'https://wiki.example/$job', newTab: true },
+    ],
+  });
+  const thresholds = [{ colour: 'red' }, { from: 1, colour: 'green' }];
+  expect(dashboard.rows[0]?.panels).toMatchObject([
+    {
+      title: 'Errors / $__interval',
+      links: [{ url: '/d/pods', keepTime: true }],
+      legendSort: { by: 'max', descending: true },
+      style: { axisLabel: 'per $__interval', log: true, softMax: 5, centred: true, gaps: 'connect' },
+    },
+    { background: true, style: { colourScale: ['red', 'yellow', 'green'] } },
+    {
+      overrides: [
+        { style: { cell: 'background', links: [{ url: '/d/pods?var-pod=${__data.fields.Pod}' }] } },
+      ],
+    },
+    { type: 'timeline', style: { thresholds } },
+    { type: 'timeline', style: { draw: 'bars', mappings: [{ value: '0', text: 'Down', colour: 'red' }] } },
+    { type: 'alerts', alerts: { selector: '{job=~"$job"}', state: 'firing', limit: 5 } },
+    { type: 'dashboards', dashboards: { search: 'pods', tags: ['shop'] } },
+    {
+      stepFactor: 2,
+      legendSort: { by: 'mean' },
+      style: { axisLabel: 'in', log: true, gaps: 'zero' },
+      overrides: [{ match: { only: 'zero' }, style: { unlisted: true } }],
+    },
+    { background: true, style: { thresholds } },
+    {
+      overrides: [
+        { style: { links: [{ url: '/d/pods?var-pod=${__value.raw}&var-job=${__data.fields[1]}' }] } },
+      ],
+    },
+  ]);
+});
+
+test('an override by value applies to the series that meet its condition', () => {
+  const frames = framesFor({ ...SAMPLE.panels[0], targets: [{ expr: 'used' }] });
+  expect(frames.map((frame) => frame[1]?.style.unlisted)).toEqual([true, undefined]);
+});
+
+test('"series to rows" leaves tables unchanged', () => {
+  expect(columns(tables('used', 'limit'), { merge: {}, seriesToRows: {} })).toEqual(
+    columns(tables('used', 'limit'), { merge: {} }),
+  );
+});
+
+test('a column is also hidden by the text "true", which the Prometheus mixin writes', () => {
+  const overrides = ['Time', 'Value'].map((options) => ({
+    matcher: { id: 'byName', options },
+    properties: [{ id: 'custom.hidden', value: 'true' }],
+  }));
+  const [frame] = framesFor({ type: 'table', targets: tables('used'), fieldConfig: { overrides } });
+  expect(frame?.map(({ name }) => name)).toEqual(['job', 'pod']);
+});
+
+test('a library panel converts with its model, and reports the options of the model', () => {
+  const model = { type: 'stat', title: 'Shared', targets: [{ expr: 'up' }], subtitle: 'x' };
+  const { panels, notes } = read({
+    __elements: { a: { uid: 'a', model } },
+    panels: [{ gridPos: { w: 4 }, libraryPanel: { uid: 'a' } }],
+  });
+  expect(panels.converted).toBe(1);
+  expect(notes).toEqual([{ place: 'panel "Shared"', message: 'the option subtitle = "x" is left out' }]);
+});
+
+test('the format of a singlestat takes precedence over the unit that a generator adds', () => {
+  const given = { type: 'singlestat', format: 'reqps', fieldConfig: { defaults: { unit: 'short' } } };
+  expect(panelOf(given).style).toEqual({ unit: 'reqps' });
+});
+
+test('two overrides may set the thresholds and the colour mode of one field', () => {
+  const overrides = [
+    { id: 'thresholds', value: { steps: [{ color: 'blue' }] } },
+    { id: 'color', value: { mode: 'thresholds' } },
+  ].map((property) => ({ matcher: { id: 'byName', options: 'a' }, properties: [property] }));
+  const frames = framesFor({ ...STYLED, fieldConfig: { ...STYLED.fieldConfig, overrides } });
+  const colours = frames.map((frame) => appearanceOf(1, frame[1]!.style, { min: 0, max: 10 }).colour);
+  expect(colours).toEqual(['blue', 'green']);
 });

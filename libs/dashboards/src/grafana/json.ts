@@ -2,9 +2,6 @@
 
 export type Json = Readonly<Record<string, unknown>>;
 
-/** Records a part that was left out, and whose absence changes no number. */
-export type Note = (message: string) => void;
-
 /** A part cannot be converted, and its panel or variable would be wrong without it. */
 export class Unsupported extends Error {}
 

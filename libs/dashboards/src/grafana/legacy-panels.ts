@@ -1,171 +1,154 @@
-/** Converts the options of the panel types that Grafana 7 replaced: graph, singlestat and the old table. */
-import { patternError } from '../pattern.ts';
-import type { FieldMatch, Mapping, Panel, Style, Transform } from '../schema.ts';
-import {
-  at,
-  flag,
-  integer,
-  nonEmpty,
-  number,
-  object,
-  objects,
-  patternOf,
-  text,
-  texts,
-  Unsupported,
-  type Json,
-  type Note,
-} from './json.ts';
+/** Converts the options of the panel types that Grafana 7 replaced: singlestat, the old pie and table. */
+import type { FieldMatch, Link, Mapping, Panel, Style, Transform } from '../schema.ts';
+import { readColour } from './colours.ts';
+import type { Context } from './context.ts';
+import { nonEmpty, number, objects, patternOf, Unsupported } from './json.ts';
+import { adaptLink } from './links.ts';
+import { convertLegacyMapping } from './mappings.ts';
+import type { Option } from './option.ts';
 import { convertCalculation } from './reducers.ts';
-import { convertColour, convertMapping, type Override } from './styles.ts';
+import type { Override } from './styles.ts';
+import { readUnit } from './units.ts';
 
-const LEGEND_VALUES = ['min', 'max', 'avg', 'current', 'total'];
-
-export function convertLegacyOptions(panel: Json, note: Note): Partial<Panel> {
-  switch (panel.type) {
-    case 'graph':
-      return convertGraph(panel, note);
-    case 'singlestat':
-    case 'grafana-singlestat-panel':
-    case 'grafana-piechart-panel':
-      return convertSinglestat(panel);
-    case 'table':
-    case 'table-old':
-      return Array.isArray(panel.styles) ? convertTable(panel, note) : {};
-    default:
-      return {};
-  }
-}
-
-function axisStyle({ format, min, max }: Json = {}): Style {
-  return { unit: text(format), min: number(min), max: number(max) };
-}
-
-function convertGraph(panel: Json, note: Note): Partial<Panel> {
-  const mode = text(at(panel, 'xaxis.mode')) ?? 'time';
-  if (mode !== 'time') throw new Unsupported(`the x-axis mode "${mode}" is not supported`);
-  const [left, right] = objects(panel.yaxes);
-  if ((number(left?.logBase) ?? 1) > 1) note('the logarithmic axis is drawn as a linear axis');
-  const colours = Object.entries(object(panel.aliasColors)).map(([alias, color]): Json => ({ alias, color }));
-  const thresholds = objects(panel.thresholds).map(({ value, colorMode }) => ({
-    from: number(value),
-    colour: colorMode === 'warning' ? 'orange' : 'red',
-  }));
-  const legend = object(panel.legend);
-  const values = LEGEND_VALUES.filter((id) => legend.values && legend[id]);
-  const style: Style = {
-    unit: texts(panel.y_formats)[0],
-    ...(left && axisStyle(left)),
-    decimals: integer(panel.decimals, 0, 20),
-    fill: flag(panel.fill),
-    thresholds: nonEmpty(thresholds),
-    thresholdLines: flag(thresholds.length),
-  };
-  if (panel.stack) style.stack = panel.percentage ? 'percent' : 'normal';
-  if (panel.steppedLine) style.draw = 'steps';
-  if (panel.points && !panel.lines) style.draw = 'points';
-  if (panel.bars) style.draw = 'bars';
-  return {
-    style,
-    overrides: [...colours, ...objects(panel.seriesOverrides)].flatMap((series) =>
-      convertSeries(series, right, note),
-    ),
-    legend: legend.show === false ? false : nonEmpty(values.map((id) => convertCalculation(id).reducer)),
-  };
-}
-
-function convertSeries(series: Json, rightAxis: Json | undefined, note: Note): Override[] {
-  const alias = text(series.alias) ?? '';
-  const style: Style = {
-    colour: convertColour(series.color),
-    mirrored: flag(series.transform === 'negative-Y'),
-    stackGroup: text(series.stack),
-    dashed: flag(series.dashes),
-    ...(series.yaxis === 2 && { ...axisStyle(rightAxis), rightAxis: true }),
-    ...(series.stack !== undefined && { stack: series.stack ? 'normal' : 'none' }),
-    ...(series.fill !== undefined && { fill: Boolean(series.fill) }),
-  };
-  const match = matchOf(alias);
-  if (style.unit === undefined && patternError(match.pattern ?? '') !== undefined) {
-    note(`the override ${alias} is left out`);
-    return [];
-  }
-  return nonEmpty(style) ? [{ match, style }] : [];
-}
-
-function matchOf(name: string): FieldMatch {
+export function matchOf(name: string): FieldMatch {
   return /^\/.*\/[gi]*$/s.test(name) ? { pattern: patternOf(name) } : { names: [name] };
 }
 
-function thresholdsOf({ thresholds, colors }: Json): Style['thresholds'] {
-  const limits = texts(thresholds)
+export function convertAliasColours(panel: Option): Override[] {
+  const aliases = panel.at('aliasColors').members();
+  return aliases.map((alias) => ({ match: { names: [alias.name] }, style: { colour: readColour(alias) } }));
+}
+
+function convertThresholds(given: Option, isColoured: boolean): Style['thresholds'] {
+  const limits = given
+    .at('thresholds')
+    .texts()
     .flatMap((list) => list.split(','))
     .flatMap((limit) => number(limit) ?? []);
-  if (limits.length === 0) return undefined;
-  const colours = texts(colors);
-  return [undefined, ...limits].map((from, index) => ({ from, colour: convertColour(colours[index]) }));
+  if (!isColoured || limits.length === 0) {
+    given.deactivate('thresholds', 'colors', 'colorValue');
+    return undefined;
+  }
+  const colours = given.at('colors').items().map(readColour);
+  return [undefined, ...limits].map((from, index) => ({ from, colour: colours[index] }));
 }
 
-function mappingsOf({ mappingType, valueMaps, rangeMaps }: Json): Mapping[] | undefined {
-  const maps = objects(mappingType === 2 ? rangeMaps : valueMaps);
-  return nonEmpty(maps.flatMap((map) => convertMapping({ ...map, type: mappingType })));
+function convertMappings(given: Option): Mapping[] | undefined {
+  const isRange = given.at('mappingType').choice({ 1: false, 2: true }) ?? false;
+  given.deactivate(isRange ? 'valueMaps' : 'rangeMaps');
+  const maps = given.at(isRange ? 'rangeMaps' : 'valueMaps').items();
+  return nonEmpty(maps.map((map) => convertLegacyMapping(map, isRange)));
 }
 
-function convertSinglestat(panel: Json): Partial<Panel> {
-  const gauge = object(panel.gauge);
-  const calculation = text(panel.valueName) ?? (panel.type === 'grafana-piechart-panel' ? 'current' : 'avg');
-  const format = text(panel.format) ?? 'none';
-  const postfix = text(panel.postfix)?.trim();
-  const isPlain = format === 'none' || format === 'short';
-  const column =
-    objects(panel.targets).some((target) => target.format === 'table') && text(panel.tableColumn);
+export function convertOldPie(panel: Option): Partial<Panel> {
   return {
-    ...(gauge.show === true && { type: 'gauge' }),
+    reduce: convertCalculation(panel.at('valueName').text() ?? 'current').reducer,
+    style: { unit: readUnit(panel.at('format')), decimals: panel.at('decimals').integer(0, 20) },
+    overrides: convertAliasColours(panel),
+  };
+}
+
+export function convertSinglestat(panel: Option): Partial<Panel> {
+  const isGauge = panel.at('gauge.show').flag();
+  if (!isGauge) panel.deactivate('gauge.minValue', 'gauge.maxValue');
+  const calculation = panel.at('valueName').text() ?? 'avg';
+  const hasTable = objects(panel.at('targets').value).some((target) => target.format === 'table');
+  if (!hasTable) panel.deactivate('tableColumn');
+  const column = hasTable && panel.at('tableColumn').text();
+  const background = panel.at('colorBackground').flag();
+  if (background || isGauge) panel.deactivate('colorValue');
+  const isColoured = panel.at('colorValue').flag() ?? background ?? isGauge ?? false;
+  return {
+    ...(isGauge && { type: 'gauge' }),
     ...(calculation === 'name' ? { show: 'name' } : { reduce: convertCalculation(calculation).reducer }),
     ...(column && { fields: { names: [column] }, reduce: 'lastNumber' }),
-    sparkline: flag(at(panel, 'sparkline.show')),
+    sparkline: panel.at('sparkline.show').flag(),
+    background,
     style: {
-      unit: postfix && isPlain ? `suffix:${postfix}` : format,
-      decimals: integer(panel.decimals, 0, 20),
-      mappings: mappingsOf(panel),
-      thresholds: panel.colorValue || panel.colorBackground || gauge.show ? thresholdsOf(panel) : undefined,
-      ...(gauge.show === true && { min: number(gauge.minValue), max: number(gauge.maxValue) }),
+      unit: convertAffixes(panel),
+      decimals: panel.at('decimals').integer(0, 20),
+      noValue: panel.at('nullText').text(),
+      mappings: convertMappings(panel),
+      thresholds: convertThresholds(panel, isColoured),
+      ...(isGauge && { min: panel.at('gauge.minValue').number(), max: panel.at('gauge.maxValue').number() }),
     },
   };
 }
 
-function convertTable(panel: Json, note: Note): Partial<Panel> {
-  const columns = objects(panel.styles);
-  if (columns.some(({ link }) => link)) note('data links are left out');
-  // The first matching style applies, whereas the last override wins.
-  const overrides = columns.toReversed().map((column): Override => ({
-    match: matchOf(text(column.pattern) ?? ''),
-    style: {
-      name: text(column.alias),
-      hidden: column.type === 'hidden',
-      unit: column.type === 'date' ? 'dateTime' : column.type === 'number' ? text(column.unit) : 'string',
-      decimals: column.type === 'number' ? integer(column.decimals, 0, 20) : undefined,
-      mappings: mappingsOf(column),
-      ...(Boolean(column.colorMode) && { cell: 'colour', thresholds: thresholdsOf(column) }),
-    },
-  }));
-  return { overrides, transforms: [convertTableTransform(panel)] };
+/** A style has either a unit, a suffix or a prefix. */
+function convertAffixes(panel: Option): string {
+  const unit = readUnit(panel.at('format')) ?? 'none';
+  if (unit !== 'none' && unit !== 'short') return unit;
+  const postfix = panel.at('postfix').text()?.trim();
+  if (postfix) return `suffix:${postfix}`;
+  const prefix = panel.at('prefix').text();
+  return prefix ? `prefix:${prefix}` : unit;
 }
 
-function convertTableTransform({ transform, columns }: Json): Transform {
-  switch (transform ?? 'table') {
+export function convertOldTable(panel: Option, context: Context): Partial<Panel> {
+  if (!Array.isArray(panel.at('styles').value)) return {};
+  const sort = panel.at('sort');
+  if (sort.at('col').isSet) sort.report('the sort order by the position of a column is left out');
+  else sort.deactivate();
+  // The first matching style applies, whereas the last override wins.
+  const columns = panel.at('styles').items().toReversed();
+  return {
+    overrides: columns.map((column) => convertColumn(column, context)),
+    transforms: [convertTableTransform(panel)],
+  };
+}
+
+function convertColumn(column: Option, context: Context): Override {
+  const type = column.at('type').choice({ hidden: 'hidden', date: 'date', number: 'number', string: null });
+  const cell = column.at('colorMode').choice({ value: 'colour', cell: 'background', row: 'background' });
+  if (column.at('colorMode').value === 'row')
+    column.at('colorMode').report('the colour of a row fills only its cell');
+  const style: Style = {
+    name: column.at('alias').text(),
+    hidden: type === 'hidden',
+    unit: type === 'date' ? 'dateTime' : 'string',
+    mappings: convertMappings(column),
+    cell,
+    thresholds: convertThresholds(column, cell !== undefined),
+    links: convertColumnLink(column, context),
+  };
+  if (type === 'number') {
+    style.unit = readUnit(column.at('unit'));
+    style.decimals = column.at('decimals').integer(0, 20);
+  } else column.deactivate('unit', 'decimals');
+  return { match: matchOf(column.at('pattern').text() ?? ''), style };
+}
+
+function convertColumnLink(column: Option, context: Context): Link[] | undefined {
+  const url = column.at('linkUrl').text();
+  if (!column.at('link').flag() || url === undefined) {
+    column.deactivate('link', 'linkUrl', 'linkTooltip', 'linkTargetBlank');
+    return undefined;
+  }
+  const link = {
+    url,
+    title: column.at('linkTooltip').text(),
+    newTab: column.at('linkTargetBlank').flag(),
+  };
+  return adaptLink(link, column.at('linkUrl'), context);
+}
+
+function convertTableTransform(panel: Option): Transform {
+  const transform = panel.at('transform').text() ?? 'table';
+  if (transform !== 'timeseries_aggregations') panel.deactivate('columns');
+  switch (transform) {
     case 'table':
       return { type: 'merge' };
     case 'timeseries_to_rows':
       return { type: 'rows' };
     case 'timeseries_to_columns':
       return { type: 'join', field: 'Time' };
-    case 'timeseries_aggregations':
-      return {
-        type: 'reduce',
-        reducers: objects(columns).map(({ value }) => convertCalculation(text(value) ?? '')),
-      };
+    case 'timeseries_aggregations': {
+      const columns = panel.at('columns').items();
+      const reducers = columns.map((column) => convertCalculation(column.at('value').text() ?? ''));
+      return { type: 'reduce', reducers };
+    }
     default:
-      throw new Unsupported(`the table transform "${text(transform)}" is not supported`);
+      throw new Unsupported(`the table transform "${transform}" is not supported`);
   }
 }

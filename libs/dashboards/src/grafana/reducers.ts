@@ -16,14 +16,19 @@ const CALCULATIONS: Readonly<Record<string, { reducer: Reducer; name: string }>>
   sum: { reducer: 'sum', name: 'Total' },
   total: { reducer: 'sum', name: 'Total' },
   count: { reducer: 'count', name: 'Count' },
-  distinctCount: { reducer: 'distinct', name: 'Distinct count' },
+  distinctCount: { reducer: 'distinct', name: 'Distinct Count' },
   range: { reducer: 'range', name: 'Range' },
   diff: { reducer: 'difference', name: 'Difference' },
   delta: { reducer: 'increase', name: 'Delta' },
 };
 
-export function findReducer(id: string): Reducer | undefined {
+export function findReducer(id: unknown): Reducer | undefined {
   return lookUp(CALCULATIONS, id)?.reducer;
+}
+
+/** A legend names its sort column by the title. */
+export function findReducerByTitle(title: unknown): Reducer | undefined {
+  return Object.values(CALCULATIONS).find(({ name }) => name === title)?.reducer;
 }
 
 /** @throws {Unsupported} */

@@ -1,207 +1,155 @@
-/** Converts a panel's `fieldConfig`: units, thresholds, value mappings, drawing styles and overrides. */
+/** Converts a panel's `fieldConfig` to its style and its overrides. */
 import { patternError } from '../pattern.ts';
-import type { FieldMatch, Mapping, Panel, Style } from '../schema.ts';
-import { COLOURS } from '../vocabulary.ts';
-import {
-  at,
-  flag,
-  integer,
-  lookUp,
-  nonEmpty,
-  number,
-  object,
-  objects,
-  patternOf,
-  text,
-  texts,
-  Unsupported,
-  type Json,
-  type Note,
-} from './json.ts';
+import type { FieldMatch, Panel, Style } from '../schema.ts';
+import { convertThresholds } from './colours.ts';
+import type { Context } from './context.ts';
+import { convertProperties, type Properties } from './field-properties.ts';
+import { lookUp, nonEmpty, patternOf, texts, Unsupported } from './json.ts';
+import type { Option } from './option.ts';
+import { findReducer } from './reducers.ts';
 
 export type Override = NonNullable<Panel['overrides']>[number];
 
-/** ringwatch's theme decides these properties. */
-const COSMETIC = [
-  /^(description|fieldMinMax|unitScale|filterable)$/,
-  /^custom\.(align|filterable|inspect|minWidth|width|wrap)/,
-  /^custom\.(axis|bar|gradient|insertNulls|lineWidth|point|show|spanNulls)/,
-];
-
-export function convertColour(value: unknown): string | undefined {
-  const given = text(value)?.toLowerCase() ?? '';
-  const hue = given.replace(/^(semi-dark|super-light|dark|light)-/, '').replace('gray', 'grey');
-  if (COLOURS.has(hue)) return hue;
-  if (/^#[0-9a-f]{6}/.test(given)) return given.slice(0, 7);
-  if (/^#[0-9a-f]{3}$/.test(given)) return given.replaceAll(/\w/g, '$&$&');
-  const channels = /^rgba?\((\d+), *(\d+), *(\d+)/.exec(given)?.slice(1);
-  return (
-    channels &&
-    `#${channels.map((each) => Math.min(255, Number(each)).toString(16).padStart(2, '0')).join('')}`
-  );
+interface StyledPanel {
+  readonly type: Panel['type'];
+  /** The panel's `fieldConfig.defaults`. */
+  readonly defaults: Option;
+  readonly context: Context;
 }
 
-function convertName(value: unknown): string | undefined {
-  return text(value)
-    ?.replaceAll(/\$\{__field\.labels\.(\w+)\}/g, '{{$1}}')
-    .replaceAll(/\$\{__(field\.(name|displayName)|series\.name)\}/g, '{{__field}}');
-}
-
-function convertCell(value: unknown): Style {
-  const mode = text(value) ?? '';
-  if (mode.startsWith('color')) return { cell: 'colour' };
-  return { cell: /gauge|basic/.test(mode) ? 'bar' : 'plain' };
-}
-
-export function convertMapping(mapping: Json): Mapping[] {
-  const options = object(mapping.options);
-  const resultOf = (result: unknown): Mapping => ({
-    text: text(at(result, 'text')),
-    colour: convertColour(at(result, 'color')),
-  });
-  const result = resultOf(options.result ?? mapping);
-  switch (mapping.type) {
-    case 'value':
-      return Object.entries(options).map(([value, each]) => ({ value, ...resultOf(each) }));
-    case 'range':
-      return [{ from: number(options.from), to: number(options.to), ...result }];
-    case 'regex':
-      return [{ pattern: patternOf(text(options.pattern) ?? ''), ...result }];
-    case 'special': {
-      const match = text(options.match) ?? '';
-      return [
-        /null|nan/.test(match)
-          ? { missing: true, ...result }
-          : { value: match.replace('empty', ''), ...result },
-      ];
-    }
-    default:
-      // Before Grafana 8, the types were 1 for a value and 2 for a range.
-      if (mapping.value === 'null' || mapping.from === 'null') return [{ missing: true, ...result }];
-      if (mapping.type !== 2) return [{ value: text(mapping.value), ...result }];
-      return [{ from: number(mapping.from), to: number(mapping.to), ...result }];
-  }
-}
-
-const PROPERTIES: Readonly<Record<string, (value: unknown, note: Note) => Style>> = {
-  displayName: (value) => ({ name: convertName(value) }),
-  unit: (value) => ({ unit: text(value) ?? 'short' }),
-  decimals: (value) => ({ decimals: integer(value, 0, 20) }),
-  min: (value) => ({ min: number(value) }),
-  max: (value) => ({ max: number(value) }),
-  noValue: (value) => ({ noValue: text(value) }),
-  mappings: (value) => ({ mappings: objects(value).flatMap(convertMapping) }),
-  color: (value) => {
-    const mode = text(at(value, 'mode'));
-    return mode === 'fixed' || mode === 'shades' ? { colour: convertColour(at(value, 'fixedColor')) } : {};
-  },
-  thresholds: (value) => ({
-    thresholds: objects(at(value, 'steps') ?? value).map((step, index) => ({
-      from: index === 0 ? undefined : number(step.value),
-      colour: convertColour(step.color),
-    })),
-    relative: at(value, 'mode') === 'percentage',
-  }),
-  links: (value, note) => {
-    if (objects(value).length > 0) note('data links are left out');
-    return {};
-  },
-  'custom.drawStyle': (value) => ({ draw: value === 'bars' || value === 'points' ? value : 'lines' }),
-  'custom.lineInterpolation': (value) => (text(value)?.startsWith('step') ? { draw: 'steps' } : {}),
-  'custom.fillOpacity': (value) => ({ fill: (number(value) ?? 0) > 0 }),
-  'custom.lineStyle': (value) => ({ dashed: (at(value, 'fill') ?? 'solid') !== 'solid' }),
-  'custom.stacking': (value) => {
-    const mode = at(value, 'mode');
-    const group = at(value, 'group');
-    // Grafana migrates a graph's `stack: false` to the group `false`.
-    if (group === false || (mode !== 'normal' && mode !== 'percent')) return { stack: 'none' };
-    return { stack: mode, stackGroup: text(group) ?? 'A' };
-  },
-  'custom.transform': (value) => {
-    if (value === 'constant') throw new Unsupported('the series transform "constant" is not supported');
-    return { mirrored: value === 'negative-Y' };
-  },
-  'custom.axisPlacement': (value) => ({ rightAxis: value === 'right' }),
-  'custom.thresholdsStyle': (value) => ({ thresholdLines: (at(value, 'mode') ?? 'off') !== 'off' }),
-  'custom.scaleDistribution': (value, note) => {
-    if (text(at(value, 'type'))?.includes('log')) note('the logarithmic axis is drawn as a linear axis');
-    return {};
-  },
-  'custom.hideFrom': (value) => ({ hidden: at(value, 'viz') === true }),
-  'custom.hideFrom.viz': (value) => ({ hidden: value === true }),
-  'custom.hidden': (value) => ({ hidden: value === true }),
-  'custom.displayMode': convertCell,
-  'custom.cellOptions': (value) => convertCell(at(value, 'type')),
-};
-
-function convertProperties(properties: readonly (readonly [string, unknown])[], note: Note): Style {
-  const style: Style = {};
-  for (const [id, value] of properties) {
-    const convert = lookUp(PROPERTIES, id);
-    if (convert !== undefined) Object.assign(style, convert(value, note));
-    else if (value && !COSMETIC.some((pattern) => pattern.test(id)))
-      note(`the field option "${id}" is left out`);
-  }
-  return style;
-}
-
-const DEFAULT_STYLE: Readonly<Record<string, string>> = {
+const DEFAULT_STYLE = {
   draw: 'lines',
   stack: 'none',
   stackGroup: 'A',
   cell: 'plain',
+  gaps: 'show',
   unit: 'short',
 };
+const COMPARISONS = { eq: '==', neq: '!=', lt: '<', lte: '<=', gt: '>', gte: '>=' } as const;
+/** An override without a value removes the panel's setting, which a document cannot express for these. */
+const NOT_REMOVABLE = ['min', 'max', 'decimals', 'noValue', 'displayName', 'custom.axisLabel'];
 
-export function convertDefaults({ custom, ...standard }: Json, type: Panel['type'], note: Note): Style {
-  const customEntries = Object.entries(object(custom)).map(([id, value]) => [`custom.${id}`, value] as const);
-  const style = convertProperties([...Object.entries(standard), ...customEntries], note);
-  // Grafana saves default thresholds with every panel, and uses them only with this colour mode or as lines.
-  const colourMode = at(standard, 'color.mode') ?? 'thresholds';
-  const usesThresholds =
-    type === 'timeseries' ? style.thresholdLines : type !== 'pie' && colourMode === 'thresholds';
-  if (!usesThresholds) delete style.thresholds;
-  // One colour for all series would make them indistinguishable.
-  if (at(standard, 'color.mode') === 'shades') delete style.colour;
-  const entries = Object.entries(style).filter(([id, value]) =>
-    Array.isArray(value)
-      ? value.length > 0
-      : value !== undefined && value !== false && value !== DEFAULT_STYLE[id],
-  );
-  return Object.fromEntries(entries);
+/** Merges styles, of which the last wins, and omits the fields that have their default. */
+export function mergeStyles(...styles: readonly (Style | undefined)[]): Style | undefined {
+  const entries = styles.flatMap((style) => Object.entries(style ?? {}));
+  const isSet = (value: unknown): boolean => (Array.isArray(value) ? value.length > 0 : value !== undefined);
+  const merged = [...new Map(entries.filter(([, value]) => isSet(value)))];
+  const differing = merged.filter(([id, value]) => value !== false && value !== lookUp(DEFAULT_STYLE, id));
+  return nonEmpty(Object.fromEntries(differing));
 }
 
-function convertMatcher({ id, options }: Json): FieldMatch | undefined {
-  switch (id) {
+export function convertDefaults(panel: StyledPanel): Style {
+  const { defaults, context, type } = panel;
+  const properties = new Map(defaults.members().map((option) => [option.name, option]));
+  for (const option of defaults.at('custom').members()) properties.set(`custom.${option.name}`, option);
+  const style = convertProperties(properties, context);
+  // One colour for all series would make them indistinguishable.
+  if (defaults.at('color.mode').value === 'shades' && usesPalette(type)) delete style.colour;
+  if (style.log && type === 'heatmap')
+    defaults.at('custom.scaleDistribution').report('the logarithmic axis is left out');
+  return applyColourMode(style, properties, panel);
+}
+
+function usesPalette(type: Panel['type']): boolean {
+  return type === 'timeseries' || type === 'pie' || type === 'heatmap';
+}
+
+/** Grafana saves thresholds with every panel, and uses them only with their colour mode or as lines. */
+function applyColourMode(style: Style, properties: Properties, { type, defaults }: StyledPanel): Style {
+  const colour = properties.get('color');
+  const own = properties.get('thresholds');
+  if (!colour && !own && !style.thresholdLines) return style;
+  const mode = (colour ?? defaults.at('color')).at('mode').value;
+  const thresholds = convertThresholds(own ?? defaults.at('thresholds'));
+  const steps = thresholds.thresholds ?? [];
+  if (!usesPalette(type)) {
+    // One override may set the thresholds of a field, and another its colour mode.
+    const applies = (colour?.at('mode').value ?? 'thresholds') === 'thresholds';
+    const inherits = (defaults.at('color.mode').value ?? 'thresholds') === 'thresholds';
+    if (applies && inherits && !own) return style;
+    if (!applies) own?.deactivate();
+    return { ...style, ...(applies ? thresholds : { thresholds: [], relative: undefined }) };
+  }
+  const coloured = { ...style, thresholds: undefined, relative: undefined };
+  if (mode === 'thresholds' && steps.length === 1) coloured.colour = steps[0]?.colour;
+  if (mode === 'thresholds' && steps.length > 1)
+    (colour ?? own)?.report('the series have the colours of the palette instead of the thresholds');
+  const inheritsLines = (defaults.at('custom.thresholdsStyle.mode').value ?? 'off') !== 'off';
+  if (style.thresholdLines ?? (inheritsLines && own)) return { ...coloured, ...thresholds };
+  if (mode !== 'thresholds') own?.deactivate();
+  return coloured;
+}
+
+export function convertOverride(override: Option, panel: StyledPanel): Override[] {
+  const properties = readProperties(override.at('properties'));
+  const style = applyColourMode(convertProperties(properties, panel.context), properties, panel);
+  for (const [id, option] of properties) {
+    if (option.isSet) continue;
+    if (id === 'unit') style.unit = 'none';
+    if (NOT_REMOVABLE.includes(id) && panel.defaults.at(id).isSet)
+      override.at('matcher.id').report(`an override cannot remove the panel's ${id}`);
+  }
+  const matcher = override.at('matcher');
+  if (nonEmpty(style) === undefined && matcher.at('id').outcome === undefined) {
+    matcher.deactivate();
+    return [];
+  }
+  const match = convertMatcher(matcher);
+  const subject = `the override ${texts([matcher.at('id').value, matcher.at('options').value]).join(' ')}`;
+  if (match !== undefined) return [{ match, style }];
+  if (style.unit || style.mappings || style.name) throw new Unsupported(`${subject} is not supported`);
+  override.report(`${subject} is left out`);
+  return [];
+}
+
+/** Names each value by its id, so that its path has the same form as in the panel's defaults. */
+function readProperties(list: Option): Properties {
+  const properties = new Map<string, Option>();
+  list.name = '';
+  for (const property of list.items()) {
+    const value = property.at('value');
+    value.name = property.at('id').text() ?? '';
+    properties.get(value.name)?.deactivate();
+    properties.set(value.name, value);
+  }
+  return properties;
+}
+
+function convertMatcher(matcher: Option): FieldMatch | undefined {
+  const options = matcher.at('options');
+  switch (matcher.at('id').text()) {
     case 'byName':
-      return { names: texts(options) };
+      return { names: options.texts() };
     case 'byNames':
-      return { names: texts(at(options, 'names')), except: flag(at(options, 'mode') === 'exclude') };
+      return {
+        names: options.at('names').texts(),
+        except: options.at('mode').choice({ exclude: true, include: null }),
+      };
     case 'byFrameRefID':
-      return { query: text(options) };
-    case 'byType':
-      return { type: options === 'time' || options === 'number' ? options : 'text' };
+      return { query: options.text() };
+    case 'byType': {
+      const type = options.choice({ time: 'time', number: 'number', string: 'text' });
+      return type && { type };
+    }
     case 'byRegexp': {
-      const pattern = patternOf(text(options) ?? '');
+      const pattern = patternOf(options.text() ?? '');
       return patternError(pattern) === undefined ? { pattern } : undefined;
     }
+    case 'byValue':
+      return convertValueMatcher(options);
     default:
       return undefined;
   }
 }
 
-export function convertOverride({ matcher, properties }: Json, note: Note): Override[] {
-  const style = nonEmpty(
-    convertProperties(
-      objects(properties).map(({ id, value }) => [text(id) ?? '', value]),
-      note,
-    ),
-  );
-  if (style === undefined) return [];
-  const match = convertMatcher(object(matcher));
-  if (match !== undefined) return [{ match, style }];
-  const subject = `the override ${texts([at(matcher, 'id'), at(matcher, 'options')]).join(' ')}`;
-  if (style.unit || style.mappings || style.name) throw new Unsupported(`${subject} is not supported`);
-  note(`${subject} is left out`);
-  return [];
+function convertValueMatcher(options: Option): FieldMatch | undefined {
+  const only = options.at('reducer').choice({ allIsZero: 'zero', allIsNull: 'missing' });
+  if (only !== undefined) {
+    options.deactivate('op', 'value');
+    return { only };
+  }
+  const reducer = options.at('reducer').read(findReducer);
+  const operator = options.at('op').choice(COMPARISONS);
+  const value = options.at('value').number();
+  return reducer && operator && value !== undefined ? { reduced: { reducer, operator, value } } : undefined;
 }

@@ -1,20 +1,10 @@
 /** Converts transformations. Each one changes the data, so an unknown one makes its panel unsupported. */
 import { TIME } from '../data/frame.ts';
 import type { Transform } from '../schema.ts';
-import {
-  at,
-  flag,
-  lookUp,
-  nonEmpty,
-  number,
-  object,
-  objects,
-  patternOf,
-  text,
-  texts,
-  Unsupported,
-  type Json,
-} from './json.ts';
+import { referencesOf } from '../variables/interpolate.ts';
+import type { Context } from './context.ts';
+import { nonEmpty, patternOf, text, Unsupported } from './json.ts';
+import type { Option } from './option.ts';
 import { convertCalculation } from './reducers.ts';
 
 const COMPARISONS = {
@@ -29,7 +19,7 @@ const COMPARISONS = {
 } as const;
 
 /** A converter returns undefined for a mode that is not supported. */
-const CONVERTERS: Readonly<Record<string, (options: Json) => Transform[] | undefined>> = {
+const CONVERTERS: Readonly<Record<string, (options: Option) => Transform[] | undefined>> = {
   merge: () => [{ type: 'merge' }],
   seriesToRows: () => [{ type: 'rows' }],
   joinByField: convertJoin,
@@ -38,134 +28,159 @@ const CONVERTERS: Readonly<Record<string, (options: Json) => Transform[] | undef
   calculateField: convertCalculate,
   groupBy: convertGroup,
   filterByValue: convertFilter,
-  filterFieldsByName: ({ include, exclude, byVariable }) =>
-    byVariable ? undefined : [...keepFields(object(include)), ...keepFields(object(exclude), true)],
-  renameByRegex: ({ regex, renamePattern }) => [
-    {
-      type: 'replace',
-      pattern: patternOf(text(regex) ?? '(.*)'),
-      replacement: typeof renamePattern === 'string' ? renamePattern : '$1',
-    },
-  ],
-  sortBy: ({ sort }) =>
-    objects(sort)
-      .slice(0, 1)
-      .map(({ field, desc }) => ({ type: 'sort', field: text(field) ?? '', descending: flag(desc) })),
-  limit: ({ limitField = 10 }) => [{ type: 'limit', rows: number(limitField) ?? Number.NaN }],
-  labelsToFields: ({ mode, keepLabels, valueLabel }) =>
-    mode === 'rows'
-      ? undefined
-      : [{ type: 'labels', names: nonEmpty(texts(keepLabels)), valueLabel: text(valueLabel) }],
-  reduce: ({ mode, reducers = ['max'], labelsToFields }) =>
-    mode === 'reduceFields'
-      ? undefined
-      : [{ type: 'reduce', reducers: texts(reducers).map(convertCalculation), labels: flag(labelsToFields) }],
+  filterFieldsByName: convertFieldFilter,
+  renameByRegex: convertReplace,
+  sortBy: convertSort,
+  limit: (options) => [{ type: 'limit', rows: Number(options.at('limitField').text() ?? 10) }],
+  labelsToFields: convertLabels,
+  reduce: convertReduce,
 };
 
 /** @throws {Unsupported} */
-export function convertTransformation({ id, options, disabled, filter }: Json): Transform[] {
-  if (disabled) return [];
-  const convert = lookUp(CONVERTERS, id);
-  const subject = `the transformation "${text(id)}" is not supported`;
-  if (convert === undefined) throw new Unsupported(subject);
-  const transforms = at(filter, 'options') ? undefined : convert(object(options));
-  if (transforms === undefined) throw new Unsupported(`${subject} with these options`);
+export function convertTransformation(given: Option, { variables }: Context): Transform[] {
+  if (given.at('disabled').flag()) {
+    given.deactivate();
+    return [];
+  }
+  const convert = given.at('id').choice(CONVERTERS);
+  const subject = `the transformation "${text(given.at('id').value)}"`;
+  if (convert === undefined) throw new Unsupported(`${subject} is not supported`);
+  const transforms = given.at('filter.options').isSet ? undefined : convert(given.at('options'));
+  if (transforms === undefined) throw new Unsupported(`${subject} is not supported with these options`);
+  given.deactivate('filter');
+  if (transforms.length === 0) given.deactivate('id');
+  const variable = referencesOf(JSON.stringify(transforms)).find((name) => variables.has(name));
+  if (variable !== undefined) given.at('id').report(`$${variable} in ${subject} is not filled in`);
   return transforms;
 }
 
-function convertJoin({ byField, mode }: Json): Transform[] | undefined {
-  if (mode === 'outerTabular') return undefined;
-  return [{ type: 'join', field: text(byField) ?? TIME, inner: flag(mode === 'inner') }];
+function convertJoin(options: Option): Transform[] | undefined {
+  const mode = options.at('mode').text() ?? 'outer';
+  if (mode !== 'outer' && mode !== 'inner') return undefined;
+  return [
+    { type: 'join', field: options.at('byField').text() ?? TIME, inner: mode === 'inner' || undefined },
+  ];
 }
 
-function keepFields({ names, pattern }: Json, except?: true): Transform[] {
-  const given = text(pattern);
-  const match = nonEmpty({ names: nonEmpty(texts(names)), pattern: given && patternOf(given) });
+function convertReplace(options: Option): Transform[] {
+  const regex = options.at('regex').text() ?? '(.*)';
+  if (/^\/.*\/[ims]*g[ims]*$/s.test(regex))
+    options.at('regex').report(`${regex} renames only its first match in a name`);
+  const replacement = options.at('renamePattern');
+  const fallback = replacement.value === '' ? '' : '$1';
+  return [{ type: 'replace', pattern: patternOf(regex), replacement: replacement.text() ?? fallback }];
+}
+
+function convertSort(options: Option): Transform[] {
+  const sort = options.at('sort.0');
+  const field = sort.at('field').text();
+  return field === undefined ? [] : [{ type: 'sort', field, descending: sort.at('desc').flag() }];
+}
+
+function convertLabels(options: Option): Transform[] | undefined {
+  if ((options.at('mode').text() ?? 'columns') !== 'columns') return undefined;
+  const names = nonEmpty(options.at('keepLabels').texts());
+  return [{ type: 'labels', names, valueLabel: options.at('valueLabel').text() }];
+}
+
+function convertReduce(options: Option): Transform[] | undefined {
+  if ((options.at('mode').text() ?? 'seriesToRows') !== 'seriesToRows') return undefined;
+  const ids = options.at('reducers').value === undefined ? ['max'] : options.at('reducers').texts();
+  if (ids.length === 0) return [];
+  const labels = options.at('labelsToFields').flag();
+  return [{ type: 'reduce', reducers: ids.map(convertCalculation), labels }];
+}
+
+function keepFields(names: string[], pattern?: string, except?: true): Transform[] {
+  // RE2 has no lookahead, but this common form only excludes a prefix.
+  const prefix = /^\^?\(\?!([\w |#]+)\)\.\*\$?$/.exec(pattern ?? '')?.[1];
+  if (prefix !== undefined && names.length === 0)
+    return [{ type: 'keep', match: { pattern: `^(${prefix})`, except: !except } }];
+  const match = nonEmpty({ names: nonEmpty(names), pattern: pattern && patternOf(pattern) });
   return match === undefined ? [] : [{ type: 'keep', match: { ...match, except } }];
 }
 
-function convertOrganize({ includeByName, excludeByName, indexByName, renameByName }: Json): Transform[] {
-  const marked = (marks: unknown): string[] =>
-    Object.keys(object(marks)).filter((name) => object(marks)[name]);
-  const excluded = new Set(marked(excludeByName));
-  const transforms = [
-    ...keepFields({ names: marked(includeByName) }),
-    ...keepFields({ names: [...excluded] }, true),
+function convertFieldFilter(options: Option): Transform[] | undefined {
+  if (options.at('byVariable').flag()) return undefined;
+  return [
+    ...keepFields(options.at('include.names').texts(), options.at('include.pattern').text()),
+    ...keepFields(options.at('exclude.names').texts(), options.at('exclude.pattern').text(), true),
   ];
-  const ranks = Object.entries(object(indexByName)).filter(([name]) => !excluded.has(name));
-  ranks.sort(([, a], [, b]) => (number(a) ?? 0) - (number(b) ?? 0));
-  if (ranks.length > 0) transforms.push({ type: 'order', names: ranks.map(([name]) => name) });
-  const names = marked(renameByName).map((from) => ({ from, to: text(object(renameByName)[from]) ?? from }));
+}
+
+function convertOrganize(options: Option): Transform[] {
+  const fieldsOf = (key: string): Option[] => options.at(key).members();
+  const marked = (key: string): string[] =>
+    fieldsOf(key).flatMap((field) => (field.flag() ? field.name : []));
+  const excluded = new Set(marked('excludeByName'));
+  const transforms = [...keepFields(marked('includeByName')), ...keepFields([...excluded], undefined, true)];
+  const order = fieldsOf('indexByName')
+    .map((field) => ({ name: field.name, rank: field.number() ?? 0 }))
+    .filter(({ name }) => !excluded.has(name))
+    .sort((a, b) => a.rank - b.rank);
+  if (order.length > 0) transforms.push({ type: 'order', names: order.map(({ name }) => name) });
+  const names = fieldsOf('renameByName')
+    .map((field) => ({ from: field.name, to: field.text() ?? '' }))
+    .filter(({ to }) => to !== '');
   if (names.length > 0) transforms.push({ type: 'rename', names });
   return transforms;
 }
 
-function convertOperand(operand: unknown): string | number | undefined {
-  if (at(operand, 'matcher.id') === 'byName') return text(at(operand, 'matcher.options'));
-  const given = text(at(operand, 'fixed') ?? operand);
+function convertOperand(operand: Option): string | number | undefined {
+  if (operand.at('matcher.id').choice({ byName: true })) return operand.at('matcher.options').text();
+  const given = operand.at('fixed').text() ?? operand.text();
   if (given?.includes('$')) return undefined;
   return Number.isFinite(Number(given)) ? Number(given) : given;
 }
 
-function convertCalculate({
-  mode = 'reduceRow',
-  alias,
-  binary,
-  reduce,
-  replaceFields,
-}: Json): Transform[] | undefined {
-  const replace = flag(replaceFields);
+function convertCalculate(options: Option): Transform[] | undefined {
+  const mode = options.at('mode').text() ?? 'reduceRow';
+  const alias = options.at('alias').text();
+  const replace = options.at('replaceFields').flag();
   if (mode === 'reduceRow') {
-    const { reducer, name } = convertCalculation(text(at(reduce, 'reducer')) ?? 'sum');
-    return [
-      {
-        type: 'combine',
-        reducer,
-        names: nonEmpty(texts(at(reduce, 'include'))),
-        name: text(alias) ?? name,
-        replace,
-      },
-    ];
+    options.deactivate('binary');
+    const { reducer, name } = convertCalculation(options.at('reduce.reducer').text() ?? 'sum');
+    const names = nonEmpty(options.at('reduce.include').texts());
+    return [{ type: 'combine', reducer, names, name: alias ?? name, replace }];
   }
-  const left = convertOperand(at(binary, 'left'));
-  const right = convertOperand(at(binary, 'right'));
-  const operator = (['+', '-', '*', '/'] as const).find((each) => each === (at(binary, 'operator') ?? '+'));
+  options.deactivate('reduce', 'binary.reducer');
+  const left = convertOperand(options.at('binary.left'));
+  const right = convertOperand(options.at('binary.right'));
+  const symbol = options.at('binary.operator').text() ?? '+';
+  const operator = (['+', '-', '*', '/'] as const).find((each) => each === symbol);
   if (mode !== 'binary' || left === undefined || right === undefined || operator === undefined)
     return undefined;
-  return [
-    {
-      type: 'calculate',
-      left,
-      operator,
-      right,
-      name: text(alias) ?? `${left} ${operator} ${right}`,
-      replace,
-    },
-  ];
+  const name = alias ?? `${left} ${operator} ${right}`;
+  return [{ type: 'calculate', left, operator, right, name, replace }];
 }
 
-function convertGroup({ fields }: Json): Transform[] {
-  const having = (operation: string): [string, unknown][] =>
-    Object.entries(object(fields)).filter(([, options]) => at(options, 'operation') === operation);
-  const by = having('groupby').map(([name]) => name);
-  const reducers = having('aggregate').flatMap(([field, options]) =>
-    texts(at(options, 'aggregations')).map((id) => ({
-      field,
-      reducer: convertCalculation(id).reducer,
-      name: `${field} (${id})`,
-    })),
-  );
-  return by.length === 0 ? [] : [{ type: 'group', by, reducers }];
-}
-
-function convertFilter({ filters, match, type }: Json): Transform[] | undefined {
-  const conditions: Transform<'filter'>['conditions'] = [];
-  for (const { fieldName, config } of objects(filters)) {
-    const id = text(at(config, 'id'));
-    const operator = lookUp(COMPARISONS, id);
-    const value = id?.endsWith('Null') ? null : (text(at(config, 'options.value')) ?? '');
-    if (operator === undefined || value?.includes('$')) return undefined;
-    conditions.push({ field: text(fieldName) ?? '', operator, value });
+function convertGroup(options: Option): Transform[] {
+  const group: Transform<'group'> = { type: 'group', by: [], reducers: [] };
+  for (const field of options.at('fields').members()) {
+    const operation = field.at('operation').choice({ groupby: 'key', aggregate: 'value' });
+    if (operation === 'key') group.by.push(field.name);
+    if (operation !== 'value') {
+      field.deactivate('aggregations');
+      continue;
+    }
+    for (const id of field.at('aggregations').texts()) {
+      const { reducer } = convertCalculation(id);
+      group.reducers.push({ field: field.name, reducer, name: `${field.name} (${id})` });
+    }
   }
-  return [{ type: 'filter', conditions, all: flag(match === 'all'), except: flag(type === 'exclude') }];
+  return group.by.length === 0 ? [] : [group];
+}
+
+function convertFilter(options: Option): Transform[] | undefined {
+  const conditions: Transform<'filter'>['conditions'] = [];
+  for (const filter of options.at('filters').items()) {
+    const operator = filter.at('config.id').choice(COMPARISONS);
+    const operand = filter.at('config.options.value').text() ?? '';
+    const value = filter.at('config.id').text()?.endsWith('Null') ? null : operand;
+    if (operator === undefined || value?.includes('$')) return undefined;
+    conditions.push({ field: filter.at('fieldName').text() ?? '', operator, value });
+  }
+  const all = options.at('match').choice({ all: true, any: null });
+  const except = options.at('type').choice({ exclude: true, include: null });
+  return [{ type: 'filter', conditions, all, except }];
 }

@@ -1,66 +1,120 @@
 /** Converts the variables of `templating.list`. */
 import { schemaError, variableSchema, type Variable } from '../schema.ts';
 import type { VariableOption } from '../variables/interpolate.ts';
-import { AUTO } from '../variables/macros.ts';
+import { AUTO, secondsOf } from '../variables/macros.ts';
 import { ALL } from '../vocabulary.ts';
 import type { ForeignSource } from './data-sources.ts';
-import { at, flag, nonEmpty, objects, patternOf, text, texts, Unsupported, type Json } from './json.ts';
+import { flag, nonEmpty, objects, patternOf, text, texts, Unsupported } from './json.ts';
+import type { Option } from './option.ts';
+import { reportUnknownFormat } from './references.ts';
 
 type Source = Pick<Variable, 'type'> & Partial<Variable>;
 
-/** Grafana's sort orders: alphabetical, numerical, case-insensitive and natural. */
-const DESCENDING: readonly unknown[] = [2, 4, 6, 8];
+/** Grafana's alphabetical, numerical, case-insensitive and natural orders all become the natural order. */
+const IS_DESCENDING = { 0: null, 1: false, 2: true, 3: false, 4: true, 5: false, 6: true, 7: false, 8: true };
+const DEFAULT_AUTO = { steps: 30, min: '10s' };
 
-/** @throws {Unsupported} */
-export function convertVariable(given: Json, foreignSource: ForeignSource): Variable {
-  const current = texts(at(given, 'current.value')).map((value) => (value.startsWith(AUTO) ? AUTO : value));
+/**
+ * @param inputs the values of the references that an export for sharing puts into constants.
+ * @throws {Unsupported}
+ */
+export function convertVariable(
+  given: Option,
+  foreignSource: ForeignSource,
+  inputs: ReadonlyMap<string, unknown>,
+): Variable {
+  const current = given.at('current.value').texts();
+  const all = given.at('includeAll').flag();
+  if (!all) given.deactivate('allValue');
+  const query = readQuery(given);
   const variable: Variable = {
-    name: text(given.name) ?? '',
-    label: text(given.label),
-    default: nonEmpty(current),
-    multiple: flag(given.multi),
-    all: flag(given.includeAll),
-    allValue: given.includeAll ? text(given.allValue) : undefined,
-    hidden: flag(given.hide === 2),
-    ...convertSource(given, foreignSource),
+    name: given.at('name').text() ?? '',
+    label: given.at('label').text(),
+    description: given
+      .at('description')
+      .read((value) => variableSchema.shape.description.safeParse(text(value)).data),
+    default: nonEmpty(current.map((value) => (value.startsWith(AUTO) ? AUTO : value))),
+    multiple: given.at('multi').flag(),
+    all,
+    allValue: all && given.at('allValue').text(),
+    // 1 hides only the label, and 3 moves the variable into a menu.
+    hidden: given.at('hide').choice({ 0: null, 1: null, 2: true, 3: null, false: null }),
+    ...convertSource(given, text(inputs.get(query)) ?? query, foreignSource),
   };
+  if (/\$\{?[a-z_]/i.test(variable.allValue ?? ''))
+    given.at('allValue').report('the variable in the value of All is not filled in');
   const error = schemaError(variableSchema, variable);
   if (error !== undefined) throw new Unsupported(error);
   return variable;
 }
 
-function convertSource(given: Json, foreignSource: ForeignSource): Source {
-  const query = (text(at(given.query, 'query') ?? given.query) ?? text(given.definition) ?? '').trim();
-  switch (given.type) {
+function readQuery(given: Option): string {
+  const forms = ['query.query', 'query', 'definition'].map((path) => given.at(path));
+  const option = forms.find(({ value }) => text(value) !== undefined);
+  const query = option?.text()?.trim() ?? '';
+  if (option !== undefined) reportUnknownFormat(option, query);
+  return query;
+}
+
+function convertSource(given: Option, query: string, foreignSource: ForeignSource): Source {
+  const type = given.at('type').text();
+  const saved = given.at('options').value;
+  if (type !== 'query') given.deactivate('regex', 'sort');
+  switch (type) {
     case 'query': {
-      const foreign = foreignSource(given.datasource);
+      const foreign = foreignSource(given.at('datasource').value);
       if (foreign !== undefined) throw new Unsupported(`the data source "${foreign}" is not supported`);
-      const regex = text(given.regex);
+      const regex = given.at('regex').text();
+      const isDescending = given.at('sort').choice(IS_DESCENDING);
       return {
         ...convertQuery(query),
-        ...(regex && { pattern: patternOf(regex) }),
-        descending: flag(DESCENDING.includes(given.sort)),
+        ...(regex && {
+          pattern: patternOf(regex),
+          everyMatch: flag(/^\/.*\/[imsuy]*g[imsuy]*$/s.test(regex)),
+        }),
+        descending: flag(isDescending),
+        unsorted: flag(isDescending === undefined),
       };
     }
     case 'custom':
+      if (given.at('valuesFormat').value === 'json')
+        throw new Unsupported('options in JSON are not supported');
       // Grafana escapes only the values of variables that allow several.
       return {
         type: 'list',
-        options: listOptions(query, given),
-        regex: flag(!given.multi && !given.includeAll),
+        options: listOptions(query, saved),
+        regex: flag(!given.at('multi').value && !given.at('includeAll').value),
       };
+    case 'switch':
+      return { type: 'list', options: listOptions('', saved), regex: true };
     case 'interval':
-      return {
-        type: 'list',
-        options: [...(given.auto ? [{ value: AUTO, text: 'auto' }] : []), ...listOptions(query, given)],
-      };
+      return convertInterval(given, listOptions(query, saved));
     case 'constant':
+      given.deactivate('skipUrlSync');
       return { type: 'list', options: [{ value: query }], default: undefined, regex: true, hidden: true };
     case 'textbox':
-      return { type: 'text', default: nonEmpty(texts(at(given, 'current.value') ?? query)), regex: true };
+      return {
+        type: 'text',
+        default: nonEmpty(texts(given.at('current.value').value ?? query)),
+        regex: true,
+      };
     default:
-      throw new Unsupported(`the variable type "${text(given.type)}" is not supported`);
+      throw new Unsupported(`the variable type "${type}" is not supported`);
   }
+}
+
+function convertInterval(given: Option, options: VariableOption[]): Source {
+  if (!given.at('auto').flag()) {
+    given.deactivate('auto_count', 'auto_min');
+    return { type: 'list', options };
+  }
+  const steps = given.at('auto_count').integer(0, 10_000) || DEFAULT_AUTO.steps;
+  const min = given.at('auto_min').read((value) => secondsOf(text(value)) || undefined);
+  return {
+    type: 'list',
+    options: [{ value: AUTO, text: 'auto' }, ...options],
+    auto: { steps, min: min === undefined ? DEFAULT_AUTO.min : `${min}s` },
+  };
 }
 
 function convertQuery(query: string): Source {
@@ -83,7 +137,7 @@ function convertQuery(query: string): Source {
 }
 
 /** Reads `a, b` or `text : value, …`, in which `\,` is a comma. */
-function listOptions(query: string, { options }: Json): VariableOption[] {
+function listOptions(query: string, options: unknown): VariableOption[] {
   if (query === '')
     return texts(objects(options).map(({ value }) => value))
       .filter((value) => value !== ALL)

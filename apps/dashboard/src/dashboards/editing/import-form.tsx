@@ -1,6 +1,11 @@
-/** Converts a file or pasted JSON in the browser, and shows what is left out before anything is saved. */
+/** Converts a file or pasted text in the browser, and shows what is left out before anything is saved. */
 import './without-eval.ts';
-import { FILE_BYTES_MAX, readDashboardFile, type DashboardFile } from '@ringwatch/dashboards';
+import {
+  FILE_BYTES_MAX,
+  readDashboardFile,
+  type ConvertedDashboard,
+  type DashboardFile,
+} from '@ringwatch/dashboards';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { shownText } from '../../shell/shown-name.ts';
@@ -13,6 +18,8 @@ export function ImportForm({ listing }: { readonly listing: Listing }): JSX.Elem
   const [pasted, setPasted] = useState('');
   const [{ file, error }, setResult] = useState<{ file?: DashboardFile; error?: unknown }>({});
   const [replaces, setReplaces] = useState<boolean>();
+  // After a failure, a second attempt saves only the remaining dashboards.
+  const [savedKeys] = useState(() => new WeakMap<ConvertedDashboard, string>());
   const read = async (blob: Blob, source: string): Promise<void> => {
     try {
       const bytes = await blob.slice(0, FILE_BYTES_MAX + 1).arrayBuffer();
@@ -29,44 +36,74 @@ export function ImportForm({ listing }: { readonly listing: Listing }): JSX.Elem
     setPasted(text);
     void read(new Blob([text]), 'the pasted text');
   };
-  const existing = listing.dashboards.find(({ key }) => key === file?.key);
+  const dashboards = file?.dashboards ?? [];
+  const existing = listing.dashboards.filter(({ key }) => dashboards.some((each) => each.key === key));
+  const saveOne = async ({ key, dashboard }: ConvertedDashboard): Promise<string> => {
+    // A dashboard never replaces an earlier one of the same file.
+    const isTaken = dashboards.some((each) => savedKeys.get(each) === key);
+    if (!replaces || isTaken || !existing.some((each) => each.key === key)) return createDashboard(dashboard);
+    const { version } = await getDashboard(key);
+    await saveDashboard(key, dashboard, version);
+    return key;
+  };
   const save = async (): Promise<void> => {
-    if (file === undefined) throw new Error('Choose a valid file, or paste its JSON.');
-    if (!existing || !replaces) return openDashboard(await createDashboard(file.dashboard));
-    const { version } = await getDashboard(file.key);
-    await saveDashboard(file.key, file.dashboard, version);
-    openDashboard(file.key);
+    const [first] = dashboards;
+    if (first === undefined) throw new Error('Choose a valid file, or paste its text.');
+    for (const each of dashboards) {
+      if (!savedKeys.has(each)) savedKeys.set(each, await saveOne(each));
+    }
+    openDashboard(savedKeys.get(first));
   };
   return (
-    <Form submit="Save dashboard" onSubmit={save}>
+    <Form
+      submit={dashboards.length > 1 ? `Save ${dashboards.length} dashboards` : 'Save dashboard'}
+      onSubmit={save}
+    >
       <label class="field">
-        <span>JSON file of Grafana or ringwatch</span>
+        <span>JSON file of Grafana or ringwatch, or ConfigMap file</span>
         <input type="file" onChange={(event) => choose(event.currentTarget.files?.[0])} />
       </label>
-      <TextField title="Or paste the JSON" rows={4} value={pasted} onChange={paste} />
+      <TextField title="Or paste the JSON or YAML" rows={4} value={pasted} onChange={paste} />
       <ErrorNote error={error} />
+      {file?.errors.map((cause, index) => (
+        <ErrorNote key={index} error={new Error(cause)} />
+      ))}
       {file && (
         <div role="status">
-          <b>{shownText(file.dashboard.title)}</b>: {file.panels.converted} of {file.panels.total} panels are
-          converted.
-          {file.notes.length > 0 && (
-            <ul class="import-notes" tabIndex={0}>
-              {file.notes.map(({ place, message }, index) => (
-                <li key={index}>
-                  <span class="muted">{shownText(place)}:</span> {shownText(message)}
-                </li>
-              ))}
-            </ul>
-          )}
+          {dashboards.map((each, index) => (
+            <ImportReport key={index} converted={each} />
+          ))}
         </div>
       )}
-      {existing && (
+      {existing[0] && (
         <FlagField
-          title={`Replace “${shownText(existing.title)}” instead of adding a second dashboard`}
+          title={
+            existing.length > 1
+              ? `Replace ${existing.length} dashboards with the same titles instead of adding copies`
+              : `Replace “${shownText(existing[0].title)}” instead of adding a second dashboard`
+          }
           value={replaces}
           onChange={setReplaces}
         />
       )}
     </Form>
+  );
+}
+
+function ImportReport({ converted }: { readonly converted: ConvertedDashboard }): JSX.Element {
+  const { dashboard, panels, notes } = converted;
+  return (
+    <div>
+      <b>{shownText(dashboard.title)}</b>: {panels.converted} of {panels.total} panels are converted.
+      {notes.length > 0 && (
+        <ul class="import-notes" tabIndex={0}>
+          {notes.map(({ place, message }, index) => (
+            <li key={index}>
+              <span class="muted">{shownText(place)}:</span> {shownText(message)}
+            </li>
+          ))}
+        </ul>
+      )}
+    </div>
   );
 }
