@@ -15,6 +15,10 @@ interface Scene {
   readonly retentionHours?: number;
   /** The log index of the host's deletion. The target is flushed up to 5. */
   readonly deletedAt?: number;
+  /** The hours before this one were restored without their reports. */
+  readonly firstReported?: number;
+  /** Receives each read of reports. */
+  readonly reads?: unknown[];
 }
 
 function spansOf(start: number, end: number, scene: Scene = {}): Promise<HourSpan[]> {
@@ -30,7 +34,11 @@ function spansOf(start: number, end: number, scene: Scene = {}): Promise<HourSpa
         (one) => !silent.includes(numberOf(one.start)),
       ),
   };
-  const range = async (_hostId: string, timestamp: number) => ({ reports: [{ timestamp }], unreadable: [] });
+  const range = async (_hostId: string, from: number, to: number, _limit: number, select: unknown) => {
+    scene.reads?.push([numberOf(from), numberOf(to), select]);
+    const timestamp = Math.max(from, START + (scene.firstReported ?? 0) * HOUR);
+    return { reports: timestamp < to ? [{ timestamp }] : [], unreadable: [] };
+  };
   const target = {
     summaries,
     range,
@@ -69,6 +77,21 @@ test.each<[string, Scene]>([
     [HOUR, 2 * HOUR, undefined],
     [2 * HOUR, 3 * HOUR, 1],
     [3 * HOUR, 4 * HOUR, undefined],
+  ]);
+});
+
+test('an unmarked hour costs a read of its selected metrics, and all restored hours cost two', async () => {
+  const reads: unknown[] = [];
+  const spans = await spansOf(0, 6 * HOUR, { lacking: [0, 1, 2, 3, 4, 5], firstReported: 3, reads });
+  expect(told(spans)).toEqual([
+    [0, 3 * HOUR, 3],
+    [3 * HOUR, 6 * HOUR, undefined],
+  ]);
+  expect(reads).toEqual([
+    [0, 1, ALL],
+    [1, 6, ALL],
+    [4, 5, ALL],
+    [5, 6, ALL],
   ]);
 });
 

@@ -56,7 +56,7 @@ export class HourQuery {
     if (place === undefined || summaries === undefined || first >= last) return [unknown];
     try {
       const hours = await summaries.hours(hostId, first, last, select, blocks);
-      const lacking = await this.#lacking(hostId, place, hours, expiredUntil);
+      const lacking = await this.#lacking(hostId, place, hours, select, expiredUntil);
       const certain = hours.filter((hour) => !lacking.has(hour.start));
       return spansOf({ start, end }, certain);
     } catch {
@@ -70,6 +70,7 @@ export class HourQuery {
     hostId: string,
     { target, mark }: History,
     hours: readonly SummarisedHour[],
+    select: MetricSelection,
     expiredUntil: number,
   ): Promise<ReadonlySet<number>> {
     const { logged, forgotten, nowMs } = this.options;
@@ -84,7 +85,7 @@ export class HourQuery {
       hour >= keptSince - HOUR_SECONDS && logged.neededFor(hour, hour + HOUR_SECONDS) > flushed;
     const unwritten = starts.filter((hour) => hour <= lostUntil || isUnflushed(hour));
     const unmarked = (await target.summaries?.missingHours(kept)) ?? [];
-    return new Set([...unwritten, ...(await hoursWithReports(target, hostId, unmarked))]);
+    return new Set([...unwritten, ...(await hoursWithReports(target, hostId, unmarked, select))]);
   }
 }
 
@@ -96,16 +97,22 @@ async function hoursWithReports(
   target: History['target'],
   hostId: string,
   hours: readonly number[],
+  select: MetricSelection,
 ): Promise<number[]> {
+  const findReport = async (from: number, to: number): Promise<number | undefined> => {
+    if (from >= to) return undefined;
+    const { reports, unreadable } = await target.range(hostId, from, to, 1, select);
+    return unreadable.length > 0 ? from : reports[0]?.timestamp;
+  };
   const end = (hours.at(-1) ?? 0) + HOUR_SECONDS;
   const found: number[] = [];
   let nextReport = Number.NEGATIVE_INFINITY;
   for (const hour of hours) {
-    if (nextReport < hour) {
-      const { reports, unreadable } = await target.range(hostId, hour, end, 1);
-      nextReport = unreadable.length > 0 ? hour : (reports[0]?.timestamp ?? end);
-    }
-    if (nextReport < hour + HOUR_SECONDS) found.push(hour);
+    const hourEnd = hour + HOUR_SECONDS;
+    // The hour alone comes first, because a longer range decodes the timestamps of a whole block.
+    if (nextReport < hour)
+      nextReport = (await findReport(hour, hourEnd)) ?? (await findReport(hourEnd, end)) ?? end;
+    if (nextReport < hourEnd) found.push(hour);
   }
   return found;
 }
