@@ -341,6 +341,7 @@ export class Replica {
     this.feed.end();
     await this.#resign(this.#stopFault, drainMs);
     await this.targets.stop(drainMs);
+    this.#summaries.stop();
   }
 
   async #resign(why: Fault, drainMs: number): Promise<void> {

@@ -113,6 +113,15 @@ test('a window is summarised again after new reports or a failure', async () => 
   expect(await scene.look()).toEqual([0]);
 });
 
+test('a stop ends a running pass before its next hour', async () => {
+  const scene = new Scene();
+  await scene.look();
+  await scene.clock.advance(3 * HOUR * 1_000);
+  const summarised = scene.look();
+  scene.maker.stop();
+  expect(await summarised).toEqual([]);
+});
+
 test('an hour is rolled up after its windows, including empty ones', async () => {
   const scene = new Scene();
   await scene.look();

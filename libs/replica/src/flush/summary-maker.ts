@@ -77,6 +77,7 @@ export class SummaryMaker {
   /** By target id. */
   readonly #schedules = new Map<string, Schedule>();
   #isRunning = false;
+  #isStopped = false;
 
   constructor(private readonly options: SummaryMakerOptions) {}
 
@@ -91,6 +92,11 @@ export class SummaryMaker {
   /** Drops all schedules, because another replica may have written the targets. */
   reset(): void {
     this.#schedules.clear();
+  }
+
+  /** Ends a running pass after its current hour, which may fail because the target closes. */
+  stop(): void {
+    this.#isStopped = true;
   }
 
   /** Runs one pass over `tiers`, and drops the schedules of all other targets. Never rejects. */
@@ -125,7 +131,7 @@ export class SummaryMaker {
     if (schedule.scan.atMs <= clock.monotonicMs()) await this.#scan(tier, summaries, schedule, oldest);
     const untilMs = clock.monotonicMs() + PASS_MS;
     for (const [hour, attempts] of this.#dueHours(schedule, retentionMs)) {
-      if (clock.monotonicMs() >= untilMs) return;
+      if (this.#isStopped || clock.monotonicMs() >= untilMs) return;
       const end = Math.min(hour + HOUR_SECONDS + windowSeconds, schedule.next);
       if (tier.flushed < this.#lastBefore(end * 1_000)) continue;
       // A write from now on schedules the hour again.
@@ -229,7 +235,7 @@ export class SummaryMaker {
     return work().catch((error: unknown) => {
       // The flusher logs an outage once.
       const isOutage = ['unavailable', 'deadline_exceeded'].includes(toFault(error).code);
-      const level = isOutage ? 'debug' : 'warn';
+      const level = isOutage || this.#isStopped ? 'debug' : 'warn';
       this.options.logger[level]({ target: target.id, error: String(error) }, 'summarising failed; retrying');
       return false;
     });
