@@ -20,6 +20,7 @@ export {
   totalBytes,
   type CompactionState,
 } from './catalogue/compaction-plan.ts';
+export { planEviction, type Eviction } from './catalogue/eviction-plan.ts';
 export { createLostBlock, LocalCatalogue } from './catalogue/local-catalogue.ts';
 export {
   createBlockName,

@@ -27,8 +27,13 @@ export interface FixtureStore {
 }
 
 /** @param now Unix seconds. */
-export async function openFixtureStore(folder: string, now: number): Promise<FixtureStore> {
-  const store = await EmbeddedStore.open({ folder, clock: { ...systemClock, nowMs: () => now * 1_000 } });
+export async function openFixtureStore(
+  folder: string,
+  now: number,
+  bytesMax = Infinity,
+): Promise<FixtureStore> {
+  const clock = { ...systemClock, nowMs: () => now * 1_000 };
+  const store = await EmbeddedStore.open({ folder, clock, bytesMax });
   const sealed = await SealedStore.open({ store, partitionCount: 1 });
   sealed.isAllowed = () => true;
   const settings = { rawRetentionMsOf: () => 0, historyRetentionMsOf: () => RETENTION * 1_000 };

@@ -1,6 +1,6 @@
 /** Reads all series of some blocks in the order in which a block is written. It holds a few pages of each. */
 import type { Segment } from '../format/block-index.ts';
-import { ALL_TIME, compareByName, type BlockSeries } from '../format/series.ts';
+import { ALL_TIME, compareByName, type BlockSeries, type RangeSeconds } from '../format/series.ts';
 import type { BlockReader } from '../read/block-reader.ts';
 import { BlockScan, type FoundSeries } from '../read/block-scan.ts';
 import type { ReadableBlock } from '../read/tombstone.ts';
@@ -18,8 +18,9 @@ interface PageCursor {
 export async function* readAllSeries(
   reader: BlockReader,
   blocks: readonly ReadableBlock[],
+  range: RangeSeconds = ALL_TIME,
 ): AsyncGenerator<BlockSeries> {
-  const scan = new BlockScan(reader, blocks, ALL_TIME);
+  const scan = new BlockScan(reader, blocks, range);
   const cursors: PageCursor[] = [];
   for (const block of blocks)
     cursors.push({ block, unread: [...(await reader.contents(block)).pages.keys()], segments: [] });

@@ -9,7 +9,7 @@ import type { Bucket } from '../bucket/bucket.ts';
 import { createBlockName, type BlockInfo, type BlockPlan } from '../format/block-index.ts';
 import { BlockWriter } from '../format/block-writer.ts';
 import { decoding, isCorruption, openPart, type ByteRange } from '../format/part.ts';
-import type { BlockSeries } from '../format/series.ts';
+import { ALL_TIME, type BlockSeries } from '../format/series.ts';
 import { BlockReader } from '../read/block-reader.ts';
 import type { ReadableBlock } from '../read/tombstone.ts';
 import { readAllSeries } from './all-series.ts';
@@ -28,8 +28,12 @@ export type BlockJob =
       /** By hash: the keys of a schema, or a page schema as it is stored. */
       readonly schemas: ReadonlyMap<string, readonly string[] | Uint8Array>;
     }
-  /** Also applies the tombstones. */
-  | { readonly kind: 'merge'; readonly inputs: readonly ReadableBlock[] }
+  /** Also applies the tombstones, and drops the rows before `fromMs`. */
+  | {
+      readonly kind: 'merge';
+      readonly inputs: readonly ReadableBlock[];
+      readonly fromMs?: number | undefined;
+    }
   | {
       readonly kind: 'roll-up';
       readonly inputs: readonly ReadableBlock[];
@@ -86,8 +90,10 @@ async function seal(
 
 function rewrite(bucket: Bucket, job: BlockJob & { kind: 'merge' | 'roll-up' }): Promise<BlockInfo[]> {
   const { inputs } = job;
-  const all = readAllSeries(new BlockReader(bucket, INDEX_CACHE_BYTES), inputs);
-  const startMs = Math.min(...inputs.map((block) => block.startMs));
+  const fromMs = job.kind === 'merge' ? job.fromMs : undefined;
+  const range = fromMs === undefined ? ALL_TIME : { ...ALL_TIME, start: fromMs / 1_000 };
+  const all = readAllSeries(new BlockReader(bucket, INDEX_CACHE_BYTES), inputs, range);
+  const startMs = fromMs ?? Math.min(...inputs.map((block) => block.startMs));
   const endMs = Math.max(...inputs.map((block) => block.endMs));
   const plan = {
     ...(inputs[0] as BlockInfo),

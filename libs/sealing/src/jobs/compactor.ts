@@ -7,6 +7,7 @@ import {
   planRollUp,
   totalBytes,
   type CompactionState,
+  type Eviction,
   type LiveBlock,
 } from '@ringwatch/history-blocks';
 import { toFault } from '@ringwatch/kernel';
@@ -75,12 +76,21 @@ export class Compactor {
     }
   }
 
-  /** Takes one step towards removing a raw block: it rolls the block up, or removes it after `announce`. */
-  async evict(block: LiveBlock, announce: () => Promise<void>): Promise<void> {
+  /** Takes one step of an eviction: it rolls the block up, or removes its rows after `announce`. */
+  async evict({ block, untilMs }: Eviction, announce: (untilMs: number) => Promise<void>): Promise<void> {
     const { history } = this.context;
     const sharing = blocksSharingHours(history.blocksOf(block.partition), block);
     if (block.corruption === undefined && !sharing.every(isRemovable)) return this.#run('roll-up', sharing);
-    await announce();
+    if (untilMs < block.endMs) {
+      await announce(untilMs);
+      try {
+        return await this.#run('merge', [block], untilMs);
+      } catch (error) {
+        // A disk that is too full for the rest of the block needs all of its space.
+        if (toFault(error).code !== 'resource_exhausted') throw error;
+      }
+    }
+    await announce(block.endMs);
     await history.commit(block.partition, { kind: 'remove', names: [block.name] });
     await history.deleteRetired();
   }
@@ -107,10 +117,16 @@ export class Compactor {
     return due;
   }
 
-  async #run(kind: 'merge' | 'roll-up', inputs: readonly LiveBlock[]): Promise<void> {
+  async #run(kind: 'merge' | 'roll-up', inputs: readonly LiveBlock[], fromMs?: number): Promise<void> {
     const { history, run, onCorrupt } = this.context;
     const { partition } = inputs[0] as LiveBlock;
-    const job = { kind, inputs, rank: history.nextRank(partition), windowSeconds: this.windowSeconds };
+    const job = {
+      kind,
+      inputs,
+      fromMs,
+      rank: history.nextRank(partition),
+      windowSeconds: this.windowSeconds,
+    };
     const release = history.hold();
     const { blocks, corrupt } = await run(
       job,

@@ -6,7 +6,13 @@
  * 3. While sealing is not allowed, or fails, the store keeps its windows as it does without blocks.
  * 4. After a start, an expired block waits for the rest of its hours, which may still be in the log.
  */
-import { settledUntilMs, type BlockJob, type JobResult, type LiveBlock } from '@ringwatch/history-blocks';
+import {
+  planEviction,
+  settledUntilMs,
+  type BlockJob,
+  type JobResult,
+  type LiveBlock,
+} from '@ringwatch/history-blocks';
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { EmbeddedStore } from '@ringwatch/metrics-store';
 import { compact, recordEviction, tablesOf, type EmbeddedTables } from '@ringwatch/metrics-store/internal';
@@ -224,9 +230,11 @@ export class Maintenance {
   async #enforceLimit(): Promise<void> {
     const { history, store } = this.options;
     while (this.#isOverLimit && !this.#stop.signal.aborted) {
-      const [oldest] = history.rawBlocks.sort((a, b) => a.endMs - b.endMs);
-      if (oldest !== undefined)
-        await this.#compactor.evict(oldest, () => recordEviction(this.#tables, oldest.endMs / 1_000));
+      const { historyBytes, bytesMax } = this.#tables;
+      // The margin keeps a block from being rewritten for each new hour.
+      const eviction = planEviction(history.rawBlocks, historyBytes - (1 - BLOCK_MAX.part) * bytesMax);
+      if (eviction !== undefined)
+        await this.#compactor.evict(eviction, (untilMs) => recordEviction(this.#tables, untilMs / 1_000));
       else if (!(await this.#sealEarly())) return store.makeRoom();
     }
   }
