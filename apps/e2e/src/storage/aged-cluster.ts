@@ -16,6 +16,8 @@ export const NOW_MS = Date.UTC(2026, 0, 15, 23, 5);
 export const SHORT_LOG = ['--retained-ms=1000', '--trim-delay-ms=1000'];
 /** A log without data still has its latest control entries. */
 const CONTROL_BYTES_MAX = 16 * 1_024;
+/** The default of `--drain-ms`. */
+const DRAIN_MS = 5_000;
 
 export interface AgedClusterOptions extends Pick<FleetOptions, 'hosts' | 'gauges'> {
   readonly brokers: number;
@@ -59,9 +61,14 @@ export class AgedCluster {
 
   /** Leaves the history only in the stores. The brokers need {@link SHORT_LOG}. */
   async emptyLogs(): Promise<void> {
-    // A stop flushes the log.
-    await this.stop();
-    await this.resume();
+    // A stop flushes the log, but only for a limited time.
+    await until('a stop that flushes the whole log', async () => {
+      const startMs = performance.now();
+      await this.stop();
+      const isDrained = performance.now() - startMs < DRAIN_MS;
+      await this.resume();
+      return isDrained;
+    });
     for (const broker of this.cluster.brokers) {
       await ready(broker);
       await until('a trimmed log', async () => {
