@@ -93,6 +93,16 @@ export function appOf(pid: number): string {
 
 /** Coarser than {@link cpuMsOf}, but includes the threads that have exited. */
 export function cpuSecondsOf(pid: number): number {
+  return readCpuSeconds(pid, 11);
+}
+
+/** The CPU of this process's children that have exited. */
+export function exitedChildrenCpuSeconds(): number {
+  return readCpuSeconds(process.pid, 13);
+}
+
+/** @param field the position of a user time after the command's name. The system time follows it. */
+function readCpuSeconds(pid: number, field: number): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
-  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
+  return (Number(fields[field]) + Number(fields[field + 1])) / TICKS_PER_SECOND;
 }
