@@ -37,7 +37,8 @@ async function startLarge(gauges = 200) {
 async function reportAgain({ cluster, first, model }: AgedCluster, nowMs: number) {
   await Promise.all(cluster.brokers.map(ready));
   const reports = model.hostIds.map((hostId) => ({ hostId, timestamp: nowMs / 1_000, metrics: { load: 1 } }));
-  expect(await request(`${first.http}/api/v1/reports`, 'POST', reports)).toMatchObject({ accepted: 4 });
+  const response = await request(`${first.http}/api/v1/reports`, 'POST', reports);
+  expect(response).toMatchObject({ accepted: reports.length });
 }
 
 test('a lower --store-bytes-max frees disk space, and keeps the newest samples and all rollups', async () => {
@@ -60,6 +61,10 @@ test('expiry frees the disk space of the samples, and keeps their rollups', asyn
   setClock(NOW_MS + 16 * DAY_MS);
   await aged.resume();
   await expect.poll(() => measure().rawBlocks, WAIT).toEqual([]);
+  // Expired window summaries go with the next summary, and their space with the next seal.
+  await reportAgain(aged, NOW_MS + 16 * DAY_MS - 4 * HOUR_MS);
+  await aged.stop();
+  await aged.resume();
   await expect.poll(() => measure().totalBytes, WAIT).toBeLessThan(0.3 * before.totalBytes);
   await aged.onEach((reader) => checkHours(reader, aged.model, SETTLED));
 });
