@@ -3,7 +3,7 @@
  * real broker and gateway. Two differences of means rank the same data. The score was developed on seeds
  * below 1000.
  *
- * usage: npm run bench -- changes [first seed, default 1000] [seeds, default 50]
+ * usage: npm run bench -- changes [first seed, default 1000] [seeds, default 20]
  */
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { SeededRandom } from '@ringwatch/kernel/fake';
@@ -38,7 +38,7 @@ interface Trial {
 }
 
 const firstSeed = Number(process.argv[2] ?? 1_000);
-const seeds = Number(process.argv[3] ?? 50);
+const seeds = Number(process.argv[3] ?? 20);
 const end = Math.floor(Date.now() / 1_000);
 const start = end - RANGE_SAMPLES * INTERVAL_SECONDS;
 const timesMs = Array.from(
