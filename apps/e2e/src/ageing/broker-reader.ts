@@ -26,6 +26,8 @@ export class BrokerReader {
   /** The faults of the responses that failed or reported a gap, and were requested again. */
   readonly retried: string[] = [];
   readonly address: string;
+  /** The text of a gap that a response may report. */
+  allowedGap: string | undefined;
   readonly #queries: BrokerQueries;
 
   constructor({ grpc }: Pick<ChildApp, 'grpc'>) {
@@ -46,7 +48,7 @@ export class BrokerReader {
   query<T>(request: Partial<QueryRequest>): Promise<QueryOutcome<T>> {
     return this.#untilComplete(async () => {
       const response = await this.#queries.query({ ...request, explain: true });
-      if (response.warnings.length > 0)
+      if (!response.warnings.every((warning) => this.#isAllowed(warning)))
         throw new Fault('unavailable', `${JSON.stringify(request)}: ${response.warnings.join('; ')}`);
       const explanation = JSON.parse(response.explanation ?? '{}') as Explanation;
       return { data: response.json() as T, explanation };
@@ -56,10 +58,16 @@ export class BrokerReader {
   getReports(request: GetMetricsRequest): Promise<PlainReport[]> {
     return this.#untilComplete(async () => {
       const reply = await this.#queries.getMetrics(request);
-      if (reply.completeness?.partial === true)
+      const { partial = false, missing = [] } = reply.completeness ?? {};
+      const isAllowed = missing.length > 0 && missing.every(({ why }) => this.#isAllowed(why));
+      if (partial && !isAllowed)
         throw new Fault('unavailable', `${JSON.stringify(request)}: ${JSON.stringify(reply.completeness)}`);
       return reportsOfResponse(reply).map(toPlain);
     });
+  }
+
+  #isAllowed(gap: string): boolean {
+    return this.allowedGap !== undefined && gap.includes(this.allowedGap);
   }
 
   async #untilComplete<T>(read: () => Promise<T>): Promise<T> {

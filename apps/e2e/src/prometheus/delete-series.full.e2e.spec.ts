@@ -37,7 +37,6 @@ const DELETIONS: [method: string, params: NonNullable<ApiRequest['params']>, sta
   ['POST', { 'match[]': 'queue{user=""}', end: START + 30.001 }, 204],
   ['POST', { 'match[]': 'absent_metric' }, 204],
   ['POST', {}, 400],
-  ['POST', { 'match[]': '{user=""}' }, 400],
   ['POST', { 'match[]': 'sum(queue)' }, 400],
   ['POST', { 'match[]': 'queue', start: 'yesterday' }, 400],
 ];
@@ -91,7 +90,9 @@ describe.runIf(programs.reason === undefined)(`deletions (${programsNote})`, () 
         });
       };
       const times = Array.from({ length: 201 }, (_, i) => START + i * 15);
-      await write(times.slice(0, 180));
+      // A log keeps its last entry, so that entry must be small.
+      await write(times.slice(0, 179));
+      await write(times.slice(179, 180));
       await system.moveLogToStore();
       await write(times.slice(180));
       for (const [method, params, status] of DELETIONS) {
@@ -99,6 +100,9 @@ describe.runIf(programs.reason === undefined)(`deletions (${programsNote})`, () 
           expect([params, await administer(url, 'delete_series', method, params)]).toEqual([params, status]);
         expect(await findDifferences()).toEqual([]);
       }
+      // Prometheus accepts this selector, which matches every series without the label.
+      const unbounded = { 'match[]': '{user=""}' };
+      expect(await administer(await system.api(), 'delete_series', 'POST', unbounded)).toBe(400);
       await write([END + 15]);
       for (const url of [prometheus.url, await system.api()])
         expect(await administer(url, 'clean_tombstones')).toBe(204);

@@ -52,7 +52,11 @@ test('a lower --store-bytes-max frees disk space, and keeps the newest samples a
   expect(before.totalBytes - measure().totalBytes).toBeGreaterThan(0.4 * before.rawBlockBytes);
   const newest = { ...SETTLED, startMs: SETTLED.endMs - HOUR_MS };
   await aged.onEach((reader) => checkSamples(reader, aged.model, newest));
-  await aged.onEach((reader) => checkHours(reader, aged.model, SETTLED));
+  await aged.onEach((reader) => {
+    // An evicted range is always reported, also where rollups serve it.
+    reader.allowedGap = 'because the store was full';
+    return checkHours(reader, aged.model, SETTLED);
+  });
 });
 
 test('expiry frees the disk space of the samples, and keeps their rollups', async () => {
