@@ -17,6 +17,11 @@ test.each([
   expect(searchDashboards(ALL, filter).map(({ key }) => key)).toEqual(keys);
 });
 
+test('a search finds a dashboard by its key', () => {
+  const full = { key: 'node-exporter-full', title: 'Node Exporter Full', tags: [] };
+  expect(searchDashboards([...ALL, full], { search: 'node-exporter' })).toEqual([full]);
+});
+
 test('the most frequent tag is first', () => {
   expect(rankTags(ALL)).toEqual(['k8s', 'hosts']);
 });

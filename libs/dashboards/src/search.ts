@@ -9,7 +9,7 @@ export interface ListedDashboard {
 }
 
 export interface DashboardFilter {
-  /** Each word must occur in the title or in a tag, in any case and order. */
+  /** Each word must occur in the title, the key or a tag, in any case and order. */
   readonly search?: string | undefined;
   /** A dashboard must have all of these tags. */
   readonly tags?: readonly string[] | undefined;
@@ -22,8 +22,8 @@ export function searchDashboards(
 ): ListedDashboard[] {
   const { search = '', tags: required = [] } = filter;
   const words = search.toLowerCase().split(/\s+/);
-  const found = all.filter(({ title, tags }) => {
-    const text = [title, ...tags].join(' ').toLowerCase();
+  const found = all.filter(({ key, title, tags }) => {
+    const text = [key, title, ...tags].join(' ').toLowerCase();
     return words.every((word) => text.includes(word)) && required.every((tag) => tags.includes(tag));
   });
   return found.sort((a, b) => a.title.localeCompare(b.title));

@@ -6,6 +6,7 @@ import { CHANGES, formatRoute, navigate, route, type ChangesRoute } from '../rou
 import { followLink } from '../shell/host-link.tsx';
 import { SYSTEM_JOB } from '../system/system-job.ts';
 import { chartSubjects, pressedChart } from './chart-subjects.ts';
+import { joinSubjects } from './join-subjects.ts';
 
 /** A cause precedes its alert by up to the window of a typical rate. */
 const ALERT_MARGIN_SECONDS = 300;
@@ -22,7 +23,7 @@ function ChangesLink(props: ChangesLinkProps): JSX.Element {
   );
 }
 
-/** Ranks the paused range for the chart that it was selected on, or else for the page's first chart. */
+/** Ranks the paused range for the chart that it was selected on, or else for all charts of the page. */
 export function RangeChangesLink(): JSX.Element | null {
   const here = route.value;
   if (here.page === 'host') return <ChangesLink host={here.hostId} />;
@@ -30,8 +31,8 @@ export function RangeChangesLink(): JSX.Element | null {
   if (here.page === 'changes' || here.page === 'alerts') return null;
   const subjects = chartSubjects.value;
   const pressed = pressedChart.value && subjects.get(pressedChart.value);
-  const subject = pressed ?? [...subjects.values()].find(({ queries }) => queries.length > 0);
-  if (subject === undefined) return null;
+  const subject = pressed ?? joinSubjects([...subjects.values()]);
+  if (subject.queries.length + subject.hosts.length === 0) return null;
   const [host, ...others] = subject.hosts;
   if (host !== undefined && others.length === 0) return <ChangesLink host={host} />;
   return <ChangesLink matches={subject.queries} />;

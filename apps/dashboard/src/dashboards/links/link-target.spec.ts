@@ -23,3 +23,12 @@ test.each([
 ])('%s loads the page %s', (given, href) => {
   expect(resolveTarget(given, HERE)).toEqual({ href });
 });
+
+test.each([
+  ['/d/abc', '?from=100&to=200&compare=1d'],
+  ['/d/abc?range=3h', '?range=3h&compare=1d'],
+  ['//wiki.example/d/abc', ''],
+])('on a paused page, %s gets the parameters %j', (given, search) => {
+  const { href } = resolveTarget(given, new URL('?from=100&to=200&compare=1d', HERE));
+  expect(new URL(href).search).toBe(search);
+});

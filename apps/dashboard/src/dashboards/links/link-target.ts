@@ -31,9 +31,19 @@ export function resolveTarget(href: string, here: URL): LinkTarget {
   const url = new URL(href, base);
   if (url.origin !== here.origin) return { href: url.href };
   url.search = convertGrafanaTimes(url.search);
+  if (parseRoute(url.pathname, '').page === 'dashboards') carryTime(here.searchParams, url.searchParams);
   const route = parseRoute(url.pathname, url.search);
   // A page load keeps an invalid time in the URL, where the page reports it.
   const isDashboard = route.page === 'dashboards' && route.refusedTime === undefined;
   url.pathname = withBase(url.pathname);
   return { href: url.href, route: isDashboard ? route : undefined };
+}
+
+/** A drill-down stays at the paused range and keeps the comparison, unless the link sets its own. */
+function carryTime(source: URLSearchParams, target: URLSearchParams): void {
+  const hasOwnTime = ['from', 'to', 'range'].some((name) => target.has(name));
+  for (const name of hasOwnTime ? ['compare'] : ['from', 'to', 'compare']) {
+    const value = source.get(name);
+    if (value !== null && !target.has(name)) target.set(name, value);
+  }
 }
