@@ -62,19 +62,16 @@ async function writeToDisk(): Promise<void> {
   await file.close();
 }
 
-// A load moves several related series, whose order among each other is arbitrary.
 test.each([
   ['disk', { __name__: 'disk_written_bytes_total' }],
   ['cpu', { __name__: 'cpu_seconds_total', mode: 'user' }],
-] as const)('load puts a %s series among the first five, and %j among the first ten', async (load, own) => {
+] as const)('%s load puts %j among the first five', async (load, own) => {
   const periods = [...ranges[load], `--baseline=${BASELINE_SECONDS}`];
   const command = ['changes', hostname(), '-k', '10', ...periods, '--gateway', system.url];
   const { stdout } = await ringwatch(...command, '--json');
   const { series, compared } = JSON.parse(stdout) as GatewayResponses['rankChanges'];
   console.log(`${compared} series compared\n${(await ringwatch(...command)).stdout}`);
   expect(compared).toBeGreaterThan(50);
-  const firstNames = series.slice(0, 5).map(({ labels }) => labels['__name__']);
-  expect(firstNames).toContainEqual(expect.stringMatching(`^${load}_`));
-  const risen = series.filter(({ kind, isRate }) => kind === 'rose' && isRate);
+  const risen = series.slice(0, 5).filter(({ kind, isRate }) => kind === 'rose' && isRate);
   expect(risen.map(({ labels }) => labels)).toContainEqual(expect.objectContaining(own));
 });
