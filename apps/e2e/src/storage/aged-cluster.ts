@@ -6,6 +6,7 @@ import { FleetFeed } from '../ageing/fleet-feed.ts';
 import { FleetModel, type FleetOptions, type RangeMs } from '../ageing/fleet-model.ts';
 import { ready } from '../chaos/clusters.ts';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
+import { untilIdle } from '../process-usage.ts';
 import { scrape } from '../scrape.ts';
 import { until } from '../until.ts';
 import { shiftedClockEnv } from '../upgrade/fixture.ts';
@@ -18,6 +19,7 @@ export const SHORT_LOG = ['--retained-ms=1000', '--trim-delay-ms=1000'];
 const CONTROL_BYTES_MAX = 16 * 1_024;
 /** The default of `--drain-ms`. */
 const DRAIN_MS = 5_000;
+const IDLE_WITHIN_MS = 120_000;
 
 export interface AgedClusterOptions extends Pick<FleetOptions, 'hosts' | 'gauges'> {
   readonly brokers: number;
@@ -61,8 +63,10 @@ export class AgedCluster {
 
   /** Leaves the history only in the stores. The brokers need {@link SHORT_LOG}. */
   async emptyLogs(): Promise<void> {
-    // A stop flushes the log, but only for a limited time.
+    // A stop flushes the log, but only for a limited time, so the large writes must finish first.
     await until('a stop that flushes the whole log', async () => {
+      const pids = this.cluster.brokers.map(({ pid }) => pid);
+      await untilIdle(pids, IDLE_WITHIN_MS);
       const startMs = performance.now();
       await this.stop();
       const isDrained = performance.now() - startMs < DRAIN_MS;
