@@ -34,17 +34,19 @@ async function openLimited(part: number) {
   await first.store.close();
   const { store, sealed, target } = await openFixtureStore(folder, NOW, bytesMax);
   onTestFinished(() => store.close().then(() => rmSync(folder, { recursive: true })));
-  const expectEvicted = async (hours: number) => {
+  /** @returns the number of evicted hours. */
+  const evict = async () => {
     await sealed.maintain();
     expect(sealed.problem).toBeUndefined();
     expect(store.historyBytes).toBeLessThanOrEqual(bytesMax);
-    expect(tablesOf(store).keptSince).toBe(KEPT_DAY + hours * HOUR);
+    const hours = (tablesOf(store).keptSince - KEPT_DAY) / HOUR;
     const { reports } = await target.range(HOST, KEPT_DAY, NOW, REPORTS.length);
     expect(reports).toEqual(REPORTS.slice(hours * ROWS_PER_HOUR));
     const rollups = await target.summaries.hours(HOST, KEPT_DAY, NOW, new MetricSelection([]));
     expect(rollups.map((hour) => hour.reports)).toEqual(Array(HOURS).fill(ROWS_PER_HOUR));
+    return hours;
   };
-  return { expectEvicted };
+  return { evict };
 }
 
 test.each([
@@ -52,14 +54,14 @@ test.each([
   [0.6, 2],
   [0.1, 3],
 ])('room for %d of a block evicts its first %d hours, and keeps all rollups', async (part, hours) => {
-  const { expectEvicted } = await openLimited(part);
-  await expectEvicted(hours);
+  const { evict } = await openLimited(part);
+  expect(await evict()).toBe(hours);
 });
 
 test('a disk without room for the rewrite evicts the whole block', async () => {
-  const { expectEvicted } = await openLimited(0.9);
+  const { evict } = await openLimited(0.9);
   const put = vi.spyOn(FolderBucket.prototype, 'put');
   onTestFinished(() => put.mockRestore());
   put.mockRejectedValueOnce(new Fault('resource_exhausted', 'the disk is full'));
-  await expectEvicted(HOURS);
+  expect(await evict()).toBe(HOURS);
 });

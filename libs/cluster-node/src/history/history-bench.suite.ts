@@ -217,7 +217,7 @@ export class BenchBroker {
       else if ('step' in entry) {
         const tombstones = entry.step.series.map((some) => ({ ...entry.step, ...some }));
         await this.target.deleteSeries?.(tombstones, { retentionMs: RETENTION_MS });
-      } else await this.target.write(entry.reports, { retentionMs: RETENTION_MS });
+      } else await this.target.write(entry.reports, { retentionMs: () => RETENTION_MS });
       this.flusher.flushed++;
     }
   }
