@@ -138,17 +138,12 @@ export function roundSums(rollup: Rollup, isCounter: boolean): void {
 }
 
 /**
- * Merges two ascending lists of one series, idempotently. Where rollups overlap, the rollup with more samples
- * remains, and that of `preferred` on a tie. Disjoint parts of one stay are joined. Other rollups are not
+ * Merges two ascending lists of one series, idempotently. Where rollups overlap, those with more samples
+ * remain, and those of `preferred` on a tie. Disjoint parts of one stay are joined. Other rollups are not
  * copied.
  */
 export function mergeRollups(preferred: readonly Rollup[], others: readonly Rollup[]): Rollup[] {
-  const disjoint: Rollup[] = [];
-  for (const next of [...preferred, ...others].sort((a, b) => a.firstMs - b.firstMs)) {
-    const last = disjoint.at(-1);
-    if (last === undefined || last.lastMs < next.firstMs) disjoint.push(next);
-    else if (next.count > last.count) disjoint[disjoint.length - 1] = next;
-  }
+  const disjoint = chooseDisjoint([...preferred, ...others].sort((a, b) => a.firstMs - b.firstMs));
   const merged: Rollup[] = [];
   for (const next of disjoint) {
     const last = merged.at(-1);
@@ -158,6 +153,30 @@ export function mergeRollups(preferred: readonly Rollup[], others: readonly Roll
     else merged.push(next);
   }
   return merged;
+}
+
+/**
+ * Returns the disjoint rollups that have the most samples together. A late sample can split one stay into two
+ * smaller stays, so a comparison of pairs would keep the outdated rollup.
+ */
+function chooseDisjoint(sorted: readonly Rollup[]): Rollup[] {
+  const findNext = (at: number): number => {
+    const { lastMs } = sorted[at] as Rollup;
+    let next = at + 1;
+    while (next < sorted.length && (sorted[next] as Rollup).firstMs <= lastMs) next++;
+    return next;
+  };
+  /** By position: the most samples that the rollups from there on can have. */
+  const most = new Array<number>(sorted.length + 1).fill(0);
+  const countWith = (at: number): number => (sorted[at] as Rollup).count + (most[findNext(at)] as number);
+  for (let at = sorted.length - 1; at >= 0; at--) most[at] = Math.max(countWith(at), most[at + 1] as number);
+  const chosen: Rollup[] = [];
+  for (let at = 0; at < sorted.length;) {
+    const isSkipped = countWith(at) < (most[at] as number);
+    if (!isSkipped) chosen.push(sorted[at] as Rollup);
+    at = isSkipped ? at + 1 : findNext(at);
+  }
+  return chosen;
 }
 
 function joinRollups(earlier: Rollup, later: Rollup): Rollup {
