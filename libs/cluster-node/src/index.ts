@@ -3,6 +3,7 @@ export { framesOf } from './history/history-rpc.ts';
 export type { MoveProgress } from './history/move-progress.ts';
 export { openHistory } from './history/open-history.ts';
 
+export { adoptBlocks } from './hosting/adopt-blocks.ts';
 export { HostFinder } from './hosting/host-finder.ts';
 export { bootstrapMembers, groupIdOf, initialPartitions } from './hosting/initial-replicas.ts';
 export { openRaft } from './hosting/open-raft.ts';

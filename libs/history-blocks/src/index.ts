@@ -32,6 +32,7 @@ export {
 } from './format/block-index.ts';
 export { toRollups, toSampleSeries, toSummaries } from './format/rollup-rows.ts';
 export {
+  ALL_TIME,
   columnOf,
   compareByHost,
   createSeriesId,
@@ -50,5 +51,8 @@ export {
   type SeriesQuery,
 } from './read/block-scan.ts';
 export { findPages, type PageQuery } from './read/find-pages.ts';
+export { alignRows, toReports, unitedSchemas } from './read/host-rows.ts';
+export { toRollupPages } from './read/rollup-pages.ts';
+export { bodyBytesOf, readWholeBlock } from './read/whole-block.ts';
 export { tombstonesOf, type ReadableBlock, type Tombstone } from './read/tombstone.ts';
 export { isCorruption, type ByteRange } from './format/part.ts';

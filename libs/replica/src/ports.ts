@@ -131,6 +131,8 @@ export interface WindowSummaries {
   missing(windows: readonly number[]): Promise<number[]>;
   /** Returns the hours in `hours` whose rollups may lack reports. */
   missingHours(hours: readonly number[]): Promise<number[]>;
+  /** Removes the summaries of `windows`, and the markers of their hours. */
+  invalidate?(windows: readonly number[]): Promise<void>;
   /** Builds a window's summary. Returns false if a concurrent write invalidated it. */
   make(made: WindowSummaryRequest): Promise<boolean>;
   /** Like {@link make}, for an hour of whole windows. Also returns false if one of them has no summary. */

@@ -41,6 +41,7 @@ import { RefusedReports } from './flush/refused-reports.ts';
 import { deletedHosts, RetainedLog, type RetainedEntry } from './log/retained-log.ts';
 import type { Outcome } from './log/submissions.ts';
 import { SummaryMaker } from './flush/summary-maker.ts';
+import { windowsOf } from './flush/summary-scan.ts';
 import { Targets } from './flush/targets.ts';
 
 const RETAINED_MS = 15 * 60_000;
@@ -255,6 +256,20 @@ export class Replica {
     this.#summaries.reset();
     this.#rollupMaker.reset();
     return this.flusher.filled(lostUntil, stillUntil);
+  }
+
+  /**
+   * Invalidates the caches and summaries that lack history which has bypassed the log. For ringwatch's own
+   * packages: it carries no compatibility promise. @param reportedHours their starts, in Unix seconds.
+   */
+  async adopted(reportedHours: readonly number[]): Promise<void> {
+    for (const { target } of this.isFlushing ? this.targets.written : []) {
+      const { summaries } = target;
+      for (const hour of reportedHours)
+        await summaries?.invalidate?.(windowsOf(hour, summaries.windowSeconds));
+    }
+    this.#summaries.reset();
+    this.revisions.adopted();
   }
 
   /** True while the main target's backlog is so large that its reports are refused. */

@@ -26,6 +26,8 @@ export interface BlockImport {
   /** As the source's catalogue lists it. */
   readonly block: LiveBlock;
   readonly content: AsyncIterable<Uint8Array>;
+  /** Default: the copy ranks before the store's own blocks. */
+  readonly rank?: number;
   /** The hosts of the source. They stand in for those of a block whose list of hosts is corrupt. */
   readonly hostIds: readonly string[];
   /** Whether the host's history is still wanted. It is called just before the block is listed. */
@@ -61,12 +63,15 @@ export class BlockTransfer {
   }
 
   /** Stores a block under a new name. A corrupt block is listed as corrupt, and keeps its intact parts. */
-  async import({ block, content, hostIds, accepts, deletions, signal }: BlockImport): Promise<void> {
+  async import({ block, content, rank, hostIds, accepts, deletions, signal }: BlockImport): Promise<void> {
     const { history } = this;
     const name = createBlockName(block);
     history.arriving.add(name);
     try {
-      const copy = await this.#store({ ...block, name, rank: block.rank + COPY_RANK_OFFSET }, content);
+      const copy = await this.#store(
+        { ...block, name, rank: rank ?? block.rank + COPY_RANK_OFFSET },
+        content,
+      );
       const hosts = await history.reader.hosts(copy).catch(() => undefined);
       const stored = hosts === undefined ? hostIds : [...hosts.imported.keys(), ...hosts.reported.keys()];
       const deleted = stored.filter((hostId) => !accepts(hostId));

@@ -59,7 +59,10 @@ export interface StoredMark {
   readonly believed: number;
 }
 
-export type TargetSummaries = { readonly windowSeconds: number } & Pick<
+export type TargetSummaries = {
+  readonly windowSeconds: number;
+  readonly invalidate?: Summaries['changedAt'];
+} & Pick<
   Summaries,
   | 'missing'
   | 'missingHours'

@@ -79,6 +79,7 @@ function withSummaries(
       windowSeconds: store.windowSeconds,
       missing: (windows) => summaries().missing(windows),
       missingHours: (hours) => summaries().missingHours(hours),
+      invalidate: (windows) => fence.run(() => summaries().changedAt(windows)),
       make: (made) => summarySlots.run(() => fence.run(() => summaries().make(made))),
       makeHour: (made) => summarySlots.run(() => fence.run(() => summaries().makeHour(made))),
       read: (windows, select) => summaries().read(windows, select),

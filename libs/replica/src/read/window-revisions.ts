@@ -21,6 +21,8 @@ interface WindowState {
 export class WindowRevisions {
   /** Only its identity matters. */
   generation: object = {};
+  /** Rises with each {@link adopted}. */
+  adoptions = 0;
   /** By window number: the window's start divided by its width. */
   readonly #windows = new Map<number, WindowState>();
   /** The windows that have reports in the retained log. */
@@ -68,6 +70,12 @@ export class WindowRevisions {
   backfilled(reports: readonly { readonly timestamp: number }[]): void {
     const windows = new Set(reports.map(({ timestamp }) => Math.floor(timestamp / REVISION_SECONDS)));
     for (const window of windows) this.#raise(window);
+  }
+
+  /** Records history of any time and resolution that has bypassed the log. */
+  adopted(): void {
+    this.generation = {};
+    this.adoptions++;
   }
 
   /** A window changes when it leaves the log, because a conflicting report in the store then wins. */

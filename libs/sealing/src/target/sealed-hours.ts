@@ -1,11 +1,10 @@
 /** The hourly rollups of reports, over the store's days and the blocks. The hour with more reports wins. */
-import { toSummaries, type BlockSeries } from '@ringwatch/history-blocks';
+import { alignRows, toSummaries, unitedSchemas, type BlockSeries } from '@ringwatch/history-blocks';
 import { MetricSelection, STATS, type SummarisedHour, type Summary } from '@ringwatch/metrics';
 import type { BlockHint } from '@ringwatch/metrics/internal';
 import type { WindowSummaries } from '@ringwatch/replica';
 import type { SealedHistory } from '../sealed-history.ts';
 import { HostBlocks } from './host-blocks.ts';
-import { alignRows, unitedSchemas } from './host-rows.ts';
 
 const HOUR_SECONDS = 3_600;
 const DAY_SECONDS = 86_400;

@@ -1,13 +1,12 @@
 /** The reads and writes of reports, over the windows and the blocks together. A block wins a timestamp. */
-import { columnOf, type RangeSeconds } from '@ringwatch/history-blocks';
+import { toReports, unitedSchemas, type RangeSeconds } from '@ringwatch/history-blocks';
 import { TimeSlices } from '@ringwatch/kernel';
-import { decodeLabels, justAfter, sameReport, type MetricSelection, type Report } from '@ringwatch/metrics';
+import { justAfter, sameReport, type MetricSelection, type Report } from '@ringwatch/metrics';
 import { packReports } from '@ringwatch/metrics-store/internal';
 import { OWN_COLUMNS, upgradeReport, type ChunkRange, type StoredChunks } from '@ringwatch/metrics/internal';
 import type { StoredRange, StoreOutcome, TargetWrite } from '@ringwatch/replica';
 import type { SealedHistory } from '../sealed-history.ts';
 import { HostBlocks, ignoreFault, sealedEndMs, type HostRead, type PackedTarget } from './host-blocks.ts';
-import { alignRows, unitedSchemas } from './host-rows.ts';
 
 /** The values that are converted between two pauses. */
 const CELLS_PER_STEP = 20_000;
@@ -149,25 +148,11 @@ async function readTimes(blocks: HostBlocks): Promise<Float64Array> {
 
 async function readReports(blocks: HostBlocks): Promise<Report[]> {
   const all = await blocks.series();
-  const [first] = all;
-  if (first === undefined) return [];
-  const { id, times, columns, texts = [] } = first;
-  const labelSets = new Map(
-    [...new Set(texts)].map((text) => [text, text === '' ? undefined : decodeLabels(Buffer.from(text))]),
-  );
   const rowsPerStep = Math.ceil(CELLS_PER_STEP / (OWN_COLUMNS + all.length));
   const reports: Report[] = [];
-  for (const { row, schema, cells } of alignRows(all, 1, (series) => columnOf(series, 0))) {
-    reports.push({
-      hostId: id.hostId,
-      timestamp: times[row] as number,
-      intervalMs: columns[0]?.[row] ?? 0,
-      labels: labelSets.get(texts[row] ?? ''),
-      schema,
-      values: Buffer.from(cells.buffer, cells.byteOffset, cells.byteLength),
-      late: columns[1]?.[row] === 1,
-    });
-    if (row % rowsPerStep === 0) await blocks.pause();
+  for (const report of toReports(all)) {
+    if (reports.length % rowsPerStep === 0) await blocks.pause();
+    reports.push(report);
   }
   return reports;
 }

@@ -1,6 +1,6 @@
 /** The reads and writes of imported series and their rollups, over the windows and the blocks together. */
 import {
-  toRollups,
+  toRollupPages,
   toSampleSeries,
   type FoundSeries,
   type Resolution,
@@ -25,9 +25,7 @@ import {
   HOUR_MS,
   hourStartMs,
   layOutPages,
-  RollupDay,
   subtractSeries,
-  type Rollup,
 } from '@ringwatch/samples/internal';
 import type { SealedHistory } from '../sealed-history.ts';
 import { HostBlocks, ignoreFault, sealedEndMs, type PackedTarget } from './host-blocks.ts';
@@ -182,22 +180,5 @@ async function encodeSamples(sealed: HostBlocks): Promise<StoredPage[]> {
 }
 
 async function encodeRollups(sealed: HostBlocks): Promise<StoredPage[]> {
-  const days = new Map<number, Map<string, Rollup[]>>();
-  for (const series of await sealed.series()) {
-    for (const rollup of toRollups(series)) {
-      const dayMs = dayStartMs(rollup.firstMs);
-      const day = days.get(dayMs) ?? new Map<string, Rollup[]>();
-      const rollups = day.get(series.id.key) ?? [];
-      rollups.push(rollup);
-      day.set(series.id.key, rollups);
-      days.set(dayMs, day);
-    }
-    await sealed.pause();
-  }
-  const pages: StoredPage[] = [];
-  for (const [dayMs, rollups] of days) {
-    const day = await RollupDay.open(dayMs, [], sealed.pause);
-    pages.push(...(await day.encode(rollups, (_, added) => added)));
-  }
-  return pages;
+  return toRollupPages(await sealed.series(), sealed.pause);
 }

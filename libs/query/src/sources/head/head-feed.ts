@@ -3,7 +3,8 @@
  *
  * 1. The feed starts with rule evaluation or the first PromQL query, so any other broker pays nothing.
  * 2. The feed never delays a write. If the query thread falls behind, the heads are dropped and rebuilt.
- * 3. A head is replaced when its replica, routes, retention or store changes, and when series are deleted.
+ * 3. A head is replaced when its replica, routes, retention or store changes, and when series are deleted
+ *    or blocks are adopted.
  */
 import type { Clock, Logger } from '@ringwatch/kernel';
 import type { Replica } from '@ringwatch/replica';
@@ -41,6 +42,7 @@ interface Attachment {
   readonly feed: ReplicaFeed;
   readonly routesSince: number;
   readonly deletionIndex: number;
+  readonly adoptions: number;
   readonly retention: RetentionHistory['epochs'];
   stores: StoreStates;
   readonly stopListening: () => void;
@@ -140,12 +142,13 @@ export class HeadFeed {
 
   #isValid(
     partition: number,
-    { feed: { replica }, routesSince, deletionIndex, retention }: Attachment,
+    { feed: { replica }, routesSince, deletionIndex, adoptions, retention }: Attachment,
   ): boolean {
     return (
       replica === this.#replicaOf(partition) &&
       routesSince === replica.state.routes.since &&
       deletionIndex === replica.state.seriesDeletions.lastIndex &&
+      adoptions === replica.revisions.adoptions &&
       retention === this.options.retention.epochs
     );
   }
@@ -178,6 +181,7 @@ export class HeadFeed {
       feed,
       routesSince,
       deletionIndex,
+      adoptions: replica.revisions.adoptions,
       retention: retention.epochs,
       stores,
       stopListening,

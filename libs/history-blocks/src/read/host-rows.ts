@@ -1,6 +1,7 @@
 /** Aligns the series of a host's reports into rows. A row's schema has the keys that have its time. */
-import { REPORTS_KEY, type BlockSeries, type FoundSeries } from '@ringwatch/history-blocks';
-import { schemaOf, type Schema } from '@ringwatch/metrics';
+import { decodeLabels, schemaOf, type Report, type Schema } from '@ringwatch/metrics';
+import { columnOf, REPORTS_KEY, type BlockSeries } from '../format/series.ts';
+import type { FoundSeries } from './block-scan.ts';
 
 export interface HostRow {
   /** The position in the series `REPORTS_KEY`. */
@@ -40,6 +41,27 @@ export function* alignRows(
     if (keys.length !== schema.keys.length || keys.some((key, i) => key !== schema.keys[i]))
       schema = schemaOf(keys);
     yield { row, schema, cells: memory.subarray(from, at) };
+  }
+}
+
+/** Yields the reports that the raw series of one host consist of. */
+export function* toReports(all: readonly BlockSeries[]): Generator<Report> {
+  const [first] = all;
+  if (first === undefined) return;
+  const { id, times, columns, texts = [] } = first;
+  const labelSets = new Map(
+    [...new Set(texts)].map((text) => [text, text === '' ? undefined : decodeLabels(Buffer.from(text))]),
+  );
+  for (const { row, schema, cells } of alignRows(all, 1, (series) => columnOf(series, 0))) {
+    yield {
+      hostId: id.hostId,
+      timestamp: times[row] as number,
+      intervalMs: columns[0]?.[row] ?? 0,
+      labels: labelSets.get(texts[row] ?? ''),
+      schema,
+      values: Buffer.from(cells.buffer, cells.byteOffset, cells.byteLength),
+      late: columns[1]?.[row] === 1,
+    };
   }
 }
 
