@@ -8,6 +8,7 @@
 //              missing dependencies. The Go programs of other releases need only libc. The first package
 //              gives the version.
 // npm          an npm package and its version
+// conda        a package of conda-forge and its version, which micromamba installs
 // checkArgs    arguments that verify an unpacked command; default `--version`
 // shell        lines of the wrapper script, in which `$root` is the unpacked directory
 // files        extra files of that directory
@@ -86,6 +87,13 @@ export const CATALOG = {
     aliases: ['prometheus-node-exporter'],
     debian: { sid: ['prometheus-node-exporter'] },
     remedy: 'install node exporter',
+  },
+  // Debian has no package of it.
+  seaweedfs: {
+    commands: { weed: 'bin/weed' },
+    conda: { name: 'seaweedfs', version: '4.18' },
+    checkArgs: ['version'],
+    remedy: 'install micromamba, or install SeaweedFS 4.18 or later',
   },
   chromium: {
     commands: { chromium: 'usr/lib/chromium/chromium' },

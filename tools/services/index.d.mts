@@ -123,6 +123,21 @@ export function startPrometheus(options?: {
   readonly configuration?: string;
   readonly args?: readonly string[];
 }): Promise<Server | Missing>;
+/** An S3 server. `url` is its endpoint. */
+export interface SeaweedFs extends Server {
+  /** The name of a bucket that exists. */
+  readonly bucket: string;
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  /** A file with both keys. */
+  readonly credentialsFile: string;
+  createBucket(name: string): Promise<void>;
+  /** Kills the server if it runs, and starts it on the same port with its data. */
+  restart(): Promise<void>;
+}
+export function startSeaweedFs(
+  options?: Pick<ServerOptions, 'port' | 'folder'>,
+): Promise<SeaweedFs | Missing>;
 export interface Kubernetes {
   readonly reason?: undefined;
   readonly url: string;

@@ -23,6 +23,7 @@ export { startPrometheus } from './prometheus.mjs';
 export { ask as askRedis, startRedisCluster, startRedisSentinel, startSentinel } from './redis-groups.mjs';
 export { redisTlsSettings, startRedis } from './redis.mjs';
 export { readReadmeExamples, runReadmeExamples } from './readme-examples.mjs';
+export { startSeaweedFs } from './seaweedfs.mjs';
 export { freePort } from './server-process.mjs';
 export { testServer } from './test-server.mjs';
 export { startVictoriaMetrics } from './victoria-metrics.mjs';

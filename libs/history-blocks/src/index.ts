@@ -1,4 +1,12 @@
-export type { Bucket, BucketAddress, StoredObject } from './bucket/bucket.ts';
+export {
+  describeBucket,
+  type BucketAddress,
+  type BucketMap,
+  type FolderAddress,
+  type S3Address,
+} from './bucket/bucket-address.ts';
+export { BucketSet } from './bucket/bucket-set.ts';
+export type { Bucket, StoredObject } from './bucket/bucket.ts';
 export { FolderBucket, PARTIAL_SUFFIX } from './bucket/folder-bucket.ts';
 export { openBucket } from './bucket/open-bucket.ts';
 export { runBlockJob, type BlockJob, type JobResult } from './build/jobs.ts';

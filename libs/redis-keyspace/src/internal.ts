@@ -9,3 +9,13 @@ export {
   type HostStep,
   type Replacement,
 } from './delete-series.ts';
+export {
+  APPEND_BLOCK_PIECE,
+  BLOCK_FIELDS,
+  BLOCK_PIECE_BYTES,
+  countBlockPieces,
+  formatBlockEntry,
+  MOVE_BLOCK_ENTRY,
+  parseBlockEntry,
+  type BlockEntry,
+} from './block-folder.ts';

@@ -45,6 +45,10 @@ export type KeyRef =
    * String: a random value that is created if missing. A changed value reveals that the database was wiped.
    */
   | { readonly kind: 'canary'; readonly beacon?: number }
+  /** Hash: the objects of one folder of a bucket. */
+  | { readonly kind: 'block-folder'; readonly folder: string }
+  /** String: one piece of an object of a bucket. */
+  | { readonly kind: 'block-piece'; readonly folder: string; readonly upload: string; readonly piece: number }
   /** Hash, field = encoded document key, value = canonical JSON. */
   | { readonly kind: 'config'; readonly family: string }
   /** Hash, field = encoded document key, value = `epoch-index`; deleted documents keep theirs. */

@@ -39,6 +39,8 @@ const refOf = (profile: KeyProfile): fc.Arbitrary<KeyRef> =>
       hostId: name,
       hash: name,
     }),
+    fc.record({ kind: fc.constant('block-folder' as const), folder: name }),
+    fc.record({ kind: fc.constant('block-piece' as const), folder: name, upload: name, piece: fc.nat() }),
     fc.record({ kind: fc.constant('rollup-days' as const), hostId: name }),
     fc.record({ kind: fc.constant('rollup-pages' as const), hostId: name, windowStart: fc.nat() }),
     fc.record({ kind: fc.constant('pages' as const), hostId: name, windowStart: fc.nat() }),

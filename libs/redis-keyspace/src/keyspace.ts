@@ -144,6 +144,16 @@ export class Keyspace {
     return this.profile === 'bare' ? [undefined] : Array.from(BEACON_TAGS.keys());
   }
 
+  /** `monitor:block-folder:{folder}`. A folder is a hash tag, as a host is. */
+  blockFolder(folder: string): string {
+    return `${this.#prefix}monitor:block-folder:${this.#host(folder)}`;
+  }
+
+  /** `monitor:block-piece:{folder}:{upload}:{piece}` */
+  blockPiece(folder: string, upload: string, piece: number): string {
+    return `${this.#prefix}monitor:block-piece:${this.#host(folder)}:${encodeName(upload)}:${count(piece)}`;
+  }
+
   /** `ringwatch:config:{family}` */
   config(family: string): string {
     return `${this.#prefix}ringwatch:config:${encodeName(family)}`;
@@ -209,6 +219,10 @@ export class Keyspace {
         return this.watermark(ref.partition, ref.beacon);
       case 'canary':
         return this.canary(ref.beacon);
+      case 'block-folder':
+        return this.blockFolder(ref.folder);
+      case 'block-piece':
+        return this.blockPiece(ref.folder, ref.upload, ref.piece);
       case 'config':
         return this.config(ref.family);
       case 'config-versions':
@@ -299,6 +313,14 @@ function grammarOf(profile: KeyProfile): readonly Rule[] {
       beaconed(tag, { kind: 'watermark', partition: Number(partition) }),
     ),
     rule(`monitor:canary${beacon}`, (tag) => beaconed(tag, { kind: 'canary' })),
+    rule(`monitor:block-folder:${host}`, (name) =>
+      named(name, (folder) => ({ kind: 'block-folder', folder })),
+    ),
+    rule(`monitor:block-piece:${host}:${NAME}:${NUMBER}`, (name, id, piece) =>
+      named(name, (folder) =>
+        named(id, (upload) => ({ kind: 'block-piece', folder, upload, piece: Number(piece) })),
+      ),
+    ),
     rule(`ringwatch:config:${NAME}`, (name) => named(name, (family) => ({ kind: 'config', family }))),
     rule(`ringwatch:config:${NAME}:versions`, (name) =>
       named(name, (family) => ({ kind: 'config-versions', family })),

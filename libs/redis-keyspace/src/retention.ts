@@ -55,6 +55,8 @@ export function lifetimeMsOf(kind: KeyKind, { rawMs, historyMs }: Retention): nu
     case 'rollup-schema':
     case 'rollup-days':
       return ROLLUP_MS;
+    case 'block-folder': // Brokers delete a block when it expires.
+    case 'block-piece':
     case 'canary':
     case 'config':
     case 'config-versions':

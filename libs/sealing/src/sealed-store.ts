@@ -7,7 +7,7 @@ import {
   type BlockOrigin,
   type BlockView,
   type Bucket,
-  type BucketAddress,
+  type FolderAddress,
   type LiveBlock,
 } from '@ringwatch/history-blocks';
 import { Semaphore, type Fault } from '@ringwatch/kernel';
@@ -64,7 +64,7 @@ export class SealedStore {
 
   private constructor(
     private readonly options: SealedStoreOptions,
-    private readonly address: BucketAddress,
+    private readonly address: FolderAddress,
     readonly history: SealedHistory,
   ) {
     const { store, workerUrl, onCorrupt = () => undefined } = options;
@@ -111,7 +111,7 @@ export class SealedStore {
   /** Call it right after the store has opened. It takes over the store's background work. */
   static async open(options: SealedStoreOptions): Promise<SealedStore> {
     const tables = tablesOf(options.store);
-    const address: BucketAddress = { kind: 'folder', path: join(tables.folder, BLOCKS_FOLDER) };
+    const address: FolderAddress = { kind: 'folder', path: join(tables.folder, BLOCKS_FOLDER) };
     const bucket = options.wrapBucket?.(openBucket(address)) ?? openBucket(address);
     tables.isMaintained = false;
     const catalogues = await openCatalogues(tables, bucket, options.partitionCount);
@@ -146,7 +146,7 @@ export class SealedStore {
       { ...scope, reports, deleteSealed },
     ) as PackedTarget;
     const viewBlocks = (): BlockView => ({
-      bucket: this.address,
+      buckets: { local: this.address, folders: {} },
       blocks: history.blocksOf(partition),
       mark: history.mark,
       unsealedFrom: (resolution) => this.#windows.oldest(resolution),

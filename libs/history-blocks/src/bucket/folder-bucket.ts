@@ -8,9 +8,10 @@ import type { Bucket, StoredObject } from './bucket.ts';
 
 /** A crash may leave such a file. It is listed, so that it can be collected. */
 export const PARTIAL_SUFFIX = '.partial';
+export const FOLDER_GAP_BYTES = 8 * 1024;
 
 export class FolderBucket implements Bucket {
-  readonly gapBytes = 8 * 1024;
+  readonly gapBytes = FOLDER_GAP_BYTES;
 
   constructor(private readonly folder: string) {}
 

@@ -1,6 +1,9 @@
-import type { Bucket, BucketAddress } from './bucket.ts';
+import type { BucketAddress } from './bucket-address.ts';
+import type { Bucket } from './bucket.ts';
 import { FolderBucket } from './folder-bucket.ts';
+import { RemoteBucket } from './remote-bucket.ts';
 
-export function openBucket({ path }: BucketAddress): Bucket {
-  return new FolderBucket(path);
+/** Never throws: with an unusable address, each operation fails instead. */
+export function openBucket(address: BucketAddress): Bucket {
+  return address.kind === 'folder' ? new FolderBucket(address.path) : new RemoteBucket(address);
 }

@@ -1,7 +1,7 @@
 /** The blocks of one partition, for a query that reads them itself. */
 import type { BlockMark } from '@ringwatch/metrics/internal';
 import { hourStartMs } from '@ringwatch/samples/internal';
-import type { BucketAddress } from '../bucket/bucket.ts';
+import type { BucketMap } from '../bucket/bucket-address.ts';
 import type { Resolution } from '../format/block-index.ts';
 import type { LiveBlock } from './catalogue.ts';
 
@@ -14,7 +14,7 @@ export function settledUntilMs(nowMs: number): number {
 }
 
 export interface BlockView {
-  readonly bucket: BucketAddress;
+  readonly buckets: BucketMap;
   readonly blocks: readonly LiveBlock[];
   /** With it, a later read of the store omits these blocks, and includes the blocks that follow. */
   readonly mark: BlockMark;

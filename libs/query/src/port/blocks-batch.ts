@@ -1,5 +1,5 @@
 /** The read that tells a query which history blocks it may open itself. It never leaves the broker. */
-import type { BlockOrigin, BucketAddress, LiveBlock } from '@ringwatch/history-blocks';
+import type { BlockOrigin, BucketMap, LiveBlock } from '@ringwatch/history-blocks';
 import type { BlockMark } from '@ringwatch/metrics/internal';
 import type { Expiry } from '../model/expiry.ts';
 import type { BatchCompleteness } from './partition-reader.ts';
@@ -38,7 +38,7 @@ export interface SealedPartition {
 }
 
 export interface SealedView {
-  readonly bucket: BucketAddress;
+  readonly buckets: BucketMap;
   readonly mark: BlockMark;
   /** The partitions that the view covers, including those without a selected host. */
   readonly covered: readonly number[];

@@ -62,9 +62,9 @@ function describeBlocks(
   sealedUntil = Math.min(sealedUntil, store.unsealedFrom('raw'));
   const unsealedDay = rolledUntil > start ? store.unsealedFrom('hourly') : Infinity;
   if (unsealedDay < rolledUntil) sealedUntil = Math.min(sealedUntil, unsealedDay);
-  const { bucket, mark } = store;
+  const { buckets, mark } = store;
   const evictedUntil = Math.max(0, store.keptSince);
-  return { view: { bucket, mark, covered, partitions, sealedUntil, evictedUntil, nowMs } };
+  return { view: { buckets, mark, covered, partitions, sealedUntil, evictedUntil, nowMs } };
 }
 
 function completeViewOf(replica: Replica, start: number): BlockView | undefined {

@@ -2,7 +2,7 @@
  * The history blocks of this broker's replicas, which the query thread opens itself. Later sources read
  * the unsealed time, and skip these blocks. One instance serves all queries of a thread.
  */
-import { BlockReader, openBucket, type LiveBlock } from '@ringwatch/history-blocks';
+import { BlockReader, BucketSet, type LiveBlock } from '@ringwatch/history-blocks';
 import { Fault } from '@ringwatch/kernel';
 import type { BlocksRequest, SealedView } from '../../port/blocks-batch.ts';
 import { toScanSources } from '../../port/scan-batch.ts';
@@ -38,6 +38,7 @@ interface BlockPlan {
 }
 
 export class BlockSource implements Source {
+  readonly #buckets = new BucketSet();
   #reader: BlockReader | undefined;
   /** By partition. */
   readonly #catalogues: (KnownCatalogue | undefined)[] = [];
@@ -78,7 +79,8 @@ export class BlockSource implements Source {
       generations: known.map((catalogue) => catalogue?.generation ?? -1),
     });
     if (view === undefined) return unclaimed;
-    this.#reader ??= new BlockReader(openBucket(view.bucket), INDEX_CACHE_BYTES);
+    this.#buckets.update(view.buckets);
+    this.#reader ??= new BlockReader(this.#buckets, INDEX_CACHE_BYTES);
     const shared = PartitionBlocks.prepare({
       context,
       request,
