@@ -60,6 +60,7 @@ export { PeerChannels } from './routing/peer-channels.ts';
 export { Peers } from './routing/peers.ts';
 export { ServedPartitions } from './routing/served-partitions.ts';
 
+export { resolveBucket, type BucketEnvironment } from './settings/resolve-bucket.ts';
 export { SettingsCommitter } from './settings/settings-committer.ts';
 export { SettingsHolder } from './settings/settings-holder.ts';
 

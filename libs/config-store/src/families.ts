@@ -7,6 +7,7 @@ import { Fault, toFault } from '@ringwatch/kernel';
 import { parseDuration } from '@ringwatch/kernel/internal/duration';
 import { DIGITS_MAX, LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
 import { z } from 'zod';
+import { bucket } from './bucket-schema.ts';
 import { canonicalJson } from './canonical-json.ts';
 import { dashboardOutline } from './dashboards/dashboard-outline.ts';
 import { credentialsName, queryRoute, queryStorage } from './query-schemas.ts';
@@ -182,6 +183,7 @@ const route = z
   .strictObject({
     hosts: z.string().min(1).max(255).describe('Glob over host ids: web-*'),
     storageCluster: name.describe('Key of a document of storage-clusters'),
+    bucket: name.optional().describe('Key of the document of buckets that stores its sealed history'),
     layout: z
       .enum(['raw', 'packed', 'raw+packed'])
       .optional()
@@ -254,6 +256,7 @@ const accessRules = z
 
 const SCHEMAS = {
   'storage-clusters': storageCluster,
+  buckets: bucket,
   routes: route,
   brokers: brokerSettings,
   'alert-rules': alertRule,
@@ -275,6 +278,9 @@ export type BrokerSettings = FamilyValue<'brokers'>;
 
 /** The address of a Redis deployment: family `storage-clusters`. */
 export type StorageCluster = FamilyValue<'storage-clusters'>;
+
+/** Shared storage for sealed history: family `buckets`. */
+export type BucketDocument = FamilyValue<'buckets'>;
 
 /** Maps hosts to a storage cluster: family `routes`. */
 export type Route = FamilyValue<'routes'>;

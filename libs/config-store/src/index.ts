@@ -33,6 +33,7 @@ export {
   QUERY_FAMILIES,
   SETTINGS_KEY,
   type BrokerSettings,
+  type BucketDocument,
   type Family,
   type FamilyValue,
   type QueryFamily,

@@ -11,6 +11,7 @@ export {
 export { importPartitions } from './embedded/import-partitions.ts';
 export { checkLmdbFile } from './embedded/lmdb-file.ts';
 export { hasRawReports } from './embedded/raw-reports.ts';
+export { storageClusterUrl } from './policy/configured-store.ts';
 export type { FormerCluster } from './policy/ports.ts';
 export { ReadFailureLog } from './policy/read-failure-log.ts';
 export { StorageClusters } from './policy/storage-clusters.ts';

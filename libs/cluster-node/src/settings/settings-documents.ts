@@ -22,7 +22,7 @@ import {
 import { familyOfId, idOf } from '@ringwatch/config-store/internal';
 
 /** A family comes after the families that it refers to. None has credentials: a document names their file. */
-export const SETTINGS_FAMILIES = ['storage-clusters', 'brokers', 'routes'] as const;
+export const SETTINGS_FAMILIES = ['storage-clusters', 'buckets', 'brokers', 'routes'] as const;
 type SettingsFamily = (typeof SETTINGS_FAMILIES)[number];
 
 export type DocumentsById = ReadonlyMap<string, SettingsDocument>;

@@ -10,6 +10,7 @@ import {
   SETTINGS_KEY,
   describeSourceProblem,
   type BrokerSettings,
+  type BucketDocument,
   type ConfigReader,
   type Route,
   type Source,
@@ -84,6 +85,11 @@ export class SettingsHolder {
 
   get dropSeries(): readonly string[] | undefined {
     return this.#dropSeries;
+  }
+
+  /** Returns the document of a bucket, if there is one. */
+  bucket(name: string): BucketDocument | undefined {
+    return this.inForce.get('buckets', name);
   }
 
   /** Returns the document of a storage cluster, if there is one. */

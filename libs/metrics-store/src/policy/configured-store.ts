@@ -204,18 +204,15 @@ export class ConfiguredStore implements MetricsStore {
    * @returns a fault instead of throwing it.
    */
   #openAt(configured: StorageCluster | undefined): RedisStore | RedisHistory | Fault {
-    const { cluster, isPacked, windowSeconds, url, codec, settings, logger } = this.#options;
+    const { cluster, isPacked, windowSeconds, codec, settings, logger } = this.#options;
     if (configured === undefined && cluster !== MAIN_CLUSTER) {
       const detail = `storage cluster "${cluster}" is not configured: add its storage-clusters document`;
       return new Fault('unavailable', detail, { reason: 'storage_cluster_unknown' });
     }
-    const { prefix, reads, credentials } = configured ?? {};
+    const { prefix, reads } = configured ?? {};
     const codecOf = (hostId: string): CodecName => settings.codecOf(hostId) ?? codec;
     try {
-      const at = redisUrlOf(cluster === MAIN_CLUSTER ? url : withoutDatabase(url), configured);
-      const login =
-        credentials === undefined ? at : withCredentials(at, this.#options.credentialsDir, credentials);
-      const options = { url: login, prefix, reads, logger };
+      const options = { url: storageClusterUrl(cluster, configured, this.#options), prefix, reads, logger };
       return isPacked
         ? RedisHistory.open({ ...options, windowSeconds })
         : new RedisStore({ ...options, codec: codecOf });
@@ -227,6 +224,16 @@ export class ConfiguredStore implements MetricsStore {
       return new Fault('unavailable', `${detail}: ${toFault(error).detail}`, options);
     }
   }
+}
+
+/** Returns the URL of a storage cluster with its login. @throws {Fault} for an unusable address or file. */
+export function storageClusterUrl(
+  cluster: string,
+  document: StorageCluster | undefined,
+  { url, credentialsDir }: Pick<ConfiguredStoreOptions, 'url' | 'credentialsDir'>,
+): string {
+  const at = redisUrlOf(cluster === MAIN_CLUSTER ? url : withoutDatabase(url), document);
+  return document?.credentials === undefined ? at : withCredentials(at, credentialsDir, document.credentials);
 }
 
 /** The database number in the URL applies to the main cluster only. */

@@ -1,0 +1,51 @@
+/** Combines the document of a bucket with this broker's flags. */
+import { resolve } from 'node:path';
+import type { BucketDocument, StorageCluster } from '@ringwatch/config-store';
+import type { BucketAddress } from '@ringwatch/history-blocks';
+import { toFault } from '@ringwatch/kernel';
+import { storageClusterUrl } from '@ringwatch/metrics-store/internal';
+import { MAIN_CLUSTER } from '@ringwatch/partition';
+
+/** Stands in for `--redis-url` with the embedded store. A document replaces its server. */
+const URL_WITHOUT_LOGIN = 'redis://localhost';
+
+export interface BucketEnvironment {
+  /** Undefined with the embedded store. */
+  readonly redisUrl?: string | undefined;
+  readonly credentialsDir?: string | undefined;
+  readonly storageCluster: (name: string) => StorageCluster | undefined;
+}
+
+/** Never throws: an address of the kind `unresolved` names the problem. It may read a credentials file. */
+export function resolveBucket(
+  name: string,
+  document: BucketDocument | undefined,
+  environment: BucketEnvironment,
+): BucketAddress {
+  if (document === undefined) return unresolved(name, `it is not configured; write buckets/${name}`);
+  if (document.kind === 'redis') return resolveRedis(name, document.storageCluster, environment);
+  const { credentials, ...location } = document;
+  if (credentials === undefined) return { ...location, name };
+  if (environment.credentialsDir === undefined)
+    return unresolved(name, `it names the credentials "${credentials}"; set --credentials-dir`);
+  return { ...location, name, credentialsFile: resolve(environment.credentialsDir, credentials) };
+}
+
+function resolveRedis(name: string, cluster: string, environment: BucketEnvironment): BucketAddress {
+  const { redisUrl, credentialsDir } = environment;
+  const document = environment.storageCluster(cluster);
+  if (document === undefined && (cluster !== MAIN_CLUSTER || redisUrl === undefined))
+    return unresolved(name, `its storage cluster is not configured; write storage-clusters/${cluster}`);
+  // A standby has none of the blocks, which would count as lost.
+  const servers = document && { ...document, usesStandby: false };
+  try {
+    const url = storageClusterUrl(cluster, servers, { url: redisUrl ?? URL_WITHOUT_LOGIN, credentialsDir });
+    return { kind: 'redis', name, url, prefix: document?.prefix };
+  } catch (error) {
+    return unresolved(name, toFault(error).detail);
+  }
+}
+
+function unresolved(name: string, problem: string): BucketAddress {
+  return { kind: 'unresolved', name, problem };
+}
