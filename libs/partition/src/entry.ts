@@ -11,6 +11,7 @@ import { Fault } from '@ringwatch/kernel';
 import { Block, gatherBlock, type GatherOptions, type Selection } from '@ringwatch/metrics';
 import type { DeleteSeries } from './deletion/series-deletions.ts';
 import { SampleBlock } from './samples/sample-block.ts';
+import type { CatalogueEntry } from './shared-catalogue.ts';
 
 /** How a storage cluster stores reports: one key per report (`raw`), 10-minute chunks (`packed`), or both. */
 export type Layout = 'raw' | 'packed' | 'raw+packed';
@@ -23,6 +24,8 @@ export interface StorageRoute {
   readonly layout?: Layout;
   /** Significant digits to round values to. If unset, values are not rounded. */
   readonly digits?: number;
+  /** The shared bucket of the hosts' sealed history. */
+  readonly bucket?: string;
 }
 
 /** Routes reports to storage clusters. */
@@ -110,6 +113,7 @@ export interface EntryBodies extends ControlBodies {
   readonly 'delete-series': DeleteSeries;
   /** Makes the stores apply the series deletions of this many waiting hosts. */
   readonly 'deletion-step': { readonly hosts: number };
+  readonly catalogue: CatalogueEntry;
 }
 
 export type Entry =
@@ -143,6 +147,7 @@ const KINDS = [
   'samples',
   'delete-series',
   'deletion-step',
+  'catalogue',
 ] as const;
 /** A multiple of 8, so that offsets in a block keep their alignment in the entry. */
 export const ENTRY_HEADER_BYTES = 16;

@@ -9,3 +9,11 @@ export type { SampleBlock, SampleGroup } from './samples/sample-block.ts';
 export { SampleEntryWriter, type SampleSlice } from './samples/sample-entry-writer.ts';
 export type { SeriesTable } from './samples/series-table.ts';
 export { SCHEMAS_BYTES_MAX, SCHEMAS_MAX } from './schema-table.ts';
+export type {
+  BucketFolder,
+  CatalogueEntry,
+  FolderChange,
+  ListedBlock,
+  WriterChange,
+} from './shared-catalogue.ts';
+export { SharedCatalogue } from './shared-catalogue.ts';

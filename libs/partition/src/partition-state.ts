@@ -40,6 +40,7 @@ import { ActiveSeries } from './samples/active-series.ts';
 import { MetadataTable } from './samples/metadata-table.ts';
 import type { SampleBlock } from './samples/sample-block.ts';
 import { LoggedSchemas, type KnownSchema } from './schema-table.ts';
+import { SharedCatalogue } from './shared-catalogue.ts';
 import { MAIN_CLUSTER, StorageRoutes } from './storage-routes.ts';
 import type { ReportLocation } from './timeline.ts';
 
@@ -97,6 +98,8 @@ export class PartitionState {
   deletions: readonly DeletedHost[] = [];
   /** For ringwatch's own packages: it carries no compatibility promise. */
   readonly seriesDeletions: SeriesDeletions = new SeriesDeletions();
+  /** The history blocks in shared buckets. It carries no compatibility promise. */
+  readonly catalogue: SharedCatalogue = new SharedCatalogue();
   appliedIndex = 0;
   /** The first retained log index. */
   firstIndex = 1;
@@ -166,6 +169,9 @@ export class PartitionState {
       case 'deletion-step':
         this.seriesDeletions.startStep(index, entry.body.hosts);
         return NO_STATUSES;
+      case 'catalogue':
+        this.catalogue.apply(index, entry.body);
+        return NO_STATUSES;
     }
   }
 
@@ -182,6 +188,7 @@ export class PartitionState {
   #applyRoutes(index: number, { routes = [], layout }: Partial<StorageRouting> = {}): void {
     const before = this.routes.tiers;
     if (!this.routes.change({ since: index, sinceMs: this.timeMs, routes, layout })) return;
+    this.catalogue.unseal(0);
     // Inherit `ends`: other writers of the store already use the log's current identity, which includes it.
     const ends = Math.max(0, ...Array.from(this.targets.values(), (mark) => mark.ends ?? 0));
     for (const tier of this.routes.tiers) {
@@ -269,7 +276,7 @@ export class PartitionState {
     index: number,
     { hostIds, silentBeforeMs = Number.POSITIVE_INFINITY, by }: DeleteHosts,
   ): Uint8Array {
-    return Uint8Array.from(hostIds, (hostId) => {
+    const statuses = Uint8Array.from(hostIds, (hostId) => {
       const host = this.hosts.get(hostId);
       if (host === undefined || host.lastSeenMs >= silentBeforeMs) return DeleteStatus.kept;
       this.beforeChange?.(host);
@@ -283,6 +290,9 @@ export class PartitionState {
         this.deletions = [...this.deletions.slice(1 - DELETIONS_MAX), { hostId, by, timeMs: this.timeMs }];
       return DeleteStatus.forgotten;
     });
+    const deleted = hostIds.filter((_, i) => statuses[i] === DeleteStatus.forgotten);
+    if (deleted.length > 0) this.catalogue.delete(index, [{ hostIds: deleted }]);
+    return statuses;
   }
 
   #applyReports(index: number, block: Block): Uint8Array {
@@ -300,6 +310,7 @@ export class PartitionState {
   #applySamples(index: number, block: SampleBlock): Uint8Array {
     const hour = Math.floor(this.timeMs / HOUR_MS);
     this.metadata.apply(block.metadata());
+    if (block.count > 0) this.catalogue.unseal(block.firstMs / 1_000);
     if (block.copiedFrom > 0) this.seriesDeletions.copied(index, block.asOf);
     return this.series.apply(index, block, (hostId, kind) =>
       this.#chargeQuota(hour, kind) ? this.#addHost(hostId, index) : undefined,
@@ -363,6 +374,7 @@ export class PartitionState {
     const host = known ?? this.#addHost(hostId, index);
     if (!this.#admitsSchema(host, schema, hour)) return ReportStatus.schemaQuota;
     if (this.seriesDeletions.hasWaiting) this.seriesDeletions.beforeData(index, hostId, toInstant(timestamp));
+    this.catalogue.unseal(timestamp);
     const isLate = timestamp <= host.timeline.forgotten;
     if (observe(host, { block, at, schema }, this.timeMs, isLate)) this.#relabelled.set(host, index);
     if (host.samples !== undefined) this.hosts.reindex(host);

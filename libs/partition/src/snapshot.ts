@@ -23,6 +23,7 @@ import { newHost, setLatestSchema, type HostRecord } from './host.ts';
 import { PartitionState, type DeletedHost } from './partition-state.ts';
 import type { SampleStep } from './samples/active-series.ts';
 import { metadataBodies, readMetadata, readSeries, seriesBody } from './samples/sample-frames.ts';
+import type { SavedCatalogue } from './shared-catalogue.ts';
 import { StorageRoutes, type RoutePeriod } from './storage-routes.ts';
 import type { KnownSchema } from './schema-table.ts';
 import { SAVED_BYTES, Timeline } from './timeline.ts';
@@ -30,7 +31,7 @@ import { SAVED_BYTES, Timeline } from './timeline.ts';
 const VERSION = 2;
 /** Written only once the partition has had samples or metadata, so that older builds can read all others. */
 const VERSION_WITH_SAMPLES = 3;
-/** Written only once the partition has had a series deletion, which an older build would ignore. */
+/** Written only once the partition has had a series deletion or a bucket. Older builds ignore both. */
 const VERSION_WITH_DELETIONS = 4;
 const FRAME_HEADER_BYTES = 5;
 const KINDS = ['header', 'schema', 'host', 'end', 'series', 'metadata'] as const;
@@ -56,6 +57,8 @@ interface Header {
   readonly sampleSteps?: readonly SampleStep[];
   /** Omitted if the partition has never had a series deletion. */
   readonly seriesDeletions?: SavedSeriesDeletions;
+  /** Omitted if the partition has never used a shared bucket. */
+  readonly catalogue?: SavedCatalogue;
 }
 
 interface SavedHost {
@@ -142,9 +145,10 @@ function headerOf(state: PartitionState): Header {
   const [targets, forgotten] = [[...state.targets.values()], [...state.forgotten]];
   const { steps } = state.series;
   const seriesDeletions = state.seriesDeletions.save();
+  const catalogue = state.catalogue.save();
   const version = steps.length > 0 || state.metadata.size > 0 ? VERSION_WITH_SAMPLES : VERSION;
   return {
-    version: seriesDeletions === undefined ? version : VERSION_WITH_DELETIONS,
+    version: seriesDeletions === undefined && catalogue === undefined ? version : VERSION_WITH_DELETIONS,
     appliedIndex,
     firstIndex,
     timeMs,
@@ -159,6 +163,7 @@ function headerOf(state: PartitionState): Header {
     }),
     ...(steps.length > 0 && { sampleSteps: steps }),
     ...(seriesDeletions && { seriesDeletions }),
+    ...(catalogue && { catalogue }),
   };
 }
 
@@ -261,6 +266,7 @@ function stateOf(header: Header): PartitionState {
   state.routes = new StorageRoutes(header.routes);
   state.series.steps = [...(header.sampleSteps ?? [])];
   if (header.seriesDeletions !== undefined) state.seriesDeletions.restore(header.seriesDeletions);
+  Object.assign(state.catalogue, header.catalogue);
   return state;
 }
 

@@ -48,6 +48,7 @@ interface Destination {
   readonly history: string;
   /** Significant digits of values, or undefined for full precision. */
   readonly digits: number | undefined;
+  readonly bucket?: string | undefined;
 }
 
 function destinationIn(cluster: string, layout: Layout = 'raw', digits?: number): Destination {
@@ -70,8 +71,12 @@ class RouteTable {
 
   constructor(readonly period: RoutePeriod) {
     this.other = destinationIn(MAIN_CLUSTER, period.layout);
-    this.routed = period.routes.map(({ hosts, cluster, layout, digits }) => {
-      return { matches: compileGlob(hosts), ...destinationIn(cluster, layout ?? period.layout, digits) };
+    this.routed = period.routes.map(({ hosts, cluster, layout, digits, bucket }) => {
+      return {
+        matches: compileGlob(hosts),
+        bucket,
+        ...destinationIn(cluster, layout ?? period.layout, digits),
+      };
     });
   }
 
@@ -140,6 +145,16 @@ export class StorageRoutes {
   /** Returns every value that {@link digitsAt} can return for the host. */
   digitsOf(hostId: string): ReadonlySet<number | undefined> {
     return new Set(this.#tables.map((table) => table.destinationOf(hostId).digits));
+  }
+
+  /** The shared buckets that the current routes name. */
+  get buckets(): string[] {
+    return [...new Set(this.#tableAt(Infinity).routed.flatMap(({ bucket }) => bucket ?? []))];
+  }
+
+  /** Returns the bucket that receives the host's settled history now, whenever that history was logged. */
+  bucketOf(hostId: string): string | undefined {
+    return this.#tableAt(Infinity).destinationOf(hostId).bucket;
   }
 
   /** Returns the cluster that stores the host's reports at log `index`. */

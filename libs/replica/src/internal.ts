@@ -3,7 +3,7 @@ export { RowRank, type RowRun } from './read/row-runs.ts';
 export type { HostPart, Scan, ScanEnd, ScanPart } from './read/scan.ts';
 export type { HostSamplePart, SamplePart, SampleScan } from './read/sample-scan.ts';
 export type { SampleSelection } from './read/sample-reader.ts';
-export type { History } from './ports.ts';
+export { logNameOf, type History } from './ports.ts';
 export { HistoryCheck, isReadable } from './read/history-check.ts';
 export { HostRollups } from './read/host-rollups.ts';
 export { REVISION_SECONDS } from './read/window-revisions.ts';

@@ -14,6 +14,7 @@
 import { checkIntegers, Fault } from '@ringwatch/kernel';
 import { DEFAULT_LIMITS, type Report, type Selection } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, type AppliedEntry, type HostRecord, type PartitionState } from '@ringwatch/partition';
+import type { CatalogueEntry } from '@ringwatch/partition/internal';
 import type { DeleteSeries, Tombstone } from '@ringwatch/partition/internal/tombstones';
 import { checkDeletion } from './deletion/deletion-checks.ts';
 import { RollupMaker } from './flush/rollup-maker.ts';
@@ -101,7 +102,7 @@ export class Replica {
       others: otherTarget,
       retained: this.#retained,
       refused: this.refused,
-      nowMs: () => this.#certainMs,
+      nowMs: () => this.certainMs,
       onWritten: (...written) => this.#summaries.written(...written),
       onSamplesWritten: (...written) => this.#rollupMaker.written(...written),
       onSeriesDeleted: (...deleted) => this.#rebuildDerived(...deleted),
@@ -162,7 +163,7 @@ export class Replica {
   }
 
   /** The time by which stored reports expire. A single clock that is ahead cannot advance it. */
-  get #certainMs(): number {
+  get certainMs(): number {
     return this.#leader?.certainMs ?? Math.min(this.#options.clock.nowMs(), this.state.timeMs);
   }
 
@@ -245,7 +246,7 @@ export class Replica {
     const { turn = (work) => work() } = target;
     await turn(async () => {
       if (state.hosts.get(hostId)?.sinceIndex !== sinceIndex) return;
-      const options = { retentionMs: target.retentionMs, nowMs: this.#certainMs };
+      const options = { retentionMs: target.retentionMs, nowMs: this.certainMs };
       await target.write(reports, options).finally(() => this.revisions.backfilled(reports));
       this.#summaries.written(target, reports);
     });
@@ -419,6 +420,12 @@ export class Replica {
     const { seriesDeletions, firstIndex } = this.state;
     checkDeletion(seriesDeletions, deletion, Math.min(firstIndex, this.targets.deletedIndex + 1));
     return this.#leader.propose('delete-series', deletion);
+  }
+
+  /** Resolves with the entry's index. For ringwatch's own packages: it carries no compatibility promise. */
+  async changeCatalogue(entry: CatalogueEntry): Promise<number> {
+    if (this.#leader === undefined) throw this.#stopFault ?? notLeader();
+    return this.#leader.propose('catalogue', entry);
   }
 
   /** True until all targets have applied all series deletions. */

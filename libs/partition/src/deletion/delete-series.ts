@@ -25,6 +25,7 @@ export function applySeriesDeletion(state: PartitionState, index: number, body: 
   const endMs = Math.min(body.endMs, newestMs);
   if (endMs < startMs) return;
   const tombstones = seriesDeletions.add(index, { startMs, endMs, series });
+  state.catalogue.delete(index, tombstones);
   for (const host of affected) {
     state.beforeChange?.(host);
     const reported = Mask.of(tombstones, host.hostId, 'reported');

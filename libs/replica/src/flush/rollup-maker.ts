@@ -67,7 +67,7 @@ export class RollupMaker {
     const rollups = sampleRollupsOf(target);
     if (rollups === undefined || this.#pending === undefined) return;
     if (!this.#known.has(host)) return this.#scheduleHost(host);
-    const cadence = cadenceOf(rollups, target.retentionMs(host.hostId));
+    const cadence = cadenceOf(rollups, target.retentionMs(host.hostId), host.hostId);
     const dueMs = Math.max(dueMsOf(cadence, firstMs), this.#earliestMs(target, host));
     this.#schedule({ host, target, fromMs: firstMs, dueMs });
   }
@@ -136,7 +136,7 @@ export class RollupMaker {
     if (history.mark() === undefined || !isReadable(hostId, history, state) || hasStep())
       return this.#schedule({ ...task, dueMs: nowMs + WAIT_MS });
     const retentionMs = history.target.retentionMs(hostId);
-    const cadence = cadenceOf(rollups, retentionMs);
+    const cadence = cadenceOf(rollups, retentionMs, hostId);
     const endMs = Math.floor((nowMs - cadence.delayMs) / cadence.periodMs) * cadence.periodMs;
     let startMs = Math.max(fromMs, nowMs - ROLLUP_RETENTION_MS);
     if (startMs < endMs) {
@@ -164,7 +164,7 @@ export class RollupMaker {
   }
 
   #earliestMs(target: StorageTarget, { hostId }: HostRecord): number {
-    const postponedMs = target.sampleRollups?.postponedMs?.(target.retentionMs(hostId)) ?? 0;
+    const postponedMs = target.sampleRollups?.postponedMs?.(target.retentionMs(hostId), hostId) ?? 0;
     return postponedMs === 0 ? 0 : this.options.nowMs() + postponedMs;
   }
 
@@ -186,12 +186,16 @@ interface Cadence {
   readonly delayMs: number;
 }
 
-function cadenceOf({ windowSeconds, postponedMs }: SampleRollups, retentionMs: number): Cadence {
+function cadenceOf(
+  { windowSeconds, postponedMs }: SampleRollups,
+  retentionMs: number,
+  hostId: string,
+): Cadence {
   const windowMs = windowSeconds * 1_000;
   if (retentionMs < HOURLY_RETENTION_MS_MIN) return { periodMs: windowMs, delayMs: 0 };
   return {
     periodMs: HOUR_MS,
-    delayMs: Math.max(SETTLED_WINDOWS * windowMs, postponedMs?.(retentionMs) ?? 0),
+    delayMs: Math.max(SETTLED_WINDOWS * windowMs, postponedMs?.(retentionMs, hostId) ?? 0),
   };
 }
 

@@ -59,7 +59,7 @@ export type SampleRollups = Pick<
 > &
   Partial<Pick<RollupStore, 'unbuiltDays'>> & {
     /** How long a build may wait after a write, because history blocks normally provide the rollups. */
-    readonly postponedMs?: (retentionMs: number) => number;
+    readonly postponedMs?: (retentionMs: number, hostId: string) => number;
   };
 
 export class RollupStore {
