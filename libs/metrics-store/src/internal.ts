@@ -24,3 +24,4 @@ export { packReports } from './packed-reports.ts';
 export { KeyCheck, KEYED_TABLES, type KeyedTable } from './embedded/key-check.ts';
 export { dropUnreadable } from './embedded/drop-unreadable.ts';
 export { deleteEmbeddedSeries } from './deletion/embedded-step.ts';
+export { SettledWindows, type SettledWindow } from './redis/settled-windows.ts';

@@ -19,3 +19,11 @@ export {
   parseBlockEntry,
   type BlockEntry,
 } from './block-folder.ts';
+export {
+  REMOVE_SEALED,
+  removeSealedCall,
+  SEALED_FIELD,
+  SKIP_EMPTY_WINDOWS,
+  skipEmptyWindowsCall,
+  type SealedValue,
+} from './remove-sealed.ts';

@@ -21,6 +21,7 @@ import {
   type WriteOptions,
   type WriteOutcome,
 } from '../index.ts';
+import type { SettledWindows } from '../redis/settled-windows.ts';
 import type { ClusterSettings, StorageCluster } from './ports.ts';
 
 export interface ConfiguredStoreOptions {
@@ -106,6 +107,11 @@ export class ConfiguredStore implements MetricsStore {
   /** For ringwatch's own packages: it carries no compatibility promise. */
   get sampleRollups(): RollupStore {
     return this.#packed('pages').sampleRollups;
+  }
+
+  /** For ringwatch's own packages: it carries no compatibility promise. */
+  get settled(): SettledWindows {
+    return this.#packed('windows').settled;
   }
 
   async pageHostIds(offset: number, limit: number): Promise<string[]> {

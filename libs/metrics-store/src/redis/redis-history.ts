@@ -42,6 +42,7 @@ import { RedisPages } from './redis-pages.ts';
 import { RedisSummaries } from './redis-summaries.ts';
 import { RedisWindows } from './redis-windows.ts';
 import { ReportCodec } from './report-codec.ts';
+import type { SettledWindows } from './settled-windows.ts';
 import { Summaries } from '../summaries/summaries.ts';
 import type { SummaryValues } from '../summaries/summary-values.ts';
 
@@ -132,6 +133,11 @@ export class RedisHistory implements MetricsStore {
   /** For ringwatch's own packages: it carries no compatibility promise. */
   get sampleRollups(): RollupStore {
     return this.#pages.rollups;
+  }
+
+  /** For ringwatch's own packages: it carries no compatibility promise. */
+  get settled(): SettledWindows {
+    return this.#pages.settled;
   }
 
   /** Returns some of the hosts that may have pages. */

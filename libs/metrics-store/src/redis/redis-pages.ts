@@ -34,6 +34,7 @@ import { backgroundPauses, urgentPauses } from '../page-pauses.ts';
 import { ignoreWrongType } from './redis-hosts.ts';
 import type { HistoryLink } from './redis-link.ts';
 import { RedisPageBackend, type PageKeys } from './redis-page-backend.ts';
+import { SettledWindows } from './settled-windows.ts';
 
 /** A window is merged this long after it ends, by which time most late samples have arrived. */
 const SETTLED_SECONDS = 60;
@@ -47,6 +48,7 @@ const MERGED_TOGETHER = 16;
 export class RedisPages {
   readonly store: PageStore;
   readonly rollups: RollupStore;
+  readonly settled: SettledWindows;
   readonly #samples: RedisPageBackend;
   readonly #days: RedisPageBackend;
   /** The windows to merge, by Redis key. */
@@ -68,6 +70,7 @@ export class RedisPages {
     };
     this.#samples = new RedisPageBackend(link, sampleKeys, windowSeconds, windows);
     this.#days = new RedisPageBackend(link, rollupKeys, DAY_MS / 1_000, (...range) => this.#daysOf(...range));
+    this.settled = new SettledWindows(link, { pages: this.#samples, rollups: this.#days });
     const pauses = urgentPauses(clock);
     this.store = new PageStore({ backend: this.#samples, clock, pauses });
     this.rollups = new RollupStore({
