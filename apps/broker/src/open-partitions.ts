@@ -37,7 +37,7 @@ import { OTHER_HOSTS_FACTOR } from '@ringwatch/partition/internal';
 import type { RetentionHistory } from '@ringwatch/query';
 import type { RaftThread } from '@ringwatch/raft-node';
 import type { Missing, ReplicaOptions } from '@ringwatch/replica';
-import type { SealedStore } from '@ringwatch/sealing';
+import type { SealedHistory, SealedStore, SharedHistory } from '@ringwatch/sealing';
 import { processNameOf, readMemoryLimit } from '@ringwatch/service/internal';
 import type { Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
@@ -57,6 +57,8 @@ export interface OpenedPartitions {
   readonly reconciliation: Reconciliation;
   readonly store: MetricsStore;
   readonly sealed: SealedStore | undefined;
+  readonly blocks: SealedHistory;
+  readonly shared: SharedHistory;
   readonly history: HistoryMover;
   readonly retention: RetentionHistory;
   /** Undefined if the broker uses the embedded store. */
@@ -92,7 +94,8 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     logCacheBytes: config.cacheBytesMax,
   });
   const { founding, nodeId, recordLogExists, others } = membership;
-  const { store, sealed, clusters, corruption, targetAt, closeStores } = await openStores(options);
+  const { store, sealed, blocks, shared, clusters, corruption, targetAt, closeStores } =
+    await openStores(options);
   const credentials = channelCredentials(options.certificates);
   const addressOf = (node: number): string | undefined => others.addressOf(node, 'grpc');
   const [peers, channels] = [new Peers({ clock, addressOf, credentials }), new PeerChannels(credentials)];
@@ -134,6 +137,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
         ),
       clusterGap,
       onFailed: membership.guard.checkFault,
+      onReplica: (partition, replica) => shared.attach(partition, replica),
     });
     await recordLogExists();
     const migration = legacyFolder && (await startMigration(legacyFolder, { ...options, partitions, store }));
@@ -148,9 +152,13 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     });
     others.setConditionSource(() => ({ seriesUsage: partitions.seriesBudget.usage, losses: losses.own }));
     copying.start(partitions);
-    if (sealed !== undefined)
+    const hasCaughtUp = (partition: number): boolean => partitions.local.get(partition)?.hasCaughtUp ?? false;
+    if (sealed !== undefined) {
       sealed.unflushedFrom = (partition) => partitions.local.get(partition)?.unflushedFrom ?? Infinity;
-    sealed?.start();
+      sealed.uploader.knowsRoutes = (partition) => !settings.hasBuckets || hasCaughtUp(partition);
+      sealed.start();
+    }
+    shared.start(hasCaughtUp);
     const openTiers = () => (clusters ? [...clusters.stores, ...clusters.packedStores] : [store]);
     // A migration adds the hosts itself, with their reports in order.
     const stores = (): readonly MetricsStore[] => (clusterGap() ? [] : openTiers());
@@ -158,7 +166,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     partitions.poller.start();
     const close = async (): Promise<void> => {
       // Stopping the history interrupts a drop, for which the reconciliation would wait.
-      await Promise.all([reconciliation.stop(), copying.stop()]);
+      await Promise.all([reconciliation.stop(), copying.stop(), shared.stop()]);
       partitions.poller.stop();
       await migration?.stop();
       await finder.stop();
@@ -173,6 +181,8 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       reconciliation,
       store,
       sealed,
+      blocks,
+      shared,
       history,
       retention,
       clusters,
@@ -276,15 +286,16 @@ function reconcile(
 
 /**
  * Returns the partition settings that cluster version `version` supports. Without Redis, each broker stores
- * all hosts in its embedded store, so only the rounding part of routes applies.
+ * all hosts in its embedded store, so only the rounding and the bucket of a route apply.
  */
 function partitionSettings(settings: SettingsHolder, isShared: boolean, version: number): PartitionSettings {
   const { newHostsPerHourMax, newSchemasPerHostHourMax } = settings.current.limits;
   const isPacked = version >= PACKED_HISTORY_VERSION;
   const isRounding = version >= ROUNDING_VERSION;
+  const hasBuckets = version >= HISTORY_BLOCKS_VERSION;
   const routing = isShared
-    ? version >= STORAGE_ROUTES_VERSION && settings.routing({ isPacked, isRounding })
-    : isRounding && settings.rounding;
+    ? version >= STORAGE_ROUTES_VERSION && settings.routing({ isPacked, isRounding, hasBuckets })
+    : isRounding && settings.localRouting(hasBuckets);
   const others = version >= HOST_KINDS_VERSION && { otherHostsFactor: OTHER_HOSTS_FACTOR };
   const reserve = version >= HOST_RESERVE_VERSION && { newHostsReserve: RESERVE_FRACTION };
   const storage = routing && { storage: routing };

@@ -1,19 +1,19 @@
 /** Opens the broker's embedded store or its Redis storage clusters, and makes the partitions' targets. */
 import { mkdir } from 'node:fs/promises';
-import { CorruptionLog, type Membership } from '@ringwatch/cluster-node';
-import { MAIN_STORAGE_KEY } from '@ringwatch/config-store';
+import { CorruptionLog, resolveBucket, type Membership } from '@ringwatch/cluster-node';
+import { MAIN_STORAGE_KEY, type BucketDocument } from '@ringwatch/config-store';
 import { Semaphore, type Fault, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
-import {
-  adoptMarks,
-  ReadFailureLog,
-  StorageClusters,
-  targetOf,
-  WRITES_MAX,
-} from '@ringwatch/metrics-store/internal';
+import { adoptMarks, ReadFailureLog, StorageClusters, WRITES_MAX } from '@ringwatch/metrics-store/internal';
 import type { StorageTarget } from '@ringwatch/replica';
-import { SealedStore } from '@ringwatch/sealing';
+import {
+  openSharedHistory,
+  redisTargetOf,
+  SealedStore,
+  type SealedHistory,
+  type SharedHistory,
+} from '@ringwatch/sealing';
 import { foldersOf, type BrokerConfig } from './config.ts';
 import type { SettingsHolder } from './settings.ts';
 import type { StorageMetrics } from './status/storage-metrics.ts';
@@ -38,6 +38,9 @@ export interface OpenedStores {
   readonly clusters: StorageClusters | undefined;
   /** The embedded store with its history blocks. Undefined with Redis. */
   readonly sealed: SealedStore | undefined;
+  /** The local and the shared history blocks, with either store. */
+  readonly blocks: SealedHistory;
+  readonly shared: SharedHistory;
   readonly corruption: CorruptionLog;
   /** Returns a partition's target in a storage tier, by default the main tier. */
   readonly targetAt: (partition: number, tier?: string) => StorageTarget;
@@ -73,18 +76,35 @@ export async function openStores(options: OpenStoresOptions): Promise<OpenedStor
           onCorrupt,
         })
       : undefined;
+  const environment = { ...config, storageCluster: (name: string) => settings.storageCluster(name) };
+  const {
+    history: blocks,
+    buckets,
+    shared,
+  } = openSharedHistory(sealed ?? (clusters as StorageClusters), {
+    clusterId,
+    onCorrupt,
+    partitionCount: partitions,
+    clock: systemClock,
+    logger: options.logger,
+    windowSeconds: config.historyWindowSeconds,
+    workerUrl: BLOCK_WORKER,
+    documentOf: (bucket) => settings.bucket(bucket),
+    addressOf: ({ bucket, document }) => resolveBucket(bucket, document as BucketDocument, environment),
+  });
   const readFailures = new ReadFailureLog(options.logger, systemClock, onCorrupt);
-  const targetAt = (partition: number, tier?: string): StorageTarget => {
-    const opened = tier === undefined ? main : (clusters?.get(tier) ?? main);
+  const targetAt = (partition: number, tier: string = MAIN_STORAGE_KEY): StorageTarget => {
     const target =
-      sealed?.targetOf(opened.slots, { ...scope, partition }) ?? targetOf(opened, { ...scope, partition });
+      sealed?.targetOf(main.slots, { ...scope, partition }) ??
+      redisTargetOf(blocks, clusters as StorageClusters, tier, { ...scope, partition });
     return storageMetrics.observe({ ...readFailures.observe(target), trailMs: config.trimDelayMs });
   };
   const closeStores = async (): Promise<void> => {
     await sealed?.stop();
     await (clusters ?? store).close();
+    await buckets.close();
   };
-  return { store, sealed, clusters, corruption, targetAt, closeStores };
+  return { store, sealed, blocks, shared, clusters, corruption, targetAt, closeStores };
 }
 
 /** Returns undefined if the broker uses the embedded store. */

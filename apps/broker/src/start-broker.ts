@@ -247,7 +247,7 @@ async function openStorage(
   service.readiness.watchProblem('history', () => opened.history.problem);
   storageMetrics.publish(config, store, clusters);
   publishLosses(opened.losses, metrics, sampling);
-  publishBlocks(opened.sealed, metrics);
+  publishBlocks(opened.sealed, opened.shared, metrics);
   publishRaft({ raft, control: control.group, partitions }, metrics, sampling);
   service.readiness.watchProblem('moves', () => opened.reconciliation.problem());
   return opened;

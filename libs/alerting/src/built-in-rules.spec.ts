@@ -189,6 +189,8 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['RingwatchRedisEvictionEnabled', { [storage('eviction_enabled')]: step(0, 1) }],
   ['RingwatchDiskNearlyFull', { ringwatch_disk_available_bytes: step(50 * GIB, 9 * GIB) }],
   ['RingwatchLogUnflushed', { ringwatch_log_unflushed_bytes: step(0, GIB / 4) }],
+  ['RingwatchBucketFailing', { ringwatch_buckets_failing: step(0, 1) }],
+  ['RingwatchBucketUnadopted', { ringwatch_bucket_unadopted_folders: step(0, 1) }],
   ['RingwatchSealingFailing', { ringwatch_sealing_failing: step(0, 1) }],
   ['RingwatchSnapshotsFailing', { ringwatch_snapshots_failing: step(0, 3) }],
   ['RingwatchHistoryLost', loss('lost')],

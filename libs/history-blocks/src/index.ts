@@ -29,7 +29,13 @@ export {
   type CompactionState,
 } from './catalogue/compaction-plan.ts';
 export { planEviction, type Eviction } from './catalogue/eviction-plan.ts';
-export { createLostBlock, LocalCatalogue } from './catalogue/local-catalogue.ts';
+export {
+  createLostBlock,
+  encodeCatalogue,
+  LocalCatalogue,
+  readCatalogue,
+  rebuildCatalogue,
+} from './catalogue/local-catalogue.ts';
 export {
   createBlockName,
   parseBlockName,

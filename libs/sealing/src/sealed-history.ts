@@ -1,5 +1,6 @@
 /**
- * The blocks of all partitions of one store, and the lifetime of their objects.
+ * The blocks of all partitions of one broker, and the lifetime of the local objects. Readers also see the
+ * blocks in shared buckets, which the partitions' logs list.
  *
  * 1. A block that leaves the catalogue is deleted after the reads that began before have ended.
  * 2. An object that no catalogue lists is deleted only after the catalogue has been stored again.
@@ -10,7 +11,9 @@ import {
   BlockReader,
   parseBlockName,
   PARTIAL_SUFFIX,
+  type BlockView,
   type Bucket,
+  type BucketMap,
   type Catalogue,
   type CatalogueChange,
   type LiveBlock,
@@ -18,6 +21,8 @@ import {
 } from '@ringwatch/history-blocks';
 import { TimeSlices, type Clock } from '@ringwatch/kernel';
 import type { BlockHint, BlockMark } from '@ringwatch/metrics/internal';
+import type { Replica } from '@ringwatch/replica';
+import { mayHaveHosts } from './block-hosts.ts';
 import { ExpiredWrites } from './expired-writes.ts';
 
 /** For the reads on the main thread. The query thread has a cache of its own. */
@@ -25,7 +30,8 @@ const INDEX_CACHE_BYTES = 32 * 1024 * 1024;
 
 export interface SealedHistoryOptions {
   readonly bucket: Bucket;
-  /** By partition. */
+  readonly partitionCount: number;
+  /** By partition. Empty with Redis, which has no local blocks. */
   readonly catalogues: readonly Catalogue[];
   readonly clock: Clock;
 }
@@ -37,6 +43,10 @@ export class SealedHistory {
   /** The names of the blocks that are being copied from another broker. */
   readonly arriving = new Set<string>();
   readonly expiredWrites = new ExpiredWrites();
+  /** Lets another thread open the blocks. */
+  addresses: BucketMap = { folders: {} };
+  /** By partition. The memory of a replica must return when its partition is dropped. */
+  readonly #shared = new Map<number, { replica: WeakRef<Replica>; blocks: readonly LiveBlock[] }>();
   readonly #owner = randomUUID();
   /** Rises with every change of any catalogue. */
   #generation = 0;
@@ -53,7 +63,7 @@ export class SealedHistory {
   constructor(private readonly options: SealedHistoryOptions) {
     this.reader = new BlockReader(options.bucket, INDEX_CACHE_BYTES);
     this.clock = options.clock;
-    this.partitions = [...options.catalogues.keys()];
+    this.partitions = Array.from({ length: options.partitionCount }, (_, partition) => partition);
     this.#listed = options.catalogues.map(({ blocks }) => blocks);
     this.#deletions = this.partitions.map(() => 0);
   }
@@ -75,9 +85,41 @@ export class SealedHistory {
     return xxh32(hostId) % this.partitions.length;
   }
 
-  /** The mark of another process skips nothing. */
-  blocksOf(partition: number, skips?: BlockHint['skips']): readonly LiveBlock[] {
-    const blocks = this.#listed[partition] ?? [];
+  replicaOf(partition: number): Replica | undefined {
+    return this.#shared.get(partition)?.replica.deref();
+  }
+
+  /** Whether the partition has, or may get, blocks in a shared bucket. */
+  usesBuckets(partition: number): boolean {
+    const state = this.replicaOf(partition)?.state;
+    return state !== undefined && (state.catalogue.folders.length > 0 || state.routes.buckets.length > 0);
+  }
+
+  /** Replaces the shared blocks of a partition. */
+  share(partition: number, replica: Replica, blocks: readonly LiveBlock[]): void {
+    const gone = new Set(this.#shared.get(partition)?.blocks.map(({ name }) => name));
+    this.#generation++;
+    this.#shared.set(partition, { replica: new WeakRef(replica), blocks });
+    for (const { name } of blocks) {
+      if (!gone.has(name)) this.#listedAt.set(name, this.#generation);
+      gone.delete(name);
+    }
+    for (const name of gone) this.#listedAt.delete(name);
+  }
+
+  viewOf(partition: number): Pick<BlockView, 'buckets' | 'blocks' | 'mark'> {
+    return { buckets: this.addresses, blocks: this.readableOf(partition), mark: this.mark };
+  }
+
+  /** Returns the local blocks. */
+  blocksOf(partition: number): readonly LiveBlock[] {
+    return this.#listed[partition] ?? [];
+  }
+
+  /** Returns the local and the shared blocks. The mark of another process skips nothing. */
+  readableOf(partition: number, skips?: BlockHint['skips']): readonly LiveBlock[] {
+    const shared = this.#shared.get(partition)?.blocks ?? [];
+    const blocks = shared.length === 0 ? this.blocksOf(partition) : [...shared, ...this.blocksOf(partition)];
     if (skips === 'all') return [];
     if (skips?.owner !== this.#owner) return blocks;
     return blocks.filter(({ name }) => (this.#listedAt.get(name) ?? 0) > skips.generation);
@@ -96,6 +138,11 @@ export class SealedHistory {
     const hold = { generation: this.#generation };
     this.#holds.add(hold);
     return () => void this.#holds.delete(hold);
+  }
+
+  /** Whether a read that began before the generation is still running. */
+  isHeld(generation: number): boolean {
+    return [...this.#holds].some((hold) => hold.generation < generation);
   }
 
   async commit(partition: number, change: CatalogueChange): Promise<void> {
@@ -117,7 +164,7 @@ export class SealedHistory {
   /** Deletes the objects of the retired blocks that no read holds. */
   async deleteRetired(): Promise<void> {
     for (const [name, generation] of this.#retiredAt) {
-      if ([...this.#holds].some((hold) => hold.generation < generation)) return;
+      if (this.isHeld(generation)) return;
       await this.options.bucket.delete(name);
       this.#retiredAt.delete(name);
     }
@@ -156,7 +203,7 @@ export class SealedHistory {
   }
 
   /**
-   * Deletes data from the windows, and then hides it in all blocks. The caller must not write the partition
+   * Deletes data from the windows, and then hides it in local blocks. The caller must not write the partition
    * meanwhile, and must repeat the call after a failure.
    */
   async delete(
@@ -165,6 +212,7 @@ export class SealedHistory {
     deleteWindows: () => Promise<void>,
   ): Promise<void> {
     await deleteWindows();
+    if (this.options.catalogues.length === 0) return;
     await this.#stopSealing(partition);
     for (const tombstone of tombstones) {
       const unaffected = await this.#findUnaffected(partition, tombstone);
@@ -195,10 +243,7 @@ export class SealedHistory {
     const unaffected = new Set<string>();
     const slices = new TimeSlices(this.clock, () => true);
     for (const block of hostIds === undefined ? [] : this.blocksOf(partition)) {
-      const hosts = await this.reader.hosts(block).catch(() => undefined);
-      const lacks = (hostId: string): boolean =>
-        hosts !== undefined && !hosts.imported.has(hostId) && !hosts.reported.has(hostId);
-      if (hostIds?.every(lacks) ?? false) unaffected.add(block.name);
+      if (!(await mayHaveHosts(this.reader, block, hostIds))) unaffected.add(block.name);
       await slices.pause();
     }
     return unaffected;

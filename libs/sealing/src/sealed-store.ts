@@ -1,16 +1,17 @@
 /** An embedded store with its history blocks, which lie in the store's folder. */
 import { join } from 'node:path';
 import {
+  BucketSet,
   openBucket,
   runBlockJob,
   totalBytes,
   type BlockOrigin,
   type BlockView,
   type Bucket,
-  type FolderAddress,
+  type BucketAddress,
   type LiveBlock,
 } from '@ringwatch/history-blocks';
-import { Semaphore, type Fault } from '@ringwatch/kernel';
+import { Fault, Semaphore } from '@ringwatch/kernel';
 import type { EmbeddedStore } from '@ringwatch/metrics-store';
 import {
   spareBytesIn,
@@ -26,6 +27,7 @@ import { JobThread, type JobRunner } from './jobs/job-thread.ts';
 import { Maintenance } from './jobs/maintenance.ts';
 import { openCatalogues } from './open-catalogues.ts';
 import { SealedHistory } from './sealed-history.ts';
+import { BlockUploader } from './shared/block-uploader.ts';
 import type { PackedTarget } from './target/host-blocks.ts';
 import { withBlocks } from './target/sealed-target.ts';
 
@@ -45,7 +47,7 @@ export interface SealedStoreOptions {
   /** Default: the free space of the disk, less a reserve for the log. */
   readonly spareBytes?: () => Promise<number>;
   /** Lets tests inject faults. */
-  readonly wrapBucket?: (bucket: Bucket) => Bucket;
+  readonly wrapBucket?: (bucket: Bucket, address: BucketAddress) => Bucket;
 }
 
 export class SealedStore {
@@ -53,6 +55,9 @@ export class SealedStore {
   isAllowed = (): boolean => false;
   /** The partition's log has no unflushed data before the returned time, in Unix seconds. */
   unflushedFrom = (_partition: number): number => Infinity;
+  /** While a shared bucket fails, a store above its size limit refuses writes. */
+  isBucketFailing = (): boolean => false;
+  readonly uploader: BlockUploader = new BlockUploader(this);
   readonly transfer: BlockTransfer;
   readonly #tables: EmbeddedTables;
   readonly #windows: EmbeddedWindows;
@@ -64,7 +69,7 @@ export class SealedStore {
 
   private constructor(
     private readonly options: SealedStoreOptions,
-    private readonly address: FolderAddress,
+    readonly buckets: BucketSet,
     readonly history: SealedHistory,
   ) {
     const { store, workerUrl, onCorrupt = () => undefined } = options;
@@ -74,8 +79,8 @@ export class SealedStore {
       release: async () => undefined,
       interrupt: async () => undefined,
     };
-    const runner = workerUrl === undefined ? inline : new JobThread(workerUrl, address);
-    this.transfer = new BlockTransfer(history, address.path, (job) => runner.run(job));
+    const runner = workerUrl === undefined ? inline : new JobThread(workerUrl, () => history.addresses);
+    this.transfer = new BlockTransfer(history, join(tables.folder, BLOCKS_FOLDER), (job) => runner.run(job));
     this.#tables = tables;
     this.#windows = new EmbeddedWindows(tables);
     const maintenance = new Maintenance({
@@ -86,10 +91,11 @@ export class SealedStore {
       logger: tables.logger,
       runner,
       spareBytes: options.spareBytes ?? (() => spareBytesIn(tables.folder)),
+      awaitsUpload: (block) => this.uploader.awaitsUpload(block),
       isAllowed: () => this.isAllowed(),
       unflushedFrom: (partition) => this.unflushedFrom(partition),
       retentionMs: options.retentionMs ?? (() => ROLLUP_RETENTION_MS),
-      isPaused: (partition) => [...this.#pauses].some((pause) => pause.partition === partition),
+      isPaused: (partition) => this.#isPaused(partition),
     });
     this.#maintenance = maintenance;
     tables.sealed = {
@@ -111,12 +117,16 @@ export class SealedStore {
   /** Call it right after the store has opened. It takes over the store's background work. */
   static async open(options: SealedStoreOptions): Promise<SealedStore> {
     const tables = tablesOf(options.store);
-    const address: FolderAddress = { kind: 'folder', path: join(tables.folder, BLOCKS_FOLDER) };
-    const bucket = options.wrapBucket?.(openBucket(address)) ?? openBucket(address);
+    const address: BucketAddress = { kind: 'folder', path: join(tables.folder, BLOCKS_FOLDER) };
+    const { partitionCount, wrapBucket = (plain) => plain } = options;
+    const addresses = { local: address, folders: {} };
+    const bucket = new BucketSet({ open: (one) => wrapBucket(openBucket(one), one) });
+    bucket.update(addresses);
     tables.isMaintained = false;
-    const catalogues = await openCatalogues(tables, bucket, options.partitionCount);
-    const history = new SealedHistory({ bucket, catalogues, clock: tables.clock });
-    const sealed = new SealedStore(options, address, history);
+    const catalogues = await openCatalogues(tables, bucket, partitionCount);
+    const history = new SealedHistory({ bucket, partitionCount, catalogues, clock: tables.clock });
+    history.addresses = addresses;
+    const sealed = new SealedStore(options, bucket, history);
     await sealed.#maintenance.checkAtStart();
     return sealed;
   }
@@ -146,15 +156,46 @@ export class SealedStore {
       { ...scope, reports, deleteSealed },
     ) as PackedTarget;
     const viewBlocks = (): BlockView => ({
-      buckets: { local: this.address, folders: {} },
-      blocks: history.blocksOf(partition),
-      mark: history.mark,
+      ...history.viewOf(partition),
       unsealedFrom: (resolution) => this.#windows.oldest(resolution),
       unrolledFrom: history.expiredWrites.rangeOf(partition).start,
       keptSince: this.#tables.keptSince,
     });
-    const target = withBlocks(windows, { history, partition, viewBlocks, isSealing: () => this.isAllowed() });
+    const target = withBlocks(this.#withBackpressure(windows), {
+      history,
+      partition,
+      viewBlocks,
+      isSealing: () => this.isAllowed(),
+    });
     return target as PackedTarget & PartitionTarget;
+  }
+
+  #withBackpressure(windows: PackedTarget): PackedTarget {
+    const unlessFull = async <T>(write: () => Promise<T>): Promise<T> => {
+      const { bytesMax } = this.#tables;
+      if (!this.isBucketFailing() || this.#tables.historyBytes <= bytesMax) return write();
+      const detail =
+        `cannot write history: the store has reached its limit of ${bytesMax} bytes while a bucket is ` +
+        'failing; repair the bucket, or raise --store-bytes-max';
+      throw new Fault('resource_exhausted', detail);
+    };
+    return {
+      ...windows,
+      write: (...request) => unlessFull(() => windows.write(...request)),
+      writeSamples: (...request) => unlessFull(() => windows.writeSamples(...request)),
+    };
+  }
+
+  /** Removes some hosts from a local block, unless the block has been replaced or is being repaired. */
+  dropHosts(block: LiveBlock, hostIds: readonly string[]): Promise<void> {
+    return this.#turn.run(async () => {
+      if (this.history.isListed(block) && !this.#isPaused(block.partition))
+        await this.#maintenance.dropHosts(block, hostIds);
+    });
+  }
+
+  #isPaused(partition: number): boolean {
+    return [...this.#pauses].some((pause) => pause.partition === partition);
   }
 
   /** Makes the next pass verify the data that a read has found corrupt. */

@@ -6,7 +6,7 @@ import type { ReadPath } from './read-path.ts';
 
 export function openSeriesAdmin(
   { metrics }: Pick<ServiceProcess, 'metrics'>,
-  { partitions, sealed, control }: OpenedPartitions,
+  { partitions, sealed, shared, control }: OpenedPartitions,
   { readPath, nodeId }: { readonly readPath: ReadPath; readonly nodeId: number },
 ): SeriesAdmin {
   const admin = new SeriesAdmin({
@@ -15,7 +15,7 @@ export function openSeriesAdmin(
     channels: partitions.channels,
     state: () => control.state,
     partitions,
-    sealed,
+    sealed: { rewriteDeleted: () => (sealed?.rewriteDeleted() ?? 0) + shared.rewriteDeleted() },
     nodeId,
   });
   metrics.gauge(

@@ -24,7 +24,7 @@ import {
   type RetentionHistory,
   type SubscriptionSource,
 } from '@ringwatch/query';
-import type { SealedStore } from '@ringwatch/sealing';
+import type { SealedHistory } from '@ringwatch/sealing';
 import type { ServiceProcess } from '@ringwatch/service';
 import { durationHistogram, publishCacheUsage } from '@ringwatch/service/internal';
 import { openRelays } from './open-relays.ts';
@@ -39,7 +39,7 @@ export interface ReadPathOptions {
   readonly control: ControlGroup;
   readonly retention: RetentionHistory;
   readonly corruption: CorruptionLog;
-  readonly sealed?: SealedStore | undefined;
+  readonly blocks?: SealedHistory | undefined;
   readonly memory: MemoryPlan;
   readonly hasAliases: () => boolean;
   readonly history: Pick<HistoryMover, 'historyBytes'>;
@@ -106,7 +106,7 @@ export class ReadPath {
     const headSources = usesLocal
       ? { partitions: served, retention, servesAll: () => served.servesAll }
       : undefined;
-    const blocks = options.sealed?.history;
+    const { blocks } = options;
     const settings = {
       partitionCount,
       limits,

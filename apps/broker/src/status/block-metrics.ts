@@ -1,8 +1,12 @@
-import type { SealedStore } from '@ringwatch/sealing';
+import type { SealedStore, SharedHistory } from '@ringwatch/sealing';
 import type { Metrics } from '@ringwatch/service';
 
-/** With Redis, all values are 0. */
-export function publishBlocks(sealed: SealedStore | undefined, metrics: Metrics): void {
+/** @param sealed undefined with Redis, which has no local blocks. */
+export function publishBlocks(
+  sealed: SealedStore | undefined,
+  shared: SharedHistory,
+  metrics: Metrics,
+): void {
   const gauge = (name: string, help: string, read: (store: SealedStore) => number): void =>
     void metrics.gauge(name, help, [], () => (sealed === undefined ? 0 : read(sealed)));
   gauge(
@@ -24,5 +28,33 @@ export function publishBlocks(sealed: SealedStore | undefined, metrics: Metrics)
     'ringwatch_sealing_failing',
     '1 while history blocks cannot be written, merged or deleted',
     ({ problem }) => Number(problem !== undefined),
+  );
+  publishBuckets(shared, metrics);
+}
+
+function publishBuckets(shared: SharedHistory, metrics: Metrics): void {
+  metrics.gauge(
+    'ringwatch_bucket_bytes',
+    'Size of the shared history blocks of the partitions that this broker leads',
+    [],
+    () => shared.ledBlocks.reduce((sum, { bytes }) => sum + bytes, 0),
+  );
+  metrics.gauge(
+    'ringwatch_bucket_backlog_seconds',
+    'Time span of the settled history that waits for a shared bucket',
+    [],
+    () => shared.backlogSeconds,
+  );
+  metrics.gauge(
+    'ringwatch_buckets_failing',
+    'Shared buckets that this broker cannot read or write',
+    [],
+    () => [...shared.statuses.values()].filter(({ problem }) => problem !== undefined).length,
+  );
+  metrics.gauge(
+    'ringwatch_bucket_unadopted_folders',
+    'Folders of shared buckets that wait for ringwatch store adopt',
+    [],
+    () => [...shared.statuses.values()].reduce((sum, { unadopted }) => sum + unadopted, 0),
   );
 }

@@ -53,6 +53,26 @@ export const STORAGE: readonly Definition[] = [
       'Free space on the data disk, or correct its permissions.',
   },
   {
+    name: 'RingwatchBucketFailing',
+    expression: `max(${latest('ringwatch_buckets_failing')}) > 0`,
+    forMs: 2 * MINUTE,
+    severity: 'critical',
+    summary: 'Brokers cannot read or write {{ $value }} history bucket(s)',
+    description:
+      "Queries of old ranges may report a gap, and the store grows. The brokers' logs name the bucket and " +
+      'the error. Restore the bucket, or correct its document or its credentials.',
+  },
+  {
+    name: 'RingwatchBucketUnadopted',
+    expression: `sum(${latest('ringwatch_bucket_unadopted_folders')}) > 0`,
+    forMs: 5 * MINUTE,
+    severity: 'warning',
+    summary: 'History buckets have {{ $value }} folder(s) that this cluster does not own',
+    description:
+      'Their history may be missing from queries, and never expires. After a restore or a recovery, run ' +
+      '`ringwatch store adopt BUCKET`. If another cluster writes them, choose another prefix.',
+  },
+  {
     name: 'RingwatchSnapshotsFailing',
     expression: `${latest('ringwatch_snapshots_failing')} > 0`,
     forMs: MINUTE,

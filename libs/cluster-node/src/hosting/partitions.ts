@@ -60,6 +60,8 @@ export interface PartitionsOptions {
   readonly clusterGap?: () => Missing | undefined;
   /** Called when a partition stops permanently on this broker. */
   readonly onFailed?: (fault: Fault) => void;
+  /** Called with each new replica, before it applies an entry. */
+  readonly onReplica?: (partition: number, replica: Replica) => void;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -333,8 +335,8 @@ export class Partitions implements ReplicaHost {
         logger.error({ partition, fault: fault.message }, 'a partition has stopped');
         this.#options.onFailed?.(fault);
       },
-      replicaOf: (state, log) =>
-        new Replica({
+      replicaOf: (state, log) => {
+        const replica = new Replica({
           clock,
           logger,
           random: systemRandom,
@@ -353,7 +355,10 @@ export class Partitions implements ReplicaHost {
           hostRetentionMs,
           pastRetentionsOf: this.#options.pastRetentionsOf,
           allowsSampleRollups: this.#options.allowsSampleRollups,
-        }),
+        });
+        this.#options.onReplica?.(partition, replica);
+        return replica;
+      },
     });
     this.#setLocal([...this.#local, [partition, hosted]]);
   }

@@ -50,9 +50,11 @@ test('routes set the rounding of values, for the embedded store too', async () =
   await writer.put('storage-clusters', 'second', { mode: 'standalone', addresses: ['10.0.0.1:6379'] });
   await writer.put('routes', 'databases', route);
   await expect.poll(() => settings.routing(all).routes).toEqual([{ hosts: 'db-*', cluster: 'second' }]);
-  expect(settings.rounding).toBeUndefined();
+  expect(settings.localRouting(true)).toBeUndefined();
   await writer.put('routes', 'databases', { ...route, digits: 6 });
-  await expect.poll(() => settings.rounding?.routes).toEqual([{ hosts: 'db-*', cluster: 'main', digits: 6 }]);
+  await expect
+    .poll(() => settings.localRouting(true)?.routes)
+    .toEqual([{ hosts: 'db-*', cluster: 'main', digits: 6 }]);
   expect(settings.routing(all).routes).toEqual([{ hosts: 'db-*', cluster: 'second', digits: 6 }]);
   // Brokers of an earlier release do not support `digits`.
   const { routes } = settings.routing({ ...all, isRounding: false });

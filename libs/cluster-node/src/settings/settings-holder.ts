@@ -41,6 +41,12 @@ export interface DescribedSettings extends Settings {
   readonly position?: number;
 }
 
+interface RoutingFeatures {
+  readonly isPacked: boolean;
+  readonly isRounding: boolean;
+  readonly hasBuckets?: boolean;
+}
+
 const INTERVAL_MS = 1_000;
 /** The storage layout of hosts without a route. */
 const LAYOUT = 'raw+packed';
@@ -98,13 +104,14 @@ export class SettingsHolder {
   }
 
   /** Returns the host-to-cluster routes, with only the features that the cluster version supports. */
-  routing({ isPacked, isRounding }: Readonly<Record<'isPacked' | 'isRounding', boolean>>): StorageRouting {
-    const routes = this.#routes.map(({ hosts, storageCluster: cluster, layout, digits }) => {
+  routing({ isPacked, isRounding, hasBuckets = false }: RoutingFeatures): StorageRouting {
+    const routes = this.#routes.map(({ hosts, storageCluster: cluster, layout, digits, bucket }) => {
       return {
         hosts,
         cluster,
         ...(isPacked && layout && { layout }),
         ...(isRounding && digits && { digits }),
+        ...(hasBuckets && bucket && { bucket }),
       };
     });
     const { rawRetentionMs, historyRetentionMs } = this.#current;
@@ -113,11 +120,17 @@ export class SettingsHolder {
     return { routes, historyMs: Math.max(historyRetentionMs, ...retentions), layout: LAYOUT };
   }
 
-  /** The rounding rules for the embedded store, or undefined if no route rounds values. */
-  get rounding(): StorageRouting | undefined {
-    if (this.#routes.every(({ digits }) => digits === undefined)) return undefined;
-    const routes = this.#routes.map(({ hosts, digits }) => {
-      return { hosts, cluster: MAIN_CLUSTER, ...(digits && { digits }) };
+  /** The routes for the embedded store, or undefined if no route rounds values or has a bucket. */
+  localRouting(allowsBuckets: boolean): StorageRouting | undefined {
+    const hasBuckets = allowsBuckets && this.hasBuckets;
+    if (!hasBuckets && this.#routes.every(({ digits }) => digits === undefined)) return undefined;
+    const routes = this.#routes.map(({ hosts, digits, bucket }) => {
+      return {
+        hosts,
+        cluster: MAIN_CLUSTER,
+        ...(digits && { digits }),
+        ...(hasBuckets && bucket && { bucket }),
+      };
     });
     return { routes, historyMs: 0 };
   }
@@ -167,6 +180,15 @@ export class SettingsHolder {
   liftLimits(areLifted: boolean): void {
     this.#areLimitsLifted = areLifted;
     this.#read();
+  }
+
+  /** Returns the shared bucket of a host's sealed history, if its route sets one. */
+  bucketOf(hostId: string): string | undefined {
+    return this.#routeOf(hostId)?.bucket;
+  }
+
+  get hasBuckets(): boolean {
+    return this.#routes.some(({ bucket }) => bucket !== undefined);
   }
 
   /** Returns the Redis codec for a host, if its route sets one. */

@@ -13,6 +13,7 @@ import { ALL_TIME, type BlockSeries } from '../format/series.ts';
 import { BlockReader } from '../read/block-reader.ts';
 import type { ReadableBlock } from '../read/tombstone.ts';
 import { readAllSeries } from './all-series.ts';
+import { readMissingSeries } from './missing-series.ts';
 import { rollUp } from './roll-up.ts';
 import { WindowSeries, type StoredWindow } from './window-series.ts';
 
@@ -20,7 +21,10 @@ import { WindowSeries, type StoredWindow } from './window-series.ts';
 const INDEX_CACHE_BYTES = 16 * 1024 * 1024;
 const VERIFIED_PAGES_PER_STEP = 4;
 
-export type BlockJob =
+/** `folder` is the folder of the new blocks in a shared bucket. */
+export type BlockJob = Task & { readonly folder?: string };
+
+type Task =
   | {
       readonly kind: 'seal';
       readonly plan: Omit<BlockPlan, 'lifetimeSeconds'>;
@@ -40,19 +44,30 @@ export type BlockJob =
       readonly rank: number;
       readonly windowSeconds: number;
     }
+  /** Writes the series of `block` that `others` lack. */
+  | ({ readonly kind: 'upload'; readonly rank: number } & Comparison)
+  | ({ readonly kind: 'compare' } & Comparison)
   | { readonly kind: 'verify'; readonly inputs: readonly BlockInfo[] };
+
+interface Comparison {
+  readonly block: ReadableBlock;
+  readonly others: readonly ReadableBlock[];
+}
 
 export interface JobResult {
   /** The new blocks, which are durable and verified. None is empty. */
   readonly blocks: readonly BlockInfo[];
   /** By the position of a window or an input: why it is corrupt. The new blocks have none of its data. */
   readonly corrupt: ReadonlyMap<number, string>;
+  /** For `compare`: the other blocks have every row. */
+  readonly isCovered?: boolean;
 }
 
 /** A failed job may leave objects that no catalogue lists. @throws {Fault} as the bucket does. */
 export async function runBlockJob(bucket: Bucket, job: BlockJob): Promise<JobResult> {
   if (job.kind === 'seal') return seal(bucket, job);
   if (job.kind === 'verify') return findCorrupt(bucket, job.inputs);
+  if (job.kind === 'upload' || job.kind === 'compare') return findMissing(bucket, job);
   try {
     return { blocks: await rewrite(bucket, job), corrupt: new Map() };
   } catch (error) {
@@ -64,7 +79,7 @@ export async function runBlockJob(bucket: Bucket, job: BlockJob): Promise<JobRes
 
 async function seal(
   bucket: Bucket,
-  { plan, windows, schemas }: BlockJob & { kind: 'seal' },
+  { plan, windows, schemas, folder }: BlockJob & { kind: 'seal' },
 ): Promise<JobResult> {
   const decoded = new Map<string, Schema | undefined>();
   for (const [hash, stored] of schemas)
@@ -84,12 +99,27 @@ async function seal(
   }
   const blocks: BlockInfo[] = [];
   for (const lifetimeSeconds of all.lifetimes)
-    blocks.push(...(await writeBlock(bucket, { ...plan, lifetimeSeconds }, all.series(lifetimeSeconds))));
+    blocks.push(
+      ...(await writeBlock(bucket, { ...plan, lifetimeSeconds, folder }, all.series(lifetimeSeconds))),
+    );
   return { blocks, corrupt };
 }
 
+async function findMissing(
+  bucket: Bucket,
+  job: BlockJob & { kind: 'upload' | 'compare' },
+): Promise<JobResult> {
+  const { block, others, folder } = job;
+  const missing = readMissingSeries(new BlockReader(bucket, INDEX_CACHE_BYTES), block, others);
+  const corrupt = new Map<number, string>();
+  if (job.kind === 'upload')
+    return { blocks: await writeBlock(bucket, { ...block, rank: job.rank, folder }, missing), corrupt };
+  const { done = false } = await missing.next();
+  return { blocks: [], corrupt, isCovered: done };
+}
+
 function rewrite(bucket: Bucket, job: BlockJob & { kind: 'merge' | 'roll-up' }): Promise<BlockInfo[]> {
-  const { inputs } = job;
+  const { inputs, folder } = job;
   const fromMs = job.kind === 'merge' ? job.fromMs : undefined;
   const range = fromMs === undefined ? ALL_TIME : { ...ALL_TIME, start: fromMs / 1_000 };
   const all = readAllSeries(new BlockReader(bucket, INDEX_CACHE_BYTES), inputs, range);
@@ -97,6 +127,7 @@ function rewrite(bucket: Bucket, job: BlockJob & { kind: 'merge' | 'roll-up' }):
   const endMs = Math.max(...inputs.map((block) => block.endMs));
   const plan = {
     ...(inputs[0] as BlockInfo),
+    folder,
     startMs,
     endMs,
     rank: Math.min(...inputs.map(({ rank }) => rank)),
@@ -116,7 +147,7 @@ function rewrite(bucket: Bucket, job: BlockJob & { kind: 'merge' | 'roll-up' }):
     lifetimeSeconds: ROLLUP_RETENTION_MS / 1_000,
     rank: job.rank,
   };
-  return writeBlock(bucket, hourly, rollUpAll(all, job.windowSeconds));
+  return writeBlock(bucket, { ...hourly, folder }, rollUpAll(all, job.windowSeconds));
 }
 
 async function* rollUpAll(
@@ -129,11 +160,11 @@ async function* rollUpAll(
 /** Writes a block and reads it back. @returns the block, or none if it has no series. */
 export async function writeBlock(
   bucket: Bucket,
-  plan: BlockPlan,
+  { folder, ...plan }: BlockPlan & { readonly folder?: string | undefined },
   series: AsyncIterable<BlockSeries> | Iterable<BlockSeries>,
   replaces: readonly string[] = [],
 ): Promise<BlockInfo[]> {
-  const name = createBlockName(plan);
+  const name = folder === undefined ? createBlockName(plan) : `${folder}/${createBlockName(plan)}`;
   const writer = new BlockWriter(name, plan, replaces);
   await bucket.put(name, writer.encode(series));
   const info = writer.info as BlockInfo;

@@ -18,8 +18,10 @@ export interface BlockView {
   readonly blocks: readonly LiveBlock[];
   /** With it, a later read of the store omits these blocks, and includes the blocks that follow. */
   readonly mark: BlockMark;
-  /** The store has no earlier window now, in any partition. Unix seconds. */
+  /** The store has no earlier window of the partition now. Unix seconds. */
   readonly unsealedFrom: (resolution: Resolution) => number;
+  /** Whether `unsealedFrom` applies to a host. Undefined: it applies to all. */
+  readonly isSealed?: (hostId: string) => boolean;
   /** The partition's rollups may lack the rows from this time on, which arrived expired. Unix seconds. */
   readonly unrolledFrom: number;
   /** The store has evicted raw history before this time, in Unix seconds. */
@@ -28,7 +30,7 @@ export interface BlockView {
 
 /** A storage target whose settled history is in blocks. */
 export interface WithBlocks {
-  readonly viewBlocks: () => BlockView;
+  readonly viewBlocks: () => BlockView | undefined;
 }
 
 export function blockViewOf(target: object): BlockView | undefined {

@@ -44,7 +44,7 @@ export class LocalCatalogue implements Catalogue {
   static async open(bucket: Bucket, partition: number): Promise<LocalCatalogue> {
     const objects = await bucket.list(String(partition));
     const read = (file: string): Promise<readonly LiveBlock[] | undefined> =>
-      readDocument(
+      readCatalogue(
         bucket,
         objects.find(({ name }) => name === `${partition}/${file}`),
       );
@@ -73,13 +73,16 @@ export class LocalCatalogue implements Catalogue {
   }
 
   #write(file: string, blocks: readonly LiveBlock[]): Promise<void> {
-    const document: CatalogueDocument = { version: VERSION, blocks };
-    return this.bucket.put(`${this.partition}/${file}`, [encodeDocument(document)]);
+    return this.bucket.put(`${this.partition}/${file}`, [encodeCatalogue(blocks)]);
   }
 }
 
+export function encodeCatalogue(blocks: readonly LiveBlock[]): Uint8Array {
+  return encodeDocument({ version: VERSION, blocks } satisfies CatalogueDocument);
+}
+
 /** @returns undefined if the object is missing or corrupt. */
-async function readDocument(
+export async function readCatalogue(
   bucket: Bucket,
   object: StoredObject | undefined,
 ): Promise<readonly LiveBlock[] | undefined> {

@@ -176,9 +176,9 @@ export function createBlockName({
   return `${partition}/${resolution}_${startMs}_${endMs}_${lifetimeSeconds}_${randomUUID()}.block`;
 }
 
-/** Returns undefined if the name is not that of a block. */
+/** Returns undefined if the name is not that of a block. In a shared bucket, a folder precedes it. */
 export function parseBlockName(name: string): Omit<BlockPlan, 'rank'> | undefined {
-  const match = /^(\d+)\/(raw|hourly)_(\d+)_(\d+)_(\d+)_[\da-f-]+\.block$/.exec(name);
+  const match = /^(?:[a-z][a-z\d-]*\/)?(\d+)\/(raw|hourly)_(\d+)_(\d+)_(\d+)_[\da-f-]+\.block$/.exec(name);
   if (match === null) return undefined;
   return {
     partition: Number(match[1]),

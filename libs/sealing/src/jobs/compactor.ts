@@ -11,6 +11,7 @@ import {
   type LiveBlock,
 } from '@ringwatch/history-blocks';
 import { toFault } from '@ringwatch/kernel';
+import type { SealedHistory } from '../sealed-history.ts';
 import type { JobContext } from './sealer.ts';
 
 /** Deletions come in series, so a block waits for more of them: this long, and longer if it is large. */
@@ -18,17 +19,35 @@ const REWRITE_DELAY = { ms: 60_000, msPerByte: 0.05 };
 /** The rollups of a block are estimated at this part of its size. */
 const ROLLUP_PART = 0.5;
 
+/** The local blocks of all partitions, or one folder of a shared bucket. */
+export type CompactedHistory = Pick<
+  SealedHistory,
+  | 'partitions'
+  | 'clock'
+  | 'reader'
+  | 'expiredWrites'
+  | 'blocksOf'
+  | 'nextRank'
+  | 'hold'
+  | 'commit'
+  | 'deleteRetired'
+>;
+
+interface CompactorContext extends Pick<JobContext, 'run' | 'isPaused' | 'onCorrupt'> {
+  readonly history: CompactedHistory;
+}
+
 export class Compactor {
   /** By name: the monotonic time at which a block was first seen with tombstones. */
   readonly #deletedAtMs = new Map<string, number>();
 
   constructor(
-    private readonly context: JobContext,
+    private readonly context: CompactorContext,
     private readonly windowSeconds: number,
   ) {}
 
-  /** On a disk that is too full for a new catalogue, the objects of the expired blocks go first. */
-  async expire(isKept: (block: LiveBlock) => boolean): Promise<void> {
+  /** On a local disk that is too full for a new catalogue, the objects of the expired blocks go first. */
+  async expire(isKept: (block: LiveBlock) => boolean, isLocal = true): Promise<void> {
     const { history } = this.context;
     const nowMs = history.clock.nowMs();
     for (const partition of history.partitions) {
@@ -38,7 +57,7 @@ export class Compactor {
       if (expired.length === 0) continue;
       const names = expired.map(({ name }) => name);
       await history.commit(partition, { kind: 'remove', names }).catch(async (error: unknown) => {
-        if (toFault(error).code !== 'resource_exhausted') throw error;
+        if (!isLocal || toFault(error).code !== 'resource_exhausted') throw error;
         for (const name of names) await history.reader.bucket.delete(name);
         await history.commit(partition, { kind: 'remove', names });
       });
@@ -92,6 +111,16 @@ export class Compactor {
     }
     await announce(block.endMs);
     await history.commit(block.partition, { kind: 'remove', names: [block.name] });
+    await history.deleteRetired();
+  }
+
+  /** Rewrites a block without the hosts whose rows a shared bucket has. */
+  async dropHosts(block: LiveBlock, hostIds: readonly string[]): Promise<void> {
+    const { history, run } = this.context;
+    const rest = { ...block, tombstones: [...block.tombstones, { hostIds }] };
+    const { blocks, corrupt } = await run({ kind: 'merge', inputs: [rest] }, 0);
+    if (corrupt.size === 0)
+      await history.commit(block.partition, { kind: 'merge', inputs: [block], outputs: blocks });
     await history.deleteRetired();
   }
 

@@ -1,6 +1,6 @@
 /** Runs block jobs off the thread that acknowledges writes. The worker exists only while there is work. */
 import { Worker } from 'node:worker_threads';
-import type { BlockJob, BucketAddress, JobResult } from '@ringwatch/history-blocks';
+import type { BlockJob, BucketMap, JobResult } from '@ringwatch/history-blocks';
 import { Fault, Semaphore } from '@ringwatch/kernel';
 
 /** A job's input is limited, so a larger heap would be a bug that must not end the broker. */
@@ -12,6 +12,11 @@ export interface JobRunner {
   release(): Promise<void>;
   /** Makes a running job fail. */
   interrupt(): Promise<void>;
+}
+
+export interface JobRequest {
+  readonly job: BlockJob;
+  readonly addresses: BucketMap;
 }
 
 export type JobAnswer =
@@ -26,7 +31,7 @@ export class JobThread implements JobRunner {
   /** @param url a module that imports `@ringwatch/sealing/worker`. */
   constructor(
     private readonly url: URL,
-    private readonly bucket: BucketAddress,
+    private readonly addresses: () => BucketMap,
   ) {}
 
   run(job: BlockJob): Promise<JobResult> {
@@ -45,7 +50,7 @@ export class JobThread implements JobRunner {
     const answer = await new Promise<JobAnswer>((resolve) => {
       this.#settle = resolve;
       this.#worker ??= this.#start();
-      this.#worker.postMessage(job);
+      this.#worker.postMessage({ job, addresses: this.addresses() } satisfies JobRequest);
     });
     if (answer.fault === undefined) return answer.result;
     throw new Fault(answer.fault.code, answer.fault.detail, { reason: answer.fault.reason });
@@ -53,7 +58,7 @@ export class JobThread implements JobRunner {
 
   #start(): Worker {
     const resourceLimits = { maxOldGenerationSizeMb: HEAP_MIB.old, maxYoungGenerationSizeMb: HEAP_MIB.young };
-    const worker = new Worker(this.url, { workerData: this.bucket, resourceLimits });
+    const worker = new Worker(this.url, { resourceLimits });
     let cause = 'it was stopped';
     worker.on('message', (answer: JobAnswer) => this.#settle?.(answer));
     worker.on('error', (error) => {

@@ -1,14 +1,15 @@
 /** The worker of a `JobThread`. It receives one job at a time. */
-import { parentPort, workerData } from 'node:worker_threads';
-import { openBucket, runBlockJob, type BlockJob, type BucketAddress } from '@ringwatch/history-blocks';
+import { parentPort } from 'node:worker_threads';
+import { BucketSet, runBlockJob } from '@ringwatch/history-blocks';
 import { toFault } from '@ringwatch/kernel';
-import type { JobAnswer } from './job-thread.ts';
+import type { JobAnswer, JobRequest } from './job-thread.ts';
 
-const bucket = openBucket(workerData as BucketAddress);
+const buckets = new BucketSet();
 
-async function answer(job: BlockJob): Promise<JobAnswer> {
+async function answer({ job, addresses }: JobRequest): Promise<JobAnswer> {
   try {
-    return { result: await runBlockJob(bucket, job) };
+    buckets.update(addresses);
+    return { result: await runBlockJob(buckets, job) };
   } catch (error) {
     const { code, detail, reason } = toFault(error);
     return { fault: { code, detail, reason } };
@@ -17,5 +18,5 @@ async function answer(job: BlockJob): Promise<JobAnswer> {
 
 parentPort?.on(
   'message',
-  (job: BlockJob) => void answer(job).then((reply) => parentPort?.postMessage(reply)),
+  (request: JobRequest) => void answer(request).then((reply) => parentPort?.postMessage(reply)),
 );

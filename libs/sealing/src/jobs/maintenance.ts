@@ -5,10 +5,12 @@
  * 2. The size limit applies after sealing, which shrinks the history. So a conversion evicts nothing.
  * 3. While sealing is not allowed, or fails, the store keeps its windows as it does without blocks.
  * 4. After a start, an expired block waits for the rest of its hours, which may still be in the log.
+ * 5. A block that waits for a shared bucket is not evicted, and makes no other block go.
  */
 import {
   planEviction,
   settledUntilMs,
+  totalBytes,
   type BlockJob,
   type JobResult,
   type LiveBlock,
@@ -44,6 +46,7 @@ export interface MaintenanceOptions extends Omit<JobContext, 'run'> {
   /** The partition's log has no unflushed data before the returned time, in Unix seconds. */
   readonly unflushedFrom: (partition: number) => number;
   readonly retentionMs: (hostId: string) => number;
+  readonly awaitsUpload: (block: LiveBlock) => Promise<boolean>;
   /** The disk space that blocks may use. */
   readonly spareBytes: () => Promise<number>;
 }
@@ -155,6 +158,11 @@ export class Maintenance {
     if (this.problem === undefined) this.#passedMs = -Infinity;
   }
 
+  /** No pass may be running. */
+  dropHosts(block: LiveBlock, hostIds: readonly string[]): Promise<void> {
+    return this.#compactor.dropHosts(block, hostIds);
+  }
+
   /** Makes a running pass end soon. */
   async interrupt(): Promise<void> {
     this.#stop.abort();
@@ -228,11 +236,17 @@ export class Maintenance {
 
   /** Evicts the oldest raw blocks. Without any, windows are sealed early, so that they get rollups. */
   async #enforceLimit(): Promise<void> {
-    const { history, store } = this.options;
+    const { history, store, awaitsUpload } = this.options;
     while (this.#isOverLimit && !this.#stop.signal.aborted) {
-      const { historyBytes, bytesMax } = this.#tables;
+      const { bytesMax } = this.#tables;
+      const waiting = new Set<LiveBlock>();
+      for (const block of history.rawBlocks) if (await awaitsUpload(block)) waiting.add(block);
+      const historyBytes = this.#tables.historyBytes - totalBytes([...waiting]);
+      if (historyBytes <= bytesMax) return;
+      const names = new Set(Array.from(waiting, ({ name }) => name));
+      const evictable = history.rawBlocks.filter(({ name }) => !names.has(name));
       // The margin keeps a block from being rewritten for each new hour.
-      const eviction = planEviction(history.rawBlocks, historyBytes - (1 - BLOCK_MAX.part) * bytesMax);
+      const eviction = planEviction(evictable, historyBytes - (1 - BLOCK_MAX.part) * bytesMax);
       if (eviction !== undefined)
         await this.#compactor.evict(eviction, (untilMs) => recordEviction(this.#tables, untilMs / 1_000));
       else if (!(await this.#sealEarly())) return store.makeRoom();

@@ -18,7 +18,7 @@ import type { EmbeddedWindows, Schemas, WindowKey } from '../embedded-windows.ts
 import type { SealedHistory } from '../sealed-history.ts';
 
 /** One job takes at most this much of the windows. This bounds the memory of both threads. */
-const JOB_MAX = { bytes: 8 * 1024 * 1024, windows: 8_192 };
+export const JOB_MAX = { bytes: 8 * 1024 * 1024, windows: 8_192 };
 
 export interface JobContext {
   readonly history: SealedHistory;
@@ -77,10 +77,8 @@ export class Sealer {
     const { history, run } = this.context;
     const isVoid = history.watchDeletions(partition);
     const { windows, schemas, bytes } = await this.#read(keys);
-    const starts = windows.map(({ start }) => start);
-    const startMs = Math.floor(Math.min(...starts) * 1_000);
-    const endMs = Math.ceil((Math.max(...starts) + this.windows.secondsOf(resolution)) * 1_000);
-    const plan = { partition, resolution, startMs, endMs, rank: history.nextRank(partition) };
+    const span = planSeal(windows, this.windows.secondsOf(resolution));
+    const plan = { ...span, partition, resolution, rank: history.nextRank(partition) };
     const { blocks, corrupt } = await run({ kind: 'seal', plan, windows, schemas }, bytes);
     if (isVoid()) return history.deleteUnlisted(partition);
     await history.commit(partition, { kind: 'add', blocks: blocks.map(toLiveBlock) });
@@ -108,4 +106,13 @@ export class Sealer {
     keys.splice(0, windows.length);
     return { windows, schemas, bytes };
   }
+}
+
+/** Returns the range of the block for some windows that are `seconds` wide. */
+export function planSeal(windows: readonly WindowKey[], seconds: number): { startMs: number; endMs: number } {
+  const starts = windows.map(({ start }) => start);
+  return {
+    startMs: Math.floor(Math.min(...starts) * 1_000),
+    endMs: Math.ceil((Math.max(...starts) + seconds) * 1_000),
+  };
 }

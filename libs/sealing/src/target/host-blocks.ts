@@ -45,7 +45,7 @@ export class HostBlocks {
     const { history } = this;
     const { hostId, resolution, start, end, blocks } = this.read;
     return history
-      .blocksOf(history.partitionOf(hostId), blocks?.skips)
+      .readableOf(history.partitionOf(hostId), blocks?.skips)
       .filter(
         (block) =>
           block.resolution === resolution && block.startMs < end * 1_000 && block.endMs > start * 1_000,

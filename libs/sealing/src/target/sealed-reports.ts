@@ -104,7 +104,7 @@ export class SealedReports {
 
   /** Returns the sealed report for each report whose timestamp has one. An unreadable block has none. */
   async #findSealed(partition: number, reports: readonly Report[]): Promise<Map<Report, Report>> {
-    const sealedEnd = sealedEndMs(this.history.blocksOf(partition)) / 1_000;
+    const sealedEnd = sealedEndMs(this.history.readableOf(partition)) / 1_000;
     const groups = new Map<string, Report[]>();
     for (const report of reports) {
       if (report.timestamp >= sealedEnd) continue;

@@ -80,7 +80,7 @@ export class SealedSamples {
 
   /** Passes on only the samples that the blocks lack. */
   async write(partition: number, hosts: readonly HostSeries[], options: TargetWrite): Promise<SampleCounts> {
-    const endMs = sealedEndMs(this.history.blocksOf(partition));
+    const endMs = sealedEndMs(this.history.readableOf(partition));
     const known = { duplicates: 0, conflicts: 0 };
     const slices = new TimeSlices(this.history.clock, () => true);
     const fresh: HostSeries[] = [];

@@ -18,7 +18,7 @@ const SETTLED_AGE_MS_MIN = HOUR_MS;
 export interface SealedTargetOptions extends WithBlocks {
   readonly history: SealedHistory;
   readonly partition: number;
-  readonly isSealing: () => boolean;
+  readonly isSealing: (hostId: string) => boolean;
 }
 
 export function withBlocks(windows: PackedTarget, options: SealedTargetOptions): PackedTarget & WithBlocks {
@@ -27,7 +27,7 @@ export function withBlocks(windows: PackedTarget, options: SealedTargetOptions):
   const samples = new SealedSamples(history, windows);
   const noteIfExpired = (hostId: string, timeMs: number, { retentionMs }: TargetWrite): void => {
     const nowMs = history.clock.nowMs();
-    if (nowMs - timeMs <= SETTLED_AGE_MS_MIN || !isSealing()) return;
+    if (nowMs - timeMs <= SETTLED_AGE_MS_MIN || !isSealing(hostId)) return;
     const expired = { start: timeMs / 1_000, end: (nowMs - retentionMs(hostId)) / 1_000 };
     if (expired.start < expired.end) history.expiredWrites.add(partition, expired);
   };
@@ -62,11 +62,11 @@ export function withBlocks(windows: PackedTarget, options: SealedTargetOptions):
       // A stamp covers only the windows.
       exactHours: async (...request) => {
         const hours = await windows.sampleRollups.exactHours(...request);
-        const endMs = sealedEndMs(history.blocksOf(partition));
+        const endMs = sealedEndMs(history.readableOf(partition));
         return hours.filter((hourMs) => hourMs >= endMs);
       },
-      postponedMs: (retentionMs) =>
-        isSealing() && retentionMs >= ROLLED_UP_RETENTION_MS_MIN ? OWN_ROLLUPS_AFTER_MS : 0,
+      postponedMs: (retentionMs, hostId) =>
+        isSealing(hostId) && retentionMs >= ROLLED_UP_RETENTION_MS_MIN ? OWN_ROLLUPS_AFTER_MS : 0,
     },
   };
 }

@@ -21,7 +21,7 @@ import { HOSTS_PER_STEP, ScanHosts } from './scan-hosts.ts';
 
 interface SelectedHosts extends Omit<SealedPartition, 'blocks'> {
   readonly replica: Replica;
-  /** True if a host is left out, which only a scan can read. */
+  /** True if the blocks are not all there is to read of a host's settled history. */
   readonly needsScan: boolean;
   /** No selected sample has expired from this time on. Unix seconds. */
   readonly keptSince: number;
@@ -32,7 +32,8 @@ export async function* readBlocks(request: BlocksRequest, read: LocalRead): Asyn
   const hosts = new ScanHosts(request, new SeriesFilter(request.matchers), read.pause);
   const selected: SelectedHosts[] = [];
   for (const [partition, replica] of read.byPartition)
-    selected.push({ partition, replica, ...(await selectHosts(replica, hosts, request.start, read)) });
+    if (completeViewOf(replica, request.start) !== undefined)
+      selected.push({ partition, replica, ...(await selectHosts(replica, hosts, request.start, read)) });
   yield { gaps: [], stalenessMs: 0, ...describeBlocks(selected, request, read.clock.nowMs()) };
 }
 
@@ -55,11 +56,13 @@ function describeBlocks(
     if (!needsScan && hosts.importing.length + hosts.reporting.length === 0) continue;
     const isKnown = generations[hosts.partition] === view.mark.generation;
     partitions.push({ ...hosts, blocks: isKnown ? undefined : view.blocks });
-    sealedUntil = Math.min(sealedUntil, needsScan ? 0 : replica.unflushedFrom, view.unrolledFrom);
+    const logged = replica.targets.isShared ? view.unsealedFrom('raw') : replica.unflushedFrom;
+    sealedUntil = Math.min(sealedUntil, needsScan ? 0 : logged, view.unrolledFrom);
     rolledUntil = Math.max(rolledUntil, ceilHour(keptSince));
   }
   if (store === undefined) return {};
-  sealedUntil = Math.min(sealedUntil, store.unsealedFrom('raw'));
+  // The partitions of an embedded store have their windows in one table.
+  if (store.isSealed === undefined) sealedUntil = Math.min(sealedUntil, store.unsealedFrom('raw'));
   const unsealedDay = rolledUntil > start ? store.unsealedFrom('hourly') : Infinity;
   if (unsealedDay < rolledUntil) sealedUntil = Math.min(sealedUntil, unsealedDay);
   const { buckets, mark } = store;
@@ -68,7 +71,10 @@ function describeBlocks(
 }
 
 function completeViewOf(replica: Replica, start: number): BlockView | undefined {
-  const [history, other] = replica.targets.histories;
+  const { isShared, histories } = replica.targets;
+  // The packed tiers of Redis have the same blocks. A tier that is deleting series has no view.
+  if (isShared) return histories.map(({ target }) => blockViewOf(target)).find((view) => view !== undefined);
+  const [history, other] = histories;
   const hasGap = !replica.knowsTarget || replica.isTargetBehind || start <= (replica.lostUntil ?? -Infinity);
   return history === undefined || other !== undefined || hasGap ? undefined : blockViewOf(history.target);
 }
@@ -79,10 +85,12 @@ async function selectHosts(
   start: number,
   read: LocalRead,
 ): Promise<Omit<SelectedHosts, 'partition' | 'replica'>> {
-  const { state, flusher, nowMs } = replica;
-  const evictedUntil = completeViewOf(replica, start)?.keptSince ?? 0;
+  const { state, flusher, nowMs, targets } = replica;
+  const { keptSince: evictedUntil = 0, isSealed = () => true } = completeViewOf(replica, start) ?? {};
   const expired: ExpiredHost[] = [];
-  let needsScan = false;
+  // A scan reports the data that Redis has lost.
+  let needsScan =
+    targets.isShared && targets.histories.some(({ mark }) => start <= (mark()?.lostUntil ?? -Infinity));
   let keptSince = 0;
   const keepReadable = async (all: HostRecord[], origin: BlockOrigin): Promise<HostRecord[]> => {
     const readable: HostRecord[] = [];
@@ -90,12 +98,13 @@ async function selectHosts(
     for (const [i, host] of all.entries()) {
       if (i % HOSTS_PER_STEP === HOSTS_PER_STEP - 1) await read.pause();
       const { hostId } = host;
-      // Until a deletion is flushed, the blocks have the host's former history.
-      if ((state.forgotten.get(hostId) ?? 0) > flusher.flushed) {
+      // Until a deletion is flushed, local blocks have the host's former history.
+      if (!targets.isShared && (state.forgotten.get(hostId) ?? 0) > flusher.flushed) {
         needsScan = true;
         continue;
       }
       readable.push(host);
+      needsScan ||= !isSealed(hostId);
       const expiry = read.expiryOf(replica, host, nowMs);
       const until = Math.max(expiredUntil(expiry), evictedUntil);
       const span = spanOf(host, origin);

@@ -1,0 +1,94 @@
+/** Takes over the folders that another log has written, and gives up the folders of a former bucket. */
+import {
+  addTombstones,
+  readCatalogue,
+  rebuildCatalogue,
+  type Bucket,
+  type LiveBlock,
+  type Tombstone,
+} from '@ringwatch/history-blocks';
+import { Fault } from '@ringwatch/kernel';
+import type { PartitionState } from '@ringwatch/partition';
+import { mayHaveHosts } from '../block-hosts.ts';
+import { toSharedBlock } from './folder-blocks.ts';
+import { listFolder, listFolders, type FolderListing } from './folder-objects.ts';
+import type { FolderWriter } from './folder-writer.ts';
+import { locate, type PartitionWriter } from './partition-writer.ts';
+
+/** A former owner that still runs must find the copy ahead of its own, even after further changes. */
+const SERIAL_LEAP = 1_000_000;
+
+/** Idempotent. @returns the blocks of the folders that it has adopted. */
+export async function adoptFolders(writer: PartitionWriter, bucket: string): Promise<LiveBlock[]> {
+  const { context, partition, state } = writer;
+  const location = locate(context, bucket);
+  const partitionCount = context.history.partitions.length;
+  const found = await listFolders(context.probes.open(location));
+  const unfit = found.find((folder) => folder.partitionCount !== partitionCount);
+  if (unfit !== undefined) {
+    const detail =
+      `cannot adopt the bucket "${bucket}": its folder ${unfit.id} needs ${unfit.partitionCount} partitions, ` +
+      `and this cluster has ${partitionCount}; restore a backup instead, and delete those folders`;
+    throw new Fault('failed_precondition', detail);
+  }
+  await writer.followDocument(location);
+  for (const { id } of found.filter((folder) => folder.partition === partition))
+    if (!state.catalogue.folders.some((known) => known.id === id)) await writer.create(id, location, '');
+  const adopted: LiveBlock[] = [];
+  for (const { id } of state.catalogue.folders.filter((folder) => folder.bucket === bucket)) {
+    const folder = writer.writerOf(id);
+    if (await folder.prepare()) continue;
+    await adoptFolder(writer, folder);
+    adopted.push(...folder.blocksOf());
+  }
+  return adopted;
+}
+
+/** Removes the folders that no route uses from the catalogue. Their objects stay. @returns their blocks. */
+export async function releaseFolders(writer: PartitionWriter, bucket: string): Promise<LiveBlock[]> {
+  const released: LiveBlock[] = [];
+  for (const folder of writer.state.catalogue.folders) {
+    if (folder.bucket !== bucket || writer.isRouted(folder)) continue;
+    released.push(...writer.writerOf(folder.id).blocksOf());
+    await writer.claim.commit({ kind: 'drop', id: folder.id });
+  }
+  return released;
+}
+
+async function adoptFolder(
+  { context, partition, state }: PartitionWriter,
+  writer: FolderWriter,
+): Promise<void> {
+  const { reader, id } = writer;
+  const { serial, blocks: before, settledIndex } = writer.folder;
+  const listing = await listFolder(reader.bucket, id, partition);
+  const copySerial = listing.copies[0]?.serial ?? 0;
+  const fields = { owner: context.clusterId, serial: Math.max(serial, copySerial) + SERIAL_LEAP };
+  // A restored snapshot may have a change that the former cluster never copied.
+  if (serial > 0 && serial >= copySerial) return writer.change({ fields });
+  // A folder that the log knows has received its deletions.
+  const missed = serial === 0 && settledIndex === 0 ? listDeletions(state) : [];
+  const blocks: LiveBlock[] = [];
+  for (const block of await readBlocks(reader.bucket, listing, writer.blocksOf())) {
+    const own: Tombstone[] = [];
+    for (const tombstone of missed)
+      if (await mayHaveHosts(reader, block, tombstone.hostIds)) own.push(tombstone);
+    blocks.push(...addTombstones([block], own));
+  }
+  await writer.change({ fields, retired: before.map(({ name }) => name), listed: blocks.map(toSharedBlock) });
+}
+
+/** Without a readable copy, the blocks describe themselves, but they do not have their tombstones. */
+async function readBlocks(
+  bucket: Bucket,
+  { copies, objects }: FolderListing,
+  known: readonly LiveBlock[],
+): Promise<readonly LiveBlock[]> {
+  return (await readCatalogue(bucket, copies[0])) ?? rebuildCatalogue(bucket, objects, known);
+}
+
+/** The data of another log precedes every deletion of this log. */
+function listDeletions({ forgotten, seriesDeletions }: PartitionState): Tombstone[] {
+  const ofHosts = Array.from(forgotten.keys(), (hostId) => ({ hostIds: [hostId] }));
+  return [...ofHosts, ...seriesDeletions.tombstonesAfter(0)];
+}

@@ -1,0 +1,39 @@
+/** Connects either store to the shared buckets. */
+import { BucketSet, type Bucket, type BucketAddress } from '@ringwatch/history-blocks';
+import type { Clock } from '@ringwatch/kernel';
+import type { StorageClusters } from '@ringwatch/metrics-store/internal';
+import { SealedHistory } from '../sealed-history.ts';
+import { SealedStore } from '../sealed-store.ts';
+import { RedisSealer } from './redis-sealer.ts';
+import { SharedHistory, type SharedHistoryOptions } from './shared-history.ts';
+
+export interface OpenSharedOptions extends Omit<SharedHistoryOptions, 'history' | 'buckets' | 'supply'> {
+  readonly partitionCount: number;
+  readonly clock: Clock;
+  /** Lets tests with Redis inject faults. */
+  readonly openBucket?: (address: BucketAddress) => Bucket;
+}
+
+export interface OpenedHistory {
+  readonly history: SealedHistory;
+  /** Close them after the last read. */
+  readonly buckets: BucketSet;
+  readonly shared: SharedHistory;
+}
+
+export function openSharedHistory(
+  store: SealedStore | StorageClusters,
+  options: OpenSharedOptions,
+): OpenedHistory {
+  if (store instanceof SealedStore) {
+    const { history, buckets, uploader } = store;
+    const shared = new SharedHistory({ ...options, history, buckets, supply: uploader });
+    store.isBucketFailing = () => shared.isFailing;
+    return { history, buckets, shared };
+  }
+  const { partitionCount, clock, openBucket } = options;
+  const buckets = new BucketSet({ open: openBucket });
+  const history = new SealedHistory({ bucket: buckets, partitionCount, catalogues: [], clock });
+  const supply = new RedisSealer((tier) => store.get(tier).store.settled);
+  return { history, buckets, shared: new SharedHistory({ ...options, history, buckets, supply }) };
+}

@@ -1,0 +1,137 @@
+/** Presents a packed tier of Redis and the partition's shared blocks as one storage target. */
+import type { BlockView, Tombstone } from '@ringwatch/history-blocks';
+import { Fault, sleep } from '@ringwatch/kernel';
+import { targetOf, type StorageClusters, type TargetScope } from '@ringwatch/metrics-store/internal';
+import { clusterOf } from '@ringwatch/partition';
+import type { Replica } from '@ringwatch/replica';
+import { logNameOf } from '@ringwatch/replica/internal';
+import { HOUR_MS } from '@ringwatch/samples/internal';
+import type { SealedHistory } from '../sealed-history.ts';
+import type { PackedTarget } from '../target/host-blocks.ts';
+import { withBlocks } from '../target/sealed-target.ts';
+
+/** No window of this age is sealed, even by a leader whose clock is half an hour ahead. */
+const UNSETTLED_MS = HOUR_MS;
+const CATALOGUE_WAIT = { ms: 2_000, pollMs: 10 };
+
+type PartitionTarget = ReturnType<typeof targetOf>;
+
+/** As `targetOf` of the store. The log itself deletes data from shared blocks. */
+export function redisTargetOf(
+  history: SealedHistory,
+  clusters: StorageClusters,
+  tier: string,
+  scope: TargetScope,
+): PartitionTarget {
+  const opened = clusters.get(tier);
+  const { store } = opened;
+  if (!store.isPacked) return targetOf(opened, scope);
+  const { partition, partitions, clusterId, settings } = scope;
+  const replica = (): Replica | undefined =>
+    history.usesBuckets(partition) ? history.replicaOf(partition) : undefined;
+  const deleteSealed: TargetScope['deleteSealed'] = async (tombstones, deleteWindows) => {
+    await deleteWindows();
+    if (replica() === undefined) return;
+    // Redis keeps the summaries of the windows that it no longer has.
+    const windows = listSummarised(tombstones, history, scope, store.windowSeconds);
+    await store.summariesOf(partition, `${clusterId}/${partitions}`).changedAt(windows);
+  };
+  const reports: TargetScope['reports'] = { range: (...request) => target.range(...request) };
+  const windows = targetOf(opened, { ...scope, reports, deleteSealed }) as PackedTarget;
+  const awaitCatalogue = async (hostId: string, start: number): Promise<void> => {
+    const own = replica();
+    if (own === undefined || start * 1_000 > history.clock.nowMs() - UNSETTLED_MS) return;
+    const log = logNameOf(clusterId, own.targets.markOf(tier)?.ends ?? 0);
+    await awaitIndex(history, partition, await store.settled.readListedIndex(hostId, log));
+  };
+  const isSealing = (hostId: string): boolean =>
+    history.replicaOf(partition)?.state.routes.bucketOf(hostId) !== undefined;
+  const viewBlocks = (): BlockView | undefined => {
+    const { catalogue, routes } = replica()?.state ?? {};
+    if (catalogue === undefined || routes === undefined) return undefined;
+    const hasOldRawReports = (hostId: string): boolean =>
+      settings.rawRetentionMsOf(hostId) > UNSETTLED_MS &&
+      routes.historiesOf(hostId).some((one) => one === clusterOf(one));
+    return {
+      ...history.viewOf(partition),
+      // A restore writes rollups without the log.
+      unsealedFrom: (resolution) => (resolution === 'raw' ? catalogue.unsealedFrom : 0),
+      isSealed: (hostId) => isSealing(hostId) && !hasOldRawReports(hostId),
+      unrolledFrom: Infinity,
+      keptSince: 0,
+    };
+  };
+  const target = withBlocks(followReads(windows, awaitCatalogue), {
+    history,
+    partition,
+    viewBlocks,
+    isSealing,
+  });
+  return target as PackedTarget & PartitionTarget;
+}
+
+/** The leader may have removed a window whose block this replica does not list yet. */
+async function awaitIndex(history: SealedHistory, partition: number, index: number): Promise<void> {
+  const { clock } = history;
+  const untilMs = clock.monotonicMs() + CATALOGUE_WAIT.ms;
+  while ((history.replicaOf(partition)?.state.appliedIndex ?? 0) < index) {
+    if (clock.monotonicMs() >= untilMs)
+      throw new Fault(
+        'unavailable',
+        `this broker does not list the latest history blocks of partition ${partition} yet; retry`,
+      );
+    await sleep(clock, CATALOGUE_WAIT.pollMs);
+  }
+}
+
+/** Runs `after` at the end of each read of a host's windows or rollups. */
+function followReads(
+  windows: PackedTarget,
+  after: (hostId: string, start: number) => Promise<void>,
+): PackedTarget {
+  const { summaries, sampleRollups } = windows;
+  const follow = async <T>(hostId: string, start: number, read: Promise<T>): Promise<T> => {
+    const result = await read;
+    await after(hostId, start);
+    return result;
+  };
+  return {
+    ...windows,
+    point: (hostId, time) => follow(hostId, time, windows.point(hostId, time)),
+    range: (hostId, start, ...rest) => follow(hostId, start, windows.range(hostId, start, ...rest)),
+    chunks: (hostId, range) => follow(hostId, range.start, windows.chunks(hostId, range)),
+    pages: (hostId, range) => follow(hostId, range.start, windows.pages(hostId, range)),
+    summaries: {
+      ...summaries,
+      hours: (hostId, start, ...rest) => follow(hostId, start, summaries.hours(hostId, start, ...rest)),
+      readRollups: async (hostId, days) =>
+        (await follow(hostId, 0, Promise.resolve(summaries.readRollups?.(hostId, days)))) ?? new Map(),
+    },
+    sampleRollups: {
+      ...sampleRollups,
+      pages: (hostId, range) => follow(hostId, range.start, sampleRollups.pages(hostId, range)),
+    },
+  };
+}
+
+/** Returns the starts of the windows whose summaries may have deleted reports. */
+function listSummarised(
+  tombstones: readonly Tombstone[],
+  history: SealedHistory,
+  { partition, settings }: TargetScope,
+  windowSeconds: number,
+): number[] {
+  const nowMs = history.clock.nowMs();
+  const windowMs = windowSeconds * 1_000;
+  const raw = history.readableOf(partition).filter(({ resolution }) => resolution === 'raw');
+  const windows = new Set<number>();
+  for (const { origin, hostIds = [], startMs = 0, endMs = nowMs } of tombstones) {
+    if (origin === 'imported') continue;
+    const retentionMs = Math.max(0, ...hostIds.map((hostId) => settings.historyRetentionMsOf(hostId)));
+    const oldestMs = Math.min(nowMs - retentionMs, ...raw.map((block) => block.startMs));
+    const firstMs = Math.floor(Math.max(startMs, oldestMs) / windowMs) * windowMs;
+    for (let timeMs = firstMs; timeMs <= Math.min(endMs, nowMs); timeMs += windowMs)
+      windows.add(timeMs / 1_000);
+  }
+  return [...windows];
+}
