@@ -19,7 +19,7 @@ if (!/[/\\](bundle[/\\]|ringwatch\.mjs$)/.test(process.argv[1] ?? '')) {
   const plainFetch = globalThis.fetch;
   globalThis.fetch = (input, init) => {
     const token = process.env[TEST_TOKEN];
-    const headers = new Headers(init?.headers);
+    const headers = new Headers(init?.headers ?? (input instanceof Request ? input.headers : undefined));
     if (token !== undefined && !headers.has('authorization')) headers.set('authorization', `Bearer ${token}`);
     return plainFetch(input, { ...init, headers });
   };
