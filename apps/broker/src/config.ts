@@ -98,7 +98,7 @@ export const brokerConfig = z.object({
     .string()
     .min(1)
     .optional()
-    .describe('Directory of the files that storage-clusters documents name in credentials'),
+    .describe('Directory of the files that storage-clusters and buckets documents name in credentials'),
   redisCodec: z.enum(['json', 'columns']).default('json').describe('Encoding of raw reports in Redis'),
   consulUrl: urlsField(
     ['http', 'https'],

@@ -1,7 +1,11 @@
 import { join } from 'node:path';
 import { checkRuleDocument } from '@ringwatch/alerting';
 import { ALERTING_VERSION } from '@ringwatch/cluster';
-import { RULE_FILES_VERSION, SERIES_DELETION_VERSION } from '@ringwatch/cluster/internal';
+import {
+  HISTORY_BLOCKS_VERSION,
+  RULE_FILES_VERSION,
+  SERIES_DELETION_VERSION,
+} from '@ringwatch/cluster/internal';
 import { ConfigStore, RedisCopy } from '@ringwatch/config-store';
 import { ConsulKv, EmbeddedConsul, type KvStore } from '@ringwatch/consul-client';
 import { checkDashboard } from '@ringwatch/dashboards/schema';
@@ -44,6 +48,7 @@ export async function openConfigStore(
     isFinalised: () => version.isAtLeast(ALERTING_VERSION),
     hasRuleFiles: () => version.isAtLeast(RULE_FILES_VERSION),
     hasDropRules: () => version.isAtLeast(SERIES_DELETION_VERSION),
+    hasBuckets: () => version.isAtLeast(HISTORY_BLOCKS_VERSION),
     checkSelector: parseSelector,
   };
   const store = new ConfigStore({

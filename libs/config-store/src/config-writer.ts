@@ -22,7 +22,7 @@ import { apply, type ApplyRequest, type ApplyResult } from './plan/apply.ts';
 import { plan, type Plan, type PlanRequest } from './plan/plan.ts';
 import { compareVersions, formatVersion, NO_VERSION, type ConfigVersion } from './version.ts';
 import { exists, type Change } from './write/change.ts';
-import { targetMissing, targetOf } from './write/references.ts';
+import { SETTINGS_REFERENCES, targetMissing, targetOf } from './write/references.ts';
 import { contended, documentOf } from './write/transaction.ts';
 import { normalizeDocument } from './write/normalize.ts';
 import { checkChange, type AlertRuleChecks, type WriteChecks } from './write/write-checks.ts';
@@ -214,7 +214,7 @@ export class ConfigWriter {
         };
       }
       const change = { family, key, text, read };
-      await this.#checkCluster(change);
+      await this.#checkReferences(change);
       await checkChange(change, this.#checks, allowBroken);
       const stamp = { atMs: this.#clock.nowMs(), ...author };
       if (dryRun) {
@@ -230,11 +230,13 @@ export class ConfigWriter {
     throw contended(RACES_MAX);
   }
 
-  /** Reports routed to an unknown cluster would wait forever. */
-  async #checkCluster({ family, text }: Change): Promise<void> {
-    const cluster = family === 'routes' ? targetOf(family, text) : undefined;
-    if (cluster !== undefined && !exists(await this.#authority.read('storage-clusters', cluster)))
-      throw targetMissing('routes', cluster);
+  /** Data that is routed to an unknown cluster or bucket would wait forever. */
+  async #checkReferences({ family, text }: Change): Promise<void> {
+    for (const reference of SETTINGS_REFERENCES.filter((one) => one.family === family)) {
+      const key = targetOf(reference, text);
+      if (key !== undefined && !exists(await this.#authority.read(reference.target, key)))
+        throw targetMissing(reference, key);
+    }
   }
 
   async #copied(document: ConfigDocument): Promise<string> {

@@ -19,3 +19,8 @@ test.each([
     expect(listed.unreadable).toHaveLength(gaps);
   },
 );
+
+test('buckets are left out if config-sync does not know the family', async () => {
+  const list = () => Promise.reject(new Failure('failed', EXIT.failed, 'family_unknown'));
+  expect(await listFamilies({ list }, ['buckets'])).toMatchObject({ families: [], unreadable: [] });
+});

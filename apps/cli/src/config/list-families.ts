@@ -21,7 +21,10 @@ export async function listFamilies(
     try {
       return await api.list(family);
     } catch (error) {
-      if (family !== 'dashboards' || !(error instanceof Failure)) throw error;
+      if (!(error instanceof Failure)) throw error;
+      // A config-sync of release 0.2.0 has no buckets.
+      if (family === 'buckets' && error.reason === 'family_unknown') return undefined;
+      if (family !== 'dashboards') throw error;
       const message = `cannot read the family dashboards: ${error.message}`;
       if (DENIALS.includes(error.reason ?? '')) warnings.push(message);
       else if (error.reason !== 'family_unknown') gaps.push(message);

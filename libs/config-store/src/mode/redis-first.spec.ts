@@ -34,6 +34,18 @@ test("a reader of ringwatch's own families keeps following access in Consul", as
   expect(calls.filter((call) => !/config\/(access|\.meta)/.test(call))).toEqual([]);
 });
 
+test.each([
+  ['buckets', 'redis-first'],
+  ['routes', 'dual'],
+])('a confirmation without the empty family %s leaves a reader in %s', async (family, mode) => {
+  const { clock, copy, startReader } = await openRedisFirst();
+  const confirm = copy.confirm.bind(copy);
+  copy.confirm = (text) => confirm(text.replace(`"${family}"`, '"other"'));
+  const { reader } = await startReader({ families: undefined });
+  await clock.advance(30_000);
+  expect(reader.mode).toBe(mode);
+});
+
 test('a reader falls back at once without Redis, and returns with it', async () => {
   const { clock, copy, putRoute, startReader } = await openRedisFirst();
   const { reader, dbOf } = await startReader();

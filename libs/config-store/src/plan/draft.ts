@@ -13,7 +13,14 @@ import { abbreviateList } from '../source-status.ts';
 import { NO_VERSION, type ConfigVersion } from '../version.ts';
 import { ABSENT, exists, type Change, type Read } from '../write/change.ts';
 import { checkCount, createdBy } from '../write/guards.ts';
-import { REFERENCES, storageInUse, targetMissing, targetOf, type RouteFamily } from '../write/references.ts';
+import {
+  QUERY_REFERENCE,
+  SETTINGS_REFERENCES,
+  storageInUse,
+  targetMissing,
+  targetOf,
+  type Reference,
+} from '../write/references.ts';
 import { normalizeDocument } from '../write/normalize.ts';
 import { checkChange, type AlertRuleChecks, type WriteChecks } from '../write/write-checks.ts';
 
@@ -65,7 +72,9 @@ export class Draft {
   get changes(): readonly Change[] {
     const rank = ({ family, text }: Change): number => {
       const isStorage = family === 'storage-clusters' || family === 'query-storages';
-      const phase = text === undefined ? (isStorage ? 3 : 2) : isStorage ? 0 : 1;
+      const level = isStorage ? 0 : family === 'buckets' ? 1 : 2;
+      // Deletions follow the writes, in the opposite order of levels.
+      const phase = text === undefined ? 5 - level : level;
       return phase * ALL_FAMILIES.length + ALL_FAMILIES.indexOf(family);
     };
     return this.#changes.toSorted((a, b) => rank(a) - rank(b) || (a.key < b.key ? -1 : 1));
@@ -101,11 +110,13 @@ export class Draft {
   async check({ alertRules: checks, checkDashboard }: WriteChecks, allowBroken: boolean): Promise<void> {
     let isFinalised: Promise<boolean> | undefined;
     let hasRuleFiles: Promise<boolean> | undefined;
+    let hasBuckets: Promise<boolean> | undefined;
     const cached: AlertRuleChecks | undefined = checks && {
       check: (rule) => checks.check(rule),
       isFinalised: () => (isFinalised ??= checks.isFinalised()),
       hasRuleFiles: () => (hasRuleFiles ??= checks.hasRuleFiles?.() ?? Promise.resolve(false)),
       hasDropRules: () => checks.hasDropRules?.() ?? Promise.resolve(false),
+      hasBuckets: () => (hasBuckets ??= checks.hasBuckets?.() ?? Promise.resolve(false)),
       checkSelector: (selector) => checks.checkSelector?.(selector),
     };
     let unavailable: Fault | undefined;
@@ -118,8 +129,7 @@ export class Draft {
         },
       );
     }
-    await this.#checkReferences('routes');
-    await this.#checkReferences('query-routes');
+    for (const reference of [...SETTINGS_REFERENCES, QUERY_REFERENCE]) await this.#checkReferences(reference);
     for (const [family, stored] of this.#stored) {
       const changes = this.#changes.filter((change) => change.family === family);
       const created = createdBy(changes);
@@ -174,35 +184,36 @@ export class Draft {
     }
   }
 
-  async #checkReferences(family: RouteFamily): Promise<void> {
-    const { target, field } = REFERENCES[family];
+  async #checkReferences(reference: Reference): Promise<void> {
+    const { family, target, field, effect } = reference;
     for (const change of this.#changes.filter((one) => one.family === family)) {
-      const key = targetOf(family, change.text);
+      const key = targetOf(reference, change.text);
       if (key === undefined) continue;
       const stored = (await this.stored(target)).get(key) ?? ABSENT;
       if (!(this.#proposed.get(idOf({ family: target, key })) ?? exists(stored)))
-        this.refuse(change, targetMissing(family, key), field);
+        this.refuse(change, targetMissing(reference, key), field);
     }
     const deletions = this.#changes.filter((one) => one.family === target && one.text === undefined);
     if (deletions.length === 0) return;
-    const users = await this.#unchangedRoutesByTarget(family);
+    const users = await this.#unchangedRoutesByTarget(reference);
     for (const deletion of deletions) {
       const routes = users.get(deletion.key);
       if (routes === undefined) continue;
-      if (family === 'query-routes') this.refuse(deletion, storageInUse(deletion.key, routes));
+      if (effect === undefined) this.refuse(deletion, storageInUse(deletion.key, routes));
       else
         this.warnings.push(
-          `${idOf(deletion)} is deleted but still used by routes ${abbreviateList(routes)}; ` +
-            'their reports will wait until it exists again',
+          `${idOf(deletion)} is deleted but still used by ${family} ${abbreviateList(routes)}; ` +
+            `${effect} until it exists again`,
         );
     }
   }
 
-  async #unchangedRoutesByTarget(family: RouteFamily): Promise<ReadonlyMap<string, readonly string[]>> {
+  async #unchangedRoutesByTarget(reference: Reference): Promise<ReadonlyMap<string, readonly string[]>> {
+    const { family } = reference;
     const changed = new Set(this.#changes.map(idOf));
     const users = new Map<string, string[]>();
     for (const [key, { document }] of await this.stored(family)) {
-      const target = targetOf(family, document?.text);
+      const target = targetOf(reference, document?.text);
       if (target === undefined || changed.has(idOf({ family, key }))) continue;
       const routes = users.get(target) ?? [];
       routes.push(key);

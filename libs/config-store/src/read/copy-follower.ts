@@ -188,7 +188,11 @@ export class CopyFollower {
     if (writtenAtMs === 'regressed' || this.#faults.size > 0 || state.held.size > 0) return this.#revoke();
     for (const view of this.#views) {
       const isCovered = (): boolean => covers(view.documents.values(), view.family, confirmation);
-      if (view.unreadable.size > 0 || !(view.family in confirmation.families)) return this.#revoke();
+      if (view.unreadable.size > 0) return this.#revoke();
+      const isSummarized = view.family in confirmation.families;
+      // A relay of release 0.2.0 does not know this family, which stays empty until the upgrade is finalised.
+      if (!isSummarized && view.family === 'buckets' && view.documents.size === 0) continue;
+      if (!isSummarized) return this.#revoke();
       if (isCovered()) continue;
       if (typeof writtenAtMs === 'number' && clock.monotonicMs() - view.listedAtMs >= REFRESH_MS)
         view.needsListing = true;

@@ -24,7 +24,7 @@ import {
 } from '../layout.ts';
 import { exists, type Change } from './change.ts';
 import { listFamily, readDocuments, readFamily } from './read-documents.ts';
-import { storageInUse, targetMissing, targetOf } from './references.ts';
+import { QUERY_REFERENCE, storageInUse, targetMissing, targetOf } from './references.ts';
 
 /** @throws {Fault} `resource_exhausted`, reason `family_full`, if `count` keys exceed the family's limit. */
 export function checkCount(family: Family, count: number): void {
@@ -101,21 +101,23 @@ async function checkDashboardCapacity(kv: KvStore, changes: readonly Change[]): 
 }
 
 async function checkStorages(kv: KvStore, changes: readonly Change[]): Promise<void> {
-  const [family, target] = ['query-routes', 'query-storages'] as const;
-  const keys = new Set(changes.flatMap((one) => (one.family === family && targetOf(family, one.text)) || []));
+  const { family, target } = QUERY_REFERENCE;
+  const keys = new Set(
+    changes.flatMap((one) => (one.family === family && targetOf(QUERY_REFERENCE, one.text)) || []),
+  );
   for (const { key, text } of changes.filter((change) => change.family === target))
-    if (keys.delete(key) && text === undefined) throw targetMissing(family, key);
+    if (keys.delete(key) && text === undefined) throw targetMissing(QUERY_REFERENCE, key);
   const names = [...keys].map((key) => ({ family: target, key }));
   const missing = (await readDocuments(kv, names)).find(({ read }) => !exists(read));
-  if (missing !== undefined) throw targetMissing(family, missing.key);
+  if (missing !== undefined) throw targetMissing(QUERY_REFERENCE, missing.key);
 }
 
 async function checkUnused(kv: KvStore, storages: readonly string[], own: readonly Change[]): Promise<void> {
   const stored = await readFamily(kv, 'query-routes');
   const targets = new Map(
-    [...stored].map(([key, read]) => [key, targetOf('query-routes', read.document?.text)]),
+    [...stored].map(([key, read]) => [key, targetOf(QUERY_REFERENCE, read.document?.text)]),
   );
-  for (const { key, text } of own) targets.set(key, targetOf('query-routes', text));
+  for (const { key, text } of own) targets.set(key, targetOf(QUERY_REFERENCE, text));
   for (const storage of storages) {
     const routes = [...targets].flatMap(([key, target]) => (target === storage ? [key] : []));
     if (routes.length > 0) throw storageInUse(storage, routes);

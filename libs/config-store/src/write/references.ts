@@ -1,30 +1,54 @@
-/** The references from routes to storages, and the faults for a reference that would dangle. */
+/** The references between documents, and the faults for a reference that would dangle. */
 import { Fault } from '@ringwatch/kernel';
-import { MAIN_STORAGE_KEY, valueOf, type Family } from '../families.ts';
+import { MAIN_STORAGE_KEY, type Family } from '../families.ts';
 import { abbreviateList } from '../source-status.ts';
 
-/** The family that the routes of a family refer to, and the field that holds the key. */
-export const REFERENCES = {
-  routes: { target: 'storage-clusters', field: 'storageCluster' },
-  'query-routes': { target: 'query-storages', field: 'storageID' },
+const TARGETS = {
+  'storage-clusters': { noun: 'storage cluster', reason: 'storage_cluster_missing' },
+  buckets: { noun: 'bucket', reason: 'bucket_missing' },
+  'query-storages': { noun: 'query storage', reason: 'query_storage_missing' },
 } as const;
-export type RouteFamily = keyof typeof REFERENCES;
 
-/** The key of the document that a route requires. The main storage cluster needs no document. */
-export function targetOf(family: Family, text: string | undefined): string | undefined {
-  if (text === undefined) return undefined;
-  if (family === 'query-routes') return valueOf(family, text).storageID;
-  const cluster = family === 'routes' ? valueOf(family, text).storageCluster : undefined;
-  return cluster === MAIN_STORAGE_KEY ? undefined : cluster;
+/** The field of the documents of `family` that holds a key of `target`. */
+export interface Reference {
+  readonly family: Family;
+  readonly field: string;
+  readonly target: keyof typeof TARGETS;
+  /** The effect of deleting a target that is in use. Without it, the deletion is refused. */
+  readonly effect?: string;
 }
 
-export function targetMissing(family: RouteFamily, key: string): Fault {
-  const [noun, reason] =
-    family === 'routes'
-      ? ['storage cluster', 'storage_cluster_missing']
-      : ['query storage', 'query_storage_missing'];
-  const detail = `there is no ${noun} ${key}: write ${REFERENCES[family].target}/${key} first`;
-  return new Fault('invalid_argument', detail, { reason });
+export const QUERY_REFERENCE: Reference = {
+  family: 'query-routes',
+  field: 'storageID',
+  target: 'query-storages',
+};
+
+const HISTORY_UNAVAILABLE = 'their sealed history will be unavailable';
+
+export const SETTINGS_REFERENCES: readonly Reference[] = [
+  {
+    family: 'routes',
+    field: 'storageCluster',
+    target: 'storage-clusters',
+    effect: 'their reports will wait',
+  },
+  { family: 'routes', field: 'bucket', target: 'buckets', effect: HISTORY_UNAVAILABLE },
+  { family: 'buckets', field: 'storageCluster', target: 'storage-clusters', effect: HISTORY_UNAVAILABLE },
+];
+
+/** The key of the document that a document requires. The main storage cluster needs no document. */
+export function targetOf({ field, target }: Reference, text: string | undefined): string | undefined {
+  if (text === undefined) return undefined;
+  const key = (JSON.parse(text) as Record<string, string | undefined>)[field];
+  return target === 'storage-clusters' && key === MAIN_STORAGE_KEY ? undefined : key;
+}
+
+export function targetMissing({ target }: Reference, key: string): Fault {
+  const { noun, reason } = TARGETS[target];
+  return new Fault('invalid_argument', `there is no ${noun} ${key}: write ${target}/${key} first`, {
+    reason,
+  });
 }
 
 export function storageInUse(key: string, routes: readonly string[]): Fault {

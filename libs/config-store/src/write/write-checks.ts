@@ -19,6 +19,8 @@ export interface AlertRuleChecks {
   hasRuleFiles?(): Promise<boolean>;
   /** As `isFinalised`, for version 9. If absent, the setting `dropSeries` is refused. */
   hasDropRules?(): Promise<boolean>;
+  /** As `isFinalised`, for version 9. If absent, buckets are refused. */
+  hasBuckets?(): Promise<boolean>;
   /** @throws {Fault} for an invalid series selector. */
   checkSelector?(selector: string): unknown;
 }
@@ -59,6 +61,14 @@ export async function checkChange(
   }
   if (family === 'storage-clusters' && valueOf(family, text).credentials !== undefined)
     await requireFinalised('a storage cluster with credentials', checks);
+  if (family === 'buckets') await requireBuckets('a bucket', checks);
+  if (family === 'routes' && valueOf(family, text).bucket !== undefined)
+    await requireBuckets('a route with a bucket', checks);
+}
+
+async function requireBuckets(subject: string, checks: AlertRuleChecks | undefined): Promise<void> {
+  const isSupported = (await checks?.hasBuckets?.()) ?? false;
+  if (!isSupported) throw oldCluster(subject, 9);
 }
 
 async function checkDropRules(

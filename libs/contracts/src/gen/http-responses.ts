@@ -561,7 +561,7 @@ export interface ConfigSyncResponses {
   };
   readonly listStorageClusters: {
     readonly documents: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+      readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       /** masterName is required in mode sentinel, and not allowed in other modes */
@@ -609,9 +609,48 @@ export interface ConfigSyncResponses {
     }>;
     readonly unreadable: ReadonlyArray<string>;
   };
+  readonly listBuckets: {
+    readonly documents: ReadonlyArray<{
+      readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+      readonly key: string;
+      readonly version: string;
+      readonly value: {
+        readonly kind: "s3";
+        /** The URL of the S3 server, without the bucket */
+        readonly endpoint: string;
+        /** The name of an existing bucket */
+        readonly bucket: string;
+        /** The folder of all objects */
+        readonly prefix?: string;
+        /** The signing region; if absent, that of an AWS endpoint, or us-east-1 */
+        readonly region?: string;
+        /** Whether the bucket is in the URL's path (default) or in its host name */
+        readonly addressing?: "path" | "virtual-host";
+        /** The file in --credentials-dir that has the keys; if absent, the AWS_* variables apply */
+        readonly credentials?: string;
+      } | {
+        readonly kind: "redis";
+        /** main, or the key of a document of storage-clusters */
+        readonly storageCluster: string;
+      };
+      /** SHA-256 of the canonical JSON, hex */
+      readonly hash: string;
+      /** The source that last confirmed the document */
+      readonly source: "consul" | "embedded" | "redis" | "snapshot";
+      /** Time since that source last responded, milliseconds */
+      readonly ageMs: number;
+      /** When it was written, Unix milliseconds */
+      readonly atMs?: number;
+      /** The name of the client that wrote it, if known */
+      readonly by?: string;
+      /** Why the document is unreadable in the source of truth; value is then the last good one */
+      readonly unreadable?: string;
+    }>;
+    readonly unreadable: ReadonlyArray<string>;
+  };
   readonly listRoutes: {
     readonly documents: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+      readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       readonly value: {
@@ -619,6 +658,8 @@ export interface ConfigSyncResponses {
         readonly hosts: string;
         /** Key of a document of storage-clusters */
         readonly storageCluster: string;
+        /** Key of the document of buckets that stores its sealed history */
+        readonly bucket?: string;
         /** raw: a key per report; packed: ten-minute chunks; raw+packed (default): both */
         readonly layout?: "raw" | "packed" | "raw+packed";
         /** How reports are encoded */
@@ -649,7 +690,7 @@ export interface ConfigSyncResponses {
   };
   readonly listBrokers: {
     readonly documents: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+      readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       readonly value: {
@@ -708,7 +749,7 @@ export interface ConfigSyncResponses {
   };
   readonly listAlertRules: {
     readonly documents: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+      readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       readonly value: {
@@ -766,7 +807,7 @@ export interface ConfigSyncResponses {
   };
   readonly listFeatureFlags: {
     readonly documents: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+      readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       readonly value: {
@@ -796,7 +837,7 @@ export interface ConfigSyncResponses {
   };
   readonly listAccess: {
     readonly documents: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+      readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       readonly value: {
@@ -841,7 +882,7 @@ export interface ConfigSyncResponses {
   };
   readonly listQueryStorages: {
     readonly documents: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+      readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       readonly value: {
@@ -869,7 +910,7 @@ export interface ConfigSyncResponses {
   };
   readonly listQueryRoutes: {
     readonly documents: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+      readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       readonly value: {
@@ -903,7 +944,7 @@ export interface ConfigSyncResponses {
   };
   readonly listDashboards: {
     readonly documents: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+      readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       readonly value: {
@@ -931,7 +972,7 @@ export interface ConfigSyncResponses {
     readonly unreadable: ReadonlyArray<string>;
   };
   readonly getStorageClusters: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** masterName is required in mode sentinel, and not allowed in other modes */
@@ -978,7 +1019,7 @@ export interface ConfigSyncResponses {
     readonly unreadable?: string;
   };
   readonly putStorageClusters: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1022,7 +1063,90 @@ export interface ConfigSyncResponses {
     readonly hash: string;
   };
   readonly deleteStorageClusters: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly key: string;
+    readonly version: string;
+    /** False when the content was equal: nothing was written */
+    readonly changed: boolean;
+    /** applied, or why the copy in Redis does not have it yet */
+    readonly copy: string;
+    /** Why the history lacks the new version, if it does */
+    readonly history?: string;
+    /** Nothing was written. version is the current one; changed is what a write would report */
+    readonly dryRun?: true;
+    readonly deleted: true;
+  };
+  readonly getBuckets: {
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly key: string;
+    readonly version: string;
+    readonly value: {
+      readonly kind: "s3";
+      /** The URL of the S3 server, without the bucket */
+      readonly endpoint: string;
+      /** The name of an existing bucket */
+      readonly bucket: string;
+      /** The folder of all objects */
+      readonly prefix?: string;
+      /** The signing region; if absent, that of an AWS endpoint, or us-east-1 */
+      readonly region?: string;
+      /** Whether the bucket is in the URL's path (default) or in its host name */
+      readonly addressing?: "path" | "virtual-host";
+      /** The file in --credentials-dir that has the keys; if absent, the AWS_* variables apply */
+      readonly credentials?: string;
+    } | {
+      readonly kind: "redis";
+      /** main, or the key of a document of storage-clusters */
+      readonly storageCluster: string;
+    };
+    /** SHA-256 of the canonical JSON, hex */
+    readonly hash: string;
+    /** The source that last confirmed the document */
+    readonly source: "consul" | "embedded" | "redis" | "snapshot";
+    /** Time since that source last responded, milliseconds */
+    readonly ageMs: number;
+    /** When it was written, Unix milliseconds */
+    readonly atMs?: number;
+    /** The name of the client that wrote it, if known */
+    readonly by?: string;
+    /** Why the document is unreadable in the source of truth; value is then the last good one */
+    readonly unreadable?: string;
+  };
+  readonly putBuckets: {
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly key: string;
+    readonly version: string;
+    /** False when the content was equal: nothing was written */
+    readonly changed: boolean;
+    /** applied, or why the copy in Redis does not have it yet */
+    readonly copy: string;
+    /** Why the history lacks the new version, if it does */
+    readonly history?: string;
+    /** Nothing was written. version is the current one; changed is what a write would report */
+    readonly dryRun?: true;
+    readonly value: {
+      readonly kind: "s3";
+      /** The URL of the S3 server, without the bucket */
+      readonly endpoint: string;
+      /** The name of an existing bucket */
+      readonly bucket: string;
+      /** The folder of all objects */
+      readonly prefix?: string;
+      /** The signing region; if absent, that of an AWS endpoint, or us-east-1 */
+      readonly region?: string;
+      /** Whether the bucket is in the URL's path (default) or in its host name */
+      readonly addressing?: "path" | "virtual-host";
+      /** The file in --credentials-dir that has the keys; if absent, the AWS_* variables apply */
+      readonly credentials?: string;
+    } | {
+      readonly kind: "redis";
+      /** main, or the key of a document of storage-clusters */
+      readonly storageCluster: string;
+    };
+    readonly hash: string;
+  };
+  readonly deleteBuckets: {
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1036,7 +1160,7 @@ export interface ConfigSyncResponses {
     readonly deleted: true;
   };
   readonly getRoutes: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     readonly value: {
@@ -1044,6 +1168,8 @@ export interface ConfigSyncResponses {
       readonly hosts: string;
       /** Key of a document of storage-clusters */
       readonly storageCluster: string;
+      /** Key of the document of buckets that stores its sealed history */
+      readonly bucket?: string;
       /** raw: a key per report; packed: ten-minute chunks; raw+packed (default): both */
       readonly layout?: "raw" | "packed" | "raw+packed";
       /** How reports are encoded */
@@ -1071,7 +1197,7 @@ export interface ConfigSyncResponses {
     readonly unreadable?: string;
   };
   readonly putRoutes: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1087,6 +1213,8 @@ export interface ConfigSyncResponses {
       readonly hosts: string;
       /** Key of a document of storage-clusters */
       readonly storageCluster: string;
+      /** Key of the document of buckets that stores its sealed history */
+      readonly bucket?: string;
       /** raw: a key per report; packed: ten-minute chunks; raw+packed (default): both */
       readonly layout?: "raw" | "packed" | "raw+packed";
       /** How reports are encoded */
@@ -1103,7 +1231,7 @@ export interface ConfigSyncResponses {
     readonly hash: string;
   };
   readonly deleteRoutes: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1117,7 +1245,7 @@ export interface ConfigSyncResponses {
     readonly deleted: true;
   };
   readonly getBrokers: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     readonly value: {
@@ -1173,7 +1301,7 @@ export interface ConfigSyncResponses {
     readonly unreadable?: string;
   };
   readonly putBrokers: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1226,7 +1354,7 @@ export interface ConfigSyncResponses {
     readonly hash: string;
   };
   readonly deleteBrokers: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1240,7 +1368,7 @@ export interface ConfigSyncResponses {
     readonly deleted: true;
   };
   readonly getAlertRules: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     readonly value: {
@@ -1295,7 +1423,7 @@ export interface ConfigSyncResponses {
     readonly unreadable?: string;
   };
   readonly putAlertRules: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1347,7 +1475,7 @@ export interface ConfigSyncResponses {
     readonly hash: string;
   };
   readonly deleteAlertRules: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1361,7 +1489,7 @@ export interface ConfigSyncResponses {
     readonly deleted: true;
   };
   readonly getFeatureFlags: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     readonly value: {
@@ -1388,7 +1516,7 @@ export interface ConfigSyncResponses {
     readonly unreadable?: string;
   };
   readonly putFeatureFlags: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1412,7 +1540,7 @@ export interface ConfigSyncResponses {
     readonly hash: string;
   };
   readonly deleteFeatureFlags: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1426,7 +1554,7 @@ export interface ConfigSyncResponses {
     readonly deleted: true;
   };
   readonly getAccess: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     readonly value: {
@@ -1468,7 +1596,7 @@ export interface ConfigSyncResponses {
     readonly unreadable?: string;
   };
   readonly putAccess: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1507,7 +1635,7 @@ export interface ConfigSyncResponses {
     readonly hash: string;
   };
   readonly deleteAccess: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1521,7 +1649,7 @@ export interface ConfigSyncResponses {
     readonly deleted: true;
   };
   readonly getQueryStorages: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     readonly value: {
@@ -1546,7 +1674,7 @@ export interface ConfigSyncResponses {
     readonly unreadable?: string;
   };
   readonly putQueryStorages: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1568,7 +1696,7 @@ export interface ConfigSyncResponses {
     readonly hash: string;
   };
   readonly deleteQueryStorages: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1582,7 +1710,7 @@ export interface ConfigSyncResponses {
     readonly deleted: true;
   };
   readonly getQueryRoutes: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     readonly value: {
@@ -1613,7 +1741,7 @@ export interface ConfigSyncResponses {
     readonly unreadable?: string;
   };
   readonly putQueryRoutes: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1641,7 +1769,7 @@ export interface ConfigSyncResponses {
     readonly hash: string;
   };
   readonly deleteQueryRoutes: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1655,7 +1783,7 @@ export interface ConfigSyncResponses {
     readonly deleted: true;
   };
   readonly getDashboards: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     readonly value: {
@@ -1681,7 +1809,7 @@ export interface ConfigSyncResponses {
     readonly unreadable?: string;
   };
   readonly putDashboards: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1704,7 +1832,7 @@ export interface ConfigSyncResponses {
     readonly hash: string;
   };
   readonly deleteDashboards: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1730,7 +1858,7 @@ export interface ConfigSyncResponses {
     }>;
   };
   readonly rollback: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1744,7 +1872,7 @@ export interface ConfigSyncResponses {
     readonly value: unknown;
     readonly hash: string;
   } | {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     readonly key: string;
     readonly version: string;
     /** False when the content was equal: nothing was written */
@@ -1758,7 +1886,7 @@ export interface ConfigSyncResponses {
     readonly deleted: true;
   };
   readonly release: {
-    readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+    readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
     /** The missing documents that were deleted */
     readonly deleted: ReadonlyArray<string>;
   };
@@ -1778,7 +1906,7 @@ export interface ConfigSyncResponses {
   };
   readonly plan: {
     readonly changes: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+      readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
       readonly action: "create" | "update" | "delete";
@@ -1798,7 +1926,7 @@ export interface ConfigSyncResponses {
   };
   readonly apply: {
     readonly applied: ReadonlyArray<{
-      readonly family: "storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
+      readonly family: "storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards";
       readonly key: string;
       readonly version: string;
     }>;
@@ -1811,7 +1939,7 @@ export interface ConfigSyncResponses {
       /** null while the store responds */
       readonly fault: string | null;
       /** Families that lack too many documents */
-      readonly held: ReadonlyArray<"storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards">;
+      readonly held: ReadonlyArray<"storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards">;
       readonly unreadable: ReadonlyArray<string>;
       /** Query families that Consul ACLs deny */
       readonly denied?: ReadonlyArray<string>;
@@ -1821,7 +1949,7 @@ export interface ConfigSyncResponses {
       /** null while the store responds */
       readonly fault: string | null;
       /** Families that lack too many documents */
-      readonly held: ReadonlyArray<"storage-clusters" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards">;
+      readonly held: ReadonlyArray<"storage-clusters" | "buckets" | "routes" | "brokers" | "alert-rules" | "feature-flags" | "access" | "query-storages" | "query-routes" | "dashboards">;
       readonly unreadable: ReadonlyArray<string>;
       /** family/key of documents that only the copy has */
       readonly orphans: ReadonlyArray<string>;
