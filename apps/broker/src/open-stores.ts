@@ -14,6 +14,7 @@ import {
   type SealedHistory,
   type SharedHistory,
 } from '@ringwatch/sealing';
+import { s3Variables } from '@ringwatch/service/internal';
 import { foldersOf, type BrokerConfig } from './config.ts';
 import type { SettingsHolder } from './settings.ts';
 import type { StorageMetrics } from './status/storage-metrics.ts';
@@ -76,7 +77,11 @@ export async function openStores(options: OpenStoresOptions): Promise<OpenedStor
           onCorrupt,
         })
       : undefined;
-  const environment = { ...config, storageCluster: (name: string) => settings.storageCluster(name) };
+  const environment = {
+    s3Variables: s3Variables(),
+    ...config,
+    storageCluster: (name: string) => settings.storageCluster(name),
+  };
   const {
     history: blocks,
     buckets,

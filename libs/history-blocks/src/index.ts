@@ -70,3 +70,5 @@ export { toRollupPages } from './read/rollup-pages.ts';
 export { bodyBytesOf, readWholeBlock } from './read/whole-block.ts';
 export { tombstonesOf, type ReadableBlock, type Tombstone } from './read/tombstone.ts';
 export { isCorruption, type ByteRange } from './format/part.ts';
+export type { PrefetchBudget } from './read/slice-cache.ts';
+export { WaitBudget } from './read/wait-budget.ts';

@@ -65,7 +65,9 @@ export const MOVE_BLOCK_ENTRY: Script = {
 if redis.call('HGET', KEYS[1], ARGV[1]) ~= ARGV[2] then return 0 end
 redis.call('HDEL', KEYS[1], ARGV[1])
 local replaced = redis.call('HGET', KEYS[1], ARGV[3])
-if replaced then redis.call('HSET', KEYS[1], '${BLOCK_FIELDS.garbage}' .. string.match(replaced, '^%S*'), replaced) end
+if replaced then
+  redis.call('HSET', KEYS[1], '${BLOCK_FIELDS.garbage}' .. string.match(replaced, '^%S*'), replaced)
+end
 redis.call('HSET', KEYS[1], ARGV[3], ARGV[2])
 return 1
 `,

@@ -20,7 +20,7 @@ import {
   WRITE_REPORTS,
   writeReportsCall,
 } from './index.ts';
-import { FENCE_SERIES, REPLACE_VALUE } from './internal.ts';
+import { APPEND_BLOCK_PIECE, FENCE_SERIES, MOVE_BLOCK_ENTRY, REPLACE_VALUE } from './internal.ts';
 
 const keys = new Keyspace({ profile: 'tagged' });
 const report = { timestamp: 1.5, data: '{}', codec: 'json' };
@@ -106,6 +106,8 @@ test.each([
   REPAIR_INDEX,
   FENCE_CONFIG,
   PURGE_TOMBSTONE,
+  APPEND_BLOCK_PIECE,
+  MOVE_BLOCK_ENTRY,
   FENCE_SERIES,
   REPLACE_VALUE,
 ])('$name touches only keys that it declares', ({ lua }) => {

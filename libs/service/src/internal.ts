@@ -16,5 +16,6 @@ export { respondToExchange, SignOutExchange, type SignOutMessage } from './sign-
 export { governHeaps } from './heap-governor.ts';
 export { watchShrinking } from './shrink-watch.ts';
 export { releaseMemory } from './v8-memory.ts';
+export { s3Variables } from './config/s3-variables.ts';
 export { discoveryVariables } from './config/discovery-variables.ts';
 export { readMemoryLimit } from './memory-limit.ts';

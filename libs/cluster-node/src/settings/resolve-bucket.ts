@@ -1,7 +1,7 @@
 /** Combines the document of a bucket with this broker's flags. */
 import { resolve } from 'node:path';
 import type { BucketDocument, StorageCluster } from '@ringwatch/config-store';
-import type { BucketAddress } from '@ringwatch/history-blocks';
+import type { BucketAddress, S3Address } from '@ringwatch/history-blocks';
 import { toFault } from '@ringwatch/kernel';
 import { storageClusterUrl } from '@ringwatch/metrics-store/internal';
 import { MAIN_CLUSTER } from '@ringwatch/partition';
@@ -13,6 +13,7 @@ export interface BucketEnvironment {
   /** Undefined with the embedded store. */
   readonly redisUrl?: string | undefined;
   readonly credentialsDir?: string | undefined;
+  readonly s3Variables?: S3Address['variables'];
   readonly storageCluster: (name: string) => StorageCluster | undefined;
 }
 
@@ -25,7 +26,7 @@ export function resolveBucket(
   if (document === undefined) return unresolved(name, `it is not configured; write buckets/${name}`);
   if (document.kind === 'redis') return resolveRedis(name, document.storageCluster, environment);
   const { credentials, ...location } = document;
-  if (credentials === undefined) return { ...location, name };
+  if (credentials === undefined) return { ...location, name, variables: environment.s3Variables };
   if (environment.credentialsDir === undefined)
     return unresolved(name, `it names the credentials "${credentials}"; set --credentials-dir`);
   return { ...location, name, credentialsFile: resolve(environment.credentialsDir, credentials) };

@@ -1,4 +1,7 @@
-/** Describes buckets as plain data, so that another thread can open them. */
+/**
+ * Describes buckets as plain data, so that another thread can open them. An address may contain secrets, so
+ * it must not be logged or sent to another process.
+ */
 
 interface Named {
   /** The bucket's name in messages. */
@@ -21,13 +24,13 @@ export interface S3Address extends Named {
   readonly region?: string | undefined;
   /** Whether the bucket is in the URL's path, which is the default, or in its host name. */
   readonly addressing?: 'path' | 'virtual-host' | undefined;
-  /** Default: the `AWS_*` environment variables. */
   readonly credentialsFile?: string | undefined;
+  /** The `AWS_*` environment variables, which apply without a file. */
+  readonly variables?: Readonly<Record<string, string | undefined>> | undefined;
 }
 
 export interface RedisBucketAddress extends Named {
   readonly kind: 'redis';
-  /** It may contain a password, so an address must not be logged or replicated. */
   readonly url: string;
   /** The key prefix of the storage cluster. */
   readonly prefix?: string | undefined;

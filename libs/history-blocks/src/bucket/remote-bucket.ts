@@ -1,4 +1,4 @@
-/** A bucket on a server. Its client loads on first use, so a thread that reads only folders never loads it. */
+/** A bucket on a server. Its client loads on first use, so a thread with only folders never loads it. */
 import { toFault } from '@ringwatch/kernel';
 import type { ByteRange } from '../format/part.ts';
 import { describeBucket, type RemoteAddress } from './bucket-address.ts';
@@ -6,7 +6,7 @@ import { bucketUnavailable, withOperation } from './bucket-fault.ts';
 import type { Bucket, BucketClient, ObjectContent, RemoteReads, StoredObject } from './bucket.ts';
 
 /** An S3 request costs far more than a pipelined Redis command, in CPU and in latency. */
-const S3_READS: RemoteReads = { sliceBytes: 64 * 1024, gapBytes: 512 * 1024 };
+const S3_READS: RemoteReads = { sliceBytes: 64 * 1024, gapBytes: 256 * 1024 };
 const REDIS_READS: RemoteReads = { sliceBytes: 16 * 1024, gapBytes: 16 * 1024 };
 
 export class RemoteBucket implements Bucket {

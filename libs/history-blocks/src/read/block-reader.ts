@@ -1,4 +1,4 @@
-/** Reads the parts of blocks from a bucket, and caches their decoded index. */
+/** Reads the parts of blocks. One cache holds decoded indexes and the bytes of remote blocks. */
 import { LRUCache } from 'lru-cache';
 import type { Bucket, StoredObject } from '../bucket/bucket.ts';
 import {
@@ -17,19 +17,42 @@ import {
 } from '../format/block-index.ts';
 import { check, corruptBlock, decodeDocument, decoding, type ByteRange } from '../format/part.ts';
 import { bisect, type BlockOrigin } from '../format/series.ts';
+import { SliceCache, type PrefetchBudget } from './slice-cache.ts';
+import type { WaitBudget } from './wait-budget.ts';
 
 /** The estimated memory of a decoded index: per compressed byte, and per segment. */
 const DECODED_BYTES = { perByte: 20, perSegment: 200 };
+const INDEX_PREFETCH_BYTES = 256 * 1024;
+const CONCURRENT_BLOCKS = 16;
+
+/** By origin and host id: the times of the host's first and last row. */
+type BlockHosts = Record<BlockOrigin, ReadonlyMap<string, SpanMs>>;
 
 export class BlockReader {
   /** A table of contents is cached by the block's name, and any other part by its entry in that table. */
   readonly #cache: LRUCache<string | ByteRange, object>;
+  readonly #slices: SliceCache;
 
+  /** @param cache its size in bytes, or the reader whose cache this reader shares. */
   constructor(
     readonly bucket: Bucket,
-    cacheBytes: number,
+    cache: number | BlockReader,
+    private readonly waits?: WaitBudget,
   ) {
-    this.#cache = new LRUCache({ maxSize: cacheBytes });
+    this.#cache = typeof cache === 'number' ? new LRUCache({ maxSize: cache }) : cache.#cache;
+    this.#slices = typeof cache === 'number' ? new SliceCache(bucket, this.#cache) : cache.#slices;
+  }
+
+  isRemote({ name }: StoredObject): boolean {
+    return this.bucket.remoteReadsOf?.(name) !== undefined;
+  }
+
+  /** Starts to load parts of a remote block into the cache. */
+  prefetch({ name, bytes }: StoredObject, wanted: readonly ByteRange[], budget?: PrefetchBudget): void {
+    const remote = this.bucket.remoteReadsOf?.(name);
+    if (remote === undefined || this.#cache.maxSize < remote.sliceBytes || this.waits?.isSpent) return;
+    const ranges = wanted.filter((range) => isInside(range, bytes) && !this.#cache.has(range));
+    this.#slices.prefetch({ name, bytes, ...remote }, ranges, budget ?? { bytes: INDEX_PREFETCH_BYTES });
   }
 
   /** Reads a block's own description. @throws {Fault} as every method: `data_loss`, or that of the bucket. */
@@ -54,14 +77,25 @@ export class BlockReader {
     return this.#document(block, range, decodeContents, block.name);
   }
 
-  /** By origin and host id: the times of the host's first and last row. */
-  async hosts(block: BlockInfo): Promise<Record<BlockOrigin, ReadonlyMap<string, SpanMs>>> {
+  async hosts(block: BlockInfo): Promise<BlockHosts> {
     return this.#document(block, (await this.contents(block)).hosts, (part) => {
       const hosts = { imported: new Map<string, SpanMs>(), reported: new Map<string, SpanMs>() };
       for (const [origin, hostId, firstMs, lastMs] of decodeDocument(part) as HostSpan[])
         hosts[origin].set(hostId, { firstMs, lastMs });
       return hosts;
     });
+  }
+
+  /** Reads remote blocks concurrently. An unreadable block has no `hosts`; a read of its rows reports it. */
+  async *hostsOfEach<B extends BlockInfo>(
+    blocks: readonly B[],
+  ): AsyncGenerator<{ readonly block: B; readonly hosts: BlockHosts | undefined }> {
+    const count = blocks.some((block) => this.isRemote(block)) ? CONCURRENT_BLOCKS : 1;
+    for (let from = 0; from < blocks.length; from += count) {
+      const group = blocks.slice(from, from + count);
+      const reads = group.map((block) => this.hosts(block).catch(() => undefined));
+      for (const [i, block] of group.entries()) yield { block, hosts: await reads[i] };
+    }
   }
 
   async postings(block: BlockInfo, label: string): Promise<Postings> {
@@ -88,14 +122,18 @@ export class BlockReader {
     wanted: readonly ByteRange[],
     signal?: AbortSignal,
   ): Promise<Uint8Array[]> {
-    const isInside = ({ offset, size }: ByteRange): boolean =>
-      Number.isInteger(offset) && Number.isInteger(size) && offset >= 0 && size > 0 && offset + size <= bytes;
-    decoding(name, () => check(wanted.every(isInside), 'a part lies outside the block'));
+    const areInside = wanted.every((range) => isInside(range, bytes));
+    decoding(name, () => check(areInside, 'a part lies outside the block'));
+    const remote = this.bucket.remoteReadsOf?.(name);
+    if (remote !== undefined && this.#cache.maxSize >= remote.sliceBytes) {
+      signal?.throwIfAborted();
+      return this.#slices.read({ name, bytes, ...remote }, wanted, this.waits);
+    }
+    const { gapBytes } = remote ?? this.bucket;
     const ranges: { readonly offset: number; size: number }[] = [];
     for (const { offset, size } of wanted.toSorted((a, b) => a.offset - b.offset)) {
       const last = ranges.at(-1);
-      if (last === undefined || offset > last.offset + last.size + this.bucket.gapBytes)
-        ranges.push({ offset, size });
+      if (last === undefined || offset > last.offset + last.size + gapBytes) ranges.push({ offset, size });
       else last.size = Math.max(last.size, offset + size - last.offset);
     }
     const read = await this.bucket.read(name, ranges, signal);
@@ -120,4 +158,10 @@ export class BlockReader {
       return decoded;
     });
   }
+}
+
+function isInside({ offset, size }: ByteRange, bytes: number): boolean {
+  return (
+    Number.isInteger(offset) && Number.isInteger(size) && offset >= 0 && size > 0 && offset + size <= bytes
+  );
 }

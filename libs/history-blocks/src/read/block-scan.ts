@@ -20,10 +20,13 @@ import {
 } from '../format/series.ts';
 import type { BlockReader } from './block-reader.ts';
 import { findPages, type PageQuery } from './find-pages.ts';
+import type { PrefetchBudget } from './slice-cache.ts';
 import { isDeletedThroughout, tombstonesOf, withoutDeleted, type ReadableBlock } from './tombstone.ts';
 
 /** One step fetches about this many bytes, and one batch has about this many rows. */
 const FETCH_BYTES = 2 * 1024 * 1024;
+/** Slices make the requests of a step larger than its parts. */
+const STEP_PREFETCH_BYTES = 4 * FETCH_BYTES;
 const BATCH_ROWS = 100_000;
 const PAGES_PER_STEP = 32;
 /** The rows of the decoded clocks that a scan keeps. */
@@ -67,6 +70,7 @@ interface NumberedClock extends DecodedClock {
 
 export class BlockScan {
   readonly blocks: readonly ReadableBlock[];
+  readonly hasRemoteBlocks: boolean;
   bytesRead = 0;
   /** By block and offset. */
   readonly #clocks = new Map<BlockInfo, Map<number, NumberedClock>>();
@@ -81,6 +85,7 @@ export class BlockScan {
     private readonly options: ScanOptions,
   ) {
     this.blocks = blocks.filter((block) => overlaps(this.rangeIn(block), block.startMs, block.endMs));
+    this.hasRemoteBlocks = this.blocks.some((block) => reader.isRemote(block));
   }
 
   /** The requested range without its expired part. */
@@ -121,6 +126,13 @@ export class BlockScan {
     const search = async (block: ReadableBlock): Promise<void> => {
       if (block.contentsBytes === 0) throw lostBlock(block);
       const numbers = await findPages(this.reader, block, query);
+      if (this.hasRemoteBlocks && numbers.length > PAGES_PER_STEP) {
+        const { pages } = await this.reader.contents(block);
+        this.reader.prefetch(
+          block,
+          numbers.flatMap((number) => pages[number] ?? []),
+        );
+      }
       for (let from = 0; from < numbers.length; from += PAGES_PER_STEP)
         for (const segment of await this.segmentsIn(block, numbers.slice(from, from + PAGES_PER_STEP), names))
           add(block, segment);
@@ -155,10 +167,21 @@ export class BlockScan {
     return segments;
   }
 
+  /** Starts to load the remote rows of the series into the reader's cache. */
+  prefetch(found: readonly FoundSeries[], budget: PrefetchBudget): void {
+    for (const [block, all] of groupByBlock(found)) {
+      const segments = all.map(({ segment }) => segment);
+      this.reader.prefetch(block, [...segments, ...segments.map(({ clock }) => clock)], budget);
+    }
+  }
+
   /** Yields the series that have rows, in the given order. */
   async *read(found: readonly FoundSeries[]): AsyncGenerator<BlockSeries[]> {
-    for (const step of splitIntoSteps(found)) {
-      const fetched = await this.#fetch(step);
+    const steps = [...splitIntoSteps(found)];
+    for (const [i, step] of steps.entries()) {
+      const fetching = this.#fetch(step);
+      if (this.hasRemoteBlocks) this.prefetch(steps[i + 1] ?? [], { bytes: STEP_PREFETCH_BYTES });
+      const fetched = await fetching;
       let batch: BlockSeries[] = [];
       let work = 0;
       for (const one of step) {
@@ -189,14 +212,7 @@ export class BlockScan {
       this.#joinedClocks.clear();
       this.#clockRows = 0;
     }
-    const byBlock = new Map<ReadableBlock, LocatedSegment[]>();
-    for (const { segments } of step) {
-      for (const located of segments) {
-        const ofBlock = byBlock.get(located.block) ?? [];
-        ofBlock.push(located);
-        byBlock.set(located.block, ofBlock);
-      }
-    }
+    const byBlock = groupByBlock(step);
     const fetched = new Map<LocatedSegment, Fetched>();
     await Promise.all(
       Array.from(byBlock, ([block, all]) => this.attempt(block, () => this.#fetchFrom(block, all, fetched))),
@@ -292,6 +308,18 @@ export class BlockScan {
     if (!isOfBlock || onFault === undefined) throw error;
     onFault(block, error);
   }
+}
+
+function groupByBlock(found: readonly FoundSeries[]): Map<ReadableBlock, LocatedSegment[]> {
+  const byBlock = new Map<ReadableBlock, LocatedSegment[]>();
+  for (const { segments } of found) {
+    for (const located of segments) {
+      const ofBlock = byBlock.get(located.block) ?? [];
+      ofBlock.push(located);
+      byBlock.set(located.block, ofBlock);
+    }
+  }
+  return byBlock;
 }
 
 function mapHosts(hostIds: readonly string[] = []): Map<string, Map<string, FoundSeries | null> | undefined> {

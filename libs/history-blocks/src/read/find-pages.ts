@@ -17,8 +17,15 @@ export interface PageQuery {
 
 /** @returns page numbers, ascending. */
 export async function findPages(reader: BlockReader, block: BlockInfo, query: PageQuery): Promise<number[]> {
-  const { pages } = await reader.contents(block);
+  const { pages, postings: labelParts } = await reader.contents(block);
   let imported = findByBounds(pages, 'imported', query);
+  if (imported.length >= POSTINGS_FROM_PAGES && reader.isRemote(block)) {
+    const labels = new Map(query.labels);
+    reader.prefetch(
+      block,
+      labelParts.flatMap(([label, part]) => (labels.has(label) ? [part] : [])),
+    );
+  }
   for (const [label, values] of query.labels ?? []) {
     if (imported.length < POSTINGS_FROM_PAGES) break;
     const wanted = new Set(values);

@@ -40,6 +40,20 @@ describe.runIf(server.available)('the Redis audit', () => {
     expect(byKind.get('report')?.bytes).toBeGreaterThan(10_000);
   });
 
+  test('reports a block that lacks a piece, and a piece that lacks its entry', async () => {
+    const folder = keyspace.blockFolder('f/1');
+    const listed = keyspace.blockPiece('f/1', 'a', 0);
+    const stray = keyspace.blockPiece('f/1', 'b', 0);
+    await redis.hset(folder, 'version', '1', 'object:x', 'a 3 0');
+    await redis.set(listed, 'abc');
+    expect((await audit()).examples).toEqual([]);
+    await redis.rename(listed, stray);
+    const { examples } = await audit();
+    expect(examples).toContainEqual({ kind: 'damaged', key: folder });
+    expect(examples).toContainEqual({ kind: 'unlisted', key: stray });
+    await redis.del(folder, stray);
+  });
+
   test('reports inconsistencies, and repairs indices on request', async () => {
     await redis.del(keyspace.report('h0', now));
     await redis.zrem(keyspace.reportIndex('h1'), keyspace.report('h1', now - 1));

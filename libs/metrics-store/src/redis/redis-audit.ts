@@ -26,17 +26,18 @@ import {
   type KeyRef,
   type Keyspace,
 } from '@ringwatch/redis-keyspace';
+import { isBlockFolderIntact, readBlockUploads } from './audit-blocks.ts';
 import { arePagesIntact } from './audit-pages.ts';
 import { isSummaryIntact } from './audit-summaries.ts';
 
 /**
  * The kinds of inconsistency:
  * - `dangling`: an index entry refers to a missing report.
- * - `unlisted`: a report, a window of packed history or a host is missing from its index.
+ * - `unlisted`: a report, a window of packed history, a piece of a block or a host is missing from its index.
  * - `immortal`: a key that should expire has no TTL.
  * - `foreign`: an unknown key has our prefix.
  * - `damaged`: packed history or a summary is unreadable or lacks its schema, or a window has reports outside
- *   its range or with duplicate timestamps.
+ *   its range or with duplicate timestamps, or a block lacks a piece.
  */
 export type FindingKind = 'dangling' | 'unlisted' | 'immortal' | 'foreign' | 'damaged';
 
@@ -141,6 +142,7 @@ class Audit {
     await this.#checkLifetimes(known);
     await this.#checkReports(known);
     await this.#checkHosts(known);
+    await this.#checkBlocks(known);
     for (const { key, ref } of known) if (ref.kind === 'chunk') await this.#checkWindow(key, ref);
     const ask = (commands: readonly KeyedCommand[]): Promise<readonly unknown[]> => this.#ask(commands);
     for (const { key, ref } of known) {
@@ -204,6 +206,22 @@ class Audit {
     // A deleted host has no `last_seen` field.
     for (const [i, { key }] of hosts.entries())
       if (seen[i] !== null && scores[i] === null) this.#add('unlisted', key);
+  }
+
+  async #checkBlocks(known: readonly Found[]): Promise<void> {
+    const { keyspace } = this.#options;
+    const ask = (commands: readonly KeyedCommand[]): Promise<readonly unknown[]> => this.#ask(commands);
+    const uploadsByFolder = new Map<string, ReadonlySet<string>>();
+    for (const { key, ref } of known) {
+      if (ref.kind === 'block-folder' && !(await isBlockFolderIntact(ref.folder, keyspace, ask)))
+        this.#add('damaged', key);
+      if (ref.kind !== 'block-piece') continue;
+      const uploads = uploadsByFolder.get(ref.folder) ?? (await readBlockUploads(ref.folder, keyspace, ask));
+      uploadsByFolder.set(ref.folder, uploads);
+      if (uploads.has(ref.upload)) continue;
+      const [exists] = await ask([{ key, name: 'exists', args: [key] }]);
+      if (exists === 1) this.#add('unlisted', key);
+    }
   }
 
   async #checkWindow(key: string, { hostId, windowStart }: ChunkRef): Promise<void> {

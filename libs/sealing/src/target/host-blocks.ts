@@ -78,9 +78,7 @@ export class HostBlocks {
     const { hostId, origin } = this.read;
     const release = this.history.hold();
     const spans: SpanMs[] = [];
-    for (const block of blocks) {
-      // The read of the rows reports an unreadable block.
-      const hosts = await this.history.reader.hosts(block).catch(() => undefined);
+    for await (const { block, hosts } of this.history.reader.hostsOfEach(blocks)) {
       const span =
         hosts === undefined ? { firstMs: block.startMs, lastMs: block.endMs - 1 } : hosts[origin].get(hostId);
       if (span !== undefined) spans.push(span);

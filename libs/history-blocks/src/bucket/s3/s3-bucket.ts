@@ -1,4 +1,4 @@
-/** A bucket in S3. A read reports `data_loss` only if a listing confirms that the object is missing or short. */
+/** A bucket in S3. A read reports `data_loss` only if a listing confirms the loss. */
 import type { Clock, Fault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { corruptBlock, type ByteRange } from '../../format/part.ts';

@@ -52,7 +52,7 @@ export class S3Client {
     this.#server = { protocol, hostname, port, agent: this.#agent };
   }
 
-  /** Returns the last response, whatever its status. @throws {Fault} `unavailable`, or the signal's reason. */
+  /** Returns the last response, with any status. @throws {Fault} `unavailable`, or the signal's reason. */
   async send(call: S3Request): Promise<S3Response> {
     const { method, signal } = call;
     for (let attempt = 1; ; attempt++) {

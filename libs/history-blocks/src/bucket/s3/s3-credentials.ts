@@ -30,7 +30,7 @@ const PRINTABLE = /^[!-~]+$/;
 const FORM = 'write the lines aws_access_key_id=KEY and aws_secret_access_key=SECRET';
 
 /** @throws {Fault} `unavailable` */
-export function readS3Credentials(file: string | undefined, env = process.env): S3Credentials {
+export function readS3Credentials(file: string | undefined, env: NodeJS.ProcessEnv = {}): S3Credentials {
   if (file === undefined) return readEnvironment(env);
   try {
     return parseS3Credentials(readText(file));

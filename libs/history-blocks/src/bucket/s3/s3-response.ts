@@ -24,7 +24,7 @@ const REMEDIES = new Map([
 const FULL = /Quota|StorageFull/;
 const GATEWAY_STATUSES = [502, 503, 504];
 
-/** Returns the code of an S3 error document. The document's message is never shown, because it may quote keys. */
+/** Returns the code of an S3 error document. Its message is never shown, because it may quote keys. */
 export function errorCodeOf({ body }: S3Response): string | undefined {
   const code = elementText(body.toString(), 'Code');
   return /^[\w.]{1,64}$/.test(code ?? '') ? code : undefined;

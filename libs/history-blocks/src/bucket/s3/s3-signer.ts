@@ -55,7 +55,7 @@ export class S3Signer {
   reload(): void {
     this.#signatures.clear();
     this.#signingKeys.clear();
-    this.#credentials = readS3Credentials(this.address.credentialsFile);
+    this.#credentials = readS3Credentials(this.address.credentialsFile, this.address.variables);
   }
 
   /** The file may be missing while it is replaced, so the last valid credentials stay in use. */

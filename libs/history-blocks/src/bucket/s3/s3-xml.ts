@@ -24,7 +24,7 @@ export function escapeXml(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
 }
 
-/** @throws {Fault} `unavailable` unless `xml` is a complete listing. A web page must not pass as an empty one. */
+/** @throws {Fault} `unavailable` unless `xml` is a complete listing. A web page is no empty listing. */
 export function parseListing(xml: string): ListingPage {
   const objects = Array.from(findElements(xml, 'Contents'), (entry) => ({
     name: elementText(entry, 'Key') ?? '',

@@ -11,6 +11,7 @@ import type { KeyedSeries } from '../../model/rolled-series.ts';
 import { createBatch, presentSamples, REPORTS_KEY, roundToMs, type Batch, type TimeUnit } from '../batch.ts';
 import type { BatchStream, SeriesRequest, SourceRead } from '../source.ts';
 import type { PartitionBlocks } from './partition-blocks.ts';
+import { searchAhead } from './search-ahead.ts';
 
 const SAMPLE_BYTES = 16;
 const NO_ROWS = { times: new Float64Array(0), columns: [] };
@@ -21,10 +22,16 @@ export async function* readBatches(
 ): BatchStream {
   const { exactRange, reportTimes } = request;
   const unit = exactRange === undefined && reportTimes === undefined ? 'ms' : 's';
-  for (const partition of partitions) {
-    const scan = partition.openScan();
-    const timed = new Set(await findTimedHosts(partition, reportTimes));
-    const found = await partition.find(scan, timed);
+  const turns = searchAhead(partitions, {
+    open: (partition) => partition.openScan(),
+    find: async (partition, scan, onSeries) => {
+      const timed = new Set(await findTimedHosts(partition, reportTimes));
+      return { timed, found: await partition.find(scan, timed, onSeries) };
+    },
+    readsRows: true,
+  });
+  for (const { partition, scan, find } of turns) {
+    const { timed, found } = await find();
     const builder = new BatchBuilder(partition, unit, timed);
     for await (const all of scan.read(found)) {
       const samples = all.reduce((sum, { times }) => sum + times.length, 0);

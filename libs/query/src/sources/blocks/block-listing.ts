@@ -4,6 +4,7 @@ import {
   type BlockScan,
   type FoundSeries,
   type ReadableBlock,
+  type Resolution,
   type Segment,
 } from '@ringwatch/history-blocks';
 import { HOUR_MS } from '@ringwatch/samples/internal';
@@ -11,52 +12,71 @@ import { upReachMs } from '../../model/up.ts';
 import { isListingFull } from '../listings.ts';
 import type { ListedSeries, Listing, ListRequest, SourceRead } from '../source.ts';
 import type { PartitionBlocks } from './partition-blocks.ts';
+import { searchAhead } from './search-ahead.ts';
 
 /** The work that building one label set counts as. */
 const LABELS_WORK = 100;
 
 export async function listBlocks(
   read: SourceRead<ListRequest>,
-  partition: PartitionBlocks,
+  partitions: readonly PartitionBlocks[],
   listing: Listing,
 ): Promise<void> {
-  const { request } = read;
-  if (isListingFull(listing)) return;
-  const timed = new Set(await partition.hostsWithUp());
+  const rolled = partitions.filter(({ rolledHosts }) => rolledHosts.length > 0);
+  await listScans(read, partitions, 'raw', listing);
+  await listScans(read, rolled, 'hourly', listing);
+}
+
+/** @param timed the hosts whose `up` the selector matches. */
+function listUp(
+  request: ListRequest,
+  partition: PartitionBlocks,
+  timed: ReadonlySet<string>,
+  listing: Listing,
+): void {
   for (const { hostId, newest, intervalMs } of partition.reporting.values()) {
     // The computed `up` outlives the reports.
     const isUp = newest * 1_000 <= request.endMs && newest * 1_000 + upReachMs(intervalMs) > request.startMs;
     const id = { origin: 'reported', hostId, key: REPORTS_KEY } as const;
     if (isUp && timed.has(hostId)) listing.add({ ...id, labels: partition.labelsOf(id), lifetime: request });
   }
-  await listScan(read, partition, partition.openScan(), timed, listing);
-  if (partition.rolledHosts.length > 0)
-    await listScan(read, partition, partition.openHourlyScan(), timed, listing);
 }
 
-/** @param timed the hosts whose `up` the selector matches. */
-async function listScan(
+async function listScans(
   { context, request }: SourceRead<ListRequest>,
-  partition: PartitionBlocks,
-  scan: BlockScan,
-  timed: ReadonlySet<string>,
+  partitions: readonly PartitionBlocks[],
+  resolution: Resolution,
   listing: Listing,
 ): Promise<void> {
+  if (isListingFull(listing)) return;
   // Postings have the labels of the keys, which a clash with a host's label renames.
   const usesPostings =
     listing.of === 'values' && request.matchers.length === 0 && !listing.name.startsWith('exported_');
-  const found = usesPostings
-    ? await scan.find({ hostIds: { reported: [...timed] }, names: [REPORTS_KEY] })
-    : await partition.find(scan, timed);
-  for (const series of found) {
+  const turns = searchAhead(partitions, {
+    open: (partition) => (resolution === 'raw' ? partition.openScan() : partition.openHourlyScan()),
+    find: async (partition, scan, onSeries) => {
+      const timed = new Set(await partition.hostsWithUp());
+      if (!usesPostings) return { timed, found: await partition.find(scan, timed, onSeries) };
+      const remote = scan.blocks.filter((block) => scan.reader.isRemote(block));
+      await Promise.allSettled(remote.map((block) => scan.reader.postings(block, listing.name)));
+      return { timed, found: await scan.find({ hostIds: { reported: [...timed] }, names: [REPORTS_KEY] }) };
+    },
+    readsRows: false,
+  });
+  for (const { partition, scan, find } of turns) {
     if (isListingFull(listing)) return;
-    listing.add(toListed(partition, series, request));
-    const pause = context.checkpoint(LABELS_WORK);
-    if (pause !== undefined) await pause;
+    const { timed, found } = await find();
+    if (resolution === 'raw') listUp(request, partition, timed, listing);
+    for (const series of found) {
+      if (isListingFull(listing)) return;
+      listing.add(toListed(partition, series, request));
+      const pause = context.checkpoint(LABELS_WORK);
+      if (pause !== undefined) await pause;
+    }
+    if (usesPostings)
+      for (const block of scan.blocks)
+        await scan.attempt(block, () => addNewValues(partition, scan, block, listing));
   }
-  if (usesPostings)
-    for (const block of scan.blocks)
-      await scan.attempt(block, () => addNewValues(partition, scan, block, listing));
 }
 
 function toListed(

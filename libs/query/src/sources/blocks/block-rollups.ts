@@ -14,20 +14,29 @@ import { beforeFirstRollup, kindOfReported, supportOf, type RollupUse } from '..
 import { createBatch, type Batch } from '../batch.ts';
 import type { BatchStream } from '../source.ts';
 import type { PartitionBlocks, RolledHost } from './partition-blocks.ts';
+import { searchAhead } from './search-ahead.ts';
 
 /** The work that decoding a rollup counts as, in samples. */
 const ROLLUP_WORK = 30;
+const CONCURRENT_PARTITIONS = 16;
 const NO_SAMPLES = new Float64Array(0);
 
 /** Yields one batch per series, because decoded rollups are much larger than their columns. */
 export async function* readRollups(partitions: readonly PartitionBlocks[], use: RollupUse): BatchStream {
-  for (const partition of partitions) {
-    const { context } = partition.read;
-    const hosts = new Map(partition.rolledHosts.map((host) => [host.origin + host.hostId, host]));
+  const turns = searchAhead(partitions, {
     // A gauge's first value is estimated from the hour before.
-    const scan = partition.openHourlyScan(1);
-    const found = await partition.find(scan, new Set());
-    for await (const all of scan.read(found.filter(({ id }) => hosts.has(id.origin + id.hostId)))) {
+    open: (partition) => partition.openHourlyScan(1),
+    find: async (partition, scan, onSeries) => {
+      const hosts = new Map(partition.rolledHosts.map((host) => [host.origin + host.hostId, host]));
+      const all = await partition.find(scan, new Set(), onSeries);
+      return { hosts, found: all.filter(({ id }) => hosts.has(id.origin + id.hostId)) };
+    },
+    readsRows: true,
+  });
+  for (const { partition, scan, find } of turns) {
+    const { context } = partition.read;
+    const { hosts, found } = await find();
+    for await (const all of scan.read(found)) {
       for (const series of all) {
         const host = hosts.get(series.id.origin + series.id.hostId) as RolledHost;
         const batch = toBatch(partition, host, series, use);
@@ -76,7 +85,16 @@ function convertSummaries(series: BlockSeries): SeriesRollup[] {
 }
 
 /** Reports the sealed time that has neither samples nor usable rollups. A scan reports the later time. */
-export async function reportExpired(partition: PartitionBlocks): Promise<void> {
+export async function reportExpired(partitions: readonly PartitionBlocks[]): Promise<void> {
+  const remote = partitions.filter(
+    ({ rolledHosts, blocks, read }) =>
+      rolledHosts.length > 0 && blocks.some((block) => read.reader.isRemote(block)),
+  );
+  for (const partition of partitions) if (!remote.includes(partition)) await reportExpiredIn(partition);
+  while (remote.length > 0) await Promise.all(remote.splice(0, CONCURRENT_PARTITIONS).map(reportExpiredIn));
+}
+
+async function reportExpiredIn(partition: PartitionBlocks): Promise<void> {
   const { context, request, range, sealedUntil, evictedUntil, nowMs } = partition.read;
   if (range.start < evictedUntil) context.addGaps([evictedGap(evictedUntil)]);
   const sealed = intersect(range, { start: 0, end: sealedUntil });
@@ -97,9 +115,11 @@ async function findUnrolled(partition: PartitionBlocks): Promise<Map<RolledHost,
   const blocks = partition.blocks.toSorted((a, b) => a.startMs - b.startMs);
   const firstRollupsMs = new Map<RolledHost, number>();
   const spans = new Map(partition.rolledHosts.map((host): [RolledHost, TimeRange[]] => [host, []]));
-  for (const block of blocks.filter((one) => one.resolution === 'hourly' || awaitsRollups(one, nowMs))) {
-    // The read of the rows reports an unreadable block.
-    const hosts = await reader.hosts(block).catch(() => undefined);
+  const waiting = blocks.filter((block) => block.resolution === 'raw' && awaitsRollups(block, nowMs));
+  const hourly = blocks.filter(({ resolution }) => resolution === 'hourly');
+  for await (const { block, hosts } of reader.hostsOfEach([...waiting, ...hourly])) {
+    // No later block has the first rollup of any host.
+    if (partition.rolledHosts.every((host) => (firstRollupsMs.get(host) ?? Infinity) <= block.startMs)) break;
     for (const host of partition.rolledHosts) {
       const firstMs = hosts === undefined ? block.startMs : hosts[host.origin].get(host.hostId)?.firstMs;
       if (firstMs === undefined) continue;

@@ -2,8 +2,9 @@
  * The history blocks of this broker's replicas, which the query thread opens itself. Later sources read
  * the unsealed time, and skip these blocks. One instance serves all queries of a thread.
  */
-import { BlockReader, BucketSet, type LiveBlock } from '@ringwatch/history-blocks';
+import { BlockReader, BucketSet, WaitBudget, type LiveBlock } from '@ringwatch/history-blocks';
 import { Fault } from '@ringwatch/kernel';
+import { systemClock } from '@ringwatch/kernel/system';
 import type { BlocksRequest, SealedView } from '../../port/blocks-batch.ts';
 import { toScanSources } from '../../port/scan-batch.ts';
 import type { QueryContext } from '../query-context.ts';
@@ -23,7 +24,9 @@ import { listBlocks } from './block-listing.ts';
 import { readRollups, reportExpired } from './block-rollups.ts';
 import { PartitionBlocks } from './partition-blocks.ts';
 
-const INDEX_CACHE_BYTES = 64 * 1024 * 1024;
+const CACHE_BYTES = 64 * 1024 * 1024;
+/** A query waits for remote buckets for this share of its timeout, and then reports gaps. */
+const WAIT_SHARE = 0.5;
 /** The head serves a range that starts within this time. */
 const RECENT_MS = 130 * 60_000;
 
@@ -39,7 +42,9 @@ interface BlockPlan {
 
 export class BlockSource implements Source {
   readonly #buckets = new BucketSet();
-  #reader: BlockReader | undefined;
+  readonly #reader = new BlockReader(this.#buckets, CACHE_BYTES);
+  /** By the signal of a query, which all its selectors share. */
+  readonly #queryReaders = new WeakMap<AbortSignal, BlockReader>();
   /** By partition. */
   readonly #catalogues: (KnownCatalogue | undefined)[] = [];
 
@@ -51,15 +56,24 @@ export class BlockSource implements Source {
     const use = read.request.rollups?.use;
     const rolled = partitions.filter(({ rolledHosts }) => rolledHosts.length > 0);
     if (use !== undefined && rolled.length > 0) streams.push(readRollups(rolled, use));
-    for (const partition of partitions) await reportExpired(partition);
+    await reportExpired(partitions);
     return { streams, remaining };
   }
 
   async list(read: SourceRead<ListRequest>, listing: Listing): Promise<readonly Slice[]> {
     if (read.request.isActiveOnly === true) return read.slices;
     const { partitions, remaining } = await this.#plan(read);
-    for (const partition of partitions) await listBlocks(read, partition, listing);
+    await listBlocks(read, partitions, listing);
     return remaining;
+  }
+
+  #readerOf({ signal, limits }: QueryContext): BlockReader {
+    const known = this.#queryReaders.get(signal);
+    if (known !== undefined) return known;
+    const waits = new WaitBudget(limits.timeoutMs * WAIT_SHARE, systemClock, signal);
+    const reader = new BlockReader(this.#buckets, this.#reader, waits);
+    this.#queryReaders.set(signal, reader);
+    return reader;
   }
 
   async #plan({ context, request, slices }: SourceRead<SeriesRequest>): Promise<BlockPlan> {
@@ -80,13 +94,12 @@ export class BlockSource implements Source {
     });
     if (view === undefined) return unclaimed;
     this.#buckets.update(view.buckets);
-    this.#reader ??= new BlockReader(this.#buckets, INDEX_CACHE_BYTES);
     const shared = PartitionBlocks.prepare({
       context,
       request,
       range,
       regexes,
-      reader: this.#reader,
+      reader: Object.keys(view.buckets.folders).length === 0 ? this.#reader : this.#readerOf(context),
       nowMs: view.nowMs,
       sealedUntil: view.sealedUntil,
       evictedUntil: view.evictedUntil,

@@ -124,11 +124,16 @@ export class PartitionBlocks {
   }
 
   /** Returns the matching series, and the series `REPORTS_KEY` of the hosts `timed`. */
-  async find(scan: BlockScan, timed: ReadonlySet<string>): Promise<readonly FoundSeries[]> {
+  async find(
+    scan: BlockScan,
+    timed: ReadonlySet<string>,
+    onSeries?: () => void,
+  ): Promise<readonly FoundSeries[]> {
     const { context, filter, regexes, labels } = this.read;
     let count = 0;
     const accepts = (id: SeriesId): boolean => {
       if (id.key === REPORTS_KEY ? !timed.has(id.hostId) : !this.#matches(id)) return false;
+      onSeries?.();
       count++;
       context.checkMemory(count * FOUND_BYTES);
       return true;

@@ -1,0 +1,123 @@
+/** The responses of proxies and failing servers, which a healthy S3 server cannot give. */
+import { once } from 'node:events';
+import { createServer, type RequestListener } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import type { Clock } from '@ringwatch/kernel';
+import { FakeClock } from '@ringwatch/kernel/fake';
+import { systemClock } from '@ringwatch/kernel/system';
+import { expect, onTestFinished, test } from 'vitest';
+import { LARGE, openForTest, readText } from '../bucket.suite.ts';
+import { S3Bucket } from './s3-bucket.ts';
+import { S3Signer } from './s3-signer.ts';
+
+const s3Error = (code: string): string => `<Error><Code>${code}</Code></Error>`;
+const WITHOUT_BACKOFF: Clock = {
+  ...systemClock,
+  after: (ms, fire) => systemClock.after(ms < 2_000 ? 0 : ms, fire),
+};
+
+const KEYS = { AWS_ACCESS_KEY_ID: 'key', AWS_SECRET_ACCESS_KEY: 'secret' };
+
+async function serve(respond: RequestListener, clock = WITHOUT_BACKOFF) {
+  const requests: string[] = [];
+  const server = createServer((request, response) => {
+    requests.push(`${request.method} ${request.url}`);
+    request.resume().on('end', () => respond(request, response));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const bucket = new S3Bucket({ kind: 's3', endpoint, bucket: 'b', variables: KEYS }, clock);
+  onTestFinished(async () => {
+    await bucket.close();
+    server.close();
+  });
+  return { bucket, requests };
+}
+
+test.each([
+  [404, '<html>Not found</html>', 'serves the S3 API'],
+  [200, '<html>Sign in</html>', 'serves the S3 API'],
+  [416, '', 'serves the S3 API'],
+  [403, s3Error('AccessDenied'), 'allow this key'],
+  [403, s3Error('RequestTimeTooSkewed'), 'synchronize the clock'],
+  [307, '', 'redirects are not followed'],
+  [503, s3Error('SlowDown'), 'the load of the server'],
+])('HTTP %i %s makes every operation unavailable', async (status, body, remedy) => {
+  const { bucket, requests } = await serve((_, response) =>
+    response.writeHead(status, { location: '/moved' }).end(body),
+  );
+  const fault = { code: 'unavailable', detail: expect.stringContaining(remedy) };
+  await expect(readText(bucket, '1/a', 20)).rejects.toMatchObject(fault);
+  await expect(bucket.put('1/a', [Buffer.from('x')])).rejects.toMatchObject(fault);
+  await expect(bucket.list('1')).rejects.toMatchObject(fault);
+  await expect(bucket.delete('1/a')).rejects.toMatchObject(fault);
+  expect(requests.join()).not.toContain('moved');
+});
+
+test('NoSuchKey is no loss while the listing has the object', async () => {
+  const listing = '<ListBucketResult><Contents><Key>1/a</Key><Size>3</Size></Contents></ListBucketResult>';
+  const { bucket } = await serve(({ headers }, response) =>
+    headers.range === undefined ? response.end(listing) : response.writeHead(404).end(s3Error('NoSuchKey')),
+  );
+  await expect(readText(bucket, '1/a', 3)).rejects.toMatchObject({ code: 'unavailable' });
+});
+
+test('a read is retried after a server error and after a cut response', async () => {
+  let attempts = 0;
+  const { bucket } = await serve((_, response) => {
+    attempts++;
+    response.writeHead(attempts === 1 ? 500 : 206, { 'content-range': 'bytes 0-2/3', 'content-length': 3 });
+    if (attempts === 2) response.write('a', () => response.destroy());
+    else response.end('abc');
+  });
+  expect(await readText(bucket, '1/a', 3)).toBe('abc');
+  expect(attempts).toBe(3);
+});
+
+test('a silent server gets three attempts', async () => {
+  const timeouts = new FakeClock();
+  const clock: Clock = {
+    ...systemClock,
+    after: (ms, fire) => (ms < 2_000 ? WITHOUT_BACKOFF : timeouts).after(ms, fire),
+  };
+  const { bucket, requests } = await serve(() => void timeouts.advance(15_000), clock);
+  await expect(bucket.list('1')).rejects.toThrow('timeout of 15000 ms');
+  expect(requests).toHaveLength(3);
+});
+
+test('an error in the 200 response to the completion fails and aborts the upload', async () => {
+  const { bucket, requests } = await serve(({ url = '' }, response) => {
+    response
+      .setHeader('etag', '"1"')
+      .end(url.includes('uploads') ? '<UploadId>u</UploadId>' : s3Error('QuotaExceeded'));
+  });
+  await expect(bucket.put('1/a', [LARGE])).rejects.toMatchObject({ code: 'resource_exhausted' });
+  expect(requests.at(-1)).toBe('DELETE /b/1/a?uploadId=u');
+});
+
+test('an invalid endpoint fails each operation, and is not quoted', async () => {
+  const bucket = openForTest({
+    kind: 's3',
+    name: 'cold',
+    endpoint: 'http://a:secret@127.0.0.1',
+    bucket: 'b',
+  });
+  await expect(bucket.list('1')).rejects.toThrow(
+    /cannot list 1\/ in bucket "cold": the endpoint is invalid(?!.*secret)/,
+  );
+});
+
+test('the signer builds a virtual host, finds its region, and reloads the keys', async () => {
+  const clock = new FakeClock();
+  const endpoint = 'https://s3.eu-west-1.amazonaws.com';
+  const variables = { ...KEYS, AWS_SESSION_TOKEN: 'first' };
+  const signer = new S3Signer(
+    { kind: 's3', endpoint, bucket: 'b', addressing: 'virtual-host', variables },
+    clock,
+  );
+  expect(signer.root.host + signer.pathOf('1/a b')).toBe('b.s3.eu-west-1.amazonaws.com/1/a%20b');
+  expect((await signer.sign('GET', '/a', {}))['authorization']).toMatch(/Credential=key\/\d+\/eu-west-1\/s3/);
+  variables.AWS_SESSION_TOKEN = 'renewed';
+  await clock.advance(10_000);
+  expect((await signer.sign('GET', '/a', {}))['x-amz-security-token']).toBe('renewed');
+});
