@@ -4,8 +4,9 @@
  * Each target has the series of this machine's node exporter, every 15 s. Each load of the dashboard shows
  * another target, six queries at a time, with result caches and compression off. The figure is the median
  * of three loads, and includes the idle CPU. The run fails unless all results equal those of Prometheus.
+ * With `--refresh`, the same target is loaded again with the result cache, and compared with a load without it.
  *
- * usage: ECOSYSTEM_DIR=… npm run bench -- node-dashboard [step in seconds, default 120] [--redis]
+ * usage: ECOSYSTEM_DIR=… npm run bench -- node-dashboard [step in seconds, default 120] [--redis] [--refresh]
  */
 import { parseArgs } from 'node:util';
 import { startPrometheus, startRedis } from '../../../tools/services/index.mjs';
@@ -26,12 +27,13 @@ const LIVE_SECONDS = 300;
 const WARM_UP_LOADS = 3;
 const LOADS = 3;
 const IN_FLIGHT = 6;
-const HEADERS = { 'cache-control': 'no-store', 'accept-encoding': 'identity' };
+const CACHED_HEADERS = { 'accept-encoding': 'identity' };
+const HEADERS = { ...CACHED_HEADERS, 'cache-control': 'no-store' };
 
 if (corpusFolder === undefined) throw new Error('cannot read the dashboard: set ECOSYSTEM_DIR');
 const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
-  options: { redis: { type: 'boolean' } },
+  options: { redis: { type: 'boolean' }, refresh: { type: 'boolean' } },
 });
 const step = Number(positionals[0] ?? 120);
 const end = Math.floor(Date.now() / 1_000 / step) * step;
@@ -51,7 +53,12 @@ async function write(from: number, to: number, seconds: number): Promise<void> {
 }
 
 /** @returns the CPU in milliseconds. */
-async function load(url: string, pids: readonly number[], requests: readonly ApiRequest[]): Promise<number> {
+async function load(
+  url: string,
+  pids: readonly number[],
+  requests: readonly ApiRequest[],
+  headers: Record<string, string> = HEADERS,
+): Promise<number> {
   const usedMs = (): number => pids.reduce((sum, pid) => sum + cpuMsOf(pid), 0);
   const beforeMs = usedMs();
   const queue = requests.values();
@@ -59,7 +66,7 @@ async function load(url: string, pids: readonly number[], requests: readonly Api
     for (const request of queue) {
       const response = await fetch(`${url}/api/v1/${request.path}`, {
         method: 'POST',
-        headers: HEADERS,
+        headers,
         body: formOf(request),
       });
       const text = await response.text();
@@ -92,11 +99,15 @@ try {
     if (difference !== undefined) throw new Error(`${formOf(request).get('query')}: ${difference}`);
   }
   for (let i = 0; i < WARM_UP_LOADS; i++) await load(api, pids, requestsOf(0));
+  const { refresh = false } = flags;
+  if (refresh) for (let i = 0; i < WARM_UP_LOADS; i++) await load(api, pids, requestsOf(0), CACHED_HEADERS);
   await untilIdle([...pids, prometheus.pid], 120_000);
   const loads: { value: number; against: number; ratio: number }[] = [];
   for (let target = 1; target <= LOADS; target++) {
-    const value = Math.round(await load(api, pids, requestsOf(target)));
-    const against = Math.round(await load(prometheus.url, [prometheus.pid], requestsOf(target)));
+    const requests = requestsOf(refresh ? 0 : target);
+    const value = Math.round(await load(api, pids, requests, refresh ? CACHED_HEADERS : HEADERS));
+    const reference = refresh ? load(api, pids, requests) : load(prometheus.url, [prometheus.pid], requests);
+    const against = Math.round(await reference);
     loads.push({ value, against, ratio: Number((value / against).toPrecision(3)) });
   }
   const median = loads.sort((a, b) => a.ratio - b.ratio)[Math.floor(LOADS / 2)];

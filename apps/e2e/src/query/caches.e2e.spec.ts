@@ -1,7 +1,9 @@
 /** The result caches and `explain` through a real broker and gateway. */
 import { reportOf } from '@ringwatch/broker-client';
 import { stopAll } from '@ringwatch/testing';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { Redis } from 'ioredis';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { startRedis } from '../../../../tools/services/index.mjs';
 import { QuerySystem } from '../prometheus/query-system.ts';
 
 interface Body {
@@ -85,4 +87,22 @@ test('a deletion through the gateway empties its cache', async () => {
   expect(await metricOf(gateway, 'gateway_cache_bytes')).toBeGreaterThan(0);
   await fetch(`${gateway}/api/v1/hosts/b`, { method: 'DELETE' });
   expect((await explain(SUM, 'max-age=5')).data).not.toEqual(before.data);
+});
+
+test('a hit of the result cache needs no round trip to Redis', { tags: ['redis'] }, async () => {
+  const server = await startRedis();
+  if (server.reason !== undefined) throw new Error(server.reason);
+  onTestFinished(() => server.stop());
+  const onRedis = await QuerySystem.start(8, ['--redis-url', server.url, '--no-evaluate-rules']);
+  onTestFinished(() => onRedis.stop());
+  const redis = new Redis(server.url);
+  onTestFinished(() => redis.disconnect());
+  await onRedis.send(Array.from({ length: 20 }, (_, i) => load(`host-${i}`, END - 600, 1)));
+  const url = new URL(`${SUM}&explain=true`, await onRedis.api());
+  const query = async () => ((await (await fetch(url)).json()) as Body).explain.broker?.resultCache?.outcome;
+  await expect.poll(query, { timeout: 30_000 }).toBe('hit');
+  await redis.config('RESETSTAT');
+  for (let i = 0; i < 100; i++) expect(await query()).toBe('hit');
+  const [, identityReads = 0] = /cmdstat_info:calls=(\d+)/.exec(await redis.info('commandstats')) ?? [];
+  expect(Number(identityReads)).toBeLessThan(50);
 });

@@ -47,10 +47,14 @@ export class HistoryCheck {
     this.#addGap(start, end, causeOfFailure(fault), fault.detail);
   }
 
-  /** Checks that the store is still the store that the log was flushed to. @throws if it is unreachable. */
-  async finish(start: number, end: number): Promise<void> {
+  /**
+   * Checks that the store is still the store that the log was flushed to.
+   * @param isFresh false allows the store's cached identity, which cannot vouch for a response.
+   * @throws if the store is unreachable.
+   */
+  async finish(start: number, end: number, isFresh = true): Promise<void> {
     const { target, mark } = this.history;
-    const { server, data } = await target.identity(true);
+    const { server, data } = await target.identity(isFresh);
     const { identity, flushed = 0, carried = 0, lostUntil = Number.NEGATIVE_INFINITY } = mark() ?? {};
     // The log can pass a store: a replica installs a snapshot, or a trim overtakes a slow or rewound flusher.
     const isBehind = Math.max(flushed, carried) + 1 < this.state.firstIndex;
