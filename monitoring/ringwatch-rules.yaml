@@ -520,6 +520,24 @@ groups:
             delete history blocks
           description: History stays in the larger windows of the embedded store. The broker's log names the error. Free
             space on the data disk, or correct its permissions.
+      - alert: RingwatchBucketFailing
+        expr: max(last_over_time(ringwatch_buckets_failing[1m])) > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: Brokers cannot read or write {{ $value }} history bucket(s)
+          description: Queries of old ranges may report a gap, and the store grows. The brokers' logs name the bucket
+            and the error. Restore the bucket, or correct its document or its credentials.
+      - alert: RingwatchBucketUnadopted
+        expr: sum(last_over_time(ringwatch_bucket_unadopted_folders[1m])) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: History buckets have {{ $value }} folder(s) that this cluster does not own
+          description: Their history may be missing from queries, and never expires. After a restore or a recovery, run
+            `ringwatch store adopt BUCKET`. If another cluster writes them, choose another prefix.
       - alert: RingwatchSnapshotsFailing
         expr: last_over_time(ringwatch_snapshots_failing[1m]) > 0
         for: 1m

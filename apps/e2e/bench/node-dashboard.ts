@@ -4,7 +4,7 @@
  * Each target has the series of this machine's node exporter, every 15 s. Each load of the dashboard shows
  * another target, six queries at a time, with result caches and compression off. The figure is the median
  * of three loads, and includes the idle CPU. The run fails unless all results equal those of Prometheus.
- * With `--refresh`, the same target is loaded again with the result cache, and compared with a load without it.
+ * With `--refresh`, the run compares repeated loads of one target with and without the result cache.
  *
  * usage: ECOSYSTEM_DIR=… npm run bench -- node-dashboard [step in seconds, default 120] [--redis] [--refresh]
  */

@@ -1,10 +1,12 @@
-/** Compresses large JSON responses for the clients that accept gzip. zlib runs outside the main thread. */
+/** Compresses large JSON and federation responses if the client accepts gzip, outside the main thread. */
 import { pipeline, Readable } from 'node:stream';
 import { constants, createGzip } from 'node:zlib';
+import { PROMETHEUS_ROOT } from '@ringwatch/query-frontend';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 
 /** A smaller response takes less time on a network than in the compressor. */
 export const COMPRESSED_BYTES_MIN = 64 * 1024;
+const FEDERATE_PATH = `${PROMETHEUS_ROOT}federate`;
 const GZIP_OPTIONS = { level: constants.Z_BEST_SPEED, chunkSize: 64 * 1024 };
 
 export function compressResponses(fastify: FastifyInstance): void {
@@ -28,10 +30,9 @@ function isCompressible(reply: FastifyReply, payload: unknown): boolean {
   const size = isWhole ? payload.length : Number(reply.getHeader('content-length') ?? 0);
   if (size < COMPRESSED_BYTES_MIN || reply.hasHeader('etag') || reply.hasHeader('content-encoding'))
     return false;
-  return (
-    (isWhole || payload instanceof Readable) &&
-    String(reply.getHeader('content-type')).startsWith('application/json')
-  );
+  const type = String(reply.getHeader('content-type'));
+  const isResult = type.startsWith('application/json') || reply.request.routeOptions.url === FEDERATE_PATH;
+  return isResult && (isWhole || payload instanceof Readable);
 }
 
 function acceptsGzip(header = ''): boolean {

@@ -60,6 +60,7 @@ import { openReplay } from './open-replay.ts';
 import { addPageRoutes, hasPage } from './page-routes.ts';
 import { useErrorEnvelope } from './prometheus/error-envelope.ts';
 import { useFormBodies } from './prometheus/form-bodies.ts';
+import { useReadBodies } from './prometheus/read-bodies.ts';
 import { QuicTransport } from './quic/quic-transport.ts';
 import { ROUTE_RIGHTS } from './route-rights.ts';
 import { openSampleSources } from './sample-sources.ts';
@@ -210,6 +211,7 @@ function httpOptions(
     configure: (fastify) => {
       fastify.setReplySerializer(jsonText);
       useFormBodies(fastify);
+      useReadBodies(fastify);
       useBatchBodies(fastify);
       useDocumentBodies(fastify);
       useErrorEnvelope(fastify);

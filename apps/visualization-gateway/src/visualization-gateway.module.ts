@@ -4,6 +4,7 @@ import { ConsulModule, type ConsulModuleOptions } from '@ringwatch/consul-client
 import {
   FleetViews,
   AdminApi,
+  ExportApi,
   PrometheusApi,
   QueryAdmission,
   QueryCache,
@@ -25,6 +26,7 @@ import { DashboardClient } from './dashboards/dashboard-client.ts';
 import { DashboardsController } from './dashboards/dashboards.controller.ts';
 import { HostsController } from './hosts.controller.ts';
 import { AdminController } from './prometheus/admin.controller.ts';
+import { ExportController } from './prometheus/export.controller.ts';
 import { ProbesController } from './prometheus/probes.controller.ts';
 import { GatewayStatus } from './gateway-status.ts';
 import { LimitsController } from './limits.controller.ts';
@@ -100,6 +102,7 @@ export class VisualizationGatewayModule {
         NamesController,
         OidcController,
         AlertQueriesController,
+        ExportController,
         ProbesController,
         PrometheusController,
         SessionController,
@@ -123,6 +126,7 @@ export class VisualizationGatewayModule {
         { provide: GatewayStatus, useValue: status },
         { provide: Readiness, useValue: readiness },
         { provide: PrometheusApi, useValue: prometheus },
+        { provide: ExportApi, useValue: new ExportApi(prometheus) },
         { provide: AdminApi, useValue: admin },
         { provide: RulesApi, useValue: alerts.rules },
         { provide: DeliveriesApi, useValue: alerts.deliveries },

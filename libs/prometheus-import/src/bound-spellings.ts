@@ -2,9 +2,9 @@
  * Spells `le` and `quantile` as the live series do. Scraping stores `1.0`, as Prometheus 3 does,
  * whereas Prometheus 2 stores and forwards `1`.
  */
+import type { ChunkedSeries } from '@ringwatch/remote-read';
 import type { MetricMetadata } from '@ringwatch/samples';
 import { normalizeBound } from '@ringwatch/scrape';
-import type { ChunkedSeries } from './remote-read.ts';
 
 export const BOUND_LABELS = ['le', 'quantile'] as const;
 

@@ -1,23 +1,33 @@
 /** Seeded series go into a real Prometheus, and must come back bit for bit. */
 // @module-tag prometheus
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
 import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
 import { Fault, randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { formatSeriesKey } from '@ringwatch/metrics';
-import { beforeAll, expect, test } from 'vitest';
-import { startPrometheus } from '../../../tools/services/index.mjs';
+import {
+  compressPieces,
+  decodeReadRequest,
+  decodeXorChunk,
+  encodeFrame,
+  encodeLabelFields,
+  encodeReadRequest,
+  readSeries,
+} from '@ringwatch/remote-read';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
+import { startPrometheus, startVictoriaMetrics } from '../../../tools/services/index.mjs';
 import { importWithBug, type PlantedBug } from '../../../tools/services/planted-bug.mjs';
 import { PrometheusSource, type SourceOptions } from './prometheus-source.ts';
-import { encodeReadRequest, readSeries, snappyLiteral } from './remote-read.ts';
 import { SourceClient } from './source-client.ts';
-import { decodeXorChunk } from './xor-chunk.ts';
 
 type Sample = [timeMs: number, value: number | 'stale'];
 
 const random = new SeededRandom(1);
 const pick = <T>(items: readonly T[]): T => items[randomBelow(random, items.length)] as T;
-const RANGE = { startMs: Date.now() - 10 * 86_400_000, endMs: Date.now() };
+const RANGE = { startMs: Date.now() - 10 * 86_400_000, endMs: Date.now() - 9 * 86_400_000 };
 const STEP_CHANGES = [0, 0, 0, 1, 8_191, 8_192, 8_193, 65_536, 65_537, 524_288, 524_289];
 const SERIES = Array.from({ length: 60 }, (_, i) => {
   let timeMs = RANGE.startMs;
@@ -41,7 +51,11 @@ let url: string;
 beforeAll(async () => {
   const server = await startPrometheus({
     configuration: 'global: {external_labels: {site: "true", replica: a}}',
-    args: ['--storage.tsdb.min-block-duration=30d', '--storage.remote.read-max-bytes-in-frame=500'],
+    args: [
+      '--storage.tsdb.min-block-duration=30d',
+      '--storage.remote.read-max-bytes-in-frame=500',
+      '--storage.remote.read-sample-limit=100',
+    ],
   });
   if (server.reason !== undefined) throw new Error(server.reason);
   url = server.url;
@@ -64,7 +78,7 @@ beforeAll(async () => {
   }
   const response = await fetch(`${url}/api/v1/write`, {
     method: 'POST',
-    body: snappyLiteral(writer.finish()),
+    body: Buffer.concat([...compressPieces([writer.finish()])]),
   });
   if (!response.ok) throw new Error(await response.text());
   return () => server.stop();
@@ -102,9 +116,56 @@ test('a selector and kept labels apply, and a wrong option names its remedy', as
   );
 });
 
+/** Re-encodes a stream. From the second frame of a series on, its chunks claim the encoding XOR2. */
+async function* relabelChunks(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  let previous: string | undefined;
+  for await (const { labels, chunks } of readSeries(body)) {
+    const encoding = labels.get('i') === previous ? 4 : 1;
+    previous = labels.get('i');
+    const writer = new BinaryWriter().raw(encodeLabelFields(Object.fromEntries(labels)));
+    for (const { data } of chunks) {
+      writer.tag(2, WireType.LengthDelimited).fork();
+      writer.tag(3, WireType.Varint).uint32(encoding);
+      writer.tag(4, WireType.LengthDelimited).bytes(data).join();
+    }
+    yield* encodeFrame(writer.finish(), 0);
+  }
+}
+
+test.each(['XOR2 chunks', 'no streaming'])('a source with %s is read as plain samples', async (source) => {
+  const sampledStatuses = new Set<number>();
+  const forward = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    const body = Buffer.concat(await request.toArray());
+    const sent = body.length === 0 ? undefined : decodeReadRequest(body);
+    const read = sent && source === 'no streaming' ? { ...sent, responseType: 'samples' as const } : sent;
+    const upstream = await fetch(
+      `${url}${request.url}`,
+      read && { method: 'POST', body: encodeReadRequest(read) },
+    );
+    if (read?.responseType === 'samples') sampledStatuses.add(upstream.status);
+    response.writeHead(upstream.status, { 'content-type': upstream.headers.get('content-type') ?? '' });
+    const pieces = Readable.from(upstream.body ?? []);
+    Readable.from(read?.responseType === 'chunks' ? relabelChunks(pieces) : pieces).pipe(response);
+  };
+  const proxy = createServer((request, response) => void forward(request, response));
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void proxy.close());
+  expect(await readAll({ url: `127.0.0.1:${(proxy.address() as AddressInfo).port}` })).toEqual(EXPECTED);
+  // Status 400 is the source's sample limit, after which the range is halved.
+  expect(sampledStatuses).toEqual(new Set([200, 400]));
+});
+
+test('VictoriaMetrics is named as an unsupported source', { tags: ['victoria-metrics'] }, async () => {
+  const server = await startVictoriaMetrics();
+  if (server.reason !== undefined) throw new Error(server.reason);
+  onTestFinished(() => server.kill());
+  await expect(readAll({ url: server.url })).rejects.toThrow(/VictoriaMetrics.*not a supported source/);
+});
+
 test('a damaged stream or chunk fails with a fault', async () => {
   const pieces: Uint8Array[] = [];
-  const request = encodeReadRequest([{ name: 'i', type: '=~', value: '1.' }], RANGE);
+  const matchers = [{ name: 'i', type: '=~', value: '1.' }] as const;
+  const request = encodeReadRequest({ queries: [{ matchers, ...RANGE }], responseType: 'chunks' });
   for await (const piece of new SourceClient(url, undefined).read(request)) pieces.push(piece);
   const decode = (bytes: Buffer) =>
     Readable.from(readSeries(Readable.from([bytes.subarray(0, 3), bytes.subarray(3)]))).toArray();
@@ -128,8 +189,8 @@ test('a damaged stream or chunk fails with a fault', async () => {
 });
 
 test.for<PlantedBug>([
-  ['xor-chunk.ts', 'raw > 1 <<', 'raw >= 1 <<'],
-  ['xor-chunk.ts', 'STALE_LOW = 2', 'STALE_LOW = 1'],
+  ['remote-read.ts', 'open.series.chunks.push(chunk)', 'void chunk'],
+  ['remote-read.ts', 'if (open !== undefined) yield open.series;', ''],
   ['prometheus-source.ts', 'if (!isStored)', 'if (true)'],
 ])('the comparison finds a bug in %s: %s', async (bug) => {
   const planted = await importWithBug<{ PrometheusSource: typeof PrometheusSource }>(

@@ -2,13 +2,13 @@
 import { Fault, toFault } from '@ringwatch/kernel';
 import { formatSeriesKey } from '@ringwatch/metrics';
 import { parseSelector, type Matcher } from '@ringwatch/promql';
+import { decodeXorChunk, XOR_ENCODING, type ChunkedSeries } from '@ringwatch/remote-read';
 import { hostOfSeries, mergeSeries, type MetricMetadata, type SampleSeries } from '@ringwatch/samples';
 import { samplesWithin } from '@ringwatch/samples/internal';
 import { YamlTree } from '@ringwatch/yaml-tree';
 import { BOUND_LABELS, BoundSpellings, type ListLiveMetrics } from './bound-spellings.ts';
-import { encodeReadRequest, readSeries, type ChunkedSeries, type TimeRange } from './remote-read.ts';
+import { RemoteReader, type TimeRange } from './remote-read.ts';
 import { SourceClient } from './source-client.ts';
-import { decodeXorChunk } from './xor-chunk.ts';
 
 export interface SourceOptions {
   /** May contain a user and a password. */
@@ -36,21 +36,22 @@ interface Selection {
   readonly added: readonly (readonly [name: string, value: string])[];
 }
 
-const XOR = 1;
-const HISTOGRAM_ENCODINGS = new Set([2, 3]);
 /** Each such label doubles the number of requests. */
 const AMBIGUOUS_LABELS_MAX = 6;
 
 export class PrometheusSource {
   /** The metrics whose native histogram samples were skipped. */
   readonly nativeHistograms = new Set<string>();
+  readonly #reader: RemoteReader;
 
   private constructor(
     private readonly client: SourceClient,
     private readonly selections: readonly Selection[],
     private readonly bounds: BoundSpellings | undefined,
     readonly externalLabels: ReadonlyMap<string, string>,
-  ) {}
+  ) {
+    this.#reader = new RemoteReader(client);
+  }
 
   /** @throws {Fault} if an option is invalid, or the server does not respond as Prometheus does. */
   static async open(options: SourceOptions): Promise<PrometheusSource> {
@@ -97,11 +98,10 @@ export class PrometheusSource {
     return readMetadata(this.client);
   }
 
-  /** A long series spans consecutive items. @throws {Fault} */
+  /** @throws {Fault} */
   async *read(instance: string, range: TimeRange): AsyncGenerator<SourceSeries> {
     for (const { matchers, added } of this.selections) {
-      const request = encodeReadRequest([storedValueMatcher('instance', instance), ...matchers], range);
-      const stored = readSeries(this.client.read(request));
+      const stored = this.#reader.read([storedValueMatcher('instance', instance), ...matchers], range);
       for await (const chunked of this.bounds?.join(stored) ?? stored) {
         for (const [name, value] of added)
           if (chunked.labels.get(name) === value) chunked.labels.delete(name);
@@ -116,13 +116,8 @@ export class PrometheusSource {
     const key = formatSeriesKey(name, others);
     const parts: SampleSeries[] = [];
     for (const { encoding, data } of chunks) {
-      if (encoding === XOR) parts.push(decodeXorChunk(key, data));
-      else if (HISTOGRAM_ENCODINGS.has(encoding)) this.nativeHistograms.add(name);
-      else
-        throw new Fault(
-          'unimplemented',
-          `cannot import ${name}: its chunk encoding is ${encoding}, not XOR; exclude it with --match`,
-        );
+      if (encoding === XOR_ENCODING) parts.push(decodeXorChunk(key, data));
+      else this.nativeHistograms.add(name);
     }
     const series = parts.length === 0 ? undefined : samplesWithin(mergeSeries(parts), range);
     return series && { ...series, hostId: hostOfSeries((label) => labels.get(label)) };

@@ -1,7 +1,21 @@
-/** The messages of Prometheus' streamed remote read, as its prompb/remote.proto defines them. */
-import { BinaryReader, BinaryWriter, WireType } from '@bufbuild/protobuf/wire';
+/**
+ * Reads series as XOR chunks. After the first response in another encoding, it requests plain samples, which
+ * every server supports, and compresses them itself.
+ */
 import { Fault } from '@ringwatch/kernel';
-import type { Matcher } from '@ringwatch/promql';
+import { sortByLabels, type Matcher } from '@ringwatch/promql';
+import {
+  decodeSampledResponse,
+  encodeReadRequest,
+  encodeXorChunk,
+  readSeries,
+  splitSamples,
+  XOR_ENCODING,
+  type ChunkedSeries,
+  type ResponseType,
+  type SampledSeries,
+} from '@ringwatch/remote-read';
+import type { SourceClient } from './source-client.ts';
 
 /** Unix milliseconds. The end is exclusive. */
 export interface TimeRange {
@@ -9,112 +23,111 @@ export interface TimeRange {
   readonly endMs: number;
 }
 
-export interface ChunkedSeries {
-  readonly labels: Map<string, string>;
-  readonly chunks: { encoding: number; data: Uint8Array }[];
-}
+const HISTOGRAM_ENCODING = 2;
+const FLOAT_HISTOGRAM_ENCODING = 3;
+const KNOWN_ENCODINGS = new Set([XOR_ENCODING, HISTOGRAM_ENCODING, FLOAT_HISTOGRAM_ENCODING]);
+/** A sampled response is one message, so its range is halved until it fits. */
+const SAMPLED_BYTES_MAX = 64 * 1024 * 1024;
+const SAMPLED_SPAN_MS = { min: 60_000, max: 2 * 3_600_000 };
+/** The limit on the chunks that one read makes from samples. */
+const HELD_BYTES_MAX = 512 * 1024 * 1024;
+/** The estimated size of the objects of a chunk. */
+const CHUNK_BYTES = 200;
+const CHUNK_SAMPLES = 10_000;
 
-/** In the order of their codes. */
-const MATCH_TYPES = ['=', '!=', '=~', '!~'] as const;
-const STREAMED_XOR_CHUNKS = 1;
-/** Snappy's tag of a literal with a length of four bytes. */
-const LONG_LITERAL = 0xfc;
-/** Prometheus' default is 1 MiB. */
-const FRAME_BYTES_MAX = 16 * 1024 * 1024;
-const LENGTH_BYTES_MAX = 4;
-const CHECKSUM_BYTES = 4;
+export class RemoteReader {
+  #needsSamples = false;
 
-const CASTAGNOLI = Int32Array.from({ length: 256 }, (_, byte) => {
-  let rest = byte;
-  for (let bit = 0; bit < 8; bit++) rest = rest & 1 ? (rest >>> 1) ^ 0x82f6_3b78 : rest >>> 1;
-  return rest;
-});
+  constructor(private readonly client: SourceClient) {}
 
-export function encodeReadRequest(matchers: readonly Matcher[], { startMs, endMs }: TimeRange): Uint8Array {
-  const writer = new BinaryWriter();
-  writer.tag(1, WireType.LengthDelimited).fork();
-  writer.tag(1, WireType.Varint).int64(startMs);
-  writer.tag(2, WireType.Varint).int64(endMs - 1);
-  for (const { name, type, value } of matchers) {
-    writer.tag(3, WireType.LengthDelimited).fork();
-    writer.tag(1, WireType.Varint).uint32(MATCH_TYPES.indexOf(type));
-    writer.tag(2, WireType.LengthDelimited).string(name);
-    writer.tag(3, WireType.LengthDelimited).string(value);
-    writer.join();
+  /** Yields each series once, in label order. Each chunk is XOR or has native histograms. @throws {Fault} */
+  async *read(matchers: readonly Matcher[], range: TimeRange): AsyncGenerator<ChunkedSeries> {
+    const yielded = new Set<string>();
+    try {
+      if (!this.#needsSamples) return yield* this.#readChunks(matchers, range, yielded);
+    } catch (error) {
+      if (!(error instanceof Fault) || error.code !== 'unimplemented') throw error;
+      this.#needsSamples = true;
+    }
+    for (const series of await this.#readSamples(matchers, range))
+      if (!yielded.has(identify(series))) yield series;
   }
-  writer.join();
-  writer.tag(2, WireType.Varint).uint32(STREAMED_XOR_CHUNKS);
-  return snappyLiteral(writer.finish());
-}
 
-/** A request is small, so its snappy block needs no compression. */
-export function snappyLiteral(message: Uint8Array): Uint8Array {
-  return new BinaryWriter()
-    .uint32(message.length)
-    .raw(Uint8Array.of(LONG_LITERAL))
-    .fixed32(message.length - 1)
-    .raw(message)
-    .finish();
-}
+  /** A series is held until its last frame, because a rollup would count a repeated part twice. */
+  async *#readChunks(
+    matchers: readonly Matcher[],
+    range: TimeRange,
+    yielded: Set<string>,
+  ): AsyncGenerator<ChunkedSeries> {
+    let open: { readonly id: string; readonly series: ChunkedSeries } | undefined;
+    for await (const series of readSeries(this.client.read(encodeQuery(matchers, range, 'chunks')))) {
+      if (series.chunks.some(({ encoding }) => !KNOWN_ENCODINGS.has(encoding)))
+        throw new Fault('unimplemented', 'a chunk has an unknown encoding');
+      const id = identify(series);
+      if (open?.id === id) {
+        for (const chunk of series.chunks) open.series.chunks.push(chunk);
+        continue;
+      }
+      if (open !== undefined) {
+        yielded.add(open.id);
+        yield open.series;
+      }
+      open = { id, series };
+    }
+    if (open !== undefined) yield open.series;
+  }
 
-/** A long series spans consecutive items. @throws {Fault} `data_loss` for a corrupt or truncated stream. */
-export async function* readSeries(body: AsyncIterable<Uint8Array>): AsyncGenerator<ChunkedSeries> {
-  let pending: Buffer = Buffer.alloc(0);
-  for await (const piece of body) {
-    pending = Buffer.concat([pending, piece]);
-    for (let frame = firstFrame(pending); frame !== undefined; frame = firstFrame(pending)) {
-      pending = pending.subarray(frame.end);
-      for (const [field, value] of fieldsOf(frame.message))
-        if (field === 1) yield decodeSeries(value as Buffer);
+  async #readSamples(matchers: readonly Matcher[], range: TimeRange): Promise<ChunkedSeries[]> {
+    const held = new Map<string, ChunkedSeries>();
+    let bytes = 0;
+    for await (const part of this.#readSpans(matchers, range)) {
+      const id = identify(part);
+      const series = held.get(id) ?? { labels: part.labels, chunks: [] };
+      held.set(id, series);
+      if (part.hasHistograms) series.chunks.push({ encoding: HISTOGRAM_ENCODING, data: new Uint8Array() });
+      for (const samples of splitSamples(part, CHUNK_SAMPLES)) {
+        const data = encodeXorChunk(samples);
+        series.chunks.push({ encoding: XOR_ENCODING, data });
+        bytes += CHUNK_BYTES + data.length;
+      }
+      if (bytes <= HELD_BYTES_MAX) continue;
+      const problem = `the samples of one instance need more than ${HELD_BYTES_MAX} bytes`;
+      throw new Fault('out_of_range', `cannot import: ${problem}; import its metrics in parts with --match`);
+    }
+    return sortByLabels([...held.values()], ({ labels }) => Object.fromEntries(labels));
+  }
+
+  async *#readSpans(matchers: readonly Matcher[], range: TimeRange): AsyncGenerator<SampledSeries> {
+    let spanMs = SAMPLED_SPAN_MS.max;
+    let { startMs } = range;
+    while (startMs < range.endMs) {
+      const endMs = Math.min(range.endMs, startMs + spanMs);
+      try {
+        const request = encodeQuery(matchers, { startMs, endMs }, 'samples');
+        const body = await this.client.readSamples(request, SAMPLED_BYTES_MAX);
+        yield* decodeSampledResponse(body, SAMPLED_BYTES_MAX).flat();
+        startMs = endMs;
+      } catch (error) {
+        if (!mayBeTooLarge(error) || spanMs <= SAMPLED_SPAN_MS.min) throw error;
+        spanMs = Math.ceil(spanMs / 2);
+      }
     }
   }
-  if (pending.length > 0) throw corrupt('it ends within a frame');
 }
 
-/** Returns undefined while the frame is incomplete. */
-function firstFrame(bytes: Buffer): { message: Buffer; end: number } | undefined {
-  if (bytes.length <= CHECKSUM_BYTES) return undefined;
-  const reader = new BinaryReader(bytes);
-  const length = bytes.subarray(0, LENGTH_BYTES_MAX).some((byte) => byte < 0x80) ? reader.uint32() : Infinity;
-  if (length > FRAME_BYTES_MAX) throw corrupt(`a frame exceeds ${FRAME_BYTES_MAX} bytes`);
-  const end = reader.pos + CHECKSUM_BYTES + length;
-  if (end > bytes.length) return undefined;
-  const message = bytes.subarray(end - length, end);
-  if (crc32c(message) !== bytes.readInt32BE(reader.pos)) throw corrupt('a frame has a wrong checksum');
-  return { message, end };
+function encodeQuery(matchers: readonly Matcher[], range: TimeRange, responseType: ResponseType): Uint8Array {
+  const query = { matchers, startMs: range.startMs, endMs: range.endMs - 1 };
+  return encodeReadRequest({ queries: [query], responseType });
 }
 
-function decodeSeries(message: Buffer): ChunkedSeries {
-  const series: ChunkedSeries = { labels: new Map(), chunks: [] };
-  for (const [field, value] of fieldsOf(message)) {
-    if (field > 2) continue;
-    const parts = new Map(fieldsOf(value as Buffer));
-    if (field === 1) series.labels.set(parts.get(1)?.toString() ?? '', parts.get(2)?.toString() ?? '');
-    else series.chunks.push({ encoding: Number(parts.get(3) ?? 0), data: parts.get(4) as Buffer });
-  }
-  return series;
+function identify({ labels }: Pick<ChunkedSeries, 'labels'>): string {
+  return JSON.stringify([...labels]);
 }
 
-/** Returns the bytes of each length-delimited field, and the low 32 bits of each varint. */
-function fieldsOf(message: Buffer): [field: number, value: Buffer | number][] {
-  const reader = new BinaryReader(message);
-  const fields: [number, Buffer | number][] = [];
-  while (reader.pos < reader.len) {
-    const [field, type] = reader.tag();
-    if (type === WireType.LengthDelimited) fields.push([field, reader.bytes() as Buffer]);
-    else if (type === WireType.Varint) fields.push([field, reader.uint32()]);
-    else reader.skip(type);
-  }
-  return fields;
-}
-
-function crc32c(bytes: Uint8Array): number {
-  let rest = -1;
-  for (let i = 0; i < bytes.length; i++)
-    rest = (CASTAGNOLI[(rest ^ (bytes[i] as number)) & 0xff] as number) ^ (rest >>> 8);
-  return ~rest;
-}
-
-function corrupt(problem: string): Fault {
-  return new Fault('data_loss', `cannot decode the remote read response: ${problem}; see Prometheus' log`);
+/** Prometheus reports its own sample limit only as status 400, which is `failed_precondition`. */
+function mayBeTooLarge(error: unknown): boolean {
+  if (!(error instanceof Fault)) return false;
+  return (
+    error.reason === 'body_too_large' || error.code === 'out_of_range' || error.code === 'failed_precondition'
+  );
 }

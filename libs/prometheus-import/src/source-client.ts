@@ -3,10 +3,16 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { unescape } from 'node:querystring';
 import { Fault } from '@ringwatch/kernel';
+import { PROTOBUF_TYPE } from '@ringwatch/remote-read';
 
 const JSON_BYTES_MAX = 64 * 1024 * 1024;
 const TIMEOUT_MS = 120_000;
 const URL_REMEDY = "pass the URL of Prometheus' web interface, such as http://localhost:9090";
+/** VictoriaMetrics adds this header to its responses, and returns status 400 for a path that it lacks. */
+const VICTORIA_METRICS_HEADER = 'x-server-hostname';
+const VICTORIA_METRICS_PROBLEM =
+  'the server appears to be VictoriaMetrics, which has no remote read and is not a supported source; ' +
+  'keep it for queries of the past, and send new samples with vmagent';
 
 export class SourceClient {
   /** Without credentials. */
@@ -39,32 +45,47 @@ export class SourceClient {
 
   /** Returns the `data` of a response of the HTTP API. @throws {Fault} */
   async get<T>(path: string): Promise<T> {
-    const pieces: Uint8Array[] = [];
-    let size = 0;
-    for await (const piece of this.#request(path, 'application/json', {
-      signal: AbortSignal.timeout(TIMEOUT_MS),
-    })) {
-      size += piece.length;
-      if (size > JSON_BYTES_MAX)
-        throw this.#fault('out_of_range', path, `the response exceeds ${JSON_BYTES_MAX} bytes`);
-      pieces.push(piece);
-    }
-    const data = dataOf(Buffer.concat(pieces).toString());
+    const response = this.#request(path, 'application/json', { signal: AbortSignal.timeout(TIMEOUT_MS) });
+    const body = await this.#collect(path, response, JSON_BYTES_MAX);
+    const data = dataOf(body.toString());
     if (data === undefined)
       throw this.#fault('failed_precondition', path, `the response has no data; ${URL_REMEDY}`);
     return data as T;
   }
 
-  /** Yields the body of a remote read response. `fetch` ends one that is silent for five minutes. */
+  /**
+   * Yields the body of a streamed remote read. `fetch` ends a response that is silent for five minutes.
+   * @throws {Fault} `unimplemented` if the server responds with plain samples.
+   */
   read(body: Uint8Array): AsyncIterable<Uint8Array> {
+    return this.#postRead(body, 'application/x-streamed-protobuf');
+  }
+
+  /** Returns the body of a sampled remote read. @throws {Fault} `out_of_range` beyond the limit. */
+  readSamples(body: Uint8Array, bytesMax: number): Promise<Buffer> {
+    return this.#collect('read', this.#postRead(body, PROTOBUF_TYPE), bytesMax);
+  }
+
+  async #collect(path: string, body: AsyncIterable<Uint8Array>, bytesMax: number): Promise<Buffer> {
+    const pieces: Uint8Array[] = [];
+    let size = 0;
+    for await (const piece of body) {
+      size += piece.length;
+      if (size > bytesMax) throw this.#fault('out_of_range', path, `the response exceeds ${bytesMax} bytes`);
+      pieces.push(piece);
+    }
+    return Buffer.concat(pieces);
+  }
+
+  #postRead(body: Uint8Array, responseType: string): AsyncIterable<Uint8Array> {
     const headers = {
       ...this.#headers,
-      'content-type': 'application/x-protobuf',
+      'content-type': PROTOBUF_TYPE,
       'content-encoding': 'snappy',
       'x-prometheus-remote-read-version': '0.1.0',
     };
     // A blob can be sent again after a redirect.
-    return this.#request('read', 'application/x-streamed-protobuf', {
+    return this.#request('read', responseType, {
       method: 'POST',
       headers,
       body: new Blob([body]),
@@ -97,8 +118,11 @@ export class SourceClient {
         path,
         `status ${status}; put a valid user:password@ into the URL, or pass --source-token-file`,
       );
-    const remedy =
-      path === 'read' ? 'the source must support streamed remote read (Prometheus 2.13)' : URL_REMEDY;
+    if (status === 400 && headers.has(VICTORIA_METRICS_HEADER))
+      return this.#fault('failed_precondition', path, VICTORIA_METRICS_PROBLEM);
+    if (status === 200 && headers.get('content-type')?.startsWith(PROTOBUF_TYPE))
+      return this.#fault('unimplemented', path, 'the server does not stream chunks');
+    const remedy = path === 'read' ? 'the source must support remote read' : URL_REMEDY;
     return this.#fault(
       'failed_precondition',
       path,

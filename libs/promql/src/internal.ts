@@ -1,7 +1,7 @@
 /** For ringwatch's own packages. This entry point carries no compatibility promise. */
 export { formatDuration, sortTexts } from './text.ts';
 export { derivedOf, intern, markReused } from './reused-labels.ts';
-export { compileRegex, excludingMatcher, needsRegex } from './matcher.ts';
+export { acceptsAbsent, compileRegex, excludingMatcher, needsRegex } from './matcher.ts';
 export { withLabels } from './labels.ts';
 export {
   evaluateDistributed,
@@ -23,6 +23,7 @@ export type { RangeReduction } from './series-source.ts';
 export { withoutMarkers } from './engine/select.ts';
 export { expandTemplate } from './regex-template.ts';
 export { treeJsonOf } from './syntax/tree-json.ts';
-export { listSelectors, parseBounded } from './syntax/bounded-parse.ts';
+export { listSelectors, parseBounded, parseBoundedSelectors } from './syntax/bounded-parse.ts';
+export { parseMatchers } from './syntax/parse.ts';
 export { RegexBudget } from './regex-budget.ts';
 export { childrenOf, typeOf, unwrap } from './syntax/ast.ts';

@@ -48,7 +48,8 @@ export {
   type Endpoint,
   type ParameterName,
 } from './prometheus/endpoints.ts';
-export { PrometheusApi } from './prometheus/prometheus-api.ts';
+export { ExportApi, type ExportResponse } from './prometheus/export-api.ts';
+export { PrometheusApi, type UncachedRequest } from './prometheus/prometheus-api.ts';
 export { StatusApi } from './prometheus/status-api.ts';
 export { NDJSON_TYPE, writeLines } from './stream/report-lines.ts';
 export { ResponseWriter } from './stream/response-writer.ts';

@@ -68,11 +68,11 @@ export class Parameters {
     throw this.#malformed(name, 'duration', 'use seconds or a duration such as 1m30s, up to 292y');
   }
 
-  /** The parameter `limit`. 0 means no limit, and so does a negative number with `allowsNegative`. */
-  limit(allowsNegative = false): number {
-    const text = this.text('limit') || '0';
+  /** A maximum number of results. 0 means no limit, and so does a negative number with `allowsNegative`. */
+  limit(allowsNegative = false, name = 'limit'): number {
+    const text = this.text(name) || '0';
     if (!(allowsNegative ? /^[+-]?\d+$/ : /^\+?\d+$/).test(text))
-      throw this.#malformed('limit', 'limit', 'use a non-negative integer');
+      throw this.#malformed(name, 'limit', 'use a non-negative integer');
     return Math.max(0, Math.min(LIMIT_MAX, Number(text)));
   }
 

@@ -88,9 +88,16 @@ test('the other status endpoints of Prometheus respond', async () => {
     activeAlertmanagers: [],
     droppedAlertmanagers: [],
   });
+  expect((await api('scrape_pools')).body.data).toEqual({ scrapePools: expect.arrayContaining([MARKUP]) });
   expect((await api('status/flags')).body.data).toMatchObject({ 'storage.tsdb.retention.time': '15d' });
   expect((await api('status/runtimeinfo')).body.data).toMatchObject({ storageRetention: '15d' });
-  for (const path of ['-/healthy', '-/ready', 'api/v1/status/config'])
+  for (const path of [
+    '-/healthy',
+    '-/ready',
+    'api/v1/status/config',
+    'api/v1/status/walreplay',
+    'api/v1/notifications',
+  ])
     expect((await fetch(`${system.url}prometheus/${path}`)).status).toBe(200);
 });
 

@@ -8,6 +8,7 @@ import {
   type Endpoint,
   type ParameterName,
 } from '@ringwatch/query-frontend';
+import { CHUNKED_TYPE, PROTOBUF_TYPE } from '@ringwatch/remote-read';
 import type { RouteDeclaration } from '@ringwatch/service/internal/nest';
 import { z } from 'zod';
 import { JSON_TYPE } from './error-envelope.ts';
@@ -25,6 +26,11 @@ const PARAMETERS: Readonly<Record<ParameterName, z.ZodType>> = {
   'match[]': z.array(z.string()).describe('Series selectors. A series must match at least one'),
   metric: z.string().describe('Restricts the result to this metric'),
   limit: z.int().min(0).describe('The maximum number of results. 0 means no limit'),
+  limit_per_metric: z.int().describe('The maximum number of descriptions of each metric. 0 means no limit'),
+  match_target: z.string().describe('A selector of target labels'),
+  group_limit: z.int().min(1).describe('The maximum number of rule groups in a page'),
+  group_next_token: z.string().describe('The groupNextToken of the previous page'),
+  stats: z.string().describe('Any value adds the evaluation time and the number of samples to the result'),
   timeout: z.string().describe(`Cancels the query after this time: ${DURATION}`),
   lookback_delta: z.string().describe(`The maximum age of a selected sample: ${DURATION}. Default: 5m`),
   type: z.enum(['alert', 'record']).describe('Only rules of this type'),
@@ -52,6 +58,37 @@ const success = z
 const failure = z
   .object({ status: z.literal('error'), errorType: z.string(), error: z.string() })
   .meta({ id: 'PrometheusError' });
+
+const exportQuery = z.object({
+  timeout: PARAMETERS.timeout.optional(),
+  partial_response: z.boolean().describe('Returns an incomplete result instead of status 503').optional(),
+});
+
+const EXPORT = {
+  right: 'read',
+  status: 200,
+  failure: { description: 'An error', content: { [JSON_TYPE]: { schema: failure } } },
+  validate: 'in-handler',
+} as const;
+
+export const READ_ROUTE: RouteDeclaration = {
+  ...EXPORT,
+  post: 'api/v1/read',
+  id: 'prometheusRemoteRead',
+  summary: "Returns raw samples by Prometheus' remote read protocol",
+  query: exportQuery,
+  accepts: { [PROTOBUF_TYPE]: {} },
+  success: { description: 'OK', content: { [PROTOBUF_TYPE]: {}, [CHUNKED_TYPE]: {} } },
+};
+
+export const FEDERATE_ROUTE: RouteDeclaration = {
+  ...EXPORT,
+  get: 'federate',
+  id: 'prometheusFederate',
+  summary: "Returns the current sample of each matching series in Prometheus' text format",
+  query: exportQuery.extend({ 'match[]': PARAMETERS['match[]'].optional() }),
+  success: { description: 'OK', content: { 'text/plain': {} } },
+};
 
 export function endpointRoutes(method: 'get' | 'post'): RouteDeclaration[] {
   return Object.entries(ENDPOINTS).map(([path, endpoint]) => routeOf(method, path, endpoint));

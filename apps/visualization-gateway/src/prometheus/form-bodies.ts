@@ -2,6 +2,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { API_PREFIX } from '@ringwatch/query-frontend';
 import type { FastifyInstance, onRequestHookHandler } from 'fastify';
+import { READ_PATH } from './read-bodies.ts';
 
 export const FORM_TYPE = 'application/x-www-form-urlencoded';
 /** The longest expression, 256 Ki characters, fits even if every ASCII character is percent-encoded. */
@@ -10,6 +11,7 @@ const FORM_BYTES_MAX = 1024 * 1024;
 export function useFormBodies(fastify: FastifyInstance): void {
   fastify.addHook('onRoute', (route) => {
     if ((route.method !== 'POST' && route.method !== 'PUT') || !route.url.startsWith(API_PREFIX)) return;
+    if (route.url === READ_PATH) return;
     route.bodyLimit = FORM_BYTES_MAX;
     route.onRequest = checkContentType;
   });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { hashOf, partsOf, TOKEN_BYTES, tokenOf } from '@ringwatch/access';
 import { Fault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
+import { encodeReadRequest } from '@ringwatch/remote-read';
 import { Access, createLogger, Lifecycle, Metrics, Readiness } from '@ringwatch/service';
 import type { RunningApp } from '@ringwatch/service/nest';
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -75,6 +76,8 @@ test.each([
   ['labels', '', { selectors: [] }],
   ['label/U__a_2e_b/values', 'limit=2', { kind: 'label_values', name: 'a.b', limit: 2 }],
   ['metadata', 'metric=m&limit=-1', { name: 'm', limit: 0 }],
+  ['metadata', 'limit_per_metric=1', { limitPerMetric: 1 }],
+  ['targets/metadata', 'match_target={a="b"}', { kind: 'target_metadata', selectors: ['{a="b"}'] }],
   ['status/tsdb', 'limit=5', { kind: 'tsdb_status', limit: 5 }],
   ['format_query', 'query=a', { expression: 'a' }],
 ])('%s sends its parameters and the scope of the token to a broker', async (path, form, expected) => {
@@ -85,6 +88,25 @@ test.each([
   expect(broker.asked).toMatchObject({ kind: path, ...expected, onlyHosts: { patterns: ['web-*'] } });
   // A scoped token opens no subscription of its own.
   expect(broker.subscriptions).toBeLessThanOrEqual(1);
+});
+
+test.each([
+  ['federate?match[]=up', 'federate', {}],
+  [
+    'api/v1/read',
+    'remote_read',
+    { method: 'POST', body: encodeReadRequest({ queries: [], responseType: 'chunks' }) },
+  ],
+])('%s sends the scope of the token to a broker', async (path, kind, init) => {
+  const response = await fetch(`${app.http}/prometheus/${path}`, { ...init, headers: bearer('web') });
+  expect(await response.text()).toBe('[]');
+  expect(broker.asked).toMatchObject({ kind, onlyHosts: { patterns: ['web-*'] } });
+});
+
+test('remote read refuses an empty, malformed or oversized body', async () => {
+  expect(await send('read', { method: 'POST' })).toEqual(failure(400, 'bad_data', 'snappy'));
+  expect(await post('read', 'query=up')).toEqual(failure(400, 'bad_data', 'snappy'));
+  expect(await post('read', 'x'.repeat(1 << 20))).toEqual(failure(413, 'bad_data'));
 });
 
 test("Grafana's other requests succeed without a broker", async () => {

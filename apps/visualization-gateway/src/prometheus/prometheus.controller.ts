@@ -1,4 +1,3 @@
-import { Readable } from 'node:stream';
 import { Controller, Req, Res } from '@nestjs/common';
 import { HostScope } from '@ringwatch/access';
 import { assert } from '@ringwatch/kernel';
@@ -9,11 +8,9 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import { disconnectSignal } from '../client-signal.ts';
 import { endpointRoutes } from './endpoint-routes.ts';
 import { JSON_TYPE } from './error-envelope.ts';
+import { sendPieces } from './send-pieces.ts';
 
 type Request = FastifyRequest<{ Params: { readonly name?: string }; Body: string | undefined }>;
-
-/** A smaller body is copied into one buffer, which is faster than a stream. */
-const STREAMED_BYTES_MIN = 256 * 1024;
 
 /** The Prometheus HTTP API. It calls the admission itself, because an interceptor slows small queries. */
 
@@ -49,10 +46,6 @@ export class PrometheusController {
       scope: this.clients.identify(request.headers)?.reads ?? HostScope.ALL,
       signal: disconnectSignal(reply.raw),
     });
-    const bytes = body.reduce((sum, { length }) => sum + length, 0);
-    // The query counts towards the client's limits until its result has left the gateway's memory.
-    await reply
-      .headers({ 'content-type': JSON_TYPE, 'content-length': bytes })
-      .send(bytes < STREAMED_BYTES_MIN ? Buffer.concat(body) : Readable.from(body));
+    await sendPieces(reply, { 'content-type': JSON_TYPE }, body);
   }
 }

@@ -2931,6 +2931,102 @@ export interface GatewayResponses {
       readonly [key: string]: unknown;
     };
   };
+  readonly prometheusTargetMetadata: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
+  readonly prometheusTargetMetadataPost: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
+  readonly prometheusScrapePools: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
+  readonly prometheusScrapePoolsPost: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
+  readonly prometheusNotifications: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
+  readonly prometheusNotificationsPost: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
+  readonly prometheusWalReplay: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
+  readonly prometheusWalReplayPost: {
+    readonly status: "success";
+    /** The result, as in the Prometheus HTTP API */
+    readonly data: unknown;
+    /** Missing data, truncation and evaluation warnings */
+    readonly warnings?: ReadonlyArray<string>;
+    readonly infos?: ReadonlyArray<string>;
+    /** Where the time went, and which tiers and caches answered. Its fields may change */
+    readonly explain?: {
+      readonly [key: string]: unknown;
+    };
+  };
   readonly prometheusAlertmanagers: {
     readonly status: "success";
     /** The result, as in the Prometheus HTTP API */

@@ -1,20 +1,28 @@
 /** Parses the expressions of documents, with bounded work for their regular expressions. */
 import { toFault } from '@ringwatch/kernel';
 import { ParseError } from '../errors.ts';
-import { acceptsAbsent, needsRegex } from '../matcher.ts';
+import { acceptsAbsent, needsRegex, type Matcher } from '../matcher.ts';
 import { RegexBudget } from '../regex-budget.ts';
 import { childrenOf, selectorsOf, unwrap, type Expression, type Selector } from './ast.ts';
-import { parseWith } from './parse.ts';
+import { parseSelectorWith, parseWith } from './parse.ts';
 
 /** @throws {ParseError} also if the regular expressions exceed a {@link RegexBudget}. */
 export function parseBounded(text: string): Expression {
   const budget = new RegexBudget();
-  const expression = parseWith(text, (matcher) => {
-    if (needsRegex(matcher)) budget.charge(matcher.value);
-    return acceptsAbsent(matcher);
-  });
+  const expression = parseWith(text, (matcher) => checkWithin(budget, matcher));
   chargeReplacements(expression, budget);
   return expression;
+}
+
+/** Parses series selectors that share one budget. @throws as {@link parseBounded}. */
+export function parseBoundedSelectors(texts: readonly string[]): (readonly Matcher[])[] {
+  const budget = new RegexBudget();
+  return texts.map((text) => parseSelectorWith(text, (matcher) => checkWithin(budget, matcher)));
+}
+
+function checkWithin(budget: RegexBudget, matcher: Matcher): boolean {
+  if (needsRegex(matcher)) budget.charge(matcher.value);
+  return acceptsAbsent(matcher);
 }
 
 /** Returns the selectors of a valid expression, without compiling their regular expressions again. */

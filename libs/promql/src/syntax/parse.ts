@@ -63,7 +63,21 @@ export function parseWith(text: string, checkMatcher: Scanner['checkMatcher']): 
 
 /** Parses a series selector without a range or modifiers, as in `match[]`. @throws {ParseError} */
 export function parseSelector(text: string): readonly Matcher[] {
-  const scanner = scannerOf(text, acceptsAbsent);
+  return parseSelectorWith(text, acceptsAbsent);
+}
+
+/** As {@link parseSelector}, but all matchers may accept an absent label, as in `{job=~".*"}`. */
+export function parseMatchers(text: string): readonly Matcher[] {
+  return parseSelectorWith(text, (matcher) => {
+    // Validates a regular expression.
+    acceptsAbsent(matcher);
+    return false;
+  });
+}
+
+/** As {@link parseSelector}, with the caller's validation of matchers. */
+export function parseSelectorWith(text: string, checkMatcher: Scanner['checkMatcher']): readonly Matcher[] {
+  const scanner = scannerOf(text, checkMatcher);
   const { matchers } = parseSelectorBody(scanner, scanner.position(), scanner.read(IDENTIFIER));
   if (!scanner.isAtEnd) throw scanner.unexpected('series selector');
   return matchers;

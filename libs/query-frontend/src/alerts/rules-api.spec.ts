@@ -9,7 +9,7 @@ import { RulesApi } from './rules-api.ts';
 const rule = (name: string) => ({ name, alerts: [{ labels: { alertname: name } }] });
 const groups = [
   { name: 'one', file: 'built-in', rules: [rule('A'), rule('B'), { name: 'r' }] },
-  { name: 'two', file: 'alert-rules', rules: [rule('C')] },
+  { name: 'two', file: 'alert-rules', rules: [{ ...rule('C'), labels: { team: 'db' } }] },
 ];
 
 function setUp() {
@@ -28,7 +28,9 @@ function setUp() {
       parameters: new Parameters(`?${query}`),
       scope,
       signal: new AbortController().signal,
-    }) as Promise<{ data: { groups: typeof groups; alerts: { labels: { alertname: string } }[] } }>;
+    }) as Promise<{
+      data: { groups: typeof groups; groupNextToken?: string; alerts: { labels: { alertname: string } }[] };
+    }>;
   return { getRules, get };
 }
 
@@ -38,6 +40,10 @@ test.each([
   ['rule_group[]=one&type=alert', 'A B'],
   ['file[]=alert-rules', 'C'],
   ['type=record', 'r'],
+  ['match[]={team="web"}&match[]={team=~"d.",constructor=""}', 'C'],
+  ['match[]={team="db",tier="1"}', ''],
+  ['group_limit=1', 'A B r'],
+  ['group_limit=1&rule_name[]=C', 'C'],
 ])('/rules?%s lists %s', async (query, names) => {
   const { data } = await setUp().get('rules', query);
   expect(data.groups.flatMap(({ rules }) => rules.map(({ name }) => name)).join(' ')).toBe(names);
@@ -59,4 +65,22 @@ test("a restricted token's patterns go to the broker, and it sees no rule of the
     omitsAlerts: false,
     acceptsGzip: true,
   });
+});
+
+test('the pages of /rules have each group once', async () => {
+  const { get } = setUp();
+  const { data: first } = await get('rules', 'group_limit=2');
+  const { data: last } = await get('rules', `group_limit=2&group_next_token=${first.groupNextToken}`);
+  expect([...first.groups, ...last.groups]).toEqual((await get('rules')).data.groups);
+  expect(last).not.toHaveProperty('groupNextToken');
+});
+
+test.each([
+  ['group_limit=0', 'group_limit'],
+  ['group_limit=x', 'group_limit'],
+  ['group_next_token=a', 'group_limit'],
+  ['group_limit=1&group_next_token=a', 'group_next_token'],
+  ['match[]={', 'match[]'],
+])('/rules?%s is refused', async (query, name) => {
+  await expect(setUp().get('rules', query)).rejects.toThrow(`invalid parameter "${name}"`);
 });

@@ -9,19 +9,8 @@ import type { GetRulesRequest } from '@ringwatch/contracts';
 import { toFault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { brokerFault } from '../broker-fault.ts';
-import { invalidParameter, type Parameters } from '../parameters.ts';
-
-interface Group {
-  readonly name: string;
-  readonly file: string;
-  readonly rules: readonly Rule[];
-}
-
-interface Rule {
-  readonly name: string;
-  /** Absent in a recording rule. */
-  readonly alerts?: readonly object[];
-}
+import type { Parameters } from '../parameters.ts';
+import { createRuleSelection, type Group } from './rule-selection.ts';
 
 interface Listing {
   readonly groups: Group[];
@@ -50,13 +39,13 @@ export class RulesApi {
 
   /** Without brokers the response has a warning and the gateway's alerts, which explain the failure. */
   async respond(listing: 'rules' | 'alerts', request: RulesRequest): Promise<object> {
-    const narrow = listing === 'rules' ? filterOf(request.parameters) : undefined;
+    const narrow = listing === 'rules' ? createRuleSelection(request.parameters) : undefined;
     const omitsAlerts = listing === 'rules' && request.parameters.flag('exclude_alerts');
     const { groups: all, warnings } = await this.#read(request, { omitsAlerts });
     const data =
       narrow === undefined
         ? { alerts: all.flatMap(({ rules }) => rules.flatMap(({ alerts = [] }) => alerts)) }
-        : { groups: narrow(all) };
+        : narrow(all);
     return { status: 'success', data, ...(warnings.length > 0 && { warnings }) };
   }
 
@@ -104,26 +93,4 @@ export class RulesApi {
 
 function parseListing(data: string): Omit<Listing, 'warnings'> {
   return JSON.parse(data) as Omit<Listing, 'warnings'>;
-}
-
-function filterOf(parameters: Parameters): (groups: readonly Group[]) => Group[] {
-  const type = parameters.text('type').toLowerCase();
-  if (!['', 'alert', 'record'].includes(type))
-    throw invalidParameter('type', `the type is ${JSON.stringify(type)}; use alert or record`);
-  const accepts = (name: string): ((value: string) => boolean) => {
-    const wanted = new Set(parameters.all(name));
-    return (value) => wanted.size === 0 || wanted.has(value);
-  };
-  const [isRule, isGroup, isFile] = [accepts('rule_name[]'), accepts('rule_group[]'), accepts('file[]')];
-  const withoutAlerts = parameters.flag('exclude_alerts');
-  const hasType = ({ alerts }: Rule): boolean => type !== (alerts === undefined ? 'alert' : 'record');
-  return (groups) =>
-    groups.flatMap((group) => {
-      if (!isGroup(group.name) || !isFile(group.file)) return [];
-      const named = group.rules.filter((rule) => hasType(rule) && isRule(rule.name));
-      const rules = withoutAlerts
-        ? named.map((rule) => ({ ...rule, ...(rule.alerts && { alerts: [] }) }))
-        : named;
-      return rules.length === 0 ? [] : [{ ...group, rules }];
-    });
 }

@@ -15,6 +15,11 @@ export type ParameterName =
   | 'match[]'
   | 'metric'
   | 'limit'
+  | 'limit_per_metric'
+  | 'match_target'
+  | 'group_limit'
+  | 'group_next_token'
+  | 'stats'
   | 'timeout'
   | 'lookback_delta'
   | 'explain'
@@ -47,7 +52,7 @@ export type Endpoint = {
   | { readonly status: StatusName }
 );
 
-const EVALUATION = ['limit', 'timeout', 'lookback_delta', 'explain', 'nocache'] as const;
+const EVALUATION = ['limit', 'timeout', 'lookback_delta', 'stats', 'explain', 'nocache'] as const;
 const LISTING = ['start', 'end', 'limit', 'timeout', 'explain', 'nocache'] as const;
 
 /** By path below {@link API_PREFIX}. Each endpoint accepts GET and form POST. */
@@ -90,8 +95,13 @@ export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
   metadata: {
     operationId: 'Metadata',
     summary: 'Lists metrics with their types, help texts and units',
-    optional: ['metric', 'limit', 'timeout'],
-    request: (given) => ({ kind: 'metadata', name: given.text('metric'), limit: given.limit(true) }),
+    optional: ['metric', 'limit', 'limit_per_metric', 'timeout'],
+    request: (given) => ({
+      kind: 'metadata',
+      name: given.text('metric'),
+      limit: given.limit(true),
+      limitPerMetric: given.limit(true, 'limit_per_metric'),
+    }),
   },
   format_query: {
     operationId: 'FormatQuery',
@@ -113,7 +123,16 @@ export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
   rules: {
     operationId: 'Rules',
     summary: 'Lists the alerting rules with their health and alerts',
-    optional: ['type', 'rule_name[]', 'rule_group[]', 'file[]', 'exclude_alerts'],
+    optional: [
+      'type',
+      'rule_name[]',
+      'rule_group[]',
+      'file[]',
+      'match[]',
+      'exclude_alerts',
+      'group_limit',
+      'group_next_token',
+    ],
     listing: 'rules',
   },
   alerts: { operationId: 'Alerts', summary: 'Lists the pending and firing alerts', listing: 'alerts' },
@@ -122,6 +141,32 @@ export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
     summary: 'Lists the scrape targets of all agents',
     optional: ['state', 'scrapePool'],
     status: 'targets',
+  },
+  'targets/metadata': {
+    operationId: 'TargetMetadata',
+    summary: 'Lists the metrics of each target with their types, help texts and units',
+    optional: ['match_target', 'metric', 'limit', 'timeout'],
+    request: (given) => ({
+      kind: 'target_metadata',
+      selectors: [given.text('match_target')].filter((selector) => selector !== ''),
+      name: given.text('metric'),
+      limit: given.limit(true),
+    }),
+  },
+  scrape_pools: {
+    operationId: 'ScrapePools',
+    summary: 'Lists the scrape jobs of all agents',
+    status: 'scrape_pools',
+  },
+  notifications: {
+    operationId: 'Notifications',
+    summary: 'Returns an empty list, because ringwatch reports its own problems as alerts',
+    data: [],
+  },
+  'status/walreplay': {
+    operationId: 'WalReplay',
+    summary: 'Returns a finished replay, because a gateway has no write-ahead log',
+    data: { min: 0, max: 0, current: 0 },
   },
   alertmanagers: {
     operationId: 'Alertmanagers',
@@ -158,7 +203,8 @@ export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
 
 function evaluation(given: Parameters): Partial<QueryRequest> {
   const lookbackMs = Math.max(0, given.durationMs('lookback_delta') ?? 0);
-  return { expression: given.text('query'), limit: given.limit(), lookbackMs };
+  const stats = given.text('stats') !== '';
+  return { expression: given.text('query'), limit: given.limit(), lookbackMs, ...(stats && { stats }) };
 }
 
 function steps(given: Parameters): Partial<QueryRequest> {

@@ -22,6 +22,8 @@ export interface ApiRequest extends CachedRequest {
   readonly client: string;
 }
 
+export type UncachedRequest = Pick<ApiRequest, 'parameters' | 'scope' | 'client' | 'signal'>;
+
 const SUCCESS_START = Buffer.from('{"status":"success","data":');
 const END = Buffer.from('}');
 
@@ -42,22 +44,32 @@ export class PrometheusApi {
       const result = await this.listings.status.respond(endpoint.status, given);
       return [Buffer.from(JSON.stringify({ status: 'success', ...result }))];
     }
-    const { parameters, name, scope, client } = given;
-    const request = {
-      ...endpoint.request(parameters, name),
-      client,
-      ...(!scope.isAll && { onlyHosts: { patterns: scope.patterns } }),
-    };
-    const timeoutMs = parameters.durationMs('timeout') ?? Infinity;
-    if (timeoutMs <= 0)
-      throw invalidParameter('timeout', `the timeout is ${timeoutMs} ms; use at least 1 ms`);
+    const request = withCaller(endpoint.request(given.parameters, given.name), given);
+    const deadlineMs = this.#readDeadlineMs(given);
     const { value, explain } = await this.cache.serve(
       given,
-      (options) => this.#query(request, Math.min(timeoutMs, this.deadlineMs), options),
+      (options) => this.#query(request, deadlineMs, options),
       (pieces) => pieces.reduce((sum, { length }) => sum + length, 0),
     );
     const end = explain === undefined ? END : Buffer.from(`,"explain":${JSON.stringify(explain)}}`);
     return [SUCCESS_START, ...value, end];
+  }
+
+  /** Runs a query for the caller, and returns the broker's result unchanged. @throws as {@link respond}. */
+  async run(request: Partial<QueryRequest>, given: UncachedRequest): Promise<QueryResult> {
+    const deadlineMs = this.#readDeadlineMs(given);
+    try {
+      return await this.brokers.query(withCaller(request, given), { deadlineMs, signal: given.signal });
+    } catch (error) {
+      throw this.#publicFault(toFault(error), request, deadlineMs);
+    }
+  }
+
+  #readDeadlineMs({ parameters }: UncachedRequest): number {
+    const timeoutMs = parameters.durationMs('timeout') ?? Infinity;
+    if (timeoutMs <= 0)
+      throw invalidParameter('timeout', `the timeout is ${timeoutMs} ms; use at least 1 ms`);
+    return Math.min(timeoutMs, this.deadlineMs);
   }
 
   async #query(
@@ -75,9 +87,9 @@ export class PrometheusApi {
     }
   }
 
-  #publicFault(fault: Fault, { selectors }: Partial<QueryRequest>, deadlineMs: number): Fault {
+  #publicFault(fault: Fault, request: Partial<QueryRequest>, deadlineMs: number): Fault {
     if (fault.code === 'invalid_argument' && fault.reason.startsWith('promql_'))
-      return invalidParameter(selectors === undefined ? 'query' : 'match[]', fault.detail);
+      return invalidParameter(nameParsedParameter(request), fault.detail);
     if (fault.code === 'unimplemented') {
       const detail = 'the reachable brokers are too old for the Prometheus API; upgrade the brokers';
       return new Fault('unavailable', detail, { cause: fault, reason: 'broker_too_old' });
@@ -88,6 +100,18 @@ export class PrometheusApi {
     const remedy = `select fewer series or a shorter range, or raise ${setting}`;
     return new Fault(fault.code, `query timed out after ${deadlineMs} ms; ${remedy}`, { cause: fault });
   }
+}
+
+function withCaller(
+  request: Partial<QueryRequest>,
+  { client, scope }: UncachedRequest,
+): Partial<QueryRequest> {
+  return { ...request, client, ...(!scope.isAll && { onlyHosts: { patterns: scope.patterns } }) };
+}
+
+function nameParsedParameter({ kind, selectors }: Partial<QueryRequest>): string {
+  if (kind === 'target_metadata') return 'match_target';
+  return selectors === undefined ? 'query' : 'match[]';
 }
 
 function dataAndAnnotations({ pieces, warnings, infos }: QueryResult): Buffer[] {

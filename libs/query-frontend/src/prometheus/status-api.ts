@@ -7,7 +7,14 @@ import type { RulesRequest } from '../alerts/rules-api.ts';
 import { brokerFault } from '../broker-fault.ts';
 import { invalidParameter } from '../parameters.ts';
 
-export type StatusName = 'targets' | 'alertmanagers' | 'flags' | 'config' | 'runtimeinfo' | 'buildinfo';
+export type StatusName =
+  | 'targets'
+  | 'scrape_pools'
+  | 'alertmanagers'
+  | 'flags'
+  | 'config'
+  | 'runtimeinfo'
+  | 'buildinfo';
 
 interface StatusOptions {
   readonly brokers: Pick<AlertClient, 'listTargets' | 'listAlertmanagers'>;
@@ -40,6 +47,8 @@ export class StatusApi {
     switch (name) {
       case 'targets':
         return this.#listTargets(request);
+      case 'scrape_pools':
+        return this.#listScrapePools(request);
       case 'alertmanagers':
         return this.#listAlertmanagers(request);
       case 'config':
@@ -80,6 +89,14 @@ export class StatusApi {
     if (!['', 'any', 'active', 'dropped'].includes(state))
       throw invalidParameter('state', `the state is ${JSON.stringify(state)}; use active, dropped or any`);
     return this.#targets.list(scope, { state, scrapePool: parameters.text('scrapePool') });
+  }
+
+  /** The counts of dropped targets also name the jobs that have no target. */
+  async #listScrapePools({ scope }: RulesRequest): Promise<StatusResult> {
+    const listing = await this.#targets.list(scope, { state: 'active', scrapePool: '' });
+    const pools = new Set(Object.keys(listing.data.droppedTargetCounts));
+    for (const { scrapePool } of listing.data.activeTargets) pools.add(scrapePool);
+    return { ...listing, data: { scrapePools: [...pools].sort() } };
   }
 
   /** The addresses belong to no host, so a reader with a scope gets none. */

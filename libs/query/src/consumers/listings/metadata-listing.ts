@@ -8,7 +8,7 @@ import { listLabelValues, type ListingQuery } from './series-listings.ts';
 /** `/metadata` has no range. It looks at the series of the last hour. */
 const METADATA_MS = 3_600_000;
 /** A metric family's series have its name, followed by one of these suffixes. */
-const SUFFIXES = ['', '_total', '_bucket', '_sum', '_count', '_gsum', '_gcount', '_info'];
+export const FAMILY_SUFFIXES = ['', '_total', '_bucket', '_sum', '_count', '_gsum', '_gcount', '_info'];
 
 type Description = Omit<MetricMetadata, 'name'>;
 
@@ -34,9 +34,9 @@ export async function listMetadata(
   const described = await readMetadata(context, name);
   if (scope !== undefined && described.size > 0) {
     // Metadata belongs to no host, so a limited token sees only the families of its own series.
-    const visible = new Set(await namesOf(SUFFIXES, 'imported'));
+    const visible = new Set(await namesOf(FAMILY_SUFFIXES, 'imported'));
     for (const family of described.keys())
-      if (!SUFFIXES.some((suffix) => visible.has(family + suffix))) described.delete(family);
+      if (!FAMILY_SUFFIXES.some((suffix) => visible.has(family + suffix))) described.delete(family);
   }
   // Reports carry no help text or unit. The type follows from the name.
   for (const metric of await namesOf([''], 'reported'))

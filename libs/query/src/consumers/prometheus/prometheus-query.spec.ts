@@ -116,6 +116,18 @@ describe('listings', () => {
     });
   });
 
+  test('with one selector for each of 1,000 metrics read no more than with one selector', async () => {
+    const { thread } = await fleet();
+    const list = (selectors: string[]) => ask(thread, { kind: 'series', selectors, explain: true });
+    const absent = Array.from({ length: 10_001 }, (_, i) => `absent_${i}`);
+    const many = await list(['load', ...absent.slice(0, 998), 'gone']);
+    const one = await list(['{__name__=~"load|gone"}']);
+    expect(many.data).toHaveLength(2);
+    expect(many.data).toEqual(one.data);
+    expect(many.explanation.reads.scan.count).toBeLessThanOrEqual(one.explanation.reads.scan.count);
+    await expect(list(absent)).rejects.toThrow('10001 selectors (limit 10000)');
+  });
+
   test('and queries show nothing of a host outside the scope', async () => {
     const { start, thread } = await fleet();
     const requests = [

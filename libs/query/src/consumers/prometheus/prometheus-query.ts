@@ -13,17 +13,21 @@ import { listMetadata } from '../listings/metadata-listing.ts';
 import { listLabelNames, listLabelValues, listSeries } from '../listings/series-listings.ts';
 import { evaluateStored, LOOKBACK_MS } from '../promql/evaluate-stored.ts';
 import { parseCached } from '../promql/parse-cache.ts';
+import { runFederation } from './federation.ts';
 import { describeGaps, END_OF_TIME } from './gap-warnings.ts';
+import { parseSelectors } from './parse-selectors.ts';
+import { runRemoteRead } from './remote-read.ts';
 import { JsonWriter } from './result-json.ts';
 import { listSampleHosts, writeSamples } from './sample-export.ts';
+import { writeTargetMetadata } from './target-metadata.ts';
 
 export interface PrometheusResult {
-  /** The JSON of the response's `data`, in pieces of at most 256 KiB. */
+  /** The JSON of the response's `data`, or a whole body in another format, in pieces of about 256 KiB. */
   readonly data: readonly Uint8Array[];
   readonly end: QueryEnd;
 }
 
-export const SELECTORS_MAX = 100;
+export const SELECTORS_MAX = 10_000;
 const TRUNCATED = 'results truncated due to limit';
 
 interface Run {
@@ -45,30 +49,42 @@ export async function runPrometheusQuery(
   if (patterns > PATTERNS_MAX)
     throw invalid(`the query has ${patterns} host patterns, and the limit is ${PATTERNS_MAX}`);
   if (request.selectors.length > SELECTORS_MAX)
-    throw invalid(`the query has ${request.selectors.length} selectors, and the limit is ${SELECTORS_MAX}`);
+    throw invalid(`the query has ${request.selectors.length} selectors (limit ${SELECTORS_MAX}); split it`);
   for (const time of [request.startMs, request.endMs, request.stepMs, request.lookbackMs])
     if (time !== undefined && !Number.isFinite(time)) throw invalid(`a time of the query is ${time}`);
   const run: Run = { request, context, resultCache, out: new JsonWriter(context), warnings: [], infos: [] };
-  if (request.kind === 'query' || request.kind === 'query_range') await runExpression(run);
-  else if (request.kind === 'format_query') run.out.write(JSON.stringify(format(parse(request.expression))));
-  else if (request.kind === 'parse_query')
-    run.out.write(JSON.stringify(treeJsonOf(parse(request.expression))));
-  else if (request.kind === 'changes') run.out.write(JSON.stringify(await rankChanges(request, context)));
-  else await runListing(run);
+  const data = await runKind(run);
   const { gaps, stalenessMs } = context;
   const completeness = { partial: gaps.length > 0, missing: gaps, stalenessMs };
   const warnings = [...describeGaps(gaps), ...run.warnings];
-  const { out, infos } = run;
-  return { data: out.finish(), end: { warnings, infos, completeness } };
+  return { data, end: { warnings, infos: run.infos, completeness } };
+}
+
+async function runKind(run: Run): Promise<Uint8Array[]> {
+  const { request, context, out } = run;
+  const { kind, expression } = request;
+  if (kind === 'remote_read') return runRemoteRead(request, context);
+  if (kind === 'federate') return runFederation(request, context);
+  if (kind === 'query' || kind === 'query_range') await runExpression(run);
+  else if (kind === 'format_query') out.write(JSON.stringify(format(parse(expression))));
+  else if (kind === 'parse_query') out.write(JSON.stringify(treeJsonOf(parse(expression))));
+  else if (kind === 'changes') out.write(JSON.stringify(await rankChanges(request, context)));
+  else if (kind === 'target_metadata') await writeTargetMetadata(request, context, out);
+  else await runListing(run);
+  return out.finish();
 }
 
 async function runExpression(run: Run): Promise<void> {
+  const startMs = performance.now();
   const { value, warnings, infos } = await evaluateRequest(run);
   run.warnings.push(...warnings);
   run.infos.push(...infos);
   const shown = 'series' in value ? { ...value, series: truncate(run, value.series) } : value;
-
-  const encode = (): Promise<void> => run.out.writeValue(shown);
+  const stats = {
+    timings: { evalTotalTime: (performance.now() - startMs) / 1_000 },
+    samples: { totalQueryableSamples: run.context.samplesRead },
+  };
+  const encode = (): Promise<void> => run.out.writeValue(shown, run.request.stats ? stats : undefined);
   await (run.context.profile?.encoding(encode) ?? encode());
 }
 
@@ -81,7 +97,7 @@ function evaluateRequest({ request, context, resultCache }: Run): Promise<QueryR
   const endMs = Math.round(request.endMs ?? Date.now());
   if (request.kind === 'query') return evaluateAt(endMs);
   const range = { startMs: Math.round(request.startMs ?? endMs), endMs, stepMs: Math.round(request.stepMs) };
-  if (resultCache !== undefined && request.noCache !== true) {
+  if (resultCache !== undefined && request.noCache !== true && request.stats !== true) {
     const expression = parseCached(request.expression);
     const query = { ...range, text: request.expression, expression, lookbackMs, scope, hasAliases };
     return resultCache.evaluate(query, context, evaluateAt);
@@ -94,7 +110,7 @@ async function runListing(run: Run): Promise<void> {
   const { request, context, out } = run;
   const { kind, name, limit } = request;
   const scope = request.onlyHosts?.patterns;
-  const selectors = request.selectors.map(parseSelector);
+  const selectors = await parseSelectors(context, request.selectors, parseSelector);
   const query = {
     selectors: selectors.length === 0 ? [[]] : selectors,
     startMs: Math.max(0, request.startMs ?? 0),
@@ -111,7 +127,13 @@ async function runListing(run: Run): Promise<void> {
       return out.writeList(truncate(run, await listLabelValues(context, query, name)));
     case 'metadata': {
       const entries = await listMetadata(context, { name, scope, endMs: END_OF_TIME * 1_000 });
-      return out.write(JSON.stringify(Object.fromEntries(entries.slice(0, limit || undefined))));
+      const shown = entries
+        .slice(0, limit || undefined)
+        .map(([metric, descriptions]) => [
+          metric,
+          descriptions.slice(0, request.limitPerMetric || undefined),
+        ]);
+      return out.write(JSON.stringify(Object.fromEntries(shown)));
     }
     case 'sample_hosts':
       return out.write(JSON.stringify(await listSampleHosts(request, context)));

@@ -43,7 +43,7 @@ export class JsonWriter {
     this.write(']');
   }
 
-  async writeValue(value: QueryValue): Promise<void> {
+  async writeValue(value: QueryValue, stats?: object): Promise<void> {
     this.write(`{"resultType":"${value.type}","result":`);
     if (value.type === 'string') this.write(`[${value.timestamp / 1_000},${JSON.stringify(value.value)}]`);
     else if (value.type === 'scalar')
@@ -52,6 +52,7 @@ export class JsonWriter {
       await this.context.run(
         value.type === 'vector' ? this.#vector(value.series) : this.#matrix(value.series),
       );
+    if (stats !== undefined) this.write(`,"stats":${JSON.stringify(stats)}`);
     this.write('}');
   }
 

@@ -113,7 +113,7 @@ async function checkStore(
   try {
     // An empty read shows whether a full embedded store has dropped the start of the range.
     if (history.target.scope === 'local') check.add(await history.target.range(hostId, start, start, 0));
-    // Cached steps stay correct if the store has just lost their data, and a scan makes its own check. A fresh
+    // Cached steps stay correct if the store has lost their data, and a scan makes its own check. A fresh
     // identity would cost two round trips to Redis for each partition, which is more than most queries cost.
     await check.finish(start, end, false);
   } catch (error) {

@@ -242,7 +242,7 @@ export interface ReceiverResult {
 export interface QueryRequest {
   /**
    * "query", "query_range", "series", "labels", "label_values", "metadata", "tsdb_status", "format_query" or
-   * "parse_query". For "sample_hosts", "samples" and "changes", see docs/reference/grpc-api.md.
+   * "parse_query". For the other kinds, see docs/reference/grpc-api.md.
    */
   readonly kind: string;
   /** The PromQL expression. */
@@ -272,7 +272,19 @@ export interface QueryRequest {
     | boolean
     | undefined;
   /** A gateway's own client, for the slow-query log. With TLS, a broker ignores it from other callers. */
-  readonly client?: string | undefined;
+  readonly client?:
+    | string
+    | undefined;
+  /** For "remote_read": the compressed body of Prometheus' request. */
+  readonly readRequest?:
+    | Buffer
+    | undefined;
+  /** For "metadata": the maximum number of descriptions of each metric; 0 means no limit. */
+  readonly limitPerMetric?:
+    | number
+    | undefined;
+  /** Adds `stats` to the result of "query" or "query_range", which then bypasses the result cache. */
+  readonly stats?: boolean | undefined;
 }
 
 /**
@@ -2546,6 +2558,9 @@ function createBaseQueryRequest(): QueryRequest {
     noCache: undefined,
     explain: undefined,
     client: undefined,
+    readRequest: undefined,
+    limitPerMetric: undefined,
+    stats: undefined,
   };
 }
 
@@ -2589,6 +2604,15 @@ export const QueryRequest: MessageFns<QueryRequest> = {
     }
     if (message.client !== undefined) {
       writer.uint32(130).string(message.client);
+    }
+    if (message.readRequest !== undefined) {
+      writer.uint32(138).bytes(message.readRequest);
+    }
+    if (message.limitPerMetric !== undefined) {
+      writer.uint32(144).uint32(message.limitPerMetric);
+    }
+    if (message.stats !== undefined) {
+      writer.uint32(152).bool(message.stats);
     }
     return writer;
   },
@@ -2708,6 +2732,30 @@ export const QueryRequest: MessageFns<QueryRequest> = {
             }
 
             message.client = reader.string();
+            continue;
+          }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.readRequest = Buffer.from(reader.bytes());
+            continue;
+          }
+          case 18: {
+            if (tag !== 144) {
+              break;
+            }
+
+            message.limitPerMetric = reader.uint32();
+            continue;
+          }
+          case 19: {
+            if (tag !== 152) {
+              break;
+            }
+
+            message.stats = reader.bool();
             continue;
           }
         }

@@ -1,11 +1,12 @@
 /** Decodes Prometheus' XOR chunks, which tsdb/docs/format/chunks.md in its repository specifies. Hot path. */
 import { Fault } from '@ringwatch/kernel';
 import type { SampleSeries } from '@ringwatch/samples';
+import { STALE_HIGH, STALE_LOW } from './samples.ts';
 
+/** The code of the encoding in a chunk's message. */
+export const XOR_ENCODING = 1;
 /** The width of a change of the time step, by the number of set bits before it. */
-const STEP_WIDTHS = [0, 14, 17, 20];
-const STALE_HIGH = 0x7ff0_0000;
-const STALE_LOW = 2;
+export const STEP_WIDTHS = [0, 14, 17, 20];
 const VARINT_BYTES_MAX = 10;
 
 const scratch = new DataView(new ArrayBuffer(8));
