@@ -103,6 +103,7 @@ export class ExpectedPartition {
       case 'watermark':
       case 'delete-series':
       case 'deletion-step':
+      case 'catalogue':
       case 'samples': // The soak test sends only reports.
       case 'carried': // There is one storage cluster.
         return [];
