@@ -33,6 +33,13 @@ test('lists all pages', async () => {
   await bucket.close();
 });
 
+test("signs with the server's time if this machine's clock is wrong", async () => {
+  const bucket = new S3Bucket(createAddress(), { ...systemClock, nowMs: () => Date.now() - 86_400_000 });
+  await bucket.put('1/a', [LARGE.subarray(0, 4_000_000)]);
+  expect(await bucket.list('1')).toHaveLength(1);
+  await bucket.close();
+});
+
 test('aborts a failed multipart upload', async () => {
   const client = new S3Client(createAddress(), systemClock);
   const listUploads = async (): Promise<string> =>

@@ -59,8 +59,9 @@ export class S3Client {
       const isLast = attempt === ATTEMPTS_MAX;
       try {
         const response = await this.#requests.run(() => this.#attempt(call), signal);
-        // The keys may have been rotated since they were read.
+        // The keys may have been rotated since they were read, or the clocks may differ.
         if (response.status === 403 && attempt === 1) {
+          this.#signer.adoptTime(response.headers.date);
           this.#signer.reload();
           continue;
         }

@@ -22,6 +22,8 @@ export class S3Signer {
   readonly #signatures = new LRUCache<string, Promise<Headers>>({ max: SIGNATURES_MAX });
   #credentials: S3Credentials | undefined;
   #loadedAtMs = -Infinity;
+  /** The server's time minus this machine's time. */
+  #skewMs = 0;
 
   /** @throws {Fault} `unavailable` for an invalid address. */
   constructor(
@@ -51,6 +53,12 @@ export class S3Signer {
     return signature.then((signed) => ({ ...signed, ...headers }));
   }
 
+  /** Dates later signatures by the server's clock. @param date the `Date` header of a response. */
+  adoptTime(date: string | undefined): void {
+    const serverMs = Date.parse(date ?? '');
+    if (!Number.isNaN(serverMs)) this.#skewMs = serverMs - this.clock.nowMs();
+  }
+
   /** Reads the credentials now. @throws {Fault} `unavailable` */
   reload(): void {
     this.#signatures.clear();
@@ -69,11 +77,13 @@ export class S3Signer {
   }
 
   async #sign(method: string, path: string, headers: Headers): Promise<Headers> {
+    const time = new Date(this.clock.nowMs() + this.#skewMs).toISOString();
     const signer = new AwsV4Signer({
       ...(this.#credentials as S3Credentials),
       method,
       url: this.root.origin + path,
       headers,
+      datetime: `${time.slice(0, 19).replaceAll(/[-:]/g, '')}Z`,
       service: 's3',
       region: this.#region,
       cache: this.#signingKeys,
