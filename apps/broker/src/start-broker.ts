@@ -245,6 +245,7 @@ async function openStorage(
   lifecycle.on('close', 'partitions', close);
   lifecycle.on('stop-accepting', 'leaders', () => partitions.handOver());
   service.readiness.watchProblem('history', () => opened.history.problem);
+  service.readiness.watchProblem('buckets', () => opened.shared.problem?.detail);
   storageMetrics.publish(config, store, clusters);
   publishLosses(opened.losses, metrics, sampling);
   publishBlocks(opened.sealed, opened.shared, metrics);

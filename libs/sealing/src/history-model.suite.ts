@@ -1,4 +1,4 @@
-/** Random writes and deletions, and a map of all accepted data, against which the model tests read a store. */
+/** Random writes and deletions, and a map of all accepted data, against which the models read a store. */
 import type { Tombstone } from '@ringwatch/history-blocks';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { MetricSelection, packValues, schemaOf, STATS, valueAt, type Report } from '@ringwatch/metrics';

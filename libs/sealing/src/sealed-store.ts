@@ -27,7 +27,7 @@ import { JobThread, type JobRunner } from './jobs/job-thread.ts';
 import { Maintenance } from './jobs/maintenance.ts';
 import { openCatalogues } from './open-catalogues.ts';
 import { SealedHistory } from './sealed-history.ts';
-import { BlockUploader } from './shared/block-uploader.ts';
+import { BlockUploader } from './buckets/block-uploader.ts';
 import type { PackedTarget } from './target/host-blocks.ts';
 import { withBlocks } from './target/sealed-target.ts';
 

@@ -24,6 +24,8 @@ const IDLE_WITHIN_MS = 120_000;
 export interface AgedClusterOptions extends Pick<FleetOptions, 'hosts' | 'gauges'> {
   readonly brokers: number;
   readonly history: RangeMs;
+  /** Default: {@link NOW_MS}. S3 refuses the requests of a shifted clock. */
+  readonly nowMs?: number;
   readonly flags?: readonly string[];
 }
 
@@ -39,8 +41,8 @@ export class AgedCluster {
   }
 
   static async start(options: AgedClusterOptions): Promise<AgedCluster> {
-    const { brokers, history, flags = [] } = options;
-    setClock(NOW_MS);
+    const { brokers, history, nowMs = NOW_MS, flags = [] } = options;
+    setClock(nowMs);
     const cluster = await BrokerCluster.start(brokers, undefined, ['--partitions=2', ...flags]);
     const aged = new AgedCluster(cluster, new FleetModel({ ...options, startMs: history.startMs }));
     await Promise.all(cluster.brokers.map(ready));

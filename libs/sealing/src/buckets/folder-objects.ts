@@ -1,4 +1,4 @@
-/** The objects of a shared bucket other than blocks (docs/internals/formats/bucket.md). None is overwritten. */
+/** The objects of a shared bucket other than blocks (docs/internals/formats/bucket.md). */
 import { randomBytes } from 'node:crypto';
 import type { Bucket, StoredObject } from '@ringwatch/history-blocks';
 

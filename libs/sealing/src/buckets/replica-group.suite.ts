@@ -315,7 +315,7 @@ export class ReplicaGroup extends HistoryModel {
       settings: () => this.#settings(),
     });
     // All reports are late, which a leader would take for a clock that is ahead.
-    Object.defineProperty(replica, 'certainMs', { get: () => this.now * 1_000 });
+    Object.defineProperty(replica, 'certainMs', { configurable: true, get: () => this.now * 1_000 });
     const node: Node = { ...opened, replica, sealed, store };
     opened.shared.attach(0, replica);
     this.replicate(node);

@@ -28,7 +28,7 @@ export function openSharedHistory(
   if (store instanceof SealedStore) {
     const { history, buckets, uploader } = store;
     const shared = new SharedHistory({ ...options, history, buckets, supply: uploader });
-    store.isBucketFailing = () => shared.isFailing;
+    store.isBucketFailing = () => shared.problem !== undefined;
     return { history, buckets, shared };
   }
   const { partitionCount, clock, openBucket } = options;

@@ -64,8 +64,9 @@ export class SharedHistory {
     this.#turns = history.partitions.map(() => new Semaphore(1));
   }
 
-  get isFailing(): boolean {
-    return [...this.statuses.values()].some(({ problem }) => problem !== undefined);
+  /** The fault of the first failing bucket. */
+  get problem(): Fault | undefined {
+    return [...this.statuses.values()].find(({ problem }) => problem !== undefined)?.problem;
   }
 
   /** The shared blocks of the partitions that this broker leads, so that a sum counts each block once. */

@@ -11,9 +11,6 @@ import type { SealedHistory } from '../sealed-history.ts';
 import { liveBlocksOf } from './folder-blocks.ts';
 import { hasPendingDeletion, type HistorySupply, type PartitionPass } from './history-supply.ts';
 
-/** The retention of the same row differs between replicas by the difference of their clocks, rounded up. */
-const LIFETIME_TOLERANCE_SECONDS = 3_600;
-
 /** The hosts of a local block that have one bucket, and its other hosts. */
 interface Share {
   readonly bucket: string;
@@ -73,7 +70,7 @@ export class BlockUploader implements HistorySupply {
       .run({
         kind: 'upload',
         block: narrow(block, share),
-        others: findOthers(pass, block),
+        others: findOthers(pass, block, share),
         rank: folder.nextRank(),
       })
       .catch((error: unknown) => {
@@ -87,7 +84,7 @@ export class BlockUploader implements HistorySupply {
 
   /** Invariant 2. */
   async isCovered(pass: PartitionPass, block: LiveBlock, share: Share): Promise<boolean> {
-    const others = findOthers(pass, block);
+    const others = findOthers(pass, block, share);
     if (others.length === 0 || !this.isCurrent(pass, block, share)) return false;
     if (others.some(({ digest, tombstones }) => digest === block.digest && tombstones.length === 0))
       return true;
@@ -136,7 +133,10 @@ function narrow(block: LiveBlock, { otherHostIds }: Share): LiveBlock {
 }
 
 /** Returns the shared blocks that may stand in for the rows of a local block. */
-function findOthers({ replica, context }: PartitionPass, block: LiveBlock): LiveBlock[] {
+function findOthers({ replica, context }: PartitionPass, block: LiveBlock, { hostIds }: Share): LiveBlock[] {
+  // A replica that doubts its clock adds time to the retention, which the bucket need not match.
+  const retentionMs = hostIds.reduce((most, hostId) => Math.max(most, replica.retentionMsOf(hostId)), 0);
+  const lifetimeSeconds = Math.min(block.lifetimeSeconds, Math.floor(retentionMs / 1_000));
   const { catalogue, routes } = replica.state;
   return catalogue.folders
     .filter(
@@ -145,5 +145,5 @@ function findOthers({ replica, context }: PartitionPass, block: LiveBlock): Live
     )
     .flatMap(liveBlocksOf)
     .filter((other) => overlap(other, block) && other.corruption === undefined)
-    .filter((other) => other.lifetimeSeconds + LIFETIME_TOLERANCE_SECONDS >= block.lifetimeSeconds);
+    .filter((other) => other.lifetimeSeconds >= lifetimeSeconds);
 }

@@ -1,5 +1,5 @@
 /**
- * A failure here means that a stored bucket or catalogue reads back differently: fix the code, not the fixture.
+ * A failure means that a stored bucket or catalogue reads back differently: fix the code, not the fixture.
  * The archive has a bucket, a snapshot, and a log without the reports of `a`. Hosts `a` and `b` reported
  * `load` as 1, 2 and 3, ten minutes apart. Then `b` was deleted, and its block is not rewritten yet.
  */

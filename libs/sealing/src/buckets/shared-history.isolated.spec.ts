@@ -153,3 +153,10 @@ test('a store that fills while its bucket is down refuses writes, and evicts not
   await expect(write()).resolves.toEqual([]);
   await group.check();
 });
+
+test('a follower drops rows whose retention it has extended because it doubted its clock', async () => {
+  const group = await startGroup();
+  vi.spyOn(group.follower.replica, 'certainMs', 'get').mockReturnValue((group.now - 10 * HOUR) * 1_000);
+  await addHistory(group);
+  expect(group.follower.history.blocksOf(0)).toEqual([]);
+});

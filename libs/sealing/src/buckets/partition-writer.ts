@@ -58,8 +58,8 @@ export class PartitionWriter {
   async create(id: string, location: BucketLocation, owner: string): Promise<FolderWriter> {
     if (this.state.catalogue.folders.length >= FOLDERS_MAX) {
       const detail =
-        `cannot use the bucket "${location.bucket}": partition ${this.partition} has ${FOLDERS_MAX} folders, ` +
-        'which is the limit; run ringwatch store release for a former bucket';
+        `cannot use the bucket "${location.bucket}": partition ${this.partition} has reached its limit ` +
+        `of ${FOLDERS_MAX} folders; run ringwatch store release for a former bucket`;
       throw new Fault('resource_exhausted', detail);
     }
     await this.claim.commit({
@@ -70,7 +70,7 @@ export class PartitionWriter {
     return this.writerOf(id);
   }
 
-  /** A changed document applies to the folders that are complete at its location. The others stay where they are. */
+  /** A changed document applies to the folders that are complete at its location. The others stay. */
   async followDocument(location: BucketLocation): Promise<void> {
     const { probes } = this.context;
     for (const folder of this.state.catalogue.folders) {
@@ -105,7 +105,7 @@ export class PartitionWriter {
     );
   }
 
-  /** Stores and lists a block, unless an equal block is listed. @throws {Fault} `data_loss` if it is corrupt. */
+  /** Stores and lists a block, unless it is listed. @throws {Fault} `data_loss` if it is corrupt. */
   async import({ block, content, bucket }: SharedImport): Promise<void> {
     const writer = await this.open(bucket);
     const listed = this.state.catalogue.folders.flatMap(liveBlocksOf);

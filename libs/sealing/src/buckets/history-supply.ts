@@ -10,12 +10,12 @@ export interface PartitionPass {
   readonly replica: Replica;
   /** Undefined on a follower. */
   readonly writer: PartitionWriter | undefined;
-  /** Runs work on a bucket, and records its fault. @returns undefined if the bucket has failed in this pass. */
+  /** Runs work on a bucket, and records its fault. @returns undefined if it has failed in this pass. */
   readonly attempt: <T>(bucket: string, work: () => Promise<T>) => Promise<T | undefined>;
 }
 
 export interface HistorySupply {
-  /** @returns the time of the oldest settled data that still waits for a bucket, or Infinity. Unix seconds. */
+  /** @returns the time of the oldest settled data that waits for a bucket, or Infinity. Unix seconds. */
   transfer(pass: PartitionPass): Promise<number>;
 }
 

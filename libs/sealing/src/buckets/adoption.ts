@@ -27,7 +27,7 @@ export async function adoptFolders(writer: PartitionWriter, bucket: string): Pro
   const unfit = found.find((folder) => folder.partitionCount !== partitionCount);
   if (unfit !== undefined) {
     const detail =
-      `cannot adopt the bucket "${bucket}": its folder ${unfit.id} needs ${unfit.partitionCount} partitions, ` +
+      `cannot adopt the bucket "${bucket}": ${unfit.id} needs ${unfit.partitionCount} partitions, ` +
       `and this cluster has ${partitionCount}; restore a backup instead, and delete those folders`;
     throw new Fault('failed_precondition', detail);
   }
