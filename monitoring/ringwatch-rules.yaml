@@ -603,6 +603,15 @@ groups:
             keeps only about {{ $value | humanizeDuration }} of history
           description: Older data remains only as hourly rollups. Raise --store-bytes-max, send fewer samples, or lower
             historyRetentionMs to fit.
+      - alert: RingwatchBackupOverdue
+        expr: max by (job, destination) (last_over_time(ringwatch_backup_age_seconds[1m])) > 1.5 * max by (job,
+          destination) (last_over_time(ringwatch_backup_interval_seconds[1m]))
+        labels:
+          severity: warning
+        annotations:
+          summary: No scheduled backup to {{ $labels.destination }} has completed for {{ $value | humanizeDuration }}
+          description: A restore would lack the data since the last backup. Check the output of the backup command. If
+            these backups have ended on purpose, run `ringwatch store backups unschedule`.
       - alert: RingwatchRollupsFailing
         expr: increase(ringwatch_rollup_errors_total[12m]) > 2
         for: 1m

@@ -55,6 +55,7 @@ import { enforcesHostLimit, rolesOf, ROUTE_RIGHTS } from './call-access.ts';
 import { recordRejectedWrites } from './ingest/sender-metrics.ts';
 import { releaseAfterDeletions } from './release-memory.ts';
 import { publishBlocks } from './status/block-metrics.ts';
+import { publishBackups } from './status/backup-metrics.ts';
 import { BrokerStatus } from './status/broker-status.ts';
 import { publishLosses } from './status/loss-metrics.ts';
 import { publishRaft } from './status/raft-metrics.ts';
@@ -90,7 +91,7 @@ const MIGRATION_POLL_MS = 50;
  */
 export async function startBroker(service: ServiceProcess<BrokerConfig>): Promise<RunningApp> {
   const { config, logger, lifecycle, metrics, readiness } = service;
-  const { dataDir, restore, offlineAfterMs: offlineMs } = config;
+  const { restore, offlineAfterMs: offlineMs } = config;
   const clock = systemClock;
   const receivers = await Receivers.open(config, {
     ...externalOf(config),
@@ -134,7 +135,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     await clearFormerCluster();
   }
   await watchMigration(service, control, migration);
-  const backup = await openBackup(dataDir, member.id, opened);
+  const backup = await openBackup(opening, opened);
   const clients = new Clients(service.access, new TrustedProxies(config.trustedProxies));
   const reporters = new Reporters(clients, certificates !== undefined);
   const findConfigSync = async () => directory?.findConfigSync(formatHostPort, finder.lastKnown);
@@ -247,6 +248,7 @@ async function openStorage(
   service.readiness.watchProblem('history', () => opened.history.problem);
   service.readiness.watchProblem('buckets', () => opened.shared.problem?.detail);
   storageMetrics.publish(config, store, clusters);
+  publishBackups(control, metrics, options.clock);
   publishLosses(opened.losses, metrics, sampling);
   publishBlocks(opened.sealed, opened.shared, metrics);
   publishRaft({ raft, control: control.group, partitions }, metrics, sampling);

@@ -2,7 +2,7 @@
 import type { ClusterPlan } from '@ringwatch/cluster';
 import { isReplaced } from '@ringwatch/cluster/internal';
 import type { Cluster, ClusterLoad, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
-import { Failure, shortId, tableCell, type Recovery } from '@ringwatch/operator-client';
+import { Failure, shortId, tableCell, type Recovery, formatBytes } from '@ringwatch/operator-client';
 import type { Build } from '@ringwatch/service/internal';
 
 type Members = readonly ClusterMember[];
@@ -122,13 +122,6 @@ export function movesText({ members, load }: Cluster): string {
     ],
   );
   return rows.length === 0 ? '' : `\n${table([['partition', 'from', 'to', 'phase', 'copied', ''], ...rows])}`;
-}
-
-const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
-
-function formatBytes(bytes: number): string {
-  const power = Math.min(Math.floor(Math.log2(Math.max(1, bytes)) / 10), BYTE_UNITS.length - 1);
-  return `${(bytes / 1_024 ** power).toFixed(power === 0 ? 0 : 1)} ${BYTE_UNITS[power]}`;
 }
 
 /** The cells `replicas`, `disk` and `cpu`. */

@@ -21,7 +21,13 @@ const { totals } = vi.hoisted(() => {
   };
   return { totals: async () => ({ ...counts, ...lists, configuration: { restored: [], kept: [] } }) };
 });
-vi.mock('@ringwatch/backup', () => ({
+vi.mock('@ringwatch/backup', async (original) => ({
+  ...(await original<object>()),
+  listBackups: async () => ({ backups: [], problems: [] }),
+  adoptBucket: async () => 0,
+  releaseBucket: async () => 0,
+  verifyBackups: async () => [],
+  pruneBackups: async () => ({ removed: [], freedBytes: 0 }),
   takeBackup: totals,
   restoreBackup: totals,
   exportReports: totals,
@@ -98,6 +104,12 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'store import': '@/out.csv',
   'store backup': '@/backup',
   'store restore': '@/backup',
+  'store backups list': '@/backups',
+  'store backups verify': '@/backups',
+  'store backups prune': '@/backups --keep 1',
+  'store backups unschedule': '@/backups',
+  'store adopt': 'history',
+  'store release': 'history --yes',
   'store stats': '--redis redis://unused',
   'store verify': '--redis redis://unused',
   'store repair': '--redis redis://unused',

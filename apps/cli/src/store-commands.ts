@@ -5,6 +5,7 @@ import { Option, type Command } from 'commander';
 import { table } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
 import { addBackupCommands } from './backup-commands.ts';
+import { addBucketCommands } from './bucket-commands.ts';
 import { credentialsDirOption, loginUrl } from './redis-login.ts';
 import { addReportCommands } from './report-commands.ts';
 import type { MoveOptions } from './store-move.ts';
@@ -64,6 +65,7 @@ export function addStoreCommands(program: Command, context: CommandContext): voi
     .description('export, import, back up, restore and check stored data');
   addReportCommands(store, context);
   addBackupCommands(store, context);
+  addBucketCommands(store, context);
   addAuditCommands(store, context);
   addMoveAndPlanCommands(store, context);
 }

@@ -5,3 +5,4 @@ export { RuleListing } from './rule-listing.ts';
 export { ruleWriteOf } from './rule-write.ts';
 export { ClusterTests, connectPeerTests } from './cluster-tests.ts';
 export { GatewayTests } from './gateway-tests.ts';
+export { SilenceBackup } from './silence-backup.ts';

@@ -80,6 +80,8 @@ const loss = (cause: string): Scenario => ({
 });
 
 const HEALTHY: Scenario = {
+  ringwatch_backup_interval_seconds: flat(3_600),
+  ringwatch_backup_age_seconds: flat(5_000),
   ringwatch_series_budget_bytes: flat(100),
   ringwatch_series_bytes: flat(70),
   ringwatch_store_limit_bytes: flat(100),
@@ -199,6 +201,7 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['RingwatchStoreFillingUp', { ringwatch_retention_effective_seconds: step(15 * 86_400, 9 * 86_400) }],
   ['RingwatchStoreFillingUp', { ringwatch_store_bytes: step(80, 95) }],
   ['RingwatchHistoryEvicted', { ringwatch_store_bytes: step(80, 100), ringwatch_store_evicting: step(0, 1) }],
+  ['RingwatchBackupOverdue', { ringwatch_backup_age_seconds: step(5_000, 5_500) }],
   ['RingwatchRollupsFailing', { ringwatch_rollup_errors_total: counter(0, 1 / 30) }],
   ['RingwatchCertificateExpiring', { certificate_expiry_timestamp_seconds: flat(14 * 86_400 + FAULT) }],
   ['RingwatchCertificateExpiring', shortCertificate(FAULT)],

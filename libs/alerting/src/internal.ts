@@ -19,7 +19,7 @@ export { messageDataOf } from './template/message-data.ts';
 export { compileMessageTemplate, type MessageTemplate } from './template/message-template.ts';
 export { heartbeatRule } from './heartbeat.ts';
 export { LabelFilter } from './silences/label-filter.ts';
-export { authorOf, SilenceAdmin } from './silences/silence-admin.ts';
+export { authorOf, checkSilence, SilenceAdmin } from './silences/silence-admin.ts';
 export { SilenceIndex } from './silences/silence-index.ts';
 export { LISTING_BYTES_MAX } from './evaluation/rules-json.ts';
 export type { EvaluatorOptions } from './evaluation/leader-term.ts';

@@ -1,7 +1,13 @@
 export type { Backup } from './backup/backup-folder.ts';
+export { adoptBucket, releaseBucket } from './backup/bucket-ownership.ts';
 export type { ConfigurationFlags } from './backup/configuration-copy.ts';
 export { restoreBackup, type Restored } from './backup/restore-backup.ts';
 export { takeBackup } from './backup/take-backup.ts';
+export { listBackups, verifyBackups, type BackupSummary } from './incremental/inspect-backups.ts';
+export { isIncremental, nameDestination, withRepository, type S3Flags } from './incremental/destination.ts';
+export { pruneBackups, type Pruned } from './incremental/prune-backups.ts';
+export { restoreIncremental, type RestoredIncremental } from './incremental/restore-incremental.ts';
+export { takeIncremental } from './incremental/take-incremental.ts';
 export { formatOf } from './report-files/report-format.ts';
 export type { ReadOptions } from './report-files/text-file.ts';
 export { exportReports, importFile, log, send, type ExportOptions } from './transfer/report-transfer.ts';

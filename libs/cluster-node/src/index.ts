@@ -3,6 +3,9 @@ export { framesOf } from './history/history-rpc.ts';
 export type { MoveProgress } from './history/move-progress.ts';
 export { openHistory } from './history/open-history.ts';
 
+export { BlockExport } from './backup/block-export.ts';
+export { BlockRestore } from './backup/block-restore.ts';
+export { BlockUploads } from './backup/block-uploads.ts';
 export { adoptBlocks } from './hosting/adopt-blocks.ts';
 export { HostFinder } from './hosting/host-finder.ts';
 export { bootstrapMembers, groupIdOf, initialPartitions } from './hosting/initial-replicas.ts';

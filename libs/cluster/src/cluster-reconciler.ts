@@ -120,7 +120,8 @@ export class ClusterReconciler {
     for (const partition of this.#leadsSinceMs.keys())
       if (!open.has(partition)) this.#leadsSinceMs.delete(partition);
     if (Array.isArray(partitions)) await this.#reportFullCopies();
-    else if (control.state.copies?.isFullyReplicated === false) return this.#moveConcurrently(groups);
+    else if (control.state.copies?.isFullyReplicated === false || control.state.hasRestoredBlocks)
+      return this.#moveConcurrently(groups);
     // An unresponsive group must not block the others.
     const behind = groups.map(([, group]) => membersBehind(group, this.options).catch(() => []));
     const busy = new Set((await Promise.all(behind)).flat());

@@ -4,6 +4,7 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import type { AlertsChange } from './alert-table.ts';
+import type { BackupScheduleChange } from './backup-schedules.ts';
 import type { DeliveriesChange } from './delivery-table.ts';
 import type { HaChange } from './ha-table.ts';
 import type { Loss } from './loss-table.ts';
@@ -116,6 +117,10 @@ type ControlChange =
   | HaChange
   /** Records that an operator has accepted permanent losses. */
   | { readonly kind: 'accept'; readonly losses: readonly Loss[] }
+  /** Records the start or the end of a scheduled backup, or removes its schedule. */
+  | ({ readonly kind: 'backup' } & BackupScheduleChange)
+  /** Records that embedded stores receive blocks whose rows no log has. */
+  | { readonly kind: 'restore' }
   /** Records changed configuration documents that affect stored data. Only the leader proposes it. */
   | ({ readonly kind: 'settings' } & SettingsChange)
   /** Raises the cluster version, which enables that version's entries. All members must support it. */
@@ -171,6 +176,8 @@ export const SERIES_DELETION_VERSION = 9;
 export const DELIVERIES_VERSION = 9;
 /** The first version in which an operator can accept a loss. */
 const ACCEPTED_LOSSES_VERSION = 9;
+/** The first version that records scheduled backups. */
+const BACKUP_SCHEDULES_VERSION = 9;
 
 const FORMAT = 1;
 /** The cluster version that introduced each kind of entry. */
@@ -197,6 +204,8 @@ const KINDS: Readonly<Record<ControlEntry['kind'], number>> = {
   failover: HA_LEASES_VERSION,
   accept: ACCEPTED_LOSSES_VERSION,
   deliveries: DELIVERIES_VERSION,
+  backup: BACKUP_SCHEDULES_VERSION,
+  restore: HISTORY_BLOCKS_VERSION,
 };
 
 /** Returns the cluster version required to write `entry`, or Infinity for an unknown kind. */

@@ -16,6 +16,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { emptyMap, type PartitionMap, type RingMember } from '@ringwatch/hash-ring';
 import { AlertTable, type RuleAlerts, type RuleAlertsSnapshot } from './alert-table.ts';
+import { changeSchedules, type BackupSchedule } from './backup-schedules.ts';
 import { DeliveryTable, type DeliveriesSnapshot } from './delivery-table.ts';
 import { HaTable, type HaElection } from './ha-table.ts';
 import { mergeLosses, type Loss } from './loss-table.ts';
@@ -83,6 +84,10 @@ export interface ControlSnapshot {
   readonly acceptedLosses?: readonly Loss[];
   /** Absent before cluster version 9. */
   readonly deliveries?: DeliveriesSnapshot;
+  /** Absent while no backup is scheduled, and therefore before cluster version 9. */
+  readonly backups?: readonly BackupSchedule[];
+  /** Absent until blocks are restored, and therefore before cluster version 9. */
+  readonly hasRestoredBlocks?: boolean;
   /** Absent until settings are committed. */
   readonly settings?: SettingsSnapshot;
   /** Absent before cluster version 7. */
@@ -122,6 +127,8 @@ export class ControlState {
   readonly #settings: SettingsTable;
   #copies: CopyTable | undefined;
   #acceptedLosses: readonly Loss[];
+  #backups: readonly BackupSchedule[];
+  #hasRestoredBlocks: boolean;
   #map: PartitionMap;
   #nextNodeId: number;
   #appliedIndex: number;
@@ -144,6 +151,8 @@ export class ControlState {
     this.#deliveries = new DeliveryTable(snapshot.deliveries);
     this.#elections = new HaTable(snapshot.elections);
     this.#acceptedLosses = snapshot.acceptedLosses ?? [];
+    this.#backups = snapshot.backups ?? [];
+    this.#hasRestoredBlocks = snapshot.hasRestoredBlocks ?? false;
     this.#settings = new SettingsTable(snapshot.settings);
     this.#placements = [...snapshot.places];
     for (const member of snapshot.members) this.#members.set(member.id, member);
@@ -241,6 +250,16 @@ export class ControlState {
     return this.#acceptedLosses;
   }
 
+  /** The scheduled backups. */
+  get backups(): readonly BackupSchedule[] {
+    return this.#backups;
+  }
+
+  /** If true, even a whole log lacks history, so every new replica must copy another. */
+  get hasRestoredBlocks(): boolean {
+    return this.#hasRestoredBlocks;
+  }
+
   /** The committed configuration documents. */
   get settings(): SettingsSnapshot {
     return this.#settings.current;
@@ -300,6 +319,8 @@ export class ControlState {
       ...(!this.#deliveries.isPristine && { deliveries: this.#deliveries.snapshot() }),
       ...(this.elections.size > 0 && { elections: [...this.elections.values()] }),
       ...(this.acceptedLosses.length > 0 && { acceptedLosses: this.acceptedLosses }),
+      ...(this.backups.length > 0 && { backups: this.backups }),
+      ...(this.hasRestoredBlocks && { hasRestoredBlocks: true }),
       ...(this.settings.revision > 0 && { settings: this.settings }),
       ...(this.#copies && this.#placements.length > 0 && { copies: this.#copies.snapshot() }),
     };
@@ -351,11 +372,23 @@ export class ControlState {
       case 'accept':
         this.#acceptedLosses = mergeLosses([...this.#acceptedLosses, ...entry.losses]);
         return undefined;
+      case 'backup':
+        return this.#recordBackup(entry);
+      case 'restore':
+        this.#hasRestoredBlocks = true;
+        return undefined;
       case 'settings':
         return this.#settings.apply(this.#appliedIndex, entry);
       case 'version':
         return this.#raiseVersion(entry.version, timeMs);
     }
+  }
+
+  #recordBackup(entry: ControlEntry & { kind: 'backup' }): Fault | undefined {
+    const changed = changeSchedules(this.#backups, entry);
+    if (changed instanceof Fault) return changed;
+    this.#backups = changed;
+    return undefined;
   }
 
   #raiseVersion(version: number, timeMs: number): Fault | undefined {

@@ -9,7 +9,7 @@ export { BucketSet } from './bucket/bucket-set.ts';
 export type { Bucket, StoredObject } from './bucket/bucket.ts';
 export { FolderBucket, PARTIAL_SUFFIX } from './bucket/folder-bucket.ts';
 export { openBucket } from './bucket/open-bucket.ts';
-export { runBlockJob, type BlockJob, type JobResult } from './build/jobs.ts';
+export { runBlockJob, writeBlock, type BlockJob, type JobResult } from './build/jobs.ts';
 export type { StoredWindow } from './build/window-series.ts';
 export { blockViewOf, settledUntilMs, type BlockView, type WithBlocks } from './catalogue/block-view.ts';
 export {

@@ -1,6 +1,7 @@
 export {
   BackupRoutes,
   retentionOf,
+  type BackupSilence,
   type HostRollups,
   type Retention,
   type SystemDescription,
@@ -43,8 +44,10 @@ export {
 } from './api/find-config-sync.ts';
 export { tryParseJson } from './api/http-request.ts';
 export { retryQuery, retryRead } from './api/retry-query.ts';
+export { formatBytes } from './text/format-bytes.ts';
 export { plural } from './text/plural.ts';
 export {
+  formatBar,
   logProgress,
   pauseProgress,
   showProgress,

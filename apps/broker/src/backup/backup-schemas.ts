@@ -46,6 +46,9 @@ export const backupAnswer = z.strictObject({
     description: 'True if rollups posted to this broker reach every store; otherwise post them to each',
   }),
   hasImportedRollups: z.boolean().meta({ description: 'True if imported series have rollups' }),
+  servesBlocks: z
+    .boolean()
+    .meta({ description: 'True if this broker has the routes for blocks and silences' }),
   configSync: z.string().optional().meta({ description: 'The likely `host:port` of config-sync' }),
 });
 

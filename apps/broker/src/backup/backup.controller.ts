@@ -51,6 +51,7 @@ export class BackupController {
       hasConfiguration,
       configSync,
       forwardsRollups: this.rollups.reachesAllStores,
+      servesBlocks: true,
       hasImportedRollups: this.rollups.hasImported,
     };
   }

@@ -1,17 +1,30 @@
 import { Module, type DynamicModule } from '@nestjs/common';
-import { ClusterRollups, Snapshots } from '@ringwatch/cluster-node';
+import { SilenceBackup, type LeaderClient } from '@ringwatch/alerting-node';
+import {
+  BlockExport,
+  BlockRestore,
+  BlockUploads,
+  ClusterRollups,
+  Snapshots,
+  type ControlGroup,
+} from '@ringwatch/cluster-node';
 import type { Clock } from '@ringwatch/kernel';
 import type { ServiceProcess } from '@ringwatch/service';
 import type { SettingsHolder } from '../settings.ts';
 import { BackupPeerController } from './backup-peer.controller.ts';
 import { BackupController, CONFIG_SYNC_FINDER, type ConfigSyncFinder } from './backup.controller.ts';
+import { BlocksController } from './blocks.controller.ts';
+import { BucketsController } from './buckets.controller.ts';
+import type { BackupServices } from './open-backup.ts';
 import { RestoreMode } from './restore-mode.ts';
+import { SchedulesController } from './schedules.controller.ts';
+import { SilencesController } from './silences.controller.ts';
 import { SnapshotsController } from './snapshots.controller.ts';
 
-export interface BackupParts {
+export interface BackupParts extends BackupServices {
   readonly process: Pick<ServiceProcess, 'lifecycle' | 'logger'>;
-  readonly snapshots: Snapshots;
-  readonly rollups: ClusterRollups;
+  readonly control: ControlGroup;
+  readonly leader: LeaderClient;
   readonly settings: SettingsHolder;
   readonly findConfigSync: ConfigSyncFinder;
   readonly clock: Clock;
@@ -20,15 +33,29 @@ export interface BackupParts {
 /** Serves cluster snapshots and the routes of `ringwatch store backup` and `store restore`. */
 @Module({})
 export class BackupModule {
-  static of({ process, snapshots, rollups, settings, findConfigSync, clock }: BackupParts): DynamicModule {
+  static of(parts: BackupParts): DynamicModule {
+    const { process, snapshots, rollups, uploads, settings, findConfigSync, clock } = parts;
     const restoreMode = new RestoreMode(settings, clock, process.logger);
     process.lifecycle.on('close', 'restore mode', () => restoreMode.end());
+    process.lifecycle.on('close', 'block uploads', () => uploads.clear());
     return {
       module: BackupModule,
-      controllers: [SnapshotsController, BackupController, BackupPeerController],
+      controllers: [
+        SnapshotsController,
+        BackupController,
+        BackupPeerController,
+        BlocksController,
+        BucketsController,
+        SchedulesController,
+        SilencesController,
+      ],
       providers: [
         { provide: Snapshots, useValue: snapshots },
         { provide: ClusterRollups, useValue: rollups },
+        { provide: BlockExport, useValue: parts.blockExport },
+        { provide: BlockRestore, useValue: parts.blockRestore },
+        { provide: BlockUploads, useValue: uploads },
+        { provide: SilenceBackup, useValue: new SilenceBackup(parts.control, parts.leader, clock) },
         { provide: RestoreMode, useValue: restoreMode },
         { provide: CONFIG_SYNC_FINDER, useValue: findConfigSync },
       ],

@@ -1,17 +1,44 @@
-import { ClusterRollups, peerSources, Snapshots } from '@ringwatch/cluster-node';
-import type { OpenedPartitions } from '../open-partitions.ts';
+import { join } from 'node:path';
+import {
+  BlockExport,
+  BlockRestore,
+  BlockUploads,
+  ClusterRollups,
+  peerSources,
+  Snapshots,
+} from '@ringwatch/cluster-node';
+import type { OpenedPartitions, OpenPartitionsOptions } from '../open-partitions.ts';
 
-/** Creates the services behind the snapshot and backup routes. `self` is this broker's member id. */
+export interface BackupServices {
+  readonly snapshots: Snapshots;
+  readonly rollups: ClusterRollups;
+  readonly blockExport: BlockExport;
+  readonly blockRestore: BlockRestore;
+  readonly uploads: BlockUploads;
+}
+
+/** Creates the services behind the snapshot and backup routes. */
 export async function openBackup(
-  dataDir: string,
-  self: string,
-  { partitions, control, raft, store, clusters }: OpenedPartitions,
-): Promise<{ readonly snapshots: Snapshots; readonly rollups: ClusterRollups }> {
+  {
+    config,
+    membership,
+    settings,
+    clock,
+  }: Pick<OpenPartitionsOptions, 'config' | 'membership' | 'settings' | 'clock'>,
+  { partitions, control, raft, store, sealed, shared, blocks: history, clusters }: OpenedPartitions,
+): Promise<BackupServices> {
+  const { dataDir } = config;
   const { clusterId } = partitions;
   const sources = peerSources(partitions);
   const isShared = clusters !== undefined;
+  const state = (): typeof control.state => control.state;
+  const uploads = new BlockUploads(join(dataDir, 'block-uploads'), clock);
+  await uploads.clear();
   return {
     snapshots: await Snapshots.open({ dataDir, clusterId, partitions, raft, store, sources }),
-    rollups: new ClusterRollups({ self, partitions, isShared, state: () => control.state }),
+    rollups: new ClusterRollups({ self: membership.member.id, partitions, isShared, state }),
+    blockExport: new BlockExport({ partitions, history, clock }),
+    blockRestore: new BlockRestore({ partitions, control, settings, history, sealed, shared, uploads }),
+    uploads,
   };
 }

@@ -186,7 +186,10 @@ describe('a healthy system', () => {
       'ringwatch_rule_failing',
       'ringwatch_history_loss_timestamp_seconds',
     ];
-    const permanent = used.filter((name) => !transient.includes(name));
+    // Only scheduled backups have series, as in the spec backup-overdue.
+    const permanent = used.filter(
+      (name) => !transient.includes(name) && !name.startsWith('ringwatch_backup_'),
+    );
     const missing = async (): Promise<readonly string[]> => {
       const apis = [apiOf(cluster), apiOf(single), `${gateway.http}/prometheus`];
       const names = await Promise.all(apis.map((api) => get<string[]>(api, 'label/__name__/values')));

@@ -16,7 +16,7 @@ const { systemdAnalyze, kubectl, compose } = await ensureDeploymentTools();
 test('systemd-analyze verify accepts every unit without a warning', { tags: ['systemd'] }, async () => {
   if (systemdAnalyze.reason !== undefined) throw new Error(systemdAnalyze.reason);
   const units = readdirSync(join(DOCKER, 'systemd')).map((name) => join(DOCKER, 'systemd', name));
-  expect(units).toHaveLength(4);
+  expect(units).toHaveLength(6);
   // An unknown key is only a warning, and the machine's own units may cause warnings too.
   const { stderr } = await run(systemdAnalyze.path, ['verify', ...units]);
   expect(stderr).not.toContain('ringwatch');

@@ -63,6 +63,18 @@ export const HISTORY: readonly Definition[] = [
     description: `Older data remains only as hourly rollups. ${SIZE_REMEDY}`,
   },
   {
+    name: 'RingwatchBackupOverdue',
+    expression:
+      `${worstOf('ringwatch_backup_age_seconds', 'destination')} > ` +
+      `1.5 * ${worstOf('ringwatch_backup_interval_seconds', 'destination')}`,
+    forMs: 0,
+    severity: 'warning',
+    summary: `No scheduled backup to {{ $labels.destination }} has completed for ${DURATION}`,
+    description:
+      'A restore would lack the data since the last backup. Check the output of the backup command. If ' +
+      'these backups have ended on purpose, run `ringwatch store backups unschedule`.',
+  },
+  {
     // A failed build is retried at least every 10 minutes.
     name: 'RingwatchRollupsFailing',
     expression: 'increase(ringwatch_rollup_errors_total[12m]) > 2',

@@ -104,7 +104,8 @@ export class SilenceAdmin {
   }
 }
 
-function checkSilence(silence: Silence, nowMs: number): void {
+/** @throws {Fault} `invalid_argument` */
+export function checkSilence(silence: Silence, nowMs: number): void {
   const { startsAtMs, endsAtMs } = silence;
   for (const [field, max] of LENGTHS_MAX) {
     const text = silence[field];

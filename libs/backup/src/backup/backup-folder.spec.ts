@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { expect, test } from 'vitest';
-import { openBackup, readPart, writeIndex, writePart } from './backup-folder.ts';
+import { openBackup, partsIn, writeIndex } from './backup-folder.ts';
+import { readPart, writePart } from './part-files.ts';
 
 const values = ['größe', 'line\u2028separator', 'x'.repeat(100_000), 'a', 'b'];
 
@@ -12,7 +13,7 @@ async function writeBackup(): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'backup-'));
   const pages = Readable.from(values.map((value) => [JSON.stringify(value)]));
   const parts = {
-    hosts: await writePart(folder, 'hosts', pages, { fileChars: 10 }),
+    hosts: await writePart(partsIn(folder), 'hosts', pages, { fileChars: 10 }),
     rollups: [],
     configuration: [],
   };
@@ -25,7 +26,7 @@ test('a part of several files has every line once, in order', async () => {
   const files = (await openBackup(folder)).parts?.hosts;
   expect(files?.map(({ lines }) => lines)).toEqual([2, 1, 2]);
   const read: unknown[] = [];
-  for await (const page of readPart(folder, files)) read.push(...page);
+  for await (const page of readPart(partsIn(folder), files)) read.push(...page);
   expect(read).toEqual(values);
 });
 

@@ -1,16 +1,12 @@
 /**
- * The folder of a backup, described in docs/internals/formats/backup.md.
- *
- * 1. Each part is a sequence of gzipped NDJSON files of bounded size.
- * 2. `backup.json` lists every file with its checksum. It is written last, so an interrupted backup has none.
+ * The folder of a plain backup, described in docs/internals/formats/backup.md. `backup.json` lists every file
+ * with its checksum. It is written last, so an interrupted backup has none.
  */
-import { createHash } from 'node:crypto';
-import { createReadStream, createWriteStream } from 'node:fs';
+import { createReadStream } from 'node:fs';
 import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
-import { createGunzip, createGzip } from 'node:zlib';
 import { EXIT, Failure, type Retention } from '@ringwatch/operator-client';
+import { verifyFile, type BackupFile, type PartFile, type PartStore } from './part-files.ts';
 
 /** The content of `backup.json`. Version 1 has only reports, 3 adds samples, and 4 their rollups. */
 export interface Backup {
@@ -33,35 +29,17 @@ export interface Backup {
     readonly samples?: readonly PartFile[];
     readonly sampleRollups?: readonly PartFile[];
     readonly metadata?: readonly PartFile[];
+    readonly silences?: readonly PartFile[];
   };
 }
 
-interface BackupFile {
-  readonly name: string;
-  readonly bytes: number;
-  /** Hex. */
-  readonly sha256: string;
-}
-
-interface PartFile extends BackupFile {
-  readonly lines: number;
-}
-
-/** An older reader would skip a newer part silently, so a backup has the version of its newest part. */
+/**
+ * An older reader would skip a newer part silently, so a backup has the version of its newest part.
+ * Silences do not count, so that release 0.2.0 still restores the rest.
+ */
 export const BACKUP_VERSIONS = { withoutSamples: 2, withSamples: 3, withSampleRollups: 4 };
 const VERSION_MAX = BACKUP_VERSIONS.withSampleRollups;
 const INDEX = 'backup.json';
-/** The uncompressed size of a file, about ten times its size on disk. The last page may exceed it. */
-const FILE_CHARS = 512 * 1024 * 1024;
-
-interface FileOptions {
-  /** Permissions, before the umask. */
-  readonly mode: number;
-  readonly fileChars: number;
-}
-
-/** JSON texts without line ends. */
-type Page = readonly string[];
 
 /** @throws {Failure} when `folder` is not empty. */
 export async function createBackupFolder(folder: string): Promise<void> {
@@ -70,65 +48,23 @@ export async function createBackupFolder(folder: string): Promise<void> {
     throw new Failure(`${folder} is not empty: a backup needs a folder of its own`, EXIT.usage);
 }
 
-/** Writes `pages` to the files `part-N.ndjson.gz`. */
-export async function writePart(
-  folder: string,
-  part: string,
-  pages: AsyncIterable<Page>,
-  { mode = 0o666, fileChars = FILE_CHARS }: Partial<FileOptions> = {},
-): Promise<PartFile[]> {
-  const rest = pages[Symbol.asyncIterator]();
-  const files: PartFile[] = [];
-  for (let page = await rest.next(); page.done !== true; page = await rest.next()) {
-    const name = `${part}-${String(files.length + 1).padStart(5, '0')}.ndjson.gz`;
-    files.push({ name, ...(await writeOneFile(join(folder, name), { mode, fileChars }, page.value, rest)) });
-  }
-  return files;
+export function partsIn(folder: string): PartStore {
+  const pathOf = (name: string): string => join(folder, basename(name));
+  return {
+    pathOf,
+    write: (name, content, mode) => writeFile(pathOf(name), content, { flush: true, mode }),
+    read: ({ name }) => createReadStream(pathOf(name)),
+  };
 }
 
-/** Writes `first` and as many of `rest` as fit. */
-async function writeOneFile(
-  path: string,
-  { mode, fileChars }: FileOptions,
-  first: Page,
-  rest: AsyncIterator<Page>,
-): Promise<Omit<PartFile, 'name'>> {
-  const hash = createHash('sha256');
-  let [chars, bytes, lines] = [0, 0, 0];
-  async function* texts(): AsyncGenerator<string> {
-    for (let page = first; ;) {
-      for (const line of page) {
-        lines++;
-        chars += line.length;
-        yield `${line}\n`;
-      }
-      if (chars >= fileChars) return;
-      const next = await rest.next();
-      if (next.done === true) return;
-      page = next.value;
-    }
-  }
-  async function* hashed(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-    for await (const chunk of chunks) {
-      hash.update(chunk);
-      bytes += chunk.length;
-      yield chunk;
-    }
-  }
-  await pipeline(texts, joined, createGzip(), hashed, createWriteStream(path, { flush: true, mode }));
-  return { bytes, sha256: hash.digest('hex'), lines };
-}
-
-/** Each write to zlib is a job in the thread pool, so short texts are joined first. */
-async function* joined(texts: AsyncIterable<string>): AsyncGenerator<string> {
-  let waiting = '';
-  for await (const text of texts) {
-    waiting += text;
-    if (waiting.length < 65_536) continue;
-    yield waiting;
-    waiting = '';
-  }
-  yield waiting;
+export function filesOf({
+  files,
+  parts = {},
+}: {
+  files: Backup['files'];
+  parts?: Partial<Backup['parts']>;
+}): BackupFile[] {
+  return [...files, ...Object.values(parts).flat()];
 }
 
 /** Completes the backup. */
@@ -144,15 +80,7 @@ export async function writeIndex(folder: string, backup: Backup): Promise<void> 
  */
 export async function openBackup(folder: string): Promise<Backup> {
   const backup = await readIndex(folder);
-  for (const { name, sha256 } of [...backup.files, ...Object.values(backup.parts ?? {}).flat()]) {
-    const path = join(folder, basename(name));
-    const hash = createHash('sha256');
-    await pipeline(createReadStream(path), hash).catch(({ message }: Error) => {
-      throw new Failure(`${path} cannot be read: ${message}`);
-    });
-    if (hash.digest('hex') !== sha256)
-      throw new Failure(`${path} does not match its checksum in ${INDEX}; use another copy of the backup`);
-  }
+  for (const file of filesOf(backup)) await verifyFile(partsIn(folder), file);
   return backup;
 }
 
@@ -174,22 +102,4 @@ async function readIndex(folder: string): Promise<Backup> {
   if (typeof version !== 'number' || ![files, lacks, ...Object.values(parts)].every(Array.isArray))
     throw new Failure(`${path} is not the index of a backup: it needs "version", "files" and "lacks"`);
   return backup as Backup;
-}
-
-/** The lines of a part, page by page. {@link openBackup} has verified that they are as they were written. */
-export async function* readPart<Line>(
-  folder: string,
-  files: readonly BackupFile[] = [],
-): AsyncGenerator<readonly Line[]> {
-  for (const { name } of files) {
-    const text = createGunzip().setEncoding('utf8');
-    // A read error also destroys the gunzip stream, so the loop below throws that error.
-    pipeline(createReadStream(join(folder, basename(name))), text).catch(() => undefined);
-    let rest = '';
-    for await (const chunk of text as AsyncIterable<string>) {
-      const lines = (rest + chunk).split('\n');
-      rest = lines.pop() as string;
-      yield lines.map((line) => JSON.parse(line) as Line);
-    }
-  }
 }

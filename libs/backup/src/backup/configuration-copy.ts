@@ -82,8 +82,9 @@ export async function restoreConfiguration(
     throw new Failure(`restoring ${names} would send reports to the original's Redis; ${remedy}`, EXIT.usage);
   }
   const singles = missing.filter(({ family }) => !QUERY_FAMILIES.some((name) => name === family));
-  // A route needs its storage cluster.
-  for (const document of [...clusters, ...singles.filter((one) => !clusters.includes(one))]) {
+  // A route needs its storage cluster and its bucket.
+  const buckets = missing.filter(({ family }) => family === 'buckets');
+  for (const document of new Set([...clusters, ...buckets, ...singles])) {
     const path = `config/${encodeURIComponent(document.family)}/${encodeURIComponent(document.key)}`;
     const content = { headers: { 'if-none-match': '*' }, value: document.value };
     const written = configSync.request('PUT', path, content).catch((error: Failure) => {

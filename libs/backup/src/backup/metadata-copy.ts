@@ -9,15 +9,20 @@ import type { StoredSamples } from '../transfer/stored-samples.ts';
 /** The name of a series is the name of its metric family, with or without one of these suffixes. */
 const SUFFIX = /_(total|bucket|g?sum|g?count|info)$/;
 
-/** Yields the descriptions of the metrics that `series` has read, as JSON texts. */
-export async function* readMetadata(queries: BrokerQueries, series: StoredSamples): AsyncGenerator<string[]> {
-  if (series.names.size === 0) return;
+/** Yields the descriptions of the metrics that `series` has read, or else of all metrics, as JSON texts. */
+export async function* readMetadata(
+  queries: BrokerQueries,
+  series: StoredSamples,
+  isAll: boolean,
+): AsyncGenerator<string[]> {
+  if (series.names.size === 0 && !isAll) return;
   const families = new Set([...series.names].flatMap((name) => [name, name.replace(SUFFIX, '')]));
   const result = await retryRead(() => queries.query({ kind: 'metadata' }));
   series.gaps.add('the metadata of metrics', result.completeness);
   const listed = result.json() as Record<string, Omit<MetricMetadata, 'name'>[]>;
   for (const [name, descriptions] of Object.entries(listed))
-    if (families.has(name)) yield descriptions.map((description) => JSON.stringify({ name, ...description }));
+    if (isAll || families.has(name))
+      yield descriptions.map((description) => JSON.stringify({ name, ...description }));
 }
 
 export async function restoreMetadata(broker: BrokerApi, metadata: readonly MetricMetadata[]): Promise<void> {

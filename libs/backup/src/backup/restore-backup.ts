@@ -1,7 +1,7 @@
 /**
- * `ringwatch store restore`. Configuration goes first, since it sets retention and routes; then rollups,
- * reports, samples, their rollups and metadata. Every step is idempotent, so an interrupted restore can be
- * repeated.
+ * `ringwatch store restore`. Silences go first, so that no restored rule notifies of a silenced alert. The
+ * configuration follows, since it sets retention and routes; then rollups, blocks, reports, samples, their
+ * rollups and metadata. Every step is idempotent, so an interrupted restore can be repeated.
  */
 import type { PlainReport } from '@ringwatch/metrics';
 import {
@@ -17,7 +17,7 @@ import {
 } from '@ringwatch/operator-client';
 import type { SampleLine } from '@ringwatch/samples';
 import type { Imported } from '../transfer/store-import.ts';
-import { openBackup, readPart, type Backup } from './backup-folder.ts';
+import { openBackup, partsIn, type Backup } from './backup-folder.ts';
 import {
   restoreConfiguration,
   type ConfigDocument,
@@ -25,16 +25,20 @@ import {
   type RestoredConfiguration,
 } from './configuration-copy.ts';
 import { restoreMetadata } from './metadata-copy.ts';
+import { readPart, type PartStore } from './part-files.ts';
 import { ReportReplay } from './report-replay.ts';
 import { RollupAnchors } from './rollup-anchors.ts';
 import { SampleReplay } from './sample-replay.ts';
 import { RestoreSession } from './restore-session.ts';
+import { restoreSilences } from './silence-copy.ts';
 
-type Pages = AsyncIterable<readonly (PlainReport | SampleLine)[]>;
+export type Pages = AsyncIterable<readonly (PlainReport | SampleLine)[]>;
 
 export interface RestoreOptions extends ConfigurationFlags {
   /** Restores storage clusters even though the brokers use Redis. */
   readonly sameRedis?: boolean;
+  /** Also takes over the history that the original has left in its shared buckets. */
+  readonly adopt?: boolean;
   /** Sends reports and samples to the brokers. */
   readonly send: (pages: Pages) => Promise<Imported>;
   /** Receives notes for the operator. */
@@ -49,38 +53,61 @@ export interface Restored extends Imported {
   /** The hosts whose imported series got their rollups back. Absent if the backup has no such rollups. */
   readonly rollupHosts?: number;
   readonly configuration: RestoredConfiguration;
+  /** The silences that have not ended. Absent if the backup does not record silences. */
+  readonly silences?: number;
   /** One sentence for each part of the backup that was not restored. */
   readonly lacks: readonly string[];
 }
 
+/** A backup whose files are verified. */
+export interface RestoreSource {
+  readonly backup: Backup;
+  readonly store: PartStore;
+  /** Restores the blocks of an incremental backup, and yields the rows that the brokers must ingest. */
+  readonly restoreBlocks?: (session: RestoreSession, anchors: RollupAnchors) => Pages;
+}
+
 const NO_CONFIGURATION: RestoredConfiguration = { restored: [], kept: [] };
 
-/** @throws {Failure} before any write when the backup is corrupt or its configuration has nowhere to go. */
+/** @throws {Failure} if the backup is corrupt, or if its configuration has nowhere to go. */
 export async function restoreBackup(
   broker: BrokerApi,
   folder: string,
   options: RestoreOptions,
 ): Promise<Restored> {
-  const backup = await openBackup(folder);
+  return restoreParts(broker, { backup: await openBackup(folder), store: partsIn(folder) }, options);
+}
+
+export async function restoreParts(
+  broker: BrokerApi,
+  source: RestoreSource,
+  options: RestoreOptions,
+): Promise<Restored> {
+  const { backup, store } = source;
   if (backup.parts === undefined)
     options.log('this backup has version 1: it has no configuration and no rollups older than its reports');
+  if (backup.parts?.silences === undefined)
+    options.log('this backup does not record silences, so alerts that were silenced will notify');
   for (const gap of backup.lacks) options.log(gap);
   const system = await new BackupRoutes(broker).describe().catch((error: unknown) => {
     if (!(error instanceof Failure) || error.exitCode === EXIT.unavailable) throw error;
     return error;
   });
-  if (system instanceof Failure) return restoreWithinLimits(folder, backup, system, options);
+  if (system instanceof Failure) return restoreWithinLimits(store, backup, system, options);
+  const silences = await restoreSilences(broker, await readAll(store, backup.parts?.silences));
   const documents = options.configuration
-    ? await readAll<ConfigDocument>(folder, backup.parts?.configuration)
+    ? await readAll<ConfigDocument>(store, backup.parts?.configuration)
     : [];
   const configuration = await restoreDocuments(broker, system, documents, options);
   const session = await RestoreSession.open(broker, system);
   try {
     const keptMs = retentionOf(await session.ready(system.hasConfiguration ? configuration.restored : []));
-    for await (const page of readPart<HostRollups>(folder, backup.parts?.rollups))
+    const { adopt = false } = options;
+    if (adopt) await session.adoptBuckets(options.log);
+    for await (const page of readPart<HostRollups>(store, backup.parts?.rollups))
       for (const rollups of page) await session.mergeRollups(rollups);
 
-    const hosts = await readAll<PlainReport>(folder, backup.parts?.hosts);
+    const hosts = await readAll<PlainReport>(store, backup.parts?.hosts);
     // Version 1 does not record the retention, so any of its expired reports may have been wanted.
     const ages = { keptMs, originalKeptMs: retentionOf(backup.retention ?? []), nowMs: () => Date.now() };
     const replay = new ReportReplay({
@@ -90,12 +117,19 @@ export async function restoreBackup(
     });
     const samples = new SampleReplay(ages);
     const sampleFiles = backup.parts?.samples;
+    const anchors = new RollupAnchors();
+    const sealed = source.restoreBlocks?.(session, anchors);
     const imported = await options.send(
-      concat(replay.pages(readPart(folder, backup.files)), samples.pages(readPart(folder, sampleFiles))),
+      concat(
+        sealed,
+        replay.pages(readPart(store, backup.files)),
+        samples.pages(readPart(store, sampleFiles)),
+      ),
     );
     const rollupFiles = backup.parts?.sampleRollups;
-    const rollupHosts = await restoreSampleRollups(readPart(folder, rollupFiles), session, options);
-    await restoreMetadata(broker, await readAll(folder, backup.parts?.metadata));
+    const rollupHosts = await restoreSampleRollups(readPart(store, rollupFiles), session, anchors, options);
+    if (sealed !== undefined || adopt) await session.adoptBlocks();
+    await restoreMetadata(broker, await readAll(store, backup.parts?.metadata));
     const { expired, cutShort } = replay;
     const note = retentionNote(cutShort, 'report');
     if (cutShort > 0 && backup.retention === undefined) options.log(note);
@@ -103,7 +137,9 @@ export async function restoreBackup(
     if (samples.cutShort > 0) session.gaps.add(retentionNote(samples.cutShort, 'sample'));
     const ofSamples = sampleFiles && { expiredSamples: samples.expired };
     const ofRollups = rollupFiles && { rollupHosts };
-    return { ...imported, expired, ...ofSamples, ...ofRollups, configuration, lacks: [...session.gaps] };
+    const ofSilences = backup.parts?.silences && { silences: silences.count };
+    const lacks = [...silences.gaps, ...session.gaps];
+    return { ...imported, expired, ...ofSamples, ...ofRollups, ...ofSilences, configuration, lacks };
   } finally {
     await session.close();
   }
@@ -113,9 +149,9 @@ export async function restoreBackup(
 async function restoreSampleRollups(
   stored: AsyncIterable<readonly HostRollups[]>,
   session: RestoreSession,
+  anchors: RollupAnchors,
   { send }: RestoreOptions,
 ): Promise<number> {
-  const anchors = new RollupAnchors();
   for await (const page of stored) {
     for (const rollups of page) {
       await session.mergeRollups(rollups);
@@ -136,9 +172,8 @@ function retentionNote(count: number, noun: 'report' | 'sample'): string {
   return `skipped ${plural(count, noun)} older than the retention of this system; ${remedy}`;
 }
 
-async function* concat(first: Pages, second: Pages): Pages {
-  yield* first;
-  yield* second;
+async function* concat(...all: readonly (Pages | undefined)[]): Pages {
+  for (const pages of all) yield* pages ?? [];
 }
 
 async function restoreDocuments(
@@ -154,7 +189,7 @@ async function restoreDocuments(
 
 /** For a broker of an older release, or a token without the right `operate`: the usual limits apply. */
 async function restoreWithinLimits(
-  folder: string,
+  store: PartStore,
   { files, parts }: Backup,
   cause: Failure,
   { send, log }: RestoreOptions,
@@ -163,7 +198,7 @@ async function restoreWithinLimits(
   const data = parts?.samples === undefined ? 'reports' : 'reports and samples';
   const gap = `only ${data} within the ingest limits are restored; ${needs}: ${cause.message}`;
   if (parts === undefined) log(gap);
-  const imported = await send(readPart(folder, [...files, ...(parts?.samples ?? [])]));
+  const imported = await send(readPart(store, [...files, ...(parts?.samples ?? [])]));
   return {
     ...imported,
     expired: 0,
@@ -172,8 +207,8 @@ async function restoreWithinLimits(
   };
 }
 
-async function readAll<Line>(folder: string, files: Parameters<typeof readPart>[1]): Promise<Line[]> {
+async function readAll<Line>(store: PartStore, files: Parameters<typeof readPart>[1]): Promise<Line[]> {
   const lines: Line[] = [];
-  for await (const page of readPart<Line>(folder, files)) lines.push(...page);
+  for await (const page of readPart<Line>(store, files)) lines.push(...page);
   return lines;
 }

@@ -5,12 +5,14 @@ import {
   BackupRoutes,
   EXIT,
   Failure,
+  plural,
   shortId,
   type BrokerApi,
   type HostRollups,
   type Retention,
   type SystemDescription,
 } from '@ringwatch/operator-client';
+import { callReplicas, changeBucket, locateReplicas } from '../transfer/replica-client.ts';
 
 /** A broker's lease lasts 60 s; a restarted broker is back in the mode after this time. */
 const RENEW_EVERY_MS = 2_000;
@@ -20,13 +22,15 @@ const READY_POLLS_MAX = 300;
 export class RestoreSession {
   /** One sentence for each part of the backup that could not be stored. */
   readonly gaps = new Set<string>();
+  readonly #broker: BrokerApi;
   readonly #brokers: readonly BackupRoutes[];
   /** The brokers that must receive the rollups. */
   readonly #stores: readonly BackupRoutes[];
   readonly #timer: NodeJS.Timeout;
   #renewal: Promise<unknown> = Promise.resolve();
 
-  private constructor(brokers: readonly BackupRoutes[], isOneEnough: boolean) {
+  private constructor(broker: BrokerApi, brokers: readonly BackupRoutes[], isOneEnough: boolean) {
+    this.#broker = broker;
     this.#brokers = brokers;
     this.#stores = isOneEnough ? brokers.slice(0, 1) : brokers;
     this.#timer = setInterval(() => {
@@ -43,6 +47,7 @@ export class RestoreSession {
     // A single broker may be reachable only at the address that the operator gave.
     const brokers = members.length === 1 ? [broker] : active.map((member) => broker.member(member));
     const session = new RestoreSession(
+      broker,
       brokers.map((one) => new BackupRoutes(one)),
       forwardsRollups,
     );
@@ -50,7 +55,7 @@ export class RestoreSession {
       if (member.state !== 'down' || isReplaced(member, members)) continue;
       const remedy = 'restore again when it is back, or remove it with ringwatch leave';
       const name = member.name ?? shortId(member.id);
-      session.gaps.add(`broker ${name} is down and gets no hourly rollups; ${remedy}`);
+      session.gaps.add(`broker ${name} is down and gets no hourly rollups or blocks; ${remedy}`);
     }
     return session;
   }
@@ -83,6 +88,21 @@ export class RestoreSession {
     } catch (error) {
       if (!(error instanceof Failure) || error.reason !== 'no_packed_history') throw error;
       this.gaps.add('hosts whose route has the layout "raw" get no hourly rollups');
+    }
+  }
+
+  /** Makes the queries of every replica find the blocks that were listed without passing through the log. */
+  async adoptBlocks(): Promise<void> {
+    await callReplicas(this.#broker, (replica) => replica.adopt());
+  }
+
+  /** Lists a former cluster's blocks in the routes' buckets. {@link adoptBlocks} must follow. */
+  async adoptBuckets(log: (line: string) => void): Promise<void> {
+    const { buckets } = await locateReplicas(this.#broker);
+    if (buckets.length === 0) log('no route names a bucket, so there is nothing to adopt');
+    for (const bucket of buckets) {
+      const blocks = await changeBucket(this.#broker, bucket, 'adopt');
+      log(`adopted ${plural(blocks, 'block')} of the bucket "${bucket}"`);
     }
   }
 

@@ -1,6 +1,7 @@
 /** `ringwatch store backup`. A part that cannot be read is listed in `lacks`, and the rest is kept. */
 import { BrokerQueries } from '@ringwatch/broker-client';
 import type { GetLatestReply } from '@ringwatch/contracts';
+import type { BlockOrigin, RangeSeconds } from '@ringwatch/history-blocks';
 import { compileGlob } from '@ringwatch/kernel';
 import { reportsOfResponse, encodeJsonReport, type Report } from '@ringwatch/metrics';
 import {
@@ -15,11 +16,13 @@ import {
   type SystemDescription,
 } from '@ringwatch/operator-client';
 import type { GapList } from '../transfer/gap-list.ts';
+import type { ExportSelection } from '../transfer/host-export.ts';
 import { StoredReports } from '../transfer/stored-reports.ts';
 import { StoredSamples } from '../transfer/stored-samples.ts';
-import { BACKUP_VERSIONS, createBackupFolder, writeIndex, writePart, type Backup } from './backup-folder.ts';
+import { BACKUP_VERSIONS, createBackupFolder, partsIn, writeIndex, type Backup } from './backup-folder.ts';
 import { readConfiguration, type ConfigurationFlags } from './configuration-copy.ts';
 import { readMetadata } from './metadata-copy.ts';
+import { writePart, type PartFile, type PartStore } from './part-files.ts';
 
 export interface BackupOptions extends ConfigurationFlags {
   /** Glob of host ids. */
@@ -31,47 +34,75 @@ export interface BackupOptions extends ConfigurationFlags {
 /** For a whole call; an attempt gets a third. A broker may take seconds to read a page of the history. */
 const DEADLINE_MS = 60_000;
 /** Unix seconds, after every report. */
-const END_OF_TIME = 1e11;
+export const END_OF_TIME = 1e11;
 /** Gaps in the rollups that are listed one by one. */
 const ROLLUP_GAPS_MAX = 20;
 /** The configuration has token hashes and server addresses. */
 const OWNER_ONLY = { mode: 0o600 };
 
+/** The history that the blocks of an incremental backup lack. Times are Unix seconds. */
+export interface Remainder {
+  rangesOf(origin: BlockOrigin, hostId: string): readonly RangeSeconds[];
+  /** By host id: the time of the first rollup to read. */
+  rollupsOf(origin: BlockOrigin): ReadonlyMap<string, number>;
+}
+
 /** Writes a backup of the system of `broker` into `folder`, which must be empty. */
 export async function takeBackup(broker: BrokerApi, folder: string, options: BackupOptions): Promise<Backup> {
+  // An unreachable broker must leave no folder behind.
+  await broker.link();
+  await createBackupFolder(folder);
+  const backup = await writeParts(broker, partsIn(folder), options);
+  await writeIndex(folder, backup);
+  return backup;
+}
+
+/** Writes all parts, and returns their index. With `remainder`, they have only that history. */
+export async function writeParts(
+  broker: BrokerApi,
+  store: PartStore,
+  options: BackupOptions,
+  remainder?: Remainder,
+): Promise<Backup> {
   const { hosts, log } = options;
   const time = new Date().toISOString();
   const queries = new BrokerQueries({ ...(await broker.link()), deadlineMs: DEADLINE_MS });
+  const select = (origin: BlockOrigin): ExportSelection => {
+    const rangesOf = remainder?.rangesOf.bind(remainder, origin);
+    return { hosts, from: 0, to: END_OF_TIME, metrics: [], rangesOf };
+  };
   try {
-    await createBackupFolder(folder);
     const source = new BackupSource(broker, queries, options);
     const system = await source.describe();
-    const configuration = await writePart(folder, 'configuration', source.configuration(system), OWNER_ONLY);
-    const hostFiles = await writePart(folder, 'hosts', source.hosts());
-    const everything = { hosts, from: 0, to: END_OF_TIME, metrics: [] };
-    const stored = new StoredReports(queries, everything, log);
-    const reportFiles = await writePart(folder, 'reports', linesOf(stored.pages()));
-    const series = new StoredSamples(queries, everything, log);
-    const samples = await writePart(folder, 'samples', series.lines());
-    const metadata = await writePart(folder, 'metadata', readMetadata(queries, series));
-    const hasSamples = samples.length > 0;
+    const configuration = await writePart(store, 'configuration', source.configuration(system), OWNER_ONLY);
+    const silences = await writePart(store, 'silences', source.silences(system));
+    const hostFiles = await writePart(store, 'hosts', source.hosts());
+    const stored = new StoredReports(queries, select('reported'), log);
+    const reportFiles = await writePart(store, 'reports', linesOf(stored.pages()));
+    const series = new StoredSamples(queries, select('imported'), log);
+    const samples = await writePart(store, 'samples', series.lines());
+    const metadata = await writePart(
+      store,
+      'metadata',
+      readMetadata(queries, series, remainder !== undefined),
+    );
+    const hasSamples = samples.length > 0 || metadata.length > 0;
+    const writeRollups = (
+      part: string,
+      origin: BlockOrigin,
+      hostIds: readonly string[],
+    ): Promise<PartFile[]> => {
+      const starts = remainder?.rollupsOf(origin) ?? new Map(hostIds.map((hostId) => [hostId, 0]));
+      return writePart(store, part, source.rollups(system, origin, starts));
+    };
     // Rollups come last, so that they cover the reports that expired during the backup.
-    const rollups = system === undefined ? [] : await writePart(folder, 'rollups', source.rollups(system));
-    const importing = system?.hasImportedRollups === true ? await series.hosts() : [];
-    const sampleRollups =
-      system === undefined || importing.length === 0
-        ? []
-        : await writePart(
-            folder,
-            'sample-rollups',
-            source.rollups(
-              system,
-              importing.map(({ hostId }) => hostId),
-            ),
-          );
+    const rollups = await writeRollups('rollups', 'reported', source.hostIds);
+    const spans = system?.hasImportedRollups === true ? await series.hosts() : [];
+    const importing = spans.map(({ hostId }) => hostId);
+    const sampleRollups = await writeRollups('sample-rollups', 'imported', importing);
     const hasSampleRollups = sampleRollups.length > 0;
     const version = hasSamples ? BACKUP_VERSIONS.withSamples : BACKUP_VERSIONS.withoutSamples;
-    const backup: Backup = {
+    return {
       version: hasSampleRollups ? BACKUP_VERSIONS.withSampleRollups : version,
       time,
       hosts,
@@ -86,10 +117,9 @@ export async function takeBackup(broker: BrokerApi, folder: string, options: Bac
         configuration,
         ...(hasSamples && { samples, metadata }),
         ...(hasSampleRollups && { sampleRollups }),
+        ...(system?.servesBlocks === true && { silences }),
       },
     };
-    await writeIndex(folder, backup);
-    return backup;
   } finally {
     queries.close();
   }
@@ -98,7 +128,8 @@ export async function takeBackup(broker: BrokerApi, folder: string, options: Bac
 /** Reads the parts other than reports and samples, and collects their gaps. */
 class BackupSource {
   readonly gaps = new Set<string>();
-  readonly #hostIds: string[] = [];
+  /** The hosts that {@link hosts} has listed. */
+  readonly hostIds: string[] = [];
   readonly #broker: BrokerApi;
   readonly #queries: BrokerQueries;
   readonly #options: BackupOptions;
@@ -131,6 +162,19 @@ class BackupSource {
     }
   }
 
+  async *silences(system: SystemDescription | undefined): AsyncGenerator<string[]> {
+    if (system?.servesBlocks !== true)
+      return this.#options.log(
+        'the backup has no silences, which need a current broker and the right "operate"',
+      );
+    try {
+      const silences = await new BackupRoutes(this.#broker).listSilences();
+      if (silences.length > 0) yield silences.map((silence) => JSON.stringify(silence));
+    } catch (error) {
+      this.#addFailure('the silences', error);
+    }
+  }
+
   /** The latest report of each host, with the host's current labels and interval. */
   async *hosts(): AsyncGenerator<string[]> {
     const isWanted = compileGlob(this.#options.hosts);
@@ -139,25 +183,29 @@ class BackupSource {
       const reply: GetLatestReply = await retryRead(() => this.#queries.getLatest(request));
       for (const { why } of reply.completeness?.missing ?? []) this.#addGap(`some hosts: ${why}`);
       const reports = reportsOfResponse(reply).filter(({ hostId }) => isWanted(hostId));
-      this.#hostIds.push(...reports.map(({ hostId }) => hostId));
+      this.hostIds.push(...reports.map(({ hostId }) => hostId));
       yield reports.map(lineOf);
       after = reply.nextAfter || undefined;
     }
   }
 
-  /** The rollups of the hosts that {@link hosts} has listed, or of the imported series of `importing`. */
-  async *rollups({ isShared }: SystemDescription, importing?: readonly string[]): AsyncGenerator<string[]> {
-    const hostIds = importing ?? this.#hostIds;
+  /** @param starts by host id: the time of the first rollup, in Unix seconds. */
+  async *rollups(
+    system: SystemDescription | undefined,
+    origin: BlockOrigin,
+    starts: ReadonlyMap<string, number>,
+  ): AsyncGenerator<string[]> {
+    if (system === undefined || starts.size === 0) return;
     let corrupt = 0;
     try {
-      const routes = new BackupRoutes(isShared ? this.#broker : await this.#completeBroker());
-      for (const [done, hostId] of hostIds.entries()) {
-        showProgress(`rollups of ${done} of ${plural(hostIds.length, 'host')}`);
-        for (let start: number | undefined = 0; start !== undefined;) {
+      const routes = new BackupRoutes(system.isShared ? this.#broker : await this.#completeBroker());
+      for (const [done, [hostId, first]] of [...starts].entries()) {
+        showProgress(`rollups of ${done} of ${plural(starts.size, 'host')}`);
+        for (let start: number | undefined = first; start !== undefined;) {
           const { records, corruptDays, next } = await routes.readRollups(
             hostId,
             start,
-            importing !== undefined,
+            origin === 'imported',
           );
           for (const day of corruptDays) {
             const date = new Date(day * 1_000).toISOString().slice(0, 10);

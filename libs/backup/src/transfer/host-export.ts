@@ -1,5 +1,6 @@
 /** The export loop of reports and samples: it reads one host at a time, and logs progress and gaps. */
 import type { Completeness } from '@ringwatch/contracts';
+import type { RangeSeconds } from '@ringwatch/history-blocks';
 import { plural, retryRead, throttleProgress } from '@ringwatch/operator-client';
 import { GapList } from './gap-list.ts';
 
@@ -11,6 +12,8 @@ export interface ExportSelection {
   readonly to: number;
   /** Series keys or metric names. An empty list selects all. */
   readonly metrics: readonly string[];
+  /** Narrows the range of a host to ascending, disjoint parts. */
+  readonly rangesOf?: ((hostId: string) => readonly RangeSeconds[]) | undefined;
 }
 
 interface PageSource<Host, Page> {

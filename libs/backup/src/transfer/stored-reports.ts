@@ -7,6 +7,7 @@
  */
 import type { BrokerQueries } from '@ringwatch/broker-client';
 import { HostStatus, type GetMetricsReply, type ListHostsReply, type Range } from '@ringwatch/contracts';
+import type { RangeSeconds } from '@ringwatch/history-blocks';
 import { compileGlob, toFault } from '@ringwatch/kernel';
 import { unpackResponse, type Report } from '@ringwatch/metrics';
 import { HostExport, type ExportSelection } from './host-export.ts';
@@ -54,7 +55,12 @@ export class StoredReports extends HostExport {
   }
 
   async *#pagesOf(hostId: string): AsyncGenerator<readonly Report[]> {
-    const { from, to: end, metrics } = this.wanted;
+    const { from, to, rangesOf } = this.wanted;
+    for (const range of rangesOf?.(hostId) ?? [{ start: from, end: to }]) yield* this.#pagesIn(hostId, range);
+  }
+
+  async *#pagesIn(hostId: string, { start: from, end }: RangeSeconds): AsyncGenerator<readonly Report[]> {
+    const { metrics } = this.wanted;
     for (let start: number | undefined = from; start !== undefined;) {
       const reply = await this.#page(hostId, { start, end });
       if (reply === undefined) return;

@@ -7,6 +7,7 @@
  */
 import type { BrokerQueries } from '@ringwatch/broker-client';
 import type { QueryRequest } from '@ringwatch/contracts';
+import type { RangeSeconds } from '@ringwatch/history-blocks';
 import { compileGlob, toFault } from '@ringwatch/kernel';
 import { metricName } from '@ringwatch/metrics';
 import { SeriesSelector } from '@ringwatch/metrics/internal';
@@ -55,11 +56,7 @@ export class StoredSamples extends HostExport {
       throw error;
     });
     return all
-      .map(({ hostId, firstMs, lastMs }) => ({
-        hostId,
-        firstMs: Math.max(firstMs, Math.ceil(from * 1_000)),
-        lastMs: Math.min(lastMs, Math.ceil(to * 1_000) - 1),
-      }))
+      .map((host) => clampSpan(host, { start: from, end: to }))
       .filter(({ hostId, firstMs, lastMs }) => isWanted(hostId) && firstMs <= lastMs);
   }
 
@@ -77,7 +74,13 @@ export class StoredSamples extends HostExport {
     }
   }
 
-  async *#slicesOf({ hostId, firstMs, lastMs }: SampleHost): AsyncGenerator<readonly SampleLine[]> {
+  async *#slicesOf(host: SampleHost): AsyncGenerator<readonly SampleLine[]> {
+    const { from, to, rangesOf } = this.wanted;
+    for (const range of rangesOf?.(host.hostId) ?? [{ start: from, end: to }])
+      yield* this.#slicesIn(clampSpan(host, range));
+  }
+
+  async *#slicesIn({ hostId, firstMs, lastMs }: SampleHost): AsyncGenerator<readonly SampleLine[]> {
     const pattern = this.#selectors
       .map(({ name }) => name.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&'))
       .join('|');
@@ -110,6 +113,14 @@ export class StoredSamples extends HostExport {
     const result = await this.runQuery(subject, () => this.queries.query(request));
     return result.json() as Item[];
   }
+}
+
+function clampSpan({ hostId, firstMs, lastMs }: SampleHost, { start, end }: RangeSeconds): SampleHost {
+  return {
+    hostId,
+    firstMs: Math.max(firstMs, Math.ceil(start * 1_000)),
+    lastMs: Math.min(lastMs, Math.ceil(end * 1_000) - 1),
+  };
 }
 
 function countSamples(lines: readonly SampleLine[]): number {

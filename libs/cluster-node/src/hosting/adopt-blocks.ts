@@ -17,10 +17,10 @@ import { Block, encodeBlock, type Labels, type Report } from '@ringwatch/metrics
 import type { Replica } from '@ringwatch/replica';
 import { isReadable } from '@ringwatch/replica/internal';
 import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
-import type { SealedStore } from '@ringwatch/sealing';
+import type { SealedHistory } from '@ringwatch/sealing';
 import { readAnchors } from './block-anchors.ts';
 
-type History = Pick<SealedStore['history'], 'reader' | 'clock' | 'hold'>;
+type History = Pick<SealedHistory, 'reader' | 'clock' | 'hold'>;
 
 /**
  * Call it on every replica of the partition, the leader first, with blocks that are listed now. Idempotent.

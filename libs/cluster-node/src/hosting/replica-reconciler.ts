@@ -207,7 +207,8 @@ export class ReplicaReconciler {
       if (copy === undefined) {
         if (!copies.isAssigned(partition, self)) continue;
         const servesAtOnce = copies.isFullyReplicated && !hasLeavingHolder(state, partition);
-        (replica !== undefined || servesAtOnce ? unverified : assigned).push(partition);
+        const isMove = state.hasRestoredBlocks || (replica === undefined && !servesAtOnce);
+        (isMove ? assigned : unverified).push(partition);
       } else if (copy === 'complete') {
         if (replica?.hasGap === true && !history.isComplete(partition)) unverified.push(partition);
       } else if (replica?.hasCaughtUp === true && !host.isDiskFull && history.isComplete(partition)) {

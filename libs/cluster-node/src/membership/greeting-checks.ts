@@ -64,6 +64,17 @@ const lease = z.looseObject({
   activity,
 });
 
+const silence = z.looseObject({
+  id,
+  matchers: z.string(),
+  hosts: z.array(z.string()).max(64),
+  startsAtMs: count,
+  endsAtMs: count,
+  author: z.string(),
+  comment: z.string(),
+  client: id.optional(),
+});
+
 const entry = z.discriminatedUnion('kind', [
   z.looseObject({ kind: z.literal('join'), member }),
   z.looseObject({
@@ -105,6 +116,15 @@ const entry = z.discriminatedUnion('kind', [
   haReplica.extend({ kind: z.literal('elect'), afterIndex: count, lease: lease.optional() }),
   haReplica.extend({ kind: z.literal('standby'), activity }),
   haReplica.extend({ kind: z.literal('failover'), marginMs: z.number().min(0) }),
+  z.looseObject({ kind: z.literal('silence'), silence, atMs: z.number() }),
+  z.looseObject({
+    kind: z.literal('backup'),
+    destination: id,
+    everyMs: count,
+    isComplete: z.boolean(),
+    atMs: z.number(),
+  }),
+  z.looseObject({ kind: z.literal('restore') }),
   z.looseObject({ kind: z.literal('version'), version: count }),
 ]) satisfies z.ZodType<ControlEntry>;
 

@@ -184,7 +184,13 @@ export class SettingsHolder {
 
   /** Returns the shared bucket of a host's sealed history, if its route sets one. */
   bucketOf(hostId: string): string | undefined {
-    return this.#routeOf(hostId)?.bucket;
+    const route = this.#routeOf(hostId);
+    return this.isShared && route?.layout === 'raw' ? undefined : route?.bucket;
+  }
+
+  /** The shared buckets that the routes name. */
+  get buckets(): string[] {
+    return [...new Set(this.#routes.flatMap(({ bucket }) => bucket ?? []))];
   }
 
   get hasBuckets(): boolean {

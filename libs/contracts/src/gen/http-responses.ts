@@ -16,6 +16,8 @@ export interface BrokerResponses {
     readonly forwardsRollups: boolean;
     /** True if imported series have rollups */
     readonly hasImportedRollups: boolean;
+    /** True if this broker has the routes for blocks and silences */
+    readonly servesBlocks: boolean;
     /** The likely `host:port` of config-sync */
     readonly configSync?: string;
   };
@@ -45,6 +47,63 @@ export interface BrokerResponses {
     readonly isReady: boolean;
     /** The settings and routes in force, as `family/key` */
     readonly documents: ReadonlyArray<string>;
+  };
+  readonly listBackupReplicas: {
+    readonly clusterId: string;
+    /** The shared buckets that the routes name */
+    readonly buckets: ReadonlyArray<string>;
+    /** By partition: member ids, oldest first */
+    readonly replicas: ReadonlyArray<ReadonlyArray<string>>;
+  };
+  readonly listBlocks: {
+    /** Catalogue entries, with all acknowledged deletions */
+    readonly blocks: ReadonlyArray<unknown>;
+    /** The blocks may lack any later history. Unix seconds */
+    readonly settledUntil: number;
+    /** The earlier history and the hourly rollups that the blocks may lack */
+    readonly unsealed: ReadonlyArray<{
+      readonly hostId: string;
+      readonly origin: "reported" | "imported";
+      readonly ranges: ReadonlyArray<{
+        readonly start: number;
+        readonly end: number;
+      }>;
+      readonly rollupsFrom?: number;
+    }>;
+    /** The history that this replica has lost */
+    readonly losses: ReadonlyArray<string>;
+  };
+  readonly placeHosts: {
+    readonly placements: ReadonlyArray<{
+      readonly partition: number;
+      readonly keptMs: number;
+      readonly acceptsBlocks: boolean;
+      readonly bucket?: string;
+    }>;
+  };
+  readonly findBlock: {
+    readonly isListed: boolean;
+  };
+  readonly adoptBlocks: {
+    readonly isLeader: boolean;
+  };
+  readonly changeBucket: {
+    readonly isLeader: boolean;
+    readonly blocks: number;
+  };
+  readonly backUpSilences: {
+    readonly silences: ReadonlyArray<{
+      readonly id: string;
+      readonly matchers: string;
+      readonly hosts: ReadonlyArray<string>;
+      readonly startsAtMs: number;
+      readonly endsAtMs: number;
+      readonly author: string;
+      readonly comment: string;
+    }>;
+  };
+  readonly restoreSilence: {
+    readonly hasEnded: boolean;
   };
   readonly saveSnapshot: {
     readonly name: string;

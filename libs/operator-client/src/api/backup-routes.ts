@@ -12,7 +12,7 @@ export type Retention = SystemDescription['retention'];
 
 export type SystemDescription = AddedLater<
   BrokerResponses['describeBackup'],
-  'forwardsRollups' | 'hasImportedRollups'
+  'forwardsRollups' | 'hasImportedRollups' | 'servesBlocks'
 >;
 
 export type RestoreModeState = BrokerResponses['renewRestoreMode'];
@@ -22,6 +22,8 @@ export interface HostRollups {
   readonly hostId: string;
   readonly records: readonly JsonRollupRecord[];
 }
+
+export type BackupSilence = BrokerResponses['backUpSilences']['silences'][number];
 
 type RollupPage = BrokerResponses['getRollups'];
 
@@ -49,6 +51,24 @@ export class BackupRoutes {
   async backfill(value: Buffer): Promise<BrokerResponses['backfill']> {
     const response = await withRetries(() => this.broker.request('POST', 'backfill', { headers: {}, value }));
     return response as BrokerResponses['backfill'];
+  }
+
+  async listSilences(): Promise<readonly BackupSilence[]> {
+    const response = await withRetries(() => this.broker.request('GET', 'backup/silences'));
+    return (response as BrokerResponses['backUpSilences']).silences;
+  }
+
+  async restoreSilence(value: BackupSilence): Promise<BrokerResponses['restoreSilence']> {
+    const response = await withRetries(() =>
+      this.broker.request('POST', 'backup/silences', { headers: {}, value }),
+    );
+    return response as BrokerResponses['restoreSilence'];
+  }
+
+  /** @param everyMs 0 removes the schedule. */
+  async recordSchedule(destination: string, everyMs: number, isComplete: boolean): Promise<void> {
+    const value = { destination, everyMs, isComplete };
+    await this.broker.request('POST', 'backup/schedules', { headers: {}, value });
   }
 
   async renewRestoreMode(): Promise<RestoreModeState> {

@@ -138,6 +138,13 @@ export class BrokerApi {
     return this.#request(method, path, timeoutMs, content);
   }
 
+  /** As {@link request}, for a binary response. */
+  async download(path: string, timeoutMs: number): Promise<Buffer> {
+    const response = await this.#send(`/api/v1/${path}`, 'GET', timeoutMs);
+    this.#checkStatus(response);
+    return response.bytes;
+  }
+
   /** @returns the status and the parsed body, also of an error. @throws {Failure} if nothing responds. */
   async postForm(
     path: string,
@@ -304,9 +311,14 @@ export class BrokerApi {
    */
   async #request(method: string, path: string, timeoutMs = TIMEOUT_MS, content?: Content): Promise<unknown> {
     const response = await this.#send(`/api/v1/${path}`, method, timeoutMs, content);
+    this.#checkStatus(response);
+    return tryParseJson(response.text);
+  }
+
+  #checkStatus(response: HttpResponse): void {
     const { status } = response;
+    if (status < 300) return;
     const body = tryParseJson(response.text);
-    if (status < 300) return body;
     const problem = (body ?? {}) as { readonly detail?: string; readonly reason?: string };
     const { detail: message = `${this.#addresses.current} returned HTTP ${status}`, reason } = problem;
     const detail = reason === 'token_missing' ? `${message}: pass --token-file` : message;

@@ -1,7 +1,7 @@
 /** Sends one HTTP or HTTPS request with the CLI's credentials. */
 import http from 'node:http';
 import https from 'node:https';
-import { text } from 'node:stream/consumers';
+import { buffer } from 'node:stream/consumers';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Certificates, clientOptions, ROLES } from '@ringwatch/tls';
 
@@ -22,6 +22,7 @@ export interface Content {
 export interface HttpResponse {
   readonly status: number;
   readonly text: string;
+  readonly bytes: Buffer;
 }
 
 export function certificatesIn({ certificates: folder }: Credentials): Certificates | undefined {
@@ -55,13 +56,24 @@ export function send(
       ...(content?.value !== undefined && { 'content-type': type }),
     };
     const call = request(url, { ...trust, ...target, signal, headers }, (response) => {
-      text(response).then((body) => resolve({ status: response.statusCode ?? 0, text: body }), reject);
+      buffer(response).then((bytes) => resolve(toResponse(response.statusCode ?? 0, bytes)), reject);
     });
     call.on('error', (error) =>
       reject(signal.aborted ? new Error(`timed out after ${timeoutMs / 1_000} s`) : error),
     );
     call.end(payload);
   });
+}
+
+/** A binary body is never decoded. */
+function toResponse(status: number, bytes: Buffer): HttpResponse {
+  return {
+    status,
+    bytes,
+    get text() {
+      return new TextDecoder().decode(bytes);
+    },
+  };
 }
 
 function encodeBody(value: unknown): { type: string; payload: string | Uint8Array | undefined } {

@@ -6,6 +6,7 @@ import { tableCell } from './terminal.ts';
 
 const SECOND_MS = 1_000;
 const ERASE_LINE = '\r\u001B[K';
+const BAR_COLUMNS = 20;
 const COLUMNS_DEFAULT = 80;
 
 type Output = Pick<NodeJS.WriteStream, 'write'> & { readonly isTTY?: boolean; readonly columns?: number };
@@ -97,4 +98,10 @@ export function throttleProgress(log: (line: string) => void): (detail: () => st
     loggedAtMs = performance.now();
     showProgress(detail(), log);
   };
+}
+
+/** Returns a bar and a percentage for a fraction from 0 to 1. */
+export function formatBar(fraction: number): string {
+  const filled = '#'.repeat(Math.floor(fraction * BAR_COLUMNS));
+  return `[${filled.padEnd(BAR_COLUMNS, '-')}] ${Math.floor(100 * fraction)}%`;
 }

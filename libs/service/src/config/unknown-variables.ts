@@ -7,7 +7,15 @@ import { nearestName } from './nearest-name.ts';
 
 const PREFIX = 'RINGWATCH_';
 /** Read by the CLI and the launcher, which have no configuration schema. */
-const TOOL_VARIABLES = ['RINGWATCH_BROKER', 'RINGWATCH_GATEWAY', 'RINGWATCH_INSTALL_MS'];
+const TOOL_VARIABLES = [
+  'RINGWATCH_BROKER',
+  'RINGWATCH_GATEWAY',
+  'RINGWATCH_INSTALL_MS',
+  'RINGWATCH_S3_ADDRESSING',
+  'RINGWATCH_S3_CREDENTIALS_FILE',
+  'RINGWATCH_S3_ENDPOINT',
+  'RINGWATCH_S3_REGION',
+];
 const TEST_PREFIX = 'RINGWATCH_TEST_';
 /** Kubernetes sets `NAME_SERVICE_HOST`, `NAME_SERVICE_PORT…` and `NAME_PORT…` for each Service. */
 const SERVICE_LINK = /^(.+?)_(?:SERVICE_HOST|SERVICE_PORT(?:_.+)?|PORT(?:_\d+_.+)?)$/;

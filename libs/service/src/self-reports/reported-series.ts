@@ -29,6 +29,8 @@ export const LABEL_VALUES: Readonly<Record<string, LabelValues>> = {
  * Their owners bound the number of series.
  */
 const SUBJECT_METRICS: ReadonlySet<string> = new Set([
+  'ringwatch_backup_age_seconds',
+  'ringwatch_backup_interval_seconds',
   'ringwatch_broker_down',
   'ringwatch_broker_missing_votes',
   'ringwatch_ha_pair_problem',

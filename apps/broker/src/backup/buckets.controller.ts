@@ -1,0 +1,28 @@
+import { Controller, Param } from '@nestjs/common';
+import { BlockRestore } from '@ringwatch/cluster-node';
+import { Route } from '@ringwatch/service/internal/nest';
+import { z } from 'zod';
+import { adoptionResponse, partitionParams } from './block-schemas.ts';
+
+const changeParams = partitionParams.extend({ bucket: z.string(), change: z.enum(['adopt', 'release']) });
+const changeResponse = adoptionResponse.extend({ blocks: z.int() });
+
+/** Serves `ringwatch store adopt` and `store release`. */
+@Controller('api/v1/backup/partitions')
+export class BucketsController {
+  constructor(private readonly restore: BlockRestore) {}
+
+  @Route({
+    post: ':partition/buckets/:bucket/:change',
+    right: 'operate',
+    id: 'changeBucket',
+    summary: "Adopts or releases a partition's folders in a shared bucket, if this broker is its leader",
+    params: changeParams,
+    response: changeResponse,
+  })
+  change(
+    @Param() { partition, bucket, change }: z.output<typeof changeParams>,
+  ): Promise<z.output<typeof changeResponse>> {
+    return this.restore.changeBucket(partition, bucket, change);
+  }
+}

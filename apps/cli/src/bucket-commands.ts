@@ -1,0 +1,33 @@
+import { EXIT, Failure, plural } from '@ringwatch/operator-client';
+import type { Command } from 'commander';
+import type { CommandContext } from './command-context.ts';
+
+/** Adds `store adopt` and `store release`. */
+export function addBucketCommands(store: Command, { api, print }: CommandContext): void {
+  store
+    .command('adopt <bucket>')
+    .description(
+      "take over a former cluster's history in a bucket, only after that cluster has stopped for good",
+    )
+    .action(async (bucket: string) => {
+      const { adoptBucket } = await import('@ringwatch/backup');
+      const blocks = await adoptBucket(api(), bucket);
+      print({ bucket, blocks }, `adopted ${plural(blocks, 'block')}\n`);
+    });
+
+  store
+    .command('release <bucket>')
+    .description('give up the history in a bucket that no route uses; its objects stay')
+    .option('-y, --yes', 'confirm that queries lose this history')
+    .action(async (bucket: string, { yes = false }: { readonly yes?: boolean }) => {
+      if (!yes)
+        throw new Failure(
+          `queries would lose the history in the bucket "${bucket}"; pass --yes to confirm`,
+          EXIT.usage,
+        );
+      const { releaseBucket } = await import('@ringwatch/backup');
+      const blocks = await releaseBucket(api(), bucket);
+      const nothing = 'released nothing: a route still uses the bucket, or it has no blocks of this cluster';
+      print({ bucket, blocks }, `${blocks === 0 ? nothing : `released ${plural(blocks, 'block')}`}\n`);
+    });
+}

@@ -1,0 +1,160 @@
+// @module-tag redis
+// @module-tag consul
+// @module-tag seaweedfs
+/** Three brokers on Redis, Consul and S3 are deleted, and restored with the commands of the manual. */
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { basename, dirname } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { stopAll } from '@ringwatch/testing';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { freePort, startSeaweedFs, type SeaweedFs } from '../../../../tools/services/index.mjs';
+import { FleetFeed } from '../ageing/fleet-feed.ts';
+import { DAY_MS, FleetModel, floorTo, HOUR_MS, MINUTE_MS } from '../ageing/fleet-model.ts';
+import { request } from '../json-request.ts';
+import { scrape } from '../scrape.ts';
+import { setClock, SHORT_LOG } from './aged-cluster.ts';
+import { BackupSystem, type BackupResult } from './backup-system.ts';
+
+const MANUAL = readFileSync(
+  new URL('../../../../docs/operations/backup-and-restore.md', import.meta.url),
+  'utf8',
+);
+const WAIT = { timeout: 180_000, interval: 2_000 };
+const WINDOW_MS = 10 * MINUTE_MS;
+const PARTITIONS = 2;
+
+interface Listing {
+  readonly blocks: readonly { readonly resolution: string; readonly isRolledUp: boolean }[];
+  readonly unsealed: readonly { readonly ranges: readonly unknown[] }[];
+}
+
+afterEach(async () => {
+  await BackupSystem.destroyAll();
+  await stopAll();
+});
+
+function runFromManual<T>(system: BackupSystem, command: string): Promise<T> {
+  expect(MANUAL).toContain(`\nnpx ringwatch ${command}\n`);
+  return system.run<T>(...command.split(' '));
+}
+
+async function startS3(port?: number): Promise<SeaweedFs> {
+  const server = await startSeaweedFs({ port });
+  if (server.reason !== undefined) throw new Error(server.reason);
+  onTestFinished(() => server.stop());
+  return server;
+}
+
+/** Starts brokers that evaluate rules. `notified` returns all notifications so far. */
+async function startSystem(history: SeaweedFs) {
+  const bodies: string[] = [];
+  const webhook = createServer((message, response) => {
+    void text(message)
+      .then((body) => bodies.push(body))
+      .finally(() => response.end());
+  });
+  await once(webhook.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void webhook.close());
+  const flags = [
+    ...SHORT_LOG,
+    '--evaluate-rules',
+    `--credentials-dir=${dirname(history.credentialsFile)}`,
+    `--webhook-url=http://127.0.0.1:${(webhook.address() as AddressInfo).port}/`,
+  ];
+  const system = await BackupSystem.start({ store: 'redis', brokers: 3, partitions: PARTITIONS, flags });
+  return { system, notified: () => bodies.join('\n') };
+}
+
+/** Redis is written at the end of a window, so the brokers restart just before it. */
+async function sealHistory(system: BackupSystem, windowEndMs: number): Promise<void> {
+  setClock(windowEndMs - 15_000);
+  await system.restartBrokers();
+  for (let partition = 0; partition < PARTITIONS; partition++) {
+    const countWaiting = async () => {
+      const urls = system.cluster.brokers.map(
+        ({ http }) => `${http}/api/v1/backup/partitions/${partition}/blocks`,
+      );
+      const { blocks, unsealed } = (await Promise.any(urls.map((url) => request(url)))) as Listing;
+      const unrolled = blocks.filter(({ resolution, isRolledUp }) => resolution === 'raw' && !isRolledUp);
+      return { ranges: unsealed.flatMap(({ ranges }) => ranges).length, blocks: unrolled.length };
+    };
+    await expect.poll(countWaiting, WAIT).toEqual({ ranges: 0, blocks: 0 });
+  }
+}
+
+test(
+  'a deleted cluster is restored with its history bucket, and without it',
+  { timeout: 1_500_000 },
+  async () => {
+    const port = await freePort();
+    const [history, backups] = await Promise.all([startS3(port), startS3()]);
+    await backups.createBucket('backups');
+    vi.stubEnv('RINGWATCH_S3_ENDPOINT', backups.url);
+    vi.stubEnv('RINGWATCH_S3_CREDENTIALS_FILE', backups.credentialsFile);
+    const windowEndMs = floorTo(Date.now() + 3 * MINUTE_MS, WINDOW_MS);
+    setClock(windowEndMs - 3 * MINUTE_MS);
+    const endMs = floorTo(windowEndMs - 3 * HOUR_MS, DAY_MS);
+    const range = { startMs: endMs - 4 * DAY_MS, endMs };
+    const model = new FleetModel({ startMs: range.startMs, hosts: 3, gauges: 4 });
+    const feed = new FleetFeed(model);
+
+    const { system: original } = await startSystem(history);
+    const bucket = {
+      kind: 's3',
+      endpoint: history.url,
+      bucket: history.bucket,
+      credentials: basename(history.credentialsFile),
+    };
+    const route = { hosts: '*', storageCluster: 'main', bucket: 'history' };
+    await original.run('config', 'put', 'buckets/history', `--value=${JSON.stringify(bucket)}`);
+    await original.run('config', 'put', 'routes/all', `--value=${JSON.stringify(route)}`);
+    await original.addSetup();
+    const backUp = () =>
+      runFromManual<BackupResult>(original, 'store backup --incremental s3://backups/production');
+    await original.load(feed, endMs - DAY_MS);
+    await sealHistory(original, windowEndMs);
+    const first = await backUp();
+    await original.load(feed, endMs);
+    await sealHistory(original, windowEndMs + WINDOW_MS);
+    const recent = { hostId: 'laptop', timestamp: windowEndMs / 1_000, metrics: { recent: 7 } };
+    await request(`${original.first.http}/api/v1/reports`, 'POST', recent);
+    const second = await backUp();
+    console.log({ first, second });
+    expect(second.copiedBytes / (first.bytes / 3)).toBeGreaterThan(0.8);
+    expect(second.copiedBytes / (first.bytes / 3)).toBeLessThan(1.4);
+    await original.run('store', 'backups', 'prune', 's3://backups/production', '--keep=1');
+    await original.run('store', 'backups', 'verify', 's3://backups/production');
+    await original.check(model, range);
+    const setup = await original.readSetup();
+    expect(setup).toMatchObject({ rules: { length: 2 }, dashboards: { length: 1 }, silences: { length: 1 } });
+    await original.destroy();
+
+    const restore = async (server: SeaweedFs, command: string) => {
+      const { system, notified } = await startSystem(server);
+      const { blocks } = await runFromManual<{ blocks: Record<'copied' | 'present', number> }>(
+        system,
+        command,
+      );
+      console.log(command, blocks);
+      expect(await system.check(model, range)).toBeGreaterThan(100_000);
+      expect(await system.evaluate('recent', windowEndMs)).toBe(7);
+      expect(await system.readSetup()).toEqual(setup);
+      await expect.poll(notified, WAIT).toContain('Audible');
+      expect(notified()).not.toContain('Muted');
+      for (const { http } of system.cluster.brokers)
+        await expect.poll(() => scrape(http, 'ringwatch_bucket_unadopted_folders'), WAIT).toEqual([0]);
+      expect(await system.run('store', 'adopt', 'history')).toMatchObject({ blocks: 0 });
+      expect(await system.run('store', 'release', 'history', '--yes')).toMatchObject({ blocks: 0 });
+      await system.destroy();
+      return blocks;
+    };
+    const adopted = await restore(history, 'store restore s3://backups/production --adopt');
+    expect(adopted.present).toBeGreaterThan(second.blocks / 2);
+    await history.stop();
+    const copied = await restore(await startS3(port), 'store restore s3://backups/production');
+    expect(copied.copied).toBeGreaterThan(second.blocks / 2);
+  },
+);

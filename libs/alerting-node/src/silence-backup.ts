@@ -1,0 +1,42 @@
+/** Reads and restores the silences of a backup, through any broker. */
+import { checkSilence } from '@ringwatch/alerting/internal';
+import type { ControlGroup } from '@ringwatch/cluster-node';
+import { SILENCE_SHARES_VERSION, type Silence } from '@ringwatch/cluster/internal';
+import type { SilencesReply } from '@ringwatch/contracts';
+import type { Clock } from '@ringwatch/kernel';
+import type { LeaderClient } from './leader-client.ts';
+
+const LIST_TIMEOUT_MS = 5_000;
+/** The client whose share the restored silences use. */
+const CLIENT = 'restore';
+
+export class SilenceBackup {
+  constructor(
+    private readonly control: Pick<ControlGroup, 'state' | 'propose'>,
+    private readonly leader: Pick<LeaderClient, 'forward'>,
+    private readonly clock: Clock,
+  ) {}
+
+  /** Returns the silences that have not ended. @throws {Fault} if the leader does not respond. */
+  async list(): Promise<Silence[]> {
+    const request = { hosts: ['*'], isLocal: false };
+    const limits = { timeoutMs: LIST_TIMEOUT_MS, signal: new AbortController().signal };
+    const forwarded = await this.leader.forward<SilencesReply>('ListSilences', request, limits);
+    const all: readonly Silence[] = forwarded?.silences ?? this.control.state.silences;
+    const open = all.filter(({ endsAtMs }) => endsAtMs > this.clock.nowMs());
+    return open.map(({ client: _client, ...silence }) => silence);
+  }
+
+  /** Keeps the id, the author and the start. An existing silence stays. @returns false if it has ended. */
+  async restore(silence: Silence, by: string | undefined): Promise<boolean> {
+    const { silences, clusterVersion } = this.control.state;
+    const atMs = this.clock.nowMs();
+    const known = silences.find(({ id }) => id === silence.id);
+    if (known !== undefined) return known.endsAtMs > atMs;
+    if (silence.endsAtMs <= atMs) return false;
+    checkSilence(silence, atMs);
+    const stored = clusterVersion >= SILENCE_SHARES_VERSION ? { ...silence, client: CLIENT } : silence;
+    await this.control.propose({ kind: 'silence', silence: stored, atMs, by });
+    return true;
+  }
+}

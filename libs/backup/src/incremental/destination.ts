@@ -1,0 +1,78 @@
+/** Opens the folder or the S3 URL of incremental backups. */
+import { existsSync } from 'node:fs';
+import { mkdir } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { openBucket, type BucketAddress } from '@ringwatch/history-blocks';
+import { systemClock } from '@ringwatch/kernel/system';
+import { EXIT, Failure } from '@ringwatch/operator-client';
+import { Repository } from './repository.ts';
+
+const URL_SCHEME = /^[a-z][a-z\d]+:\/\//i;
+const S3_URL = /^s3:\/\/([\w.-]+)(?:\/(.*))?$/i;
+
+export interface S3Flags {
+  readonly s3Endpoint?: string;
+  readonly s3Region?: string;
+  readonly s3CredentialsFile?: string;
+  readonly s3Addressing?: 'path' | 'virtual-host';
+  /** The `AWS_*` variables, which apply without a credentials file. */
+  readonly s3Variables?: Readonly<Record<string, string | undefined>>;
+}
+
+/** Whether a destination is for incremental backups, even if none has finished. */
+export function isIncremental(destination: string): boolean {
+  if (existsSync(join(destination, 'backup.json'))) return false;
+  return (
+    URL_SCHEME.test(destination) || ['manifests', 'parts'].some((name) => existsSync(join(destination, name)))
+  );
+}
+
+/** Returns the canonical form, which names the destination's schedule. */
+export function nameDestination(destination: string): string {
+  return URL_SCHEME.test(destination) ? destination.replace(/\/+$/, '') : resolve(destination);
+}
+
+export async function withRepository<T>(
+  destination: string,
+  flags: S3Flags,
+  use: (repository: Repository) => Promise<T>,
+): Promise<T> {
+  const name = nameDestination(destination);
+  const bucket = openBucket(toAddress(name, flags));
+  try {
+    return await use(new Repository(bucket, name, systemClock));
+  } finally {
+    await bucket.close?.();
+  }
+}
+
+/** Only the owner may read the parts in a folder, because the configuration has token hashes. */
+export async function protectParts({ name }: Repository): Promise<void> {
+  if (URL_SCHEME.test(name)) return;
+  await mkdir(join(name, 'parts'), { recursive: true, mode: 0o700 }).catch(({ message }: Error) => {
+    throw new Failure(`cannot back up to ${name}: ${message}`);
+  });
+}
+
+function toAddress(name: string, flags: S3Flags): BucketAddress {
+  if (!URL_SCHEME.test(name)) {
+    if (!existsSync(join(name, 'backup.json'))) return { kind: 'folder', path: name };
+    throw new Failure(`${name} has a plain backup; incremental backups need another folder`, EXIT.usage);
+  }
+  const [, bucket, prefix] = S3_URL.exec(name) ?? [];
+  if (bucket === undefined)
+    throw new Failure('the destination must be a folder or s3://BUCKET/PREFIX', EXIT.usage);
+  if (!flags.s3Endpoint)
+    throw new Failure(`cannot open ${name} without its server; pass --s3-endpoint URL`, EXIT.usage);
+  return {
+    kind: 's3',
+    name,
+    endpoint: flags.s3Endpoint,
+    bucket,
+    prefix,
+    region: flags.s3Region,
+    addressing: flags.s3Addressing,
+    credentialsFile: flags.s3CredentialsFile,
+    variables: flags.s3Variables,
+  };
+}

@@ -1,0 +1,123 @@
+/** `ringwatch store restore` of an incremental backup. A corrupt block is a gap, and the rest is restored. */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createBlockName, FolderBucket, isCorruption } from '@ringwatch/history-blocks';
+import {
+  BackupRoutes,
+  EXIT,
+  Failure,
+  formatBar,
+  formatBytes,
+  throttleProgress,
+  type BrokerApi,
+} from '@ringwatch/operator-client';
+import { dayStartMs } from '@ringwatch/samples/internal';
+import { filesOf } from '../backup/backup-folder.ts';
+import { verifyFile } from '../backup/part-files.ts';
+import {
+  restoreParts,
+  type Pages,
+  type Restored,
+  type RestoreOptions,
+  type RestoreSource,
+} from '../backup/restore-backup.ts';
+import { locateReplicas } from '../transfer/replica-client.ts';
+import { BlockRestorer, type BlockCounts, type BlockRestorerOptions } from './block-restorer.ts';
+import { BlockTarget } from './block-target.ts';
+import { listBackups } from './inspect-backups.ts';
+import type { BackupBlock } from './manifest.ts';
+import type { Repository, StoredBackup } from './repository.ts';
+
+export interface RestoredIncremental extends Restored {
+  readonly id: string;
+  readonly blocks: BlockCounts;
+}
+
+/** @param options without `id`, the newest backup is restored. */
+export async function restoreIncremental(
+  broker: BrokerApi,
+  repository: Repository,
+  options: RestoreOptions & { readonly id?: string },
+): Promise<RestoredIncremental> {
+  const { log } = options;
+  const id = options.id ?? (await chooseBackup(repository));
+  const [stored] = await repository.findBackups(id);
+  const { index, blocks } = await repository.readManifest(stored as StoredBackup);
+  const store = repository.partsOf(id);
+  for (const file of filesOf(index)) await verifyFile(store, file);
+  const { servesBlocks = false, isShared } = await new BackupRoutes(broker).describe();
+  if (!servesBlocks) throw new Failure('these brokers cannot restore an incremental backup; upgrade them');
+  const target = new BlockTarget(broker, await locateReplicas(broker), isShared);
+  const counts = { copied: 0, rewritten: 0, replayed: 0, present: 0, expired: 0 };
+  const source: RestoreSource = {
+    backup: index,
+    store,
+    restoreBlocks: (session, anchors) =>
+      restoreBlocks(repository, blocks, { target, session, anchors, counts }, log),
+  };
+  const restored = await restoreParts(broker, source, options);
+  const moved = (await target.hasMoved()) ? ['a partition has moved during the restore; restore again'] : [];
+  return { id, blocks: counts, ...restored, lacks: [...restored.lacks, ...moved] };
+}
+
+/** After a disaster, the newest backup may be of the failing cluster, or of its empty successor. */
+export async function chooseBackup(repository: Repository): Promise<string> {
+  const { backups, problems } = await listBackups(repository);
+  const newest = backups.at(-1);
+  const refuse = (cause: string): Failure =>
+    new Failure(
+      `cannot choose a backup: ${cause}; pass --id with an id from ringwatch store backups list`,
+      EXIT.usage,
+    );
+  if (newest === undefined || problems.length > 0) throw refuse('a manifest is unreadable');
+  if (backups.some(({ clusterId }) => clusterId !== newest.clusterId))
+    throw refuse(`${repository.name} has backups of several clusters`);
+  if (newest.lacks.length > 0 && backups.length > 1) throw refuse('the newest backup is incomplete');
+  return newest.id;
+}
+
+export async function* restoreBlocks(
+  repository: Repository,
+  blocks: readonly BackupBlock[],
+  options: Omit<BlockRestorerOptions, 'scratch' | 'nowMs'>,
+  log: (line: string) => void,
+): Pages {
+  const inventory = await repository.listData();
+  const progress = throttleProgress(log);
+  const bytes = blocks.reduce((sum, { bodyBytes }) => sum + bodyBytes, 0);
+  const folder = await mkdtemp(join(tmpdir(), 'ringwatch-restore-'));
+  const scratch = new FolderBucket(folder);
+  const restorer = new BlockRestorer({ ...options, scratch, nowMs: () => repository.clock.nowMs() });
+  let doneBytes = 0;
+  try {
+    for (const block of blocks.toSorted(compareForRestore)) {
+      progress(() => `${formatBar(doneBytes / bytes)} of ${formatBytes(bytes)} of blocks`);
+      const name = createBlockName(block);
+      try {
+        const stored = repository.locate(block, inventory);
+        await scratch.put(name, repository.readBlock(stored));
+        yield* restorer.restore({ ...stored, name });
+      } catch (error) {
+        if (!isCorruption(error)) throw error;
+        const range = `${new Date(block.startMs).toISOString()} to ${new Date(block.endMs).toISOString()}`;
+        options.session.gaps.add(
+          `some ${block.resolution} history from ${range} was not restored: ${error.detail}`,
+        );
+      }
+      await scratch.delete(name);
+      doneBytes += block.bodyBytes;
+    }
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+/** A raw block may expire as soon as it arrives, so rollups go first. The first copy of a row wins. */
+function compareForRestore(a: BackupBlock, b: BackupBlock): number {
+  return (
+    a.resolution.localeCompare(b.resolution) ||
+    dayStartMs(a.startMs) - dayStartMs(b.startMs) ||
+    a.rank - b.rank
+  );
+}

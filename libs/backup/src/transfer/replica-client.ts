@@ -1,0 +1,135 @@
+/** A client of the block routes of one replica of a partition. */
+import { randomUUID } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
+import type { ByteRange, LiveBlock } from '@ringwatch/history-blocks';
+import { EXIT, Failure, shortId, showProgress, type BrokerApi } from '@ringwatch/operator-client';
+
+/** The most bytes that a broker reads or receives at once. */
+export const PIECE_BYTES = 1024 * 1024;
+/** A listing, an import and an adoption take longer with the size of the partition. */
+const TIMEOUT_MS = { piece: 60_000, partition: 900_000 };
+const RETRY_MS = 2_000;
+/** A restarting broker is awaited for a minute, and a deletion for two flushes of the default window. */
+const ATTEMPTS_MAX = { outage: 30, deletion: 600 };
+
+export type Listing = Omit<BrokerResponses['listBlocks'], 'blocks'> & {
+  readonly blocks: readonly LiveBlock[];
+};
+
+type BucketChange = 'adopt' | 'release';
+
+export interface ClusterReplicas {
+  readonly clusterId: string;
+  /** The shared buckets that the routes name. */
+  readonly buckets: readonly string[];
+  /** By partition. The oldest member is first, so that consecutive backups read the same blocks. */
+  readonly replicas: readonly (readonly ReplicaClient[])[];
+}
+
+export class ReplicaClient {
+  readonly #path: string;
+
+  constructor(
+    private readonly broker: BrokerApi,
+    partition: number,
+    readonly name: string,
+    readonly isDown: boolean,
+  ) {
+    this.#path = `backup/partitions/${partition}`;
+  }
+
+  async list(): Promise<Listing> {
+    return (await this.#request('GET', 'blocks')) as Listing;
+  }
+
+  read(name: string, { offset, size }: ByteRange): Promise<Uint8Array> {
+    const path = `${this.#path}/bytes?name=${encodeURIComponent(name)}&offset=${offset}&size=${size}`;
+    return this.broker.download(path, TIMEOUT_MS.piece);
+  }
+
+  /** Uploads a block without tombstones. @returns false if the replica already has it. */
+  async import(block: LiveBlock, pieces: AsyncIterable<Uint8Array>): Promise<boolean> {
+    const { digest, lifetimeSeconds, isRolledUp } = block;
+    const found = await this.#request('GET', `digests?digest=${digest}&lifetimeSeconds=${lifetimeSeconds}`);
+    if ((found as BrokerResponses['findBlock']).isListed) return false;
+    const upload = randomUUID();
+    let offset = 0;
+    for await (const value of pieces) {
+      const path = `backup/uploads/${upload}?offset=${offset}`;
+      await this.broker.request('PUT', path, { headers: {}, value }, TIMEOUT_MS.piece);
+      offset += value.length;
+    }
+    await this.#request('POST', 'blocks', { upload, isRolledUp });
+    return true;
+  }
+
+  async adopt(): Promise<BrokerResponses['adoptBlocks']> {
+    return (await this.#request('POST', 'adopt')) as BrokerResponses['adoptBlocks'];
+  }
+
+  async changeBucket(bucket: string, change: BucketChange): Promise<BrokerResponses['changeBucket']> {
+    const response = await this.#request('POST', `buckets/${encodeURIComponent(bucket)}/${change}`);
+    return response as BrokerResponses['changeBucket'];
+  }
+
+  #request(method: string, path: string, value?: object): Promise<unknown> {
+    return this.broker.request(method, `${this.#path}/${path}`, { headers: {}, value }, TIMEOUT_MS.partition);
+  }
+}
+
+export async function locateReplicas(broker: BrokerApi): Promise<ClusterReplicas> {
+  const located = (await broker.request('GET', 'backup/partitions')) as BrokerResponses['listBackupReplicas'];
+  const { members } = await broker.cluster();
+  const replicas = located.replicas.map((ids, partition) => {
+    const holders = ids.flatMap((id) => members.filter((member) => member.id === id));
+    return holders.map((member) => {
+      // A single broker may be reachable only at the address that the operator gave.
+      const api = members.length === 1 ? broker : broker.member(member);
+      return new ReplicaClient(api, partition, member.name ?? shortId(member.id), member.state === 'down');
+    });
+  });
+  return { ...located, replicas };
+}
+
+/** Calls all replicas of each partition, until its leader responds. @returns the leaders' responses. */
+export async function callReplicas<T extends { readonly isLeader: boolean }>(
+  broker: BrokerApi,
+  call: (replica: ReplicaClient) => Promise<T>,
+): Promise<T[]> {
+  const { replicas } = await locateReplicas(broker);
+  const responses: T[] = [];
+  for (const [partition, all] of replicas.entries()) {
+    showProgress(`partition ${partition + 1} of ${replicas.length}`);
+    const callAll = async (): Promise<T> => {
+      const found = await Promise.all(all.filter(({ isDown }) => !isDown).map(call));
+      const ofLeader = found.find(({ isLeader }) => isLeader);
+      if (ofLeader !== undefined) return ofLeader;
+      throw new Failure(`partition ${partition} has no leader; see ringwatch health`, EXIT.unavailable);
+    };
+    responses.push(await retryTransient(callAll));
+  }
+  return responses;
+}
+
+/** @returns the number of adopted or released blocks. */
+export async function changeBucket(broker: BrokerApi, bucket: string, change: BucketChange): Promise<number> {
+  const responses = await callReplicas(broker, (replica) => replica.changeBucket(bucket, change));
+  return responses.reduce((sum, { blocks }) => sum + blocks, 0);
+}
+
+/** Repeats idempotent `work` while a broker is unavailable. */
+export async function retryTransient<T>(work: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await work();
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      const isTransient = error.exitCode === EXIT.unavailable || error.reason === 'upload_unknown';
+      const attemptsMax = error.reason === 'deletion_pending' ? ATTEMPTS_MAX.deletion : ATTEMPTS_MAX.outage;
+      if (!isTransient || attempt >= attemptsMax) throw error;
+      showProgress(`waiting: ${error.message}`);
+      await delay(RETRY_MS);
+    }
+  }
+}
