@@ -1,11 +1,12 @@
 // A real S3 server for tests and benchmarks: SeaweedFS on loopback, with its telemetry off.
-import { writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { findProgram } from './find-program.mjs';
 import { dataFolder, freePort, startProcess } from './server-process.mjs';
 
 const READY_MS = 90_000;
-const PROBE_TIMEOUT_MS = 2_000;
+const PROBE_TIMEOUT_MS = 20_000;
+const SERVICES = ['master', 'volume', 'filer', 's3'];
 const BUCKET = 'ringwatch';
 const KEYS = { accessKeyId: 'ringwatch-test', secretAccessKey: 'ringwatch-test-secret' };
 
@@ -19,7 +20,7 @@ export async function startSeaweedFs({ folder, port } = {}) {
   const data = await dataFolder(folder, 'seaweedfs');
   const credentialsFile = await writeCredentials(data.path);
   const ports = { 's3.port': port };
-  for (const service of ['master', 'volume', 'filer', 's3'])
+  for (const service of SERVICES)
     for (const flag of [`${service}.port`, `${service}.port.grpc`]) ports[flag] ??= await freePort();
   const url = `http://127.0.0.1:${ports['s3.port']}`;
   const start = () =>
@@ -52,6 +53,9 @@ export async function startSeaweedFs({ folder, port } = {}) {
       // A graceful shutdown takes several seconds.
       await server.kill();
       await server.stop();
+      // No flag moves these sockets into the data folder.
+      for (const service of SERVICES)
+        await rm(`/tmp/seaweedfs-${service}-grpc-${ports[`${service}.port.grpc`]}.sock`, { force: true });
     },
   };
 }
@@ -95,11 +99,11 @@ async function createBucket(url, name) {
   if (status !== 200 && status !== 409) throw new Error(`cannot create the bucket ${name}: HTTP ${status}`);
 }
 
-/** The server listens before its volumes accept writes. */
+/** A new server accepts one write, and then delays all others until its master has run for 15 s. */
 async function isWritable(url) {
   await createBucket(url, BUCKET);
   const probe = `${url}/${BUCKET}/ready`;
-  if ((await send('PUT', probe, 'ready')) !== 200) return false;
+  for (const body of ['first', 'second']) if ((await send('PUT', probe, body)) !== 200) return false;
   return (await send('DELETE', probe)) === 204;
 }
 

@@ -324,6 +324,10 @@ test('a hold is named in readyz and ends when an operator releases it', async ()
   expect((await send('POST', '/api/v1/config/nonsense/release')).status).toBe(404);
 });
 
+interface Variant {
+  readonly properties: object;
+}
+
 test('the API is described in OpenAPI, with the schema and an example of each family', async () => {
   const { value } = await send('GET', '/api/v1/openapi.json');
   expect(value['openapi']).toBe('3.1.0');
@@ -332,13 +336,19 @@ test('the API is described in OpenAPI, with the schema and an example of each fa
     expect(Object.keys(paths[`/api/v1/config/${family}`] ?? {})).toEqual(['get']);
     expect(Object.keys(paths[`/api/v1/config/${family}/{key}`] ?? {})).toEqual(['get', 'put', 'delete']);
     const put = paths[`/api/v1/config/${family}/{key}`]?.['put'] as unknown as {
-      requestBody: { content: Record<string, { schema: { examples: unknown[]; properties: object } }> };
+      requestBody: {
+        content: Record<string, { schema: Variant & { examples: unknown[]; oneOf?: Variant[] } }>;
+      };
     };
     const schema = put.requestBody.content['application/json']?.schema;
-    expect(Object.keys(schema?.properties ?? {}).length).toBeGreaterThan(1);
+    for (const variant of schema?.oneOf ?? [schema])
+      expect(Object.keys(variant?.properties ?? {}).length).toBeGreaterThan(1);
     const key = { brokers: 'settings', access: 'rules' }[family as string] ?? 'example';
     const written = await send('PUT', `/api/v1/config/${family}/${key}`, schema?.examples[0]);
-    expect(written.value).toMatchObject({ family, value: schema?.examples[0] });
+    // A valid bucket also needs the cluster version, and no broker runs here.
+    const expected =
+      family === 'buckets' ? { reason: 'cluster_version_unknown' } : { family, value: schema?.examples[0] };
+    expect(written.value).toMatchObject(expected);
   }
   expect(Object.keys(paths)).toContain('/api/v1/status');
 });

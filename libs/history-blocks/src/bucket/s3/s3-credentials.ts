@@ -44,8 +44,8 @@ export function readS3Credentials(file: string | undefined, env: NodeJS.ProcessE
 
 /** @throws {Fault} `unavailable` */
 export function parseS3Credentials(text: string): S3Credentials {
-  if (text.trimStart().startsWith('{')) return fromFields(parseJson(text));
   const lines = text.split(/[\r\n]/).map((line) => line.trim());
+  if (lines.some((line) => line.startsWith('{'))) return fromFields(parseJson(text));
   const content = lines.filter((line) => /^[^#;]/.test(line) && /\w/.test(line));
   return fromFields(parseCsv(content) ?? parseIni(content));
 }
