@@ -11,7 +11,7 @@ export const programsNote = programs.reason === undefined ? programs.versions : 
 console.error(`reference programs: ${programsNote}`);
 
 /** @throws with the reason if the server's program is missing. */
-export async function required(starting: Promise<Server | Missing>): Promise<Server> {
+export async function required<S extends Server>(starting: Promise<S | Missing>): Promise<S> {
   const server = await starting;
   if (server.reason !== undefined) throw new Error(server.reason);
   return server;
