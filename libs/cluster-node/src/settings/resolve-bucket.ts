@@ -28,7 +28,10 @@ export function resolveBucket(
   const { credentials, ...location } = document;
   if (credentials === undefined) return { ...location, name, variables: environment.s3Variables };
   if (environment.credentialsDir === undefined)
-    return unresolved(name, `it names the credentials "${credentials}"; set --credentials-dir`);
+    return unresolved(
+      name,
+      `it names the credentials "${credentials}"; set --credentials-dir or RINGWATCH_CREDENTIALS_DIR`,
+    );
   return { ...location, name, credentialsFile: resolve(environment.credentialsDir, credentials) };
 }
 

@@ -2,7 +2,7 @@ import { cp, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Fault } from '@ringwatch/kernel';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { HOUR } from '../history-model.suite.ts';
+import { HOSTS, HOUR } from '../history-model.suite.ts';
 import { ReplicaGroup } from './replica-group.suite.ts';
 
 const routeAll = (bucket: string) => ({ '*': bucket });
@@ -102,8 +102,14 @@ test('a release drops only the folders that no route uses, and keeps their objec
   const group = await startGroup();
   expect(await group.leader.shared.release(0, 'first')).toEqual([]);
   await group.setRoutes({});
+  const { summaries } = group.targetOf(group.leader);
+  const window =
+    (group.leader.shared.ledBlocks.find(({ resolution }) => resolution === 'raw')?.startMs as number) / 1_000;
+  await summaries.make({ window, hostIds: () => HOSTS, index: 1, lifetimeMs: 1e9 });
+  expect(await summaries.missing([window])).toEqual([]);
   await group.leader.shared.release(0, 'first');
   expect(group.folders).toEqual([]);
+  await expect.poll(() => summaries.missing([window]), { timeout: 30_000 }).toEqual([window]);
   await group.leader.shared.adopt(0, 'first');
   group.replicate();
   await group.check();

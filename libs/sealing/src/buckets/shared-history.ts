@@ -11,6 +11,7 @@ import {
 } from '@ringwatch/history-blocks';
 import { Fault, Semaphore, toFault } from '@ringwatch/kernel';
 import type { Replica } from '@ringwatch/replica';
+import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
 import { JobThread } from '../jobs/job-thread.ts';
 import { adoptFolders, releaseFolders } from './adoption.ts';
 import { BucketProbes, type BucketLocation } from './bucket-probes.ts';
@@ -21,6 +22,8 @@ import { locate, PartitionWriter, type SharedImport } from './partition-writer.t
 import type { SharedContext } from './shared-context.ts';
 
 const PASS_EVERY_MS = 10_000;
+/** An operator checks the health right after a start, or after choosing a bucket. */
+const FIRST_PASS_MS = 1_000;
 
 export interface SharedHistoryOptions extends Omit<SharedContext, 'probes' | 'run'> {
   /** The buckets that `history` reads. */
@@ -80,7 +83,7 @@ export class SharedHistory {
 
   /** Call it with each new replica, before that replica reads or writes its targets. */
   attach(partition: number, replica: Replica): void {
-    const { history } = this.options;
+    const { history, logger } = this.options;
     let { folders } = replica.state.catalogue;
     const follow = (): void => {
       folders = replica.state.catalogue.folders;
@@ -93,12 +96,18 @@ export class SharedHistory {
       if (entry.kind === 'settings') this.#schedule();
       const current = replica.state.catalogue.folders;
       if (current === folders) return;
-      // An adoption or a release changes results without a write.
-      const isChanged = folders.some(
-        ({ id, owner }) => !current.some((one) => one.id === id && one.owner === owner),
-      );
-      if (isChanged) replica.revisions.generation = {};
+      const released = folders
+        .filter(({ id }) => !current.some((one) => one.id === id))
+        .flatMap(liveBlocksOf);
       follow();
+      if (released.length === 0) return;
+      // Caches and summaries still have the history of the released blocks.
+      replica.adopted(listRawHours(released)).catch((error: unknown) => {
+        logger.warn(
+          { partition, error: toFault(error).message },
+          'cannot remove the summaries of released blocks',
+        );
+      });
     });
   }
 
@@ -254,6 +263,15 @@ export class SharedHistory {
       this.#cancelTimer = undefined;
       this.#schedule();
     };
-    this.#cancelTimer = history.clock.after(PASS_EVERY_MS, () => void pass());
+    const delayMs = this.statuses.size === 0 ? FIRST_PASS_MS : PASS_EVERY_MS;
+    this.#cancelTimer = history.clock.after(delayMs, () => void pass());
   }
+}
+
+/** Returns the starts of the hours of raw blocks, in Unix seconds. */
+function listRawHours(blocks: readonly LiveBlock[]): number[] {
+  const hours = new Set<number>();
+  for (const { startMs, endMs } of blocks.filter(({ resolution }) => resolution === 'raw'))
+    for (let ms = hourStartMs(startMs); ms < endMs; ms += HOUR_MS) hours.add(ms / 1_000);
+  return [...hours];
 }

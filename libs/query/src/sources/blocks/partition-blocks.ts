@@ -73,9 +73,11 @@ export class PartitionBlocks {
       wants: steps && isTouchedBy(steps),
       signal: context.signal,
       pause: (work) => context.checkpoint(work),
-      onFault: ({ startMs, endMs }, { code, detail }) => {
+      onFault: ({ name, startMs, endMs }, { code, detail }) => {
         const cause = code === 'data_loss' ? 'corrupt' : 'unavailable';
-        context.addGaps([{ what: 'history', from: startMs / 1_000, to: endMs / 1_000, why: detail, cause }]);
+        // Gaps with the same text merge, so an outage gives one warning instead of one per block.
+        const why = cause === 'corrupt' ? detail : detail.replace(name, 'history blocks');
+        context.addGaps([{ what: 'history', from: startMs / 1_000, to: endMs / 1_000, why, cause }]);
       },
     };
     const labels = regexes.plain.flatMap(({ name }) => {
