@@ -46,7 +46,9 @@ export class ReadBreaker {
         this.#checkLatency(startMs, bytes);
         return parts;
       } catch (error) {
-        if (isUnreachable(error) && !circuit.signal.aborted) {
+        // All reads of one outage get the same fault, so that a query reports one gap.
+        circuit.signal.throwIfAborted();
+        if (isUnreachable(error)) {
           circuit.abort(error);
           void this.#probe(name);
         }
