@@ -5,7 +5,8 @@
  * 2. Redis' memory is `used_memory` after sealing, which includes that of an empty server.
  * 3. CPU counts the broker, the gateway and Redis, but not the S3 server. The first pass runs each query once
  *    after a start, so it fetches every byte. cpu-comparison.ts then measures without result caches.
- * 4. For round trips, a proxy delays each response, and the broker restarts before each query.
+ * 4. For round trips, a proxy delays each response, and the broker restarts before each query. The count is
+ *    an upper bound, because it includes the broker's background reads.
  * 5. The run fails unless all buckets return the same results, without a warning.
  *
  * usage: npm run bench -- buckets [all | load | cpu | round-trips] [--data FOLDER] [--hosts N] [--hours N]
@@ -114,8 +115,11 @@ async function countRoundTrips(): Promise<void> {
   for (const [name, request] of Object.entries(data.workload.requests(0))) {
     if (!name.endsWith(`, ${(end - start) / 3_600} h`)) continue;
     await system.restartBroker();
+    await proxy.untilQuiet();
     proxy.reset(DELAY_MS);
+    const startMs = performance.now();
     await query(system.url, request);
+    print(`latency with ${DELAY_MS} ms per request, ${name}`, performance.now() - startMs, 'ms');
     print(`sequential S3 round trips, ${name}`, proxy.roundTrips, 'round trips');
     print(`S3 requests, ${name}`, proxy.requests, 'requests');
     proxy.reset(0);

@@ -21,6 +21,7 @@ const PORT_FLAGS = ['--cluster-port=0', '--raft-port=0'];
 const PARTITIONS = 16;
 /** A log without data still has its latest control entries. */
 const CONTROL_BYTES_MAX = PARTITIONS * 8 * 1_024;
+const CONTROL_ENTRIES_MAX = 2;
 /** More than the interval of sealing, and than the delay before a failed rollup is retried. */
 const STABLE_MS = 32_000;
 const FAILING_POLLS_MAX = 45;
@@ -87,7 +88,8 @@ export class BucketSystem {
     await until('a flushed log', async () => {
       await this.restartBroker();
       await delay(FLUSH_MS);
-      return (await this.#sum('ringwatch_log_unflushed_bytes')) === 0;
+      const bytes = await this.#sum('ringwatch_log_unflushed_bytes');
+      return bytes === 0 && (await this.#sum('ringwatch_log_unflushed_entries')) <= CONTROL_ENTRIES_MAX;
     });
   }
 
@@ -101,7 +103,9 @@ export class BucketSystem {
   /** Routes the sealed history of all hosts to a bucket. */
   async useBucket(document: object): Promise<void> {
     const sync = this.#app('config-sync');
-    await configure(sync, 'buckets/history', document);
+    const write = (): Promise<void> => configure(sync, 'buckets/history', document);
+    // A broker that has just started may report its cluster version too late.
+    await write().catch(write).catch(write);
     await configure(sync, 'routes/all', { hosts: '*', storageCluster: 'main', bucket: 'history' });
   }
 

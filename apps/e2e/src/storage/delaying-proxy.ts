@@ -3,6 +3,9 @@ import { once } from 'node:events';
 import { createServer, request, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream';
+import { setTimeout as delay } from 'node:timers/promises';
+
+const QUIET_MS = 4_000;
 
 export class DelayingProxy {
   delayMs = 0;
@@ -31,6 +34,14 @@ export class DelayingProxy {
     this.delayMs = delayMs;
     this.requests = 0;
     this.roundTrips = 0;
+  }
+
+  /** Waits for a pause in the requests, such as those of a broker that has just started. */
+  async untilQuiet(): Promise<void> {
+    do {
+      this.reset(0);
+      await delay(QUIET_MS);
+    } while (this.requests > 0);
   }
 
   async stop(): Promise<void> {
