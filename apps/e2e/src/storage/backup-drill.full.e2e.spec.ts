@@ -12,23 +12,23 @@ import { stopAll } from '@ringwatch/testing';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { freePort, startSeaweedFs, type SeaweedFs } from '../../../../tools/services/index.mjs';
 import { FleetFeed } from '../ageing/fleet-feed.ts';
-import { DAY_MS, FleetModel, floorTo, HOUR_MS, MINUTE_MS } from '../ageing/fleet-model.ts';
+import { DAY_MS, FleetModel, floorTo, HOUR_MS } from '../ageing/fleet-model.ts';
 import { request } from '../json-request.ts';
+import { encodeWriteRequest, remoteWrite } from '../prometheus/remote-write.ts';
 import { scrape } from '../scrape.ts';
-import { setClock, SHORT_LOG } from './aged-cluster.ts';
+import { SHORT_LOG } from './aged-cluster.ts';
 import { BackupSystem, type BackupResult } from './backup-system.ts';
 
 const MANUAL = readFileSync(
   new URL('../../../../docs/operations/backup-and-restore.md', import.meta.url),
   'utf8',
 );
-const WAIT = { timeout: 180_000, interval: 2_000 };
-const WINDOW_MS = 10 * MINUTE_MS;
+const WAIT = { timeout: 120_000, interval: 2_000 };
 const PARTITIONS = 2;
 
 interface Listing {
   readonly blocks: readonly { readonly resolution: string; readonly isRolledUp: boolean }[];
-  readonly unsealed: readonly { readonly ranges: readonly unknown[] }[];
+  readonly unsealed: readonly { readonly ranges: readonly Record<'start' | 'end', number>[] }[];
 }
 
 afterEach(async () => {
@@ -68,20 +68,23 @@ async function startSystem(history: SeaweedFs) {
   return { system, notified: () => bodies.join('\n') };
 }
 
-/** Redis is written at the end of a window, so the brokers restart just before it. */
-async function sealHistory(system: BackupSystem, windowEndMs: number): Promise<void> {
-  setClock(windowEndMs - 15_000);
-  await system.restartBrokers();
+/** Redis is written at the end of a window, or at once for a deletion. So each partition gets one. */
+async function sealHistory(system: BackupSystem): Promise<void> {
+  const markers = Array.from({ length: 8 }, (_, i) => {
+    return { labels: { __name__: 'marker', job: 'drill', instance: `marker-${i}` }, timesMs: [Date.now()], values: [1] };
+  });
+  await remoteWrite(system.first.http, encodeWriteRequest(markers));
+  await system.run('series', 'delete', 'marker', '--start=now-5m', '--yes');
   for (let partition = 0; partition < PARTITIONS; partition++) {
-    const countWaiting = async () => {
+    const listWaiting = async () => {
       const urls = system.cluster.brokers.map(
         ({ http }) => `${http}/api/v1/backup/partitions/${partition}/blocks`,
       );
       const { blocks, unsealed } = (await Promise.any(urls.map((url) => request(url)))) as Listing;
       const unrolled = blocks.filter(({ resolution, isRolledUp }) => resolution === 'raw' && !isRolledUp);
-      return { ranges: unsealed.flatMap(({ ranges }) => ranges).length, blocks: unrolled.length };
+      return { unsealed: unsealed.filter(({ ranges }) => ranges.reduce((sum, { start, end }) => sum + end - start, 0) > 4 * 3_600), unrolled };
     };
-    await expect.poll(countWaiting, WAIT).toEqual({ ranges: 0, blocks: 0 });
+    await expect.poll(listWaiting, WAIT).toEqual({ unsealed: [], unrolled: [] });
   }
 }
 
@@ -94,9 +97,8 @@ test(
     await backups.createBucket('backups');
     vi.stubEnv('RINGWATCH_S3_ENDPOINT', backups.url);
     vi.stubEnv('RINGWATCH_S3_CREDENTIALS_FILE', backups.credentialsFile);
-    const windowEndMs = floorTo(Date.now() + 3 * MINUTE_MS, WINDOW_MS);
-    setClock(windowEndMs - 3 * MINUTE_MS);
-    const endMs = floorTo(windowEndMs - 3 * HOUR_MS, DAY_MS);
+    const nowMs = Date.now();
+    const endMs = floorTo(nowMs - 3 * HOUR_MS, DAY_MS);
     const range = { startMs: endMs - 4 * DAY_MS, endMs };
     const model = new FleetModel({ startMs: range.startMs, hosts: 3, gauges: 4 });
     const feed = new FleetFeed(model);
@@ -115,16 +117,16 @@ test(
     const backUp = () =>
       runFromManual<BackupResult>(original, 'store backup --incremental s3://backups/production');
     await original.load(feed, endMs - DAY_MS);
-    await sealHistory(original, windowEndMs);
+    await sealHistory(original);
     const first = await backUp();
     await original.load(feed, endMs);
-    await sealHistory(original, windowEndMs + WINDOW_MS);
-    const recent = { hostId: 'laptop', timestamp: windowEndMs / 1_000, metrics: { recent: 7 } };
+    await sealHistory(original);
+    const recent = { hostId: 'laptop', timestamp: nowMs / 1_000, metrics: { recent: 7 } };
     await request(`${original.first.http}/api/v1/reports`, 'POST', recent);
     const second = await backUp();
     console.log({ first, second });
-    expect(second.copiedBytes / (first.bytes / 3)).toBeGreaterThan(0.8);
-    expect(second.copiedBytes / (first.bytes / 3)).toBeLessThan(1.4);
+    expect.soft(second.copiedBytes / (first.bytes / 3)).toBeGreaterThan(0.8);
+    expect.soft(second.copiedBytes / (first.bytes / 3)).toBeLessThan(1.4);
     await original.run('store', 'backups', 'prune', 's3://backups/production', '--keep=1');
     await original.run('store', 'backups', 'verify', 's3://backups/production');
     await original.check(model, range);
@@ -140,7 +142,7 @@ test(
       );
       console.log(command, blocks);
       expect(await system.check(model, range)).toBeGreaterThan(100_000);
-      expect(await system.evaluate('recent', windowEndMs)).toBe(7);
+      expect(await system.evaluate('recent', nowMs)).toBe(7);
       expect(await system.readSetup()).toEqual(setup);
       await expect.poll(notified, WAIT).toContain('Audible');
       expect(notified()).not.toContain('Muted');

@@ -211,6 +211,8 @@ test.for(['embedded', 'redis'] as const)(
     setClock(NOW_MS + 20 * DAY_MS);
     const system = await BackupSystem.start({ store, partitions: 2 });
     await system.run('store', 'restore', unpackFixture());
+    // The embedded store reports a gap until it has flushed the expired rows that recreate the hosts.
+    if (store === 'embedded') await system.restartBrokers();
     const sealed = { ...HISTORY, endMs: HISTORY.endMs - 2 * HOUR_MS };
     const compare = () => BrokerReader.with(system.first, (reader) => checkHours(reader, MODEL, sealed));
     await expect.poll(compare, { ...WAIT, timeout: 60_000 }).toBeGreaterThan(0);
