@@ -183,6 +183,8 @@ export interface StorageTarget {
   readonly retentionMs: (hostId: string) => number;
   /** Packed history only. {@link write} invalidates the summaries that it outdates. */
   readonly summaries?: WindowSummaries;
+  /** The end of the target's history blocks, in Unix seconds. It carries no compatibility promise. */
+  readonly sealedUntil?: () => number;
   /** Runs `work`, a write, in a queue slot shared by all partitions. Default: runs it immediately. */
   readonly turn?: <T>(work: () => Promise<T>) => Promise<T>;
   /**

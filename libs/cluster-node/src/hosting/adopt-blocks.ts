@@ -58,22 +58,25 @@ class Adoption {
     this.#pause = () => slices.pause();
   }
 
-  /** Logs the newest report of each host that has none, with the host's last labels. */
+  /** Logs the newest report of each host whose latest report is older, or absent. */
   async addReportingHosts(newestFirst: readonly LiveBlock[]): Promise<void> {
     const { replica, history } = this;
-    const lacksReport = (hostId: string): boolean =>
-      replica.state.hosts.get(hostId)?.latestSchema === undefined && this.#isWanted(hostId);
+    const { hosts } = replica.state;
+    const isNewer = (hostId: string, timestamp: number): boolean =>
+      timestamp > (hosts.get(hostId)?.latestTimestamp ?? -Infinity) && this.#isWanted(hostId);
     const hostIds = new Set<string>();
     for (const block of newestFirst) {
-      for (const hostId of (await history.reader.hosts(block)).reported.keys()) hostIds.add(hostId);
+      // The index rounds timestamps up.
+      for (const [hostId, { lastMs }] of (await history.reader.hosts(block)).reported)
+        if (isNewer(hostId, (lastMs - 1) / 1_000)) hostIds.add(hostId);
       await this.#pause();
     }
-    for (const hostId of [...hostIds].filter(lacksReport)) {
+    for (const hostId of hostIds) {
       const latest = await this.#readLatest(hostId, newestFirst);
-      if (latest === undefined || !lacksReport(hostId)) continue;
+      if (latest === undefined || !isNewer(hostId, latest.timestamp)) continue;
       const block = new Block(encodeBlock([latest]));
       await replica.submit({ block, schemas: [latest.schema], records: [block.start] });
-      if (!lacksReport(hostId)) continue;
+      if (hosts.get(hostId)?.latestSchema !== undefined) continue;
       const detail = `cannot add the host ${JSON.stringify(hostId)}: a quota refuses it; raise the limits`;
       throw new Fault('resource_exhausted', detail);
     }
@@ -111,6 +114,7 @@ class Adoption {
     return [...hours];
   }
 
+  /** The report gets the host's last labels. */
   async #readLatest(hostId: string, newestFirst: readonly LiveBlock[]): Promise<Report | undefined> {
     const hostIds = { reported: [hostId] };
     let newest = -Infinity;

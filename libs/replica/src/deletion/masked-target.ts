@@ -39,13 +39,14 @@ type ReadPages = (range: PageRange) => Promise<StoredPages>;
 const ALL_METRICS = new MetricSelection([]);
 
 export function maskTarget(target: StorageTarget, source: MaskSource): StorageTarget {
-  const { id, scope, retentionMs, summaries, sampleRollups } = target;
+  const { id, scope, retentionMs, sealedUntil, summaries, sampleRollups } = target;
   const chunks = target.chunks?.bind(target);
   const pages = target.pages?.bind(target);
   return {
     id,
     scope,
     retentionMs,
+    ...(sealedUntil && { sealedUntil }),
     write: (...request) => target.write(...request),
     forget: (...request) => target.forget(...request),
     identity: (isFresh) => target.identity(isFresh),

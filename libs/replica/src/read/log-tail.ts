@@ -52,6 +52,8 @@ export class LogTail<Host extends TailHost, Rows extends TailRows> {
   /** The number of cells that {@link read} will copy, estimated by each host's latest schema. */
   #cells = 0;
   readonly #byIndex = new Map<number, WantedRow[]>();
+  /** By target id. */
+  readonly #sealedUntil = new Map<string, number>();
 
   constructor(
     private readonly replica: RecentQueryOptions,
@@ -86,8 +88,18 @@ export class LogTail<Host extends TailHost, Rows extends TailRows> {
     };
     want(state.locationsOf(hostId, start, end, limit), RowRank.log);
     want(late.locationsOf(hostId, start, end, limit, state.appliedIndex), RowRank.logLate);
-    const storeEnd = inStoreUntil >= end ? end : justAfter(inStoreUntil);
+    let storeEnd = inStoreUntil >= end ? end : justAfter(inStoreUntil);
+    // Restored blocks may have reports between and after those of the log.
+    for (const history of histories)
+      storeEnd = Math.max(storeEnd, Math.min(end, this.#sealedUntilOf(history)));
     this.hosts.push({ host, histories, storeEnd, rows });
+  }
+
+  #sealedUntilOf({ target }: History): number {
+    if (target.sealedUntil === undefined) return -Infinity;
+    const until = this.#sealedUntil.get(target.id) ?? target.sealedUntil();
+    this.#sealedUntil.set(target.id, until);
+    return until;
   }
 
   /**

@@ -34,6 +34,7 @@ export function withBlocks(windows: PackedTarget, options: SealedTargetOptions):
   return {
     ...windows,
     viewBlocks,
+    sealedUntil: () => sealedEndMs(history.readableOf(partition)) / 1_000,
     async write(written, write) {
       const outcomes = await history.writing(() => reports.write(partition, written, write));
       for (const { hostId, timestamp } of written) noteIfExpired(hostId, timestamp * 1_000, write);
