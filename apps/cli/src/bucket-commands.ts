@@ -27,7 +27,11 @@ export function addBucketCommands(store: Command, { api, print }: CommandContext
         );
       const { releaseBucket } = await import('@ringwatch/backup');
       const blocks = await releaseBucket(api(), bucket);
-      const nothing = 'released nothing: a route still uses the bucket, or it has no blocks of this cluster';
-      print({ bucket, blocks }, `${blocks === 0 ? nothing : `released ${plural(blocks, 'block')}`}\n`);
+      if (blocks === 0)
+        throw new Failure(
+          `released nothing: a route still uses the bucket "${bucket}", or it has no blocks; ` +
+            'check its name, and remove it from the routes first',
+        );
+      print({ bucket, blocks }, `released ${plural(blocks, 'block')}\n`);
     });
 }

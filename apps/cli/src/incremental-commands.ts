@@ -80,7 +80,7 @@ export function addIncrementalCommands(store: Command, { api, print }: CommandCo
         problems.length === 0 ? [`${id}: intact`] : problems.map((problem) => `${id}: ${problem}`),
       );
       const isIntact = results.every(({ problems }) => problems.length === 0);
-      if (!isIntact) lines.push('delete each corrupt block, and back up again to replace it');
+      if (!isIntact) lines.push('delete the corrupt files, and take a new backup');
       print({ backups: results }, asLines(lines));
       if (!isIntact) process.exitCode = EXIT.failed;
     });

@@ -25,7 +25,7 @@ vi.mock('@ringwatch/backup', async (original) => ({
   ...(await original<object>()),
   listBackups: async () => ({ backups: [], problems: [] }),
   adoptBucket: async () => 0,
-  releaseBucket: async () => 0,
+  releaseBucket: async () => 1,
   verifyBackups: async () => [],
   pruneBackups: async () => ({ removed: [], freedBytes: 0 }),
   takeBackup: totals,

@@ -71,7 +71,11 @@ async function startSystem(history: SeaweedFs) {
 /** Redis is written at the end of a window, or at once for a deletion. So each partition gets one. */
 async function sealHistory(system: BackupSystem): Promise<void> {
   const markers = Array.from({ length: 8 }, (_, i) => {
-    return { labels: { __name__: 'marker', job: 'drill', instance: `marker-${i}` }, timesMs: [Date.now()], values: [1] };
+    return {
+      labels: { __name__: 'marker', job: 'drill', instance: `marker-${i}` },
+      timesMs: [Date.now()],
+      values: [1],
+    };
   });
   await remoteWrite(system.first.http, encodeWriteRequest(markers));
   await system.run('series', 'delete', 'marker', '--start=now-5m', '--yes');
@@ -82,7 +86,13 @@ async function sealHistory(system: BackupSystem): Promise<void> {
       );
       const { blocks, unsealed } = (await Promise.any(urls.map((url) => request(url)))) as Listing;
       const unrolled = blocks.filter(({ resolution, isRolledUp }) => resolution === 'raw' && !isRolledUp);
-      return { unsealed: unsealed.filter(({ ranges }) => ranges.reduce((sum, { start, end }) => sum + end - start, 0) > 4 * 3_600), unrolled };
+      // The raw tier of a new cluster keeps a few of the old reports for some minutes.
+      return {
+        unsealed: unsealed.filter(
+          ({ ranges }) => ranges.reduce((sum, { start, end }) => sum + end - start, 0) > 4 * 3_600,
+        ),
+        unrolled,
+      };
     };
     await expect.poll(listWaiting, WAIT).toEqual({ unsealed: [], unrolled: [] });
   }
@@ -111,7 +121,10 @@ test(
       credentials: basename(history.credentialsFile),
     };
     const route = { hosts: '*', storageCluster: 'main', bucket: 'history' };
-    await original.run('config', 'put', 'buckets/history', `--value=${JSON.stringify(bucket)}`);
+    // config-sync first has to learn the cluster version from a broker.
+    const addBucket = () =>
+      original.attempt('config', 'put', 'buckets/history', `--value=${JSON.stringify(bucket)}`);
+    await expect.poll(addBucket, WAIT).toMatchObject({ code: 0 });
     await original.run('config', 'put', 'routes/all', `--value=${JSON.stringify(route)}`);
     await original.addSetup();
     const backUp = () =>
@@ -149,13 +162,15 @@ test(
       for (const { http } of system.cluster.brokers)
         await expect.poll(() => scrape(http, 'ringwatch_bucket_unadopted_folders'), WAIT).toEqual([0]);
       expect(await system.run('store', 'adopt', 'history')).toMatchObject({ blocks: 0 });
-      expect(await system.run('store', 'release', 'history', '--yes')).toMatchObject({ blocks: 0 });
+      expect(await system.attempt('store', 'release', 'history', '--yes')).toMatchObject({ code: 1 });
+      await server.stop();
+      const partial = await system.attempt('store', 'backup', '--incremental', `s3://backups/${server.pid}`);
+      expect.soft(partial).toMatchObject({ code: 1, result: { silences: 1 } });
       await system.destroy();
       return blocks;
     };
     const adopted = await restore(history, 'store restore s3://backups/production --adopt');
     expect(adopted.present).toBeGreaterThan(second.blocks / 2);
-    await history.stop();
     const copied = await restore(await startS3(port), 'store restore s3://backups/production');
     expect(copied.copied).toBeGreaterThan(second.blocks / 2);
   },

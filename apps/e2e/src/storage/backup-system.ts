@@ -16,6 +16,8 @@ import { required } from '../prometheus/reference-programs.ts';
 import { appMain } from '../system.ts';
 import { until } from '../until.ts';
 
+/** On a busy machine, a write may time out, and restore mode may expire. */
+const LOAD_ATTEMPTS_MAX = 10;
 const RULES = `groups:
   - name: drill
     interval: 1s
@@ -137,8 +139,12 @@ export class BackupSystem {
   /** Sends history of any age. */
   async load(feed: FleetFeed, untilMs: number): Promise<void> {
     const url = `${this.first.http}/api/v1/backup/restore-mode`;
-    await request(url, 'PUT');
-    await feed.sendUntil(this.first, untilMs);
+    for (let attempt = 1; feed.sent.endMs < untilMs; attempt++) {
+      await request(url, 'PUT');
+      await feed.sendUntil(this.first, untilMs).catch((error: unknown) => {
+        if (attempt === LOAD_ATTEMPTS_MAX) throw error;
+      });
+    }
     await request(url, 'DELETE');
   }
 

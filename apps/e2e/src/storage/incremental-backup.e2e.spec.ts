@@ -6,6 +6,7 @@ import { stopAll, type ChildApp } from '@ringwatch/testing';
 import { afterEach, expect, test } from 'vitest';
 import { BrokerReader } from '../ageing/broker-reader.ts';
 import { checkHours } from '../ageing/fleet-checks.ts';
+import { toReports } from '../ageing/fleet-feed.ts';
 import { DAY_MS, HOUR_MS } from '../ageing/fleet-model.ts';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { exchange, request } from '../json-request.ts';
@@ -47,6 +48,9 @@ test('a backup of version 1 is restored, and the next backup reuses its blocks',
   setClock(NOW_MS);
   const system = await BackupSystem.start({ store: 'embedded', partitions: 2 });
   const folder = unpackFixture();
+  // An old report in the log must not hide the blocks that follow it.
+  const oldest = toReports(MODEL.select({ ...HISTORY, endMs: HISTORY.startMs + 60_000 }));
+  await request(`${system.first.http}/api/v1/reports`, 'POST', oldest);
   expect(await system.run('store', 'restore', folder)).toMatchObject({ blocks: { copied: 4, rewritten: 2 } });
   await expectFixture(system);
   const backup = await system.run<BackupResult>('store', 'backup', '--incremental', folder);
@@ -112,8 +116,10 @@ test('a restore reaches every replica and a broker that joins later, and can be 
     for (const name of readdirSync(blocks, { recursive: true, encoding: 'utf8' }))
       if (name.includes('raw_')) truncateSync(join(blocks, name), 10);
   }
-  const second = await system.run<BackupResult>('store', 'backup', '--incremental', backups);
-  expect(second.bytes).toBeGreaterThan(0.8 * first.bytes);
+  // The queries of late hours may still reach a corrupt replica, and report their own gaps.
+  const second = await system.attempt<BackupResult>('store', 'backup', '--incremental', backups);
+  expect(second.stderr).not.toContain('lacks history of partition');
+  expect(second.result.bytes).toBeGreaterThan(0.8 * first.bytes);
 });
 
 test('a restore undoes deletions, although caches and summaries have recorded them', FULL, async () => {

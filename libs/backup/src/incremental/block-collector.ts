@@ -22,7 +22,7 @@ export type BlockSource = Pick<ReplicaClient, 'name' | 'list' | 'read'>;
 
 /** The repository has all of its blocks. */
 export interface PartitionCopy extends Listing {
-  /** Describes the corrupt blocks that the broker has not found yet. */
+  /** Describes the blocks that could not be copied, although the broker lists them as intact. */
   readonly unreadable: readonly string[];
 }
 
@@ -89,7 +89,8 @@ export class BlockCollector {
         this.copiedBytes += bodyBytesOf(block);
       } catch (error) {
         if (isCorruption(error)) unreadable.push(error.detail);
-        else if (error instanceof Failure && error.reason === 'block_corrupt') unreadable.push(error.message);
+        else if (error instanceof Failure && error.reason === 'block_unreadable')
+          unreadable.push(error.message);
         else throw error;
       }
       doneBytes += block.bytes;

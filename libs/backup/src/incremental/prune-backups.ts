@@ -6,7 +6,7 @@
  * 3. An unreadable manifest stops the pruning, because its blocks are unknown.
  */
 import { Lease } from './lease.ts';
-import { objectsOf, type Repository, type StoredBackup } from './repository.ts';
+import { findMissing, objectsOf, type Repository, type StoredBackup } from './repository.ts';
 
 export interface Pruned {
   /** The ids of the backups. */
@@ -16,7 +16,7 @@ export interface Pruned {
   readonly isDeferred: boolean;
 }
 
-/** Keeps the newest `keep` backups, and the newest complete backup. */
+/** Keeps the newest `keep` backups, and the newest backup that has no gap and all its objects. */
 export async function pruneBackups(repository: Repository, keep: number, isDryRun = false): Promise<Pruned> {
   // A mistyped destination must not get a lease.
   await repository.findBackups();
@@ -36,13 +36,15 @@ async function prune(
   isDeferred: boolean,
   remove: (name: string) => Promise<void>,
 ): Promise<Pruned> {
-  const unused = isDeferred ? new Map<string, number>() : await repository.listData();
+  const inventory = await repository.listData();
+  const unused = new Map(isDeferred ? [] : inventory);
   const newestFirst = (await repository.findBackups()).toReversed();
   const removed: StoredBackup[] = [];
   let hasComplete = false;
   for (const [position, backup] of newestFirst.entries()) {
     const manifest = await repository.readManifest(backup);
-    const isComplete = manifest.index.lacks.length === 0;
+    const isComplete =
+      manifest.index.lacks.length === 0 && findMissing(backup.id, manifest, inventory) === undefined;
     const isKept = position < keep || (isComplete && !hasComplete);
     if (isComplete) hasComplete = true;
     if (isKept) for (const name of objectsOf(backup.id, manifest)) unused.delete(name);

@@ -60,6 +60,16 @@ test('pruning keeps the newest complete backup and foreign files, and a dry run 
   expect(objects.has('blocks/notes.txt')).toBe(true);
 });
 
+test('pruning keeps an intact backup if a part of the newest is truncated', async () => {
+  const { objects, repository, ids } = await createRepository(3);
+  objects.set(`parts/${ids[2]}_samples-00001.ndjson.gz`, Buffer.of(1));
+  await pruneBackups(repository, 1);
+  expect(await verifyBackups(repository, undefined, ignore)).toEqual([
+    { id: ids[1], problems: [] },
+    { id: ids[2], problems: [expect.stringContaining('it is missing or truncated; use another backup')] },
+  ]);
+});
+
 test('a manifest of a later version stops the pruning, but not the listing', async () => {
   const { objects, repository, editNewest } = await createRepository(3);
   editNewest(() => ({ version: 2 }));

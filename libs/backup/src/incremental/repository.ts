@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import {
   bodyBytesOf,
+  isCorruption,
   readWholeBlock,
   type Bucket,
   type ByteRange,
@@ -86,7 +87,7 @@ export class Repository {
     const name = `manifests/${id}.json.gz`;
     const content = encodeManifest(manifest);
     const inventory = await this.listData();
-    const missing = objectsOf(id, decodeManifest(content, name)).find((object) => !inventory.has(object));
+    const missing = findMissing(id, decodeManifest(content, name), inventory);
     if (missing !== undefined)
       throw new Failure(`${this.name}/${missing} was deleted during the backup; back up again`);
     lease.check();
@@ -126,7 +127,9 @@ export class Repository {
 
   async *#readObject(name: string, bytes: number): AsyncGenerator<Uint8Array> {
     for (let offset = 0; offset < bytes; offset += READ_BYTES)
-      yield this.readRange(name, { offset, size: Math.min(READ_BYTES, bytes - offset) });
+      yield this.readRange(name, { offset, size: Math.min(READ_BYTES, bytes - offset) }).catch(
+        rejectLostPart,
+      );
   }
 }
 
@@ -138,6 +141,23 @@ export function blockNameOf({ partition, lifetimeSeconds, digest }: Omit<BackupB
 /** Returns the names of all objects that a backup needs beside its manifest. */
 export function objectsOf(id: string, { blocks, index }: Manifest): string[] {
   return [...blocks.map(blockNameOf), ...filesOf(index).map(({ name }) => partNameOf(id, name))];
+}
+
+/** Returns the name of an object of the backup that is missing or truncated, if there is one. */
+export function findMissing(
+  id: string,
+  { blocks, index }: Manifest,
+  inventory: Inventory,
+): string | undefined {
+  const file = filesOf(index).find(({ name, bytes }) => inventory.get(partNameOf(id, name)) !== bytes);
+  if (file !== undefined) return partNameOf(id, file.name);
+  const block = blocks.find((one) => (inventory.get(blockNameOf(one)) ?? 0) <= one.bodyBytes);
+  return block && blockNameOf(block);
+}
+
+/** A bucket calls every object a history block. */
+function rejectLostPart(error: unknown): never {
+  throw isCorruption(error) ? new Failure('it is missing or truncated; use another backup') : error;
 }
 
 function partNameOf(id: string, file: string): string {

@@ -1,6 +1,6 @@
 /** Writes an incremental backup: its new blocks, then all other data, and last its manifest. */
 import { sleep } from '@ringwatch/kernel';
-import { Failure, formatBar, formatBytes, throttleProgress } from '@ringwatch/operator-client';
+import { Failure, formatBar, formatBytes, plural, throttleProgress } from '@ringwatch/operator-client';
 import type { Backup } from '../backup/backup-folder.ts';
 import type { PartStore } from '../backup/part-files.ts';
 import { END_OF_TIME, type Remainder } from '../backup/take-backup.ts';
@@ -11,6 +11,8 @@ import { Lease } from './lease.ts';
 import { MANIFEST_VERSION, toBackupBlock, type Manifest } from './manifest.ts';
 import type { Repository } from './repository.ts';
 
+/** The gaps that are listed one by one. */
+const GAPS_MAX = 20;
 const PRUNE_WAIT_MS = { poll: 2_000, max: 3_600_000 };
 
 export interface BackedUpCluster {
@@ -75,10 +77,12 @@ async function awaitPruning(
 
 async function listGaps(cluster: BackedUpCluster, copies: readonly PartitionCopy[]): Promise<string[]> {
   const isAccepted = copies.some(({ losses }) => losses.length > 0) && (await cluster.areLossesAccepted());
-  return copies.flatMap(({ losses, unreadable }, partition) => {
+  const all = copies.flatMap(({ losses, unreadable }, partition) => {
     const gaps = isAccepted ? unreadable : [...losses, ...unreadable];
     return gaps.map((gap) => `the backup lacks history of partition ${partition}: ${gap}`);
   });
+  if (all.length <= GAPS_MAX) return all;
+  return [...all.slice(0, GAPS_MAX), `${plural(all.length - GAPS_MAX, 'more gap')} in blocks`];
 }
 
 function toRemainder(copies: readonly PartitionCopy[]): Remainder {

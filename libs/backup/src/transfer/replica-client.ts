@@ -3,7 +3,14 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
 import type { ByteRange, LiveBlock } from '@ringwatch/history-blocks';
-import { EXIT, Failure, shortId, showProgress, type BrokerApi } from '@ringwatch/operator-client';
+import {
+  EXIT,
+  Failure,
+  logProgress,
+  shortId,
+  showProgress,
+  type BrokerApi,
+} from '@ringwatch/operator-client';
 
 /** The most bytes that a broker reads or receives at once. */
 export const PIECE_BYTES = 1024 * 1024;
@@ -128,7 +135,7 @@ export async function retryTransient<T>(work: () => Promise<T>): Promise<T> {
       const isTransient = error.exitCode === EXIT.unavailable || error.reason === 'upload_unknown';
       const attemptsMax = error.reason === 'deletion_pending' ? ATTEMPTS_MAX.deletion : ATTEMPTS_MAX.outage;
       if (!isTransient || attempt >= attemptsMax) throw error;
-      showProgress(`waiting: ${error.message}`);
+      if (attempt === 1) logProgress(`waiting: ${error.message}`);
       await delay(RETRY_MS);
     }
   }

@@ -2,13 +2,7 @@
  * Serves the blocks of this broker's replicas to an incremental backup. It holds nothing between requests: a
  * backup that misses a replaced block lists the partition again.
  */
-import {
-  addTombstones,
-  isCorruption,
-  settledUntilMs,
-  type ByteRange,
-  type LiveBlock,
-} from '@ringwatch/history-blocks';
+import { addTombstones, settledUntilMs, type ByteRange, type LiveBlock } from '@ringwatch/history-blocks';
 import { Fault, isSystemHost, TimeSlices, type Clock } from '@ringwatch/kernel';
 import type { Replica } from '@ringwatch/replica';
 import { isReadable } from '@ringwatch/replica/internal';
@@ -62,7 +56,7 @@ export class BlockExport {
     };
   }
 
-  /** @throws {Fault} `not_found` / `block_replaced`, `failed_precondition` / `block_corrupt`. */
+  /** @throws {Fault} `not_found` / `block_replaced`, `failed_precondition` / `block_unreadable`. */
   async read(partition: number, name: string, range: ByteRange): Promise<Uint8Array> {
     const { history } = this.options;
     const block = history.readableOf(partition).find((listed) => listed.name === name);
@@ -74,7 +68,7 @@ export class BlockExport {
       throw new Fault('out_of_range', `cannot read beyond the ${block.bytes} bytes of ${name}`);
     const [bytes] = await history.reader
       .parts(block, [range])
-      .catch(exposeCorruption)
+      .catch(rejectUnreadable)
       .finally(history.hold());
     return bytes as Uint8Array;
   }
@@ -105,10 +99,12 @@ export class BlockExport {
     const blocks: LiveBlock[] = [];
     for (const block of history.readableOf(partition)) {
       const hosts = await history.reader.hosts(block).catch((error: unknown) => {
-        // The copy of the block reports its corruption.
-        if (!isCorruption(error)) throw error;
+        // The copy of the block reports the fault, unless the backup already has the block.
+        if (!(error instanceof Fault)) throw error;
       });
-      const all = new Set(hosts ? [...hosts.imported.keys(), ...hosts.reported.keys()] : []);
+      const all = new Set(
+        hosts ? [...hosts.imported.keys(), ...hosts.reported.keys()] : state.forgotten.keys(),
+      );
       const hostIds = [...all].filter((hostId) => !stored.has(hostId) && !isSystemHost(hostId));
       blocks.push(...addTombstones([block], hostIds.length === 0 ? pending : [...pending, { hostIds }]));
       await slices.pause();
@@ -117,8 +113,8 @@ export class BlockExport {
   }
 }
 
-/** A response hides the details of `data_loss`. */
-function exposeCorruption(error: unknown): never {
-  if (!isCorruption(error)) throw error;
-  throw new Fault('failed_precondition', error.detail, { reason: 'block_corrupt' });
+/** A response would hide the details of `data_loss`, and a bucket's outage would pass for the broker's. */
+function rejectUnreadable(error: unknown): never {
+  if (!(error instanceof Fault)) throw error;
+  throw new Fault('failed_precondition', error.detail, { reason: 'block_unreadable' });
 }
