@@ -66,8 +66,9 @@ export class BlockExport {
     }
     if (range.offset + range.size > block.bytes)
       throw new Fault('out_of_range', `cannot read beyond the ${block.bytes} bytes of ${name}`);
-    const [bytes] = await history.reader
-      .parts(block, [range])
+    // Whole blocks would displace the indexes in the cache.
+    const [bytes] = await history.reader.bucket
+      .read(name, [range])
       .catch(rejectUnreadable)
       .finally(history.hold());
     return bytes as Uint8Array;
