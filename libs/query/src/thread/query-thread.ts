@@ -35,8 +35,8 @@ const NO_HEAD: HeadUsage = { bytes: 0, series: 0, seconds: 0, evictedPartitions:
 const MIB = 1024 * 1024;
 /** The heap for code and small queries, besides the limit of each large query. */
 const HEAP_BASE_MIB = 512;
-/** The default of Node 20. Node 24 would let the young generation grow to 192 MiB. */
-const YOUNG_HEAP_MIB = 48;
+/** Dead arrays of samples keep their memory until a minor collection, so these must be frequent. */
+const YOUNG_HEAP_MIB = 12;
 
 export interface QueryWorker extends ThreadPort<FromQueryThread, ToQueryThread> {
   once(event: 'error' | 'exit', listener: (cause: unknown) => void): unknown;
