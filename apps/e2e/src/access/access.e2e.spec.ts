@@ -142,7 +142,9 @@ test.each(APPS)('%s enforces the rights of a token on every route', async (name)
       await expected(route, who, isOpen ? undefined : 401);
     const needed = route.right.replace(/^member or |:.*$/, '');
     // A deletion selects series like a query, so it also needs the right to read them.
-    const needsTwo = route.url.endsWith('delete_series');
+    // So does a backup of the silences, which name hosts.
+    const readsSilences = route.url.endsWith('backup/silences') && route.method !== 'POST';
+    const needsTwo = route.url.endsWith('delete_series') || readsSilences;
     for (const right of RIGHTS)
       await expected(route, right, isOpen || (right === needed && !needsTwo) ? undefined : 403);
     if (needsTwo) await expected(route, 'admin', undefined);
