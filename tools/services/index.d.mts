@@ -34,6 +34,8 @@ export interface ServerOptions {
   readonly args?: readonly string[];
   /** Consul only: the ACL token for the readiness probe. */
   readonly token?: string;
+  /** Redis only: a wrapper command that keeps the server as its own process, such as `strace -D`. */
+  readonly under?: readonly string[];
   /** Redis only: an alternative to the installed redis-server. */
   readonly program?: 'valkey-8.0' | 'redis-6.0';
 }

@@ -12,20 +12,30 @@ const PROBE_TIMEOUT_MS = 1_000;
  * @param options.folder a data directory that `stop` keeps; default a fresh one
  * @param options.durable persists data across restarts (AOF, every write synced); default false
  * @param options.args extra arguments for redis-server
+ * @param options.under a wrapper command that keeps the server as its own process, such as `strace -D`
  * @param options.program `valkey-8.0` or `redis-6.0`; default the installed Redis
  * @returns `{ url, port, folder, pid, stop(), kill(), pause(), resume() }`, or `{ reason }` if redis-server
  * is unavailable
  */
-export async function startRedis({ port, folder, durable = false, args = [], program: name } = {}) {
+export async function startRedis({
+  port,
+  folder,
+  durable = false,
+  args = [],
+  under = [],
+  program: name,
+} = {}) {
   const program = await findProgram(name ?? 'redis');
   if (program.reason !== undefined) return program;
   const data = await dataFolder(folder, 'redis');
   const at = port ?? (await freePort());
   const persistence = durable ? ['--appendonly', 'yes', '--appendfsync', 'always'] : ['--appendonly', 'no'];
+  const [path, ...wrapped] = [...under, program.path];
   const server = await startProcess({
-    path: program.path,
+    path,
     folder: data,
     args: [
+      ...wrapped,
       '--port',
       String(at),
       '--bind',

@@ -1,6 +1,8 @@
 /** @module-tag redis */
 import { randomUUID } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { systemClock } from '@ringwatch/kernel/system';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import {
@@ -136,3 +138,27 @@ test('confirms a write only when the replica has it, with and without WAIT', asy
     await bucket.close();
   }
 });
+
+test.for([
+  { info: 'allowed', delayUs: 2_000_000 },
+  { info: 'denied', delayUs: 500_000 },
+])(
+  'confirms a write only after the fsync of the append-only file: INFO $info',
+  { tags: ['strace'] },
+  async ({ info, delayUs }) => {
+    const trace = join(mkdtempSync(join(tmpdir(), 'ringwatch-fsync-')), 'trace');
+    const slowDisk = ['-e', 'trace=write,fdatasync', '-e', `inject=fdatasync:delay_enter=${delayUs}`];
+    const redis = (await startRedis({
+      args: ['--appendonly', 'yes', '--appendfsync', 'everysec'],
+      under: ['strace', '-D', '-f', '-y', '--seccomp-bpf', ...slowDisk, '-o', trace],
+    })) as Server;
+    onTestFinished(() => redis.kill().then(() => redis.stop()));
+    if (info === 'denied') await askRedis(redis.port, 'acl', 'setuser', 'default', '-info');
+    await openForTest(createAddress(redis.url)).put('1/a', ABC);
+    const calls = readFileSync(trace, 'utf8').split('\n');
+    const lastWrite = calls.findLastIndex((call) => /write\(\d+<.*\.aof>/.test(call));
+    expect(lastWrite).toBeGreaterThan(0);
+    // strace splits a call into two lines if another thread makes a call meanwhile.
+    expect(calls.slice(lastWrite).join('\n')).toMatch(/fdatasync\(\d+<.*\.aof>[^]*= 0 \(DELAYED\)/);
+  },
+);

@@ -12,7 +12,7 @@ import type { RedisBucketAddress } from '../bucket-address.ts';
 import { bucketUnavailable } from '../bucket-fault.ts';
 import type { BucketClient, ObjectContent, StoredObject } from '../bucket.ts';
 import { splitContent } from '../split-content.ts';
-import { awaitReplicas, checkEvictionPolicy } from './redis-durability.ts';
+import { awaitFsync, awaitReplicas, checkEvictionPolicy } from './redis-durability.ts';
 import { RedisFolder } from './redis-folder.ts';
 
 /** An upload without a new piece for this long is deleted. If its writer is alive, the write fails. */
@@ -50,7 +50,7 @@ export class RedisBucket implements BucketClient {
       await this.#collect(folder, upload).catch(() => undefined);
       throw error;
     }
-    await awaitReplicas(folder, this.clock);
+    await Promise.all([awaitReplicas(folder, this.clock), awaitFsync(folder, this.clock)]);
     const entries = await this.#collect(folder);
     if (entries.get(field)?.upload !== upload) throw bucketUnavailable(UPLOAD_LOST);
   }

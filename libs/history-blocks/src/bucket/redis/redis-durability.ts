@@ -7,6 +7,11 @@ import type { RedisFolder } from './redis-folder.ts';
 const REPLICATION_TIMEOUT_MS = 5_000;
 /** WAIT blocks the connection's reads for this long at most. */
 const POLL_MS = 50;
+const FSYNC_TIMEOUT_MS = 30_000;
+/** With `appendfsync everysec`, an fsync starts within a second and one cycle of Redis' timer. */
+const FSYNC_START_MS = 1_250;
+/** The assumed duration of an fsync if INFO is denied. Redis postpones a write for at most this long. */
+const UNOBSERVED_FSYNC_MS = 2_000;
 
 /** The reply of ROLE on a primary. */
 type Role = [role: string, offset: number, replicas: [host: string, port: string, offset: string][]];
@@ -37,6 +42,40 @@ export async function awaitReplicas(folder: RedisFolder, clock: Clock): Promise<
   }
   throw bucketUnavailable(
     `a Redis replica did not confirm it within ${REPLICATION_TIMEOUT_MS} ms; check the replicas`,
+  );
+}
+
+/**
+ * Waits until the primary's append-only file has all earlier writes on disk. Replicas do not replace this
+ * wait, because they copy a primary that restarts before a failover. WAITAOF would need Redis 7.2.
+ * @throws {Fault} `unavailable`
+ */
+export async function awaitFsync(folder: RedisFolder, clock: Clock): Promise<void> {
+  const deadlineMs = clock.monotonicMs() + FSYNC_TIMEOUT_MS;
+  // Redis postpones its writes to the file while an fsync runs.
+  const appendOnlyFile = await awaitIdleFile(folder, clock, deadlineMs);
+  if (appendOnlyFile === 'off') return;
+  if (appendOnlyFile === 'unknown') return sleep(clock, FSYNC_START_MS + UNOBSERVED_FSYNC_MS);
+  await sleep(clock, FSYNC_START_MS);
+  await awaitIdleFile(folder, clock, deadlineMs);
+}
+
+async function awaitIdleFile(
+  folder: RedisFolder,
+  clock: Clock,
+  deadlineMs: number,
+): Promise<'idle' | 'off' | 'unknown'> {
+  while (clock.monotonicMs() < deadlineMs) {
+    const info = (await folder.call('info', 'persistence').catch(ignoreRefusal)) as string | undefined;
+    if (info === undefined) return 'unknown';
+    if (!/^aof_enabled:1/m.test(info)) return 'off';
+    if (/^aof_last_write_status:err/m.test(info))
+      throw bucketUnavailable('Redis cannot write its append-only file; check its disk');
+    if (!/^aof_pending_bio_fsync:[1-9]/m.test(info)) return 'idle';
+    await sleep(clock, POLL_MS);
+  }
+  throw bucketUnavailable(
+    `Redis did not sync its append-only file within ${FSYNC_TIMEOUT_MS} ms; check its disk`,
   );
 }
 
