@@ -71,12 +71,13 @@ class SimulatedBroker implements MonitorConnection {
   close(): void {}
 }
 
-function clusterOf(count: number, behaviour: Partial<SimulatedBroker> = {}) {
+function clusterOf(count: number, behaviour: Partial<SimulatedBroker> = {}, triesAllBrokers = false) {
   const clock = new FakeClock();
   const brokers = Array.from({ length: count }, () => Object.assign(new SimulatedBroker(clock), behaviour));
   const queries = new BrokerQueries({
     brokers: brokers.map((_, i) => String(i)),
     connect: (address) => brokers[Number(address)] as SimulatedBroker,
+    triesAllBrokers,
     clock,
     random: new SeededRandom(1),
   });
@@ -275,6 +276,42 @@ describe('a replica that timed out while it caught up', () => {
     const { queries, run, counts } = clusterOf(1, { ...behind, durationMs: 800 });
     expect((await run(queries.getMetrics(point))).outcome).toMatchObject({ completeness: { partial: true } });
     expect(counts()).toEqual([2]);
+  });
+});
+
+describe('a client that tries all brokers', () => {
+  const missing = [{ what: 'history', why: 'a block is truncated', cause: 'corrupt' }];
+  const partial = { ...COMPLETE, partial: true, missing };
+  const query = { expression: 'up' };
+
+  test.each([
+    { title: 'a gap', behaviour: { completeness: partial } },
+    { title: 'a gap after 5 s', behaviour: { completeness: partial, durationMs: 5_000 } },
+    { title: 'data loss', behaviour: { error: grpcError(status.DATA_LOSS) } },
+  ])('always finds the intact replica while four others report $title', async ({ behaviour }) => {
+    const { queries, run, brokers } = clusterOf(5, {}, true);
+    for (const broker of brokers.slice(0, 4)) Object.assign(broker, behaviour);
+    for (let i = 0; i < 60; i++)
+      expect((await run(queries.query(query))).outcome).toMatchObject({ completeness: COMPLETE });
+  });
+
+  test('continues past a broker that fails', async () => {
+    const { queries, run, brokers, first } = clusterOf(4, { error: grpcError(status.INTERNAL) }, true);
+    Object.assign(first, { error: undefined, completeness: partial });
+    Object.assign(brokers[3] as SimulatedBroker, { error: undefined });
+    expect((await run(queries.query(query))).outcome).toMatchObject({ completeness: COMPLETE });
+  });
+
+  test('queries each broker once about a gap that all have', async () => {
+    const { queries, run, counts } = clusterOf(5, { completeness: partial }, true);
+    expect((await run(queries.query(query))).outcome).toMatchObject({ completeness: partial });
+    expect(counts()).toEqual([1, 1, 1, 1, 1]);
+  });
+
+  test('reports the limit that the intact replica exceeds, instead of the gap', async () => {
+    const { queries, run, first } = clusterOf(2, { error: grpcError(status.OUT_OF_RANGE) }, true);
+    Object.assign(first, { error: undefined, completeness: partial });
+    expect((await run(queries.query(query))).outcome).toMatchObject({ code: 'out_of_range' });
   });
 });
 

@@ -12,6 +12,8 @@
  *    is retried although it was slow, on the same broker if there is no other.
  * 6. A silent broker is abandoned early only while another one's breaker is closed, so a pause of all
  *    brokers does not open every breaker.
+ * 7. With `triesAllBrokers`, a gap or a `data_loss` fault stands only after every broker was tried, whatever
+ *    the budget and the latency. A broker prefers its own replica, so the call reaches every replica.
  */
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { Completeness, Missing } from '@ringwatch/contracts';
@@ -30,6 +32,8 @@ export interface BrokerPoolOptions {
   readonly connect: Connect;
   readonly clock: Clock;
   readonly random: Random;
+  /** See invariant 7. */
+  readonly triesAllBrokers?: boolean;
 }
 
 export interface CallLimits {
@@ -69,27 +73,33 @@ export class BrokerPool {
 
   /** Calls one broker, and others if that fails. */
   async callAny<R>(rpc: Rpc<R>, { deadlineMs, signal, hasSideEffects = false }: CallLimits): Promise<R> {
-    const { clock } = this.#options;
+    const { clock, triesAllBrokers = false } = this.#options;
     const endMs = clock.monotonicMs() + checkInteger('deadlineMs', deadlineMs);
     const tried = new Set<BrokerLink>();
     this.#refresh();
     this.#budget.request();
+    const attemptsMax = triesAllBrokers ? Math.max(ATTEMPTS_MAX, this.#links.length) : ATTEMPTS_MAX;
     let best: R | Fault | undefined;
-    for (let attempts = 0; attempts < ATTEMPTS_MAX && !isAborted(signal);) {
+    let hasGap = false;
+    for (let attempts = 0; attempts < attemptsMax && !isAborted(signal);) {
       const link = this.#pick(tried);
       if (link === undefined) break;
       const isFirst = !tried.has(link);
       tried.add(link);
       const startMs = clock.monotonicMs();
-      const isLast = attempts + 1 === ATTEMPTS_MAX;
+      const isLast = attempts + 1 === attemptsMax;
       const hasFallback = (): boolean => !isLast && !hasSideEffects && this.#hasHealthyUntried(tried);
       const limits = attemptLimits({ deadlineMs, signal }, endMs - startMs, hasFallback);
       const outcome = await link.attempt(rpc, limits);
       const isSkipped = isFirst && outcome instanceof Fault && didNotRun(outcome);
+      // Only the intact replica may exceed a limit. The caller must then narrow the query.
+      if (triesAllBrokers && outcome instanceof Fault && outcome.code === 'out_of_range') throw outcome;
       if (best === undefined || isFinal(outcome) || (best instanceof Fault && !isSkipped)) best = outcome;
+      hasGap ||= !(outcome instanceof Fault) || outcome.code === 'data_loss';
       if (isFinal(outcome) || clock.monotonicMs() >= endMs) break;
       if (isSkipped) continue;
-      if (++attempts === ATTEMPTS_MAX) break;
+      if (++attempts === attemptsMax) break;
+      if (triesAllBrokers && hasGap && tried.size < this.#links.length) continue;
       const tookMs = clock.monotonicMs() - startMs;
       const isFast = tookMs < Math.max(FAST_RESPONSE_MS, deadlineMs / 10);
       const hasWaited = tookMs >= READ_INDEX_WAIT_MS && isBehind(outcome);

@@ -49,6 +49,11 @@ export interface BrokerQueriesOptions {
    * `getLatest`. Default: `deadlineMs` if that is set, and otherwise 35 s.
    */
   readonly queryDeadlineMs?: number;
+  /**
+   * Retries a partial response on every other broker, regardless of its latency and of the retry budget. For
+   * backups and exports, which need completeness more than speed. Default: false.
+   */
+  readonly triesAllBrokers?: boolean;
   /** Opens the connection to a broker. Default: a grpc-js client. */
   readonly connect?: Connect;
   /** Creates the client of one `streamMetrics` call, which closes it. Default: a grpc-js client. */
@@ -86,6 +91,7 @@ export class BrokerQueries {
     credentials = ChannelCredentials.createInsecure(),
     deadlineMs,
     queryDeadlineMs = deadlineMs ?? QUERY_DEADLINE_MS,
+    triesAllBrokers = false,
     connect = connectGrpc,
     createClient,
     clock = systemClock,
@@ -93,7 +99,7 @@ export class BrokerQueries {
   }: BrokerQueriesOptions) {
     this.#deadlineMs = deadlineMs === undefined ? DEADLINE_MS : checkInteger('deadlineMs', deadlineMs);
     this.#queryDeadlineMs = checkInteger('queryDeadlineMs', queryDeadlineMs);
-    this.#pool = new BrokerPool({ brokers, credentials, connect, clock, random });
+    this.#pool = new BrokerPool({ brokers, credentials, connect, clock, random, triesAllBrokers });
     this.#streamLink = { brokers, credentials, createClient, clock, random, states: () => this.states };
   }
 

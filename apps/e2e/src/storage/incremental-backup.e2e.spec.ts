@@ -116,10 +116,12 @@ test('a restore reaches every replica and a broker that joins later, and can be 
     for (const name of readdirSync(blocks, { recursive: true, encoding: 'utf8' }))
       if (name.includes('raw_')) truncateSync(join(blocks, name), 10);
   }
-  // The queries of late hours may still reach a corrupt replica, and report their own gaps.
-  const second = await system.attempt<BackupResult>('store', 'backup', '--incremental', backups);
-  expect(second.stderr).not.toContain('lacks history of partition');
-  expect(second.result.bytes).toBeGreaterThan(0.8 * first.bytes);
+  const second = await system.run<BackupResult>('store', 'backup', '--incremental', backups);
+  expect(second.bytes).toBeGreaterThan(0.8 * first.bytes);
+  await system.destroy();
+  const target = await BackupSystem.start({ store: 'embedded', partitions: 2 });
+  await target.run('store', 'restore', backups);
+  await expectFixture(target);
 });
 
 test('a restore undoes deletions, although caches and summaries have recorded them', FULL, async () => {

@@ -23,6 +23,7 @@ import { BACKUP_VERSIONS, createBackupFolder, partsIn, writeIndex, type Backup }
 import { readConfiguration, type ConfigurationFlags } from './configuration-copy.ts';
 import { readMetadata } from './metadata-copy.ts';
 import { writePart, type PartFile, type PartStore } from './part-files.ts';
+import { RollupReader } from './rollup-reader.ts';
 
 export interface BackupOptions extends ConfigurationFlags {
   /** Glob of host ids. */
@@ -66,7 +67,8 @@ export async function writeParts(
 ): Promise<Backup> {
   const { hosts, log } = options;
   const time = new Date().toISOString();
-  const queries = new BrokerQueries({ ...(await broker.link()), deadlineMs: DEADLINE_MS });
+  const link = await broker.link();
+  const queries = new BrokerQueries({ ...link, deadlineMs: DEADLINE_MS, triesAllBrokers: true });
   const select = (origin: BlockOrigin): ExportSelection => {
     const rangesOf = remainder?.rangesOf.bind(remainder, origin);
     return { hosts, from: 0, to: END_OF_TIME, metrics: [], rangesOf };
@@ -198,15 +200,12 @@ class BackupSource {
     if (system === undefined || starts.size === 0) return;
     let corrupt = 0;
     try {
-      const routes = new BackupRoutes(system.isShared ? this.#broker : await this.#completeBroker());
+      const brokers = system.isShared ? [this.#broker] : await this.#completeBrokers();
+      const reader = new RollupReader(brokers.map((broker) => new BackupRoutes(broker)));
       for (const [done, [hostId, first]] of [...starts].entries()) {
         showProgress(`rollups of ${done} of ${plural(starts.size, 'host')}`);
         for (let start: number | undefined = first; start !== undefined;) {
-          const { records, corruptDays, next } = await routes.readRollups(
-            hostId,
-            start,
-            origin === 'imported',
-          );
+          const { records, corruptDays, next } = await reader.read(hostId, start, origin === 'imported');
           for (const day of corruptDays) {
             const date = new Date(day * 1_000).toISOString().slice(0, 10);
             if (++corrupt <= ROLLUP_GAPS_MAX) this.#addGap(`the corrupt rollups of ${hostId} on ${date}`);
@@ -222,15 +221,17 @@ class BackupSource {
       this.#addGap(`${plural(corrupt - ROLLUP_GAPS_MAX, 'more day')} of corrupt rollups`);
   }
 
-  /** A broker whose own store has the whole history: the given one, unless it is still copying. */
-  async #completeBroker(): Promise<BrokerApi> {
+  /** The brokers whose own stores have the whole history, which excludes a broker that is still copying. */
+  async #completeBrokers(): Promise<BrokerApi[]> {
     const { members } = await this.#broker.cluster();
     const active = members.filter(({ state }) => state === 'active');
-    if (active.every(({ lacksUntil }) => lacksUntil === undefined)) return this.#broker;
-    const complete = active.find(({ lacksUntil }) => lacksUntil === undefined);
-    if (complete !== undefined) return this.#broker.member(complete);
+    const complete = active.filter(({ lacksUntil }) => lacksUntil === undefined);
+    const brokers = complete.map((member) => this.#broker.member(member));
+    // A single broker may be reachable only at the address that the operator gave.
+    if (complete.length === active.length) return [this.#broker, ...(members.length > 1 ? brokers : [])];
+    if (brokers.length > 0) return brokers;
     this.#addGap('some hourly rollups: no broker has the whole history');
-    return this.#broker;
+    return [this.#broker];
   }
 
   #addFailure(part: string, error: unknown): void {

@@ -64,7 +64,8 @@ export async function exportReports(
   const from = options.from === undefined ? 0 : unixSeconds(options.from, nowMs);
   const to = options.to === undefined ? END_OF_TIME : unixSeconds(options.to, nowMs);
   if (from >= to) throw new Failure('--from must be earlier than --to', EXIT.usage);
-  const queries = new BrokerQueries({ ...(await broker.link()), deadlineMs: DEADLINE_MS });
+  const link = await broker.link();
+  const queries = new BrokerQueries({ ...link, deadlineMs: DEADLINE_MS, triesAllBrokers: true });
   const stored = new StoredReports(queries, { hosts, from, to, metrics }, log);
   const series = new StoredSamples(queries, { hosts, from, to, metrics }, log);
   const omitted: string[] = [];
