@@ -35,8 +35,8 @@ export interface BackupParts extends BackupServices {
 export class BackupModule {
   static of(parts: BackupParts): DynamicModule {
     const { process, snapshots, rollups, uploads, settings, findConfigSync, clock } = parts;
-    const restoreMode = new RestoreMode(settings, clock, process.logger);
-    process.lifecycle.on('close', 'restore mode', () => restoreMode.end());
+    const restoreMode = new RestoreMode(settings, clock, process.logger, parts.settleRestore);
+    process.lifecycle.on('close', 'restore mode', () => restoreMode.close());
     process.lifecycle.on('close', 'block uploads', () => uploads.clear());
     return {
       module: BackupModule,

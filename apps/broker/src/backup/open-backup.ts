@@ -5,6 +5,7 @@ import {
   BlockUploads,
   ClusterRollups,
   peerSources,
+  settleRestore,
   Snapshots,
 } from '@ringwatch/cluster-node';
 import type { OpenedPartitions, OpenPartitionsOptions } from '../open-partitions.ts';
@@ -15,6 +16,8 @@ export interface BackupServices {
   readonly blockExport: BlockExport;
   readonly blockRestore: BlockRestore;
   readonly uploads: BlockUploads;
+  /** Makes the queries of restored history complete. Redis needs no such step. */
+  readonly settleRestore: () => Promise<void>;
 }
 
 /** Creates the services behind the snapshot and backup routes. */
@@ -40,5 +43,6 @@ export async function openBackup(
     blockExport: new BlockExport({ partitions, history, clock }),
     blockRestore: new BlockRestore({ partitions, control, settings, history, sealed, shared, uploads }),
     uploads,
+    settleRestore: async () => sealed && settleRestore(partitions, sealed),
   };
 }

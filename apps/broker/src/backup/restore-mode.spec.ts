@@ -10,7 +10,7 @@ test('the limits are lifted while the lease is renewed, and return when it expir
   const clock = new FakeClock();
   const settings = new SettingsHolder(new ConfigReader({}));
   const { keptMsMin } = settings;
-  const mode = new RestoreMode(settings, clock, silentLogger);
+  const mode = new RestoreMode(settings, clock, silentLogger, async () => undefined);
   for (let i = 0; i < 3; i++) {
     mode.renew();
     await clock.advance(RESTORE_LEASE_MS - 1);
@@ -24,4 +24,21 @@ test('the limits are lifted while the lease is renewed, and return when it expir
   expect(settings.retention).toEqual([{ hosts: '*', keptMs: keptMsMin }]);
   await clock.advance(1);
   expect([settings.current.limits, settings.keptMsMin]).toEqual([DEFAULT_LIMITS, keptMsMin]);
+});
+
+test('a restore is settled once when it ends or its lease expires, but not at a shutdown', async () => {
+  const clock = new FakeClock();
+  let settled = 0;
+  const settings = new SettingsHolder(new ConfigReader({}));
+  const mode = new RestoreMode(settings, clock, silentLogger, async () => void settled++);
+  mode.renew();
+  mode.end();
+  mode.end();
+  expect(settled).toBe(1);
+  mode.renew();
+  await clock.advance(RESTORE_LEASE_MS);
+  expect(settled).toBe(2);
+  mode.renew();
+  mode.close();
+  expect(settled).toBe(2);
 });

@@ -4,7 +4,7 @@
  *
  * Tested by restore-mode.spec.ts.
  */
-import type { Clock, Logger } from '@ringwatch/kernel';
+import { toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { SettingsHolder } from '../settings.ts';
 
 export const RESTORE_LEASE_MS = 60_000;
@@ -12,10 +12,12 @@ export const RESTORE_LEASE_MS = 60_000;
 export class RestoreMode {
   #cancelExpiry: (() => void) | undefined;
 
+  /** @param settle runs in the background each time the mode ends. */
   constructor(
     private readonly settings: Pick<SettingsHolder, 'liftLimits'>,
     private readonly clock: Clock,
     private readonly logger: Logger,
+    private readonly settle: () => Promise<void>,
   ) {}
 
   /** Begins the mode, or extends it by {@link RESTORE_LEASE_MS}. */
@@ -30,6 +32,18 @@ export class RestoreMode {
 
   /** Idempotent. */
   end(): void {
+    if (this.#cancelExpiry === undefined) return;
+    this.close();
+    this.settle().catch((error: unknown) => {
+      this.logger.warn(
+        { error: toFault(error).message },
+        'cannot flush the restored history; queries may be partial until the next flush',
+      );
+    });
+  }
+
+  /** Ends the mode at a shutdown, which flushes the log itself. */
+  close(): void {
     if (this.#cancelExpiry === undefined) return;
     this.#cancelExpiry();
     this.#cancelExpiry = undefined;

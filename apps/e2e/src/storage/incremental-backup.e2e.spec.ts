@@ -212,18 +212,21 @@ test(
   },
 );
 
-test.for(['embedded', 'redis'] as const)(
-  'expired blocks are restored as rollups: %s store',
+test.for([
+  { store: 'embedded', brokers: 2 },
+  { store: 'redis', brokers: 1 },
+] as const)(
+  'expired blocks are restored as rollups: $store store',
   WITH_REDIS,
-  async (store) => {
+  async ({ store, brokers }) => {
     setClock(NOW_MS + 20 * DAY_MS);
-    const system = await BackupSystem.start({ store, partitions: 2 });
+    const system = await BackupSystem.start({ store, brokers, partitions: 2 });
     await system.run('store', 'restore', unpackFixture());
-    // The embedded store reports a gap until it has flushed the expired rows that recreate the hosts.
-    if (store === 'embedded') await system.restartBrokers();
     const sealed = { ...HISTORY, endMs: HISTORY.endMs - 2 * HOUR_MS };
-    const compare = () => BrokerReader.with(system.first, (reader) => checkHours(reader, MODEL, sealed));
-    await expect.poll(compare, { ...WAIT, timeout: 60_000 }).toBeGreaterThan(0);
+    for (const broker of system.cluster.brokers) {
+      const compare = () => BrokerReader.with(broker, (reader) => checkHours(reader, MODEL, sealed));
+      await expect.poll(compare, { ...WAIT, timeout: 20_000 }).toBeGreaterThan(0);
+    }
   },
 );
 

@@ -34,6 +34,29 @@ test('writes a full batch immediately', async () => {
   expect(bench.target.written).toHaveLength(40);
 });
 
+test('flushes the applied entries on request, and batches later entries again', async () => {
+  const bench = newBench();
+  Object.assign(bench.target, { gatherMs: 600_000 });
+  await bench.clock.advance(1_700);
+  await bench.submit(report('a', bench.now));
+  const flushed = bench.replica.flusher.flushNow(60_000).then(() => bench.target.written.length);
+  await bench.clock.advance(300);
+  expect(await flushed).toBe(1);
+  await bench.submit(report('b', bench.now));
+  await bench.clock.advance(3_000);
+  expect(bench.target.written).toHaveLength(1);
+});
+
+test('a requested flush stops waiting for a store that fails', async () => {
+  const bench = newBench();
+  await bench.clock.advance(1_700);
+  bench.target.isFailing = true;
+  await bench.submit(report('a', bench.now));
+  const flushed = bench.replica.flusher.flushNow(1_000).then(() => bench.target.written.length);
+  await bench.clock.advance(1_100);
+  expect(await flushed).toBe(0);
+});
+
 test('stops batching as soon as the batch is full', async () => {
   const bench = newBench();
   Object.assign(bench.target, { gatherMs: 5_000, writeBytes: 1_000 });

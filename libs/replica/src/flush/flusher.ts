@@ -155,6 +155,18 @@ export class Flusher {
     this.#running = after.then(() => this.#run());
   }
 
+  /** Makes the applied entries due now. Resolves when they are flushed, or after `waitMs`, or at the stop. */
+  async flushNow(waitMs: number): Promise<void> {
+    const { clock, state } = this.options;
+    const { signal } = this.#stop;
+    const { appliedIndex } = state;
+    const untilMs = clock.monotonicMs() + waitMs;
+    this.#batcher.end();
+    this.#wake?.();
+    while (this.flushed < appliedIndex && clock.monotonicMs() < untilMs && !signal.aborted)
+      await sleep(clock, DRAIN_POLL_MS, signal);
+  }
+
   /** Flushes the applied entries for at most `drainMs`, then stops. Returns immediately if never started. */
   async stop(drainMs: number): Promise<void> {
     const { clock, state } = this.options;
