@@ -5,7 +5,7 @@ import { basename, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { BrokerQueries } from '@ringwatch/broker-client';
 import { ChildApp, stopAll } from '@ringwatch/testing';
-import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import {
   askRedis,
   startRedisCluster,
@@ -15,6 +15,7 @@ import {
 import { BrokerReader } from '../ageing/broker-reader.ts';
 import { checkHours, checkPods, checkReports, checkSamples, waitForBlocks } from '../ageing/fleet-checks.ts';
 import { floorTo, HOUR_MS } from '../ageing/fleet-model.ts';
+import { LeapingClock } from '../ageing/leaping-clock.ts';
 import { ready } from '../chaos/clusters.ts';
 import { configure } from '../chaos/configuration.ts';
 import { request } from '../json-request.ts';
@@ -25,8 +26,13 @@ import { AgedCluster } from './aged-cluster.ts';
 const OPTIONS = { timeout: 1_500_000, tags: ['seaweedfs'] };
 const WAIT = { timeout: 240_000, interval: 1_000 };
 const START_MS = floorTo(Date.now(), HOUR_MS) - 14 * HOUR_MS;
-/** Each round waits for the flush at the end of a window. The short log leaves the bucket the only copy. */
-const FLAGS = ['--history-window-seconds=60', '--retained-ms=1000', '--trim-delay-ms=20000'];
+/** The brokers flush after the end of a window, and spread their writes over 12% of the next window. */
+const FLUSH_DUE_MS = 1.12 * 600_000;
+const LEAP_EVERY_MS = 30_000;
+/** The logs of three brokers without data still have their latest control entries. */
+const CONTROL_BYTES_MAX = 3 * 16 * 1_024;
+
+let clock: LeapingClock;
 
 afterEach(stopAll);
 
@@ -35,12 +41,13 @@ async function startSystem(storeFlags: readonly string[]) {
   if (s3.reason !== undefined) throw new Error(s3.reason);
   onTestFinished(() => s3.stop());
   const dataDir = mkdtempSync(join(tmpdir(), 'ringwatch-buckets-'));
+  clock = new LeapingClock(mkdtempSync(join(tmpdir(), 'ringwatch-clock-')), Date.now());
+  for (const [name, value] of Object.entries(clock.env)) vi.stubEnv(name, value);
   const sync = await ChildApp.start({
     main: appMain('config-sync'),
     args: ['--http-port=0', '--grpc-port=0', `--data-dir=${dataDir}`],
   });
   const flags = [
-    ...FLAGS,
     ...storeFlags,
     `--consul-url=${sync.http}`,
     `--credentials-dir=${dirname(s3.credentialsFile)}`,
@@ -52,7 +59,7 @@ async function startSystem(storeFlags: readonly string[]) {
     gauges: 3,
     history,
     flags,
-    nowMs: Date.now(),
+    nowMs: clock.nowMs(),
   });
   await configure(sync, 'buckets/history', {
     kind: 's3',
@@ -72,6 +79,19 @@ async function sumGauge(aged: AgedCluster, name: string) {
   return (await readGauge(aged, name)).reduce((sum, value) => sum + value);
 }
 
+/** Polls, and skips the waits for flushes. A new leader waits for the end of the next window again. */
+function pollAcrossWindows<T>(read: () => Promise<T>, interval = WAIT.interval) {
+  let leapAtMs = performance.now() + 2_000;
+  const leapAndRead = async () => {
+    if (performance.now() >= leapAtMs) {
+      await clock.leapTo(clock.nowMs() + FLUSH_DUE_MS);
+      leapAtMs = performance.now() + LEAP_EVERY_MS;
+    }
+    return read();
+  };
+  return expect.poll(leapAndRead, { ...WAIT, interval });
+}
+
 async function sendHours({ feed, first }: AgedCluster, hours: number) {
   const untilMs = feed.sent.endMs + hours * HOUR_MS;
   await expect.poll(() => feed.sendUntil(first, untilMs), WAIT).toBeUndefined();
@@ -79,8 +99,8 @@ async function sendHours({ feed, first }: AgedCluster, hours: number) {
 
 /** Sends more history, and returns the first broker that lists a block of it. Its pass is still running. */
 async function sendUntilUpload(aged: AgedCluster) {
-  await sendHours(aged, 2);
   const before = await readGauge(aged, 'ringwatch_bucket_bytes');
+  await sendHours(aged, 2);
   let writer = -1;
   const findWriter = async () => {
     writer = (await readGauge(aged, 'ringwatch_bucket_bytes')).findIndex(
@@ -88,7 +108,7 @@ async function sendUntilUpload(aged: AgedCluster) {
     );
     return writer;
   };
-  await expect.poll(findWriter, { ...WAIT, interval: 100 }).not.toBe(-1);
+  await pollAcrossWindows(findWriter, 100).not.toBe(-1);
   return writer;
 }
 
@@ -111,14 +131,14 @@ async function killBroker({ cluster }: AgedCluster, index: number) {
 async function checkOutage(aged: AgedCluster) {
   await killBroker(aged, 0);
   await sendHours(aged, 2);
-  await expect.poll(() => readGauge(aged, 'ringwatch_buckets_failing'), WAIT).toEqual([1, 1, 1]);
-  const timestamp = Math.floor(Date.now() / 1_000);
+  await pollAcrossWindows(() => readGauge(aged, 'ringwatch_buckets_failing')).toEqual([1, 1, 1]);
+  const timestamp = Math.floor(clock.nowMs() / 1_000);
   await request(`${aged.first.http}/api/v1/reports`, 'POST', [
     { hostId: 'live', timestamp, metrics: { fresh: 7 } },
   ]);
   const reader = new BrokerQueries({ brokers: [aged.first.grpc] });
   onTestFinished(() => reader.close());
-  const recent = await reader.query({ expression: 'sum(fresh)', endMs: Date.now() });
+  const recent = await reader.query({ expression: 'sum(fresh)', endMs: clock.nowMs() });
   expect(recent.warnings).toEqual([]);
   expect(JSON.stringify(recent.json())).toContain('"7"');
   const old = await reader.query({ expression: 'sum(served_total)', endMs: START_MS + HOUR_MS });
@@ -131,7 +151,10 @@ async function checkEnd(aged: AgedCluster) {
     'ringwatch_bucket_backlog_seconds',
     'ringwatch_bucket_unadopted_folders',
   ])
-    await expect.poll(() => sumGauge(aged, name), WAIT).toBe(0);
+    await pollAcrossWindows(() => sumGauge(aged, name)).toBe(0);
+  // Trimmed logs leave the bucket the only copy.
+  const readLogBytes = () => sumGauge(aged, 'ringwatch_log_retained_bytes');
+  await pollAcrossWindows(readLogBytes).toBeLessThan(CONTROL_BYTES_MAX);
   await aged.onEach((reader) => waitForBlocks(reader, aged.feed.sent));
   await checkAll(aged);
   expect(await request(`${aged.first.http}/api/v1/cluster/losses`)).toMatchObject({ losses: [] });
