@@ -28,9 +28,10 @@ export class ElectionWait {
   }
 }
 
-export function lacksLeader({ status, text }: HttpResponse): boolean {
-  if (status !== 503) return false;
-  const { reason = '' } = (tryParseJson(text) ?? {}) as { readonly reason?: string };
+export function lacksLeader(response: HttpResponse): boolean {
+  // Reading `text` decodes the body, which may be a piece of a block.
+  if (response.status !== 503) return false;
+  const { reason = '' } = (tryParseJson(response.text) ?? {}) as { readonly reason?: string };
   return ELECTION_REASONS.has(reason);
 }
 
