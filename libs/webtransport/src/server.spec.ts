@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { silentLogger } from '@ringwatch/kernel';
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
@@ -11,7 +12,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { ROTATE_EVERY_MS } from './certificate-rotation.ts';
 import { findRuntime } from './deno-runtime.ts';
 import { ProbeSession } from './probe/index.ts';
-import { WebTransportServer, type IssuedTicket, type WebTransportServerOptions } from './server.ts';
+import { IDLE_MS, WebTransportServer, type IssuedTicket, type WebTransportServerOptions } from './server.ts';
 import type { WebTransportSession } from './session.ts';
 
 const WAIT = { timeout: 30_000 };
@@ -141,6 +142,28 @@ test('a killed child ends its sessions and restarts on the same port', async () 
   await expect.poll(() => server.unavailable, WAIT).toBeUndefined();
   expect(server.port).toBe(port);
   await openSession(server, 'b');
+});
+
+test('an on-demand child runs from a wake-up until it is unused, and can be woken again', async () => {
+  let skippedMs = 0;
+  const clock = { ...systemClock, monotonicMs: () => performance.now() + skippedMs };
+  const { server, sessions, warnings } = await startServer({ isOnDemand: true, clock });
+  for (const grant of ['a', 'b']) {
+    expect(server.pid).toBeUndefined();
+    expect(server.unavailable).toBeUndefined();
+    await Promise.all([server.wake(), server.wake()]);
+    const { probe, received } = await openSession(server, grant);
+    skippedMs += IDLE_MS;
+    await delay(1_500);
+    probe.write(Buffer.from('x'));
+    await expect.poll(() => received.stream, WAIT).toBe(`${grant};x`);
+    sessions.at(-1)?.close();
+    await expect.poll(() => server.counts.sessions, WAIT).toBe(0);
+    skippedMs += IDLE_MS;
+    await expect.poll(() => server.pid, WAIT).toBeUndefined();
+  }
+  expect(warnings).toEqual([]);
+  expect(server.counts.restarts).toBe(0);
 });
 
 test('a taken port is reported once, and is used when it becomes free', async () => {

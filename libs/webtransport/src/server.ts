@@ -4,6 +4,8 @@
  * 1. A session reaches `onSession` only with a valid ticket. Any other is closed before any data.
  * 2. A failure of the child never fails the parent. It ends the open sessions, {@link unavailable} states the
  *    reason, and the child is restarted on the same port with exponential backoff.
+ * 3. On demand, the child runs from {@link WebTransportServer.wake} until it has been unused for a while. A
+ *    child that fails keeps being restarted, because clients request no ticket while QUIC is unavailable.
  */
 import { backoffMs, Fault, sleep, toFault, type Clock, type Logger, type Random } from '@ringwatch/kernel';
 import { CertificateRotation } from './certificate-rotation.ts';
@@ -23,6 +25,9 @@ const START_WAIT_MS = 10_000;
 /** The longest time that {@link WebTransportServer.close} waits for sessions to deliver their last data. */
 const DRAIN_WAIT_MS = 1_500;
 const DRAIN_POLL_MS = 25;
+/** An on-demand child stops after this long without a session or a call of `wake`. */
+export const IDLE_MS = 300_000;
+const STARTING = 'the QUIC process is starting';
 
 export interface WebTransportServerOptions<Grant> {
   /** The path of the Deno binary, from `findRuntime`. */
@@ -32,6 +37,8 @@ export interface WebTransportServerOptions<Grant> {
   readonly hostname: string;
   /** The UDP port; 0 picks a free port. */
   readonly port: number;
+  /** Default: the child runs from the start. */
+  readonly isOnDemand?: boolean;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -47,14 +54,18 @@ export class WebTransportServer<Grant> {
   readonly #options: WebTransportServerOptions<Grant>;
   readonly #tickets: Tickets<Grant>;
   readonly #sessions = new Map<number, PipedSession>();
-  readonly #stopping = new AbortController();
   readonly #totals = { restarts: 0, invalidTickets: 0, droppedConnections: 0 };
   #certificates: CertificateRotation | undefined;
   #child: ChildProcess | undefined;
   #running: Promise<unknown> | undefined;
-  #unavailable: string | undefined = 'the QUIC process is starting';
-  /** Aborted when the first child listens or exits. */
-  readonly #starting = new AbortController();
+  #unavailable: string | undefined = STARTING;
+  /** Aborted when the first child of a run listens or exits. */
+  #starting = new AbortController();
+  /** Aborted when the current run of children ends. Undefined before the first run. */
+  #run: AbortController | undefined;
+  #waking: Promise<void> | undefined;
+  #usedMs = 0;
+  #isClosed = false;
   #port: number;
   #residentBytes = 0;
 
@@ -64,7 +75,7 @@ export class WebTransportServer<Grant> {
     this.#port = options.port;
   }
 
-  /** The reason why no session can be opened now, or undefined while the server listens. */
+  /** The reason why no session can be opened now, or undefined while the server listens or sleeps. */
   get unavailable(): string | undefined {
     return this.#unavailable;
   }
@@ -88,7 +99,7 @@ export class WebTransportServer<Grant> {
 
   /** Resolves when the server listens or {@link unavailable} states why it does not. */
   async start(): Promise<void> {
-    const { runtime, clock } = this.#options;
+    const { runtime, isOnDemand = false } = this.#options;
     if (runtime === undefined) {
       const remedy = 'install optional dependencies, on macOS or on Linux with glibc (x64 or arm64)';
       return this.#fail({
@@ -96,9 +107,17 @@ export class WebTransportServer<Grant> {
         stderr: '',
       });
     }
-    this.#certificates = await CertificateRotation.create(clock);
-    this.#running = Promise.all([this.#supervise(runtime), this.#maintain(this.#certificates)]);
-    await sleep(clock, START_WAIT_MS, this.#starting.signal);
+    if (isOnDemand) this.#unavailable = undefined;
+    else await this.wake();
+  }
+
+  /** Starts a sleeping child, and resolves like {@link start}. Call it before {@link issueTicket}. */
+  async wake(): Promise<void> {
+    const { runtime, clock } = this.#options;
+    if (runtime === undefined || this.#isClosed) return;
+    this.#usedMs = clock.monotonicMs();
+    this.#waking ??= this.#startRun(runtime);
+    await this.#waking;
   }
 
   /**
@@ -107,7 +126,7 @@ export class WebTransportServer<Grant> {
    */
   issueTicket(client: string, grant: Grant): IssuedTicket {
     if (this.#unavailable !== undefined || this.#certificates === undefined)
-      throw new Fault('unavailable', `cannot issue a ticket: ${this.#unavailable}`, {
+      throw new Fault('unavailable', `cannot issue a ticket: ${this.#unavailable ?? STARTING}`, {
         reason: 'quic_unavailable',
       });
     const certificateHashes = this.#certificates.hashes.map((value) => ({
@@ -119,7 +138,8 @@ export class WebTransportServer<Grant> {
 
   /** Closes all sessions, and resolves when the child has exited. */
   async close(): Promise<void> {
-    this.#stopping.abort();
+    this.#isClosed = true;
+    this.#run?.abort();
     this.#unavailable = 'the server is stopping';
     for (const session of this.#sessions.values()) session.close();
     for (let waitedMs = 0; this.#sessions.size > 0 && waitedMs < DRAIN_WAIT_MS; waitedMs += DRAIN_POLL_MS)
@@ -128,9 +148,34 @@ export class WebTransportServer<Grant> {
     await this.#running;
   }
 
-  async #supervise(runtime: string): Promise<void> {
+  async #startRun(runtime: string): Promise<void> {
+    const { clock } = this.#options;
+    await this.#running;
+    const certificates = await CertificateRotation.create(clock);
+    if (this.#isClosed) return;
+    this.#certificates = certificates;
+    this.#starting = new AbortController();
+    this.#run = new AbortController();
+    const { signal } = this.#run;
+    this.#running = Promise.all([this.#supervise(runtime, signal), this.#maintain(certificates, signal)]);
+    await sleep(clock, START_WAIT_MS, this.#starting.signal);
+    if (!this.#starting.signal.aborted) this.#unavailable ??= STARTING;
+  }
+
+  #sleepIfUnused(): void {
+    const { clock, logger, isOnDemand = false } = this.#options;
+    if (this.#sessions.size > 0) this.#usedMs = clock.monotonicMs();
+    if (!isOnDemand || this.#unavailable !== undefined || clock.monotonicMs() - this.#usedMs < IDLE_MS)
+      return;
+    logger.info({ childPid: this.pid }, 'stopping the unused QUIC process');
+    this.#waking = undefined;
+    this.#certificates = undefined;
+    this.#run?.abort();
+    this.#child?.kill('it is unused');
+  }
+
+  async #supervise(runtime: string, signal: AbortSignal): Promise<void> {
     const { clock, random } = this.#options;
-    const { signal } = this.#stopping;
     for (let attempt = 0; !signal.aborted; attempt++) {
       const startedMs = clock.monotonicMs();
       const exit = await this.#runChild(runtime);
@@ -171,12 +216,12 @@ export class WebTransportServer<Grant> {
     }
   }
 
-  async #maintain(certificates: CertificateRotation): Promise<void> {
-    const { signal } = this.#stopping;
+  async #maintain(certificates: CertificateRotation, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       this.#tickets.removeExpired();
       this.#child?.checkLiveness();
       if (await certificates.rotateIfDue()) this.#sendCertificate();
+      this.#sleepIfUnused();
       await sleep(this.#options.clock, CHECK_EVERY_MS, signal);
     }
   }
@@ -204,7 +249,8 @@ export class WebTransportServer<Grant> {
   #recordStatus({ port, residentBytes, dropped }: ChildStatus): void {
     this.#residentBytes = residentBytes;
     this.#totals.droppedConnections += dropped;
-    if (this.#unavailable === undefined || this.#stopping.signal.aborted) return;
+    const isKnown = this.#unavailable === undefined && this.#starting.signal.aborted;
+    if (isKnown || this.#isClosed) return;
     this.#port = port;
     this.#unavailable = undefined;
     this.#options.logger.info({ quicPort: port, childPid: this.pid }, 'QUIC is available');
@@ -213,7 +259,7 @@ export class WebTransportServer<Grant> {
 
   #openSession(child: ChildProcess, message: PipeMessage): void {
     const session = new PipedSession(child, message.session);
-    if (this.#stopping.signal.aborted) return session.close();
+    if (this.#isClosed) return session.close();
     const grant = this.#tickets.redeem(textOf(message));
     if (grant === undefined) {
       this.#totals.invalidTickets++;

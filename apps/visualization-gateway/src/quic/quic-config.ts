@@ -8,6 +8,10 @@ export const quicConfig = z.object({
     description: 'UDP port for live updates over QUIC (WebTransport); 0 picks a free port',
     defaultText: 'QUIC is off',
   }),
+  quicOnDemand: z
+    .boolean()
+    .default(false)
+    .describe('Start the QUIC process for the first viewer, and stop it five minutes after the last'),
   quicUrl: z
     .url({ protocol: /^https$/ })
     .refine(isBareOrigin, 'expected https://host:port, without credentials, path or query')

@@ -42,6 +42,7 @@ export class QuicTransport {
       script: join(import.meta.dirname, 'quic-child.js'),
       hostname: config.listen,
       port: config.quicPort,
+      isOnDemand: config.quicOnDemand,
       clock: systemClock,
       random: systemRandom,
       logger,
@@ -74,7 +75,7 @@ export class QuicTransport {
   }
 
   /** @throws {Fault} if QUIC is off, or if a WebSocket with the same request would be refused. */
-  issueTicket({ headers, socket }: IncomingMessage): z.output<typeof ticketResponse> {
+  async issueTicket({ headers, socket }: IncomingMessage): Promise<z.output<typeof ticketResponse>> {
     // A copy, because a socket loses its address when it closes.
     const request = { headers, socket: { remoteAddress: socket.remoteAddress } };
     const refusal = this.#admission.refusal(request);
@@ -93,6 +94,7 @@ export class QuicTransport {
       throw new Fault('failed_precondition', `cannot issue a ticket: ${NOT_ENABLED}`, {
         reason: 'quic_not_enabled',
       });
+    await this.#server.wake();
     const url = new URL(LIVE_PATH, this.#advertised ?? originAt(headers.host, this.#server.port)).href;
     return { url, ...this.#server.issueTicket(this.#admission.clientOf(request), request) };
   }
@@ -111,7 +113,7 @@ function publishMetrics(metrics: Metrics, server: WebTransportServer<ViewerReque
     void metrics.gauge(name, help, [], read);
   const counter = (name: string, help: string, total: keyof typeof server.counts): void =>
     void metrics.counter(name, help, [], () => server.counts[total]);
-  gauge('ringwatch_quic_up', '1 while the QUIC process listens', () =>
+  gauge('ringwatch_quic_up', '1 while the QUIC process listens, or waits for its first viewer', () =>
     Number(server.unavailable === undefined),
   );
   gauge('ringwatch_quic_sessions', 'Open QUIC sessions', () => server.counts.sessions);

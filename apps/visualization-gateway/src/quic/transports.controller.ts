@@ -35,7 +35,7 @@ export class TransportsController {
     response: ticketResponse,
   })
   @Header('cache-control', 'no-store')
-  issueTicket(@Req() request: FastifyRequest): z.output<typeof ticketResponse> {
+  issueTicket(@Req() request: FastifyRequest): Promise<z.output<typeof ticketResponse>> {
     return this.quic.issueTicket(request.raw);
   }
 }
