@@ -31,6 +31,8 @@ function cluster(members = confStateOf(IDS)) {
     },
   };
   const handlers = new Map<number, PeerHandler | undefined>();
+  /** The pulses of the first node. */
+  const rests: number[] = [];
   const nodes = IDS.map((nodeId): MultiRaft => {
     const shared = { clock, random: new SeededRandom(nodeId), onBroken: () => undefined };
     const sizes = { segmentBytes: 64 * 1024, limitBytes: 1024 * 1024 };
@@ -39,7 +41,8 @@ function cluster(members = confStateOf(IDS)) {
     const disk = nodeLogDisk;
     const wal = Wal.open({ ...shared, ...sizes, disk, folder: join(folder, `${nodeId}`, 'wal') });
     const snapshots = new SnapshotFiles(disk, join(folder, `${nodeId}`, 'snapshots'));
-    const raft = new MultiRaft({ ...shared, nodeId, wal, snapshots, transport, defer: later });
+    const onPulse = (restMs: number): void => void (nodeId === 1 && rests.push(restMs));
+    const raft = new MultiRaft({ ...shared, nodeId, wal, snapshots, transport, defer: later, onPulse });
     handlers.set(nodeId, start.mock.calls[0]?.[0]);
     transport.setPeers(new Map(IDS.filter((id) => id !== nodeId).map((id) => [id, 'hub'])));
     for (let id = 1; id <= GROUPS; id++) raft.open({ id, machine, members });
@@ -51,7 +54,7 @@ function cluster(members = confStateOf(IDS)) {
       for (let i = waiting.length; i > 0; i--) waiting.shift()?.();
     }
   };
-  return { hub, nodes, handlers, pass };
+  return { hub, nodes, handlers, pass, rests };
 }
 
 test('when a node exits, all of its groups elect new leaders before an election timeout', async () => {
@@ -118,4 +121,25 @@ test('a learner that is cut off knows no leader until it hears from the leader a
   hub.heal(1, 3);
   await pass(500);
   expect(leaders()).toEqual([1]);
+});
+
+test('a sole member rests, and ticks normally again when it gets a peer', async () => {
+  const { nodes, pass, rests } = cluster(confStateOf([1]));
+  const [first] = nodes as [MultiRaft];
+  for (const group of first.groups()) group.campaign();
+  await pass(500);
+  rests.length = 0;
+  await pass(5_000);
+  expect(rests).toEqual([1_000, 1_000, 1_000, 1_000, 1_000]);
+
+  const group = first.group(1)!;
+  const proposal = group.propose(Uint8Array.of(1));
+  await pass(50);
+  expect(await proposal).toMatchObject({ index: group.lastIndex });
+  void group.changeMembers({ kind: 'v1', type: 'ConfChangeAddLearnerNode', nodeId: 2, context: NO_DATA });
+  await pass(50);
+  expect(rests.at(-1)).toBe(0);
+  rests.length = 0;
+  await pass(1_000);
+  expect(rests).toEqual(Array.from({ length: 10 }, () => 0));
 });

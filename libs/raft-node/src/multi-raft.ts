@@ -9,6 +9,8 @@
  * 3. Ticks missed during a pause are not made up for, because the process was not listening then.
  * 4. A failed sync is fatal: nothing is acknowledged any more, and the process should exit.
  * 5. While its disk is full, a node transfers its leaderships and continues as a follower. It logs this once.
+ * 6. A node rests while it is the only member of all its groups and has no work. It then ticks once per
+ *    REST_MS, and resumes its normal rate after the first turn that leaves work.
  *
  * Tested by hand-over.spec.ts, lost-leader.spec.ts, group/full-disk.spec.ts and the simulation in
  * libs/testing/src/raft-simulation.
@@ -39,6 +41,11 @@ export interface MultiRaftOptions extends TimingOptions {
   readonly logger?: Logger;
   /** Called once if the log fails permanently. The process should then exit. */
   readonly onBroken: (fault: Fault) => void;
+  /**
+   * Called once per heartbeat interval, and when a rest begins or ends. `restMs` is the length of the rest,
+   * during which no other node can be elected, or else 0.
+   */
+  readonly onPulse?: (restMs: number) => void;
 }
 
 /**
@@ -48,6 +55,7 @@ export interface MultiRaftOptions extends TimingOptions {
 const DISK_FULL_PAUSE_TIMEOUTS = 10;
 const FIRST_TERM = 1;
 const SOON_MS = 1;
+const REST_MS = 1_000;
 
 export class MultiRaft implements GroupContext {
   readonly nodeId: NodeId;
@@ -76,6 +84,10 @@ export class MultiRaft implements GroupContext {
   #scheduled = false;
   #tickDue = false;
   #ticksSinceBeat = 0;
+  #ticksSincePulse = 0;
+  #isResting = false;
+  /** True if the last tick found log space to free, which continues on the next tick. */
+  #isReclaiming = false;
   #stopTicks: () => void = () => undefined;
   #broken: Fault | undefined;
   #closed = false;
@@ -95,7 +107,7 @@ export class MultiRaft implements GroupContext {
     // A crash during a removal leaves snapshot files behind.
     const { logs, retired } = this.stored;
     for (const id of retired) if (!logs.includes(id)) options.snapshots.remove(id, () => true);
-    this.#armTick();
+    this.#armTick(this.timing.tickMs);
   }
 
   get stored(): StoredGroups {
@@ -212,7 +224,8 @@ export class MultiRaft implements GroupContext {
   #turn(): void {
     this.#scheduled = false;
     if (this.#closed || this.#broken !== undefined) return;
-    if (this.#tickDue) this.#tick();
+    const hasTicked = this.#tickDue;
+    if (hasTicked) this.#tick();
     const groups = [...this.#awake];
     this.#awake.clear();
     for (const group of groups) group.turn();
@@ -221,6 +234,25 @@ export class MultiRaft implements GroupContext {
     this.#makeDurable(groups);
     for (const group of groups) if (group.hasWork) this.wake(group);
     this.#options.wal.prepare();
+    if (hasTicked || this.#isResting) this.#updateRest(hasTicked);
+  }
+
+  /** Invariant 6. */
+  #updateRest(hasTicked: boolean): void {
+    if (this.#broken !== undefined) return;
+    const canRest = this.#canRest();
+    if (canRest === this.#isResting && !(canRest && hasTicked)) return;
+    this.#isResting = canRest;
+    this.#stopTicks();
+    this.#armTick(canRest ? REST_MS : this.timing.tickMs);
+    this.#options.onPulse?.(canRest ? REST_MS : 0);
+  }
+
+  #canRest(): boolean {
+    if (this.#groups.size === 0 || this.#flushing || this.isDiskFull || this.#unsyncedSinceMs !== undefined)
+      return false;
+    for (const group of this.#groups.values()) if (!group.canRest) return false;
+    return !this.#isReclaiming;
   }
 
   /** Flushes all groups with one write and one sync, if needed, and then runs the waiting callbacks. */
@@ -336,22 +368,31 @@ export class MultiRaft implements GroupContext {
     });
   }
 
-  #armTick(): void {
+  #armTick(delayMs: number): void {
     const { clock, defer } = this.#options;
-    this.#stopTicks = clock.after(this.timing.tickMs, () => {
+    this.#stopTicks = clock.after(delayMs, () => {
       if (this.#closed || this.#broken !== undefined) return;
       defer(() => {
         this.#tickDue = true;
         this.#schedule();
       });
-      this.#armTick();
+      this.#armTick(this.timing.tickMs);
+      if (!this.#isResting) this.#pulseIfDue();
     });
+  }
+
+  #pulseIfDue(): void {
+    this.#ticksSincePulse++;
+    if (this.#ticksSincePulse < this.timing.heartbeatTicks) return;
+    this.#ticksSincePulse = 0;
+    this.#options.onPulse?.(0);
   }
 
   #tick(): void {
     this.#tickDue = false;
     this.#ticksSinceBeat++;
     this.#options.wal.reclaim();
+    this.#isReclaiming = this.#options.wal.needsFlush;
     for (const group of this.#groups.values()) group.tick();
     this.#checkDiskSpace();
   }

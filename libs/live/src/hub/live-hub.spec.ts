@@ -58,6 +58,21 @@ test('the reports of one tick are sent in one frame', async () => {
   expect(viewer.types()).toEqual(['welcome', 'snapshot', 'update']);
 });
 
+test('a hub without viewers has no timer, and its next viewer misses nothing', async () => {
+  hub.leave(enter());
+  await clock.advance(TICK_MS);
+  apply('a', 1);
+  expect(clock.pending).toBe(0);
+  const viewer = enter();
+  apply('a', 2);
+  await clock.advance(TICK_MS);
+  const frames = viewer.sent.slice(1).map((data) => parseServerFrame(data.toString()));
+  expect(frames).toMatchObject([
+    { type: 'snapshot', reports: [{ timestamp: 1 }] },
+    { type: 'update', reports: [{ timestamp: 2 }] },
+  ]);
+});
+
 test('viewers of one subscription get the very same bytes', async () => {
   const viewers = [enter(), enter(), enter()];
   apply('a', 1);

@@ -8,7 +8,8 @@
  * 3. Pending reports are flushed before a viewer starts, so its snapshot and the next update do not overlap.
  * 4. Matching globs takes time ({@link MatchQueue}), but delays no other group.
  * 5. Deleting a host drops its pending reports. Its later reports are batched as usual.
- * 6. A tick visits only the groups and viewers that have work.
+ * 6. A tick visits only the groups and viewers that have work. A hub without viewers has no ticks, and
+ *    batches nothing, because a new viewer starts from the table or from the replay buffer.
  */
 import type { Clock } from '@ringwatch/kernel';
 import { UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
@@ -104,7 +105,8 @@ export class LiveHub {
   readonly #phases = Array.from({ length: POSITION_EVERY_MS / TICK_MS }, () => new Set<ChannelGroup>());
   #ticks = 0;
   #resumableGroups = 0;
-  #cancelTick = (): void => undefined;
+  #isRunning = false;
+  #cancelTick: (() => void) | undefined;
 
   constructor(options: LiveHubOptions) {
     const { clock, latest, replay, ready, observer } = options;
@@ -126,15 +128,15 @@ export class LiveHub {
   }
 
   start(): void {
-    this.#cancelTick = this.#options.clock.after(TICK_MS, () => {
-      this.#tick();
-      this.start();
-    });
+    this.#isRunning = true;
+    this.#armTick();
   }
 
   /** Disconnects all viewers, which then reconnect to another gateway or to this one after its restart. */
   stop(): void {
-    this.#cancelTick();
+    this.#isRunning = false;
+    this.#cancelTick?.();
+    this.#cancelTick = undefined;
     this.#matching.stop();
     const farewell = encodeFrame({ type: 'closing', reason: 'the gateway is stopping', retryAfterMs: 500 });
     for (const { viewer, samples } of this.#viewers.values()) {
@@ -158,6 +160,7 @@ export class LiveHub {
     const session = new LiveSession(guard, samples);
     const state: ViewerState = { ...link, viewer, samples, session, subscriptions: new Map() };
     this.#viewers.set(viewer, state);
+    this.#armTick();
     const text = encodeFrame({
       type: 'welcome',
       serverTimeMs: clock.nowMs(),
@@ -184,13 +187,14 @@ export class LiveHub {
   }
 
   publish(reports: readonly LiveReport[]): void {
+    if (this.#viewers.size === 0) return;
     for (const report of reports) this.#pending.push(report);
   }
 
   /** Drops the pending reports of deleted hosts, and announces the deletion with the next update. */
   deleteHosts(hostIds: readonly string[]): void {
     const deleted = new Set(hostIds);
-    for (const hostId of hostIds) this.#deleted.add(hostId);
+    if (this.#viewers.size > 0) for (const hostId of hostIds) this.#deleted.add(hostId);
     this.#pending = this.#pending.filter(({ hostId }) => !deleted.has(hostId));
   }
 
@@ -210,6 +214,15 @@ export class LiveHub {
     const text = encodeFrame(frame);
     this.#totals.framesEncoded++;
     for (const state of this.#viewers.values()) state.perform([{ kind: 'forward' }], text);
+  }
+
+  #armTick(): void {
+    if (!this.#isRunning || this.#viewers.size === 0) return;
+    this.#cancelTick ??= this.#options.clock.after(TICK_MS, () => {
+      this.#cancelTick = undefined;
+      this.#tick();
+      this.#armTick();
+    });
   }
 
   #tick(): void {

@@ -251,6 +251,13 @@ export class RaftGroup implements TurnTaker {
     return this.#failed;
   }
 
+  /** Whether ticks have no effect: this node is the only member and the leader, and no work waits. */
+  get canRest(): boolean {
+    if (!this.isLeader || this.#applied < this.lastIndex || this.isLogFull || this.#snapshots.isFailing)
+      return false;
+    return this.#node.status().progress.size === 1;
+  }
+
   /** Called by MultiRaft on every clock tick. */
   tick(): void {
     this.#guarded(() => this.#node.tick());

@@ -36,7 +36,7 @@ import {
   type TurnMessage,
   type WorkerEvent,
 } from './thread-protocol.ts';
-import type { Timing, TimingOptions } from '../timing.ts';
+import type { TimingOptions } from '../timing.ts';
 import { timeSyncs } from '../wal/sync-timer.ts';
 import { Wal } from '../wal/wal.ts';
 
@@ -78,7 +78,6 @@ class RaftWorker {
   #wal: Wal | undefined;
   #certificates: Certificates | undefined;
   #folder = '';
-  #stopPulse: () => void = () => undefined;
 
   constructor(port: MessagePort) {
     this.#port = port;
@@ -143,17 +142,16 @@ class RaftWorker {
       defer: (run) => void setImmediate(run),
       logger: this.#logger,
       onBroken,
+      onPulse: (restMs) => this.#pulse(restMs),
     });
-    this.#pulse(this.#raft.timing);
+    this.#pulse(0);
     this.#emit({ kind: 'listening', address: this.#transport.address });
   }
 
   /** Signals that this thread is running. Without pulses the main thread stops trusting its leadership. */
-  #pulse(timing: Timing): void {
+  #pulse(restMs: number): void {
     this.#writer.begin(TO_MAIN.pulse);
-    this.#writer.varint(machineMs());
-    const everyMs = timing.tickMs * timing.heartbeatTicks;
-    this.#stopPulse = systemClock.after(everyMs, () => this.#pulse(timing));
+    this.#writer.varint(machineMs() + restMs);
   }
 
   receive({ bytes, shared }: TurnMessage): void {
@@ -367,7 +365,6 @@ class RaftWorker {
   }
 
   #close(): void {
-    this.#stopPulse();
     this.#certificates?.close();
     this.#writer.send();
     this.#port.close();
