@@ -12,6 +12,7 @@ import {
   type LiveBlock,
 } from '@ringwatch/history-blocks';
 import { Fault, Semaphore } from '@ringwatch/kernel';
+import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 import type { EmbeddedStore } from '@ringwatch/metrics-store';
 import {
   spareBytesIn,
@@ -245,7 +246,7 @@ export class SealedStore {
 
   start(): void {
     if (this.#isStopped) return;
-    this.#cancelTick = this.#tables.clock.after(TICK_MS, () => {
+    this.#cancelTick = this.#tables.clock.after(alignedDelayMs(this.#tables.clock, TICK_MS), () => {
       if (this.#tables.transactions.isBroken) return;
       if (this.#maintenance.isDue) void this.maintain().then(() => this.start());
       else this.start();

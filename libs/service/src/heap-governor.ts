@@ -4,6 +4,7 @@
  */
 import { setFlagsFromString } from 'node:v8';
 import type { Clock } from '@ringwatch/kernel';
+import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 import { systemClock } from '@ringwatch/kernel/system';
 
 const SAMPLE_MS = 1_000;
@@ -49,7 +50,7 @@ export function followLoad(
     const next = sinceBusy === 0 ? 'busy' : (AFTER_BUSY[sinceBusy] ?? mode);
     if (next !== mode) enter(next);
     mode = next;
-    stop = clock.after(SAMPLE_MS, sample);
+    stop = clock.after(alignedDelayMs(clock, SAMPLE_MS), sample);
   };
   let stop = clock.after(SAMPLE_MS, sample);
   enter(mode);

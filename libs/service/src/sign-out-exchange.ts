@@ -7,6 +7,7 @@
  */
 import type { SignOut, SignOuts } from '@ringwatch/access/internal';
 import { sleep, type Clock } from '@ringwatch/kernel';
+import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 
 /** The request and the response of `SignOutService.Exchange`. */
 export interface SignOutMessage {
@@ -49,7 +50,7 @@ export class SignOutExchange {
   async run(): Promise<void> {
     const { clock, signal } = this.#options;
     while (!signal.aborted) {
-      await sleep(clock, INTERVAL_MS, signal);
+      await sleep(clock, alignedDelayMs(clock, INTERVAL_MS), signal);
       for (const peer of this.#peers()) {
         if (this.#inFlight.has(peer)) continue;
         this.#inFlight.add(peer);

@@ -1,4 +1,5 @@
 import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 
 const SAMPLE_EVERY_MS = 5_000;
 
@@ -21,6 +22,6 @@ export async function samplePeriodically(
     await sample().catch((error: unknown) =>
       logger.debug({ fault: toFault(error).message }, 'cannot sample metrics'),
     );
-    await sleep(clock, SAMPLE_EVERY_MS, signal);
+    await sleep(clock, alignedDelayMs(clock, SAMPLE_EVERY_MS), signal);
   }
 }

@@ -9,6 +9,7 @@
  */
 import type { ControlState, InitialCluster } from '@ringwatch/cluster';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
+import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 import { systemRandom } from '@ringwatch/kernel/system';
 import { xxh32, xxh32Bytes } from '@ringwatch/hash-ring';
 import type { Selection } from '@ringwatch/metrics';
@@ -385,20 +386,23 @@ export class Partitions implements ReplicaHost {
   }
 
   #scheduleMaintenance(): void {
-    this.#cancelMaintenance = this.#options.clock.after(MAINTAIN_EVERY_MS, () => {
-      this.#announce();
-      const sizes = this.replicas.map(({ retainedBytes }) => retainedBytes);
-      const shareBytes = retainedShare(this.#logBytes, this.#options.logBytesMax, sizes);
-      for (const replica of this.replicas) void replica.maintain(shareBytes);
-      this.#raft.stats().then(
-        ({ wal, isDiskFull }) => {
-          this.#logBytes = wal.sizeBytes;
-          this.#isDiskFull = isDiskFull;
-        },
-        () => undefined, // A stalled disk is reported elsewhere.
-      );
-      this.#scheduleMaintenance();
-    });
+    this.#cancelMaintenance = this.#options.clock.after(
+      alignedDelayMs(this.#options.clock, MAINTAIN_EVERY_MS),
+      () => {
+        this.#announce();
+        const sizes = this.replicas.map(({ retainedBytes }) => retainedBytes);
+        const shareBytes = retainedShare(this.#logBytes, this.#options.logBytesMax, sizes);
+        for (const replica of this.replicas) void replica.maintain(shareBytes);
+        this.#raft.stats().then(
+          ({ wal, isDiskFull }) => {
+            this.#logBytes = wal.sizeBytes;
+            this.#isDiskFull = isDiskFull;
+          },
+          () => undefined, // A stalled disk is reported elsewhere.
+        );
+        this.#scheduleMaintenance();
+      },
+    );
   }
 }
 

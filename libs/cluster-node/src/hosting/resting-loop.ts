@@ -1,5 +1,6 @@
 /** A loop that runs often after an event or a failure, and otherwise only to notice the passing of time. */
 import type { Clock } from '@ringwatch/kernel';
+import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 
 const ACTIVE_MS = 30_000;
 const REST_MS = 2_000;
@@ -39,7 +40,7 @@ export class RestingLoop {
     const rests = clock.monotonicMs() >= this.#activeUntilMs && mayRest();
     this.#state = rests ? 'resting' : 'active';
     this.#cancel();
-    this.#cancel = clock.after(rests ? REST_MS : everyMs, () => void this.#run());
+    this.#cancel = clock.after(rests ? alignedDelayMs(clock, REST_MS) : everyMs, () => void this.#run());
   }
 
   async #run(): Promise<void> {

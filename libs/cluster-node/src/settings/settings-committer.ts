@@ -7,6 +7,7 @@ import { COMMITTED_SETTINGS_VERSION, SettingsTable } from '@ringwatch/cluster/in
 import { abbreviateList, type Family, type SourceOfTruth } from '@ringwatch/config-store';
 import { familyOfId, Wakeup, type AuthorityState } from '@ringwatch/config-store/internal';
 import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 import { changesOf, differs, type SettingsSources } from './settings-changes.ts';
 import {
   byId,
@@ -35,6 +36,8 @@ export interface SettingsCommitterOptions {
 
 /** Leadership and new epochs raise no event, so they are polled. */
 const POLL_MS = 250;
+/** The interval while nothing is uncommitted. A change of the configuration ends the wait. */
+const SETTLED_POLL_MS = 1_000;
 /** The interval between passes while a difference remains that no pass can remove. */
 const RETRY_MS = 2_000;
 /** After this time without a listing from Consul, the Redis copy is used. */
@@ -93,7 +96,8 @@ export class SettingsCommitter {
       // The wait keeps a change that was made while the cluster was down from being undone for a moment.
       if (this.#caughtUpMs !== undefined && (isSettled || nowMs - this.#caughtUpMs >= COMMIT_MS_MAX))
         documents.endStartup();
-      await this.#wakeup.wait(POLL_MS, signal);
+      const isAtRest = isSettled && this.#caughtUpMs !== undefined;
+      await this.#wakeup.wait(isAtRest ? alignedDelayMs(clock, SETTLED_POLL_MS) : POLL_MS, signal);
     }
     unsubscribe();
     await catchingUp;

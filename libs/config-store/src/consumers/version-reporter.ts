@@ -3,6 +3,7 @@
  * Reports are advisory. A failure never affects readiness, and is logged at most once per hour.
  */
 import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 import type { ConfigReader } from '../config-reader.ts';
 import { FAMILIES } from '../families.ts';
 import { Wakeup } from '../wakeup.ts';
@@ -51,8 +52,8 @@ export async function reportVersions(options: VersionReporterOptions): Promise<v
         logger.info({ detail }, 'cannot report configuration versions to config-sync; retrying');
       }
     }
-    await wakeup.wait(POLL_MS, signal);
-    await sleep(clock, DEBOUNCE_MS, signal);
+    await wakeup.wait(alignedDelayMs(clock, POLL_MS), signal);
+    if (dueMs === -Infinity) await sleep(clock, DEBOUNCE_MS, signal);
   }
   unsubscribe();
 }

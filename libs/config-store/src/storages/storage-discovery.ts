@@ -10,6 +10,7 @@
 import type { Health } from '@ringwatch/consul-client';
 import type { RegisteredService, ServiceRegistry } from '@ringwatch/consul-client/internal';
 import { Semaphore, sleep, toFault, type Clock } from '@ringwatch/kernel';
+import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 import { abbreviateList } from '../source-status.ts';
 import { Wakeup } from '../wakeup.ts';
 import type { FollowedDocuments } from './followed-documents.ts';
@@ -104,8 +105,8 @@ export class StorageDiscovery {
         this.#fault = toFault(error).detail;
         await sleep(clock, TICK_MS, signal);
       }
-      await this.#wakeup.wait(TICK_MS, signal);
-      await sleep(clock, BATCH_MS, signal);
+      await this.#wakeup.wait(alignedDelayMs(clock, TICK_MS), signal);
+      if (this.#hasChanged) await sleep(clock, BATCH_MS, signal);
     }
     unsubscribe();
     this.#probes.close();

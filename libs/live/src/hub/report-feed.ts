@@ -13,6 +13,7 @@
  * 6. A scoped feed behaves as if no other hosts existed, except that their entries advance its position.
  */
 import type { Clock, Fault } from '@ringwatch/kernel';
+import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 import type { Report } from '@ringwatch/metrics';
 import type { HostLimit, Position, SourceState, SourceStatus } from '../frame.ts';
 import type { LatestTable, LiveReport } from '../latest-table.ts';
@@ -265,7 +266,7 @@ export class ReportFeed {
   }
 
   #scheduleCheck(): void {
-    this.#cancelCheck = this.#options.clock.after(CHECK_EVERY_MS, () => {
+    this.#cancelCheck = this.#options.clock.after(alignedDelayMs(this.#options.clock, CHECK_EVERY_MS), () => {
       this.#options.replay?.trim();
       this.#check();
       this.#scheduleCheck();

@@ -1,6 +1,7 @@
 /** An embedded store seen as partitions, which a broker measures, copies and drops when replicas move. */
 import { statfs } from 'node:fs/promises';
 import { Fault, toFault } from '@ringwatch/kernel';
+import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 import type { EmbeddedStore } from './embedded-store.ts';
 import { tablesOf, type EmbeddedTables } from './embedded-tables.ts';
 import { holdExpiredSamples } from './eviction.ts';
@@ -163,7 +164,7 @@ export class EmbeddedPartitions {
   #schedule(): void {
     const { clock, logger } = this.#tables;
     if (this.#isStopped) return;
-    this.#cancel = clock.after(MAINTAIN_EVERY_MS, () => {
+    this.#cancel = clock.after(alignedDelayMs(clock, MAINTAIN_EVERY_MS), () => {
       if (clock.monotonicMs() < this.#maintainAtMs) return this.#schedule();
       const begunMs = clock.monotonicMs();
       this.#maintaining = this.maintain()

@@ -24,6 +24,7 @@
  * 6. Above the size limit the oldest windows are dropped, and query results report it (`keptSince`).
  */
 import { type Clock, Fault } from '@ringwatch/kernel';
+import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 import type { MetricSelection, Report, Schema } from '@ringwatch/metrics';
 import { upgradeReport, type ChunkRange, type StoredChunks } from '@ringwatch/metrics/internal';
 import { chunkWindowStart, DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
@@ -403,7 +404,7 @@ export class EmbeddedStore implements MetricsStore {
 
   #scheduleMaintenance(): void {
     if (this.#closed || this.#transactions.isBroken) return;
-    this.#cancelMaintenance = this.#clock.after(MAINTAIN_EVERY_MS, () => {
+    this.#cancelMaintenance = this.#clock.after(alignedDelayMs(this.#clock, MAINTAIN_EVERY_MS), () => {
       this.#maintaining = this.#maintain()
         .catch(async (error: unknown) => {
           this.#tables.logger.warn({ error: String(error) }, 'maintenance of the embedded store failed');

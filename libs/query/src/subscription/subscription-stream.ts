@@ -99,7 +99,8 @@ export async function serveSubscription(
       if (!call.write(next.value)) drained = once(call, 'drain', { signal }).then(noop, noop);
     }
   };
-  const isQuiet = (): boolean => clock.monotonicMs() - lastMs >= IDLE_MS;
+  // The partitions' heartbeats arrive together, and one of them is enough.
+  const isQuiet = (): boolean => clock.monotonicMs() - lastMs >= IDLE_MS / 10;
   const serve = async (partition: number): Promise<void> => {
     let cursor: FeedCursor = cursors.find((one) => one.partition === partition) ?? FROM_RESET;
     const resetFields = { partition, partitions: partitionCount, httpPort: httpPort() };

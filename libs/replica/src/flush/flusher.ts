@@ -22,6 +22,7 @@
  * Tested by the simulation in libs/testing/src/replica-simulation.
  */
 import { assert, backoffMs, Fault, sleep, TimeSlices, toFault } from '@ringwatch/kernel';
+import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 import type { Report } from '@ringwatch/metrics';
 import { ReportMasks } from '../deletion/mask-log.ts';
 import { NEVER_REACHED } from './carry.ts';
@@ -306,7 +307,7 @@ export class Flusher {
 
   /** Waits for new entries, or until the next probe is due. */
   async #awaitWork(): Promise<void> {
-    await this.#awaitEntry(PROBE_EVERY_MS);
+    await this.#awaitEntry(alignedDelayMs(this.options.clock, PROBE_EVERY_MS));
     if (this.flushed >= this.options.state.appliedIndex) await this.#probe();
   }
 

@@ -12,6 +12,7 @@
  * 7. A reader with a selection gets imported samples instead of reports, and its resets have no reports.
  */
 import { Fault, isSystemHost, sleep, SYSTEM_HOST_PREFIX, type Clock } from '@ringwatch/kernel';
+import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 import type { Report } from '@ringwatch/metrics';
 import { latestOf, ReportStatus, type PartitionState } from '@ringwatch/partition';
 import { maskReportsEntry } from '../deletion/mask-log.ts';
@@ -42,7 +43,7 @@ export interface FeedCursor {
 
 /** The maximum number of reports per reset event. */
 const RESET_REPORTS = 500;
-/** After this long without an event, an `idle` event serves as a heartbeat. */
+/** The period of the `idle` events, which serve as heartbeats. */
 export const IDLE_MS = 1_000;
 /** How long a cursor that is ahead of the replica waits. It is longer than an election. */
 export const CATCH_UP_MS = 10_000;
@@ -89,7 +90,7 @@ export class Feed {
     selection?: SampleSelection,
   ): AsyncGenerator<FeedEvent> {
     const { clock } = this.options;
-    let heartbeatAtMs = clock.monotonicMs() + IDLE_MS;
+    let heartbeatAtMs = nextHeartbeatMs(clock);
     const wait = async (): Promise<void> => {
       await this.#awaitApplied(heartbeatAtMs - clock.monotonicMs(), signal);
       if (selection !== undefined) await sleep(clock, SAMPLE_BATCH_MS, signal);
@@ -98,7 +99,7 @@ export class Feed {
       const event = selection === undefined ? followed : narrowDeletions(followed, selection);
       if (event.kind === 'idle' && clock.monotonicMs() < heartbeatAtMs) continue;
       yield event;
-      heartbeatAtMs = clock.monotonicMs() + IDLE_MS;
+      heartbeatAtMs = nextHeartbeatMs(clock);
     }
   }
 
@@ -223,6 +224,11 @@ export class Feed {
       signal.addEventListener('abort', wake, { once: true });
     });
   }
+}
+
+/** The feeds of all partitions share one wake-up. */
+function nextHeartbeatMs(clock: Clock): number {
+  return Math.floor(clock.monotonicMs()) + alignedDelayMs(clock, IDLE_MS);
 }
 
 function* eventsOf(entry: RetainedEntry): Generator<FeedEvent> {
