@@ -181,7 +181,7 @@ function completeFolder(
 
 /** Copies a server's systemd unit, with the command of the app's own package instead of `ringwatch NAME`. */
 function copyUnit(app: string, bundle: string): void {
-  if (app === 'cli') return;
+  if (app === 'cli' || app === 'single') return;
   const command = app.replace('visualization-', '');
   const file = `ringwatch-${command}.service`;
   const unit = readFileSync(join(import.meta.dirname, 'docker', 'systemd', file), 'utf8');

@@ -5,10 +5,20 @@
 import { createProjectGraphAsync, type ProjectGraph } from 'nx/src/devkit-exports.js';
 import { checkFolders, FOLDER_RULES, readSources } from './folder-layers.ts';
 
-export const LAYERS = ['core', 'contract', 'adapter', 'edge', 'test', 'app', 'system-test', 'tool'] as const;
+export const LAYERS = [
+  'core',
+  'contract',
+  'adapter',
+  'edge',
+  'test',
+  'app',
+  'assembly',
+  'system-test',
+  'tool',
+] as const;
 export type Layer = (typeof LAYERS)[number];
 
-/** The layers that each layer may import. No package imports an app. */
+/** The layers that each layer may import. Only an assembly, which runs several apps, imports an app. */
 export const MAY_IMPORT: Readonly<Record<Layer, readonly Layer[]>> = {
   // Specs, benches and build configuration use tools; shipped code cannot, see tools/tidy/own-folder.ts.
   core: ['core', 'tool'],
@@ -17,6 +27,7 @@ export const MAY_IMPORT: Readonly<Record<Layer, readonly Layer[]>> = {
   edge: ['core', 'tool'],
   test: ['core', 'contract', 'adapter', 'edge', 'test', 'tool'],
   app: ['core', 'contract', 'adapter', 'edge', 'tool'],
+  assembly: ['app', 'edge', 'tool'],
   'system-test': ['core', 'contract', 'adapter', 'edge', 'test', 'tool'],
   tool: ['tool'],
 };

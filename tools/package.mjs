@@ -31,7 +31,9 @@ const manifests = new Map(libraries.map(readManifest).map((manifest) => [manifes
 const publicLibraries = [...manifests.values()].filter(({ nx }) => nx.tags.includes('scope:public'));
 const commonJsLibraries = new Set(publicLibraries.flatMap(({ name }) => [...listRequiredPackages(name)]));
 // The CLI's package is the root package, `ringwatch`, which also contains the other apps.
-const apps = APPS.map((app) => (app === 'cli' ? root : join(root, 'apps', app, 'bundle')));
+const apps = APPS.filter((app) => app !== 'single').map((app) =>
+  app === 'cli' ? root : join(root, 'apps', app, 'bundle'),
+);
 
 mkdirSync(destination, { recursive: true });
 const tarballs = new Map();

@@ -39,7 +39,7 @@ function projects() {
 /** The three tsconfig files of one project, by path. */
 function filesOf({ folder, pkg }, all) {
   const references = Object.keys({ ...pkg.dependencies, ...pkg.devDependencies })
-    .filter((name) => name.startsWith(SCOPE) && all.get(name)?.folder.startsWith('libs/'))
+    .filter((name) => name.startsWith(SCOPE) && all.has(name))
     .map((name) => ({ path: `${relative(folder, all.get(name).folder)}/tsconfig.build.json` }));
   const extendsBase = '../../tsconfig.base.json';
   const dom = pkg.name === `${SCOPE}dashboard`;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { lock } from '../lock.mjs';
 
 /** All apps that have a bundle. They share one stamp file, so they are built together. */
-export const APPS = ['config-sync', 'broker', 'visualization-gateway', 'agent', 'cli'];
+export const APPS = ['config-sync', 'broker', 'visualization-gateway', 'agent', 'single', 'cli'];
 /** The inputs of the bundles, relative to the root. */
 const SOURCES = [
   'apps',

@@ -1,29 +1,10 @@
-import { mkdir } from 'node:fs/promises';
-import { join } from 'node:path';
-import { BROKERS_DEFAULT } from '@ringwatch/broker-client';
-import { KnownBrokers, planBrokerDiscovery } from '@ringwatch/broker-client/internal';
-import { ServiceAddresses } from '@ringwatch/consul-client';
-import { Fault } from '@ringwatch/kernel';
-import { acquireFileLock, systemClock, systemRandom } from '@ringwatch/kernel/system';
-import {
-  formatHostPort,
-  consulLoginOf,
-  HealthServer,
-  IN_CONFIGURATION,
-  logListening,
-  preferMemory,
-  runService,
-  startProcess,
-} from '@ringwatch/service';
-import { governHeaps, observeConsul, readConfigFile } from '@ringwatch/service/internal';
-import { httpsOf, processCertificates } from '@ringwatch/tls';
-import { channelCredentials, tokenCredentials } from '@ringwatch/tls/grpc';
-import { Agent } from './agent.ts';
+import { preferMemory, runService, startProcess } from '@ringwatch/service';
+import { governHeaps, readConfigFile } from '@ringwatch/service/internal';
+import type { Agent } from './agent.ts';
 import { agentConfig } from './config.ts';
 import { endProcess } from './end-process.ts';
-import { needsScraping, scrapesConsul } from './scraping/scrape-fields.ts';
+import { startAgent } from './start-agent.ts';
 
-const NO_BROKERS = 'Consul is unreachable or lists no broker; using the fallback address meanwhile';
 let agent: Agent | undefined;
 const exit = (code: number): void => endProcess(code, agent?.stuck === true);
 const file = await readConfigFile(agentConfig);
@@ -35,59 +16,11 @@ const service = startProcess({
   exit,
   metrics: { sampleLoop: false },
 });
-const { config, logger, lifecycle, metrics, readiness } = service;
+const { config, lifecycle } = service;
 if (config.demo === 0 && config.prometheusConfig === undefined) preferMemory();
 else lifecycle.on('close', 'heap governor', governHeaps());
 
 await runService(service, async () => {
-  const { dataDir, listen, httpPort, access } = config;
-  if (access === IN_CONFIGURATION)
-    throw new Fault('invalid_argument', 'an agent does not support --access config: pass a rules file');
-  await mkdir(dataDir, { recursive: true });
-  lifecycle.on('close', 'lock', acquireFileLock(join(dataDir, 'lock')));
-  const certificates = processCertificates(config.certificates, 'agent', service, systemClock);
-  const usesConsul = config.brokers === undefined || scrapesConsul(config);
-  const consul = usesConsul ? observeConsul(metrics, consulLoginOf(config, certificates)) : undefined;
-  const addresses = await ServiceAddresses.open({
-    given: config.brokers,
-    consul,
-    ...planBrokerDiscovery(dataDir, logger),
-    fallback: BROKERS_DEFAULT,
-    readiness,
-  });
-  if (!addresses.areKnown) logger.warn({ brokers: BROKERS_DEFAULT }, NO_BROKERS);
-  lifecycle.on('close', 'addresses', () => addresses.close());
-  const https = httpsOf(config.https, certificates);
-  const { tokenFile, authority } = config;
-  const credentials =
-    tokenFile === undefined
-      ? channelCredentials(certificates)
-      : tokenCredentials({ tokenFile, authority, clock: systemClock, logger });
-  const link = { credentials, clock: systemClock, logger };
-  const known = new KnownBrokers({
-    ...link,
-    brokers: addresses.list,
-    key: config.hostId,
-    random: systemRandom,
-  });
-  if (config.directWrites) void known.run(lifecycle.signal);
-  const options = { ...link, config, brokers: known.list };
-  // Loaded on demand, so that an agent without targets does not pay for it in memory.
-  const loaded = needsScraping(config) ? await import('./scraping/scraping.ts') : undefined;
-  const scraping = loaded && new loaded.Scraping({ ...options, consul });
-  if (scraping !== undefined) {
-    lifecycle.on('drain', 'scraping', () => scraping.close());
-    scraping.publish(metrics, readiness);
-    await scraping.start(config, systemClock);
-  }
-  const started = new Agent({ ...options, scraping });
-  agent = started;
-  started.publish(metrics, readiness);
-  const health = await HealthServer.listen({ ...service, https }, listen, httpPort);
-  lifecycle.on('close', 'health', () => health.close());
-  lifecycle.on('drain', 'agent', () => started.close());
-  logListening(logger, {
-    http: `${https === undefined ? 'http' : 'https'}://${formatHostPort(listen, health.port)}`,
-  });
-  await started.run(lifecycle.signal);
+  agent = await startAgent(service);
+  await agent.run(lifecycle.signal);
 });

@@ -37,9 +37,9 @@ export interface CreateLoggerOptions {
   /** Written as `app` on every line. */
   readonly name: string;
   /** Default `info`. */
-  readonly level?: string;
+  readonly level?: string | undefined;
   /** File descriptor; default 1, stdout. */
-  readonly fd?: number;
+  readonly fd?: number | undefined;
 }
 
 export function createLogger({ name, level = 'info', fd = 1 }: CreateLoggerOptions): ProcessLogger {

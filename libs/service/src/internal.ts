@@ -19,3 +19,5 @@ export { releaseMemory } from './v8-memory.ts';
 export { s3Variables } from './config/s3-variables.ts';
 export { discoveryVariables } from './config/discovery-variables.ts';
 export { readMemoryLimit } from './memory-limit.ts';
+export { HOSTED_APPS_VARIABLE, takeHostedApps, type HostedApp } from './hosted-apps.ts';
+export { SharedProcess } from './shared-process.ts';

@@ -36,6 +36,10 @@ export interface StartProcessOptions<S extends ConfigSchema> extends LoadConfigO
   /** Default: `process.exit`. */
   readonly exit?: (code: number) => void;
   readonly metrics?: MetricsOptions;
+  /** The file descriptor of the log. Default: standard output. */
+  readonly logFd?: number;
+  /** The source of signals and uncaught errors. Default: the process. */
+  readonly events?: NodeJS.EventEmitter;
 }
 
 /** Older Node versions warn of a leak when over ten tasks, such as partitions, share an `AbortSignal`. */
@@ -46,12 +50,12 @@ const LISTENERS_MAX = 1_024;
 export function startProcess<S extends ConfigSchema>(
   options: StartProcessOptions<S>,
 ): ServiceProcess<z.output<S>> {
-  const { name, schema, shutdownDeadlineMs, clock, exit } = options;
+  const { name, schema, shutdownDeadlineMs, clock, exit, logFd, events } = options;
   if (LIMITS_ABORT_LISTENERS) setMaxListeners(LISTENERS_MAX);
   const config = loadConfig(options);
   const network = config as NetworkConfig;
   const { logLevel, access: rules, accessStaleMaxMs: staleMaxMs } = network;
-  const logger = createLogger(logLevel === undefined ? { name } : { name, level: logLevel });
+  const logger = createLogger({ name, level: logLevel, fd: logFd });
   logger.info({ build: BUILD, config: redactConfig(schema, config) }, 'configuration');
   const variables = describeConfig(schema).map(({ env }) => env);
   for (const warning of unknownVariableWarnings(options.env ?? process.env, variables))
@@ -65,7 +69,7 @@ export function startProcess<S extends ConfigSchema>(
     ...(exit === undefined ? {} : { exit }),
     ...(shutdownDeadlineMs === undefined ? {} : { deadlineMs: shutdownDeadlineMs }),
   });
-  lifecycle.install();
+  lifecycle.install(events);
   const metrics = new Metrics(name, options.metrics);
   metrics.gauges('ringwatch_build_info', 'Always 1; the labels name the build', ['version', 'commit'], () => [
     [BUILD, 1],

@@ -1,11 +1,16 @@
-/** One app as a child of the launcher. Its log goes to a file; its errors also go to the terminal. */
+/** A child of the launcher. Each of its apps logs to a file; errors also go to the terminal. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import type { Readable } from 'node:stream';
 import { AppLog } from './app-log.ts';
 
 /** By default glibc keeps a heap per thread, which costs each idle app 3 MB. */
 const SMALL_HEAPS = { MALLOC_ARENA_MAX: '2' };
+const STDOUT_FD = 1;
+const STDERR_FD = 2;
+/** The apps of a shared process log to consecutive file descriptors, so that their lines never mix. */
+export const FIRST_LOG_FD = 3;
 
 export interface AppProcessOptions {
   /** Names the process in messages, and its log file in `data`. */
@@ -14,6 +19,8 @@ export interface AppProcessOptions {
   /** The program and its arguments. */
   readonly command: readonly [string, ...string[]];
   readonly env: NodeJS.ProcessEnv;
+  /** The names of the apps in a shared process. */
+  readonly hostedNames?: readonly string[] | undefined;
   /** Called when the app cannot start because another process holds its data folder. */
   readonly onLocked: (detail: string) => void;
   /** Called every two seconds while a broker opens its store and replays its log. */
@@ -23,10 +30,11 @@ export interface AppProcessOptions {
 export interface AppProcess {
   readonly name: string;
   readonly child: ChildProcess;
-  readonly log: AppLog;
+  /** By the name of the app. */
+  readonly logs: ReadonlyMap<string, AppLog>;
   /** Resolves with the exit code or the signal. */
   readonly ended: Promise<number | string | null>;
-  /** Resolves with true when the app's listeners are open, and with false if it exits first. */
+  /** Resolves with true when the listeners of its apps are open, and with false if it exits first. */
   readonly listening: Promise<boolean>;
   /** Whether the app is a broker that has logged its removal from the cluster. */
   readonly isRemoved: () => boolean;
@@ -40,35 +48,41 @@ interface LogLine {
   readonly error?: { readonly message?: string };
 }
 
-export function startApp({ name, data, command, env, onLocked, onReading }: AppProcessOptions): AppProcess {
+export function startApp(options: AppProcessOptions): AppProcess {
+  const { name, data, command, env, hostedNames = [], onLocked, onReading } = options;
   const [program, ...args] = command;
   const child = spawn(program, args, {
     env: { ...SMALL_HEAPS, ...env },
-    stdio: ['pipe', 'pipe', 'pipe'],
+    stdio: Array.from({ length: FIRST_LOG_FD + hostedNames.length }, () => 'pipe'),
     detached: true, // Otherwise a terminal's Ctrl-C would stop all apps at once, out of order.
   });
-  child.stdin.on('error', () => undefined); // The app has exited; `ended` reports that.
-  const log = new AppLog(join(data, `${name}.log`));
+  child.stdin?.on('error', () => undefined); // The app has exited; `ended` reports that.
+  const logs = new Map([name, ...hostedNames].map((app) => [app, new AppLog(join(data, `${app}.log`))]));
   const ended = new Promise<number | string | null>((resolve) => {
     child.on('close', (code, signal) => resolve(code ?? signal));
   });
   let isRemoved = false;
   const listening = new Promise<boolean>((resolve) => {
-    for (const stream of [child.stdout, child.stderr]) {
-      createInterface({ input: stream }).on('line', (line) => {
-        log.write(line);
+    const starting = new Set(logs.keys());
+    const follow = (app: string, fd: number): void => {
+      createInterface({ input: child.stdio[fd] as Readable }).on('line', (line) => {
+        logs.get(app)?.write(line);
         const { level, msg, reason, error, detail = error?.message ?? '' } = parseLine(line);
-        if (msg === 'listening') resolve(true);
+        if (msg === 'listening') starting.delete(app);
+        if (starting.size === 0) resolve(true);
         if (msg === 'reading the log') onReading();
         if (reason === 'forgotten_member') isRemoved = true;
         if (reason === 'store_locked') onLocked(detail);
-        else if (level === 'error') console.error(`${name}: ${msg}${detail === '' ? '' : `: ${detail}`}`);
-        else if (level === undefined) console.error(`${name}: ${line}`);
+        else if (level === 'error') console.error(`${app}: ${msg}${detail === '' ? '' : `: ${detail}`}`);
+        else if (level === undefined) console.error(`${app}: ${line}`);
       });
-    }
+    };
+    follow(name, STDOUT_FD);
+    follow(name, STDERR_FD);
+    for (const [i, app] of hostedNames.entries()) follow(app, FIRST_LOG_FD + i);
     void ended.then(() => resolve(false));
   });
-  return { name, child, log, ended, listening, isRemoved: () => isRemoved };
+  return { name, child, logs, ended, listening, isRemoved: () => isRemoved };
 }
 
 /** A line that is not JSON has no level. */

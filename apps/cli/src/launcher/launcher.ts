@@ -19,9 +19,10 @@ import { choosePorts } from './ports.ts';
 import { describeQuic } from './quic-summary.ts';
 import { serverRefusal } from './server-probe.ts';
 import { withoutSecrets } from './server-urls.ts';
+import { recordSingle, shareProcess } from './single-plan.ts';
 import { parseStartOptions, type StartOptions } from './start-options.ts';
 import { Supervisor } from './supervisor.ts';
-import { describeSystem, planSystem, summarizeSystem } from './system-plan.ts';
+import { describeSystem, inheritedVariables, planSystem, summarizeSystem } from './system-plan.ts';
 
 export interface Invocation {
   /** How the user started the launcher, for the usage text. */
@@ -57,15 +58,18 @@ export async function launch(invocation: Invocation): Promise<void> {
     fail(EXIT.unavailable, error.message),
   );
   const preload = ['--import', new URL('launcher-watch.js', bundle).href];
+  const plan = planSystem(options, ports, process.env);
   const supervisor = new Supervisor(
-    planSystem(options, ports, process.env),
+    options.single ? shareProcess(plan, process.env) : plan,
     options.data,
     ({ app, args }) => [node, ...preload, mainOf(fileURLToPath(bundle), app), ...args],
+    inheritedVariables(process.env),
   );
   const stop = (): void => void supervisor.stop(0);
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, stop);
   onNpmExit(stop);
   if (!(await supervisor.started())) return;
+  recordSingle(options.data, options.single);
   const problems = await awaitLeaders(ports, options.brokers);
   if (supervisor.isStopping) return;
   for (const problem of problems) console.error(`ringwatch: ${problem}`);

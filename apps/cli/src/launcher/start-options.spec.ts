@@ -9,6 +9,7 @@ const cwd = mkdtempSync(join(tmpdir(), 'ringwatch-options-'));
 test('the default is three brokers, with data in the current folder', () => {
   expect(parseStartOptions([], {}, cwd)).toEqual({
     brokers: 3,
+    single: false,
     demo: 0,
     alertmanagers: [],
     webhooks: [],

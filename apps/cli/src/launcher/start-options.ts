@@ -4,9 +4,12 @@ import { parseArgs } from 'node:util';
 import { brokersIn, hasCluster } from './data-folder.ts';
 import { BROKERS_MAX } from './ports.ts';
 import { urlRefusal, type ServerKind } from './server-urls.ts';
+import { isSingleFolder } from './single-plan.ts';
 
 export interface StartOptions {
   readonly brokers: number;
+  /** Whether the apps share one process. */
+  readonly single: boolean;
   readonly demo: number;
   readonly portBase: number | undefined;
   readonly redis: string | undefined;
@@ -44,6 +47,7 @@ export function parseStartOptions(
     options: {
       'port-base': { type: 'string' },
       brokers: { type: 'string' },
+      single: { type: 'boolean' },
       demo: { type: 'string' },
       redis: { type: 'string' },
       consul: { type: 'string' },
@@ -64,7 +68,7 @@ export function parseStartOptions(
   const receivers = values.receivers ?? (env['RINGWATCH_RECEIVERS'] || undefined);
   const prometheusConfig = values['prometheus-config'] ?? (env['RINGWATCH_PROMETHEUS_CONFIG'] || undefined);
   return {
-    brokers: brokerCount(values.brokers, data),
+    ...chooseLayout(values, data),
     demo: integerIn('--demo', values.demo, 0, 1_000) ?? 0,
     portBase: integerIn('--port-base', values['port-base'], 1_024, 65_000),
     redis: serverUrl('Redis', values.redis, env),
@@ -101,6 +105,20 @@ function dataFolder(given: string | undefined, cwd: string): string {
   if (cwd.split(sep).includes('node_modules'))
     throw new Error(`${cwd} is inside node_modules, which npm may delete. Start elsewhere, or give --data.`);
   return join(cwd, '.ringwatch');
+}
+
+/** A folder keeps its layout until a flag changes it. */
+function chooseLayout(
+  flags: { readonly single?: boolean; readonly brokers?: string },
+  data: string,
+): Pick<StartOptions, 'brokers' | 'single'> {
+  if (flags.single === true && (flags.brokers ?? '1') !== '1')
+    throw new Error(
+      `--single runs one broker, but --brokers is ${JSON.stringify(flags.brokers)}. Omit one flag.`,
+    );
+  if (flags.single === true) return { brokers: brokerCount('1', data), single: true };
+  const brokers = brokerCount(flags.brokers, data);
+  return { brokers, single: flags.brokers === undefined && brokers === 1 && isSingleFolder(data) };
 }
 
 /** Every broker that has data must be started, or the cluster could lack a quorum. */

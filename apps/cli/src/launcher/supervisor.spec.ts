@@ -12,8 +12,8 @@ test('a slow start is not called a replay, and a removed broker is not a failure
   const lines = [{ msg: 'reading the log' }, { msg: 'listening' }, { reason: 'forgotten_member' }];
   const output = lines.map((line) => JSON.stringify({ level: 'info', ...line })).join('\n');
   const data = mkdtempSync(join(tmpdir(), 'ringwatch-supervisor-'));
-  const plan = [{ app: 'broker', name: 'broker-2', args: [], env: process.env }] as const;
-  await new Supervisor(plan, data, () => ['echo', output]).started();
+  const plan = [{ app: 'broker', name: 'broker-2', args: [], variables: {} }] as const;
+  await new Supervisor(plan, data, () => ['echo', output], process.env).started();
   await expect
     .poll(() => printed)
     .toEqual([
@@ -39,8 +39,8 @@ test('the brokers stop together, after the apps that started later', async () =>
     echo '{"level":"info","msg":"listening"}'
     while true; do sleep 0.05; done`;
   const apps = ['config-sync', 'broker', 'broker', 'agent'] as const;
-  const plan = apps.map((app, i) => ({ app, name: `${app}-${i}`, args: [], env: process.env }));
-  const supervisor = new Supervisor(plan, data, ({ app }) => ['sh', '-c', script, app, events]);
+  const plan = apps.map((app, i) => ({ app, name: `${app}-${i}`, args: [], variables: {} }));
+  const supervisor = new Supervisor(plan, data, ({ app }) => ['sh', '-c', script, app, events], process.env);
   await supervisor.started();
   await supervisor.stop(0);
   expect(readFileSync(events, 'utf8').trimEnd().split('\n')).toEqual([

@@ -8,11 +8,13 @@
  */
 import { join } from 'node:path';
 import { EXIT } from '@ringwatch/operator-client';
+import type { AppLog } from './app-log.ts';
 import { startApp, type AppProcess } from './app-process.ts';
 import { StartDeadline } from './start-deadline.ts';
 import type { PlannedApp } from './system-plan.ts';
 
 const START_MS = 60_000;
+/** For each app of a process. */
 const STOP_MS = 15_000;
 
 export class Supervisor {
@@ -28,11 +30,22 @@ export class Supervisor {
     plan: readonly PlannedApp[],
     data: string,
     commandOf: (app: PlannedApp) => [string, ...string[]],
+    inherited: NodeJS.ProcessEnv,
   ) {
     this.#data = data;
     const onLocked = (detail: string): void => this.#onLocked(detail);
     const onReading = (): void => this.#onReading();
-    this.#apps = plan.map((app) => startApp({ ...app, data, command: commandOf(app), onLocked, onReading }));
+    this.#apps = plan.map((app) =>
+      startApp({
+        name: app.name,
+        data,
+        command: commandOf(app),
+        env: { ...inherited, ...app.variables },
+        hostedNames: app.hosted?.map(({ name }) => name),
+        onLocked,
+        onReading,
+      }),
+    );
     this.#brokers = this.#apps.filter((_, i) => plan[i]?.app === 'broker');
     for (const app of this.#apps) void app.ended.then((how) => this.#onExit(app, how));
   }
@@ -41,8 +54,12 @@ export class Supervisor {
     return this.#stopping !== undefined;
   }
 
+  get #logs(): AppLog[] {
+    return this.#apps.flatMap(({ logs }) => [...logs.values()]);
+  }
+
   pidOf(name: string): number | undefined {
-    return this.#apps.find((app) => app.name === name)?.child.pid;
+    return this.#apps.find((app) => app.logs.has(name))?.child.pid;
   }
 
   /** Resolves with true when every app listens, and with false if an app exits first. */
@@ -50,14 +67,14 @@ export class Supervisor {
     const listening = Promise.all(this.#apps.map((app) => app.listening));
     const outcome = await Promise.race([listening, this.#deadline.expired]);
     if (outcome === 'late') {
-      for (const { log } of this.#apps) log.flush();
+      for (const log of this.#logs) log.flush();
       console.error(
         `ringwatch: the apps did not start within ${START_MS / 1_000} s; see ${this.#data}/*.log`,
       );
       return this.stop(EXIT.failed);
     }
     if (!outcome.every(Boolean)) return false;
-    for (const { log } of this.#apps) log.begin();
+    for (const log of this.#logs) log.begin();
     return true;
   }
 
@@ -72,12 +89,12 @@ export class Supervisor {
       const group = this.#brokers.includes(app) ? this.#brokers : [app];
       await Promise.all(group.map(stopApp));
     }
-    for (const { log } of this.#apps) log.flush();
+    for (const log of this.#logs) log.flush();
   }
 
   #onExit(app: AppProcess, how: number | string | null): void {
     if (this.#stopping !== undefined) return;
-    app.log.flush();
+    for (const log of app.logs.values()) log.flush();
     if (how === 0 && app.isRemoved()) {
       console.error(`ringwatch: ${app.name} has left the cluster and stopped`);
       this.#brokers = this.#brokers.filter((broker) => broker !== app);
@@ -108,12 +125,13 @@ export class Supervisor {
 }
 
 /** Resolves at once if the app has already exited. */
-async function stopApp({ name, child, ended }: AppProcess): Promise<void> {
+async function stopApp({ name, child, logs, ended }: AppProcess): Promise<void> {
+  const stopMs = STOP_MS * logs.size;
   child.kill('SIGTERM');
   const killer = setTimeout(() => {
-    console.error(`ringwatch: ${name} did not stop within ${STOP_MS / 1_000} s; killing it`);
+    console.error(`ringwatch: ${name} did not stop within ${stopMs / 1_000} s; killing it`);
     child.kill('SIGKILL');
-  }, STOP_MS);
+  }, stopMs);
   await ended;
   clearTimeout(killer);
 }

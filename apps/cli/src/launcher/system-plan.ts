@@ -12,13 +12,23 @@ export interface PlannedApp {
   /** Names the process, its data folder and its log. */
   readonly name: string;
   readonly args: readonly string[];
-  readonly env: NodeJS.ProcessEnv;
+  /** These override the {@link inheritedVariables}. */
+  readonly variables: NodeJS.ProcessEnv;
+  /** The apps that run in this process, if it is `single`. */
+  readonly hosted?: readonly PlannedApp[];
 }
 
 /** Set per app. An inherited value must not choose an app's store. */
 const URL_VARIABLES = ['RINGWATCH_REDIS_URL', 'RINGWATCH_CONFIG_REDIS_URL', 'RINGWATCH_CONSUL_URL'];
 
 const BROKER_MEMORY_BYTES_MIN = 128 * 1024 * 1024;
+
+/** Returns the launcher's variables that its apps get too. */
+export function inheritedVariables(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  // A configuration file belongs to one process: the others would reject its keys.
+  const withheld = new Set([...URL_VARIABLES, 'RINGWATCH_CONFIG']);
+  return Object.fromEntries(Object.entries(env).filter(([name]) => !withheld.has(name)));
+}
 
 /**
  * The apps in start order. URLs are passed in the environment, because they may contain passwords and every
@@ -28,14 +38,11 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
   const { brokers: count, demo, redis, consul, data } = options;
   const port = (listener: string): string => String(ports[listener]);
   const local = (listener: string): string => `127.0.0.1:${port(listener)}`;
-  // A configuration file belongs to one process: the others would reject its keys.
-  const withheld = new Set([...URL_VARIABLES, 'RINGWATCH_CONFIG']);
-  const inherited = Object.entries(env).filter(([name]) => !withheld.has(name));
-  const plan = (app: App, name: string, args: string[], urls: NodeJS.ProcessEnv = {}): PlannedApp => ({
+  const plan = (app: App, name: string, args: string[], variables: NodeJS.ProcessEnv): PlannedApp => ({
     app,
     name,
     args: [...args, ...(app === 'agent' ? [] : ['--process-name', name]), '--data-dir', join(data, name)],
-    env: { ...Object.fromEntries(inherited), ...urls },
+    variables,
   });
   const names = brokerNames(count);
   const brokers = names.flatMap((name) => ['--brokers', local(`${name}Grpc`)]);
@@ -91,6 +98,7 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
         port('gateway'),
         '--quic-port',
         quicPortOf(ports, env),
+        ...(options.single ? ['--quic-on-demand'] : []),
         ...brokers,
         ...backends,
         ...labels,
@@ -135,7 +143,7 @@ export function summarizeSystem(
 
 /** The text that the launcher prints when the system is up. */
 export function describeSystem(
-  { brokers, redis, consul, data, demo }: StartOptions,
+  { brokers, single, redis, consul, data, demo }: StartOptions,
   ports: Ports,
   pidOf: (name: string) => number | undefined,
   quic: string,
@@ -149,7 +157,7 @@ export function describeSystem(
     server === undefined ? `embedded store in ${data}` : withoutSecrets(server);
   const brokerUrls = brokerNames(brokers).map(url).join(',');
   return `
-  ringwatch is running. Ctrl-C stops it.
+  ringwatch is running${single ? ' in one process' : ''}. Ctrl-C stops it.
 
     reports        ${store(redis)}
     configuration  ${store(consul)}${redis === undefined ? '' : ', fast copy in Redis'}

@@ -142,7 +142,7 @@ export function buildBroker(commit: string, folder: string): string {
 }
 
 /** @returns the path of the program. */
-function bundleApp(checkout: string, app: string): string {
+export function bundleApp(checkout: string, app: string): string {
   runIn(checkout, 'node_modules/.bin/nx', 'bundle', app);
   return join(checkout, 'apps', app, 'bundle', 'main.js');
 }

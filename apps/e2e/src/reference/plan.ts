@@ -1,6 +1,8 @@
 /** The two lengths of the reference trial. */
 
 export interface Plan {
+  /** Runs `start --single`, and kills no broker. */
+  readonly isSingle?: boolean;
   /** Variables of the ringwatch processes. */
   readonly env: Readonly<Record<string, string>>;
   readonly exporterFlags: readonly string[];

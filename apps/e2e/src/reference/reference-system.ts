@@ -48,7 +48,7 @@ export async function startReferenceSystem(trial: Trial): Promise<ReferenceSyste
   );
   const prometheus = keep(trial, await services.startPrometheus({ configuration }));
 
-  const running = await user.start();
+  const running = await user.start(...(trial.plan.isSingle === true ? ['--single'] : []));
   trial.onEnd(() => running.stop());
   const { brokers, configSync, gateway, agent } = running.summary;
   const processes = [...brokers, configSync, gateway, agent];

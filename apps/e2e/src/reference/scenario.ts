@@ -22,7 +22,7 @@ export async function runScenario(
   await awaitIndex(trial, system, 'the second flush', second, ({ flushedIndex }) => flushedIndex);
   await awaitIndex(trial, system, 'a trim of the first samples', first, ({ firstIndex }) => firstIndex - 1);
   for (const check of checks) await check.beforeKill?.();
-  await killBroker(trial, system, checks);
+  if (trial.plan.isSingle !== true) await killBroker(trial, system, checks);
   await awaitNewSamples(trial, system);
   for (const check of checks) await check.settle?.();
 }

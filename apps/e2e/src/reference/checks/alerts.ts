@@ -93,6 +93,7 @@ export function checkAlerts(trial: Trial, system: ReferenceSystem): Check {
   return {
     beforeKill: () => trial.until(WATCHDOG_ALERT, () => firing(WATCHDOG_ALERT).length > 0),
     async settle() {
+      if (trial.killedPid === undefined) return;
       for (const name of trial.plan.alertsAfterKill) await trial.until(name, () => firing(name).length > 0);
     },
     async finish() {

@@ -40,7 +40,9 @@ class Usage {
 }
 
 export function measureResources(trial: Trial, { processes, gateway, prometheus }: ReferenceSystem): Check {
-  const ours = [...processes, { name: 'QUIC', pid: quicChildOf(gateway.pid) }];
+  const isFirstOfProcess = ({ pid }: { pid: number }, i: number): boolean =>
+    processes.findIndex((other) => other.pid === pid) === i;
+  const ours = [...processes.filter(isFirstOfProcess), { name: 'QUIC', pid: quicChildOf(gateway.pid) }];
   const usages = [
     new Usage('Prometheus', [prometheus]),
     new Usage('ringwatch', ours),

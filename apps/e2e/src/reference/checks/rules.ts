@@ -40,6 +40,7 @@ export function checkRules(trial: Trial, system: ReferenceSystem): Check {
       await checkMissed(trial, system);
     },
     async settle() {
+      if (trial.killedPid === undefined) return;
       const params = { query: `timestamp(${RECORDED_METRIC}) > ${trial.recoveredAtMs / 1_000}` };
       await trial.until('a recorded sample of the next leader', async () => {
         return resultOf(await send(system.api, { path: 'query', params })).length > 0;
