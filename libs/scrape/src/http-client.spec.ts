@@ -68,3 +68,23 @@ test('any certificate of the chain can be the trust anchor', { tags: ['full'] },
   expect(await trusting(leaf.cert)).toBe('ok');
   await expect(trusting(issue('sibling', intermediate).cert)).rejects.toThrow('unable to');
 });
+
+test('an IP address as server_name is verified, and is not sent as SNI', async () => {
+  const key = tempFile('key.pem', '');
+  const ca = { file: tempFile('cert.pem', '') };
+  const flags = 'req -x509 -newkey ed25519 -nodes -subj /CN=exporter -addext'.split(' ');
+  const names = 'subjectAltName=IP:127.0.0.2,IP:::1,DNS:exporter';
+  execFileSync('openssl', [...flags, names, '-keyout', key, '-out', ca.file], { stdio: 'ignore' });
+  const server = createServer({ key: readFileSync(key), cert: readFileSync(ca.file) });
+  const address = await serve(
+    ({ socket }, response) => response.end(`SNI: ${(socket as TLSSocket).servername}`),
+    server,
+  );
+  const expecting = (serverName?: string) => get(`https://${address}`, { tls: { ca, serverName } });
+
+  for (const name of ['127.0.0.2', '::1', '[::1]']) expect(await expecting(name)).toBe('SNI: false');
+  expect(await expecting('exporter')).toBe('SNI: exporter');
+  // The verified connections are in the pool by now.
+  for (const name of ['127.0.0.3', '::2', undefined])
+    await expect(expecting(name)).rejects.toThrow('does not match');
+});

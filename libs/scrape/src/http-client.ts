@@ -9,7 +9,7 @@
 import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
 import { Agent as HttpAgent, request as requestHttp, type IncomingMessage } from 'node:http';
-import { Agent as HttpsAgent, request as requestHttps, type RequestOptions } from 'node:https';
+import { request as requestHttps, type RequestOptions } from 'node:https';
 import type { SecureContextOptions, SecureVersion } from 'node:tls';
 import { urlToHttpOptions } from 'node:url';
 import { promisify } from 'node:util';
@@ -17,6 +17,7 @@ import { gunzip, gunzipSync } from 'node:zlib';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { openTunnel, proxyLoginOf, selectProxy, serverNameOf, type ProxyChoice } from './http-proxy.ts';
 import { isHeaderError, readLeniently } from './lenient-response.ts';
+import { expectServerName, ServerNameAgent, type ServerNameOptions } from './server-name.ts';
 
 export { proxyOfEnvironment } from './http-proxy.ts';
 
@@ -64,7 +65,7 @@ export interface HttpRequest {
 /** Idle connections are probed every 30 s, and closed after five minutes. */
 const POOL = { keepAlive: true, keepAliveMsecs: 30_000, timeout: 300_000 };
 const HTTP = { open: requestHttp, agent: new HttpAgent(POOL) };
-const HTTPS = { open: requestHttps, agent: new HttpsAgent(POOL) };
+const HTTPS = { open: requestHttps, agent: new ServerNameAgent(POOL) };
 /** For a smaller gzipped body, the hand-overs to the thread pool cost more than the decompression. */
 const POOLED_GZIP_BYTES_MIN = 32 * 1024;
 /**
@@ -209,14 +210,14 @@ async function headersOf({
 
 export async function tlsOptionsOf(
   tls: TlsSettings,
-): Promise<SecureContextOptions & Pick<RequestOptions, 'servername' | 'rejectUnauthorized'>> {
+): Promise<SecureContextOptions & ServerNameOptions & Pick<RequestOptions, 'rejectUnauthorized'>> {
   return {
     ca: tls.ca && (await readSecret(tls.ca)),
     // As in Go, any certificate of the file is a trust anchor, and not only a self-signed one.
     ...(tls.ca !== undefined && { allowPartialTrustChain: true }),
     cert: tls.cert && (await readSecret(tls.cert)),
     key: tls.key && (await readSecret(tls.key)),
-    servername: tls.serverName,
+    ...(tls.serverName !== undefined && expectServerName(tls.serverName)),
     minVersion: tls.minVersion,
     maxVersion: tls.maxVersion,
     ...(tls.skipsVerification === true && { rejectUnauthorized: false }),
