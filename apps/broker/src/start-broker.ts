@@ -345,14 +345,15 @@ async function serveProbes(
   service: ServiceProcess<BrokerConfig>,
   https: Https | undefined,
 ): Promise<() => Promise<void>> {
-  const { listen, httpPort } = service.config;
+  const { listen, httpPort, allowedHosts } = service.config;
   // No prober knows an ephemeral port yet.
   if (httpPort === 0) return () => Promise.resolve();
-  const starting = new Fault('unavailable', 'this broker is starting', {
+  const cause = hasOthers(service.config) ? '; a new cluster is forming until all its brokers run' : '';
+  const starting = new Fault('unavailable', `this broker is starting${cause}; retry in a few seconds`, {
     reason: 'starting',
     retryAfterMs: 1_000,
   });
-  const server = await HealthServer.listen({ ...service, https }, listen, httpPort, starting);
+  const server = await HealthServer.listen({ ...service, https, allowedHosts }, listen, httpPort, starting);
   return () => server.close();
 }
 

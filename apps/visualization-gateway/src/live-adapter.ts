@@ -25,6 +25,8 @@ import type { z } from 'zod';
 export interface AdmissionOptions {
   /** The address that the gateway listens on. */
   readonly listen: string;
+  /** Further names that a loopback listener accepts in the `Host` header. */
+  readonly allowedHosts?: readonly string[];
   /** Allowed origins in addition to the gateway's own. */
   readonly allowedOrigins: readonly string[];
   readonly socketsMax: number;
@@ -100,7 +102,7 @@ export class Admission {
   refusal(request: ViewerRequest): Refusal | undefined {
     const { listen, socketsPerAddressMax, readiness, access } = this.#options;
     if (readiness.draining) return { status: 503, why: 'the gateway is stopping', ...LATER };
-    const foreign = hostRefusal(listen, request.headers.host);
+    const foreign = hostRefusal(listen, request.headers.host, this.#options.allowedHosts);
     if (foreign !== undefined) return { status: 403, why: foreign.detail };
     if (!this.#sameSite(request)) return { status: 403, why: 'this origin is not allowed' };
     const denied = access?.refusal(request.headers, this.#need);

@@ -30,6 +30,8 @@ export interface HealthSources {
   readonly access?: Access | undefined;
   /** Default: HTTP is not encrypted. */
   readonly https?: Https | undefined;
+  /** Further names that a loopback listener accepts in the `Host` header. */
+  readonly allowedHosts?: readonly string[] | undefined;
 }
 
 export interface HealthAnswer {
@@ -91,7 +93,7 @@ export class HealthServer {
       if (sources.readiness.draining) response.setHeader('connection', 'close');
       const { headers, socket } = request;
       const refusal =
-        (path === '/livez' ? undefined : hostRefusal(host, headers.host)) ??
+        (path === '/livez' ? undefined : hostRefusal(host, headers.host, sources.allowedHosts)) ??
         (path === '/metrics' ? sources.access?.refusal(headers, 'metrics', socket.remoteAddress) : undefined);
       if (path === undefined) refuse(response, elsewhere);
       else if (refusal !== undefined) refuse(response, refusal);

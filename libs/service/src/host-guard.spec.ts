@@ -69,3 +69,20 @@ test.each([
   expect(foreignOriginRefusal('POST', headers, ['http://proxy.lan'])?.reason).toBe(reason);
   expect(foreignOriginRefusal('GET', headers)).toBeUndefined();
 });
+
+test('a refusal names the variable that admits the host name, and that admits no other name', () => {
+  const { detail } = hostRefusal('127.0.0.1', 'host.docker.internal:7301', []) ?? {};
+  const allowed = /RINGWATCH_ALLOWED_HOSTS=(\S+)/.exec(detail ?? '')?.slice(1);
+  expect(allowed).toEqual(['host.docker.internal']);
+  for (const host of ['host.docker.internal:7301', 'HOST.docker.internal'])
+    expect(hostRefusal('127.0.0.1', host, allowed)).toBeUndefined();
+  for (const host of ['host.docker.internal.evil.example', 'a.host.docker.internal', ''])
+    expect(hostRefusal('127.0.0.1', host, allowed)?.reason).toBe('host_not_allowed');
+});
+
+test.each([
+  ['a b', []],
+  ['evil.example', undefined],
+])('the refusal of %j with the allowed hosts %j names only the loopback names', (host, allowed) => {
+  expect(hostRefusal('127.0.0.1', host, allowed)?.detail).toMatch(/or localhost in the Host header$/);
+});

@@ -1,23 +1,39 @@
 /**
  * Guards against DNS rebinding and cross-site requests. If `evil.example` resolves to 127.0.0.1, its pages
  * can reach a loopback listener as same-origin. Their requests still carry that host name, so a loopback
- * listener accepts only loopback names.
+ * listener accepts only loopback names, and those of `--allowed-hosts`.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { Fault } from '@ringwatch/kernel';
+import { isHostName } from './config/common-fields.ts';
 import { isLoopback } from './start-process.ts';
 
 /** These need no URL parser. */
 const USUAL_LOOPBACK = /^(?:127\.0\.0\.1|localhost):[1-5]?\d{1,4}$/;
+const SHOWN_LENGTH_MAX = 253;
 
 /**
  * Returns `permission_denied` (`host_not_allowed`) if a listener on `listen` must refuse this `Host` header.
  * A non-loopback listener accepts any name.
+ * @param allowedHosts the value of `--allowed-hosts`; undefined if the listener has no such flag.
  */
-export function hostRefusal(listen: string, host: string | undefined): Fault | undefined {
-  if (host === undefined || USUAL_LOOPBACK.test(host)) return undefined;
-  if (!isLoopback(listen) || isLoopback(hostnameOf(host))) return undefined;
-  return new Fault('permission_denied', 'this host name is not allowed', { reason: 'host_not_allowed' });
+export function hostRefusal(
+  listen: string,
+  host: string | undefined,
+  allowedHosts?: readonly string[],
+): Fault | undefined {
+  if (host === undefined || USUAL_LOOPBACK.test(host) || !isLoopback(listen)) return undefined;
+  const name = hostnameOf(host);
+  const isAllowed = allowedHosts?.some((allowed) => allowed.toLowerCase() === name) ?? false;
+  if (isAllowed || isLoopback(name)) return undefined;
+  const shown = JSON.stringify(name.slice(0, SHOWN_LENGTH_MAX));
+  const problem = `a loopback listener does not accept the host name ${shown}`;
+  const alternative =
+    allowedHosts !== undefined && isHostName(name)
+      ? `, or restart ringwatch with RINGWATCH_ALLOWED_HOSTS=${name} (--allowed-hosts of a single process)`
+      : '';
+  const detail = `${problem}; send 127.0.0.1 or localhost in the Host header${alternative}`;
+  return new Fault('permission_denied', detail, { reason: 'host_not_allowed' });
 }
 
 /**

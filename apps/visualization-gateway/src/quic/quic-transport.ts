@@ -103,9 +103,14 @@ export class QuicTransport {
 function originAt(host: string | undefined, port: number): string {
   const url = `https://${host ?? ''}`;
   if (URL.canParse(url)) return `https://${new URL(url).hostname}:${port}`;
-  throw new Fault('invalid_argument', 'cannot issue a ticket: the Host header is missing or invalid', {
-    reason: 'bad_host',
-  });
+  const remedy = "send the gateway's name or address in it";
+  throw new Fault(
+    'invalid_argument',
+    `cannot issue a ticket: the Host header is missing or invalid; ${remedy}`,
+    {
+      reason: 'bad_host',
+    },
+  );
 }
 
 function publishMetrics(metrics: Metrics, server: WebTransportServer<ViewerRequest>): void {

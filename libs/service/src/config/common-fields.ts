@@ -1,4 +1,5 @@
 /** Configuration fields that all processes share, so that parsing, defaults and help text agree. */
+import { isIPv6 } from 'node:net';
 import { toFault } from '@ringwatch/kernel';
 import { z } from 'zod';
 import { isNetwork } from '../client-address.ts';
@@ -21,6 +22,11 @@ export function portField(defaultPort: number, description: string) {
 
 export function hostPortField() {
   return z.string().regex(/^[^\s:]+:\d{1,5}$|^\[[0-9a-f:]+\]:\d{1,5}$/i, 'expected host:port');
+}
+
+/** Whether `text` is a DNS name or an IP address, without a port or a wildcard. */
+export function isHostName(text: string): boolean {
+  return /^[\w.-]{1,253}$/.test(text) || isIPv6(text);
 }
 
 /** An optional, comma-separated list of URLs that use one of `schemes`, such as `redis` or `https`. */
@@ -108,6 +114,14 @@ export function commonFields(defaults: { readonly httpPort: number }) {
       .default(false)
       .describe('Allow a non-loopback address even if --access, --certificates or --https is missing'),
     httpPort: portField(defaults.httpPort, 'HTTP port'),
+    allowedHosts: z
+      .array(z.string().refine(isHostName, 'expected a host name without a scheme, a port or a wildcard'))
+      .max(64)
+      .default([])
+      .describe(
+        'Further names that a loopback listener accepts in the Host header, such as host.docker.internal. ' +
+          'List only names whose DNS records you trust',
+      ),
     trustedProxies: z
       .array(z.string().refine(isNetwork, 'expected an IP address or a network in CIDR notation'))
       .max(64)

@@ -40,6 +40,7 @@ export interface BootstrapOptions extends Pick<
     readonly httpPort: number;
     readonly grpcPort?: number;
     readonly trustedProxies?: readonly string[];
+    readonly allowedHosts?: readonly string[];
   };
   /** The right that each route requires, unless its handler declares a right. */
   readonly rights: RouteRights;
@@ -99,6 +100,7 @@ export async function bootstrap(options: BootstrapOptions): Promise<RunningApp> 
   const { configure: configureHttp, formPrefix, ...httpOptions } = options.http ?? {};
   const http = new HttpListener({
     listen: config.listen,
+    allowedHosts: config.allowedHosts,
     trustedProxies: new TrustedProxies(config.trustedProxies),
     readiness,
     metrics,

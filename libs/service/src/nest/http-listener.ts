@@ -200,12 +200,15 @@ export class HttpListener {
     const refusal = this.#accessRefusal(request, reply, url);
     if (refusal !== undefined || url === '/livez') return refusal;
     const { host } = request.headers;
+    const foreign = hostRefusal(this.#options.listen, host, this.#options.allowedHosts);
     // Health probes may omit the Host header; browsers never do.
-    if (HEALTH_PATHS.some((path) => path === url)) return hostRefusal(this.#options.listen, host);
-    if (host === undefined && request.raw.httpVersion !== '1.0')
-      return new Fault('invalid_argument', 'the request has no Host header', { reason: 'host_missing' });
+    if (HEALTH_PATHS.some((path) => path === url)) return foreign;
+    if (host === undefined && request.raw.httpVersion !== '1.0') {
+      const detail = "the request has no Host header; send the server's name or address in it";
+      return new Fault('invalid_argument', detail, { reason: 'host_missing' });
+    }
     return (
-      hostRefusal(this.#options.listen, host) ??
+      foreign ??
       siteRefusal(request.method, request.headers['sec-fetch-site']) ??
       foreignOriginRefusal(request.method, request.headers, this.#options.allowedOrigins) ??
       (this.#options.access &&
