@@ -228,6 +228,9 @@ export const clusterAnswer = z
   .object({
     id: z.string(),
     version: count.meta({ description: 'Cluster version, which gates new formats; an operator raises it' }),
+    isForming: z.boolean().optional().meta({
+      description: 'True during the first start of a cluster, until its brokers have elected their leaders',
+    }),
     movesPaused: z.boolean().meta({ description: 'True while partition moves are paused' }),
     copyBytesPerSecond: bytes.meta({
       description:

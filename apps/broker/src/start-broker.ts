@@ -62,6 +62,7 @@ import { publishRaft } from './status/raft-metrics.ts';
 import { StorageMetrics } from './status/storage-metrics.ts';
 import { publishCluster } from './cluster/cluster-metrics.ts';
 import { ClusterView } from './cluster/cluster-view.ts';
+import { Formation } from './cluster/formation.ts';
 import { openLoads } from './cluster/open-loads.ts';
 import { foldersOf, hasOthers, type BrokerConfig } from './config.ts';
 import { useIngestBodyParsers } from './ingest/json-body.ts';
@@ -120,12 +121,18 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const { partitions, control, history, losses, peers, migration } = opened;
   commitSettings(service, settings, control, consul);
   const status = publishStatus(service, opened, settings, certificates);
-  const { member, others, foundBy, nodeId, before, clearFormerCluster } = membership;
+  const { member, others, nodeId, before, clearFormerCluster } = membership;
   const identity = { self: member.id, credentials: channelCredentials(certificates) };
   const hasAliases = (): boolean => settings.hasAliases(membership.founding);
   const readPath = new ReadPath({ process: service, ...opened, ...identity, hasAliases, clock });
   lifecycle.on('close', 'memory', releaseAfterDeletions(partitions, readPath.thread));
-  const view = new ClusterView(member.id, control, readPath, others, foundBy);
+  const view = new ClusterView(
+    member.id,
+    control,
+    readPath,
+    membership,
+    watchFormation(service, opening, opened),
+  );
   publishCluster({ view, control, others, peers, offlineMs }, metrics, readiness);
   let port = 0;
   const httpPort = (): number => port;
@@ -180,10 +187,21 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   });
   port = Number(new URL(running.http).port);
   membership.advertise(running);
+  others.announceStart();
   startEvaluation(running.app.get(FairIngest));
   reportSelf(service, running.app.get(SystemIngest), certificates);
   exitOnRemoval(service, others.forgotten);
   return running;
+}
+
+function watchFormation(
+  { lifecycle: { signal } }: ServiceProcess<BrokerConfig>,
+  { membership: { hasBootstrapped, others }, clock }: Pick<OpenPartitionsOptions, 'membership' | 'clock'>,
+  { control, partitions }: OpenedPartitions,
+): Formation {
+  const isComplete = (): boolean =>
+    others.haveStarted && control.group.lead !== 0 && partitions.leaderless.length === 0;
+  return new Formation({ hasBootstrapped, isComplete, clock, signal });
 }
 
 function publishStatus(

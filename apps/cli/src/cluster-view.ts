@@ -162,7 +162,24 @@ export function recoveryText(recovery: Recovery, members: Members, isDone = fals
 }
 
 /** Lists the cluster's problems, including the groups that would lose their quorum without `stopped`. */
-export function listProblems(
+export function listProblems(cluster: Cluster, stopped: readonly ClusterMember[]): readonly string[] {
+  const formation = describeFormation(cluster);
+  if (formation === undefined) return listOutages(cluster, stopped);
+  return [formation];
+}
+
+/** Returns undefined unless the problems of the cluster are those of its first start. */
+export function describeFormation(cluster: Cluster): string | undefined {
+  const { isForming = false, members } = cluster;
+  if (!isForming || listOutages(cluster, []).length === 0) return undefined;
+  const awaited = members
+    .filter(({ silentMs }) => silentMs > SILENT_MS)
+    .map(({ id, addresses }) => `${nameOf(members, id)} (${addresses['http']})`);
+  const cause = awaited.length === 0 ? 'its brokers are starting' : `it waits for ${awaited.join(', ')}`;
+  return `the cluster is forming: ${cause}; retry in a few seconds`;
+}
+
+function listOutages(
   { members, partitions, movesPaused, voters, load }: Cluster,
   stopped: readonly ClusterMember[],
 ): readonly string[] {

@@ -3,7 +3,15 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster } from '@ringwatch/contracts';
 import { EXIT, plural, tableCell, type BrokerApi, type Status } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
-import { memberRows, movesText, nameOf, partitionRows, table, listProblems } from './cluster-view.ts';
+import {
+  describeFormation,
+  memberRows,
+  movesText,
+  nameOf,
+  partitionRows,
+  table,
+  listProblems,
+} from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
 import { findZoneOrMember } from './find-member.ts';
 
@@ -53,7 +61,9 @@ function addListingCommands(program: Command, { api, print }: CommandContext): v
         })),
       );
       const builds = new Map(members.map(({ id, build }) => [id, build]));
-      print({ ...cluster, members }, table(memberRows(cluster, Date.now(), builds)) + movesText(cluster));
+      const listing = table(memberRows(cluster, Date.now(), builds)) + movesText(cluster);
+      const formation = describeFormation(cluster);
+      print({ ...cluster, members }, formation === undefined ? listing : `${listing}\n${formation}\n`);
     });
 
   program

@@ -1,16 +1,12 @@
 import type { ClusterMember as Known } from '@ringwatch/cluster';
-import {
-  ROLLBACK_PROBLEM,
-  type ControlGroup,
-  type Membership,
-  type OtherBrokers,
-} from '@ringwatch/cluster-node';
+import { ROLLBACK_PROBLEM, type ControlGroup, type Membership } from '@ringwatch/cluster-node';
 import { memberNameOf } from '@ringwatch/cluster/internal';
 import type { Cluster, ClusterMember } from '@ringwatch/contracts';
 import type { DeletedHost } from '@ringwatch/partition';
 import { checkReachable, readPartitionStatus } from '@ringwatch/query';
 import type { NodeId } from '@ringwatch/raft';
 import type { ReadPath } from '../query/read-path.ts';
+import type { Formation } from './formation.ts';
 
 const DELETIONS_TIMEOUT_MS = 30_000;
 
@@ -24,8 +20,8 @@ export class ClusterView {
     readonly self: string,
     private readonly control: ControlGroup,
     private readonly reads: Pick<ReadPath, 'partitionCount' | 'reader' | 'served' | 'statuses'>,
-    private readonly others: OtherBrokers,
-    private readonly foundBy: Membership['foundBy'],
+    private readonly membership: Pick<Membership, 'others' | 'foundBy'>,
+    private readonly formation: Formation,
   ) {}
 
   /**
@@ -66,13 +62,15 @@ export class ClusterView {
   /** It waits for no other broker. The partitions of other brokers have their last known status. */
   read(): Cluster {
     const { clusterId, clusterVersion, members, map, placements, arePaused, settings } = this.control.state;
-    const { silentMs, lacksUntil } = this.others;
+    const { others, foundBy } = this.membership;
+    const { silentMs, lacksUntil } = others;
     const idOf = (node: NodeId): string | undefined =>
       Array.from(members.values()).find(({ nodeId }) => nodeId === node)?.id;
     return {
       id: clusterId,
       version: clusterVersion,
-      foundBy: this.foundBy,
+      foundBy,
+      ...(this.formation.check() && { isForming: true }),
       movesPaused: arePaused,
       copyBytesPerSecond: this.control.state.copyBytesPerSecond,
       epoch: map.epoch,
@@ -84,9 +82,9 @@ export class ClusterView {
         ...memberOf(member, silentMs[member.id]),
         name: memberNameOf(members, member.id),
         // The control log records this broker's ephemeral ports only some time after they are bound.
-        ...(member.id === this.self && { addresses: { ...this.others.asker.member.addresses } }),
+        ...(member.id === this.self && { addresses: { ...others.asker.member.addresses } }),
         lacksUntil: lacksUntil[member.id],
-        problem: this.others.isRolledBack(member.id) ? ROLLBACK_PROBLEM : undefined,
+        problem: others.isRolledBack(member.id) ? ROLLBACK_PROBLEM : undefined,
       })),
       partitions: this.#partitions.map((partition) => {
         const { leader, hosts } = this.#summaryOf(partition);

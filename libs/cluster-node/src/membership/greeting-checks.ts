@@ -47,6 +47,7 @@ const asker = z.looseObject({
   condition: z.looseObject({ seriesUsage, losses: z.array(loss.extend({ detail: z.string() })) }).optional(),
   generation: count.optional(),
   isRolledBack: z.boolean().optional(),
+  hasStarted: z.boolean().optional(),
 });
 
 const haReplica = z.looseObject({ pair: z.string().max(2_000), replica: id });

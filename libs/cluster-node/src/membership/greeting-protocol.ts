@@ -27,6 +27,8 @@ export interface GreetingRequest {
   readonly generation?: number;
   /** True if the sender's data directory was rolled back. The sender is about to exit. */
   readonly isRolledBack?: boolean;
+  /** True once the sender serves requests. Absent up to release 0.2.0. */
+  readonly hasStarted?: boolean;
 }
 
 /** A cluster change that is sent to the leader of the control group. */

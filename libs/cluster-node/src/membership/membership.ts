@@ -50,6 +50,8 @@ export interface Membership {
   readonly others: OtherBrokers;
   readonly guard: RollbackGuard;
   readonly foundBy: FoundBy;
+  /** Whether this process took part in the bootstrap of the cluster. */
+  readonly hasBootstrapped: boolean;
   /** Advertises the ports that the listeners have bound, which differ from a configured port 0. */
   readonly advertise: (bound: BoundAddresses) => void;
   /** Connects the control group, which then handles greetings and proposals. */
@@ -150,6 +152,7 @@ export async function openMembership(options: MembershipOptions): Promise<Member
     const parts = { founding, nodeId, greeter, others, guard, foundBy, advertise, attach, close, ...saved };
     return {
       ...parts,
+      hasBootstrapped: file.founding === undefined && numberOf(founding, file.brokerId) !== 0,
       get member() {
         return self.member;
       },

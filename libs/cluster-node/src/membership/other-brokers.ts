@@ -32,6 +32,7 @@ interface OtherBroker {
   readonly offsetMs: number;
   readonly lacksUntil?: number | undefined;
   readonly condition?: BrokerCondition | undefined;
+  readonly hasStarted?: boolean | undefined;
 }
 
 /** Called with the Raft address of each other node when an address changes. */
@@ -54,6 +55,7 @@ export class OtherBrokers {
   #ownGap: () => number | undefined;
   #ownCondition = (): BrokerCondition | undefined => undefined;
   #cancel = (): void => undefined;
+  #hasStarted = false;
   #isClosed = false;
 
   constructor(private readonly options: OtherBrokersOptions) {
@@ -82,7 +84,19 @@ export class OtherBrokers {
       condition: this.#ownCondition(),
       generation,
       isRolledBack,
+      hasStarted: this.#hasStarted,
     };
+  }
+
+  /** Reports to the other members at once that this broker serves requests. */
+  announceStart(): void {
+    this.#hasStarted = true;
+    void this.greetAll();
+  }
+
+  /** Whether the latest request of each other member reported that it serves requests. */
+  get haveStarted(): boolean {
+    return [...this.#others.values()].every(({ hasStarted = false }) => hasStarted);
   }
 
   /** Returns the highest generation that a member has reported since this broker started. */
@@ -183,7 +197,7 @@ export class OtherBrokers {
       atMs: this.options.clock.monotonicMs(),
       silentMs: new Map(Object.entries(silentMs)),
     });
-    this.#recordHeartbeat(nodeId, member, { lacksUntil, condition });
+    this.#recordHeartbeat(nodeId, member, { lacksUntil, condition, hasStarted: request.hasStarted });
   }
 
   /** Records heartbeat responses. It ignores other clusters, which may have taken over an address. */

@@ -131,6 +131,8 @@ export interface BrokerResponses {
     readonly id: string;
     /** Cluster version, which gates new formats; an operator raises it */
     readonly version: number;
+    /** True during the first start of a cluster, until its brokers have elected their leaders */
+    readonly isForming?: boolean;
     /** True while partition moves are paused */
     readonly movesPaused: boolean;
     /** Rate limit for copying history between brokers; at 0, copying runs up to half of the time */

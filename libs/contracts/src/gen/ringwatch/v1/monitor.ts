@@ -836,7 +836,11 @@ export interface Cluster {
     | number
     | undefined;
   /** Present if the request has `with_load`. */
-  readonly load?: ClusterLoad | undefined;
+  readonly load?:
+    | ClusterLoad
+    | undefined;
+  /** True during the first start of a cluster, until its brokers have started and elected their leaders. */
+  readonly isForming?: boolean | undefined;
 }
 
 export interface ClusterLoad {
@@ -5978,6 +5982,7 @@ function createBaseCluster(): Cluster {
     foundBy: "",
     settingsPosition: undefined,
     load: undefined,
+    isForming: undefined,
   };
 }
 
@@ -6018,6 +6023,9 @@ export const Cluster: MessageFns<Cluster> = {
     }
     if (message.load !== undefined) {
       ClusterLoad.encode(message.load, writer.uint32(98).fork()).join();
+    }
+    if (message.isForming !== undefined) {
+      writer.uint32(104).bool(message.isForming);
     }
     return writer;
   },
@@ -6129,6 +6137,14 @@ export const Cluster: MessageFns<Cluster> = {
             }
 
             message.load = ClusterLoad.decode(reader, reader.uint32());
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.isForming = reader.bool();
             continue;
           }
         }
