@@ -4,58 +4,38 @@ import type { Labels } from '@ringwatch/metrics';
 import { WHOLE_SOURCE, type DiscoveryContext } from '../discovery/polling.ts';
 import { readSecret, type HttpSettings, type Secret } from '../http-client.ts';
 import { joinHostPort } from '../target.ts';
-import { endpointsTargets, sliceTargets, withoutSecondarySlices } from './endpoint-targets.ts';
-import { ingressTargets, nodeTargets, objectLabels, podTargets, serviceTargets } from './object-targets.ts';
-import type { KubernetesObject, Lookup, ObjectsByRole, Role } from './objects.ts';
-import { keyOfObject, ResourceWatch } from './resource-watch.ts';
+import { listWatchedKinds, type Derivation } from './derive-targets.ts';
+import type { Kind } from './objects.ts';
+import { ResourceWatch } from './resource-watch.ts';
+import { TargetCache } from './target-cache.ts';
 
-export interface KubernetesDiscovery {
+export { ROLES } from './derive-targets.ts';
+
+export interface KubernetesDiscovery extends Derivation {
   readonly kind: 'kubernetes';
-  readonly role: Role;
   /** Empty inside a cluster, where the pod's service account applies. */
   readonly url: string;
   readonly http: HttpSettings;
   /** A name, {@link OWN_NAMESPACE}, or empty for all namespaces. */
   readonly namespace: Secret;
-  readonly attachesNodes: boolean;
-  readonly selectors: readonly { readonly role: Role; readonly label: string; readonly field: string }[];
 }
 
-interface Resource<T> {
-  readonly api: string;
-  readonly plural: string;
-  readonly joins?: readonly Role[];
-  readonly select?: (objects: T[], lookup: Lookup) => T[];
-  readonly targetsOf: (object: T, lookup: Lookup) => Labels[];
-}
-
-const RESOURCES: { readonly [R in Role]: Resource<ObjectsByRole[R]> } = {
-  node: { api: 'api/v1', plural: 'nodes', targetsOf: nodeTargets },
-  pod: { api: 'api/v1', plural: 'pods', targetsOf: podTargets },
-  service: { api: 'api/v1', plural: 'services', targetsOf: serviceTargets },
-  ingress: { api: 'apis/networking.k8s.io/v1', plural: 'ingresses', targetsOf: ingressTargets },
-  endpoints: { api: 'api/v1', plural: 'endpoints', joins: ['service', 'pod'], targetsOf: endpointsTargets },
-  endpointslice: {
-    api: 'apis/discovery.k8s.io/v1',
-    plural: 'endpointslices',
-    joins: ['service', 'pod'],
-    select: withoutSecondarySlices,
-    targetsOf: sliceTargets,
-  },
+const RESOURCES: Readonly<Record<Kind, { readonly api: string; readonly plural: string }>> = {
+  node: { api: 'api/v1', plural: 'nodes' },
+  pod: { api: 'api/v1', plural: 'pods' },
+  service: { api: 'api/v1', plural: 'services' },
+  ingress: { api: 'apis/networking.k8s.io/v1', plural: 'ingresses' },
+  endpoints: { api: 'api/v1', plural: 'endpoints' },
+  endpointslice: { api: 'apis/discovery.k8s.io/v1', plural: 'endpointslices' },
+  namespace: { api: 'api/v1', plural: 'namespaces' },
+  replicaset: { api: 'apis/apps/v1', plural: 'replicasets' },
+  job: { api: 'apis/batch/v1', plural: 'jobs' },
 };
-export const ROLES = Object.keys(RESOURCES) as readonly Role[];
 
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 export const OWN_NAMESPACE = { file: `${SERVICE_ACCOUNT}/namespace` };
-/** Changes are batched, because each update derives all targets. The delay grows with their number. */
+/** Changes are batched, because each update passes over all targets. The delay grows with their number. */
 const UPDATE_MS = { min: 500, perTarget: 5, max: 15_000 };
-
-type Watches = ReadonlyMap<Role, ResourceWatch>;
-
-/** The roles of the objects that a role reads. */
-export function watchedRoles(role: Role, attachesNodes: boolean): Role[] {
-  return [...new Set([role, ...(RESOURCES[role].joins ?? []), attachesNodes ? 'node' : role])];
-}
 
 /** @throws if the configuration needs a service account, and the process has none. */
 export async function discoverKubernetes(
@@ -66,7 +46,8 @@ export async function discoverKubernetes(
   const { clock, signal } = context;
   const { url, http } = config.url === '' ? inCluster(env) : config;
   const namespace = await readSecret(config.namespace);
-  const watches = new Map<Role, ResourceWatch>();
+  const watches = new Map<Kind, ResourceWatch>();
+  const cache = new TargetCache(config, (kind) => watches.get(kind)?.objects);
   let targets: readonly Labels[] | undefined;
   let cancelUpdate: (() => void) | undefined;
   const update = (): void => {
@@ -75,7 +56,7 @@ export async function discoverKubernetes(
     const problems = all.flatMap(({ problem }) => problem ?? []);
     try {
       // A target without its service or pod would get other labels.
-      if (all.every(({ objects }) => objects !== undefined)) targets = deriveTargets(config.role, watches);
+      if (all.every(({ objects }) => objects !== undefined)) targets = cache.listTargets();
     } catch (error) {
       problems.push(`cannot read a Kubernetes ${config.role}: ${toFault(error).detail}`);
     }
@@ -88,9 +69,9 @@ export async function discoverKubernetes(
       update,
     );
   };
-  for (const role of watchedRoles(config.role, config.attachesNodes)) {
-    const path = collectionPath(role, namespace, config);
-    watches.set(role, new ResourceWatch({ url: url + path, http, clock, signal, onChange }));
+  for (const kind of listWatchedKinds(config)) {
+    const path = collectionPath(kind, namespace, config);
+    watches.set(kind, new ResourceWatch({ url: url + path, http, clock, signal, onChange }));
   }
   await Promise.all([...watches.values()].map((watch) => watch.run()));
   cancelUpdate?.();
@@ -106,24 +87,12 @@ function inCluster(env: NodeJS.ProcessEnv): Pick<KubernetesDiscovery, 'url' | 'h
   };
 }
 
-function collectionPath(role: Role, namespace: string, { selectors }: KubernetesDiscovery): string {
-  const { api, plural } = RESOURCES[role];
-  const { label = '', field = '' } = selectors.find((selector) => selector.role === role) ?? {};
-  const query = new URLSearchParams({ labelSelector: label, fieldSelector: field }).toString();
-  if (role === 'node' || namespace === '') return `/${api}/${plural}?${query}`;
-  return `/${api}/namespaces/${encodeURIComponent(namespace)}/${plural}?${query}`;
-}
-
-function deriveTargets(role: Role, watches: Watches): Labels[] {
-  const { targetsOf, select } = RESOURCES[role] as Resource<KubernetesObject>;
-  const lookup = ((wanted, reference) => watches.get(wanted)?.objects?.get(keyOfObject(reference))) as Lookup;
-  const all = [...(watches.get(role)?.objects?.values() ?? [])];
-  const objects = select?.(all, lookup) ?? all;
-  return objects.flatMap((object) => {
-    const shared = {
-      __meta_kubernetes_namespace: object.metadata.namespace ?? '',
-      ...objectLabels(role, object),
-    };
-    return targetsOf(object, lookup).map((target) => ({ ...shared, ...target }));
-  });
+function collectionPath(kind: Kind, namespace: string, { selectors }: KubernetesDiscovery): string {
+  const { api, plural } = RESOURCES[kind];
+  const { label = '', field = '' } = selectors.find(({ role }) => role === kind) ?? {};
+  const query = new URLSearchParams({ labelSelector: label, fieldSelector: field });
+  if (kind === 'namespace' && namespace !== '') query.set('fieldSelector', `metadata.name=${namespace}`);
+  const isClusterWide = kind === 'node' || kind === 'namespace' || namespace === '';
+  const scope = isClusterWide ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
+  return `/${api}${scope}/${plural}?${query.toString()}`;
 }

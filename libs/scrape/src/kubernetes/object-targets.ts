@@ -5,11 +5,13 @@ import { joinHostPort } from '../target.ts';
 import type {
   Container,
   Ingress,
+  Kind,
   KubernetesObject,
   Lookup,
   Node,
   Pod,
   Port,
+  Reference,
   Role,
   Service,
 } from './objects.ts';
@@ -34,19 +36,26 @@ export function presenceOf(labels: Labels = {}): LabelValues {
 
 export function objectLabels(role: Role, object: KubernetesObject | undefined): Labels {
   if (object === undefined) return {};
-  const { name, labels, annotations } = object.metadata;
+  return { ...meta(role, { name: object.metadata.name }), ...labelsAndAnnotations(role, object) };
+}
+
+export function labelsAndAnnotations(kind: Kind, object: KubernetesObject | undefined): Labels {
+  const { labels, annotations } = object?.metadata ?? {};
   return {
-    ...meta(role, { name }),
-    ...meta(`${role}_label`, labels),
-    ...meta(`${role}_labelpresent`, presenceOf(labels)),
-    ...meta(`${role}_annotation`, annotations),
-    ...meta(`${role}_annotationpresent`, presenceOf(annotations)),
+    ...meta(`${kind}_label`, labels),
+    ...meta(`${kind}_labelpresent`, presenceOf(labels)),
+    ...meta(`${kind}_annotation`, annotations),
+    ...meta(`${kind}_annotationpresent`, presenceOf(annotations)),
   };
+}
+
+export function findController(object: KubernetesObject | undefined): Reference | undefined {
+  return object?.metadata.ownerReferences?.find((owner) => owner.controller);
 }
 
 export function podLabels(pod: Pod): Labels {
   const { metadata, spec, status } = pod;
-  const controller = metadata.ownerReferences?.find((owner) => owner.controller);
+  const controller = findController(pod);
   return {
     ...objectLabels('pod', pod),
     ...meta('pod', {
@@ -109,12 +118,16 @@ export function nodeTargets({ metadata, spec, status }: Node): Labels[] {
   );
   const address = NODE_ADDRESS_TYPES.map((type) => firstByType[type]).find(Boolean);
   if (address === undefined) return [];
+  const conditions = (status.conditions ?? []).map(
+    (condition) => [condition.type.toLowerCase(), condition.status.toLowerCase()] as const,
+  );
   return [
     {
       __address__: joinHostPort(address, status.daemonEndpoints?.kubeletEndpoint.Port ?? 0),
       instance: metadata.name,
       ...meta('node', { provider_id: spec.providerID }),
       ...meta('node_address', firstByType),
+      ...meta('node_condition', Object.fromEntries(conditions)),
     },
   ];
 }

@@ -56,6 +56,7 @@ export interface Node extends KubernetesObject {
   readonly spec: { readonly providerID?: string };
   readonly status: {
     readonly addresses?: readonly Record<'type' | 'address', string>[];
+    readonly conditions?: readonly Record<'type' | 'status', string>[];
     readonly daemonEndpoints?: { readonly kubeletEndpoint: { readonly Port: number } };
   };
 }
@@ -120,8 +121,13 @@ export interface ObjectsByRole {
 
 export type Role = keyof ObjectsByRole;
 
+/** The kinds that are not roles only supply the labels of `attach_metadata`. */
+export type ObjectsByKind = ObjectsByRole & Record<'namespace' | 'replicaset' | 'job', KubernetesObject>;
+
+export type Kind = keyof ObjectsByKind;
+
 /** Finds an object among the watched ones. */
-export type Lookup = <R extends Role>(
-  role: R,
+export type Lookup = <K extends Kind>(
+  kind: K,
   reference: { readonly name?: string | undefined; readonly namespace?: string | undefined },
-) => ObjectsByRole[R] | undefined;
+) => ObjectsByKind[K] | undefined;

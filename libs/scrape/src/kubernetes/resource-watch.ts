@@ -3,6 +3,7 @@
  *
  * 1. Only a complete listing replaces the copy, so a failure removes nothing.
  * 2. A watch that ends resumes from its last version. After an error or an expired version, it lists again.
+ * 3. An object keeps its identity until its version changes, also across listings (target-cache.ts).
  */
 import type { IncomingMessage } from 'node:http';
 import { sleep, toFault, type Clock } from '@ringwatch/kernel';
@@ -74,11 +75,17 @@ export class ResourceWatch {
     do {
       const next = encodeURIComponent(page?.metadata.continue ?? '');
       page = await getJson<Listing>(`${url}&limit=${PAGE_OBJECTS}&continue=${next}`, http, this.options);
-      for (const object of page.items) store(objects, object);
+      for (const object of page.items) store(objects, this.#findUnchanged(object) ?? object);
     } while (page.metadata.continue);
     this.objects = objects;
     this.#version = page.metadata.resourceVersion;
     onChange();
+  }
+
+  #findUnchanged({ metadata }: KubernetesObject): KubernetesObject | undefined {
+    const known = this.objects?.get(keyOfObject(metadata));
+    const version = known?.metadata.resourceVersion;
+    return version !== undefined && version === metadata.resourceVersion ? known : undefined;
   }
 
   #watch(): Promise<void> {

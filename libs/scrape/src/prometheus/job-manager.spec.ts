@@ -15,7 +15,7 @@ const pod = (namespace: string) => ({
 const instance = (Address: string) => [{ Node: { Address }, Service: { Port: 1 }, Checks: [] }];
 const podsOf = (namespace: string): string => `/api/v1/namespaces/${namespace}/pods`;
 
-/** Runs one job, whose targets keep their discovered address only as `instance`. */
+/** Runs one job, whose targets keep their Kubernetes labels, and their address only as `instance`. */
 async function setUp(routes: Routes) {
   const requests: string[] = [];
   const address = await serve(({ url = '' }, response) => {
@@ -28,6 +28,7 @@ async function setUp(routes: Routes) {
   });
   const { file, reloader, scraper, targets } = await runOurs('');
   const rules = [
+    { action: 'labelmap', regex: '__meta_kubernetes_(.*)' },
     { source_labels: ['__address__'], target_label: 'instance' },
     { target_label: '__address__', replacement: address },
   ];
@@ -45,7 +46,11 @@ async function setUp(routes: Routes) {
     requests,
     load,
     scraper,
-    instances: () => targets().map(({ labels }) => labels['instance']),
+    instances: () =>
+      targets()
+        .map(({ labels }) => labels['instance'] ?? '')
+        .sort(),
+    labels: () => targets().map(({ labels }) => labels),
     problems: () => scraper.problems.join(),
     cluster: (names: string[], settings = {}) => ({
       kubernetes_sd_configs: [{ api_server: url, role: 'pod', namespaces: { names }, ...settings }],
@@ -96,6 +101,64 @@ test('a dual-stack service yields its primary family, unless only the other one 
   });
   await load(cluster([], { role: 'endpointslice' }));
   await expect.poll(instances).toEqual(['a-IPv6', 'b-IPv4']);
+});
+
+test('a node selector drops the pods of other nodes, if nodes are attached', async () => {
+  const podOn = (nodeName: string) => ({ ...pod(nodeName), spec: { ...pod(nodeName).spec, nodeName } });
+  const { load, cluster, instances, requests } = await setUp({
+    '/api/v1/pods': listing(podOn('a'), podOn('b')),
+    '/api/v1/nodes': listing({ metadata: { name: 'b' } }),
+  });
+  const selectors = [{ role: 'node', label: 'pool=b' }];
+  await load(cluster([], { selectors }));
+  await expect.poll(instances).toEqual(['a', 'b']);
+  await load(cluster([], { selectors, attach_metadata: { node: true } }));
+  await expect.poll(instances).toEqual(['b']);
+  expect(requests).toContainEqual(expect.stringContaining('/nodes?labelSelector=pool%3Db&'));
+});
+
+test("attach_metadata adds the labels of a pod's namespace, and the name of its workload", async () => {
+  const owned = (name: string, kind: string, owner: string) => ({
+    ...pod(name),
+    metadata: { name, namespace: 'n', ownerReferences: [{ kind, name: owner, controller: true }] },
+  });
+  const { load, cluster, labels, requests } = await setUp({
+    [podsOf('n')]: listing(owned('a', 'ReplicaSet', 'web-1'), owned('b', 'Job', 'dump-1')),
+    '/api/v1/namespaces': listing({ metadata: { name: 'n', labels: { a: 'b' }, annotations: { c: 'd' } } }),
+    '/apis/apps/v1/namespaces/n/replicasets': listing(owned('web-1', 'Deployment', 'web')),
+    '/apis/batch/v1/namespaces/n/jobs': listing(owned('dump-1', 'CronJob', 'dump')),
+  });
+  await load(
+    cluster(['n'], { attach_metadata: { namespace: true, deployment: true, job: true, cronjob: true } }),
+  );
+  const namespace = {
+    namespace_label_a: 'b',
+    namespace_labelpresent_a: 'true',
+    namespace_annotation_c: 'd',
+    namespace_annotationpresent_c: 'true',
+  };
+  await expect.poll(labels).toMatchObject([
+    { ...namespace, pod_deployment_name: 'web' },
+    { ...namespace, pod_job_name: 'dump-1', pod_cronjob_name: 'dump' },
+  ]);
+  expect(requests).toContainEqual(expect.stringMatching(/namespaces\?.*fieldSelector=metadata.name%3Dn&/));
+});
+
+test('a node has a label for each condition, in lower case', async () => {
+  const status = {
+    addresses: [{ type: 'Hostname', address: 'a' }],
+    conditions: [
+      { type: 'Ready', status: 'True' },
+      { type: 'MemoryPressure', status: 'Unknown' },
+    ],
+  };
+  const { load, cluster, labels } = await setUp({
+    '/api/v1/nodes': listing({ metadata: { name: 'a' }, spec: {}, status }),
+  });
+  await load(cluster([], { role: 'node' }));
+  await expect
+    .poll(labels)
+    .toMatchObject([{ node_condition_ready: 'true', node_condition_memorypressure: 'unknown' }]);
 });
 
 test('each Consul service keeps its last instances, also across reloads', async () => {

@@ -9,8 +9,20 @@ import type { Discovery, Relabel, ScrapePolicy, Target } from '../target.ts';
 import type { ScrapeJob } from './read-job.ts';
 import { compileRelabel } from './relabel.ts';
 
-/** A text is the problem of an invalid target. */
-type Outcome = Target | string | undefined;
+type Outcome =
+  | { readonly kind: 'active'; readonly target: Target; readonly key: string }
+  | { readonly kind: 'invalid'; readonly problem: string }
+  /** `shown` is set when the target is first listed. */
+  | { readonly kind: 'dropped'; shown?: Labels };
+
+/** A discovery passes the same object while a target is unchanged, and to all jobs that share it. */
+const HASHES = new WeakMap<Labels, string>();
+
+function hashLabels(labels: Labels): string {
+  const digest = HASHES.get(labels) ?? hash('sha256', JSON.stringify(labels), 'base64');
+  HASHES.set(labels, digest);
+  return digest;
+}
 
 export class JobTargets {
   readonly #relabel: Relabel;
@@ -45,15 +57,16 @@ export class JobTargets {
     const dropped = { scrapePool: this.job.name, count: 0, listed: [] as Labels[] };
     this.#outcomes = new Map();
     for (const labels of discovered) {
-      const key = hash('sha256', JSON.stringify(labels), 'base64');
-      const outcome = previous.has(key) ? previous.get(key) : this.#outcomeOf(labels);
-      this.#outcomes.set(key, outcome);
-      if (typeof outcome === 'string') problems.push(outcome);
-      else if (outcome !== undefined) targets.set(outcome.id + outcome.url, outcome);
+      const digest = hashLabels(labels);
+      const outcome = previous.get(digest) ?? this.#outcomeOf(labels);
+      this.#outcomes.set(digest, outcome);
+      if (outcome.kind === 'invalid') problems.push(outcome.problem);
+      else if (outcome.kind === 'active') targets.set(outcome.key, outcome.target);
       else {
         dropped.count++;
-        if (dropped.count <= DROPPED_LISTED_MAX)
-          dropped.listed.push(withoutSecrets(this.#withDefaults(labels)));
+        if (dropped.count > DROPPED_LISTED_MAX) continue;
+        outcome.shown ??= withoutSecrets(this.#withDefaults(labels));
+        dropped.listed.push(outcome.shown);
       }
     }
     const limit = this.job.limits.target_limit;
@@ -71,15 +84,13 @@ export class JobTargets {
     const before = this.#withDefaults(discovered);
     try {
       const labels = this.#relabel(before);
-      return (
-        labels && {
-          ...this.#targetOf(labels),
-          origin: { job: this.job.name, labels: withoutSecrets(before) },
-        }
-      );
+      if (labels === undefined) return { kind: 'dropped' };
+      const origin = { job: this.job.name, labels: withoutSecrets(before) };
+      const target = { ...this.#targetOf(labels), origin };
+      return { kind: 'active', target, key: target.id + target.url };
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
-      return `job ${JSON.stringify(this.job.name)}: ${error.detail}`;
+      return { kind: 'invalid', problem: `job ${JSON.stringify(this.job.name)}: ${error.detail}` };
     }
   }
 

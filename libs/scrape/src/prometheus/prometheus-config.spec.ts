@@ -25,6 +25,7 @@ test.each([
   [`${JOB}relabel_configs: [{source_labels: [a]}]`, 'target_label: the action replace needs it'],
   [`${JOB}tls_config: {key: hunter2}`, 'set both a client certificate and its key'],
   [`${JOB}\n- job_name: a`, ':4: refused: scrape_configs[1].job_name: another job'],
+  [`${JOB}kubernetes_sd_configs: [{role: pod, selectors: [{role: node}]}]`, 'only with attach_metadata.node'],
   [`${JOB}honor_labels: maybe`, 'expected true or false'],
   ['```yaml\nglobal:\n```', 'remove the Markdown fence'],
   ['global:\n  scrape_interval:\u00A015s', 'space'],

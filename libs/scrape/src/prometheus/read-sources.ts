@@ -4,12 +4,8 @@ import type { Labels } from '@ringwatch/metrics';
 import { TOKEN_HEADER, type CatalogDiscovery } from '../discovery/consul-catalog.ts';
 import { RECORD_TYPES, type DnsDiscovery } from '../discovery/dns-discovery.ts';
 import type { HttpDiscovery } from '../discovery/http-discovery.ts';
-import {
-  OWN_NAMESPACE,
-  ROLES,
-  watchedRoles,
-  type KubernetesDiscovery,
-} from '../kubernetes/kubernetes-discovery.ts';
+import { ATTACHMENTS, listWatchedKinds, type Derivation } from '../kubernetes/derive-targets.ts';
+import { OWN_NAMESPACE, ROLES, type KubernetesDiscovery } from '../kubernetes/kubernetes-discovery.ts';
 import { readHttp } from './read-http.ts';
 import type { Section } from './section.ts';
 
@@ -126,28 +122,37 @@ function readKubernetes(section: Section): KubernetesDiscovery[] {
       ['basic_auth', 'authorization', 'bearer_token', 'bearer_token_file', 'tls_config', 'http_headers'],
       'it needs api_server',
     );
-  if (section.text('kubeconfig_file') !== '')
-    section.refuse('kubeconfig_file', 'it is not supported; set api_server, tls_config and authorization');
+  section.rejectUnsupported(
+    ['kubeconfig_file'],
+    'it is not supported; set api_server, tls_config and authorization',
+  );
   const namespaces = section.section('namespaces');
   const metadata = section.section('attach_metadata');
-  const attachesNodes = metadata.flag('node');
-  if (metadata.flag('namespace')) metadata.refuse('namespace', "only a node's metadata can be attached");
+  const attached = ATTACHMENTS.filter((key) => metadata.flag(key));
   const shared: Omit<KubernetesDiscovery, 'namespace'> = {
     kind: 'kubernetes',
     role,
     url,
     http: readHttp(section),
-    attachesNodes,
-    selectors: section.sections('selectors').map((selector) => ({
-      role: selector.choice('role', watchedRoles(role, attachesNodes)),
-      label: selector.text('label'),
-      field: selector.text('field'),
-    })),
+    attached,
+    selectors: section.sections('selectors').map((selector) => readSelector(selector, { role, attached })),
   };
   const names = new Set<KubernetesDiscovery['namespace']>(namespaces.texts('names'));
   if (namespaces.flag('own_namespace')) names.add(OWN_NAMESPACE);
   const watched = role === 'node' || names.size === 0 ? [''] : [...names];
   return watched.map((namespace) => ({ ...shared, namespace }));
+}
+
+function readSelector(
+  section: Section,
+  source: Omit<Derivation, 'selectors'>,
+): Derivation['selectors'][number] {
+  const watched = listWatchedKinds(source).flatMap((kind) => ROLES.filter((role) => role === kind));
+  const isNodeUnwatched = source.role === 'pod' && !watched.includes('node');
+  const role = section.choice('role', isNodeUnwatched ? [...watched, 'node'] : watched);
+  if (role === 'node' && isNodeUnwatched)
+    section.ignore(['role'], 'as in Prometheus, a node selector applies only with attach_metadata.node');
+  return { role, label: section.text('label'), field: section.text('field') };
 }
 
 function withScheme(server: string, scheme: string): string {
