@@ -153,6 +153,16 @@ groups:
           description: The data of this setting is not collected or forwarded. `ringwatch check-config` prints the line
             and the reason. Leave that task to Prometheus if it is needed, correct or remove the setting, and
             send SIGHUP to the agent.
+      - alert: RingwatchScrapeJobSkipped
+        expr: max by (job, instance, source) (agent_scrape_job_skipped and
+          last_over_time(agent_scrape_job_skipped[1m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: The agent on {{ $labels.instance }} skips {{ $labels.source }}, which needs an unsupported feature
+          description: The targets of the job are not scraped and have no `up` series. `ringwatch check-config` prints
+            the setting and an alternative. Use that, or leave the job to Prometheus and remove it from the
+            file. Then send SIGHUP to the agent.
       - alert: RingwatchAgentBufferUnwritable
         expr: max by (job, instance) (agent_problem{kind="buffer_unwritable"}) > 0
         for: 1m

@@ -1,7 +1,12 @@
 /** `ringwatch check-config`: reports how ringwatch treats each setting of a `prometheus.yml`. */
 import { toFault } from '@ringwatch/kernel';
 import { asLines, Failure, plural } from '@ringwatch/operator-client';
-import { formatFinding, loadPrometheusConfig, type Finding } from '@ringwatch/scrape/internal/prometheus';
+import {
+  formatFinding,
+  loadPrometheusConfig,
+  suggestSkipping,
+  type Finding,
+} from '@ringwatch/scrape/internal/prometheus';
 import type { Command } from 'commander';
 import type { CommandContext } from './command-context.ts';
 import { listMatcherWarnings } from './rules/outdated-matchers.ts';
@@ -11,17 +16,32 @@ const VERDICTS = ['supported', 'ignored', 'refused'] as const;
 /** The text lists supported settings down to those of a job. */
 const LISTED_DEPTH = 2;
 
-export function addCheckConfigCommand(program: Command, { print }: CommandContext): void {
+/** @param skipsByDefault the value of RINGWATCH_SKIP_UNSUPPORTED_JOBS. */
+export function addCheckConfigCommand(
+  program: Command,
+  { print }: CommandContext,
+  skipsByDefault: boolean,
+): void {
   program
     .command('check-config <file>')
     .description(
       'list the supported, ignored and refused settings of a prometheus.yml, and check its rule files',
     )
-    .action((file: string) => checkConfig(file, print));
+    .option(
+      '--skip-unsupported-jobs',
+      'accept a file with jobs that need an unsupported feature (env: RINGWATCH_SKIP_UNSUPPORTED_JOBS)',
+    )
+    .action((file: string, { skipUnsupportedJobs }: { readonly skipUnsupportedJobs?: boolean }) =>
+      checkConfig(file, skipUnsupportedJobs ?? skipsByDefault, print),
+    );
 }
 
-async function checkConfig(path: string, print: CommandContext['print']): Promise<void> {
-  const config = await loadPrometheusConfig(path, 'all').catch((error: unknown) => {
+async function checkConfig(
+  path: string,
+  skipsUnsupportedJobs: boolean,
+  print: CommandContext['print'],
+): Promise<void> {
+  const config = await loadPrometheusConfig(path, 'all', { skipsUnsupportedJobs }).catch((error: unknown) => {
     throw new Failure(toFault(error).detail);
   });
   const { rules, errors } = await readRuleFiles(config.ruleFiles);
@@ -40,21 +60,24 @@ async function checkConfig(path: string, print: CommandContext['print']): Promis
   const listed = VERDICTS.flatMap(having).filter(
     ({ verdict, setting }) => verdict !== 'supported' || setting.split('.').length <= LISTED_DEPTH,
   );
+  const { skippedJobs } = config;
   const contents = [
     plural(config.jobs.length, 'job'),
+    ...(skippedJobs.length === 0 ? [] : [plural(skippedJobs.length, 'skipped job')]),
     plural(rules.length, 'rule'),
     plural(config.alertmanagers.length, 'Alertmanager'),
   ];
   const counts = VERDICTS.map((verdict) => `${having(verdict).length} ${verdict}`);
   const warnings = listMatcherWarnings(rules);
   print(
-    { jobs: config.jobs.map(({ name }) => name), rules: rules.length, findings, warnings },
+    { jobs: config.jobs.map(({ name }) => name), skippedJobs, rules: rules.length, findings, warnings },
     asLines([
       ...listed.map(formatFinding),
       ...warnings,
       `${contents.join(', ')}; settings: ${counts.join(', ')}`,
     ]),
   );
-  if (having('refused').length > 0)
-    throw new Failure(`cannot use ${path}: correct or remove the refused settings`);
+  if (having('refused').length === 0) return;
+  const remedies = ['correct or remove the refused settings', ...suggestSkipping(config)];
+  throw new Failure(`cannot use ${path}: ${remedies.join('; ')}`);
 }

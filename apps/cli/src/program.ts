@@ -34,6 +34,7 @@ import { addTargetsCommand } from './query/targets-command.ts';
 import { addTopCommand } from './query/top-command.ts';
 import { addWatchCommand } from './query/watch-command.ts';
 import { addRulesCommands } from './rules/rules-commands.ts';
+import { readSkipVariable } from './skip-variable.ts';
 import { addStatusCommands } from './status-commands.ts';
 import { addStoreCommands } from './store-commands.ts';
 
@@ -83,7 +84,7 @@ export function createProgram(): Command {
   addRulesCommands(program, context);
   addDashboardsCommands(program, context);
   addTargetsCommand(program, context);
-  addCheckConfigCommand(program, context);
+  addCheckConfigCommand(program, context, readSkipVariable(process.env));
   addImportCommand(program, context);
   addConfigCommands(program, context);
   addStatusCommands(program, context);

@@ -140,6 +140,7 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['RingwatchJobWithoutTargets', { agent_discovery_empty: step(0, 1) }],
   ['RingwatchScrapeIncomplete', { agent_scrape_incomplete_targets: step(0, 1) }],
   ['RingwatchScrapeSettingIgnored', { agent_scrape_setting_ignored: step(0, 1) }],
+  ['RingwatchScrapeJobSkipped', { agent_scrape_job_skipped: step(0, 1) }],
   ['RingwatchAgentBufferUnwritable', { 'agent_problem{kind="buffer_unwritable"}': step(0, 1) }],
   ['RingwatchAgentDataDropped', { 'agent_problem{kind="data_dropped"}': step(0, 1) }],
   ['RingwatchAgentDataRefused', { 'agent_problem{kind="data_refused"}': step(0, 1) }],

@@ -3,7 +3,7 @@ import { sleep, type Clock } from '@ringwatch/kernel';
 import { formatSeriesKey, type Labels } from '@ringwatch/metrics';
 import { HostSamples } from '@ringwatch/samples';
 import type { ConfigReloader } from './prometheus/config-reloader.ts';
-import type { SourceStatus } from './scraper.ts';
+import { formatJobSource, type SourceStatus } from './scraper.ts';
 import type { Scrape } from './target-series.ts';
 import { labelsOfHost } from './target.ts';
 
@@ -12,7 +12,7 @@ export interface ScrapeStatusOptions {
   readonly hostId: string;
   readonly listSources: () => readonly SourceStatus[];
   /** Undefined without a `prometheus.yml`. */
-  readonly config: Pick<ConfigReloader, 'problem' | 'lossySettings'> | undefined;
+  readonly config: Pick<ConfigReloader, 'problem' | 'lossySettings' | 'skippedJobs'> | undefined;
   readonly clock: Clock;
 }
 
@@ -42,6 +42,8 @@ export async function reportScrapeStatus(options: ScrapeStatusOptions, signal: A
 function* listGauges({ listSources, config }: ScrapeStatusOptions): Generator<Gauge> {
   if (config !== undefined) yield ['agent_scrape_config_valid', {}, Number(config.problem === undefined)];
   for (const setting of config?.lossySettings ?? []) yield ['agent_scrape_setting_ignored', { setting }, 1];
+  for (const job of config?.skippedJobs ?? [])
+    yield ['agent_scrape_job_skipped', { source: formatJobSource(job) }, 1];
   for (const { source, problems, isEmpty, skipReasons } of listSources()) {
     if (problems > 0) yield ['agent_discovery_problems', { source }, problems];
     if (isEmpty) yield ['agent_discovery_empty', { source }, 1];

@@ -16,6 +16,10 @@ export function scrapeFields() {
       .min(1)
       .optional()
       .describe('prometheus.yml whose jobs are scraped; SIGHUP reloads it'),
+    skipUnsupportedJobs: z
+      .boolean()
+      .default(false)
+      .describe('Skip the jobs of prometheus.yml that need an unsupported feature, and run the others'),
     aliases: z
       .enum(['auto', 'on', 'off'])
       .default('auto')

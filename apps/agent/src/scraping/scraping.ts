@@ -95,8 +95,8 @@ export class Scraping {
   }
 
   /** Starts the jobs of `prometheus.yml` and the status series. @throws {Fault} if the file is invalid. */
-  async start({ prometheusConfig, hostId }: AgentConfig, clock: Clock): Promise<void> {
-    if (prometheusConfig !== undefined) await this.#follow(prometheusConfig, clock);
+  async start({ prometheusConfig, skipUnsupportedJobs, hostId }: AgentConfig, clock: Clock): Promise<void> {
+    if (prometheusConfig !== undefined) await this.#follow(prometheusConfig, skipUnsupportedJobs, clock);
     const listSources = () => this.#scraper.listSources();
     void reportScrapeStatus(
       { hostId, listSources, config: this.#reloader, onScrape: this.#batcher.add, clock },
@@ -105,11 +105,12 @@ export class Scraping {
   }
 
   /** Loads the file, and reloads it on SIGHUP. */
-  async #follow(file: string, clock: Clock): Promise<void> {
+  async #follow(file: string, skipsUnsupportedJobs: boolean, clock: Clock): Promise<void> {
     // Loaded on demand, because it brings a YAML parser and a regular expression engine.
     const prometheus = await import('@ringwatch/scrape/internal/prometheus');
     const reloader = new prometheus.ConfigReloader({
       file,
+      skipsUnsupportedJobs,
       clock,
       env: discoveryVariables(),
       scraper: this.#scraper,

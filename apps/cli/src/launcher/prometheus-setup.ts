@@ -10,6 +10,7 @@ import {
 } from '@ringwatch/scrape/internal/prometheus';
 import { readValidFiles, syncRules } from '../rules/import-rules.ts';
 import { listMatcherWarnings } from '../rules/outdated-matchers.ts';
+import { readSkipVariable } from '../skip-variable.ts';
 import type { StartOptions } from './start-options.ts';
 
 /** A new config-sync may not know the cluster's version yet. */
@@ -21,7 +22,7 @@ export async function withPrometheusConfig(
   file: string,
   env: NodeJS.ProcessEnv,
 ): Promise<StartOptions> {
-  const config = await loadPrometheusConfig(file, 'all');
+  const config = await loadPrometheusConfig(file, 'all', { skipsUnsupportedJobs: readSkipVariable(env) });
   checkAccepted(config);
   for (const missing of config.ruleFiles.filter((path) => !existsSync(path)))
     process.stderr.write(asLines([`warning: the rule file ${missing} does not exist, and is skipped`]));

@@ -110,7 +110,8 @@ export async function syncRules(
   flags: ImportFlags & { readonly skipsMissing?: boolean },
   print: Print,
 ): Promise<void> {
-  const config = await loadPrometheusConfig(path, 'all');
+  // The rules do not depend on which jobs an agent can run.
+  const config = await loadPrometheusConfig(path, 'all', { skipsUnsupportedJobs: true });
   checkAccepted(config);
   const prefix = `${SYNC_PREFIX}${await new OwnerNames([], undefined).ofFile(path)}:`;
   const names: Owners = {

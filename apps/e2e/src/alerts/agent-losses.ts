@@ -19,11 +19,11 @@ async function expose(system: WatchedBroker, page: () => string): Promise<string
 }
 
 const withConfiguration =
-  (text: string): Row['provoke'] =>
+  (text: string, ...flags: readonly string[]): Row['provoke'] =>
   async (system) => {
     const file = join(system.folder, 'prometheus.yml');
     writeFileSync(file, text);
-    const agent = await startAgent(system, `--prometheus-config=${file}`);
+    const agent = await startAgent(system, `--prometheus-config=${file}`, ...flags);
     return () => {
       writeFileSync(file, '');
       agent.signal('SIGHUP');
@@ -76,6 +76,14 @@ export const AGENT_ROWS: readonly Row[] = [
     when: "an agent's job has no targets",
     warning: /RingwatchJobWithoutTargets: .* web-1 .* job a/,
     provoke: withConfiguration('scrape_configs: [{job_name: a, file_sd_configs: [{files: ["*.json"]}]}]'),
+  },
+  {
+    when: 'an agent skips an unsupported job',
+    warning: /RingwatchScrapeJobSkipped: .* web-1 skips job a/,
+    provoke: withConfiguration(
+      'scrape_configs: [{job_name: a, ec2_sd_configs: [{region: r}]}]',
+      '--skip-unsupported-jobs',
+    ),
   },
   {
     when: 'an agent ignores remote_write',

@@ -2,13 +2,13 @@
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { createServer, get, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { promisify } from 'node:util';
-import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { startNodeExporter } from '../../../../tools/services/index.mjs';
 import { launch, stopLaunchers } from '../launcher.ts';
 import { required } from '../prometheus/reference-programs.ts';
@@ -75,6 +75,32 @@ test('a missing rule file is skipped with a warning, and the other rules apply',
   const system = await launch('--prometheus-config', join(folder, 'prometheus.yml'));
   expect(system.output()).toContain('missing.yml does not exist');
   await expect.poll(() => system.output(), WAIT).toContain('1 created');
+}, 300_000);
+
+test("the launcher's variables skip an unsupported job, and admit the host name of a container", async () => {
+  const file = join(mkdtempSync(join(tmpdir(), 'ringwatch-prometheus-yml-')), 'prometheus.yml');
+  writeFileSync(file, 'scrape_configs: [{job_name: cloud, ec2_sd_configs: [{region: r}]}]');
+  const run = async (...args: string[]): Promise<string> =>
+    (await promisify(execFile)(process.execPath, [appMain('cli'), ...args])).stdout;
+  await expect(run('check-config', file)).rejects.toThrow('--skip-unsupported-jobs');
+  expect(await run('check-config', '--skip-unsupported-jobs', file)).toContain('1 skipped job');
+  await expect(launch('--prometheus-config', file)).rejects.toThrow('RINGWATCH_SKIP_UNSUPPORTED_JOBS=true');
+
+  vi.stubEnv('RINGWATCH_SKIP_UNSUPPORTED_JOBS', 'true');
+  vi.stubEnv('RINGWATCH_ALLOWED_HOSTS', 'host.docker.internal');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const system = await launch('--brokers', '1', '--prometheus-config', file);
+  const requestAs = async (host: string): Promise<unknown> => {
+    const request = get(`${system.url}prometheus/api/v1/query?query=1`, { headers: { host } });
+    const [response] = (await once(request, 'response')) as [IncomingMessage];
+    return json(response);
+  };
+  expect(await requestAs('host.docker.internal:7301')).toMatchObject({ status: 'success' });
+  expect(JSON.stringify(await requestAs('other.test'))).toContain('RINGWATCH_ALLOWED_HOSTS=other.test');
+  expect(system.output()).not.toContain('NOT APPLIED');
+  await expect
+    .poll(() => run('-b', system.broker, 'health').catch(String), WAIT)
+    .toMatch(/warning: RingwatchScrapeJobSkipped: .* skips job cloud/);
 }, 300_000);
 
 test(

@@ -56,6 +56,17 @@ export const AGENTS: readonly Definition[] = [
       'and send SIGHUP to the agent.',
   },
   {
+    name: 'RingwatchScrapeJobSkipped',
+    expression: isPresent('agent_scrape_job_skipped', 'source'),
+    forMs: 0,
+    severity: 'warning',
+    summary: `${AGENT} skips ${SOURCE}, which needs an unsupported feature`,
+    description:
+      'The targets of the job are not scraped and have no `up` series. `ringwatch check-config` prints the ' +
+      'setting and an alternative. Use that, or leave the job to Prometheus and remove it from the file. ' +
+      'Then send SIGHUP to the agent.',
+  },
+  {
     name: 'RingwatchAgentBufferUnwritable',
     expression: hasProblem('buffer_unwritable'),
     forMs: MINUTE,

@@ -96,7 +96,9 @@ export class PrometheusApi {
     }
     if (fault.code !== 'deadline_exceeded') return brokerFault(fault);
     const setting =
-      deadlineMs < this.deadlineMs ? 'the parameter "timeout"' : "the gateway's --query-deadline-ms";
+      deadlineMs < this.deadlineMs
+        ? 'the parameter "timeout"'
+        : "the gateway's --query-deadline-ms (RINGWATCH_QUERY_DEADLINE_MS)";
     const remedy = `select fewer series or a shorter range, or raise ${setting}`;
     return new Fault(fault.code, `query timed out after ${deadlineMs} ms; ${remedy}`, { cause: fault });
   }

@@ -13,6 +13,7 @@ export interface ConfigReloaderOptions {
   readonly file: string;
   /** The variables of proxies, and of Kubernetes and Consul clients. */
   readonly env: NodeJS.ProcessEnv;
+  readonly skipsUnsupportedJobs?: boolean;
   readonly scraper: Pick<Scraper, 'setTargets'>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -24,6 +25,8 @@ export class ConfigReloader {
   problem: string | undefined;
   /** The ignored settings of the running configuration that cost data. */
   lossySettings: readonly string[] = [];
+  /** The names of the unsupported jobs of the running configuration. */
+  skippedJobs: readonly string[] = [];
   readonly #jobs: JobManager;
   #reloading = Promise.resolve();
 
@@ -50,8 +53,8 @@ export class ConfigReloader {
   }
 
   async #load(): Promise<void> {
-    const { file, env, logger, signal } = this.options;
-    const config = await loadPrometheusConfig(file, 'scraping', env);
+    const { file, logger, signal } = this.options;
+    const config = await loadPrometheusConfig(file, 'scraping', this.options);
     checkAccepted(config);
     if (signal.aborted) return;
     for (const finding of config.findings)
@@ -60,6 +63,7 @@ export class ConfigReloader {
     this.#jobs.apply(config.jobs);
     this.problem = undefined;
     this.lossySettings = listLossySettings(config);
+    this.skippedJobs = config.skippedJobs;
     logger.info({ file, jobs: config.jobs.length }, 'loaded the Prometheus configuration');
   }
 }

@@ -6,6 +6,7 @@ export {
   formatFinding,
   loadAlertingConfig,
   loadPrometheusConfig,
+  suggestSkipping,
   type PrometheusConfig,
 } from './prometheus-config.ts';
 export { readHttp, readTls } from './read-http.ts';

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { JobTargets } from './job-targets.ts';
-import { externalLabelsOf, formatFinding, loadPrometheusConfig } from './prometheus-config.ts';
+import { checkAccepted, externalLabelsOf, formatFinding, loadPrometheusConfig } from './prometheus-config.ts';
 import { runOurs, serve, tempFile } from './side-by-side.suite.ts';
 
 const JOB = 'scrape_configs:\n- job_name: a\n  ';
@@ -34,6 +34,35 @@ test.each([
   expect(lines).toContain(message);
   expect(lines).not.toContain('hunter2');
 });
+
+test.each([
+  'docker_sd_configs: [{host: h}]',
+  'ec2_sd_configs: [{region: r}], static_configs: [{targets: ["a:1"]}]',
+  'kubernetes_sd_configs: [{role: pod, kubeconfig_file: k}]',
+  'oauth2: {client_id: c}',
+  'http_sd_configs: [{url: "http://a", basic_auth: {password_ref: r}}]',
+  'proxy_url: "socks5://a:1"',
+])('a job with %s is refused with the flag that skips it', async (settings) => {
+  const file = tempFile('prometheus.yml', `scrape_configs: [{job_name: a, ${settings}}, {job_name: b}]`);
+  const refused = await loadPrometheusConfig(file, 'all');
+  expect(() => checkAccepted(refused)).toThrow('without "a", set --skip-unsupported-jobs');
+
+  const config = await loadPrometheusConfig(file, 'all', { skipsUnsupportedJobs: true });
+  expect(config).toMatchObject({ jobs: [{ name: 'b' }], skippedJobs: ['a'] });
+  expect(config.findings.filter(({ verdict }) => verdict !== 'supported')).toMatchObject([
+    { verdict: 'ignored', message: expect.stringContaining('the job "a" is skipped: ') },
+  ]);
+});
+
+test.each([`${JOB}scrape_intervall: 1s`, 'alerting: {alertmanagers: [{ec2_sd_configs: [{region: r}]}]}'])(
+  '%j is refused even if unsupported jobs are skipped, and its error does not name that flag',
+  async (text) => {
+    for (const skipsUnsupportedJobs of [false, true]) {
+      const config = await loadPrometheusConfig(tempFile('a.yml', text), 'all', { skipsUnsupportedJobs });
+      expect(() => checkAccepted(config)).toThrow(/refused: [^\n]*$/);
+    }
+  },
+);
 
 test('paths start at the file, and jobs inherit the global settings', async () => {
   const text = `global: {scrape_interval: 5s, sample_limit: 7,

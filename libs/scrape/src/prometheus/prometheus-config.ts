@@ -11,6 +11,10 @@ import { SECOND_DOCUMENT, Section, type Finding } from './section.ts';
 
 export interface PrometheusConfig {
   readonly jobs: readonly ScrapeJob[];
+  /** The names of the jobs that need a feature which ringwatch lacks, unless they are skipped. */
+  readonly unsupportedJobs: readonly string[];
+  /** The names of such jobs with `skipsUnsupportedJobs`. They are not in `jobs`. */
+  readonly skippedJobs: readonly string[];
   /** Absolute paths. A path without wildcards is listed even if it does not exist. */
   readonly ruleFiles: readonly string[];
   readonly evaluationIntervalMs: number;
@@ -18,6 +22,13 @@ export interface PrometheusConfig {
   readonly externalLabels: Labels;
   readonly alertmanagers: readonly AlertmanagerSet[];
   readonly findings: readonly Finding[];
+}
+
+export interface LoadOptions {
+  /** The variables that settings may refer to. */
+  readonly env?: NodeJS.ProcessEnv;
+  /** An error in a supported job, such as a misspelt setting, is refused all the same. */
+  readonly skipsUnsupportedJobs?: boolean;
 }
 
 const FILE_BYTES_MAX = 8 * 1024 * 1024;
@@ -53,7 +64,7 @@ const LOSSY_SETTINGS = [
 export async function loadPrometheusConfig(
   file: string,
   scope: 'all' | 'scraping',
-  env: NodeJS.ProcessEnv = {},
+  { env = {}, skipsUnsupportedJobs = false }: LoadOptions = {},
 ): Promise<PrometheusConfig> {
   const root = await readRoot(file, env);
   for (const [key, reason] of Object.entries(IGNORED_SECTIONS)) root.ignore([key], reason);
@@ -70,7 +81,7 @@ export async function loadPrometheusConfig(
   if (scope === 'scraping')
     root.ignore(['rule_files', 'alerting'], 'an agent only scrapes; "ringwatch start" applies it');
   const config = {
-    jobs: readJobs(roots, readJobDefaults(global)),
+    ...readJobs(roots, readJobDefaults(global), skipsUnsupportedJobs),
     ruleFiles: scope === 'all' ? await expand(root.paths('rule_files')) : [],
     externalLabels: global.labels('external_labels'),
     evaluationIntervalMs: global.durationMs('evaluation_interval', 60_000),
@@ -90,12 +101,21 @@ export function formatFinding({ file, line, verdict, setting, message }: Finding
 }
 
 /** @throws {Fault} `invalid_argument` if a setting is refused. */
-export function checkAccepted({ findings }: Pick<PrometheusConfig, 'findings'>): void {
-  const refusals = findings.filter(({ verdict }) => verdict === 'refused');
+export function checkAccepted(config: Pick<PrometheusConfig, 'findings' | 'unsupportedJobs'>): void {
+  const refusals = config.findings.filter(({ verdict }) => verdict === 'refused');
   if (refusals.length === 0) return;
   const lines = refusals.slice(0, REFUSALS_SHOWN).map(formatFinding);
   const summary = 'cannot load the Prometheus configuration; "ringwatch check-config" lists all findings';
-  throw new Fault('invalid_argument', [summary, ...lines].join('\n'));
+  throw new Fault('invalid_argument', [summary, ...lines, ...suggestSkipping(config)].join('\n'));
+}
+
+/** Returns the remedy for unsupported jobs as one line, or no line. */
+export function suggestSkipping({ unsupportedJobs }: Pick<PrometheusConfig, 'unsupportedJobs'>): string[] {
+  if (unsupportedJobs.length === 0) return [];
+  const names = unsupportedJobs.slice(0, REFUSALS_SHOWN).map((name) => JSON.stringify(name));
+  if (unsupportedJobs.length > names.length) names.push(`${unsupportedJobs.length - names.length} more`);
+  const remedy = 'set --skip-unsupported-jobs (RINGWATCH_SKIP_UNSUPPORTED_JOBS=true)';
+  return [`to run the other jobs without ${names.join(', ')}, ${remedy}`];
 }
 
 /**
@@ -109,7 +129,7 @@ export async function loadAlertingConfig(
   const root = await readRoot(file, env);
   const sets = readAlerting(root.section('alerting'));
   root.ignore(OTHER_SECTIONS, 'it is not about Alertmanagers');
-  checkAccepted({ findings: root.findings() });
+  checkAccepted({ findings: root.findings(), unsupportedJobs: [] });
   return sets;
 }
 
@@ -156,13 +176,26 @@ export function externalLabelsOf({ externalLabels }: PrometheusConfig, env: Node
   return Object.fromEntries(expanded.filter(([, value]) => value !== ''));
 }
 
-function readJobs(roots: readonly Section[], defaults: JobDefaults): ScrapeJob[] {
+function readJobs(
+  roots: readonly Section[],
+  defaults: JobDefaults,
+  skipsUnsupported: boolean,
+): Pick<PrometheusConfig, 'jobs' | 'unsupportedJobs' | 'skippedJobs'> {
   const jobs = new Map<string, ScrapeJob>();
+  const unsupportedJobs: string[] = [];
+  const skippedJobs: string[] = [];
   for (const section of roots.flatMap((root) => root.sections('scrape_configs'))) {
     const job = readJob(section, defaults);
+    const isUnsupported = section.listUnsupported().length > 0;
+    if (isUnsupported && skipsUnsupported) {
+      section.skip(`the job ${JSON.stringify(job.name)} is skipped`);
+      skippedJobs.push(job.name);
+      continue;
+    }
+    if (isUnsupported) unsupportedJobs.push(job.name);
     if (jobs.has(job.name))
       section.refuse('job_name', `another job is named ${JSON.stringify(job.name)}; rename one`);
     jobs.set(job.name, job);
   }
-  return [...jobs.values()];
+  return { jobs: [...jobs.values()], unsupportedJobs, skippedJobs };
 }

@@ -12,7 +12,10 @@ const TLS_VERSIONS: Readonly<Record<string, SecureVersion>> = {
 };
 
 export function readHttp(section: Section): HttpSettings {
-  section.reject(['oauth2'], 'OAuth 2.0 is not supported; keep a token in authorization.credentials_file');
+  section.rejectUnsupported(
+    ['oauth2'],
+    'OAuth 2.0 is not supported; keep a token in authorization.credentials_file',
+  );
   if (section.flag('enable_http2')) section.ignore(['enable_http2'], 'requests use HTTP/1.1');
   const [first, ...others] = ['basic_auth', 'authorization', 'bearer_token', 'bearer_token_file'].filter(
     (key) => section.has(key),
@@ -54,7 +57,9 @@ function readProxy(section: Section): ProxySettings | undefined {
     return undefined;
   }
   // The message omits the URL, which may contain a password.
-  if (url !== '' && !(/^https?:\/\//i.test(url) && URL.canParse(url)))
+  if (/^socks5h?:\/\//i.test(url))
+    section.rejectUnsupported(['proxy_url'], 'SOCKS is not supported; use an http:// or https:// proxy');
+  else if (url !== '' && !(/^https?:\/\//i.test(url) && URL.canParse(url)))
     section.refuse('proxy_url', 'expected an http:// or https:// URL, such as http://proxy:3128');
   const choice = usesEnvironment ? proxyOfEnvironment(section.env) : proxyAt(url, section.text('no_proxy'));
   return { ...choice, connectHeaders: Object.fromEntries(connectHeaders) };

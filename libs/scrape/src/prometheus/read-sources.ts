@@ -28,7 +28,7 @@ const READERS: Readonly<Record<string, (section: Section) => TargetSource | Targ
 
 export function readSources(job: Section): TargetSource[] {
   const others = job.keys.filter((key) => key.endsWith('_sd_configs') && !(key in READERS));
-  job.reject(
+  job.rejectUnsupported(
     others,
     'this discovery is not supported; export its targets for file_sd_configs or http_sd_configs',
   );

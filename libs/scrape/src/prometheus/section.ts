@@ -33,6 +33,8 @@ export class Section {
   readonly #fields: Fields;
   readonly #verdicts = new Map<string, Pick<Finding, 'verdict' | 'message'>>();
   readonly #children: Section[] = [];
+  readonly #unsupported = new Set<string>();
+  #skipReason: string | undefined;
 
   /** The owner of `tree` reports its errors, unless it calls {@link findings}. */
   constructor(
@@ -99,6 +101,23 @@ export class Section {
   /** Applies to the keys that have a value. */
   reject(keys: readonly string[], message: string): void {
     for (const key of keys) if (this.has(key)) this.refuse(key, message);
+  }
+
+  /** Like {@link reject}, for a valid setting of Prometheus that ringwatch lacks. */
+  rejectUnsupported(keys: readonly string[], message: string): void {
+    this.reject(keys, message);
+    for (const key of keys) if (this.has(key)) this.#unsupported.add(key);
+  }
+
+  /** The findings of {@link rejectUnsupported} in this mapping and its children. */
+  listUnsupported(): Finding[] {
+    const own = Array.from(this.#unsupported, (key) => this.#findingOf(key));
+    return [...own, ...this.#children.flatMap((child) => child.listUnsupported())];
+  }
+
+  /** Ignores the whole mapping. Only its unsupported settings get findings. */
+  skip(reason: string): void {
+    this.#skipReason = reason;
   }
 
   /** Applies to the keys that have a value. */
@@ -169,7 +188,7 @@ export class Section {
   secret(key: string): Secret | undefined {
     const text = this.text(key);
     const [file] = this.paths(`${key}_file`);
-    this.reject([`${key}_ref`], `secret managers are not supported; use ${key}_file`);
+    this.rejectUnsupported([`${key}_ref`], `secret managers are not supported; use ${key}_file`);
     if (text !== '' && file !== undefined) this.refuse(key, `set either ${key} or ${key}_file`);
     return file === undefined ? text || undefined : { file };
   }
@@ -213,16 +232,25 @@ export class Section {
 
   /** The findings about the keys of this mapping and its children. Call it after all reads. */
   listVerdicts(): Finding[] {
+    if (this.#skipReason !== undefined)
+      return this.listUnsupported().map((finding) => ({
+        ...finding,
+        verdict: 'ignored',
+        message: `${this.#skipReason}: ${finding.message}`,
+      }));
     for (const key of this.keys) {
       const remedy = key.includes('\u00A0')
         ? 'replace the no-break space'
         : 'check its spelling and indentation';
       if (!this.#verdicts.has(key)) this.refuse(key, `unknown setting; ${remedy}`);
     }
-    const own = Array.from(this.#verdicts, ([key, verdict]) => {
-      const line = (this.#fields.get(key) ?? this.entry)?.line ?? 1;
-      return { file: this.source.file, line, setting: this.#pathOf(key), ...verdict };
-    });
+    const own = Array.from(this.#verdicts.keys(), (key) => this.#findingOf(key));
     return [...own, ...this.#children.flatMap((child) => child.listVerdicts())];
+  }
+
+  #findingOf(key: string): Finding {
+    const line = (this.#fields.get(key) ?? this.entry)?.line ?? 1;
+    const verdict = this.#verdicts.get(key) as Pick<Finding, 'verdict' | 'message'>;
+    return { file: this.source.file, line, setting: this.#pathOf(key), ...verdict };
   }
 }
