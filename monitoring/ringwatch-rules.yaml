@@ -171,7 +171,7 @@ groups:
         annotations:
           summary: The agent on {{ $labels.instance }} cannot write to its disk buffer
           description: Scraped samples are lost, and reports do not survive an outage. The agent's /readyz names the
-            cause. Free space in its --data-dir, or correct the permissions.
+            cause. Free space in its data directory, or correct the permissions.
       - alert: RingwatchAgentDataDropped
         expr: max by (job, instance) (agent_problem{kind="data_dropped"}) > 0
         labels:
@@ -179,7 +179,8 @@ groups:
         annotations:
           summary: The agent on {{ $labels.instance }} dropped reports or samples in the last 5 minutes
           description: The history has a gap, because the buffer overflowed, expired or had a disk error. Raise
-            --buffer-bytes-max and --buffer-age-max-ms to survive a longer outage, and check the disk.
+            --buffer-bytes-max (RINGWATCH_BUFFER_BYTES_MAX) and --buffer-age-max-ms
+            (RINGWATCH_BUFFER_AGE_MAX_MS) to survive a longer outage, and check the disk.
       - alert: RingwatchAgentDataRefused
         expr: max by (job, instance) (agent_problem{kind="data_refused"}) > 0
         labels:
@@ -187,7 +188,8 @@ groups:
         annotations:
           summary: The agent on {{ $labels.instance }} had reports or samples refused in the last 5 minutes
           description: The refused data is lost, although its targets are up. The agent's log names the reason. Raise
-            that limit, correct the clock, widen the agent's host scope, or give it a unique --host-id.
+            that limit, correct the clock, widen the agent's host scope, or give it a unique --host-id
+            (RINGWATCH_HOST_ID).
       - alert: RingwatchAgentSamplesUnsent
         expr: max by (job, instance) (agent_problem{kind="samples_unsent"}) > 0
         for: 5m
@@ -206,8 +208,9 @@ groups:
         annotations:
           summary: The agent on {{ $labels.instance }} omits series that exceed a limit
           description: The checks `names` and `sources` of the agent's /readyz name the limit. Raise a limit of the
-            brokers, or report fewer series with --disable-source, --interface or smaller text files. For more
-            than 64 file systems, scrape a node exporter and silence this alert.
+            brokers, or report fewer series with --disable-source (RINGWATCH_DISABLE_SOURCE), --interface
+            (RINGWATCH_INTERFACE) or smaller text files. For more than 64 file systems, scrape a node exporter
+            and silence this alert.
       - alert: RingwatchAgentSourceFailing
         expr: max by (job, instance) (agent_problem{kind="source_failing"}) > 0
         for: 2m
@@ -215,8 +218,9 @@ groups:
           severity: warning
         annotations:
           summary: The agent on {{ $labels.instance }} cannot read a source of host metrics
-          description: The check `sources` of the agent's /readyz names the source. Correct the text file or --host-
-            root, repair or unmount the file system, or turn the source off with --disable-source.
+          description: The check `sources` of the agent's /readyz names the source. Correct the text file or --host-root
+            (RINGWATCH_HOST_ROOT), repair or unmount the file system, or turn the source off with
+            --disable-source (RINGWATCH_DISABLE_SOURCE).
   - name: ringwatch-connection
     interval: 15s
     limit: 1000
@@ -338,7 +342,8 @@ groups:
             $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }}
           description: At 100%, brokers refuse the largest sender's new series. The query `sum by (sender)
             (ringwatch_series_sender_bytes)` ranks the senders. Drop series at the sender, remove unwanted
-            hosts with `ringwatch hosts delete`, or give the brokers more memory (--memory-bytes).
+            hosts with `ringwatch hosts delete`, or give the brokers more memory with --memory-bytes
+            (RINGWATCH_MEMORY_BYTES).
       - alert: RingwatchSeriesBudgetReached
         expr: time() - max by (job, sender)
           (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason=~"series_budget|schemas_full"}[1m]))
@@ -349,8 +354,8 @@ groups:
           summary: Brokers have no memory for new series of sender {{ $labels.sender }}
           description: Its new series are refused, and its existing series continue. The Cardinality page shows the
             largest metrics and labels. Drop series at the sender, remove unwanted hosts with `ringwatch hosts
-            delete`, or give the brokers more memory (--memory-bytes). The alert ends 5 minutes after the last
-            loss.
+            delete`, or give the brokers more memory with --memory-bytes (RINGWATCH_MEMORY_BYTES). The alert
+            ends 5 minutes after the last loss.
       - alert: RingwatchNativeHistogramsDropped
         expr: time() - max by (job, sender, metric)
           (last_over_time(ringwatch_sender_last_drop_timestamp_seconds{reason="native_histogram"}[1m])) < 300
@@ -431,9 +436,8 @@ groups:
           severity: warning
         annotations:
           summary: Queries of node exporter's metrics count the machine {{ $labels.instance }} twice
-          description: Its agent and its node exporter have different host ids. Start the agent with --aliases off, or
-            the launcher with RINGWATCH_ALIASES=off, or set the target's label `host_name` to the agent's host
-            id.
+          description: Its agent and its node exporter have different host ids. Start the agent with --aliases off
+            (RINGWATCH_ALIASES=off), or set the target's label `host_name` to the agent's host id.
   - name: ringwatch-cluster
     interval: 15s
     limit: 1000
@@ -509,7 +513,8 @@ groups:
           summary: The data disk of broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} has {{
             $value | humanizePercentage }} of its space available
           description: A broker with a full disk cannot append reports. Enlarge the disk, delete other files, or lower
-            --log-bytes-max. A lower --store-bytes-max frees space by dropping the oldest history.
+            --log-bytes-max (RINGWATCH_LOG_BYTES_MAX). A lower --store-bytes-max (RINGWATCH_STORE_BYTES_MAX)
+            frees space by dropping the oldest history.
       - alert: RingwatchLogUnflushed
         expr: last_over_time(ringwatch_log_unflushed_bytes[1m]) / last_over_time(ringwatch_log_limit_bytes[1m]) > 0.24
         for: 1m
@@ -519,7 +524,7 @@ groups:
           summary: Unflushed reports fill {{ $value | humanizePercentage }} of the log of broker {{ $labels.instance |
             reReplaceAll "^ringwatch-system/broker/" "" }}
           description: The store is slow or unreachable. Brokers delay acknowledgements at 25% and reject reports at
-            40%. Restore the store, or raise --log-bytes-max.
+            40%. Restore the store, or raise --log-bytes-max (RINGWATCH_LOG_BYTES_MAX).
       - alert: RingwatchSealingFailing
         expr: last_over_time(ringwatch_sealing_failing[1m]) > 0
         for: 5m
@@ -601,8 +606,8 @@ groups:
         annotations:
           summary: The store of broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} approaches
             its size limit, and will hold about {{ $value | humanizeDuration }}
-          description: At the limit, the store drops its oldest history. Raise --store-bytes-max, send fewer samples, or
-            lower historyRetentionMs to fit.
+          description: At the limit, the store drops its oldest history. Raise --store-bytes-max
+            (RINGWATCH_STORE_BYTES_MAX), send fewer samples, or lower historyRetentionMs to fit.
       - alert: RingwatchHistoryEvicted
         expr: last_over_time(ringwatch_retention_effective_seconds[1m]) and
           last_over_time(ringwatch_store_evicting[1m]) > 0
@@ -611,8 +616,8 @@ groups:
         annotations:
           summary: The store of broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} is full, and
             keeps only about {{ $value | humanizeDuration }} of history
-          description: Older data remains only as hourly rollups. Raise --store-bytes-max, send fewer samples, or lower
-            historyRetentionMs to fit.
+          description: Older data remains only as hourly rollups. Raise --store-bytes-max (RINGWATCH_STORE_BYTES_MAX),
+            send fewer samples, or lower historyRetentionMs to fit.
       - alert: RingwatchBackupOverdue
         expr: max by (job, destination) (last_over_time(ringwatch_backup_age_seconds[1m])) > 1.5 * max by (job,
           destination) (last_over_time(ringwatch_backup_interval_seconds[1m]))
@@ -723,8 +728,8 @@ groups:
           summary: The alerts of {{ if eq $labels.rule "(others)" }}{{ $value }} more rule(s){{ else }}rule {{
             $labels.rule }}{{ end }} exceed the limit
           description: Alerts past the limit are not raised, and the others cannot resolve. Aggregate the expression, or
-            raise --rule-alerts-max. In a built-in rule, this affects only the hosts that `ringwatch alerts`
-            names; send fewer series for them.
+            raise --rule-alerts-max (RINGWATCH_RULE_ALERTS_MAX). In a built-in rule, this affects only the
+            hosts that `ringwatch alerts` names; send fewer series for them.
       - alert: RingwatchRuleEvaluationsMissed
         expr: increase(ringwatch_rule_evaluations_missed_total[2m]) > 0
         for: 2m

@@ -1,6 +1,7 @@
 import { deadFiles } from './dead-files.ts';
 import { docAnchors } from './doc-anchors.ts';
 import { docPaths } from './doc-paths.ts';
+import { flagVariables } from './flag-variables.ts';
 import { leftovers } from './leftovers.ts';
 import { length } from './length.ts';
 import { names } from './names.ts';
@@ -20,4 +21,5 @@ export const RULES: readonly ((workspace: Workspace) => Iterable<Finding>)[] = [
   docAnchors,
   packedLinks,
   leftovers,
+  flagVariables,
 ];

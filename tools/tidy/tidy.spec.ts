@@ -48,6 +48,16 @@ const FIXTURES: readonly { rule: string; files: Record<string, string> }[] = [
   { rule: 'doc-path', files: { 'libs/raft-node/README.md': 'See [this](../partition/README.md#gone).' } },
   { rule: 'packed-link', files: { 'README.md': 'See [the runner](tools/run.mjs).' } },
   { rule: 'readme', files: { 'libs/raft-node/README.md': '' } },
+  {
+    rule: 'flag-variable',
+    files: {
+      'libs/service/README.md': 'Processes.',
+      'libs/service/package.json': '{ "exports": { ".": "./src/config/app-variables.ts" } }',
+      'libs/service/src/config/app-variables.ts': "export const APP_VARIABLES = ['RINGWATCH_DRAIN_MS'];\n",
+      'libs/service/src/config/app-variables.spec.ts': '',
+      [core]: "export const apply = 'raise --drain-ms';\n",
+    },
+  },
   { rule: 'note-to-self', files: { 'libs/raft-node/README.md': ['TO', 'DO: write'].join('') } },
   { rule: 'machine-path', files: { 'libs/raft-node/README.md': ['in /ro', 'ot/x'].join('') } },
   { rule: 'registry-host', files: { 'libs/raft-node/README.md': ['from registry.npm', 'js.org'].join('') } },

@@ -126,7 +126,8 @@ function formatRetention({ settings, effectiveRetentionMs = Infinity }: Status):
     plural(Number((durationMs / DAY_MS).toPrecision(3)), 'day');
   const configured = formatDays(settings.historyRetentionMs);
   if (effectiveRetentionMs >= settings.historyRetentionMs) return `retention: ${configured}\n`;
-  return `retention: about ${formatDays(effectiveRetentionMs)} of ${configured} fit --store-bytes-max\n`;
+  const limit = '--store-bytes-max (RINGWATCH_STORE_BYTES_MAX)';
+  return `retention: about ${formatDays(effectiveRetentionMs)} of ${configured} fit ${limit}\n`;
 }
 
 function formatFindings({ problems, warnings }: Findings): string {

@@ -56,12 +56,20 @@ function startBkmonitorOutput(service: Service, documents: FollowedDocuments, kv
   const root = parseBkmonitorRoot(config.bkmonitorRoot);
   const credentialsDir = config.bkmonitorPasswords ? config.credentialsDir : undefined;
   if (config.bkmonitorPasswords && credentialsDir === undefined)
-    logger.warn({}, '--bkmonitor-passwords has no effect without --credentials-dir');
+    logger.warn(
+      {},
+      '--bkmonitor-passwords (RINGWATCH_BKMONITOR_PASSWORDS) has no effect without ' +
+        '--credentials-dir (RINGWATCH_CREDENTIALS_DIR)',
+    );
   const storages = new StorageTarget({ documents, kv, root, credentialsDir, clock });
   start(service, 'bkmonitor-storages', new BkmonitorOutput(documents, storages, clock));
   const url = config.bkmonitorRedisUrl ?? config.redisUrl;
   if (url === undefined)
-    return logger.warn({}, 'the bk-monitor output omits routes; set --redis-url or --bkmonitor-redis-url');
+    return logger.warn(
+      {},
+      'the bk-monitor output omits routes; set --redis-url (RINGWATCH_REDIS_URL) or ' +
+        '--bkmonitor-redis-url (RINGWATCH_BKMONITOR_REDIS_URL)',
+    );
   const routes = new RouteTarget(documents, url, logger);
   start(service, 'bkmonitor-routes', new BkmonitorOutput(documents, routes, clock), () => routes.close());
 }

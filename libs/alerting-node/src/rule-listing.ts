@@ -23,7 +23,8 @@ const GZIP_LENGTH_MIN = 256 * 1024;
 /** Leaves capacity in the message for the warnings. */
 const DATA_BYTES_MAX = MESSAGE_BYTES_MAX - 4_096;
 
-const TURNED_OFF = 'rule evaluation is turned off on this broker (--no-evaluate-rules)';
+const TURNED_OFF =
+  'rule evaluation is turned off on this broker by --no-evaluate-rules (RINGWATCH_EVALUATE_RULES=false)';
 const NOT_EVALUATING =
   'the broker that evaluates rules is unreachable; alerts are as last committed, and rule health is unknown';
 

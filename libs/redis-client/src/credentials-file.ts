@@ -35,7 +35,8 @@ export function readCredentials(directory: string | undefined, name: string): Cr
     });
   if (!NAME.test(name))
     throw refuse('a name is 1 to 128 letters, digits, dots, dashes and underscores, not a path');
-  if (directory === undefined) throw refuse('--credentials-dir is not set');
+  if (directory === undefined)
+    throw refuse('--credentials-dir is not set; set it or RINGWATCH_CREDENTIALS_DIR');
   const path = join(directory, name);
   const bytes = readInside(directory, path);
   if (typeof bytes === 'string') throw refuse(`${path} ${bytes}`);

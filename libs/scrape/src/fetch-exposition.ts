@@ -25,6 +25,8 @@ const FORMATS = new Map<string | undefined, ExpositionFormat>([
   ['application/openmetrics-text', 'openmetrics'],
   ['text/plain', 'text'],
 ]);
+const TIMEOUT_FLAGS =
+  '--scrape-timeout-ms (RINGWATCH_SCRAPE_TIMEOUT_MS) and --scrape-interval-ms (RINGWATCH_SCRAPE_INTERVAL_MS)';
 const TEXT_ONLY = 'text/plain;version=0.0.4;q=0.5,*/*;q=0.1';
 
 /** @throws {Fault} that states why the scrape failed. */
@@ -43,11 +45,11 @@ export async function fetchExposition(
     return await httpGet(request, (response) => readExposition(response, limit, policy?.fallbackFormat));
   } catch (error) {
     const { code, detail } = toFault(error);
-    const timeout = policy === undefined ? '--scrape-timeout-ms and --scrape-interval-ms' : 'scrape_timeout';
+    const timeout = policy === undefined ? TIMEOUT_FLAGS : 'scrape_timeout';
     if (code === 'deadline_exceeded')
       throw new Fault(code, `${detail}; check the target, or raise ${timeout}`);
     if (code !== 'out_of_range') throw error;
-    const setting = limit < bytesMax ? 'body_size_limit' : '--scrape-bytes-max';
+    const setting = limit < bytesMax ? 'body_size_limit' : '--scrape-bytes-max (RINGWATCH_SCRAPE_BYTES_MAX)';
     throw new Fault(code, `${detail}; expose fewer series or raise ${setting}`, {
       reason: 'scrape_too_large',
     });

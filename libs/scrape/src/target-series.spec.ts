@@ -41,7 +41,9 @@ test('exposed labels cannot replace the labels of the target, and host_name sele
 
 test('a response with too many samples is refused with the limit and the flag', async () => {
   const reading = new TargetSeries(TARGET).read({ text: 'a 1\nb 1', format: 'text' }, 1, 1);
-  await expect(reading).rejects.toThrow(/more than 1 samples.*--scrape-samples-max/);
+  await expect(reading).rejects.toThrow(
+    /more than 1 samples.*--scrape-samples-max \(RINGWATCH_SCRAPE_SAMPLES_MAX\)/,
+  );
 });
 
 test('metadata is sent when it changes, and repeated at an interval', async () => {

@@ -143,7 +143,8 @@ export class TargetSeries {
         continue;
       }
       scraped++;
-      if (scraped > samplesMax) throw tooManySamples(samplesMax, '--scrape-samples-max');
+      if (scraped > samplesMax)
+        throw tooManySamples(samplesMax, '--scrape-samples-max (RINGWATCH_SCRAPE_SAMPLES_MAX)');
       exposed.push(entry);
       stored.push(undefined);
       let series = known?.get(entry.series);

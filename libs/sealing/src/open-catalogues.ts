@@ -31,7 +31,8 @@ export async function openCatalogues(
     const detail =
       `cannot open ${tables.folder} with ${partitionCount} partitions: ` +
       `its history blocks have ${stored}`;
-    throw new Fault('failed_precondition', `${detail}; bootstrap the cluster with --partitions ${stored}`);
+    const remedy = `bootstrap the cluster with --partitions (RINGWATCH_PARTITIONS) set to ${stored}`;
+    throw new Fault('failed_precondition', `${detail}; ${remedy}`);
   }
   const open = async (partition: number): Promise<Catalogue> => {
     const catalogue = await LocalCatalogue.open(bucket, partition);

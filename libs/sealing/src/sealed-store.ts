@@ -177,7 +177,7 @@ export class SealedStore {
       if (!this.isBucketFailing() || this.#tables.historyBytes <= bytesMax) return write();
       const detail =
         `cannot write history: the store has reached its limit of ${bytesMax} bytes while a bucket is ` +
-        'failing; repair the bucket, or raise --store-bytes-max';
+        'failing; repair the bucket, or raise --store-bytes-max (RINGWATCH_STORE_BYTES_MAX)';
       throw new Fault('resource_exhausted', detail);
     };
     return {

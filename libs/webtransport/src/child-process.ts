@@ -97,7 +97,7 @@ export class ChildProcess {
 
 function describeExit(code: number | null, signal: string | null, port: number): string {
   if (code === CHILD_EXIT.portTaken)
-    return `UDP port ${port} is in use; free it or choose another --quic-port`;
+    return `UDP port ${port} is in use; free it or choose another --quic-port (RINGWATCH_QUIC_PORT)`;
   if (code === CHILD_EXIT.memoryLimit) return 'the QUIC process exceeded its memory limit and is restarting';
   return `the QUIC process exited (${signal ?? `code ${code}`}) and is restarting; see the gateway's log`;
 }

@@ -217,8 +217,10 @@ export class Scraping {
 }
 
 function checkConsulFlags(config: AgentConfig, consul: ConsulOptions | undefined): void {
-  if (scrapesConsul(config) && consul === undefined)
-    throw new Fault('invalid_argument', "cannot scrape targets from Consul's catalog: set --consul-url");
+  if (scrapesConsul(config) && consul === undefined) {
+    const remedy = 'set --consul-url, or use consul_sd_configs in the file of --prometheus-config';
+    throw new Fault('invalid_argument', `cannot scrape targets from Consul's catalog: ${remedy}`);
+  }
   if (!scrapesConsul(config) && config.scrapeConsulNode !== undefined) {
     const remedy = 'add --scrape-consul-service or --scrape-consul-tag';
     throw new Fault('invalid_argument', `--scrape-consul-node selects no service: ${remedy}`);

@@ -19,7 +19,7 @@ import { BinaryBody } from './binary-body.ts';
 import { inflate, tooLarge } from './json-body.ts';
 import { Reporters } from './reporters.ts';
 
-export const OTLP_BYTES_MAX = Symbol('the value of --otlp-bytes-max');
+export const OTLP_BYTES_MAX = Symbol('the size limit of an OTLP request');
 
 const CONTENT = { 'application/x-protobuf': {}, 'application/json': {} };
 const STATUS = { description: 'A google.rpc.Status in the encoding of the request', content: CONTENT };

@@ -162,7 +162,7 @@ function publishHeadUsage(metrics: ReadPathOptions['process']['metrics'], thread
   gauge('ringwatch_query_head_seconds', 'How far back the head keeps samples', 'seconds');
   gauge(
     'ringwatch_query_head_evicted_partitions',
-    'Partitions that exceed --query-head-bytes',
+    'Partitions that exceed --query-head-bytes (RINGWATCH_QUERY_HEAD_BYTES)',
     'evictedPartitions',
   );
 }

@@ -86,7 +86,8 @@ export class BrokerStatus {
     );
     gauge(
       'ringwatch_log_reach_seconds',
-      'Shortest time span that the retained log of any partition covers, capped at --retained-ms',
+      'Shortest time span that the retained log of any partition covers, capped at ' +
+        '--retained-ms (RINGWATCH_RETAINED_MS)',
       () => Math.min(this.partitions.retainedMs, ...this.#replicas.map((one) => one.reachMs)) / 1_000,
     );
     gauge(

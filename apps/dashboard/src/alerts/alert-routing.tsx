@@ -32,7 +32,12 @@ export function RoutingNote({ alert }: { readonly alert: ActiveAlert }): JSX.Ele
 export function AlertmanagerLink({ matchers }: { readonly matchers: string }): JSX.Element {
   const url = polledRules.value.value?.alertmanagerUrl ?? '';
   if (!/^https?:\/\//i.test(url))
-    return <span class="muted">Set --alertmanager-external-url for a link to Alertmanager's silences.</span>;
+    return (
+      <span class="muted">
+        Set --alertmanager-external-url (RINGWATCH_ALERTMANAGER_EXTERNAL_URL) for a link to Alertmanager's
+        silences.
+      </span>
+    );
   const href = `${url}/#/silences/new?filter=${encodeURIComponent(`{${matchers}}`.toWellFormed())}`;
   return (
     <a class="button" href={href} target="_blank" rel="noreferrer">

@@ -94,7 +94,8 @@ function NoSeries(): JSX.Element {
         This range has no series with <code>job="{SYSTEM_JOB}"</code>.
       </b>{' '}
       Brokers, gateways and config-sync report their metrics every {REPORT_SECONDS} s. If none appear, check
-      that the processes do not run with <code>--self-report-interval-ms 0</code>.
+      that the processes do not run with{' '}
+      <code>--self-report-interval-ms 0 (RINGWATCH_SELF_REPORT_INTERVAL_MS=0)</code>.
     </p>
   );
 }

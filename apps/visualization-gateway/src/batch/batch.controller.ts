@@ -123,6 +123,7 @@ export class BatchController {
 }
 
 function timedOut(deadlineMs: number): Fault {
-  const remedy = "send fewer queries, or raise the gateway's --query-deadline-ms";
+  const remedy =
+    "send fewer queries, or raise the gateway's --query-deadline-ms (RINGWATCH_QUERY_DEADLINE_MS)";
   return new Fault('deadline_exceeded', `the batch timed out after ${deadlineMs} ms; ${remedy}`);
 }

@@ -14,7 +14,7 @@ import { LIVE_PATH, type Admission, type ViewerRequest } from '../live-adapter.t
 import type { ticketResponse } from './quic-schemas.ts';
 import { QuicViewers } from './quic-viewers.ts';
 
-const NOT_ENABLED = 'QUIC is not enabled; start the gateway with --quic-port';
+const NOT_ENABLED = 'QUIC is not enabled; start the gateway with --quic-port (RINGWATCH_QUIC_PORT)';
 /** The fault code for each HTTP status of a refused admission. */
 const REFUSAL_CODES: Readonly<Record<number, FaultCode>> = {
   401: 'unauthenticated',
@@ -33,7 +33,11 @@ export class QuicTransport {
     this.#admission = admission;
     this.#advertised = config.quicUrl;
     if (config.quicPort === undefined) {
-      if (config.quicUrl !== undefined) logger.warn({}, '--quic-url has no effect without --quic-port');
+      if (config.quicUrl !== undefined)
+        logger.warn(
+          {},
+          '--quic-url (RINGWATCH_QUIC_URL) has no effect without --quic-port (RINGWATCH_QUIC_PORT)',
+        );
       return;
     }
     const viewers = new QuicViewers(views, admission, systemClock);

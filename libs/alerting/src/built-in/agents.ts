@@ -74,7 +74,7 @@ export const AGENTS: readonly Definition[] = [
     summary: `${AGENT} cannot write to its disk buffer`,
     description:
       "Scraped samples are lost, and reports do not survive an outage. The agent's /readyz names the " +
-      'cause. Free space in its --data-dir, or correct the permissions.',
+      'cause. Free space in its data directory, or correct the permissions.',
   },
   {
     name: 'RingwatchAgentDataDropped',
@@ -84,7 +84,8 @@ export const AGENTS: readonly Definition[] = [
     summary: `${AGENT} dropped reports or samples in the last 5 minutes`,
     description:
       'The history has a gap, because the buffer overflowed, expired or had a disk error. Raise ' +
-      '--buffer-bytes-max and --buffer-age-max-ms to survive a longer outage, and check the disk.',
+      '--buffer-bytes-max (RINGWATCH_BUFFER_BYTES_MAX) and ' +
+      '--buffer-age-max-ms (RINGWATCH_BUFFER_AGE_MAX_MS) to survive a longer outage, and check the disk.',
   },
   {
     name: 'RingwatchAgentDataRefused',
@@ -94,7 +95,8 @@ export const AGENTS: readonly Definition[] = [
     summary: `${AGENT} had reports or samples refused in the last 5 minutes`,
     description:
       "The refused data is lost, although its targets are up. The agent's log names the reason. Raise " +
-      "that limit, correct the clock, widen the agent's host scope, or give it a unique --host-id.",
+      "that limit, correct the clock, widen the agent's host scope, or give it a unique " +
+      '--host-id (RINGWATCH_HOST_ID).',
   },
   {
     name: 'RingwatchAgentSamplesUnsent',
@@ -115,7 +117,8 @@ export const AGENTS: readonly Definition[] = [
     summary: `${AGENT} omits series that exceed a limit`,
     description:
       "The checks `names` and `sources` of the agent's /readyz name the limit. Raise a limit of the " +
-      'brokers, or report fewer series with --disable-source, --interface or smaller text files. For ' +
+      'brokers, or report fewer series with --disable-source (RINGWATCH_DISABLE_SOURCE), ' +
+      '--interface (RINGWATCH_INTERFACE) or smaller text files. For ' +
       'more than 64 file systems, scrape a node exporter and silence this alert.',
   },
   {
@@ -125,7 +128,8 @@ export const AGENTS: readonly Definition[] = [
     severity: 'warning',
     summary: `${AGENT} cannot read a source of host metrics`,
     description:
-      "The check `sources` of the agent's /readyz names the source. Correct the text file or --host- " +
-      'root, repair or unmount the file system, or turn the source off with --disable-source.',
+      "The check `sources` of the agent's /readyz names the source. Correct the text file or " +
+      '--host-root (RINGWATCH_HOST_ROOT), repair or unmount the file system, or turn the source off ' +
+      'with --disable-source (RINGWATCH_DISABLE_SOURCE).',
   },
 ];

@@ -33,8 +33,8 @@ export const ALERTING: readonly Definition[] = [
     summary: `The alerts of ${RULE} exceed the limit`,
     description:
       'Alerts past the limit are not raised, and the others cannot resolve. Aggregate the expression, or ' +
-      'raise --rule-alerts-max. In a built-in rule, this affects only the hosts that `ringwatch alerts` ' +
-      'names; send fewer series for them.',
+      'raise --rule-alerts-max (RINGWATCH_RULE_ALERTS_MAX). In a built-in rule, this affects only the ' +
+      'hosts that `ringwatch alerts` names; send fewer series for them.',
   },
   {
     name: 'RingwatchRuleEvaluationsMissed',

@@ -9,7 +9,9 @@ const lossesBy = (cause: string): string =>
 const EFFECTIVE_RETENTION = latest('ringwatch_retention_effective_seconds');
 const STORE_USED = `${latest('ringwatch_store_bytes')} / ${latest('ringwatch_store_limit_bytes')}`;
 const EVICTING = `${latest('ringwatch_store_evicting')} > 0`;
-const SIZE_REMEDY = 'Raise --store-bytes-max, send fewer samples, or lower historyRetentionMs to fit.';
+const SIZE_REMEDY =
+  'Raise --store-bytes-max (RINGWATCH_STORE_BYTES_MAX), send fewer samples, or lower ' +
+  'historyRetentionMs to fit.';
 
 export const HISTORY: readonly Definition[] = [
   {

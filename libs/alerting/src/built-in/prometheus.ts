@@ -38,7 +38,7 @@ export const ALIASES: readonly Definition[] = [
     severity: 'warning',
     summary: `Queries of node exporter's metrics count the machine ${INSTANCE} twice`,
     description:
-      'Its agent and its node exporter have different host ids. Start the agent with --aliases off, or the ' +
-      "launcher with RINGWATCH_ALIASES=off, or set the target's label `host_name` to the agent's host id.",
+      'Its agent and its node exporter have different host ids. Start the agent with ' +
+      "--aliases off (RINGWATCH_ALIASES=off), or set the target's label `host_name` to the agent's host id.",
   },
 ];

@@ -7,7 +7,7 @@ const LASTS_SECONDS = 300;
 const ENDS = `The alert ends ${LASTS_SECONDS / 60} minutes after the last loss.`;
 const FREE_MEMORY =
   'Drop series at the sender, remove unwanted hosts with `ringwatch hosts delete`, or give the brokers ' +
-  'more memory (--memory-bytes).';
+  'more memory with --memory-bytes (RINGWATCH_MEMORY_BYTES).';
 
 /** The senders that lost data in the last `seconds`. */
 function droppedWithin(seconds: number, matcher: string, ...labels: readonly string[]): string {

@@ -30,7 +30,8 @@ export const STORAGE: readonly Definition[] = [
     summary: `The data disk of broker ${BROKER} has ${PERCENT} of its space available`,
     description:
       'A broker with a full disk cannot append reports. Enlarge the disk, delete other files, or lower ' +
-      '--log-bytes-max. A lower --store-bytes-max frees space by dropping the oldest history.',
+      '--log-bytes-max (RINGWATCH_LOG_BYTES_MAX). A lower --store-bytes-max (RINGWATCH_STORE_BYTES_MAX) ' +
+      'frees space by dropping the oldest history.',
   },
   {
     name: 'RingwatchLogUnflushed',
@@ -40,7 +41,7 @@ export const STORAGE: readonly Definition[] = [
     summary: `Unflushed reports fill ${PERCENT} of the log of broker ${BROKER}`,
     description:
       'The store is slow or unreachable. Brokers delay acknowledgements at 25% and reject reports at 40%. ' +
-      'Restore the store, or raise --log-bytes-max.',
+      'Restore the store, or raise --log-bytes-max (RINGWATCH_LOG_BYTES_MAX).',
   },
   {
     name: 'RingwatchSealingFailing',

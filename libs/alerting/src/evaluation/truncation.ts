@@ -33,7 +33,7 @@ export function truncateResult(rule: Rule, result: RuleQueryResult): TruncatedRe
 function tooManyAlerts({ limit }: Rule): Fault {
   const detail =
     `the rule yields more than ${limit} alerts, so the others are not raised and none can resolve; ` +
-    'aggregate the expression, or raise --rule-alerts-max';
+    'aggregate the expression, or raise --rule-alerts-max (RINGWATCH_RULE_ALERTS_MAX)';
   return new Fault('out_of_range', detail, { reason: 'alert_limit' });
 }
 

@@ -81,7 +81,7 @@ test('a broker that is listed in its own --peers does not start', async () => {
 
 test('a different partition count is rejected before the broker joins', async () => {
   startPeer(foundingOf('ours', 'b', 'c'));
-  const detail = '--partitions is 2, but the cluster has 1; omit the flag';
+  const detail = '--partitions is 2, but the cluster has 1; omit the flag and RINGWATCH_PARTITIONS';
   const opened = open({ peers: ['b'], partitions: 2 });
   await expect(opened).rejects.toMatchObject({ reason: 'other_partitions', detail });
 });

@@ -94,7 +94,8 @@ const POLL_EVERY_MS = 250;
 const LOG_EVERY_MS = 5_000;
 const LOG_FIRST_MS = 1_000;
 const PARTITIONS = 16;
-const OTHER_OPTIONS = 'cannot bootstrap: brokers disagree on the cluster size or on --partitions';
+const OTHER_OPTIONS =
+  'cannot bootstrap: brokers disagree on the cluster size or on --partitions (RINGWATCH_PARTITIONS)';
 
 /**
  * Resolves when this broker is a member. A single broker or an existing member does not wait.
@@ -347,7 +348,8 @@ async function join(
 /** @throws {Fault} if `--partitions` differs from the cluster's partition count, which is fixed. */
 function checkPartitions({ partitions: asked }: MembershipConfig, { partitions }: InitialCluster): void {
   if (asked === undefined || asked === partitions) return;
-  const detail = `--partitions is ${asked}, but the cluster has ${partitions}; omit the flag`;
+  const counts = `${asked}, but the cluster has ${partitions}`;
+  const detail = `--partitions is ${counts}; omit the flag and RINGWATCH_PARTITIONS`;
   throw new Fault('failed_precondition', detail, { reason: 'other_partitions' });
 }
 

@@ -49,7 +49,10 @@ export class ModeSwitch {
 
   async #checkCopy(force: boolean): Promise<void> {
     if (this.relay === undefined)
-      throw refusal('copy_missing', 'there is no Redis copy; start config-sync with --redis-url');
+      throw refusal(
+        'copy_missing',
+        'there is no Redis copy; start config-sync with --redis-url (RINGWATCH_REDIS_URL)',
+      );
     if (force) return;
     await this.relay.compareNow();
     const { fault, lastMismatch } = this.relay.report;

@@ -59,7 +59,9 @@ export class WaitBudget {
 
   #reason(): Error {
     if (this.signal.aborted) return this.signal.reason as Error;
-    const remedy = "narrow the query, check the bucket's latency, or raise --query-timeout-ms";
+    const remedy =
+      "narrow the query, check the bucket's latency, or raise " +
+      '--query-timeout-ms (RINGWATCH_QUERY_TIMEOUT_MS)';
     return bucketUnavailable(
       `the query reached its limit of ${this.limitMs} ms of waiting for buckets; ${remedy}`,
     );

@@ -26,11 +26,23 @@ export const DEFAULT_QUERY_LIMITS: QueryLimits = {
 
 const NARROW = 'Select fewer series or a shorter range';
 const TEXTS = {
-  stepsMax: { unit: 'steps', flag: '--query-steps-max', remedy: 'Use a longer step' },
-  seriesMax: { unit: 'series', flag: '--query-series-max', remedy: 'Select fewer series' },
-  samplesMax: { unit: 'samples', flag: '--query-samples-max', remedy: NARROW },
-  memoryBytesMax: { unit: 'bytes of memory', flag: '--query-memory-bytes-max', remedy: NARROW },
-  timeoutMs: { unit: 'ms', flag: '--query-timeout-ms', remedy: NARROW },
+  stepsMax: {
+    unit: 'steps',
+    flag: '--query-steps-max (RINGWATCH_QUERY_STEPS_MAX)',
+    remedy: 'Use a longer step',
+  },
+  seriesMax: {
+    unit: 'series',
+    flag: '--query-series-max (RINGWATCH_QUERY_SERIES_MAX)',
+    remedy: 'Select fewer series',
+  },
+  samplesMax: { unit: 'samples', flag: '--query-samples-max (RINGWATCH_QUERY_SAMPLES_MAX)', remedy: NARROW },
+  memoryBytesMax: {
+    unit: 'bytes of memory',
+    flag: '--query-memory-bytes-max (RINGWATCH_QUERY_MEMORY_BYTES_MAX)',
+    remedy: NARROW,
+  },
+  timeoutMs: { unit: 'ms', flag: '--query-timeout-ms (RINGWATCH_QUERY_TIMEOUT_MS)', remedy: NARROW },
 } as const;
 
 export type LimitName = keyof typeof TEXTS;

@@ -153,6 +153,6 @@ export function explainBudget(budget: SeriesBudget, sender: string): string {
   const mebibytes = Math.ceil(budget.fullest.budgetBytes / 2 ** 20);
   return (
     `series and hosts fill a broker's budget of ${mebibytes} MiB, and sender ${sender} exceeds its share; ` +
-    'drop series at the sender, or give the brokers more memory (--memory-bytes)'
+    'drop series at the sender, or give the brokers more memory with --memory-bytes (RINGWATCH_MEMORY_BYTES)'
   );
 }
