@@ -68,7 +68,8 @@ export async function startAgent(service: ServiceProcess<AgentConfig>): Promise<
   }
   const agent = new Agent({ ...options, scraping });
   agent.publish(metrics, readiness);
-  const health = await HealthServer.listen({ ...service, https }, listen, httpPort);
+  const { allowedHosts } = config;
+  const health = await HealthServer.listen({ ...service, https, allowedHosts }, listen, httpPort);
   lifecycle.on('close', 'health', () => health.close());
   lifecycle.on('drain', 'agent', () => agent.close());
   logListening(logger, {
