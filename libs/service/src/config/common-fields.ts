@@ -81,6 +81,11 @@ export function consulTokenFields() {
       .min(1)
       .optional()
       .describe('File with the Consul ACL token, reloaded when it changes; overrides --consul-token'),
+    consulCaFile: z
+      .string()
+      .min(1)
+      .optional()
+      .describe("PEM file with the only CAs to trust for Consul; if unset, the system's and the cluster's"),
   };
 }
 
