@@ -1,5 +1,5 @@
 // Generates the protocol's code, the references of flags, commands, errors, breaks and built-in rules, the
-// list of known variables, the HTTP response types, and the rule file and Grafana dashboard in monitoring/.
+// lists of known variables and flags, the HTTP response types, and the rules and dashboard in monitoring/.
 // `--check` writes nothing and fails when a file differs.
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -8,7 +8,7 @@ import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { breakingChangesPage } from './breaks-reference.ts';
 import { cliPage } from './cli-reference.ts';
-import { configurationPage, readConfiguration, variablesModule } from './configuration.ts';
+import { configurationPage, flagsModule, readConfiguration, variablesModule } from './configuration.ts';
 import { errorReasonsPage } from './error-reference.ts';
 import { grafanaDashboard } from './monitoring-dashboard.ts';
 import { readRuleGroups, ruleFile, rulesPage } from './monitoring-rules.ts';
@@ -86,6 +86,7 @@ async function derivedFiles() {
     [join(root, 'docs/reference/error-reasons.md'), await errorReasonsPage()],
     [join(root, 'docs/reference/breaking-changes.md'), breakingChangesPage()],
     [join(root, 'libs/service/src/config/app-variables.ts'), variablesModule(read)],
+    [join(root, 'libs/deployment/src/gen/app-flags.ts'), flagsModule(read)],
     [responseTypesPath, await responseTypesModule()],
     [join(root, 'docs/reference/built-in-rules.md'), rulesPage(rules)],
     [join(root, 'monitoring/ringwatch-rules.yaml'), ruleFile(rules)],

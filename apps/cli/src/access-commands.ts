@@ -4,7 +4,6 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import {
   AccessRules,
-  hashSecret,
   parseToken,
   readSessionKeys,
   SESSION_KEY_BYTES,
@@ -15,6 +14,7 @@ import {
   type TokenParts,
   type TokenRule,
 } from '@ringwatch/access';
+import { createTokenRule, DEFAULT_ROLES } from '@ringwatch/access/internal';
 import { decodeText } from '@ringwatch/kernel/internal/text';
 import { EXIT, Failure, type GlobalFlags } from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
@@ -24,13 +24,6 @@ import { withFileLock, replace, withRules, type RulesStore } from './rules-store
 
 const OWNER_ONLY = 0o600;
 const DAY_MS = 86_400_000;
-const ROLES: AccessDocument['roles'] = {
-  admin: ['report', 'read', 'metrics', 'configure', 'operate'],
-  viewer: ['read'],
-  'on-call': ['read', 'configure:silences'],
-  sender: ['report'],
-  scraper: ['metrics'],
-};
 
 interface Flags {
   readonly file: string;
@@ -56,7 +49,9 @@ export function addAccessCommands(program: Command, { print }: CommandContext): 
 
   access
     .command('init')
-    .description(`create access rules with an admin token and the roles ${Object.keys(ROLES).join(', ')}`)
+    .description(
+      `create access rules with an admin token and the roles ${Object.keys(DEFAULT_ROLES).join(', ')}`,
+    )
     .addOption(fileOption())
     .option(
       '--out <file>',
@@ -133,7 +128,7 @@ function listTokens(document: AccessDocument, print: Print): void {
 async function init(rules: RulesStore, location: string, out: string, print: Print): Promise<void> {
   if ((await rules.read()) !== undefined) throw new Failure(`${location} already has access rules`);
   const begin = (): Promise<NewToken> =>
-    addToken(rules, { version: 1, roles: ROLES, tokens: {} }, 'first operator', { role: 'admin' });
+    addToken(rules, { version: 1, roles: DEFAULT_ROLES, tokens: {} }, 'first operator', { role: 'admin' });
   if (out === '-') return begin().then((created) => print(created, `${created.token}\n`));
   if (resolve(out) === resolve(location))
     throw new Failure('--out must differ from the rules file', EXIT.usage);
@@ -192,10 +187,9 @@ async function addToken(
   if (days !== undefined && !/^[1-9]\d{0,4}$/.test(days))
     throw new Failure(`--days must be an integer from 1 to 99999, got "${days}"`, EXIT.usage);
   const token = formatToken(randomBytes(TOKEN_BYTES));
-  const { id, secret } = parseToken(token) as TokenParts;
   const expires =
     days === undefined ? {} : { expires: new Date(Date.now() + Number(days) * DAY_MS).toISOString() };
-  const rule = { name, role, hash: hashSecret(secret).toString('hex'), ...expires };
+  const { id, rule } = createTokenRule(parseToken(token) as TokenParts, { name, role, ...expires });
   await rules.write({ ...rest, tokens: { ...tokens, [id]: rule } });
   return { ...summaryOf(id, rule), token };
 }

@@ -19,6 +19,7 @@ import { addClusterCommands } from './cluster-commands.ts';
 import type { CommandContext } from './command-context.ts';
 import { addConfigCommands } from './config/config-commands.ts';
 import { addDashboardsCommands } from './dashboards/dashboards-commands.ts';
+import { addDeployCommand } from './deploy-command.ts';
 import { addHostsCommands } from './hosts/hosts-commands.ts';
 import { addSeriesCommands } from './query/series-commands.ts';
 import { addImportCommand } from './import/import-command.ts';
@@ -92,6 +93,7 @@ export function createProgram(): Command {
   addHaPairsCommands(program, context);
   addClusterCommands(program, context);
   addStoreCommands(program, context);
+  addDeployCommand(program, context);
   addCertificateCommands(program, context);
   addAccessCommands(program, context);
   program

@@ -1,4 +1,4 @@
-# Builds the machines 10.0.0.1 to 10.0.0.3 and a workstation from namespaces, and runs FOLDER/trial.sh on the
+# Builds the machines 10.0.0.1 to 10.0.0.4 and a workstation from namespaces, and runs FOLDER/trial.sh on the
 # workstation. Outside the namespaces it creates only files in FOLDER, loop devices and a cgroup.
 #
 # usage: bash machines.sh FOLDER NODE SECONDS_MAX
@@ -87,13 +87,6 @@ ssh() {
     bash -c "cd; $2"
 }
 
-scp() {
-  local target=${*: -1} path
-  path=${target#*:}
-  [[ $path == /* ]] || path=~root/$path
-  cp "${@:1:$#-1}" "$folder/disk-$(sed 's/.*\.\(.\):.*/\1/' <<< "$target")/root$path"
-}
-
 workstation() {
   mount -t tmpfs tmpfs /run
   ip link set lo up
@@ -102,8 +95,8 @@ workstation() {
   ip link set switch up
   npm_config_registry=$(npm config get registry)
   export folder npm_config_registry npm_config_offline=true no_proxy='*' PATH=${node%/*}:$PATH
-  export -f ssh scp
-  for n in 1 2 3; do start_machine $n; done
+  export -f ssh
+  for n in 1 2 3 4; do start_machine $n; done
   cd "$folder/workstation"
   timeout "$seconds_max" bash ../trial.sh && return
   tail -n 40 "$folder"/disk-*/upper/var/log/services.log

@@ -1,0 +1,69 @@
+/** `ringwatch deploy`: writes the files of every machine of an inventory. */
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { DeployResult, Inventory } from '@ringwatch/deployment';
+import { Failure, plural } from '@ringwatch/operator-client';
+import { BUILD } from '@ringwatch/service/internal';
+import type { Command } from 'commander';
+import type { CommandContext } from './command-context.ts';
+
+/** In the package and in a clone, this code runs from `apps/cli/bundle/chunks`. */
+const PACKAGE_ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
+const NAMES_SHOWN_MAX = 20;
+
+interface Report extends DeployResult {
+  readonly out: string;
+  /** The machines whose folders this run has changed. */
+  readonly changed: readonly string[];
+}
+
+export function addDeployCommand(program: Command, { print }: CommandContext): void {
+  program
+    .command('deploy <inventory>')
+    .description(
+      'write the configuration, secrets and systemd units of each machine; it contacts none of them',
+    )
+    .option('--out <folder>', 'output folder; a later run keeps its secrets', 'deployment')
+    .action(async (path: string, { out }: { readonly out: string }) => {
+      // Loaded on demand, because the X.509 library is larger than the rest of the CLI.
+      const { deploy, readInventory } = await import('@ringwatch/deployment');
+      const inventory = await readInventory(path);
+      const touched = new Set<string | undefined>();
+      const onChange = (file: string): void => void touched.add(/^machines\/([^/]+)/.exec(file)?.[1]);
+      const options = { out, packageRoot: PACKAGE_ROOT, version: BUILD.version, onChange };
+      const result = await deploy(inventory, options).catch(explainDiskError);
+      const changed = inventory.machines.map(({ name }) => name).filter((name) => touched.has(name));
+      const report = { ...result, out, changed };
+      for (const warning of result.warnings) process.stderr.write(`ringwatch: warning: ${warning}\n`);
+      print(report, formatReport(inventory, report));
+    });
+}
+
+function explainDiskError(error: NodeJS.ErrnoException): never {
+  if (error.syscall === undefined) throw error;
+  throw new Failure(`cannot write the deployment: ${error.message}; correct the cause, and run this again`);
+}
+
+function formatReport(
+  inventory: Inventory,
+  { out, changed, deleted, removals, dashboardUrl }: Report,
+): string {
+  const names = changed.length > NAMES_SHOWN_MAX ? plural(changed.length, 'machine') : changed.join(', ');
+  const lines = [
+    `${out} has the files of ${plural(inventory.machines.length, 'machine')}; changed: ${names || 'none'}`,
+    ...deleted.map((path) => `deleted ${join(out, path)}, which the inventory does not need`),
+    ...removals.flatMap(({ process, steps }) => [
+      '',
+      `${process} is no longer in the inventory:`,
+      ...steps.map((step, i) => `  ${i + 1}. ${step}`),
+    ]),
+    '',
+    ...(inventory.redis ? [`Redis users:    bash ${join(out, 'redis/apply.sh')} OPTIONS_OF_REDIS_CLI`] : []),
+    ...(inventory.consul ? [`Consul tokens:  bash ${join(out, 'consul/apply.sh')}`] : []),
+    `Install:        bash ${join(out, 'push.sh')}`,
+    `Use the CLI:    source ${join(out, 'workstation.env')}`,
+    `Dashboard:      ${dashboardUrl}`,
+    `Back up:        ${join(out, 'secrets')}`,
+  ];
+  return `${lines.join('\n')}\n`;
+}

@@ -1,0 +1,3 @@
+export { deploy, type DeployOptions, type DeployResult } from './deploy.ts';
+export { readInventory } from './inventory/read-inventory.ts';
+export type { Inventory } from './inventory/inventory.ts';
