@@ -13,7 +13,7 @@ export interface HostedApp {
   readonly logFd: number;
 }
 
-/** Removes the launcher's message from the environment, so that no child inherits it. Exits if there is none. */
+/** Removes the launcher's variable, so that no child inherits it. Exits if it is not set. */
 export function takeHostedApps(): readonly HostedApp[] {
   const text = process.env[HOSTED_APPS_VARIABLE];
   Reflect.deleteProperty(process.env, HOSTED_APPS_VARIABLE);

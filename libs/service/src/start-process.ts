@@ -105,7 +105,10 @@ function checkListener(config: NetworkConfig, logger: ProcessLogger): void {
     logger.warn({ listen, missing }, `${detail}, as --insecure allows`);
     return;
   }
-  logger.error({ detail: `${detail}: see docs/security/setup.md, or pass --insecure` }, 'cannot start');
+  logger.error(
+    { detail: `${detail}: see docs/security/setup.md, or pass --insecure (RINGWATCH_INSECURE=true)` },
+    'cannot start',
+  );
   logger.flushSync();
   process.exit(EXIT_CONFIG);
 }
