@@ -1,7 +1,7 @@
 # The agent: collects metrics and sends them to the brokers.
 #
 # Build from the root of a clone:
-#   docker build -f docker/agent.Dockerfile -t ringwatch-agent .
+#   npx nx run agent:image
 #
 # To measure the machine instead of the container, mount the machine's root and set --host-root:
 #   docker run --init -v /:/host:ro,rslave -e RINGWATCH_HOST_ROOT=/host … ringwatch-agent
@@ -9,9 +9,9 @@
 FROM node:24.21.0-trixie-slim AS build
 WORKDIR /src
 COPY . .
-# Installs the dependencies, in a layer that all four images share.
-RUN node tools/run.mjs true
-RUN node tools/run.mjs nx build agent
+# This stage is identical in all four Dockerfiles, so the layer cache runs it once. The dependencies are removed
+# in the same step, because they would make the layer ten times larger.
+RUN node tools/run.mjs nx run-many -t bundle --output-style=static && rm -rf node_modules .nx ~/.npm
 
 FROM node:24.21.0-trixie-slim
 

@@ -1,7 +1,7 @@
 # The broker: accepts reports durably, answers queries, serves subscriptions.
 #
 # Build from the root of a clone:
-#   docker build -f docker/broker.Dockerfile -t ringwatch-broker .
+#   npx nx run broker:image
 #
 # Run it with an init as PID 1 (`docker run --init`, `init: true`): after a failed sync the broker kills itself with
 # SIGKILL, which Linux does not deliver to PID 1 from inside its container.
@@ -9,9 +9,9 @@
 FROM node:24.21.0-trixie-slim AS build
 WORKDIR /src
 COPY . .
-# Installs the dependencies, in a layer that all four images share.
-RUN node tools/run.mjs true
-RUN node tools/run.mjs nx build broker
+# This stage is identical in all four Dockerfiles, so the layer cache runs it once. The dependencies are removed
+# in the same step, because they would make the layer ten times larger.
+RUN node tools/run.mjs nx run-many -t bundle --output-style=static && rm -rf node_modules .nx ~/.npm
 
 FROM node:24.21.0-trixie-slim
 
@@ -19,6 +19,9 @@ RUN install -d -o node -g node /var/lib/ringwatch
 WORKDIR /app
 COPY --from=build /src/apps/broker/bundle/ ./
 COPY docker/healthcheck.mjs ./
+# The CLI, for backups and other operations.
+COPY --from=build /src/apps/cli/bundle/ ./cli/
+RUN chmod +x cli/main.js && ln -s /app/cli/main.js /usr/local/bin/ringwatch
 
 ENV NODE_ENV=production \
     MALLOC_ARENA_MAX=2 \

@@ -1,14 +1,14 @@
 # config-sync: writes configuration to Consul and to its Redis copy.
 #
 # Build from the root of a clone:
-#   docker build -f docker/config-sync.Dockerfile -t ringwatch-config-sync .
+#   npx nx run config-sync:image
 
 FROM node:24.21.0-trixie-slim AS build
 WORKDIR /src
 COPY . .
-# Installs the dependencies, in a layer that all four images share.
-RUN node tools/run.mjs true
-RUN node tools/run.mjs nx build config-sync
+# This stage is identical in all four Dockerfiles, so the layer cache runs it once. The dependencies are removed
+# in the same step, because they would make the layer ten times larger.
+RUN node tools/run.mjs nx run-many -t bundle --output-style=static && rm -rf node_modules .nx ~/.npm
 
 FROM node:24.21.0-trixie-slim
 

@@ -1,14 +1,14 @@
 # The visualization gateway: REST, live push and the page.
 #
 # Build from the root of a clone:
-#   docker build -f docker/visualization-gateway.Dockerfile -t ringwatch-visualization-gateway .
+#   npx nx run visualization-gateway:image
 
 FROM node:24.21.0-trixie-slim AS build
 WORKDIR /src
 COPY . .
-# Installs the dependencies, in a layer that all four images share.
-RUN node tools/run.mjs true
-RUN node tools/run.mjs nx build visualization-gateway
+# This stage is identical in all four Dockerfiles, so the layer cache runs it once. The dependencies are removed
+# in the same step, because they would make the layer ten times larger.
+RUN node tools/run.mjs nx run-many -t bundle --output-style=static && rm -rf node_modules .nx ~/.npm
 
 FROM node:24.21.0-trixie-slim
 

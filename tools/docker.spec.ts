@@ -66,6 +66,13 @@ function argumentsOf(app: string, instruction: string): string[] {
   return instructions(app).flatMap(([name, rest]) => (name === instruction ? [rest] : []));
 }
 
+/** The instructions before the second `FROM`. */
+function buildStageOf(app: string): readonly (readonly [string, string])[] {
+  const all = instructions(app);
+  const runtimeStart = all.findLastIndex(([name]) => name === 'FROM');
+  return all.slice(0, runtimeStart);
+}
+
 /** The variables that a Dockerfile sets for its app. */
 function environmentOf(app: string): Map<string, string> {
   const pairs = argumentsOf(app, 'ENV').flatMap((text) => text.split(/\s+/));
@@ -111,7 +118,7 @@ describe.each(apps)('docker/%s.Dockerfile', (app) => {
     expect(argumentsOf(app, 'FROM')).toEqual([`${image} AS build`, image]);
   });
 
-  test('builds only its own bundle, and copies only the bundle and the health check', async () => {
+  test('copies only its bundle, the health check and, for the broker, the CLI', async () => {
     const targets = inferTargets(`apps/${app}`, readdirSync(join(root, 'apps', app)));
     expect(targets['bundle']?.outputs).toEqual(['{projectRoot}/bundle']);
     const config = join(root, 'apps', app, 'rolldown.config.ts');
@@ -124,10 +131,19 @@ describe.each(apps)('docker/%s.Dockerfile', (app) => {
       entryFileNames: '[name].js',
     });
     const sources = argumentsOf(app, 'COPY').map((text) => text.split(/\s+/).at(-2));
-    expect(sources).toEqual(['.', `/src/apps/${app}/bundle/`, 'docker/healthcheck.mjs']);
-    const buildSteps = argumentsOf(app, 'RUN').filter((command) => command.includes('tools/run.mjs'));
-    expect(buildSteps).toEqual(['node tools/run.mjs true', `node tools/run.mjs nx build ${app}`]);
+    const cli = app === 'broker' ? ['/src/apps/cli/bundle/'] : [];
+    expect(sources).toEqual(['.', `/src/apps/${app}/bundle/`, 'docker/healthcheck.mjs', ...cli]);
     expect(argumentsOf(app, 'CMD')).toEqual(['["node", "main.js"]']);
+  });
+
+  test("has the broker's build stage, so that all images share one build", () => {
+    expect(buildStageOf(app)).toEqual(buildStageOf('broker'));
+    expect(buildStageOf(app).at(-1)?.[1]).toContain('nx run-many -t bundle');
+  });
+
+  test('is built by the Nx target image', () => {
+    const targets = inferTargets(`apps/${app}`, ['rolldown.config.ts', 'src/config.ts']);
+    expect(targets['image']?.command).toBe(`node tools/build-image.mjs ${app}`);
   });
 
   test('sets only variables that the app reads, to valid values', () => {

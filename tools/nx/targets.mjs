@@ -1,5 +1,6 @@
 // @ts-check
 // The standard targets. nx.json defines the named inputs.
+import { basename } from 'node:path';
 import { e2eSubjects } from '../e2e-subjects.mjs';
 import { APPS } from '../launch/bundles.mjs';
 
@@ -22,7 +23,7 @@ export function inferTargets(root, files) {
     cache: true,
     inputs: ['default', '^production', 'linting'],
   };
-  return { lint, ...inferCompilation(root, files), ...inferBundling(files), ...inferTests(files) };
+  return { lint, ...inferCompilation(root, files), ...inferBundling(root, files), ...inferTests(files) };
 }
 
 /** @type {(root: string, files: readonly string[]) => Targets} */
@@ -45,8 +46,8 @@ function inferCompilation(root, files) {
   return { build, typecheck: { ...typecheck, dependsOn: ['build'] } };
 }
 
-/** @type {(files: readonly string[]) => Targets} */
-function inferBundling(files) {
+/** @type {(root: string, files: readonly string[]) => Targets} */
+function inferBundling(root, files) {
   const build = { executor: 'nx:noop', cache: false, dependsOn: ['bundle'] };
   const bundle = { cache: true, inputs: ['production', '^production'], outputs: ['{projectRoot}/bundle'] };
   const serve = { continuous: true };
@@ -56,7 +57,10 @@ function inferBundling(files) {
   const inputs = [...bundle.inputs, 'bundling'];
   const targets = { build, bundle: inProject('rolldown -c rolldown.config.ts', { ...bundle, inputs }) };
   const isServer = files.includes('src/config.ts');
-  return isServer ? { ...targets, serve: inProject('node ../../tools/serve.mjs', serve) } : targets;
+  if (!isServer) return targets;
+  // Images are built in sequence, so that the later ones find the build stage in the engine's cache.
+  const image = { command: `node tools/build-image.mjs ${basename(root)}`, cache: false, parallelism: false };
+  return { ...targets, serve: inProject('node ../../tools/serve.mjs', serve), image };
 }
 
 /**
