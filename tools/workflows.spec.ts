@@ -7,7 +7,7 @@ interface Job {
   readonly 'timeout-minutes': number;
   readonly container: string | { readonly image: string };
   readonly strategy?: { readonly matrix: { readonly phases: readonly string[] } };
-  readonly steps: readonly { readonly if?: string; readonly run?: string }[];
+  readonly steps: readonly { readonly if?: string; readonly run?: string; readonly uses?: string }[];
 }
 
 /** The limit for `npm test` on two cores. */
@@ -35,6 +35,13 @@ test('both workflows fetch the conformance data before they test', () => {
   for (const { steps } of [push, full]) {
     const commands = steps.flatMap(({ run = '' }) => /fetch-test-data|\.ci\/run|test:full/.exec(run) ?? []);
     expect(commands[0]).toBe('fetch-test-data');
+  }
+});
+
+test("both workflows always have micromamba, which installs conda-forge's test programs", () => {
+  for (const { steps } of [push, full]) {
+    const setups = steps.filter(({ uses }) => uses?.startsWith('mamba-org/setup-micromamba@'));
+    expect(setups.map((step) => step.if)).toEqual([undefined]);
   }
 });
 

@@ -30,14 +30,9 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: apt-get update && apt-get install -y --no-install-recommends iproute2
       - uses: mamba-org/setup-micromamba@v2
-        if: contains(matrix.phases, 'contracts')
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - if: contains(matrix.phases, 'contracts')
-        run: |
-          micromamba create -y -p /opt/kubernetes -c conda-forge kubernetes-server=1.34
-          ln -s /opt/kubernetes/bin/kube-apiserver /usr/local/bin/
       - uses: actions/checkout@v5
         if: matrix.phases == 'reference'
         with:

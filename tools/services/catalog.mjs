@@ -127,7 +127,15 @@ export const CATALOG = {
   // Debian has no API server.
   kubernetes: {
     commands: { 'kube-apiserver': 'bin/kube-apiserver' },
-    remedy: "install conda-forge's kubernetes-server",
+    conda: { name: 'kubernetes-server', version: '1.34.3' },
+    remedy: 'install micromamba, or install kube-apiserver 1.34 or later',
+  },
+  // Debian 12 and 13 have no package of it.
+  helm: {
+    commands: { helm: 'bin/helm' },
+    conda: { name: 'kubernetes-helm', version: '4.2.0' },
+    checkArgs: ['version'],
+    remedy: 'install micromamba, or install Helm 3 or later',
   },
   compose: {
     commands: { 'docker-compose': 'usr/libexec/docker/cli-plugins/docker-compose' },

@@ -182,6 +182,8 @@ export function ensureWasmCompiler(): Promise<
   | { readonly reason: string }
 >;
 export function ensureDeploymentTools(): Promise<Record<'systemdAnalyze' | 'kubectl' | 'compose', Program>>;
+export function ensureHelm(): Promise<Program>;
+export function ensureKubectl(): Promise<Program>;
 export function ensureOldestNode(): Promise<Program>;
 export function ensureEtcd(): Promise<Program>;
 export function ensureRedis(): Promise<Program>;

@@ -11,6 +11,8 @@ export {
   ensureConsul,
   ensureDeploymentTools,
   ensureEtcd,
+  ensureHelm,
+  ensureKubectl,
   ensureOldestNode,
   ensurePrometheusPrograms,
   ensureRedis,

@@ -26,11 +26,14 @@ export async function startKubernetes() {
   await writeFile(join(folder, 'accounts.key'), privateKey.export({ type: 'pkcs1', format: 'pem' }));
   const args = [
     '--advertise-address=127.0.0.1',
+    '--authorization-mode=RBAC',
     '--bind-address=127.0.0.1',
     '--cert-dir=.',
     '--disable-admission-plugins=ServiceAccount',
     '--endpoint-reconciler-type=none',
     `--etcd-servers=${etcd.members[0].url}`,
+    // It is on by default from version 1.35.
+    '--feature-gates=PodTopologyLabelsAdmission=true',
     `--secure-port=${port}`,
     `--service-account-issuer=${address.url}`,
     '--service-account-key-file=accounts.key',
