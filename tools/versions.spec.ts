@@ -40,3 +40,8 @@ test('no page names a tarball, image or package by a version that a release woul
   const versioned = /\d\.\d+\.\d+\.tgz|newTag: \d|"@ringwatch\/[\w-]+": "\d/;
   expect(pages.filter((page) => versioned.test(read(page)))).toEqual([]);
 });
+
+test('the Helm chart has the version of the workspace', () => {
+  const versions = read('docker/chart/Chart.yaml').match(/(?<=^(version|appVersion): ).*/gm);
+  expect(versions, 'run node tools/kubernetes-manifests.ts').toEqual([version, version]);
+});

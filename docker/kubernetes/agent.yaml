@@ -1,18 +1,22 @@
+# tools/kubernetes-manifests.ts generates this file from docker/chart. Do not edit it.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
   name: ringwatch-agent
+  # The hostPath mount needs the Pod Security level privileged, which the servers should not have.
+  namespace: ringwatch-agent
 spec:
   selector:
-    matchLabels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: agent }
+    matchLabels:
+      app.kubernetes.io/name: ringwatch
+      app.kubernetes.io/component: agent
   template:
     metadata:
-      labels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: agent }
+      labels:
+        app.kubernetes.io/name: ringwatch
+        app.kubernetes.io/component: agent
     spec:
-      nodeSelector: { kubernetes.io/os: linux }
-      tolerations:
-        - operator: Exists
-      automountServiceAccountToken: false
+      priorityClassName: "ringwatch"
       # Service links would add variables such as RINGWATCH_GATEWAY_PORT.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 25
@@ -23,19 +27,35 @@ spec:
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
+      nodeSelector:
+        kubernetes.io/os: linux
+      tolerations:
+        - operator: Exists
+      automountServiceAccountToken: false
+      # Brokers advertise names that are relative to their namespace.
+      dnsConfig:
+        searches: [ringwatch.svc.cluster.local]
       containers:
         - name: agent
-          image: ringwatch-agent
+          image: "ringwatch-agent:0.3.0"
+          imagePullPolicy: IfNotPresent
+          resources:
+            limits:
+              memory: 256Mi
+            requests:
+              cpu: 20m
+              memory: 128Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
           command: [node, main.js, --host-root, /host]
           env:
             - name: RINGWATCH_HOST_ID
               valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
-            - name: RINGWATCH_LISTEN
-              value: 127.0.0.1
-            - name: RINGWATCH_TOKEN_FILE
-              value: /etc/ringwatch/agent/agent.token
-            - name: RINGWATCH_AUTHORITY
-              value: /etc/ringwatch/agent/ca.pem
+            - { name: RINGWATCH_LISTEN, value: 127.0.0.1 }
+            - { name: RINGWATCH_TOKEN_FILE, value: /etc/ringwatch/agent/agent.token }
+            - { name: RINGWATCH_AUTHORITY, value: /etc/ringwatch/agent/ca.pem }
             - name: RINGWATCH_BROKERS
               value: ringwatch-broker-0.ringwatch-broker:7102,ringwatch-broker-1.ringwatch-broker:7102,ringwatch-broker-2.ringwatch-broker:7102
           # The kubelet cannot reach a loopback listener with httpGet.
@@ -44,12 +64,6 @@ spec:
             initialDelaySeconds: 20
             periodSeconds: 60
             timeoutSeconds: 10
-          resources:
-            requests: { cpu: 20m, memory: 128Mi }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/ringwatch }
             - { name: credentials, mountPath: /etc/ringwatch/agent, readOnly: true }

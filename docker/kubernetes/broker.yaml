@@ -1,43 +1,23 @@
-apiVersion: v1
-kind: Service
-metadata:
-  name: ringwatch-broker
-spec:
-  clusterIP: None
-  # Brokers must resolve each other before they can become ready.
-  publishNotReadyAddresses: true
-  selector: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: broker }
-  ports:
-    - { name: http, port: 7101 }
-    - { name: grpc, port: 7102 }
-    - { name: cluster, port: 7103 }
-    - { name: raft, port: 7104 }
----
+# tools/kubernetes-manifests.ts generates this file from docker/chart. Do not edit it.
 # For senders such as Prometheus and collectors. It routes only to ready brokers.
 apiVersion: v1
 kind: Service
 metadata:
   name: ringwatch-ingest
+  namespace: ringwatch
 spec:
-  selector: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: broker }
+  selector:
+    app.kubernetes.io/name: ringwatch
+    app.kubernetes.io/component: broker
   ports:
     - { name: http, port: 7101 }
     - { name: grpc, port: 7102 }
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: ringwatch-broker
-spec:
-  # Each partition needs two of its three voters.
-  maxUnavailable: 1
-  selector:
-    matchLabels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: broker }
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: ringwatch-broker
+  namespace: ringwatch
 spec:
   serviceName: ringwatch-broker
   replicas: 3
@@ -46,22 +26,16 @@ spec:
   podManagementPolicy: Parallel
   minReadySeconds: 15
   selector:
-    matchLabels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: broker }
+    matchLabels:
+      app.kubernetes.io/name: ringwatch
+      app.kubernetes.io/component: broker
   template:
     metadata:
-      labels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: broker }
+      labels:
+        app.kubernetes.io/name: ringwatch
+        app.kubernetes.io/component: broker
     spec:
-      # After a failed sync the broker sends itself SIGKILL, which Linux ignores for process 1.
-      shareProcessNamespace: true
-      affinity:
-        podAntiAffinity:
-          preferredDuringSchedulingIgnoredDuringExecution:
-            - weight: 100
-              podAffinityTerm:
-                topologyKey: kubernetes.io/hostname
-                labelSelector:
-                  matchLabels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: broker }
-      automountServiceAccountToken: false
+      priorityClassName: "ringwatch"
       # Service links would add variables such as RINGWATCH_GATEWAY_PORT.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 25
@@ -72,26 +46,59 @@ spec:
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
+      automountServiceAccountToken: false
+      # After a failed sync the broker sends itself SIGKILL, which Linux ignores for process 1.
+      shareProcessNamespace: true
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: ringwatch
+                    app.kubernetes.io/component: broker
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: ringwatch
+              app.kubernetes.io/component: broker
       containers:
         - name: broker
-          image: ringwatch-broker
+          image: "ringwatch-broker:0.3.0"
+          imagePullPolicy: IfNotPresent
+          resources:
+            limits:
+              memory: 3Gi
+            requests:
+              cpu: "1"
+              memory: 2Gi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: RINGWATCH_ADVERTISE
               value: $(POD_NAME).ringwatch-broker
-            - name: RINGWATCH_BOOTSTRAP_EXPECT
-              value: '3'
+            - { name: RINGWATCH_BOOTSTRAP_EXPECT, value: '3' }
+            # Kubernetes 1.35 and later copy this label from the pod's node.
+            - name: RINGWATCH_ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+            - name: RINGWATCH_MEMORY_BYTES
+              valueFrom: { resourceFieldRef: { resource: requests.memory } }
             - name: RINGWATCH_CERTIFICATES
               value: /etc/ringwatch/certificates/$(POD_NAME)
-            - name: RINGWATCH_HTTPS
-              value: 'true'
-            - name: RINGWATCH_ACCESS
-              value: /etc/ringwatch/access/access.json
-            - name: RINGWATCH_CONSUL_URL
-              value: https://ringwatch-config-sync:7201
-            - name: RINGWATCH_CONFIG_SYNC_GRPC
-              value: ringwatch-config-sync:7202
+            - { name: RINGWATCH_HTTPS, value: 'true' }
+            - { name: RINGWATCH_ACCESS, value: /etc/ringwatch/access/access.json }
+            - { name: RINGWATCH_CONSUL_URL, value: 'https://ringwatch-config-sync:7201' }
+            - { name: RINGWATCH_CONFIG_SYNC_GRPC, value: 'ringwatch-config-sync:7202' }
+            - { name: RINGWATCH_RECEIVERS, value: /etc/ringwatch/receivers/receivers.yml }
           ports:
             - { name: http, containerPort: 7101 }
             - { name: grpc, containerPort: 7102 }
@@ -110,19 +117,16 @@ spec:
             httpGet: { path: /readyz, port: http, scheme: HTTPS }
             periodSeconds: 5
             timeoutSeconds: 5
-          resources:
-            requests: { cpu: '1', memory: 1Gi }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/ringwatch }
             - { name: certificates, mountPath: /etc/ringwatch/certificates, readOnly: true }
             - { name: access, mountPath: /etc/ringwatch/access, readOnly: true }
+            - { name: receivers, mountPath: /etc/ringwatch/receivers, readOnly: true }
       volumes:
         - name: access
           secret: { secretName: ringwatch-access }
+        - name: receivers
+          secret: { secretName: "ringwatch-receivers" }
         # One directory per pod. A subPath mount would not receive renewed certificates.
         - name: certificates
           projected:
@@ -145,9 +149,39 @@ spec:
                     - { key: ca.pem, path: ringwatch-broker-2/ca.pem }
                     - { key: certificate.pem, path: ringwatch-broker-2/certificate.pem }
                     - { key: key.pem, path: ringwatch-broker-2/key.pem }
-  # Holds the default limits: 32 GiB of history and twice the 1 GiB log.
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:
         accessModes: [ReadWriteOnce]
         resources: { requests: { storage: 40Gi } }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: ringwatch-broker
+  namespace: ringwatch
+spec:
+  # Each partition needs two of its three voters.
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: ringwatch
+      app.kubernetes.io/component: broker
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: ringwatch-broker
+  namespace: ringwatch
+spec:
+  clusterIP: None
+  # Brokers must resolve each other before they can become ready.
+  publishNotReadyAddresses: true
+  selector:
+    app.kubernetes.io/name: ringwatch
+    app.kubernetes.io/component: broker
+  ports:
+    - { name: http, port: 7101 }
+    - { name: grpc, port: 7102 }
+    - { name: cluster, port: 7103 }
+    - { name: raft, port: 7104 }

@@ -1,30 +1,24 @@
-apiVersion: v1
-kind: Service
-metadata:
-  name: ringwatch-config-sync
-spec:
-  clusterIP: None
-  publishNotReadyAddresses: true
-  selector: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: config-sync }
-  ports:
-    - { name: http, port: 7201 }
-    - { name: grpc, port: 7202 }
----
+# tools/kubernetes-manifests.ts generates this file from docker/chart. Do not edit it.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: ringwatch-config-sync
+  namespace: ringwatch
 spec:
   serviceName: ringwatch-config-sync
   # The embedded configuration store is not replicated.
   replicas: 1
   selector:
-    matchLabels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: config-sync }
+    matchLabels:
+      app.kubernetes.io/name: ringwatch
+      app.kubernetes.io/component: config-sync
   template:
     metadata:
-      labels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: config-sync }
+      labels:
+        app.kubernetes.io/name: ringwatch
+        app.kubernetes.io/component: config-sync
     spec:
-      automountServiceAccountToken: false
+      priorityClassName: "ringwatch"
       # Service links would add variables such as RINGWATCH_GATEWAY_PORT.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 25
@@ -35,18 +29,27 @@ spec:
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
+      automountServiceAccountToken: false
       containers:
         - name: config-sync
-          image: ringwatch-config-sync
+          image: "ringwatch-config-sync:0.3.0"
+          imagePullPolicy: IfNotPresent
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 50m
+              memory: 192Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
           env:
-            - name: RINGWATCH_CERTIFICATES
-              value: /etc/ringwatch/certificates
-            - name: RINGWATCH_HTTPS
-              value: 'true'
-            - name: RINGWATCH_ACCESS
-              value: /etc/ringwatch/access/access.json
+            - { name: RINGWATCH_CERTIFICATES, value: /etc/ringwatch/certificates }
             - name: RINGWATCH_BROKERS
               value: ringwatch-broker-0.ringwatch-broker:7102,ringwatch-broker-1.ringwatch-broker:7102,ringwatch-broker-2.ringwatch-broker:7102
+            - { name: RINGWATCH_HTTPS, value: 'true' }
+            - { name: RINGWATCH_ACCESS, value: /etc/ringwatch/access/access.json }
           ports:
             - { name: http, containerPort: 7201 }
             - { name: grpc, containerPort: 7202 }
@@ -63,12 +66,6 @@ spec:
             httpGet: { path: /readyz, port: http, scheme: HTTPS }
             periodSeconds: 5
             timeoutSeconds: 5
-          resources:
-            requests: { cpu: 50m, memory: 192Mi }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/ringwatch }
             - { name: certificates, mountPath: /etc/ringwatch/certificates, readOnly: true }
@@ -83,3 +80,18 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources: { requests: { storage: 1Gi } }
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: ringwatch-config-sync
+  namespace: ringwatch
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector:
+    app.kubernetes.io/name: ringwatch
+    app.kubernetes.io/component: config-sync
+  ports:
+    - { name: http, port: 7201 }
+    - { name: grpc, port: 7202 }

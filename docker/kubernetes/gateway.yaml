@@ -1,26 +1,24 @@
-apiVersion: v1
-kind: Service
-metadata:
-  name: ringwatch-gateway
-spec:
-  selector: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: gateway }
-  ports:
-    - { name: http, port: 7301 }
----
+# tools/kubernetes-manifests.ts generates this file from docker/chart. Do not edit it.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: ringwatch-gateway
+  namespace: ringwatch
 spec:
-  # Replicas would share one certificate, and so mix their own metrics.
+  # Each gateway has its own Deployment. Replicas would share one certificate, and so mix their own metrics.
   replicas: 1
   selector:
-    matchLabels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: gateway }
+    matchLabels:
+      app.kubernetes.io/name: ringwatch
+      app.kubernetes.io/component: gateway
   template:
     metadata:
-      labels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: gateway }
+      labels:
+        app.kubernetes.io/name: ringwatch
+        app.kubernetes.io/component: gateway
+        ringwatch/role: gateway
     spec:
-      automountServiceAccountToken: false
+      priorityClassName: "ringwatch"
       # Service links would add variables such as RINGWATCH_GATEWAY_PORT.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 25
@@ -31,26 +29,48 @@ spec:
         fsGroup: 1000
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: { type: RuntimeDefault }
+      automountServiceAccountToken: false
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: ringwatch
+              ringwatch/role: gateway
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: ringwatch
+              ringwatch/role: gateway
       containers:
         - name: gateway
-          image: ringwatch-visualization-gateway
+          image: "ringwatch-visualization-gateway:0.3.0"
+          imagePullPolicy: IfNotPresent
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 250m
+              memory: 384Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
           env:
-            - name: RINGWATCH_CERTIFICATES
-              value: /etc/ringwatch/certificates
-            - name: RINGWATCH_HTTPS
-              value: 'true'
-            - name: RINGWATCH_ACCESS
-              value: /etc/ringwatch/access/access.json
-            - name: RINGWATCH_SESSION_KEYS
-              value: /etc/ringwatch/sessions/session-keys.json
+            - { name: RINGWATCH_CERTIFICATES, value: /etc/ringwatch/certificates }
+            - { name: RINGWATCH_SESSION_KEYS, value: /etc/ringwatch/sessions/session-keys.json }
             - name: RINGWATCH_BROKERS
               value: ringwatch-broker-0.ringwatch-broker:7102,ringwatch-broker-1.ringwatch-broker:7102,ringwatch-broker-2.ringwatch-broker:7102
-            - name: RINGWATCH_CONSUL_URL
-              value: https://ringwatch-config-sync:7201
-            - name: RINGWATCH_CONFIG_SYNC_GRPC
-              value: ringwatch-config-sync:7202
-            - name: RINGWATCH_CONFIG_SYNC_URL
-              value: https://ringwatch-config-sync:7201
+            - { name: RINGWATCH_CONFIG_SYNC_URL, value: 'https://ringwatch-config-sync:7201' }
+            - { name: RINGWATCH_CONFIG_SYNC_TOKEN_FILE, value: /etc/ringwatch/token/gateway.token }
+            - { name: RINGWATCH_HTTPS, value: 'true' }
+            - { name: RINGWATCH_ACCESS, value: /etc/ringwatch/access/access.json }
+            - { name: RINGWATCH_CONSUL_URL, value: 'https://ringwatch-config-sync:7201' }
+            - { name: RINGWATCH_CONFIG_SYNC_GRPC, value: 'ringwatch-config-sync:7202' }
+            - { name: RINGWATCH_RECEIVERS, value: /etc/ringwatch/receivers/receivers.yml }
           ports:
             - { name: http, containerPort: 7301 }
           startupProbe:
@@ -66,23 +86,156 @@ spec:
             httpGet: { path: /readyz, port: http, scheme: HTTPS }
             periodSeconds: 5
             timeoutSeconds: 5
-          resources:
-            requests: { cpu: 250m, memory: 256Mi }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/ringwatch }
             - { name: certificates, mountPath: /etc/ringwatch/certificates, readOnly: true }
             - { name: access, mountPath: /etc/ringwatch/access, readOnly: true }
+            - { name: receivers, mountPath: /etc/ringwatch/receivers, readOnly: true }
             - { name: sessions, mountPath: /etc/ringwatch/sessions, readOnly: true }
+            - { name: token, mountPath: /etc/ringwatch/token, readOnly: true }
       volumes:
         - name: data
           emptyDir: {}
         - name: access
           secret: { secretName: ringwatch-access }
+        - name: receivers
+          secret: { secretName: "ringwatch-receivers" }
         - name: certificates
           secret: { secretName: ringwatch-gateway }
         - name: sessions
           secret: { secretName: ringwatch-sessions }
+        - name: token
+          secret: { secretName: ringwatch-gateway-token }
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: ringwatch-gateway-2
+  namespace: ringwatch
+spec:
+  # Each gateway has its own Deployment. Replicas would share one certificate, and so mix their own metrics.
+  replicas: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: ringwatch
+      app.kubernetes.io/component: gateway-2
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: ringwatch
+        app.kubernetes.io/component: gateway-2
+        ringwatch/role: gateway
+    spec:
+      priorityClassName: "ringwatch"
+      # Service links would add variables such as RINGWATCH_GATEWAY_PORT.
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 25
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      automountServiceAccountToken: false
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: ringwatch
+              ringwatch/role: gateway
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: ringwatch
+              ringwatch/role: gateway
+      containers:
+        - name: gateway
+          image: "ringwatch-visualization-gateway:0.3.0"
+          imagePullPolicy: IfNotPresent
+          resources:
+            limits:
+              memory: 1Gi
+            requests:
+              cpu: 250m
+              memory: 384Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          env:
+            - { name: RINGWATCH_CERTIFICATES, value: /etc/ringwatch/certificates }
+            - { name: RINGWATCH_SESSION_KEYS, value: /etc/ringwatch/sessions/session-keys.json }
+            - name: RINGWATCH_BROKERS
+              value: ringwatch-broker-0.ringwatch-broker:7102,ringwatch-broker-1.ringwatch-broker:7102,ringwatch-broker-2.ringwatch-broker:7102
+            - { name: RINGWATCH_CONFIG_SYNC_URL, value: 'https://ringwatch-config-sync:7201' }
+            - { name: RINGWATCH_CONFIG_SYNC_TOKEN_FILE, value: /etc/ringwatch/token/gateway.token }
+            - { name: RINGWATCH_HTTPS, value: 'true' }
+            - { name: RINGWATCH_ACCESS, value: /etc/ringwatch/access/access.json }
+            - { name: RINGWATCH_CONSUL_URL, value: 'https://ringwatch-config-sync:7201' }
+            - { name: RINGWATCH_CONFIG_SYNC_GRPC, value: 'ringwatch-config-sync:7202' }
+            - { name: RINGWATCH_RECEIVERS, value: /etc/ringwatch/receivers/receivers.yml }
+          ports:
+            - { name: http, containerPort: 7301 }
+          startupProbe:
+            httpGet: { path: /livez, port: http, scheme: HTTPS }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 150
+          livenessProbe:
+            httpGet: { path: /livez, port: http, scheme: HTTPS }
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: { path: /readyz, port: http, scheme: HTTPS }
+            periodSeconds: 5
+            timeoutSeconds: 5
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/ringwatch }
+            - { name: certificates, mountPath: /etc/ringwatch/certificates, readOnly: true }
+            - { name: access, mountPath: /etc/ringwatch/access, readOnly: true }
+            - { name: receivers, mountPath: /etc/ringwatch/receivers, readOnly: true }
+            - { name: sessions, mountPath: /etc/ringwatch/sessions, readOnly: true }
+            - { name: token, mountPath: /etc/ringwatch/token, readOnly: true }
+      volumes:
+        - name: data
+          emptyDir: {}
+        - name: access
+          secret: { secretName: ringwatch-access }
+        - name: receivers
+          secret: { secretName: "ringwatch-receivers" }
+        - name: certificates
+          secret: { secretName: ringwatch-gateway-2 }
+        - name: sessions
+          secret: { secretName: ringwatch-sessions }
+        - name: token
+          secret: { secretName: ringwatch-gateway-token }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: ringwatch-gateway
+  namespace: ringwatch
+spec:
+  # Only a gateway reports a lost quorum.
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: ringwatch
+      ringwatch/role: gateway
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: ringwatch-gateway
+  namespace: ringwatch
+spec:
+  selector:
+    app.kubernetes.io/name: ringwatch
+    ringwatch/role: gateway
+  ports:
+    - { name: http, port: 7301, appProtocol: https }

@@ -1,11 +1,14 @@
-# Three brokers, config-sync, a gateway and an agent on every node, with TLS and tokens.
-# docs/operations/containers.md creates the Secrets and sets the image names.
+# tools/kubernetes-manifests.ts generates this file from docker/chart. Do not edit it.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-namespace: ringwatch
 resources:
+  - agent.yaml
+  - backup.yaml
   - broker.yaml
-  - scale-down-policy.yaml
   - config-sync.yaml
   - gateway.yaml
-  - agent.yaml
+  - network-policy.yaml
+  - priority-class.yaml
+  - scale-down-policy.yaml
+  - scraper-rbac.yaml
+  - scraper.yaml

@@ -1,5 +1,6 @@
+# tools/kubernetes-manifests.ts generates this file from docker/chart. Do not edit it.
 # Stopping two brokers costs some partitions their quorum, and a disruption budget covers only evictions.
-# Requires Kubernetes 1.30. docs/operations/containers.md has the procedure.
+# Requires Kubernetes 1.30. docs/operations/kubernetes.md has the procedure.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -7,7 +7,9 @@ import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import { ensureDeploymentTools, freePort } from '../../../../tools/services/index.mjs';
 import { ROOT } from '../system.ts';
-import { composeContainers, kubernetesPods } from './deployment-files.ts';
+import { composeContainers } from './deployment-files.ts';
+import { readPlainManifests } from './kubernetes/objects.ts';
+import { listPods } from './kubernetes/pods.ts';
 
 const run = promisify(execFile);
 const DOCKER = join(ROOT, 'docker');
@@ -31,14 +33,10 @@ test('kubectl kustomize renders the workloads, services and policies', { tags: [
   writeFileSync(KUBECONFIG, JSON.stringify({ clusters, contexts, 'current-context': 'none' }));
   const env = { ...process.env, KUBECONFIG };
   const { stdout } = await run(kubectl.path, ['kustomize', join(DOCKER, 'kubernetes')], { env });
-  expect(
-    Array.from(stdout.matchAll(/^kind: (.*)/gm), ([, kind = '']) => kind)
-      .toSorted()
-      .join(' '),
-  ).toBe(
-    'DaemonSet Deployment PodDisruptionBudget Service Service Service Service StatefulSet StatefulSet ' +
-      'ValidatingAdmissionPolicy ValidatingAdmissionPolicyBinding',
-  );
+  const kinds = Array.from(stdout.matchAll(/^kind: (.*)/gm), ([, kind = '']) => kind);
+  const expected = readPlainManifests().map(({ kind }) => kind);
+  expect(kinds.toSorted()).toEqual(expected.toSorted());
+  expect(kinds).toEqual(expect.arrayContaining(['StatefulSet', 'Service', 'ValidatingAdmissionPolicy']));
 });
 
 test('docker-compose config accepts the file, which has three brokers', { tags: ['compose'] }, async () => {
@@ -47,9 +45,32 @@ test('docker-compose config accepts the file, which has three brokers', { tags: 
   expect(stdout.split('\n').filter((name) => name.startsWith('broker'))).toHaveLength(3);
 });
 
+test(
+  'the second Compose file gives receivers to all brokers and the gateway',
+  { tags: ['compose'] },
+  async () => {
+    if (compose.reason !== undefined) throw new Error(compose.reason);
+    const files = ['compose.yaml', 'compose.receivers.yaml'].flatMap((name) => ['-f', join(DOCKER, name)]);
+    const env = { ...process.env, RECEIVERS_DIR: '/srv/receivers' };
+    const { stdout } = await run(compose.path, [...files, 'config', '--format=json'], { env });
+    const { services } = JSON.parse(stdout) as { services: Record<string, object> };
+    const notifiers = Object.entries(services).filter(([name]) => /broker|gateway/.test(name));
+    expect(notifiers).toHaveLength(4);
+    for (const [, service] of notifiers)
+      expect(service).toMatchObject({
+        environment: { RINGWATCH_RECEIVERS: '/etc/ringwatch/receivers/receivers.yml' },
+        volumes: [
+          { target: '/var/lib/ringwatch' },
+          { source: '/srv/receivers', target: '/etc/ringwatch/receivers' },
+        ],
+      });
+  },
+);
+
 // The system test listens on loopback, where a process does not enforce this rule.
 test('every container that listens beyond loopback is secured, or is marked as insecure', () => {
-  const exposed = [...composeContainers(), ...kubernetesPods()].filter(
+  const pods = listPods(readPlainManifests()).filter(({ isJob }) => !isJob);
+  const exposed = [...composeContainers(), ...pods].filter(
     ({ env }) => env['RINGWATCH_LISTEN'] !== '127.0.0.1',
   );
   const refused = exposed.filter(
@@ -57,6 +78,6 @@ test('every container that listens beyond loopback is secured, or is marked as i
       env['RINGWATCH_INSECURE'] !== 'true' &&
       !['ACCESS', 'CERTIFICATES', 'HTTPS'].every((name) => `RINGWATCH_${name}` in env),
   );
-  expect(exposed).toHaveLength(11);
+  expect(exposed).toHaveLength(12);
   expect(refused).toEqual([]);
 });

@@ -6,7 +6,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { parse, parseAllDocuments } from 'yaml';
+import { parse } from 'yaml';
 import { startKubernetes, type Kubernetes } from '../../../../tools/services/index.mjs';
 import { loadPrometheusConfig } from '../prometheus/prometheus-config.ts';
 import { expectAgreement, runOurs, serve, tempFile, WAIT } from '../prometheus/side-by-side.suite.ts';
@@ -159,20 +159,4 @@ test('targets stay through a restart, and follow changes with a rotated token', 
   await expect.poll(pods, WAIT).toContain('rotated');
   await cluster.call('DELETE', `${CORE}/pods/rotated?gracePeriodSeconds=0`);
   await expect.poll(pods, WAIT).not.toContain('rotated');
-});
-
-test("the server accepts ringwatch's manifests", async () => {
-  const files = globSync(join(import.meta.dirname, '../../../../docker/kubernetes/*.yaml'));
-  const documents = files.flatMap((file) =>
-    parseAllDocuments(readFileSync(file, 'utf8')).map((one) => one.toJS()),
-  );
-  const objects = documents.filter(({ kind }) => kind !== 'Kustomization');
-  expect(objects.length).toBeGreaterThan(4);
-  for (const object of objects) {
-    const api = object.apiVersion === 'v1' ? 'api' : 'apis';
-    const scope = object.kind.startsWith('ValidatingAdmission') ? '' : '/namespaces/default';
-    const resource = `${object.kind.toLowerCase().replace(/y$/, 'ie')}s`;
-    const path = `/${api}/${object.apiVersion}${scope}/${resource}`;
-    await cluster.call('POST', `${path}?dryRun=All&fieldValidation=Strict`, object);
-  }
 });

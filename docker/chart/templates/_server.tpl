@@ -1,0 +1,101 @@
+{{/* The parts that brokers, gateways and config-sync share. Arguments: the root, and the role. */}}
+
+{{- define "ringwatch.serverEnv" -}}
+{{- $values := (index . 0).Values -}}
+{{- $role := index . 1 -}}
+- { name: RINGWATCH_HTTPS, value: 'true' }
+- { name: RINGWATCH_ACCESS, value: /etc/ringwatch/access/access.json }
+{{- if $values.consul.url }}
+- { name: RINGWATCH_CONSUL_URL, value: {{ quote $values.consul.url }} }
+{{- else if ne $role "config-sync" }}
+- { name: RINGWATCH_CONSUL_URL, value: 'https://ringwatch-config-sync:7201' }
+{{- end }}
+{{- if $values.consul.secretName }}
+- { name: RINGWATCH_CONSUL_TOKEN_FILE, value: /etc/ringwatch/consul/token }
+{{- end }}
+{{- if include "ringwatch.usesRedis" . }}
+  {{- $url := $values.redis.url }}
+  {{- if $values.redis.secretName }}
+    {{- /* The name of a Sentinel's primary follows the options. */}}
+    {{- $parts := splitList "#" $url }}
+    {{- $separator := ternary "&" "?" (contains "?" (first $parts)) }}
+    {{- $server := printf "%s%scredentials-file=/etc/ringwatch/redis/credentials" (first $parts) $separator }}
+    {{- $url = prepend (rest $parts) $server | join "#" }}
+  {{- end }}
+- name: {{ ternary "RINGWATCH_CONFIG_REDIS_URL" "RINGWATCH_REDIS_URL" (eq $role "gateway") }}
+  value: {{ quote $url }}
+{{- end }}
+{{- if ne $role "config-sync" }}
+- { name: RINGWATCH_CONFIG_SYNC_GRPC, value: 'ringwatch-config-sync:7202' }
+  {{- if $values.receivers.secretName }}
+- { name: RINGWATCH_RECEIVERS, value: /etc/ringwatch/receivers/receivers.yml }
+  {{- end }}
+  {{- with $values.ingress.host }}
+- { name: RINGWATCH_EXTERNAL_URL, value: 'https://{{ . }}' }
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* A Redis Cluster stores reports, but not the copy of the configuration. */}}
+{{- define "ringwatch.usesRedis" -}}
+{{- $url := (index . 0).Values.redis.url -}}
+{{- if and $url (or (eq (index . 1) "broker") (not (regexMatch "^rediss?-cluster:" $url))) }}true{{ end -}}
+{{- end }}
+
+{{- define "ringwatch.serverMounts" -}}
+{{- $values := (index . 0).Values -}}
+- { name: data, mountPath: /var/lib/ringwatch }
+- { name: certificates, mountPath: /etc/ringwatch/certificates, readOnly: true }
+- { name: access, mountPath: /etc/ringwatch/access, readOnly: true }
+{{- if and $values.receivers.secretName (ne (index . 1) "config-sync") }}
+- { name: receivers, mountPath: /etc/ringwatch/receivers, readOnly: true }
+{{- end }}
+{{- if $values.consul.secretName }}
+- { name: consul, mountPath: /etc/ringwatch/consul, readOnly: true }
+{{- end }}
+{{- if and $values.redis.secretName (include "ringwatch.usesRedis" .) }}
+- { name: redis, mountPath: /etc/ringwatch/redis, readOnly: true }
+{{- end }}
+{{- include "ringwatch.extraCaMount" (index . 0) }}
+{{- end }}
+
+{{/* A pod gets only its own role's credentials for Consul and Redis. */}}
+{{- define "ringwatch.serverVolumes" -}}
+{{- $values := (index . 0).Values -}}
+{{- $role := index . 1 -}}
+- name: access
+  secret: { secretName: ringwatch-access }
+{{- if and $values.receivers.secretName (ne $role "config-sync") }}
+- name: receivers
+  secret: { secretName: {{ quote $values.receivers.secretName }} }
+{{- end }}
+{{- with $values.consul.secretName }}
+- name: consul
+  secret:
+    secretName: {{ quote . }}
+    items: [{ key: {{ $role }}, path: token }]
+{{- end }}
+{{- if and $values.redis.secretName (include "ringwatch.usesRedis" .) }}
+- name: redis
+  secret:
+    secretName: {{ quote $values.redis.secretName }}
+    items: [{ key: {{ ternary "broker" "config" (eq $role "broker") }}, path: credentials }]
+{{- end }}
+{{- include "ringwatch.extraCaVolume" (index . 0) }}
+{{- end }}
+
+{{- define "ringwatch.serverProbes" -}}
+startupProbe:
+  httpGet: { path: /livez, port: http, scheme: HTTPS }
+  periodSeconds: 2
+  timeoutSeconds: 5
+  failureThreshold: 150
+livenessProbe:
+  httpGet: { path: /livez, port: http, scheme: HTTPS }
+  timeoutSeconds: 5
+  failureThreshold: 6
+readinessProbe:
+  httpGet: { path: /readyz, port: http, scheme: HTTPS }
+  periodSeconds: 5
+  timeoutSeconds: 5
+{{- end }}

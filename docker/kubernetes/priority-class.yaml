@@ -1,0 +1,8 @@
+# tools/kubernetes-manifests.ts generates this file from docker/chart. Do not edit it.
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: ringwatch
+description: Keeps monitoring running when a node is short of resources
+value: 1000000
+preemptionPolicy: Never
