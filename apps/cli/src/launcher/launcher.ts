@@ -22,7 +22,13 @@ import { withoutSecrets } from './server-urls.ts';
 import { recordSingle, shareProcess } from './single-plan.ts';
 import { parseStartOptions, type StartOptions } from './start-options.ts';
 import { Supervisor } from './supervisor.ts';
-import { describeSystem, inheritedVariables, planSystem, summarizeSystem } from './system-plan.ts';
+import {
+  describeSystem,
+  hasReceivers,
+  inheritedVariables,
+  planSystem,
+  summarizeSystem,
+} from './system-plan.ts';
 
 export interface Invocation {
   /** How the user started the launcher, for the usage text. */
@@ -81,7 +87,13 @@ export async function launch(invocation: Invocation): Promise<void> {
     console.error(`ringwatch: to reload the scrape jobs, run kill -HUP ${pidOf('agent')}`);
   }
   if (options.json === true) console.log(JSON.stringify(summarizeSystem(options, ports, pidOf)));
-  else console.log(describeSystem(options, ports, pidOf, await describeQuic(ports, process.env)));
+  else {
+    const state = {
+      quic: await describeQuic(ports, process.env),
+      hasReceivers: hasReceivers(plan, process.env),
+    };
+    console.log(describeSystem(options, ports, pidOf, state));
+  }
   const hint = await finaliseHint(`http://127.0.0.1:${ports['broker']}`);
   if (hint !== undefined) console[options.json === true ? 'error' : 'log'](hint);
 }

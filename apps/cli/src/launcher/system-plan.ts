@@ -21,6 +21,10 @@ export interface PlannedApp {
 /** Set per app. An inherited value must not choose an app's store. */
 const URL_VARIABLES = ['RINGWATCH_REDIS_URL', 'RINGWATCH_CONFIG_REDIS_URL', 'RINGWATCH_CONSUL_URL'];
 
+const RECEIVER_VARIABLES = ['RECEIVERS', 'ALERTMANAGER_URL', 'WEBHOOK_URL', 'ALERTING_CONFIG'].map(
+  (name) => `RINGWATCH_${name}`,
+);
+
 const BROKER_MEMORY_BYTES_MIN = 128 * 1024 * 1024;
 
 /** Returns the launcher's variables that its apps get too. */
@@ -141,12 +145,18 @@ export function summarizeSystem(
   };
 }
 
+/** Returns whether a flag or a variable names a destination of alerts. */
+export function hasReceivers(plan: readonly PlannedApp[], env: NodeJS.ProcessEnv): boolean {
+  const variables = { ...env, ...plan.find(({ app }) => app === 'broker')?.variables };
+  return RECEIVER_VARIABLES.some((name) => (variables[name] ?? '') !== '');
+}
+
 /** The text that the launcher prints when the system is up. */
 export function describeSystem(
   { brokers, single, redis, consul, data, demo }: StartOptions,
   ports: Ports,
   pidOf: (name: string) => number | undefined,
-  quic: string,
+  { quic, hasReceivers: isNotifying }: { readonly quic: string; readonly hasReceivers: boolean },
 ): string {
   const url = (listener: string): string => `http://127.0.0.1:${ports[listener]}`;
   const brokerLines = brokerNames(brokers).map((name) => {
@@ -161,6 +171,7 @@ export function describeSystem(
 
     reports        ${store(redis)}
     configuration  ${store(consul)}${redis === undefined ? '' : ', fast copy in Redis'}
+    alerts         ${isNotifying ? 'sent to the given receivers' : 'sent to nobody; add --receivers FILE'}
 
 ${brokerLines.join('\n')}
     config-sync    ${url('sync')}   gRPC 127.0.0.1:${ports['syncGrpc']}
