@@ -2,6 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { BUILD } from '@ringwatch/service/internal';
 import type { Command } from 'commander';
 import { afterAll, afterEach, expect, test, vi } from 'vitest';
 import { clusterAt, ringwatch, serve } from './command-line.suite.ts';
@@ -115,6 +116,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'store repair': '--redis redis://unused',
   'store move': '--from redis://unused --to redis://unused --cluster b',
   'store plan': '10 10 10',
+  deploy: '@/inventory.yaml --out @/deployment',
   'certs init': 'test -a @/ca',
   'certs issue': 'agent a -a @/ca --to @/a',
   'certs renew': '@/a @/a -a @/ca',
@@ -132,6 +134,12 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-json-'));
 writeFileSync(join(folder, 'rules.yaml'), 'groups: [{ name: g, rules: [{ alert: A, expr: up }] }]');
 writeFileSync(join(folder, 'prometheus.yml'), 'rule_files: [rules.yaml]');
+writeFileSync(
+  join(folder, 'inventory.yaml'),
+  'cluster: test\nmachines: { m1: { address: 10.0.0.1, apps: [broker, gateway, config-sync] } }',
+);
+for (const app of ['broker', 'config-sync', 'visualization-gateway'])
+  writeFileSync(join(folder, `ringwatch-${app}-${BUILD.version}.tgz`), '');
 writeFileSync(join(folder, 'dashboard.json'), '{"title":"A","panels":[{"type":"text"}]}');
 mkdirSync(join(folder, 'documents/brokers'), { recursive: true });
 writeFileSync(join(folder, 'documents/brokers/settings.json'), '{}');
