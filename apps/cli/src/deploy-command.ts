@@ -7,8 +7,6 @@ import { BUILD } from '@ringwatch/service/internal';
 import type { Command } from 'commander';
 import type { CommandContext } from './command-context.ts';
 
-/** In the package and in a clone, this code runs from `apps/cli/bundle/chunks`. */
-const PACKAGE_ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 const NAMES_SHOWN_MAX = 20;
 
 interface Report extends DeployResult {
@@ -30,13 +28,19 @@ export function addDeployCommand(program: Command, { print }: CommandContext): v
       const inventory = await readInventory(path);
       const touched = new Set<string | undefined>();
       const onChange = (file: string): void => void touched.add(/^machines\/([^/]+)/.exec(file)?.[1]);
-      const options = { out, packageRoot: PACKAGE_ROOT, version: BUILD.version, onChange };
+      const options = { out, packageRoot: findPackageRoot(), version: BUILD.version, onChange };
       const result = await deploy(inventory, options).catch(explainDiskError);
       const changed = inventory.machines.map(({ name }) => name).filter((name) => touched.has(name));
       const report = { ...result, out, changed };
       for (const warning of result.warnings) process.stderr.write(`ringwatch: warning: ${warning}\n`);
       print(report, formatReport(inventory, report));
     });
+}
+
+/** This code runs from `apps/cli/bundle/chunks` or from `apps/cli/src`, in a package or in a clone. */
+function findPackageRoot(): string {
+  const isSource = import.meta.url.endsWith('.ts');
+  return fileURLToPath(new URL(isSource ? '../../../' : '../../../../', import.meta.url));
 }
 
 function explainDiskError(error: NodeJS.ErrnoException): never {

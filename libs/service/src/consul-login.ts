@@ -59,7 +59,8 @@ function readCa(path: string): string {
   } catch (cause) {
     const { syscall, message } = cause as NodeJS.ErrnoException;
     const problem = syscall === undefined ? 'it has no certificate' : message;
-    const detail = `cannot read --consul-ca-file ${path}: ${problem}; name a PEM file with Consul's CA`;
+    const remedy = "set --consul-ca-file (RINGWATCH_CONSUL_CA_FILE) to a PEM file with Consul's CA";
+    const detail = `cannot read the CA file ${path}: ${problem}; ${remedy}`;
     throw new Fault('invalid_argument', detail, { cause });
   }
 }
