@@ -2,6 +2,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { BUILD } from '@ringwatch/service/internal';
 import type { Command } from 'commander';
 import { afterAll, afterEach, expect, test, vi } from 'vitest';
@@ -139,7 +140,7 @@ writeFileSync(
   'cluster: test\nmachines: { m1: { address: 10.0.0.1, apps: [broker, gateway, config-sync] } }',
 );
 for (const app of ['broker', 'config-sync', 'visualization-gateway'])
-  writeFileSync(join(folder, `ringwatch-${app}-${BUILD.version}.tgz`), '');
+  writeFileSync(join(folder, `ringwatch-${app}-${BUILD.version}.tgz`), gzipSync(''));
 writeFileSync(join(folder, 'dashboard.json'), '{"title":"A","panels":[{"type":"text"}]}');
 mkdirSync(join(folder, 'documents/brokers'), { recursive: true });
 writeFileSync(join(folder, 'documents/brokers/settings.json'), '{}');

@@ -2,6 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { hash, X509Certificate } from 'node:crypto';
 import { readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { checkReceiversFile } from '@ringwatch/receivers';
 import { rotateCaKey } from '@ringwatch/tls/authority';
 import { parseYamlValues } from '@ringwatch/yaml-tree';
@@ -173,6 +174,16 @@ test.each([
   if (lost !== undefined) rmSync(join(workstation.out, lost), { recursive: true });
   await expect(workstation.deploy(inventory)).rejects.toThrow(error);
   expect(workstation.readAll('machines')).toEqual(before);
+});
+
+test('a truncated tarball and a loopback address among remote machines are refused', async () => {
+  const workstation = new Workstation();
+  const mixed = `${ONE_MACHINE}  m2: { address: 127.0.0.1, apps: [agent] }`;
+  await expect(workstation.deploy(mixed)).rejects.toThrow('replace the loopback address');
+  for (const bytes of [0, 20]) {
+    workstation.write('ringwatch-agent-1.2.3.tgz', gzipSync('a tarball').subarray(0, bytes));
+    await expect(workstation.deploy(ONE_MACHINE)).rejects.toThrow('cannot read the tarball');
+  }
 });
 
 test('push.sh refuses an unknown machine, and the files of an interrupted run', async () => {

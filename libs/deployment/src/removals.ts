@@ -50,11 +50,15 @@ function describeRemoval(folder: OutputFolder, holder: Holder, { consul }: Inven
   if (role === 'broker') steps.push(`before you push, hand over its partitions: ringwatch leave ${name}`);
   if (role === 'config-sync' && consul === undefined)
     steps.push(
-      `before you push, copy /var/lib/ringwatch/config-sync from ${machine}: it holds the configuration`,
+      `before you push, stop config-sync on ${machine}, and copy its configuration in ` +
+        '/var/lib/ringwatch/config-sync to the same path on the new machine',
     );
   const unit = isBackup ? 'ringwatch-backup.timer' : `ringwatch-${program}`;
-  steps.push(`on ${machine}: systemctl disable --now ${unit}; rm -r /etc/ringwatch/${program}*`);
-  if (role === 'agent') steps.push(`end its alert, and delete its history: ringwatch hosts delete ${name}`);
+  steps.push(
+    `on ${machine}, unless you only renamed it: systemctl disable --now ${unit}; rm -r /etc/ringwatch/${program}*`,
+  );
+  if (role === 'agent')
+    steps.push(`silence its alert, or end it and delete its history: ringwatch hosts delete ${name}`);
   if (role === 'gateway' || role === 'config-sync')
     steps.push(`end its alert: ringwatch forget-host ringwatch-system/${role}/${name}`);
   if (folder.has(tokenFileOf(token))) {

@@ -2,6 +2,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { onTestFinished } from 'vitest';
 import * as deployment from './index.ts';
 
@@ -19,7 +20,7 @@ export class Workstation {
 
   constructor(private readonly library: typeof deployment = deployment) {
     for (const app of ['', '-agent', '-broker', '-config-sync', '-visualization-gateway'])
-      this.write(`ringwatch${app}-${VERSION}.tgz`, `tarball${app}`);
+      this.write(`ringwatch${app}-${VERSION}.tgz`, gzipSync(`tarball${app}`));
     onTestFinished(() => rmSync(this.folder, { recursive: true }));
   }
 

@@ -5,6 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { promisify } from 'node:util';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterAll, expect, test } from 'vitest';
@@ -59,7 +60,7 @@ test(
   async () => {
     const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string };
     for (const app of ['agent', 'broker', 'config-sync', 'visualization-gateway'])
-      writeFileSync(join(folder, `ringwatch-${app}-${version}.tgz`), '');
+      writeFileSync(join(folder, `ringwatch-${app}-${version}.tgz`), gzipSync(''));
     const status = (): Promise<string> => ringwatch('status');
     const health = (): Promise<string> => ringwatch('health');
 

@@ -44,7 +44,7 @@ export function readMachines(root: Mapping, shared: SettingsByApp): Machine[] {
   for (const name of section.fields.keys()) {
     if (!NAME.accepts(name)) section.fail(name, `invalid machine name; expected ${NAME.expected}`);
     const machine = readMachine(name, section.child(name) as Mapping, shared);
-    checkUnique(machine, machines, section);
+    checkAgainstEarlier(machine, machines, section);
     machines.push(machine);
   }
   return machines;
@@ -90,11 +90,24 @@ function reportsOtherHosts(agent: Settings | undefined): boolean {
 }
 
 /** Names are compared without case, because they become folders, also on macOS. */
-function checkUnique({ name, address }: Machine, earlier: readonly Machine[], section: Mapping): void {
+function checkAgainstEarlier(
+  { name, address }: Machine,
+  earlier: readonly Machine[],
+  section: Mapping,
+): void {
   const namesake = earlier.find((other) => other.name.toLowerCase() === name.toLowerCase());
   if (namesake !== undefined)
     section.fail(name, `the name differs from ${show(namesake.name)} only in case; rename one machine`);
   const neighbour = earlier.find((other) => other.address === address);
   if (neighbour !== undefined && address !== '')
     section.fail(name, `${show(neighbour.name)} has the address ${address} too; list each machine once`);
+  const [first] = earlier;
+  if (first === undefined || [first.address, address].includes('')) return;
+  if (isLoopback(first.address) === isLoopback(address)) return;
+  const cause = `${address} and ${first.address} of ${show(first.name)} cannot reach each other`;
+  section.fail(name, `${cause}; replace the loopback address`);
+}
+
+function isLoopback(address: string): boolean {
+  return address.startsWith('127.') || address === '::1';
 }

@@ -1,6 +1,7 @@
 /** The files of this release that a deployment copies: units, scripts and tarballs. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { assert, Fault } from '@ringwatch/kernel';
 import type { Files, Inventory } from '../inventory/inventory.ts';
 import type { Program } from './process-folder.ts';
@@ -14,6 +15,9 @@ const PACKAGES: Readonly<Record<Program, string>> = {
   backup: 'ringwatch',
 };
 
+/** The size after decompression. */
+const TARBALL_BYTES_MAX = 1024 * 1024 * 1024;
+
 export class Release {
   /** @param root the folder of the package `ringwatch`, or of a clone. */
   constructor(
@@ -25,13 +29,13 @@ export class Release {
     return `${PACKAGES[program]}-${this.version}.tgz`;
   }
 
-  /** @throws {Fault} `invalid_argument` if a tarball that the inventory needs is missing. */
+  /** @throws {Fault} `invalid_argument` if a tarball that the inventory needs is missing or corrupt. */
   readTarballs({ machines, backup, packages }: Inventory): Files {
     const programs: Program[] = machines.flatMap(({ apps }) => [...apps.keys()]);
     if (backup !== undefined) programs.push('backup');
     const names = [...new Set(programs)].map((program) => this.tarballOf(program));
     const missing = names.filter((name) => !existsSync(join(packages, name)));
-    if (missing.length === 0) return new Map(names.map((name) => [name, readFileSync(join(packages, name))]));
+    if (missing.length === 0) return new Map(names.map((name) => [name, readTarball(join(packages, name))]));
     const remedy = 'build them with "npm run package" in a clone, and copy them there or set "packages"';
     throw new Fault('invalid_argument', `cannot find ${missing.join(', ')} in ${packages}; ${remedy}`);
   }
@@ -60,4 +64,19 @@ export class Release {
   #readUnit(name: string): string {
     return readFileSync(join(this.root, 'docker/systemd', name), 'utf8');
   }
+}
+
+/** A truncated download would otherwise fail only on a machine, in the middle of a push. */
+function readTarball(path: string): Buffer {
+  const bytes = readFileSync(path);
+  try {
+    gunzipSync(bytes, { maxOutputLength: TARBALL_BYTES_MAX });
+  } catch (error) {
+    const remedy = 'copy it again from the output of "npm run package"';
+    throw new Fault(
+      'invalid_argument',
+      `cannot read the tarball ${path}: ${(error as Error).message}; ${remedy}`,
+    );
+  }
+  return bytes;
 }
