@@ -99,6 +99,35 @@ test('summarising many hosts yields to the event loop', async () => {
   expect(pauses).toBeGreaterThan(10);
 });
 
+test.each(['read', 'write'] as const)(
+  'a builder that stalls before its %s leaves the newer summary readable',
+  async (step) => {
+    const clock = new FakeClock();
+    const store = new MemoryStore(clock);
+    const values = new MemorySummaryValues();
+    const window = Math.floor(clock.nowMs() / 600_000) * 600;
+    const made = { window, hostIds: () => HOSTS, index: 1, lifetimeMs: HOUR_MS };
+    const summaries = new Summaries({ partition: 0, log: 'log', values, store, clock, windowSeconds: 600 });
+    await store.write([reportOf('brief', window, { load1: 1 })], { retentionMs: HOUR_MS });
+    let hasStalled = false;
+    const overtake = async (calls: readonly Pick<SummaryWrite, 'place'>[]) => {
+      if (hasStalled || !calls.some(({ place }) => 'part' in place && place.part === 1)) return;
+      hasStalled = true;
+      const late = [reportOf('long', window, { load1: 2 })];
+      await store.write(late, { retentionMs: HOUR_MS });
+      await summaries.changed(late);
+      await summaries.make(made);
+    };
+    const original = values[step].bind(values) as (calls: unknown) => Promise<never>;
+    values[step] = (calls: readonly Pick<SummaryWrite, 'place'>[]) =>
+      overtake(calls).then(() => original(calls));
+
+    expect(await summaries.make(made)).toBe(false);
+    const [tables] = await summaries.read([window], new MetricSelection([]));
+    expect(tables?.flatMap(({ hostIds }) => hostIds)).toEqual(HOSTS);
+  },
+);
+
 test('a rebuilt hour keeps the reports that have expired since', async () => {
   const { clock, write, makeAll, reportsOf } = await twoHosts();
   for (let minute = 0; minute < 60; minute++) for (const hostId of HOSTS) await write(hostId, minute * 60);

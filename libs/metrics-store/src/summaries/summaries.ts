@@ -11,6 +11,8 @@
  * 3. Any process can rebuild a missing summary, so no process needs to remember anything.
  * 4. A directory records the log index that the store had reached. Its rows do not apply to a host that was
  * created after that index.
+ * 5. A builder replaces only the parts that it read while its marker was current, so a slow builder cannot
+ * corrupt the summary of a later builder.
  *
  * Tested by summaries.spec.ts and summaries.contract.spec.ts.
  */
@@ -149,7 +151,8 @@ export class Summaries {
     const { directory, bodies } = encodeWindow(hosts, this.#head, index);
     await values.keepSchemas(new Set(hosts.map(({ summary }) => summary.schema)), lifetimeMs);
     const leftMs = (window + this.windowSeconds) * 1_000 + lifetimeMs - this.options.clock.nowMs();
-    await values.write(bodies.map((bytes, i) => ({ place: { ...place, part: i + 1 }, bytes, leftMs })));
+    const parts = bodies.map((bytes, i) => ({ place: { ...place, part: i + 1 }, bytes, leftMs }));
+    if (!(await this.#writeParts(parts, place, token))) return false;
     const [isMade] = await values.write([{ place, bytes: directory, leftMs, known: { value: token } }]);
     return isMade === true;
   }
@@ -312,6 +315,16 @@ export class Summaries {
   /** True if the value is finished and belongs to this log. */
   #isOurs(bytes: Uint8Array): boolean {
     return this.#head.equals(bytes.subarray(0, this.#head.length));
+  }
+
+  /** Invariant 5. Returns false if `token` is no longer the marker, or another builder has written a part. */
+  async #writeParts(parts: readonly SummaryWrite[], place: SummaryKey, token: Buffer): Promise<boolean> {
+    const { values } = this.options;
+    const known = await values.read(parts.map((part) => ({ place: part.place })));
+    const [marker] = await values.read([{ place }]);
+    if (marker === undefined || !token.equals(marker)) return false;
+    const written = await values.write(parts.map((part, i) => ({ ...part, known: { value: known[i] } })));
+    return written.every(Boolean);
   }
 
   /** Writes an in-progress marker. Removing the marker prevents the result from being published. */
