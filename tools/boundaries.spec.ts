@@ -35,8 +35,9 @@ describe('boundaries', () => {
     expect(violationsOf({ ...graph, dependencies })).toEqual([]);
   });
 
-  test('no package may import an app', () => {
-    expect(LAYERS.filter((layer) => MAY_IMPORT[layer].includes('app'))).toEqual([]);
+  test('only an assembly may import an app, and no package an assembly', () => {
+    expect(LAYERS.filter((layer) => MAY_IMPORT[layer].includes('app'))).toEqual(['assembly']);
+    expect(LAYERS.filter((layer) => MAY_IMPORT[layer].includes('assembly'))).toEqual([]);
   });
 
   test('two projects must not import each other', () => {

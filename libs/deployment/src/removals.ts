@@ -54,9 +54,8 @@ function describeRemoval(folder: OutputFolder, holder: Holder, { consul }: Inven
         '/var/lib/ringwatch/config-sync to the same path on the new machine',
     );
   const unit = isBackup ? 'ringwatch-backup.timer' : `ringwatch-${program}`;
-  steps.push(
-    `on ${machine}, unless you only renamed it: systemctl disable --now ${unit}; rm -r /etc/ringwatch/${program}*`,
-  );
+  const uninstall = `systemctl disable --now ${unit}; rm -r /etc/ringwatch/${program}*`;
+  steps.push(`on ${machine}, unless you only renamed it: ${uninstall}`);
   if (role === 'agent')
     steps.push(`silence its alert, or end it and delete its history: ringwatch hosts delete ${name}`);
   if (role === 'gateway' || role === 'config-sync')

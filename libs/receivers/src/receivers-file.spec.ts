@@ -64,6 +64,10 @@ test.each([
   [{ ...SLACK, text: '{{ query "up" }}' }, 'the function "query" is not defined'],
   [
     { ...SLACK, http_config: { proxy_url: 'socks5://u:SECRET@a' } },
+    'http_config.proxy_url: SOCKS is not supported',
+  ],
+  [
+    { ...SLACK, http_config: { proxy_url: 'ftp://u:SECRET@a' } },
     'http_config.proxy_url: expected an http://',
   ],
   [{ ...SLACK, http_config: { proxy: 'SECRET' } }, 'http_config.proxy: unknown setting'],
