@@ -120,7 +120,7 @@ test.each(['read', 'write'] as const)(
     };
     const original = values[step].bind(values) as (calls: unknown) => Promise<never>;
     values[step] = (calls: readonly Pick<SummaryWrite, 'place'>[]) =>
-      overtake(calls).then(() => original(calls));
+      overtake(calls).then<never>(() => original(calls));
 
     expect(await summaries.make(made)).toBe(false);
     const [tables] = await summaries.read([window], new MetricSelection([]));
