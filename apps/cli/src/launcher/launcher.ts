@@ -13,6 +13,7 @@ import { checkReceiversFile } from '@ringwatch/receivers';
 import { describeBuild, unknownVariableWarnings } from '@ringwatch/service/internal';
 import { mainOf } from './app-bundles.ts';
 import { awaitLeaders } from './await-leaders.ts';
+import { consulSecretsOf } from './consul-probe.ts';
 import { folderRefusal, migrationRefusal } from './data-folder.ts';
 import { finaliseHint } from './finalise-hint.ts';
 import { choosePorts } from './ports.ts';
@@ -112,7 +113,8 @@ function readOptions({ command, args, bundle }: Invocation): StartOptions {
     if (typeof options === 'object') return options;
     console.log(options === 'help' ? usage : describeBuild('ringwatch'));
   } catch (error) {
-    fail(EXIT.usage, `${(error as Error).message}\n${usage}`);
+    const [synopsis] = usage.split('\n');
+    fail(EXIT.usage, `${(error as Error).message}\n${synopsis}\nRun "${command} --help" for all flags.`);
   }
   return process.exit(0);
 }
@@ -126,13 +128,12 @@ async function addPrometheusConfig(options: StartOptions): Promise<StartOptions>
 }
 
 async function requireServers({ redis, consul }: StartOptions): Promise<void> {
-  const token = process.env['RINGWATCH_CONSUL_TOKEN'] || undefined;
   for (const [kind, url] of [
     ['Redis', redis],
     ['Consul', consul],
   ] as const) {
     if (url === undefined) continue;
-    const refusal = await serverRefusal(kind, url, { token });
+    const refusal = await serverRefusal(kind, url, consulSecretsOf(process.env));
     if (refusal === undefined) continue;
     const problem = `${kind} at ${withoutSecrets(url)} ${refusal}`.replace(/\.$/, '');
     fail(

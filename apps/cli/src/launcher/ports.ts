@@ -7,6 +7,9 @@ export type Ports = Readonly<Record<string, number>>;
 const PORT_MAX = 65_535;
 /** The distance between two brokers' ports, and between a taken port and the next candidate. */
 const PORT_STEP = 10;
+const TAKEN_REMEDY =
+  'If ringwatch is already running, stop it. ' +
+  'Otherwise choose another --port-base, or omit it to use free ports.';
 
 const SINGLE_BROKER_PORTS: Ports = { broker: 7101, brokerGrpc: 7102 };
 /** By suffix of the broker's name. A cluster member also listens for membership and Raft traffic. */
@@ -52,8 +55,7 @@ export async function choosePorts(portBase: number | undefined, brokers: number)
   for (const [i, [listener, standard]] of Object.entries(standardPorts(brokers)).entries()) {
     let port = portBase === undefined ? standard : portBase + i;
     while (taken.has(port) || !(await isFree(port))) {
-      if (portBase !== undefined)
-        throw new Error(`port ${port} is taken. Choose another --port-base, or omit it to use free ports.`);
+      if (portBase !== undefined) throw new Error(`port ${port} is taken. ${TAKEN_REMEDY}`);
       port += PORT_STEP;
       if (port > PORT_MAX) throw new Error(`no port is free for ${listener}`);
     }

@@ -9,22 +9,24 @@
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
+import { probeConsul, type ConsulSecrets } from './consul-probe.ts';
+import {
+  ACCEPTED,
+  ATTEMPT_MS,
+  credentialsOf,
+  firstLine,
+  permanent,
+  transient,
+  type Attempt,
+} from './probe-attempt.ts';
 import { redisGroupOf, type RedisGroup, type ServerKind } from './server-urls.ts';
 import { decodeText } from '@ringwatch/kernel/internal/text';
 
 const RETRY_FOR_MS = 5_000;
-const ATTEMPT_MS = 1_500;
 const INTERVAL_MS = 200;
-const QUOTE_CHARS_MAX = 200;
 const REPLY_BYTES_MAX = 64 * 1024;
 /** Equal to the limit in `libs/redis-client/src/server-info.ts`; a spec compares the two. */
 export const REDIS_VERSION_MIN = [6, 2] as const;
-
-interface Attempt {
-  readonly isTransient: boolean;
-  /** Undefined after a success. */
-  readonly refusal: string | undefined;
-}
 
 /** The server replied in a protocol that is not RESP. */
 class ForeignReply extends Error {}
@@ -33,12 +35,12 @@ class ForeignReply extends Error {}
 export async function serverRefusal(
   kind: ServerKind,
   text: string,
-  { token }: { readonly token?: string | undefined } = {},
+  secrets: ConsulSecrets = {},
 ): Promise<string | undefined> {
   const group = kind === 'Redis' ? redisGroupOf(text) : undefined;
   const ask = (): Promise<Attempt> => {
     if (group !== undefined) return probeGroup(group);
-    return kind === 'Redis' ? probeRedis(new URL(text)) : probeConsul(new URL(text), token);
+    return kind === 'Redis' ? probeRedis(new URL(text)) : probeConsul(new URL(text), secrets);
   };
   const untilMs = performance.now() + RETRY_FOR_MS;
   for (;;) {
@@ -52,9 +54,6 @@ const SCHEME_OF: Readonly<Record<string, string>> = {
   cluster: 'redis-cluster://',
   sentinel: 'redis-sentinel://',
 };
-const ACCEPTED: Attempt = { isTransient: false, refusal: undefined };
-const permanent = (refusal: string): Attempt => ({ isTransient: false, refusal });
-const transient = (refusal: string): Attempt => ({ isTransient: true, refusal });
 
 /** Returns the first success, or else the last server's failure. */
 async function probeGroup({ kind, servers, primary = '', urlOf }: RedisGroup): Promise<Attempt> {
@@ -147,10 +146,6 @@ function tlsOf({ searchParams }: URL): ConnectionOptions {
   return { cert: read('cert-file'), key: read('key-file'), rejectUnauthorized: false };
 }
 
-function credentialsOf({ username, password }: URL): string[] {
-  return [...(username === '' ? [] : [decodeURIComponent(username)]), decodeURIComponent(password)];
-}
-
 /** Sends commands and resolves with their replies: see parseReplies. */
 function redisReplies(url: URL, commands: readonly (readonly string[])[]): Promise<string[]> {
   const address = { host: url.hostname.replace(/^\[|\]$/g, ''), port: Number(url.port) || 6_379 };
@@ -204,38 +199,4 @@ function parseReplies(text: string, count: number): string[] | undefined {
     at += length + 2;
   }
   return replies;
-}
-
-/** Reading a key needs a leader and the token's rights, and only Consul answers with an index. */
-async function probeConsul(url: URL, token: string | undefined): Promise<Attempt> {
-  const headers: Record<string, string> = token === undefined ? {} : { 'x-consul-token': token };
-  if (url.password !== '') {
-    headers['authorization'] = `Basic ${Buffer.from(credentialsOf(url).join(':')).toString('base64')}`;
-  }
-  const key = new URL(`${url.pathname.replace(/\/+$/, '')}/v1/kv/ringwatch/config/.meta`, url);
-  Object.assign(key, { username: '', password: '' });
-  let answer: Response;
-  try {
-    answer = await fetch(key, { headers, signal: AbortSignal.timeout(ATTEMPT_MS), redirect: 'manual' });
-  } catch (error) {
-    const { cause, message } = error as Error;
-    return transient(`does not respond (${cause instanceof Error ? cause.message : message})`);
-  }
-  const said = firstLine(await answer.text().catch(() => ''));
-  const status = `${answer.status}${said === '' ? '' : ` ${said}`}`;
-  // Without a leader it answers 500 "No cluster leader"; another server's 5xx may be transient too.
-  if (answer.status >= 500) return transient(`returned an error: ${status}`);
-  if (answer.status === 403 || answer.status === 401) return permanent(`returned an error: ${status}`);
-  if (answer.headers.get('x-consul-index') === null)
-    return permanent(`is not a Consul agent: it sent "${status}"`);
-  if (answer.headers.get('x-consul-knownleader') === 'false') return transient('has no leader');
-  return ACCEPTED;
-}
-
-/** The first line of a server's message, shortened. */
-function firstLine(text: string): string {
-  return (text.split(/[\r\n]/, 1)[0] ?? '')
-    .replace(/\p{Cc}/gu, '') // A foreign server's control characters must not reach the terminal.
-    .slice(0, QUOTE_CHARS_MAX)
-    .trim();
 }

@@ -14,8 +14,8 @@ import { StartDeadline } from './start-deadline.ts';
 import type { PlannedApp } from './system-plan.ts';
 
 const START_MS = 60_000;
-/** For each app of a process. */
-const STOP_MS = 15_000;
+/** For each app of a process. An app's own deadline of 20 s comes first, so that it can log the cause. */
+const STOP_MS = 25_000;
 
 export class Supervisor {
   readonly #data: string;

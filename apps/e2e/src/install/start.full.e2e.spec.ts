@@ -175,6 +175,7 @@ test.concurrent.each([
     'Consul at http://127.0.0.1:1 does not respond',
   ],
   ['an unknown flag', ['--colour'], 64, 'usage'],
+  ['an invalid value', ['--brokers', '2'], 64, 'Run "npm start -- --help" for all flags.'],
 ])('npm start with %s reports it and starts nothing', async (_title, flags, code, words) => {
   const child = startCommand(...flags);
   let output = '';
