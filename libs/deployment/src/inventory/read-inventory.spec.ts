@@ -43,6 +43,7 @@ test.each([
   [withAgent('settings: { agent: { interval-ms: 5s } }'), /invalid value "5s"; expected a number/],
   [withAgent('settings: { agent: { aliases: maybe } }'), /expected one of auto, on, off/],
   [withAgent('settings: { agent: { http-port: 0 } }'), /expected a port from 1 to 65535/],
+  [withAgent('settings: { agent: { data-dir: /var/tmp/a } }'), /outside .*\/var\/tmp/],
   [withAgent('settings: { agent: { data-dir: "/a\\nUser=root" } }'), /invalid value "\/a\\nUser=root"/],
   [`${ONE_MACHINE}settings: { broker: { peers: [a] } }`, /peers: ringwatch deploy controls this flag/],
   [`${ONE_MACHINE}redis:`, /:4: redis.url: the key is missing/],

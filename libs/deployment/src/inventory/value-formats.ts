@@ -12,7 +12,7 @@ export interface ValueFormat {
 
 const HOST_NAME = /^(\*\.)?[a-z\d]([a-z\d-]{0,62})(\.[a-z\d][a-z\d-]{0,62}){0,8}$/i;
 /** The units' sandbox hides these folders, or replaces them with temporary ones. */
-const HIDDEN_FOLDER = /^\/(home|root|tmp|var\/tmp|run|proc|sys|dev)(\/|$)/;
+const HIDDEN_FOLDERS = ['/home', '/root', '/run', '/tmp', '/var/tmp', '/proc', '/sys', '/dev'];
 
 export function matching(pattern: RegExp, expected: string): ValueFormat {
   return { accepts: (text) => pattern.test(text), expected };
@@ -40,8 +40,10 @@ export const CERTIFICATE_NAME: ValueFormat = {
 };
 
 export const FOLDER: ValueFormat = {
-  accepts: (text) => /^(\/\w[\w.@+-]{0,254}){1,16}\/?$/.test(text) && !HIDDEN_FOLDER.test(text),
-  expected: 'an absolute path of letters, digits and "._@+-", outside /home, /root, /run and /tmp',
+  accepts: (text) =>
+    /^(\/\w[\w.@+-]{0,254}){1,16}\/?$/.test(text) &&
+    !HIDDEN_FOLDERS.some((folder) => `${text}/`.startsWith(`${folder}/`)),
+  expected: `an absolute path of letters, digits and "._@+-", outside ${HIDDEN_FOLDERS.join(', ')}`,
 };
 
 export const HTTP_URL: ValueFormat = {
