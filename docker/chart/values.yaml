@@ -31,6 +31,7 @@ receivers:
 broker:
   replicas: 3
   # It holds the default limits: 32 GiB of history and twice the 1 GiB log.
+  # Kubernetes rejects a later change of this value or of configSync.storage; see "Upgrade and uninstall" in the manual.
   storage: { size: 40Gi, className: '' }
   # A broker fits its caches and its series budget into the memory request. The rest of the limit is for running
   # queries: by default four, of up to 256 MiB each.
@@ -44,6 +45,7 @@ broker:
   nodeSelector: {}
   tolerations: []
   # Further variables, such as RINGWATCH_STORE_BYTES_MAX: '150000000000'. Each component has this value.
+  # Do not repeat a variable that the chart sets: Kubernetes rejects the duplicate.
   env: {}
 
 gateway:
@@ -110,6 +112,7 @@ consul:
   secretName: ''
 
 # With an endpoint, a Job writes the documents buckets/history and routes/all, which move all history to S3.
+# It has the resources, nodeSelector and tolerations of configSync.
 s3:
   endpoint: ''
   bucket: ''
@@ -154,6 +157,7 @@ ingress:
 networkPolicy:
   enabled: true
   # Who may reach the brokers' HTTP and gRPC ports, and the gateways. Default: every address.
+  # With an Ingress, readers must include the controller's pods.
   senders: []
   readers: []
   # Who may reach config-sync. Default: nobody.
@@ -161,5 +165,6 @@ networkPolicy:
 
 priorityClass:
   # An existing class. Without a name, the chart creates a class with this value, which preempts no pod.
+  # The value of a class is immutable.
   name: ''
   value: 1000000

@@ -32,7 +32,7 @@ tolerations: {{- toYaml . | nindent 2 }}
 {{- $root := index . 0 -}}
 {{- $image := $root.Values.image -}}
 {{- $name := printf "ringwatch-%s:%s" (index . 2) ($image.tag | default $root.Chart.AppVersion) -}}
-image: {{ list $image.registry $name | compact | join "/" | quote }}
+image: {{ list (trimSuffix "/" $image.registry) $name | compact | join "/" | quote }}
 imagePullPolicy: {{ $image.pullPolicy }}
 resources: {{- toYaml (index . 1).resources | nindent 2 }}
 securityContext:

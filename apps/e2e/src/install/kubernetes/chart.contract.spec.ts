@@ -46,8 +46,26 @@ test.each([
   [{ redis: { url: 'redis://user:password@redis' } }, 'url'],
   [{ s3: { endpoint: 'https://s3.example.com' } }, 'set s3.bucket'],
   [{ backup: { enabled: true, s3: { url: 's3://backups' } } }, 'set backup.s3.endpoint'],
+  [{ redis: { secretName: 'redis' } }, 'set redis.url'],
+  [{ consul: { secretName: 'consul' } }, 'set consul.url'],
+  [{ s3: { bucket: 'history' } }, 'set s3.endpoint'],
+  [{ s3: { endpoint: 'https://s3', bucket: 'history', secretName: '' } }, 'set s3.secretName'],
+  [{ backup: { enabled: true, s3: { endpoint: 'https://s3' } } }, 'set backup.s3.url'],
+  [
+    { backup: { enabled: true, s3: { url: 's3://backups', endpoint: 'https://s3', secretName: '' } } },
+    'set backup.s3.secretName',
+  ],
+  [{ certificates: { issuer: { kind: 'ClusterIssuer' } } }, 'set certificates.issuer.name'],
 ])('the values %j are refused', (values, reason) => {
   expect(() => render(values)).toThrow(reason);
+});
+
+test("a registry's trailing slash is not repeated in the image name", () => {
+  const objects = render({ image: { registry: 'registry.example.com/monitoring/', tag: 'v1' } });
+  expect(findObject(objects, 'StatefulSet', 'ringwatch-broker')).toHaveProperty(
+    'spec.template.spec.containers.0.image',
+    'registry.example.com/monitoring/ringwatch-broker:v1',
+  );
 });
 
 test('every container has a memory limit, and a broker plans for its limit without the queries', () => {
