@@ -24,8 +24,8 @@ try {
   mkdirSync(project);
   writeFileSync(join(project, 'package.json'), '{}');
   if (isRoot) execFileSync('chown', ['-R', `${NOBODY}:${NOBODY}`, home]);
-  // The new home has no npm configuration, so the registry is passed on.
-  const registry = execFileSync('npm', ['config', 'get', 'registry'], { encoding: 'utf8' }).trim();
+  // The new home has no npm configuration, so the registry is passed on. `npm config` fails in a workspace.
+  const registry = execFileSync('npm', ['config', 'get', 'registry'], { cwd: ROOT, encoding: 'utf8' }).trim();
   const env = { ...userEnvironment(), HOME: home, npm_config_registry: registry };
   const user = new UserFolder(project, isRoot ? { env, uid: NOBODY, gid: NOBODY } : {});
   console.log(
