@@ -93,7 +93,12 @@ test(
     await cluster.machine.stopAll();
 
     const [certificates = ''] = readBlocks('Plain manifests');
-    const steps = [...readBlocks('2.'), ...readBlocks('3.'), certificates, ...readBlocks('Upgrade')];
+    const steps = [
+      ...readBlocks('2.'),
+      ...readBlocks('3.'),
+      certificates,
+      ...readBlocks('Upgrade the manifests'),
+    ];
     await cluster.runSteps(steps, { SLACK_URL: slack.url });
     const after = await cluster.api.listObjects();
     expect(describeClaims(after)).toEqual(describeClaims(before));
