@@ -37,7 +37,7 @@ spec:
         searches: [ringwatch.svc.cluster.local]
       containers:
         - name: agent
-          image: "ringwatch-agent:0.3.0"
+          image: "ringwatch-agent:0.4.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:

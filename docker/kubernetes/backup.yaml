@@ -33,7 +33,7 @@ spec:
           restartPolicy: Never
           containers:
             - name: backup
-              image: "ringwatch-broker:0.3.0"
+              image: "ringwatch-broker:0.4.0"
               imagePullPolicy: IfNotPresent
               resources:
                 limits:

@@ -69,7 +69,7 @@ spec:
               app.kubernetes.io/component: broker
       containers:
         - name: broker
-          image: "ringwatch-broker:0.3.0"
+          image: "ringwatch-broker:0.4.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:

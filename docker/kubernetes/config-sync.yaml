@@ -32,7 +32,7 @@ spec:
       automountServiceAccountToken: false
       containers:
         - name: config-sync
-          image: "ringwatch-config-sync:0.3.0"
+          image: "ringwatch-config-sync:0.4.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:

@@ -47,7 +47,7 @@ spec:
               ringwatch/role: gateway
       containers:
         - name: gateway
-          image: "ringwatch-visualization-gateway:0.3.0"
+          image: "ringwatch-visualization-gateway:0.4.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:
@@ -155,7 +155,7 @@ spec:
               ringwatch/role: gateway
       containers:
         - name: gateway
-          image: "ringwatch-visualization-gateway:0.3.0"
+          image: "ringwatch-visualization-gateway:0.4.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:

@@ -35,7 +35,7 @@ spec:
       serviceAccountName: ringwatch-scraper
       containers:
         - name: scraper
-          image: "ringwatch-agent:0.3.0"
+          image: "ringwatch-agent:0.4.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:
