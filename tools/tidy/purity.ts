@@ -26,7 +26,7 @@ const IMPURE_GLOBALS = new Set([
 const IMPURE_MEMBERS = new Set(['Date.now', 'Math.random']);
 /** The implementations of the kernel's ports may use clock, randomness and disk. */
 const KERNEL_SYSTEM = new Set(
-  ['system.ts', 'file-lock.ts', 'followed-files.ts', 'handshakes.ts', 'fake.ts'].map(
+  ['system.ts', 'file-lock.ts', 'followed-files.ts', 'handshakes.ts', 'fake.ts', 'dropping-proxy.ts'].map(
     (file) => `libs/kernel/src/${file}`,
   ),
 );
