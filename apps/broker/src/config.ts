@@ -12,6 +12,7 @@ import {
   urlsField,
 } from '@ringwatch/service';
 import {
+  advertiseField,
   configFileFields,
   configSyncFields,
   hostPortField,
@@ -47,14 +48,7 @@ export const brokerConfig = z.object({
     .max(BROKERS_MAX)
     .optional()
     .describe('Discover brokers in Consul instead of --peers; this many empty brokers bootstrap the cluster'),
-  advertise: z
-    .string()
-    .regex(/^[^\s/]+$/, 'expected a host name or address')
-    .optional()
-    .meta({
-      description: 'Host name or address at which other brokers reach this broker, without a port',
-      defaultText: 'the --listen address, or an address of this machine if --listen is a wildcard',
-    }),
+  advertise: advertiseField('at which other brokers reach this broker'),
   clusterPort: portField(
     7103,
     'Port for membership traffic between brokers: discovery, joining and heartbeats',

@@ -2,6 +2,7 @@ import { parseBkmonitorRoot } from '@ringwatch/config-store/internal';
 import { parsePrimaryUrl } from '@ringwatch/redis-client';
 import { commonFields, consulTokenFields, parsedField, portField, urlsField } from '@ringwatch/service';
 import {
+  advertiseField,
   configFileFields,
   hostPortField,
   selfReportFields,
@@ -13,6 +14,7 @@ import { z } from 'zod';
 export const configSyncConfig = z.object({
   ...configFileFields(),
   ...commonFields({ httpPort: 7201 }),
+  advertise: advertiseField('that this process registers in Consul'),
   grpcPort: portField(7202, 'gRPC port: documents'),
   dataDir: z
     .string()

@@ -21,7 +21,7 @@ export async function registerEmbedded(
   const service = {
     id: CONFIG_SYNC_SERVICE,
     name: CONFIG_SYNC_SERVICE,
-    address: reachableAddress(config.listen),
+    address: config.advertise ?? reachableAddress(config.listen),
     port: portOf(http),
     meta: configSyncMeta(portOf(grpc), config.https),
     checks: [],

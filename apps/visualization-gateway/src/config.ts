@@ -1,6 +1,7 @@
 import { parsePrimaryUrl } from '@ringwatch/redis-client';
 import { commonFields, consulTokenFields, parsedField, urlsField } from '@ringwatch/service';
 import {
+  advertiseField,
   configFileFields,
   hostPortField,
   selfReportFields,
@@ -17,6 +18,7 @@ import { signInConfig } from './sign-in/sign-in-config.ts';
 export const gatewayConfig = z.object({
   ...configFileFields(),
   ...commonFields({ httpPort: 7301 }),
+  advertise: advertiseField('that this process registers in Consul'),
   brokers: z.array(hostPortField()).min(1).max(64).optional().meta({
     description: 'gRPC addresses of the brokers, host:port',
     defaultText: 'the brokers in Consul, or else 127.0.0.1:7102',

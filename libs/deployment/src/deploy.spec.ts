@@ -89,6 +89,24 @@ test('configurations follow a changed port and an IPv6 address, and a unit its d
   expect(unit).toContain('env ringwatch-broker --config /etc/ringwatch/broker.yaml');
 });
 
+test('a machine with a host name is advertised and certified by that name', async () => {
+  const workstation = new Workstation();
+  const named = ONE_MACHINE.replace('10.0.0.1', 'M1.example');
+  await workstation.deploy(`${named}  m2: { address: m2.example, listen: 10.0.0.2, apps: [broker] }`);
+  for (const app of ['broker', 'gateway', 'config-sync']) {
+    const flags = parseYaml(workstation.read(`machines/m1/${app}.yaml`));
+    expect(flags).toMatchObject({ listen: '::', advertise: 'm1.example' });
+  }
+  expect(parseYaml(workstation.read('machines/m2/broker.yaml'))).toMatchObject({
+    listen: '10.0.0.2',
+    advertise: 'm2.example',
+    peers: ['m1.example:7103'],
+    'consul-url': 'https://m1.example:7201',
+  });
+  const certificate = new X509Certificate(workstation.read(BROKER_CERTIFICATE));
+  expect(certificate.checkHost('m1.example')).toBe('m1.example');
+});
+
 test('a receivers file is copied with the files that it names, wherever they are', async () => {
   const workstation = new Workstation();
   const absolute = workstation.write('a/hook.url', 'https://a.example/');

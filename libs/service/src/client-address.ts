@@ -5,7 +5,7 @@
 import type { IncomingMessage } from 'node:http';
 import { BlockList, isIP } from 'node:net';
 import { forwarded } from '@fastify/forwarded';
-import { isLoopback } from './start-process.ts';
+import { isLoopback } from '@ringwatch/kernel/internal/address';
 
 const FORWARDED_CHARS_MAX = 4_096;
 

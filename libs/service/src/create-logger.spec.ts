@@ -3,9 +3,9 @@ import { closeSync, constants, mkdtempSync, openSync, read, readFileSync, rmSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { isLoopback } from '@ringwatch/kernel/internal/address';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { createLogger, LOG_BUFFER_BYTES_MAX } from './create-logger.ts';
-import { isLoopback } from './start-process.ts';
 
 let folder: string;
 beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'ringwatch-log-'))));

@@ -1,6 +1,6 @@
 /** Exports of earlier releases that have a replacement. */
+import { formatHostPort } from '@ringwatch/kernel/internal/address';
 import { z } from 'zod';
-import { formatHostPort } from './start-process.ts';
 import { sortByUtilization } from './limit-uses.ts';
 
 /**

@@ -5,8 +5,8 @@
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { Fault } from '@ringwatch/kernel';
+import { isLoopback, stripBrackets, toCanonicalHost } from '@ringwatch/kernel/internal/address';
 import { isHostName } from './config/common-fields.ts';
-import { isLoopback } from './start-process.ts';
 
 /** These need no URL parser. */
 const USUAL_LOOPBACK = /^(?:127\.0\.0\.1|localhost):[1-5]?\d{1,4}$/;
@@ -24,7 +24,7 @@ export function hostRefusal(
 ): Fault | undefined {
   if (host === undefined || USUAL_LOOPBACK.test(host) || !isLoopback(listen)) return undefined;
   const name = hostnameOf(host);
-  const isAllowed = allowedHosts?.some((allowed) => allowed.toLowerCase() === name) ?? false;
+  const isAllowed = allowedHosts?.some((allowed) => toCanonicalHost(allowed) === name) ?? false;
   if (isAllowed || isLoopback(name)) return undefined;
   const shown = JSON.stringify(name.slice(0, SHOWN_LENGTH_MAX));
   const problem = `a loopback listener does not accept the host name ${shown}`;
@@ -84,5 +84,5 @@ function isAllowedOrigin(origin: string, host: string | undefined, allowed: read
 /** Returns the host name without port and brackets, or an empty string if it is invalid. */
 function hostnameOf(host: string): string {
   const url = `http://${host}`;
-  return URL.canParse(url) ? new URL(url).hostname.replace(/^\[|\]$/g, '') : '';
+  return URL.canParse(url) ? stripBrackets(new URL(url).hostname) : '';
 }

@@ -2,8 +2,6 @@ export {
   startProcess,
   runService,
   EXIT_UNAVAILABLE,
-  isLoopback,
-  formatHostPort,
   logListening,
   type ServiceProcess,
   type StartProcessOptions,
@@ -52,6 +50,7 @@ export {
 export { Lifecycle, STAGES, type LifecycleOptions, type Stage } from './lifecycle.ts';
 export { consulLoginOf, type ConsulLogin } from './consul-login.ts';
 export { healthOf, registrationOf } from './registration.ts';
+export { formatHostPort, isLoopback } from '@ringwatch/kernel/internal/address';
 export { reachableAddress } from './reachable-address.ts';
 export { Readiness, type Check, type CheckState, type ReadinessReport } from './readiness.ts';
 export { Metrics, LATENCY_BUCKETS_SECONDS, type MetricsOptions } from './metrics.ts';

@@ -4,7 +4,7 @@ export { configFileFields, readConfigFile } from './config/config-file.ts';
 export { unknownVariableWarnings } from './config/unknown-variables.ts';
 export { publishCacheUsage } from './cache-metrics.ts';
 export { externalOf, notificationConfig, publishNotifier, type NotificationConfig } from './notifications.ts';
-export { hostPortField } from './config/common-fields.ts';
+export { advertiseField, hostPortField } from './config/common-fields.ts';
 export { selfReportFields } from './self-reports/self-report-fields.ts';
 export { staleAccessFields } from './config/stale-access-fields.ts';
 export { configSyncFields } from './config/config-sync-fields.ts';

@@ -33,15 +33,16 @@ interface Registration extends ConsulLogin {
 export function registrationOf(
   name: string,
   consul: ConsulLogin | undefined,
-  { listen, httpPort: port }: { readonly listen: string; readonly httpPort: number },
+  config: { readonly listen: string; readonly advertise?: string | undefined; readonly httpPort: number },
   readiness: Readiness,
   meta?: Readonly<Record<string, string>>,
 ): Registration | undefined {
   if (consul === undefined) return undefined;
+  const { listen, advertise: address = reachableAddress(listen), httpPort: port } = config;
   const checks = [{ kind: 'ttl', health: () => healthOf(readiness) }] as const;
   return {
     ...consul,
     readiness,
-    service: { name, address: reachableAddress(listen), port, checks, ...(meta && { meta }) },
+    service: { name, address, port, checks, ...(meta && { meta }) },
   };
 }

@@ -1,6 +1,6 @@
 /** The entry point of every main program: wires up configuration, logs, metrics, readiness and lifecycle. */
 import { setMaxListeners } from 'node:events';
-import { isIPv4, isIPv6 } from 'node:net';
+import { isLoopback } from '@ringwatch/kernel/internal/address';
 import type { z } from 'zod';
 import { toFault, type Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -12,6 +12,7 @@ import { unknownVariableWarnings } from './config/unknown-variables.ts';
 import { prepareDataFolder } from './data-folder.ts';
 import { createLogger, type ProcessLogger } from './create-logger.ts';
 import { Lifecycle } from './lifecycle.ts';
+import { isDnsName, waitUntilResolvable } from './listen-address.ts';
 import { Metrics, type MetricsOptions } from './metrics.ts';
 import { Readiness } from './readiness.ts';
 import { publishReadiness } from './readiness-metrics.ts';
@@ -136,9 +137,13 @@ export async function runService(
   start: () => Promise<unknown>,
 ): Promise<void> {
   const { logger, lifecycle } = service;
-  const { dataDir } = (service.config ?? {}) as { readonly dataDir?: string };
+  const { dataDir, listen } = (service.config ?? {}) as NetworkConfig & { readonly dataDir?: string };
   try {
     if (dataDir !== undefined) prepareDataFolder(dataDir);
+    if (listen !== undefined && isDnsName(listen)) {
+      await waitUntilResolvable(listen, { clock: systemClock, logger, signal: lifecycle.signal });
+      if (lifecycle.signal.aborted) return;
+    }
     await start();
   } catch (error) {
     const { code, reason, detail } = toFault(error, 'unavailable');
@@ -146,17 +151,6 @@ export async function runService(
     // A configuration error has its own exit code, because a restart cannot fix it.
     await lifecycle.shutdown('cannot start', code === 'invalid_argument' ? EXIT_CONFIG : EXIT_UNAVAILABLE);
   }
-}
-
-/** True for `localhost`, 127.0.0.0/8 and ::1: only this machine can connect. */
-export function isLoopback(host: string): boolean {
-  if (isIPv4(host)) return host.startsWith('127.');
-  return isIPv6(host) ? host === '::1' : host === 'localhost';
-}
-
-/** Formats `host:port`, with brackets around an IPv6 address. */
-export function formatHostPort(host: string, port: number): string {
-  return isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 let hasReleasedStartMemory = false;

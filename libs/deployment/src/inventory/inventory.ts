@@ -14,8 +14,10 @@ export type Settings = ReadonlyMap<string, SettingValue>;
 
 export interface Machine {
   readonly name: string;
-  /** An IP address in its canonical form. */
+  /** The host name or IP address at which other machines reach it, in its canonical form. */
   readonly address: string;
+  /** The address that its servers bind. */
+  readonly listen: string;
   /** Further host names and IP addresses for its certificates. */
   readonly names: readonly string[];
   readonly zone: string | undefined;

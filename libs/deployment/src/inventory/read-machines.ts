@@ -1,9 +1,12 @@
+import { isIP } from 'node:net';
+import { isLoopback } from '@ringwatch/kernel/internal/address';
 import { APPS, type App, type Machine, type Settings } from './inventory.ts';
 import { show, type Mapping } from './mapping.ts';
 import { readSettings, type SettingsByApp } from './read-settings.ts';
 import {
   ADDRESS,
   CERTIFICATE_NAME,
+  LISTEN_ADDRESS,
   matching,
   NAME,
   SSH_TARGET,
@@ -51,7 +54,7 @@ export function readMachines(root: Mapping, shared: SettingsByApp): Machine[] {
 }
 
 function readMachine(name: string, mapping: Mapping, shared: SettingsByApp): Machine {
-  mapping.allowOnly(['address', 'apps', 'names', 'zone', 'ssh', 'hosts', 'settings']);
+  mapping.allowOnly(['address', 'listen', 'apps', 'names', 'zone', 'ssh', 'hosts', 'settings']);
   const address = toCanonicalName(mapping.required('address', ADDRESS));
   const names = mapping.list('names', CERTIFICATE_NAME, NAMES_MAX).map(toCanonicalName);
   const apps = readApps(mapping, shared);
@@ -61,12 +64,23 @@ function readMachine(name: string, mapping: Mapping, shared: SettingsByApp): Mac
   return {
     name,
     address,
+    listen: readListenAddress(mapping, address),
     names: [...new Set(names)].filter((other) => other !== address),
     zone: mapping.optional('zone', NAME),
     ssh: mapping.optional('ssh', SSH_TARGET) ?? `root@${address}`,
     hosts: [...new Set([name, ...hosts])],
     apps,
   };
+}
+
+/**
+ * A machine with a host name listens on all addresses by default. Its IP address may change, and Debian
+ * resolves a machine's own name to 127.0.1.1.
+ */
+function readListenAddress(mapping: Mapping, address: string): string {
+  const listen = mapping.optional('listen', LISTEN_ADDRESS);
+  if (listen !== undefined) return toCanonicalName(listen);
+  return isIP(address) !== 0 || isLoopback(address) ? address : '::';
 }
 
 function readApps(mapping: Mapping, shared: SettingsByApp): SettingsByApp {
@@ -106,8 +120,4 @@ function checkAgainstEarlier(
   if (isLoopback(first.address) === isLoopback(address)) return;
   const cause = `${address} and ${first.address} of ${show(first.name)} cannot reach each other`;
   section.fail(name, `${cause}; replace the loopback address`);
-}
-
-function isLoopback(address: string): boolean {
-  return address.startsWith('127.') || address === '::1';
 }

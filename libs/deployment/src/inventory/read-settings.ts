@@ -25,7 +25,7 @@ const FORMATS: Readonly<Record<string, ValueFormat>> = {
 /** The flags that the deployment sets, or that would contradict it, each with the remedy. */
 const COMMON_MANAGED = {
   config: 'remove it',
-  listen: "set the machine's address",
+  listen: "set the machine's key listen",
   certificates: 'remove it',
   https: 'remove it',
   access: 'edit secrets/access.json in the output folder',
@@ -33,6 +33,7 @@ const COMMON_MANAGED = {
 };
 const SERVER_MANAGED = {
   ...COMMON_MANAGED,
+  advertise: "set the machine's address",
   'consul-url': 'set consul.url',
   'consul-ca-file': 'set consul.ca-file',
   'consul-token': 'remove it',
@@ -48,7 +49,6 @@ const MANAGED: Readonly<Record<App, Readonly<Record<string, string>>>> = {
     ...SERVER_MANAGED,
     peers: SERVER_MANAGED.brokers,
     'bootstrap-expect': SERVER_MANAGED.brokers,
-    advertise: COMMON_MANAGED.listen,
     zone: "set the machine's zone",
   },
   gateway: { ...SERVER_MANAGED, 'session-keys': 'remove it', 'config-sync-token-file': 'remove it' },

@@ -3,6 +3,7 @@
  * allows white space, quotes, `$`, `%` or a leading `-`, so these values need no escaping.
  */
 import { isIP, SocketAddress } from 'node:net';
+import { isWildcard, stripBrackets } from '@ringwatch/kernel/internal/address';
 
 export interface ValueFormat {
   readonly accepts: (text: string) => boolean;
@@ -30,8 +31,13 @@ export const SSH_TARGET = matching(
 );
 
 export const ADDRESS: ValueFormat = {
-  accepts: (text) => isAddress(text) && !['0.0.0.0', '::'].includes(toCanonicalName(text)),
-  expected: 'an IP address of the machine, without a port; put host names under "names"',
+  accepts: (text) => (isAddress(text) ? !isWildcard(text) : isMachineName(text)),
+  expected: 'a host name or an IP address of the machine, without a scheme, a port or a wildcard',
+};
+
+export const LISTEN_ADDRESS: ValueFormat = {
+  accepts: isAddress,
+  expected: 'an IP address of the machine, 0.0.0.0 or "::", without a port',
 };
 
 export const CERTIFICATE_NAME: ValueFormat = {
@@ -52,12 +58,18 @@ export const HTTP_URL: ValueFormat = {
 };
 
 /** Returns the one spelling of an IP address or a host name. */
-export function toCanonicalName(name: string): string {
+export function toCanonicalName(text: string): string {
+  const name = stripBrackets(text);
   if (isIP(name) !== 6) return name.toLowerCase();
   return new SocketAddress({ address: name, family: 'ipv6' }).address;
 }
 
 /** Certificates cannot hold the zone of a link-local address. */
 function isAddress(text: string): boolean {
-  return isIP(text) !== 0 && !text.includes('%');
+  return isIP(stripBrackets(text)) !== 0 && !text.includes('%');
+}
+
+/** A name that ends in a number is a mistyped IPv4 address. */
+function isMachineName(text: string): boolean {
+  return HOST_NAME.test(text) && !text.startsWith('*') && !/(^|\.)\d+$/.test(text);
 }

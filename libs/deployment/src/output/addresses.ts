@@ -1,5 +1,5 @@
 /** The addresses at which the processes of an inventory are reached. */
-import { isIP } from 'node:net';
+import { formatHostPort } from '@ringwatch/kernel/internal/address';
 import { machinesWith, type App, type Inventory, type Machine } from '../inventory/inventory.ts';
 
 /** An app's default ports are this base plus the offset of the flag. */
@@ -16,7 +16,7 @@ type PortFlag = keyof typeof PORT_OFFSETS;
 export function hostPortOf(machine: Machine, app: App, flag: PortFlag, host = machine.address): string {
   const configured = machine.apps.get(app)?.get(flag);
   const port = typeof configured === 'string' ? configured : PORT_BASES[app] + PORT_OFFSETS[flag];
-  return isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`;
+  return formatHostPort(host, port);
 }
 
 /** An agent listens only on loopback. */

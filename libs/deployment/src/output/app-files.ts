@@ -88,7 +88,8 @@ function configureGateway(context: Context): Flags {
 function configureServer(context: Context, server: Server): Flags {
   const { secrets, machine, folder } = context;
   return {
-    listen: machine.address,
+    listen: machine.listen,
+    advertise: machine.listen === machine.address ? undefined : machine.address,
     https: 'true',
     access: folder.add('access.json', secrets.accessRules),
     ...configureConsul(context, server),

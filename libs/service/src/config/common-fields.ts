@@ -1,8 +1,10 @@
 /** Configuration fields that all processes share, so that parsing, defaults and help text agree. */
 import { isIPv6 } from 'node:net';
 import { toFault } from '@ringwatch/kernel';
+import { parseHostPort, stripBrackets } from '@ringwatch/kernel/internal/address';
 import { z } from 'zod';
 import { isNetwork } from '../client-address.ts';
+import { toBindableHost } from '../listen-address.ts';
 
 const PORT_MAX = 65_535;
 
@@ -21,12 +23,25 @@ export function portField(defaultPort: number, description: string) {
 }
 
 export function hostPortField() {
-  return z.string().regex(/^[^\s:]+:\d{1,5}$|^\[[0-9a-f:]+\]:\d{1,5}$/i, 'expected host:port');
+  return z.string().refine((text) => parseHostPort(text) !== undefined, 'expected host:port');
+}
+
+/** The host that a process announces. @param purpose completes "Host name or address …". */
+export function advertiseField(purpose: string) {
+  return z
+    .string()
+    .regex(/^[^\s/]+$/, 'expected a host name or address')
+    .overwrite(stripBrackets)
+    .optional()
+    .meta({
+      description: `Host name or address ${purpose}, without a port`,
+      defaultText: 'the --listen address, or an address of this machine if --listen is a wildcard',
+    });
 }
 
 /** Whether `text` is a DNS name or an IP address, without a port or a wildcard. */
 export function isHostName(text: string): boolean {
-  return /^[\w.-]{1,253}$/.test(text) || isIPv6(text);
+  return /^[\w.-]{1,253}$/.test(text) || isIPv6(stripBrackets(text));
 }
 
 /** An optional, comma-separated list of URLs that use one of `schemes`, such as `redis` or `https`. */
@@ -95,6 +110,7 @@ export function commonFields(defaults: { readonly httpPort: number }) {
     listen: z
       .string()
       .min(1)
+      .overwrite((listen) => toBindableHost(listen))
       .default('127.0.0.1')
       .describe('Listen address; a non-loopback address requires --access, --certificates and --https'),
     certificates: z

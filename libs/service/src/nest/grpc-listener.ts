@@ -13,7 +13,7 @@ import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
 import { Logger } from '@nestjs/common';
 import { checkIntegers, TIMER_MAX_MS } from '@ringwatch/kernel';
 import { ServerGrpc } from '@nestjs/microservices';
-import { formatHostPort } from '../start-process.ts';
+import { formatHostPort } from '@ringwatch/kernel/internal/address';
 import { http2ServersOf, widenWindows } from '../widen-windows.ts';
 import { countCalls, type CountCall } from './count-calls.ts';
 import { logEncodingErrors } from './log-encoding-errors.ts';
