@@ -13,6 +13,8 @@ export { checkReachable } from './port/unreachable.ts';
 export { batchEvents } from './service/batch-events.ts';
 export { withHeartbeats } from './runtime/heartbeats.ts';
 export { metricsEvents } from './service/metrics-events.ts';
+export { LagMonitor } from './subscription/lag-monitor.ts';
+export { RelayPool, type RelayConnection } from './subscription/relay-pool.ts';
 export { relayEvents, relaySamples } from './subscription/relay-events.ts';
 export {
   serveSubscription,

@@ -1,24 +1,32 @@
 import type { ChannelCredentials } from '@grpc/grpc-js';
+import { CHANNEL_OPTIONS } from '@ringwatch/broker-client';
 import { peerStream } from '@ringwatch/broker-client/internal';
-import { PeerChannels } from '@ringwatch/cluster-node';
-import type { SubscriptionSource } from '@ringwatch/query';
+import { PeerServiceClient } from '@ringwatch/contracts';
+import type { Clock } from '@ringwatch/kernel';
+import { RelayPool, type RelayConnection, type SubscriptionSource } from '@ringwatch/query';
 import type { Lifecycle } from '@ringwatch/service';
-
-const OWN_CONNECTIONS = { 'grpc.use_local_subchannel_pool': 1 };
 
 /** Each kind of relay has its own connections, so that it cannot use up the HTTP/2 streams of other calls. */
 export function openRelays(
   credentials: ChannelCredentials,
   lifecycle: Lifecycle,
+  clock: Clock,
 ): SubscriptionSource['relay'] {
-  const forReports = new PeerChannels(credentials, OWN_CONNECTIONS);
-  const forSamples = new PeerChannels(credentials, OWN_CONNECTIONS);
+  const connect = (address: string): RelayConnection => {
+    const client = new PeerServiceClient(address, credentials, CHANNEL_OPTIONS);
+    return {
+      relay: (request, signal) => peerStream(address, () => client.relay(request), signal),
+      close: () => client.close(),
+    };
+  };
+  const forReports = new RelayPool(connect, clock);
+  const forSamples = new RelayPool(connect, clock);
   lifecycle.on('close', 'relays', () => {
     forReports.close();
     forSamples.close();
   });
   return (address, cursor, signal, samples) => {
-    const channels = samples === undefined ? forReports : forSamples;
-    return peerStream(address, () => channels.clientOf(address).relay({ cursor, samples }), signal);
+    const pool = samples === undefined ? forReports : forSamples;
+    return pool.relay(address, { cursor, samples }, signal);
   };
 }

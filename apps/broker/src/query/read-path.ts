@@ -12,6 +12,7 @@ import {
 import type { Clock } from '@ringwatch/kernel';
 import {
   ChunkCache,
+  LagMonitor,
   LocalReader,
   Monitor,
   QueryThread,
@@ -88,13 +89,15 @@ export class ReadPath {
     });
     const { reader, partitionCount, served } = this;
 
+    const lag = new LagMonitor(clock);
     this.feeds = {
       partitionCount,
       feedOf: (partition) => served.feedOf(partition),
       isLeaderless: (partition) => served.tenureOf(partition)?.leader === 0,
+      isLagging: (partition) => lag.poll(served.tenureOf(partition)),
       servesAll: () => served.servesAll,
       replicasOf: (partition) => partitions.directory.replicasOf(partition),
-      relay: openRelays(credentials, lifecycle),
+      relay: openRelays(credentials, lifecycle, clock),
       clock,
     };
     this.statuses = new StatusCache(reader, () => served.remote, clock);

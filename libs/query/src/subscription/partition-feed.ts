@@ -5,8 +5,8 @@
  *    It has no gaps and no duplicates, or else a reset.
  * 2. A relay is one `PeerService.Relay` stream, which is read only at the subscriber's pace.
  * 3. While no replica is reachable, the feed yields heartbeats and retries every second.
- * 4. A replica that knows no leader receives no entries. It serves a reset, and then counts as unreachable.
- *    A broker that uses no relay keeps reading it, and reports it after LEADERLESS_GRACE_MS.
+ * 4. A replica that lags or knows no leader serves a reset, and then counts as unreachable. A broker that
+ *    uses no relay keeps reading it. It names a lag at once, and a missing leader after LEADERLESS_GRACE_MS.
  * 5. Samples are selected by the broker that has the replica. A peer that cannot do so counts as unreachable.
  */
 import type { Applied, Cursor, SampleFilter, SubscribeEvent } from '@ringwatch/contracts';
@@ -22,6 +22,8 @@ export const FROM_RESET: FeedCursor = { logId: '', fromIndex: 0 };
 const RETRY_MS = 1_000;
 /** An ordinary election is shorter, and is not reported. */
 const LEADERLESS_GRACE_MS = 3_000;
+/** A partition is named when its relays fail for this long, which is longer than the timeout of one relay. */
+const RELAY_GRACE_MS = 5_000;
 
 export type PartitionEvent =
   | FeedEvent
@@ -35,6 +37,8 @@ export interface LocalFeeds {
   readonly feedOf: (partition: number) => Replica['feed'] | undefined;
   /** Whether this broker's replica knows no leader. Default: false. */
   readonly isLeaderless?: (partition: number) => boolean;
+  /** Whether this broker's replica receives no entries. Each heartbeat calls it. Default: false. */
+  readonly isLagging?: (partition: number) => boolean;
   /** Makes the feeds yield these samples instead of reports. */
   readonly selection?: SampleSelection | undefined;
 }
@@ -81,19 +85,20 @@ export function cursorAfter({ logId }: FeedCursor, event: PartitionEvent): FeedC
   return event.complete ? { logId: event.logId, fromIndex: event.index + 1 } : FROM_RESET;
 }
 
-/** Yields this broker's own events, until its replica stops, loses its leader or no longer serves. */
+/** Yields this broker's own events, until its replica stops, lags, loses its leader or no longer serves. */
 export async function* readLocalFeed(
-  { feedOf, isLeaderless = () => false, selection }: LocalFeeds,
+  { feedOf, isLeaderless = () => false, isLagging = () => false, selection }: LocalFeeds,
   partition: number,
   from: FeedCursor,
   signal: AbortSignal,
 ): AsyncGenerator<FeedEvent> {
-  if (from.fromIndex > 0 && isLeaderless(partition)) return;
+  const isCutOff = (): boolean => isLagging(partition) || isLeaderless(partition);
+  if (from.fromIndex > 0 && isCutOff()) return;
   let [cursor, feed] = [from, feedOf(partition)];
   while (feed !== undefined && !signal.aborted) {
     for await (const event of feed.read(cursor, signal, selection)) {
       // A replica that has left its group, or is cut off from it, only idles.
-      if (event.kind === 'idle' && (feedOf(partition) === undefined || isLeaderless(partition))) return;
+      if (event.kind === 'idle' && (feedOf(partition) === undefined || isCutOff())) return;
       cursor = cursorAfter(cursor, event);
       yield event;
     }
@@ -115,22 +120,28 @@ export async function* readPartitionFeed(
   let cursor = from;
   /** The peers that have failed since the last event. */
   const failed = new Set<string>();
+  let lastEventMs = source.clock.monotonicMs();
   const local: LocalFeeds = {
     feedOf: source.feedOf,
     selection: source.selection,
     // A broker that uses no relay has no better source than its own replica.
     isLeaderless: (at) => source.isLeaderless?.(at) === true && !source.servesAll(),
+    isLagging: (at) => source.isLagging?.(at) === true && !source.servesAll(),
   };
   while (!signal.aborted) {
     const events = readLocalFeed(local, partition, cursor, signal);
-    for await (const event of markLeaderless(events, source, partition)) {
+    for await (const event of markStalled(events, source, partition)) {
       cursor = cursorAfter(cursor, event);
       yield event;
+      lastEventMs = source.clock.monotonicMs();
     }
     if (signal.aborted || source.servesAll()) return;
     const peer = source.replicasOf(partition).find(({ id, isLocal }) => !isLocal && !failed.has(id));
-    if (peer === undefined) {
+    if (peer === undefined || source.clock.monotonicMs() - lastEventMs >= RELAY_GRACE_MS) {
       yield { kind: 'unreachable', index: cursor.fromIndex - 1 };
+      lastEventMs = source.clock.monotonicMs();
+    }
+    if (peer === undefined) {
       await sleep(source.clock, RETRY_MS, signal);
       failed.clear();
       continue;
@@ -139,15 +150,16 @@ export async function* readPartitionFeed(
       failed.clear();
       cursor = cursorAfter(cursor, event);
       yield event;
+      lastEventMs = source.clock.monotonicMs();
     }
     failed.add(peer.id);
   }
 }
 
-/** Turns the heartbeats of a replica that has long been without a leader into `unreachable` events. */
-async function* markLeaderless(
+/** Turns the heartbeats of a replica that lags, or has long had no leader, into `unreachable` events. */
+async function* markStalled(
   events: AsyncIterable<FeedEvent>,
-  { isLeaderless, clock }: FeedSource,
+  { isLeaderless, isLagging = () => false, clock }: FeedSource,
   partition: number,
 ): AsyncGenerator<PartitionEvent> {
   let sinceMs = Infinity;
@@ -155,7 +167,10 @@ async function* markLeaderless(
     const nowMs = clock.monotonicMs();
     const isStalled = event.kind === 'idle' && isLeaderless?.(partition) === true;
     sinceMs = isStalled ? Math.min(sinceMs, nowMs) : Infinity;
-    yield nowMs - sinceMs >= LEADERLESS_GRACE_MS ? { kind: 'unreachable', index: event.index } : event;
+    const lags = event.kind === 'idle' && isLagging(partition);
+    yield lags || nowMs - sinceMs >= LEADERLESS_GRACE_MS
+      ? { kind: 'unreachable', index: event.index }
+      : event;
   }
 }
 

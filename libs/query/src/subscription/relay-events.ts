@@ -8,10 +8,10 @@ import { compileSelection } from './sample-selection.ts';
 /**
  * Yields messages until `signal` aborts.
  * @throws {Fault} `unavailable` / `partition_not_hosted` as soon as this broker does not serve the partition,
- * or its replica knows no leader.
+ * or its replica lags or knows no leader.
  */
 export async function* relayEvents(
-  source: Pick<FeedSource, 'feedOf' | 'isLeaderless' | 'partitionCount' | 'selection'>,
+  source: Pick<FeedSource, 'feedOf' | 'isLeaderless' | 'isLagging' | 'partitionCount' | 'selection'>,
   from: Cursor,
   signal: AbortSignal,
 ): AsyncGenerator<SubscribeEvent> {
@@ -31,7 +31,7 @@ export async function* relayEvents(
 
 /** As {@link relayEvents}, for the samples that match `filter`. */
 export async function* relaySamples(
-  source: Pick<FeedSource, 'feedOf' | 'isLeaderless' | 'partitionCount' | 'clock'>,
+  source: Pick<FeedSource, 'feedOf' | 'isLeaderless' | 'isLagging' | 'partitionCount' | 'clock'>,
   from: Cursor,
   filter: SampleFilter,
   signal: AbortSignal,
