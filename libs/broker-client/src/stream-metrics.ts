@@ -4,6 +4,7 @@
  * 1. Each call has its own connection, so an unread stream cannot delay other queries.
  * 2. grpc-js reads at most 16 messages ahead of the consumer. HTTP/2 flow control then stops the broker.
  * 3. After a retryable fault, the stream resumes behind its last report, without gaps or duplicates.
+ * 4. So does a stream whose broker is behind or cannot reach a partition, up to DETOURS_MAX times.
  */
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import {
@@ -14,6 +15,7 @@ import {
 } from '@ringwatch/contracts';
 import { Fault, randomBelow, sleep, startWatchdog, type Clock, type Random } from '@ringwatch/kernel';
 import { reportsOfResponse, type Report } from '@ringwatch/metrics';
+import { causeOfGap } from '@ringwatch/metrics/internal';
 import type { BreakerState } from './breaker.ts';
 import { BROKER_SILENT, cancelledFault } from './broker-link.ts';
 import { brokersIn, CHANNEL_OPTIONS, retryDelayMs, type BrokerList } from './channel.ts';
@@ -47,6 +49,8 @@ const DEFAULTS: StreamMetricsRequest = { hostIds: [], labels: {}, metrics: [], r
 const SILENCE_MS = 5_000;
 /** Consecutive calls without a report before the stream fails. With more brokers, each is tried once. */
 const ATTEMPTS_MIN = 3;
+/** After this many brokers with a gap, all brokers are assumed to have it, and the stream reports it. */
+const DETOURS_MAX = 2;
 
 export async function* streamMetrics(
   given: Partial<StreamMetricsRequest>,
@@ -57,6 +61,9 @@ export async function* streamMetrics(
   const brokers = preferredBrokers(link);
   /** The last status of each call. */
   const statuses: Status[] = [];
+  /** The positions in `brokers` that were left because of a gap. */
+  const detours = new Set<number>();
+  const detoursMax = Math.min(DETOURS_MAX, brokers.length - 1);
   for (let call = 0, failures = 0; ; call++) {
     const position = statuses.length;
     try {
@@ -64,6 +71,13 @@ export async function* streamMetrics(
         const { completeness, warnings } = event;
         const last = event.reports.at(-1);
         if (last === undefined && !event.end) continue;
+        const mayDetour = detours.size < detoursMax && !detours.has(call % brokers.length);
+        if (mayDetour && isCutOff(completeness)) {
+          detours.add(call % brokers.length);
+          // This call does not count as a failure, so the stream returns here if all other brokers fail.
+          failures = -1;
+          throw new Fault('unavailable', 'the broker is cut off from a partition', { reason: 'behind' });
+        }
         statuses[position] = { completeness, warnings };
         if (last === undefined) return yield { kind: 'end', ...summaryOf(statuses) };
         request = { ...request, after: { hostId: last.hostId, timestamp: last.timestamp } };
@@ -76,8 +90,15 @@ export async function* streamMetrics(
       const mayRetry = error instanceof Fault && (error.retryable || error.code === 'unimplemented');
       if (!mayRetry || ++failures >= Math.max(ATTEMPTS_MIN, brokers.length)) throw error;
     }
-    await sleep(link.clock, retryDelayMs(link.random, Math.min(failures, ATTEMPTS_MIN) - 1), signal);
+    if (failures > 0)
+      await sleep(link.clock, retryDelayMs(link.random, Math.min(failures, ATTEMPTS_MIN) - 1), signal);
   }
+}
+
+/** Whether a response has a gap that another broker may not have. */
+function isCutOff(completeness: Completeness | undefined): boolean {
+  const causes = (completeness?.missing ?? []).map((gap) => causeOfGap(gap));
+  return causes.includes('behind') || causes.includes('unreachable');
 }
 
 /** All brokers from a random start. Brokers whose circuit breaker is not closed come last. */

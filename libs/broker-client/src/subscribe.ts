@@ -8,19 +8,16 @@
  * 2. Brokers send an event every second, so a stream that is silent for {@link SubscribeOptions.silenceMaxMs}
  *    is replaced.
  * 3. Nothing is read ahead of the consumer, so HTTP/2 backpressure slows the broker down.
+ * 4. A broker that names unreachable partitions is left once {@link BrokerSearch} has found a better broker.
  */
 import { ChannelCredentials, type ClientReadableStream } from '@grpc/grpc-js';
-import {
-  MonitorServiceClient,
-  type AppliedSeries,
-  type SampleFilter,
-  type SubscribeEvent,
-} from '@ringwatch/contracts';
+import { MonitorServiceClient, type SampleFilter, type SubscribeEvent } from '@ringwatch/contracts';
 import {
   checkIntegers,
   Fault,
   silentLogger,
   sleep,
+  startWatchdog,
   type Clock,
   type Logger,
   type Random,
@@ -35,58 +32,13 @@ import {
   type Report,
   type WireReports,
 } from '@ringwatch/metrics';
+import { BrokerSearch } from './broker-search.ts';
 import { brokersIn, CHANNEL_OPTIONS, retryDelayMs, type BrokerList } from './channel.ts';
 import { ConnectionLog } from './connection-log.ts';
 import { faultOfGrpc } from './grpc-fault.ts';
+import type { Cursor, SubscriptionEvent } from './subscription-event.ts';
 
-/** The resume position in a partition: the index after the last event, and the log that it belongs to. */
-export interface Cursor {
-  readonly partition: number;
-  readonly logId: string;
-  readonly fromIndex: number;
-}
-
-export type SubscriptionEvent =
-  | {
-      readonly kind: 'reset';
-      readonly partition: number;
-      /** The number of partitions. Each starts with a reset. */
-      readonly partitions: number;
-      readonly logId: string;
-      readonly index: number;
-      readonly reports: readonly Report[];
-      /** False while more of the snapshot follows. */
-      readonly complete: boolean;
-      /** The `host:port` of the broker's HTTP ingest API; undefined if the broker does not report it. */
-      readonly httpAddress: string | undefined;
-    }
-  /** One index may arrive in several parts. After a lost connection, its earlier parts are repeated. */
-  | {
-      readonly kind: 'applied';
-      readonly partition: number;
-      readonly index: number;
-      readonly reports: readonly Report[];
-      /** Replaces `reports` in a subscription with {@link SubscribeOptions.samples}. */
-      readonly series?: readonly AppliedSeries[];
-      /** Set if more parts of this index follow. */
-      readonly partial?: true;
-    }
-  /** A heartbeat. With `reached`, a partition has advanced over log entries that cause no event. */
-  | {
-      readonly kind: 'idle';
-      readonly reached?: { readonly partition: number; readonly index: number };
-      /** A partition without a reachable replica. Its next event or `reached` shows that it is back. */
-      readonly unreachable?: number;
-    }
-  /** These hosts were deleted, with all their reports before this index. */
-  | {
-      readonly kind: 'forgotten';
-      readonly partition: number;
-      readonly index: number;
-      readonly hostIds: readonly string[];
-    }
-  /** The connection was lost. Events resume after reconnection. */
-  | { readonly kind: 'disconnected'; readonly broker: string; readonly fault: Fault };
+export type { Cursor, SubscriptionEvent };
 
 export interface SubscribeOptions {
   /** Brokers that serve the same partitions, in order of preference. */
@@ -125,21 +77,41 @@ export async function* subscribe(options: SubscribeOptions): AsyncGenerator<Subs
   const cursors = new Map((options.cursors ?? []).map((cursor) => [cursor.partition, cursor]));
   const log = new ConnectionLog(logger, clock);
   let failures = 0;
+  let better: string | undefined;
   for (let turn = 0; !signal.aborted; turn++) {
     const now = brokersIn(brokers);
+    if (better !== undefined && now.includes(better)) turn = now.indexOf(better);
+    better = undefined;
     const broker = now[turn % now.length] as string;
     const connection = new Connection(broker, cursors, options);
+    const search = new BrokerSearch({
+      candidates: () =>
+        (typeof brokers === 'function' ? brokers() : brokers).filter((other) => other !== broker),
+      open: (other, from, until) => new Connection(other, from, { ...options, signal: until }).events(),
+      cursors,
+      signal,
+      clock,
+      random,
+    });
     let fault = new Fault('unavailable', 'the broker ended the stream');
     try {
       for await (const event of connection.events()) {
         failures = 0;
         log.recordResponse(broker, 'subscription established');
+        search.record(event);
         yield event;
+        // A move between the parts of an entry would repeat them.
+        if (!connection.isInEntry) better = search.betterBroker;
+        if (better === undefined) continue;
+        fault = new Fault('unavailable', `the broker lacks partitions that ${better} serves`, {
+          reason: 'behind',
+        });
+        break;
       }
     } catch (error) {
       fault = faultOfGrpc(error, broker);
     } finally {
-      connection.close();
+      search.stop();
     }
     if (signal.aborted) return;
     log.logFailure(fault, { broker }, 'subscription lost');
@@ -158,6 +130,8 @@ class Connection {
   readonly #stop: () => void;
   /** By partition; kept for the next connection. */
   readonly #cursors: Map<number, Cursor>;
+  /** The partitions whose last event was not the last part of its entry. */
+  readonly #inEntry = new Set<number>();
   /** True until the broker has confirmed a request for samples. */
   #awaitsConfirmation: boolean;
 
@@ -178,21 +152,30 @@ class Connection {
     this.#stop = () => signal.removeEventListener('abort', abort);
   }
 
+  get isInEntry(): boolean {
+    return this.#inEntry.size > 0;
+  }
+
+  /** Yields the events, and closes the connection when the iteration ends. */
   async *events(): AsyncGenerator<SubscriptionEvent> {
     const messages = this.#call[Symbol.asyncIterator]() as AsyncIterator<SubscribeEvent>;
-    for (;;) {
-      const next = await this.#withSilenceTimeout(messages.next());
-      if (next.done === true) return;
-      if (this.#awaitsConfirmation) {
-        this.#confirmSamples(next.value);
-        continue;
+    try {
+      for (;;) {
+        const next = await this.#withSilenceTimeout(messages.next());
+        if (next.done === true) return;
+        if (this.#awaitsConfirmation) {
+          this.#confirmSamples(next.value);
+          continue;
+        }
+        const event = this.#decode(next.value);
+        if (event !== undefined) yield event;
       }
-      const event = this.#decode(next.value);
-      if (event !== undefined) yield event;
+    } finally {
+      this.#close();
     }
   }
 
-  close(): void {
+  #close(): void {
     this.#stop();
     this.#call.cancel();
     this.#call.on('error', () => undefined); // The cancellation itself comes back as an error.
@@ -210,7 +193,7 @@ class Connection {
   /** Times out only while waiting for the broker, so a slow consumer does not cause a timeout. */
   #withSilenceTimeout<T>(next: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
-      const cancel = this.#clock.after(this.#silenceMaxMs, () => {
+      const cancel = startWatchdog(this.#clock, this.#silenceMaxMs, () => {
         reject(
           new Fault('unavailable', `no event for ${this.#silenceMaxMs} ms`, { reason: 'silent_stream' }),
         );
@@ -236,6 +219,8 @@ class Connection {
         const { partition, index, complete, samples } = event.value;
         const reports = this.#reportsOf(event.value);
         this.#advanceCursor(partition, complete ? index + 1 : index);
+        if (complete) this.#inEntry.delete(partition);
+        else this.#inEntry.add(partition);
         return {
           kind: 'applied',
           partition,
