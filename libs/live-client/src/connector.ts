@@ -6,19 +6,21 @@
  * 3. Every connection starts as a WebSocket. Subscriptions move to QUIC once it has received `welcome` and
  *    all of them have a position, so the move is an ordinary resume. Only one link delivers at a time.
  * 4. A lost QUIC link is replaced by a WebSocket to the same gateway, without backoff.
- * 5. A gateway that has lost its brokers is left after SOURCE_DOWN_MAX_MS if there is another one.
+ * 5. A link that is silent, or whose gateway lacks data, is left for a better link: see GatewaySearch.
  */
-import { backoffMs, Fault } from '@ringwatch/kernel';
-import type { ServerFrame, SourceStatus } from '@ringwatch/live';
+import { backoffMs, type Fault } from '@ringwatch/kernel';
+import type { ServerFrame } from '@ringwatch/live';
 import { RECONNECT_BASE_MS, RECONNECT_MAX_MS } from '@ringwatch/live/internal/client';
 import type { StateTracker } from './connection-state.ts';
+import { GatewaySearch, type Welcome } from './gateway-search.ts';
 import type { Link, LinkEvents } from './link.ts';
 import type { Settings, TransportChoice } from './options.ts';
 import { QuicUpgrade } from './quic-upgrade.ts';
 import { SocketLink } from './socket-link.ts';
 import type { SubscriptionTable } from './subscription-table.ts';
 
-const SOURCE_DOWN_MAX_MS = 15_000;
+/** Silence that recurs within this time indicates a slow network, on which a new link would be no faster. */
+const SILENCE_RECURS_MS = 15_000;
 const DISCONNECTED = { transport: undefined, retryAtMs: undefined, quietSinceMs: undefined };
 
 export interface ConnectorEvents {
@@ -34,16 +36,20 @@ export class Connector {
   #heardAtMs = 0;
   #running = false;
   #cancelRetry = (): void => undefined;
-  #cancelFailover: (() => void) | undefined;
+  #lastQuietMs = -Infinity;
   #choice: TransportChoice = 'auto';
   readonly #upgrade: QuicUpgrade;
+  readonly #search: GatewaySearch;
   readonly #linkEvents: LinkEvents = {
     frame: (link, frame) => this.#onFrame(link, frame),
     quiet: (link) => {
-      if (link === this.#link) this.tracker.set({ quietSinceMs: link.heardAtMs });
+      if (link === this.#link) this.#onQuiet(link);
     },
-    lost: (link, fault) =>
-      this.#upgrade.owns(link) ? this.#onUpgradeFailed(fault) : this.#onLost(link, fault),
+    lost: (link, fault) => {
+      if (this.#upgrade.owns(link)) this.#onUpgradeFailed(fault);
+      else if (this.#search.owns(link)) this.#search.probeNext();
+      else this.#onLost(link, fault);
+    },
   };
 
   constructor(
@@ -53,6 +59,9 @@ export class Connector {
     private readonly events: ConnectorEvents,
   ) {
     this.#upgrade = new QuicUpgrade(settings, this.#linkEvents);
+    this.#search = new GatewaySearch(settings, this.#linkEvents, (link, welcome) =>
+      this.#moveTo(link, welcome),
+    );
   }
 
   /** True while connected or trying to connect. */
@@ -106,8 +115,12 @@ export class Connector {
     this.#startUpgrade();
   }
 
+  get #canResume(): boolean {
+    return this.table.all.every(({ decoder }) => decoder.position !== undefined);
+  }
+
   #moveToQuic(): void {
-    if (this.table.all.some(({ decoder }) => decoder.position === undefined)) return;
+    if (!this.#canResume) return;
     const ready = this.#upgrade.take();
     if (ready === undefined) return;
     this.#link?.close();
@@ -116,22 +129,30 @@ export class Connector {
     this.tracker.set({ transport: 'webtransport', quicUnavailable: undefined, quietSinceMs: undefined });
   }
 
-  #watchSource(link: Link, { state }: SourceStatus): void {
-    if (state === 'live' || this.settings.gateways.length === 1) return this.#stopFailover();
-    this.#cancelFailover ??= this.settings.clock.after(SOURCE_DOWN_MAX_MS, () => {
-      this.#retryNextGateway(new Fault('unavailable', `gateway ${link.gateway} cannot reach its brokers`));
-    });
+  #moveTo(link: Link, welcome: Welcome): void {
+    this.#release();
+    this.#link = link;
+    this.#gatewayIndex = this.settings.gateways.indexOf(link.gateway);
+    this.#onFrame(link, welcome);
   }
 
-  #stopFailover(): void {
-    this.#cancelFailover?.();
-    this.#cancelFailover = undefined;
+  #onQuiet(link: Link): void {
+    const { clock, gateways } = this.settings;
+    const nowMs = clock.monotonicMs();
+    const isRecurring = nowMs - this.#lastQuietMs < SILENCE_RECURS_MS;
+    this.#lastQuietMs = nowMs;
+    // A new link would restart a slow snapshot, or queue behind a slow handshake with the same gateway.
+    const mayHelp = link.isWelcomed ? this.#canResume : gateways.length > 1;
+    if (mayHelp && !isRecurring) this.#search.noteSilence(link);
+    if (link.isWelcomed) this.tracker.set({ quietSinceMs: link.heardAtMs });
   }
 
   #onFrame(link: Link, frame: ServerFrame): void {
+    if (this.#search.owns(link)) return this.#search.noteProbeFrame(frame);
     if (this.#upgrade.owns(link)) this.#upgrade.noteFrame(link, frame);
     else {
-      if (frame.type === 'welcome' || frame.type === 'status') this.#watchSource(link, frame.status);
+      this.#search.noteProgress();
+      if (frame.type === 'welcome' || frame.type === 'status') this.#search.noteSource(link, frame.status);
       if (frame.type === 'welcome') this.#onWelcome(link, frame);
       else this.events.frame(frame);
       if (this.tracker.state.quietSinceMs !== undefined) this.tracker.set({ quietSinceMs: undefined });
@@ -139,12 +160,13 @@ export class Connector {
     this.#moveToQuic();
   }
 
-  #onWelcome(link: Link, frame: Extract<ServerFrame, { type: 'welcome' }>): void {
+  #onWelcome(link: Link, frame: Welcome): void {
     const { intervalMs, backends, status: source, features = [] } = frame;
     this.#failures = 0;
     this.table.attach(link, features);
-    const { transport } = link;
+    const { gateway, transport } = link;
     this.tracker.step('welcomed', {
+      gateway,
       intervalMs,
       backends,
       source,
@@ -184,7 +206,7 @@ export class Connector {
   #release(): void {
     this.#heardAtMs = this.heardAtMs;
     this.#cancelRetry();
-    this.#stopFailover();
+    this.#search.stop();
     this.#upgrade.stop();
     this.tracker.stopTimer();
     this.table.detach();

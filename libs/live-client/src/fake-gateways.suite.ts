@@ -6,6 +6,7 @@ import {
   type ClientFrame,
   type Position,
   type ServerFrame,
+  type SourceStatus,
   type SubscribeFrame,
 } from '@ringwatch/live';
 import { DatagramSender } from '@ringwatch/live/internal';
@@ -54,8 +55,8 @@ export class Peer {
     this.sendText(encodeFrame(frame));
   }
 
-  welcome(features?: readonly string[]): this {
-    this.send({ type: 'welcome', serverTimeMs: 0, intervalMs: 1_000, backends: {}, status: LIVE, features });
+  welcome(features?: readonly string[], status: SourceStatus = LIVE): this {
+    this.send({ type: 'welcome', serverTimeMs: 0, intervalMs: 1_000, backends: {}, status, features });
     return this;
   }
 
@@ -101,6 +102,8 @@ export class Rig {
   readonly sessions: Peer[] = [];
   readonly events: string[] = [];
   readonly client: LiveClient;
+  /** Makes QUIC sessions deliver only datagrams. */
+  isStreamStalled = false;
 
   constructor(options: Partial<LiveClientOptions> = {}) {
     const ticket = { url: 'https://a:4433/live', certificateHashes: [], ticket: 't' };
@@ -121,7 +124,9 @@ export class Rig {
       },
       openSession: ({ url }, events) => {
         const sender = new DatagramSender({
-          stream: (bytes) => events.stream(bytes),
+          stream: (bytes) => {
+            if (!this.isStreamStalled) events.stream(bytes);
+          },
           datagram: (bytes) => events.datagram(bytes),
           close: () => events.closed('closed'),
         });

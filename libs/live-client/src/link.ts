@@ -48,6 +48,10 @@ export abstract class Link {
     return this.#closed;
   }
 
+  get isWelcomed(): boolean {
+    return this.#welcomed;
+  }
+
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
@@ -104,8 +108,7 @@ export abstract class Link {
     const limit = GIVE_UP_AFTER_INTERVALS[this.#welcomed ? this.transport : 'websocket'];
     if (++this.#silentIntervals >= limit)
       return this.end(0, `no response for ${(limit * PING_AFTER_MS) / 1000} s`);
-    if (!this.#welcomed) return;
-    this.send({ type: 'ping' });
+    if (this.#welcomed) this.send({ type: 'ping' });
     if (this.#silentIntervals === QUIET_AFTER_INTERVALS) this.events.quiet(this);
   }
 }

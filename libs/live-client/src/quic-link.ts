@@ -35,13 +35,18 @@ export class QuicLink extends Link {
 
   #open(target: SessionTarget, openSession: OpenSession): void {
     if (this.closed) return;
-    const consume = (decode: (nowMs: number) => ServerFrame[]): void => {
-      this.receive(() => decode(this.clock.monotonicMs()));
+    const consume = (decode: () => ServerFrame[]): void => {
+      this.receive(decode);
       if (receiver.closed !== undefined) this.end(receiver.closed.code, receiver.closed.reason);
     };
     const session = openSession(target, {
-      stream: (bytes) => consume((nowMs) => receiver.receiveStream(bytes, nowMs)),
-      datagram: (bytes) => consume((nowMs) => receiver.receiveDatagram(bytes, nowMs)),
+      stream: (bytes) => consume(() => receiver.receiveStream(bytes, this.clock.monotonicMs())),
+      datagram: (bytes) => {
+        if (this.closed) return;
+        const frames = receiver.receiveDatagram(bytes, this.clock.monotonicMs());
+        // A datagram that waits for a stalled stream is no progress.
+        if (frames.length > 0 || receiver.closed !== undefined) consume(() => frames);
+      },
       closed: (reason) => this.end(0, reason),
     });
     const receiver = new DatagramReceiver((bytes) => session.send(bytes));

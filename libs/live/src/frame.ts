@@ -142,6 +142,8 @@ export interface SourceStatus {
   readonly missing: readonly string[];
   /** When the current state began. */
   readonly sinceMs: number;
+  /** In state `live`, the number of partitions that deliver no updates. Absent if there is none. */
+  readonly unreachablePartitions?: number;
   /** Present if the gateway's host limit omits some hosts. */
   readonly limited?: HostLimit;
 }

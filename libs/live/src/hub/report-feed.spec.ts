@@ -194,8 +194,8 @@ test('an unreachable partition is named as missing, and does not hold back the o
   expect(feed.primed).toBe(false);
   await events.push({ kind: 'idle', unreachable: 1 });
   expect([feed.primed, snapshots]).toEqual([true, 1]);
-  const missing = ['partition 1 has no reachable replica'];
-  expect(feed.status).toMatchObject({ state: 'live', partial: true, missing });
+  const missing = ['partition 1 has no reachable replica that is up to date'];
+  expect(feed.status).toMatchObject({ unreachablePartitions: 1, state: 'live', partial: true, missing });
   await events.push({ ...reset('log', [report('b', 1)]), partition: 1, partitions: 2 } as FeedEvent);
   expect([feed.status.partial, snapshots]).toEqual([false, 2]);
   await events.push({ kind: 'idle', unreachable: 1 });

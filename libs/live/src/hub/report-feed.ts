@@ -283,7 +283,10 @@ export class ReportFeed {
     if (this.#lastEventMs === undefined) return;
     if (this.ageMs > SILENT_MS)
       this.#setState('stale', [`the brokers have sent no event for ${SILENT_MS / 1_000} s`]);
-    else if (this.#primed) this.#setState('live', unreachableTexts(this.#unreachable));
+    else if (this.#primed) {
+      const problems = unreachableTexts(this.#unreachable).map((text) => `${text} that is up to date`);
+      this.#setState('live', problems);
+    }
   }
 
   #setState(state: SourceState, problems: readonly string[]): void {
@@ -300,6 +303,7 @@ export class ReportFeed {
       partial: missing.length > 0,
       missing,
       sinceMs,
+      ...(state === 'live' && problems.length > 0 && { unreachablePartitions: this.#unreachable.size }),
       ...(limit !== undefined && { limited: limit }),
     };
     this.#listener?.onStatus(this.#status);
