@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest';
+import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
+import { expect, onTestFinished, test } from 'vitest';
 import { clusterAt, ringwatch, serve } from './command-line.suite.ts';
 import { createProgram } from './program.ts';
 
@@ -33,7 +34,7 @@ test.each([
   ['a write is not retried', ['moves', 'pause'], false],
 ])('when a broker dies during a request, %s', async (_, words, isRetried) => {
   const dying = await serve(({ pathname }, request) => {
-    if (pathname === '/healthz') return {};
+    if (pathname === '/readyz') return {};
     void dying.close();
     request.socket.destroy();
     return {};
@@ -41,6 +42,50 @@ test.each([
   const spare = await broker();
   const { error } = await ringwatch('-b', `${dying.address},${spare.address}`, ...words);
   expect([error === undefined, spare.requests.length > 0]).toEqual([isRetried, isRetried]);
+});
+
+const isolatedBroker = () =>
+  serve(({ pathname }) =>
+    pathname === '/readyz' ? { status: 503, checks: { partitions: { state: 'failed' } } } : clusterAt([]),
+  );
+
+test('a write skips an isolated broker', async () => {
+  const isolated = await isolatedBroker();
+  const spare = await broker();
+  await ringwatch('-b', `${isolated.address},${spare.address}`, 'moves', 'pause');
+  expect(isolated.requests).toEqual(['GET /readyz']);
+  expect(spare.requests).toContain('PUT /api/v1/cluster/moves/paused');
+});
+
+test.each([
+  [['recover', '--unsafe'], 'POST /api/v1/recovery'],
+  [['snapshot', 'verify', 'a'], 'GET /api/v1/snapshots/a'],
+])('%j stays with an isolated broker, whose own state it concerns', async (words, request) => {
+  const isolated = await isolatedBroker();
+  const spare = await broker();
+  await ringwatch('-b', `${isolated.address},${spare.address}`, ...words);
+  expect(isolated.requests).toContain(request);
+  expect(spare.requests).toEqual([]);
+});
+
+test('a query leaves a gateway that vanishes before its response', { timeout: 60_000 }, async () => {
+  const result = { status: 'success', data: { resultType: 'scalar', result: [1, '42'] } };
+  const vanishing = await serve(({ pathname }) => {
+    if (pathname !== '/readyz') proxy.dropAll();
+    return {};
+  });
+  const proxy = await DroppingProxy.open(Number(new URL(`http://${vanishing.address}`).port));
+  onTestFinished(() => proxy.close());
+  const spare = await serve(() => result);
+  const { stdout } = await ringwatch(
+    'query',
+    '42',
+    '--json',
+    '--gateway',
+    `${proxy.address},${spare.address}`,
+  );
+  expect(vanishing.requests).toContain('POST /prometheus/api/v1/query');
+  expect(JSON.parse(stdout)).toEqual(result);
 });
 
 test('the error names every address when no broker responds', async () => {

@@ -116,9 +116,10 @@ function addLifecycleCommands(program: Command, { api, print }: CommandContext):
       const { unsafe = false, restartEmpty } = options;
       if (restartEmpty !== undefined && !(unsafe && /^\d+(,\d+)*$/.test(restartEmpty)))
         throw new Failure('usage: "recover --unsafe --restart-empty 3,7"', EXIT.usage);
+      const broker = await api().firstResponding();
       // A recovery removes the lost brokers, and their names with them.
-      const members = await api().membersIfReadable();
-      const recovery = unsafe ? await api().recover(restartEmpty) : await api().planRecovery();
+      const members = await broker.membersIfReadable();
+      const recovery = unsafe ? await broker.recover(restartEmpty) : await broker.planRecovery();
       print(recovery, recoveryText(recovery, members, unsafe));
     });
 
@@ -129,7 +130,8 @@ function addLifecycleCommands(program: Command, { api, print }: CommandContext):
       const isSave = action === 'save' && name === undefined;
       if (!isSave && (action !== 'verify' || !/^[\w-]+$/.test(name ?? '')))
         throw new Failure('usage: "snapshot save" or "snapshot verify NAME"', EXIT.usage);
-      const snapshot = name === undefined ? await api().saveSnapshot() : await api().verifySnapshot(name);
+      const broker = await api().firstResponding();
+      const snapshot = name === undefined ? await broker.saveSnapshot() : await broker.verifySnapshot(name);
       const { lostUntil = 0, folder, bytes } = snapshot;
       const lacks =
         lostUntil === 0 ? '' : `history is missing up to ${new Date(lostUntil * 1_000).toISOString()}\n`;

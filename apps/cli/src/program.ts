@@ -46,7 +46,7 @@ export function createProgram(): Command {
     .addOption(
       new Option(
         '-b, --broker <url>',
-        'HTTP addresses of brokers, separated by commas; the first that responds is used',
+        'HTTP addresses of brokers, separated by commas; the first that can serve is used',
       )
         .default(LOCAL_BROKERS, 'the brokers of "ringwatch start"')
         .argParser(prependBrokers)

@@ -5,6 +5,7 @@ import type { BrokerQueriesOptions } from '@ringwatch/broker-client';
 import type { ClusterPlan } from '@ringwatch/cluster';
 import type { Cluster } from '@ringwatch/contracts';
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
+import { formatHostPort, isWildcard, parseHostPort } from '@ringwatch/kernel/internal/address';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import { BrokerAddresses } from './broker-addresses.ts';
 import { ElectionWait, lacksLeader } from './election-wait.ts';
@@ -55,6 +56,8 @@ export interface RulesDocument {
 }
 
 const RULES = 'config/access/rules';
+/** The POST routes that change nothing. */
+const READING_FORMS = /^\/prometheus\/api\/v1\/(?!admin\/)|\/preview_delete_series$/;
 const TIMEOUT_MS = 15_000;
 /** A stopped broker must not delay a command for long. */
 const PROBE_MS = 3_000;
@@ -76,8 +79,8 @@ export class BrokerApi {
 
   constructor(urls: string | readonly string[], credentials: Credentials = {}) {
     const anonymous = { certificates: credentials.certificates };
-    this.#addresses = new BrokerAddresses([urls].flat(), (url) =>
-      send(new URL('/healthz', url), { method: 'GET' }, PROBE_MS, anonymous),
+    this.#addresses = new BrokerAddresses([urls].flat(), (url, signal) =>
+      send(new URL('/readyz', url), { method: 'GET', signal }, PROBE_MS, anonymous),
     );
     this.#credentials = credentials;
   }
@@ -106,9 +109,22 @@ export class BrokerApi {
     return new BrokerApi([this.at(address).#addresses.current, this.#addresses.current], this.#credentials);
   }
 
+  /** The first server that responds, even without a quorum: for operations on one broker's own state. */
+  async firstResponding(): Promise<BrokerApi> {
+    const url = await this.#addresses.selectResponding().catch(throwUnavailable);
+    return new BrokerApi(url, this.#credentials);
+  }
+
   /** A member of the cluster. One that listens on all addresses is reached at this broker's host name. */
   member({ addresses }: Cluster['members'][number]): BrokerApi {
-    return this.at(addresses['http']?.replace(/^(0\.0\.0\.0|\[::\]):/, `${this.hostname}:`));
+    return this.at(addresses['http'] && this.#replaceWildcard(addresses['http']));
+  }
+
+  #replaceWildcard(address: string): string {
+    const parsed = parseHostPort(address);
+    return parsed !== undefined && isWildcard(parsed.host)
+      ? formatHostPort(this.hostname, parsed.port)
+      : address;
   }
 
   get hostname(): string {
@@ -176,11 +192,9 @@ export class BrokerApi {
     if (this.#addresses.current.startsWith('https:') && this.#credentials.certificates === undefined)
       throw new Failure('the brokers use TLS: pass an operator certificate with --certificates', EXIT.usage);
     const { members } = await this.cluster();
-    const { hostname } = new URL(this.#addresses.current);
     const brokers = members
       .filter(({ state }) => state === 'active')
-      .map(({ addresses }) => addresses['grpc'] ?? '')
-      .map((address) => address.replace(/^(0\.0\.0\.0|\[::\]):/, `${hostname}:`)); // A wildcard address.
+      .map(({ addresses }) => this.#replaceWildcard(addresses['grpc'] ?? ''));
     return { brokers, credentials: channelCredentials(certificatesIn(this.#credentials)) };
   }
 
@@ -326,19 +340,28 @@ export class BrokerApi {
   }
 
   #send(path: string, method: string, timeoutMs: number, content?: Content): Promise<HttpResponse> {
-    const sendTo = (base: string): Promise<HttpResponse> => {
+    const sendTo = (base: string, signal?: AbortSignal): Promise<HttpResponse> => {
       const url = new URL(path, base);
       // URL parsing removes dot segments, but `.` and `..` are valid host ids.
-      const target = { method, path: /\/\.\.?(\/|$)/.test(path) ? path : `${url.pathname}${url.search}` };
+      const target = {
+        method,
+        signal,
+        path: /\/\.\.?(\/|$)/.test(path) ? path : `${url.pathname}${url.search}`,
+      };
       return send(url, target, timeoutMs, this.#credentials, content).catch(
-        ({ message, code = '' }: NodeJS.ErrnoException) => {
-          throw new Error(`cannot reach ${base}: ${message}${this.#hint(code)}`);
+        (cause: NodeJS.ErrnoException) => {
+          // The error of a name with several addresses has no message.
+          const { message, code = '' } = cause;
+          throw new Error(`cannot reach ${base}: ${message || code}${this.#hint(code)}`, { cause });
         },
       );
     };
-    const request = (): Promise<HttpResponse> => this.#addresses.request(method === 'GET', sendTo);
-    return this.#election.run(request, lacksLeader).catch(({ message }: Error) => {
-      throw new Failure(message, EXIT.unavailable);
-    });
+    const isRead = method === 'GET' || READING_FORMS.test(path);
+    const request = (): Promise<HttpResponse> => this.#addresses.request(isRead, sendTo);
+    return this.#election.run(request, lacksLeader).catch(throwUnavailable);
   }
+}
+
+function throwUnavailable({ message }: Error): never {
+  throw new Failure(message, EXIT.unavailable);
 }

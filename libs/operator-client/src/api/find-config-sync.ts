@@ -1,4 +1,5 @@
 /** Finds config-sync through `--config-sync` or through a broker. */
+import { formatHostPort, isLoopback, isWildcard, parseHostPort } from '@ringwatch/kernel/internal/address';
 import { BackupRoutes, type SystemDescription } from './backup-routes.ts';
 import { BrokerApi, Failure, type GlobalFlags } from './broker-api.ts';
 import { EXIT } from './exit-codes.ts';
@@ -8,7 +9,6 @@ export interface ConfigSyncFlags extends GlobalFlags {
 }
 
 export const CONFIG_SYNC_REMEDY = 'name config-sync with --config-sync';
-const LOCAL_HOST = /^(127\.0\.0\.1|localhost|\[::1\]|0\.0\.0\.0|\[::\]):/;
 const REMEDY = 'name config-sync with --config-sync, or pass --no-configuration';
 
 /** @throws {Failure} when the broker names no config-sync, or another kind of server answers there. */
@@ -24,13 +24,21 @@ export async function findConfigSync(
     return broker.at(given.replace(/^\w+:\/\//, ''));
   }
   if (system?.configSync === undefined) throw new Failure(`the broker knows no config-sync; ${remedy}`);
-  const address = system.configSync.replace(LOCAL_HOST, `${broker.hostname}:`);
+  const address = toReachable(system.configSync, broker.hostname);
   const configSync = broker.at(address);
   // The address may be that of a real Consul, which must not be given the operator's token.
   await configSync.withoutToken.request('GET', 'status').catch((error: Failure) => {
     if (error.reason !== 'token_missing') throw new Failure(`${error.message}; ${remedy}`, error.exitCode);
   });
   return configSync;
+}
+
+/** A wildcard, and the loopback of a remote broker, stand for the broker's machine. */
+function toReachable(address: string, brokerHost: string): string {
+  const parsed = parseHostPort(address);
+  if (parsed === undefined) return address;
+  const isRemoteLoopback = isLoopback(parsed.host) && !isLoopback(brokerHost);
+  return isWildcard(parsed.host) || isRemoteLoopback ? formatHostPort(brokerHost, parsed.port) : address;
 }
 
 /** Returns a client for `--config-sync`, or else for the address that the broker reports. */

@@ -39,14 +39,15 @@ export function trustFor(url: URL, credentials: Credentials): ReturnType<typeof 
 /** Sends a request through `node:http`, because `fetch` cannot wait longer than five minutes. */
 export function send(
   url: URL,
-  target: { readonly method: string; readonly path?: string },
+  target: { readonly method: string; readonly path?: string; readonly signal?: AbortSignal | undefined },
   timeoutMs: number,
   credentials: Credentials,
   content?: Content,
 ): Promise<HttpResponse> {
   const { request } = url.protocol === 'https:' ? https : http;
   return new Promise((resolve, reject) => {
-    const signal = AbortSignal.timeout(timeoutMs);
+    const deadline = AbortSignal.timeout(timeoutMs);
+    const signal = target.signal === undefined ? deadline : AbortSignal.any([deadline, target.signal]);
     const { token } = credentials;
     const trust = trustFor(url, credentials);
     const { type, payload } = encodeBody(content?.value);
@@ -59,7 +60,7 @@ export function send(
       buffer(response).then((bytes) => resolve(toResponse(response.statusCode ?? 0, bytes)), reject);
     });
     call.on('error', (error) =>
-      reject(signal.aborted ? new Error(`timed out after ${timeoutMs / 1_000} s`) : error),
+      reject(deadline.aborted ? new Error(`timed out after ${timeoutMs / 1_000} s`) : error),
     );
     call.end(payload);
   });
