@@ -7,15 +7,12 @@
 import { isIP } from 'node:net';
 import type { ConnectionOptions } from 'node:tls';
 import type { Redis, RedisOptions } from 'ioredis';
-
-interface Endpoint {
-  readonly host: string;
-}
+import type { RedisNode } from './redis-url.ts';
 
 /** The private methods of ioredis' SentinelConnector. */
-interface SentinelConnector {
-  resolve: (sentinel: Endpoint) => Promise<Endpoint | null>;
-  connectToSentinel: (sentinel: Endpoint, options?: RedisOptions) => Redis;
+export interface SentinelConnector {
+  resolve: (sentinel: RedisNode) => Promise<RedisNode | null>;
+  connectToSentinel: (sentinel: RedisNode, options?: RedisOptions) => Redis;
 }
 
 /** A row of CLUSTER SLOTS: a slot range, then its primary and replicas. */

@@ -24,6 +24,8 @@ import type { Socket } from 'node:net';
 import { Fault } from '@ringwatch/kernel';
 import { Redis, type RedisOptions } from 'ioredis';
 import { applyConnectionDefaults } from './connection-defaults.ts';
+import { requireProgress } from './connection-progress.ts';
+import { followMissedFailovers } from './missed-failovers.ts';
 
 const UNHANDLED_COMMANDS = new Set(['select', 'subscribe', 'psubscribe', 'ssubscribe', 'asking']);
 
@@ -52,6 +54,8 @@ export function guardConnection(redis: Redis): Redis {
   handleRejections(redis);
   requireDatabase(redis);
   applyConnectionDefaults(redis);
+  requireProgress(redis);
+  followMissedFailovers(redis);
   const internals = redis as unknown as Internals;
   const duplicate = internals.duplicate.bind(redis);
   internals.duplicate = (...args) => guardConnection(duplicate(...args));

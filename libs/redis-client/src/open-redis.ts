@@ -22,6 +22,8 @@ import { isCluster } from './server-info.ts';
 for (const key in Object.create(String.prototype)) void key;
 
 const RECONNECT_MAX_MS = 500;
+/** The delay before a lost subscription to a Sentinel is opened again. The default of ioredis is a minute. */
+const SENTINEL_RECONNECT_MS = 1_000;
 /**
  * Maximum age of a connection error that is still reported. Every connection attempt ends within this time.
  */
@@ -58,7 +60,7 @@ export const PROBE_OPTIONS = {
 } as const satisfies RedisOptions;
 
 /**
- * Options for a subscriber connection. It has no socket timeout, because it is normally idle, and it
+ * Options for a subscriber connection. It is replaced when a PING gets no reply within 3 s, and it
  * resubscribes after each reconnect.
  */
 export const SUBSCRIBER_OPTIONS = {
@@ -202,6 +204,7 @@ export function optionsOf(address: RedisAddress, options: RedisOptions = {}): Re
     sentinelUsername: sentinel.user,
     sentinelPassword: sentinel.password,
     sentinelCommandTimeout: options.commandTimeout,
+    sentinelReconnectStrategy: () => SENTINEL_RECONNECT_MS,
     // A single-use connection does not retry the Sentinels either.
     sentinelRetryStrategy: options.retryStrategy ?? undefined,
   };

@@ -29,7 +29,7 @@ let serverFiles: string;
 beforeAll(async () => {
   authority = await newAuthority();
   serverFiles = mkdtempSync(join(tmpdir(), 'ringwatch-certificates-'));
-  const applicant = { role: 'agent', name: 'redis', addresses: ['127.0.0.1'] } as const;
+  const applicant = { role: 'agent', name: 'redis', addresses: ['127.0.0.1', '::1'] } as const;
   await writeCertificates(serverFiles, await authority.issue(applicant));
 });
 
@@ -163,4 +163,28 @@ test.each([
   await expect.poll(() => names, WAIT).toContain('localhost');
   await client.close();
   await new Promise((resolve) => server.close(resolve));
+});
+
+describe.skipIf(!testServer('redis').available)('IPv6 addresses with TLS', () => {
+  const BIND = ['--bind', '127.0.0.1', '::1'];
+
+  test('a server, and the primary that a Sentinel names', async () => {
+    const { tlsPort } = await start(...BIND);
+    const sentinelPort = await freePort();
+    const settings = redisTlsSettings(sentinelPort, serverFiles).map((setting) => setting.join(' '));
+    const lines = ['bind 127.0.0.1 ::1', 'tls-replication yes', `sentinel monitor main ::1 ${tlsPort} 1`];
+    servers.push(await startSentinel([...settings, ...lines]));
+    const files = filesIn(serverFiles);
+    await expect.poll(pinging(`rediss://[::1]:${tlsPort}?${files}`), WAIT).toBe('PONG');
+    await expect.poll(pinging(`rediss-sentinel://[::1]:${sentinelPort}?${files}#main`), WAIT).toBe('PONG');
+  });
+
+  test('the node that a cluster names', async () => {
+    const cluster = ['--cluster-enabled', 'yes', '--tls-cluster', 'yes', '--cluster-announce-ip', '::1'];
+    const { port, tlsPort } = await start(...BIND, ...cluster);
+    await askRedis(port, 'cluster', 'addslots', ...Array.from({ length: 16_384 }, (_, slot) => String(slot)));
+    await expect
+      .poll(pinging(`rediss-cluster://[::1]:${tlsPort}?${filesIn(serverFiles)}`), WAIT)
+      .toBe('PONG');
+  });
 });
