@@ -83,6 +83,11 @@ export function isTransient({ reason }: Fault): boolean {
   return reason === NO_LEADER || reason === BUSY;
 }
 
+/** True if the request timed out or lost its connection. */
+export function isConnectionFailure({ reason }: Fault): boolean {
+  return reason === 'consul_timeout' || reason === 'consul_unreachable';
+}
+
 function meaningOf(statusCode: number, said: string): readonly [FaultCode, string] {
   // Consul's router redirects to a normalized path, so `/a`, `a//b` and `a/../b` are not valid keys.
   if (statusCode === 301) return ['invalid_argument', 'consul_key_invalid'];

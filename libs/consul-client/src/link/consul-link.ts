@@ -10,6 +10,7 @@
  * 5. A write is retried only if the previous attempt certainly had no effect.
  * 6. A response without X-Consul-Index is not from Consul, and one without a known leader may be falsely
  *    empty. Both are faults.
+ * 7. A timeout or a connection error closes the idle connections to that address, which may be dead too.
  *
  * Tested by consul-link.spec.ts and consul-kv.spec.ts.
  */
@@ -26,8 +27,14 @@ import {
 } from '@ringwatch/kernel';
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
 import type { ConsulOptions } from './consul-options.ts';
-import { consulFault, isTransient, hadNoEffect, NO_LEADER } from './consul-fault.ts';
-import { openConsul, type ConsulAnswer, type ConsulHeaders, type NpmConsul } from './npm-consul.ts';
+import { consulFault, isConnectionFailure, isTransient, hadNoEffect, NO_LEADER } from './consul-fault.ts';
+import {
+  closeIdleConnections,
+  openConsul,
+  type ConsulAnswer,
+  type ConsulHeaders,
+  type NpmConsul,
+} from './npm-consul.ts';
 import { TokenFile } from './token-file.ts';
 
 /** Reason of faults after {@link ConsulLink.close}. */
@@ -279,6 +286,12 @@ export class ConsulLink {
     };
     try {
       return await send(waitMs === 0 ? requests : blocking, common);
+    } catch (error) {
+      if (isConnectionFailure(consulFault(error))) {
+        closeIdleConnections(requests);
+        closeIdleConnections(blocking);
+      }
+      throw error;
     } finally {
       this.#running.delete(ctx);
       signal?.removeEventListener('abort', cancel);

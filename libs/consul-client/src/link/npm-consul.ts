@@ -3,6 +3,7 @@ import { Agent, type ClientRequest } from 'node:http';
 import { Agent as TlsAgent, type AgentOptions } from 'node:https';
 import type { Writable } from 'node:stream';
 import { Fault } from '@ringwatch/kernel';
+import { closeIdleSockets } from '@ringwatch/kernel/internal/socket-pool';
 import Consul from 'consul';
 import type { ConsulOptions } from './consul-options.ts';
 import type { Send } from './consul-link.ts';
@@ -29,6 +30,11 @@ export interface NpmConsul {
   /** The base class's request method, for endpoints that the package lacks or whose fields it drops. */
   _request(options: object, ...steps: Respond[]): Promise<ConsulAnswer>;
   destroy(): void;
+}
+
+/** The private options of a client. */
+interface Internals {
+  readonly _opts: { readonly agent: Agent; readonly baseUrl: { hostname: string } };
 }
 
 interface Exchange {
@@ -97,9 +103,16 @@ export function openConsul(url: string, maxSockets: number, tls: ConsulOptions['
     ? tlsAgent({ ...sockets, minVersion: 'TLSv1.3' }, tls)
     : new Agent(sockets);
   const client = new Consul({ baseUrl: `${url}/v1`, agent } as object) as unknown as NpmConsul;
+  // The package keeps the brackets of an IPv6 address, which Node would then resolve as a name.
+  const { baseUrl } = (client as unknown as Internals)._opts;
+  baseUrl.hostname = baseUrl.hostname.replace(/^\[(.*)\]$/, '$1');
   const request = client._request.bind(client);
   client._request = (options, ...steps) => request(options, ...steps.map(catching));
   return client;
+}
+
+export function closeIdleConnections(client: NpmConsul): void {
+  closeIdleSockets((client as unknown as Internals)._opts.agent);
 }
 
 /** The package decodes a response inside a socket event, where an exception would crash the process. */

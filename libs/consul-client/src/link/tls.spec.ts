@@ -7,10 +7,13 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { ConsulKv } from '../index.ts';
 
-test('the client verifies the server certificate and presents its own', async () => {
+test.each([
+  ['localhost', 'DNS:localhost'],
+  ['[::1]', 'IP:::1'],
+])('the client verifies the certificate of %s and presents its own', async (host, altName) => {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-tls-'));
   const files = ['-keyout', 'key.pem', '-out', 'cert.pem'];
-  const subject = ['-subj', '/CN=localhost', '-addext', 'subjectAltName=DNS:localhost'];
+  const subject = ['-subj', '/CN=localhost', '-addext', `subjectAltName=${altName}`];
   const args = ['req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-days', '2', ...files, ...subject];
   execFileSync('openssl', args, { cwd: folder, stdio: 'ignore' });
   const [cert, key] = ['cert.pem', 'key.pem'].map((name) => readFileSync(join(folder, name), 'utf8'));
@@ -19,7 +22,7 @@ test('the client verifies the server certificate and presents its own', async ()
     response.writeHead(200, { 'content-type': 'application/json', 'x-consul-index': '4' }).end('[]');
   });
   await new Promise<void>((resolve) => server.listen(0, resolve));
-  const url = `https://localhost:${(server.address() as AddressInfo).port}`;
+  const url = `https://${host}:${(server.address() as AddressInfo).port}`;
   const trusting = new ConsulKv({ url, tls: { ca: identity.cert, ...identity } });
   const stranger = new ConsulKv({ url, tls: { ca: identity.cert } });
   onTestFinished(() => {
