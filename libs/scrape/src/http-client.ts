@@ -15,6 +15,7 @@ import { urlToHttpOptions } from 'node:url';
 import { promisify } from 'node:util';
 import { gunzip, gunzipSync } from 'node:zlib';
 import { Fault, type Clock } from '@ringwatch/kernel';
+import { closeIdleSockets } from '@ringwatch/kernel/internal/socket-pool';
 import { openTunnel, proxyLoginOf, selectProxy, serverNameOf, type ProxyChoice } from './http-proxy.ts';
 import { isHeaderError, readLeniently } from './lenient-response.ts';
 import { expectServerName, ServerNameAgent, type ServerNameOptions } from './server-name.ts';
@@ -62,10 +63,10 @@ export interface HttpRequest {
   readonly signal: AbortSignal;
 }
 
-/** Idle connections are probed every 30 s, and closed after five minutes. */
-const POOL = { keepAlive: true, keepAliveMsecs: 30_000, timeout: 300_000 };
-const HTTP = { open: requestHttp, agent: new HttpAgent(POOL) };
-const HTTPS = { open: requestHttps, agent: new ServerNameAgent(POOL) };
+/** Idle connections are probed every 10 s, so that firewalls keep them, and closed after five minutes. */
+const POOL = { keepAlive: true, keepAliveMsecs: 10_000, timeout: 300_000 };
+const HTTP = { open: requestHttp, agent: new HttpAgent(POOL), defaultPort: 80 };
+const HTTPS = { open: requestHttps, agent: new ServerNameAgent(POOL), defaultPort: 443 };
 /** For a smaller gzipped body, the hand-overs to the thread pool cost more than the decompression. */
 const POOLED_GZIP_BYTES_MIN = 32 * 1024;
 /**
@@ -171,7 +172,7 @@ async function followRedirects({ url, http, headers, signal }: HttpRequest): Pro
 
 /** A server may close an idle connection at the moment of its reuse. The request then gets a new one. */
 function send(url: URL, options: RequestOptions, body: string | undefined): Promise<IncomingMessage> {
-  const { open, agent } = url.protocol === 'https:' ? HTTPS : HTTP;
+  const { open, agent, defaultPort } = url.protocol === 'https:' ? HTTPS : HTTP;
   // A tunnel serves one request, and a POST must not be repeated for a malformed response.
   const isRepeatable = body === undefined && !('socket' in options);
   return new Promise((resolve, reject) => {
@@ -181,7 +182,10 @@ function send(url: URL, options: RequestOptions, body: string | undefined): Prom
       resolve(response);
     });
     request.on('error', (error) => {
-      const isRetried = request.reusedSocket && !hasResponse && options.signal?.aborted !== true;
+      const isStale = request.reusedSocket && !hasResponse;
+      const isAborted = options.signal?.aborted ?? false;
+      if (isStale && isAborted) closeIdleSockets(agent, `${request.host}:${url.port || defaultPort}`);
+      const isRetried = isStale && !isAborted;
       if (isHeaderError(error) && !hasResponse && isRepeatable)
         resolve(readLeniently(open(url, { ...options, agent: false }).end()));
       else if (isRetried) resolve(send(url, { ...options, agent: false }, body));
