@@ -22,10 +22,11 @@ function open() {
       list: async () => [],
       delete: async () => undefined,
       close: async () => void closed.push(name),
-      read: async (_name, _ranges, signal) => {
+      read: async (object, _ranges, signal) => {
         if (name !== 'one') return [Buffer.from(name)];
         server.reads++;
         if (server.fault !== undefined) throw server.fault;
+        if (object.endsWith('stuck')) await sleep(clock, 1e9, signal);
         if (server.latencyMs > 0) await sleep(clock, server.latencyMs, signal);
         signal?.throwIfAborted();
         return [Buffer.from(name)];
@@ -90,4 +91,28 @@ test('an unreachable server opens the breaker, a refusal does not, and closing e
   await set.close();
   await clock.advance(0);
   expect(clock.pending).toBe(0);
+});
+
+test('a stuck read does not open the breaker while other reads succeed', async () => {
+  const { clock, server, read } = open();
+  server.latencyMs = 100;
+  const stuck = read('a/1/stuck');
+  await clock.advance(READ_DEADLINE_MS - 1_000);
+  void read();
+  await clock.advance(1_000);
+  expect(await stuck).toContain('did not complete a read');
+  server.latencyMs = 0;
+  expect(await read()).toBe('one');
+});
+
+test('a stuck read neither aborts a read in flight nor keeps the breaker open', async () => {
+  const { clock, server, read } = open();
+  void read('a/1/stuck');
+  await clock.advance(READ_DEADLINE_MS - 100);
+  server.latencyMs = 200;
+  const unrelated = read();
+  await clock.advance(2_000);
+  expect(await unrelated).toBe('one');
+  server.latencyMs = 0;
+  expect(await read()).toBe('one');
 });

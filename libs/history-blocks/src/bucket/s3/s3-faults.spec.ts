@@ -11,21 +11,24 @@ import { S3Bucket } from './s3-bucket.ts';
 import { S3Signer } from './s3-signer.ts';
 
 const s3Error = (code: string): string => `<Error><Code>${code}</Code></Error>`;
+/** Only a backoff has jitter, and therefore a fraction. */
+const isBackoff = (ms: number): boolean => !Number.isInteger(ms);
+/** Skips each backoff. Other timers never fire; s3-stalls.spec.ts covers stalls. */
 const WITHOUT_BACKOFF: Clock = {
   ...systemClock,
-  after: (ms, fire) => systemClock.after(ms < 2_000 ? 0 : ms, fire),
+  after: (ms, fire) => (isBackoff(ms) ? systemClock.after(0, fire) : () => undefined),
 };
 
 const KEYS = { AWS_ACCESS_KEY_ID: 'key', AWS_SECRET_ACCESS_KEY: 'secret' };
 
-async function serve(respond: RequestListener, clock = WITHOUT_BACKOFF) {
+async function serve(respond: RequestListener, clock = WITHOUT_BACKOFF, host = '127.0.0.1') {
   const requests: string[] = [];
   const server = createServer((request, response) => {
     requests.push(`${request.method} ${request.url}`);
     request.resume().on('end', () => respond(request, response));
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  await once(server.listen(0, host.replaceAll(/[[\]]/g, '')), 'listening');
+  const endpoint = `http://${host}:${(server.address() as AddressInfo).port}`;
   const bucket = new S3Bucket({ kind: 's3', endpoint, bucket: 'b', variables: KEYS }, clock);
   onTestFinished(async () => {
     await bucket.close();
@@ -74,6 +77,13 @@ test('a read is retried after a server error and after a cut response', async ()
   expect(attempts).toBe(3);
 });
 
+test('an endpoint may be an IPv6 address', async () => {
+  const respond: RequestListener = ({ headers }, response) =>
+    void response.setHeader('etag', '"1"').end(headers.host?.slice(0, 5));
+  const { bucket } = await serve(respond, WITHOUT_BACKOFF, '[::1]');
+  expect(await readText(bucket, '1/a', 5)).toBe('[::1]');
+});
+
 test('a silent server gets three attempts', async () => {
   const timeouts = new FakeClock();
   const clock: Clock = {
@@ -120,4 +130,38 @@ test('the signer builds a virtual host, finds its region, and reloads the keys',
   variables.AWS_SESSION_TOKEN = 'renewed';
   await clock.advance(10_000);
   expect((await signer.sign('GET', '/a', {}))['x-amz-security-token']).toBe('renewed');
+});
+
+test.each([
+  ['GET', 1_500],
+  ['PUT', 7_000],
+])('a %s outlasts SlowDown for %i ms', async (method, throttledMs) => {
+  let pausedMs = 0;
+  const clock: Clock = {
+    ...systemClock,
+    after: (ms, fire) => {
+      if (isBackoff(ms)) pausedMs += ms;
+      return WITHOUT_BACKOFF.after(ms, fire);
+    },
+  };
+  const { bucket } = await serve((_, response) => {
+    if (pausedMs < throttledMs) response.writeHead(503).end(s3Error('SlowDown'));
+    else response.setHeader('etag', '"1"').end('abc');
+  }, clock);
+  await (method === 'GET' ? readText(bucket, '1/a', 3) : bucket.put('1/a', [Buffer.from('abc')]));
+  expect(pausedMs).toBeGreaterThanOrEqual(throttledMs);
+});
+
+test.each([
+  ['InternalError', 1, 'stored'],
+  ['SlowDown', 4, 'stored'],
+  ['InternalError', 3, 'HTTP 200 InternalError; check the health and the load of the server'],
+])('a completion that returns 200 %s %i times ends with: %s', async (code, failures, outcome) => {
+  const errors = Array.from({ length: failures }, () => s3Error(code));
+  const { bucket } = await serve(({ method, url = '' }, response) => {
+    if (method !== 'POST') response.setHeader('etag', '"1"').end();
+    else if (url.includes('uploads')) response.end('<UploadId>u</UploadId>');
+    else response.end(errors.pop() ?? '<CompleteMultipartUploadResult></CompleteMultipartUploadResult>');
+  });
+  expect(await bucket.put('1/a', [LARGE]).then(() => 'stored', String)).toContain(outcome);
 });

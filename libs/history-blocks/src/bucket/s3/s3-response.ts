@@ -23,11 +23,28 @@ const REMEDIES = new Map([
 ]);
 const FULL = /Quota|StorageFull/;
 const GATEWAY_STATUSES = [502, 503, 504];
+const TRANSIENT_CODE_STATUSES = new Map([
+  ['InternalError', 500],
+  ['RequestTimeout', 400],
+  ['ServiceUnavailable', 503],
+  ['SlowDown', 503],
+]);
 
 /** Returns the code of an S3 error document. Its message is never shown, because it may quote keys. */
 export function errorCodeOf({ body }: S3Response): string | undefined {
   const code = elementText(body.toString(), 'Code');
   return /^[\w.]{1,64}$/.test(code ?? '') ? code : undefined;
+}
+
+/** Gives a transient error its usual status. S3 sends status 200 before it has completed an upload. */
+export function withErrorStatus(response: S3Response): S3Response {
+  if (response.status !== 200) return response;
+  const status = TRANSIENT_CODE_STATUSES.get(errorCodeOf(response) ?? '');
+  return status === undefined ? response : { ...response, status };
+}
+
+export function isThrottled({ status }: S3Response): boolean {
+  return status === 429 || status === 503;
 }
 
 export function isTransient(response: S3Response): boolean {
@@ -42,7 +59,7 @@ export function responseFault(response: S3Response): Fault {
   const problem = `the server returned HTTP ${status} ${code ?? 'without an S3 result'}`;
   if (status === 507 || FULL.test(code ?? ''))
     return bucketFull(`${problem}; free some space or raise the quota`);
-  const detail = `${problem}; ${REMEDIES.get(code ?? '') ?? remedyOf(response)}`;
+  const detail = `${problem}; ${REMEDIES.get(code ?? '') ?? remedyOf(withErrorStatus(response))}`;
   return GATEWAY_STATUSES.includes(status) ? bucketUnreachable(detail) : bucketUnavailable(detail);
 }
 
