@@ -5,6 +5,7 @@
  *    signed-in viewer is served with the token of `--config-sync-token-file`.
  * 2. A gateway without access rules never uses that token, because all its viewers are anonymous.
  * 3. A gateway with a certificate uses a discovered address only over HTTPS.
+ * 4. Each request has its own connection. Requests are rare, and a firewall may forget an idle connection.
  */
 import { readFile } from 'node:fs/promises';
 import type { IncomingHttpHeaders } from 'node:http';
@@ -79,7 +80,7 @@ export class ConfigSyncApi {
   async #fetch(path: string, caller: Caller, deadline: AbortSignal, created?: object): Promise<Response> {
     const url = `${(await this.#url()).replace(/\/+$/, '')}/api/v1/${path}`;
     const authorization = caller.headers.authorization ?? (await this.#ownAuthorization());
-    const headers = authorization === undefined ? {} : { authorization };
+    const headers = { connection: 'close', ...(authorization !== undefined && { authorization }) };
     const signal = AbortSignal.any([caller.signal, deadline]);
     const write = created && {
       method: 'PUT',

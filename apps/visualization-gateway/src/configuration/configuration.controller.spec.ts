@@ -5,8 +5,10 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Fault } from '@ringwatch/kernel';
+import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
 import { Clients, type Access } from '@ringwatch/service';
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { z } from 'zod';
 import { ConfigSyncApi } from './config-sync-api.ts';
 import { ConfigurationController } from './configuration.controller.ts';
 
@@ -122,4 +124,15 @@ test('10,000 documents are searched by key and value, and paged', async () => {
   expect(await read({ find: 'T9999' })).toMatchObject({ matching: 1, documents: [{ key: 't9999' }] });
   expect(await read({ find: 'd999' })).toMatchObject({ matching: 11, pages: 1 });
   expect(await read({ find: 'nothing' })).toMatchObject({ matching: 0, page: 1, documents: [] });
+});
+
+test('no request reuses a connection, which a firewall may have forgotten', async () => {
+  const proxy = await DroppingProxy.open((server.address() as AddressInfo).port);
+  onTestFinished(() => proxy.close());
+  const api = new ConfigSyncApi({ configSyncUrl: `http://${proxy.address}` }, { find: async () => [] });
+  for (let request = 0; request < 3; request++) {
+    await api.get('status', z.object({}), { headers: { authorization: 'Bearer a' }, signal });
+    proxy.dropExisting();
+  }
+  expect(seen).toHaveLength(3);
 });
