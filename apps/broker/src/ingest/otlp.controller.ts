@@ -25,6 +25,7 @@ const CONTENT = { 'application/x-protobuf': {}, 'application/json': {} };
 const STATUS = { description: 'A google.rpc.Status in the encoding of the request', content: CONTENT };
 const EXPORT = {
   right: 'report',
+  closesOnTimeout: true,
   summary: 'Stores samples: OTLP metrics, optionally with gzip',
   accepts: CONTENT,
   response: z.looseObject({}),

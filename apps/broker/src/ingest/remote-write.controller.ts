@@ -30,6 +30,7 @@ export class RemoteWriteController {
   @Route({
     post: '',
     right: 'report',
+    closesOnTimeout: true,
     id: 'remoteWrite',
     summary: 'Stores samples: Prometheus remote_write 1.0 or 2.0, with snappy',
     accepts: { 'application/x-protobuf': {} },

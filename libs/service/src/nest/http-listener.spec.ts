@@ -1,5 +1,7 @@
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
 import { connect, type Socket } from 'node:net';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Metrics } from '../metrics.ts';
 import { Readiness } from '../readiness.ts';
@@ -11,7 +13,10 @@ afterEach(async () => {
   for (const end of ended.splice(0)) await end();
 });
 
-async function opened(options: Partial<HttpListenerOptions> = {}): Promise<HttpListener> {
+async function opened(
+  options: Partial<HttpListenerOptions> = {},
+  prepare?: (listener: HttpListener) => void,
+): Promise<HttpListener> {
   const sources = { readiness: new Readiness(), metrics: new Metrics('test'), clock: systemClock };
   const listener = new HttpListener({
     listen: '127.0.0.1',
@@ -21,6 +26,7 @@ async function opened(options: Partial<HttpListenerOptions> = {}): Promise<HttpL
     ...options,
   });
   listener.fastify.post('/echo', async (request) => request.body);
+  prepare?.(listener);
   await listener.fastify.listen({ port: 0, host: '127.0.0.1' });
   ended.push(() => listener.fastify.close());
   return listener;
@@ -116,4 +122,60 @@ test('bodies in flight are refused beyond their total limit, and free capacity w
   await expect.poll(() => ask(listener, post(1, '1'))).toMatch(/^HTTP\/1.1 200 /);
   unfinished[1]?.write(`${' '.repeat(BODY_BYTES_MAX - 2)}}`);
   expect(await answer(unfinished[1] as Socket)).toMatch(/^HTTP\/1.1 200 /);
+});
+
+test.each([
+  ['the body of a write', post(9, '{').replace('/echo', '/echo?a=b'), 'closed'],
+  ['the headers of a write', 'POST /echo HTTP/1.1\r\nHo', 'closed'],
+  ['the path', 'POST /ec', 'closed'],
+  ['the body of another route', post(9, '{').replace('/echo', '/other'), 'HTTP/1.1 408'],
+  ['the headers of another route', 'POST /other HTTP/1.1\r\nHo', 'HTTP/1.1 408'],
+])('a stall in %s gets the result that its route declares', async (_part, text, result) => {
+  const listener = await opened({}, (unopened) => {
+    const route = { method: 'post', right: 'report', id: '', summary: '' } as const;
+    unopened.declare([
+      { ...route, path: '/echo', closesOnTimeout: true },
+      { ...route, path: '/other' },
+    ]);
+    unopened.fastify.post('/other', async () => '');
+  });
+  const { server } = listener.fastify;
+  const accepted = once(server, 'connection') as Promise<[Socket]>;
+  const response = ask(listener, text);
+  const [socket] = await accepted;
+  await expect.poll(() => socket.bytesRead).toBe(text.length);
+  // Node measures these timeouts natively, so no fake clock can make them expire.
+  Object.assign(server, { headersTimeout: 1, requestTimeout: 1 });
+  expect(await response).toContain(result);
+});
+
+test('an upgrade that the server declines is an ordinary request, on every version of Node', async () => {
+  const listener = await opened();
+  const { server } = listener.fastify;
+  server.on('upgrade', (_request, socket) => socket.end('upgraded'));
+  Object.assign(server, {
+    shouldUpgradeCallback: ({ headers }: IncomingMessage) => headers.upgrade === 'websocket',
+  });
+  const offer = (text: string, protocol: string): string =>
+    text.replace('Host:', `Connection: Upgrade\r\nUpgrade: ${protocol}\r\nHost:`);
+  const socket = await dial(listener);
+  socket.write(offer(get('/livez', 'localhost'), 'h2c'));
+  expect(await answer(socket)).toContain('HTTP/1.1 200');
+  socket.write(offer(post(3), 'h2c'));
+  await once(server, 'request');
+  socket.write('[1]');
+  expect(await answer(socket)).toMatch(/^HTTP\/1.1 200 .*\[1\]$/s);
+  socket.write(offer(get('/live', 'localhost'), 'websocket'));
+  expect(await answer(socket)).toBe('upgraded');
+});
+
+test('a plugin that needs an hour does not fail the start', async () => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  const opening = opened({}, ({ fastify }) => {
+    void fastify.register(async () => {
+      await vi.advanceTimersByTimeAsync(3_600_000);
+    });
+  });
+  const listener = await opening.finally(() => vi.useRealTimers());
+  expect(await ask(listener, get('/livez', 'localhost'))).toContain('HTTP/1.1 200');
 });

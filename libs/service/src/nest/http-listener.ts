@@ -13,7 +13,7 @@
  * requests with `Connection: close`, and closes idle connections after a grace period.
  */
 import { Server as NetServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import type { Server } from 'node:http';
 import { Server as TlsServer } from 'node:tls';
 import { FastifyAdapter } from '@nestjs/platform-fastify';
@@ -31,7 +31,9 @@ import { httpRequestCounter } from '../request-metrics.ts';
 import type { DeclaredRoute } from '../routes/route-declaration.ts';
 import { faultOfFastify } from './fault-filter.ts';
 import { queryRefusal, type QueryParameters } from './query-parameters.ts';
+import { RequestTimeouts } from './request-timeouts.ts';
 import { GuardedRoutes, needOfToken, type GuardedRoute, type RouteRights } from './route-rights.ts';
+import { upgradeFilterOptions } from './upgrade-filter.ts';
 
 export interface HttpListenerOptions extends HealthSources, ConnectionsOptions {
   readonly clock: Clock;
@@ -71,6 +73,7 @@ export class HttpListener {
   readonly adapter: FastifyAdapter;
   readonly #options: HttpListenerOptions;
   readonly #connections: Connections;
+  readonly #timeouts: RequestTimeouts;
   readonly #routes: GuardedRoutes;
   /** By method and registered path. */
   readonly #declaredRights = new Map<string, GuardedRoute['right']>();
@@ -83,15 +86,21 @@ export class HttpListener {
     this.#options = options;
     this.#routes = new GuardedRoutes(options.rights);
     this.#queryParameters = { ...options.queryParameters };
+    const serverOptions = { ...SERVER_OPTIONS, ...upgradeFilterOptions() };
     this.adapter = new FastifyAdapter({
       bodyLimit: options.bodyBytesMax ?? BODY_BYTES_MAX,
       trustProxy: false,
       requestIdHeader: false,
       ...(options.https === undefined
-        ? { http: SERVER_OPTIONS }
-        : { https: { ...SERVER_OPTIONS, ...httpsOptions(options.https) } }),
+        ? { http: serverOptions }
+        : { https: { ...serverOptions, ...httpsOptions(options.https) } }),
       requestTimeout: SERVER_OPTIONS.requestTimeout,
-      clientErrorHandler: answerClientError,
+      clientErrorHandler: (error: NodeJS.ErrnoException, socket: Socket) => {
+        if (this.#timeouts.shouldClose(error, socket)) socket.destroy();
+        else answerClientError(error, socket);
+      },
+      // By default, Fastify fails a start in which a plugin or a hook takes 10 s, as on a starved machine.
+      pluginTimeout: 0,
       return503OnClosing: false,
       forceCloseConnections: 'idle',
       routerOptions: { maxParamLength: PARAM_CHARS_MAX },
@@ -103,6 +112,7 @@ export class HttpListener {
     const server: unknown = this.#server;
     if (server instanceof TlsServer) options.https?.follow(server);
     this.#connections = Connections.of(this.#server, options);
+    this.#timeouts = new RequestTimeouts(this.#server);
     this.#addHooks(this.fastify);
   }
 
@@ -122,9 +132,10 @@ export class HttpListener {
 
   /** Records the rights and query parameters of routes. Must run before Nest registers the routes. */
   declare(routes: readonly DeclaredRoute[]): void {
-    for (const { method, path, right, query } of routes) {
+    for (const { method, path, right, query, closesOnTimeout = false } of routes) {
       const key = `${method.toUpperCase()} ${path}`;
       this.#declaredRights.set(key, right);
+      if (closesOnTimeout) this.#timeouts.closeOn(key);
       if (method === 'get') this.#declaredRights.set(`HEAD ${path}`, right);
       if (query !== undefined) this.#queryParameters[key] = Object.keys(query.shape);
     }

@@ -51,6 +51,8 @@ interface RouteOptions extends Operation {
    * `in-handler`, the handler receives unvalidated values, and the declaration costs nothing per request.
    */
   readonly validate?: Validator | 'in-handler';
+  /** A request that arrives too slowly gets a closed connection instead of 408, so its sender retries. */
+  readonly closesOnTimeout?: boolean;
   /** Returns the operations that OpenAPI lists for the route, given all routes. Default: one, as declared. */
   readonly variants?: (routes: readonly DeclaredRoute[], route: DeclaredRoute) => readonly OperationVariant[];
 }
