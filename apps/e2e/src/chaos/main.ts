@@ -52,7 +52,7 @@ import { scaleFullDisk } from './scale-full-disk.ts';
 import { scaleOut, scaleUpgrade } from './scale.ts';
 import { within, type Scenario } from './scenario.ts';
 import { deadCluster, routeChange, storeMove } from './storage-routes.ts';
-import { olderUpgrade, upgrade } from './upgrade.ts';
+import { olderUpgrade, upgrade, version8Upgrade } from './upgrade.ts';
 import { Trial, type StoreKind } from './trial.ts';
 
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
@@ -74,6 +74,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   renewal,
   'cluster-redis-outage': clusterRedisOutage,
   upgrade,
+  'version-8-upgrade': version8Upgrade,
   'older-upgrade': olderUpgrade,
   'rolling-restart': rollingRestart,
   resize,

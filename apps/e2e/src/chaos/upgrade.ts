@@ -34,7 +34,7 @@ interface BuiltRelease extends Release {
 
 const BROKERS = 3;
 /**
- * The report rate of the upgrade with gateways. A saturated broker of the release resumes one read per
+ * The report rate of the upgrade with gateways. A saturated broker of release 0.2.0 resumes one read per
  * event-loop tick, smallest first, so at the full rate on two cores its PromQL queries starve and time out.
  */
 const WITH_GATEWAYS_PER_SECOND = 1_000;
@@ -42,7 +42,12 @@ const WITH_GATEWAYS_PER_SECOND = 1_000;
 const TOLD_WITHIN_MS = 30_000;
 const POLL_MS = 100;
 
-export const upgrade = upgradeFrom({ commit: '00242430', clusterVersion: 8, hasFramedTransport: true });
+export const upgrade = upgradeFrom({ commit: '02088004', clusterVersion: 9, hasFramedTransport: true });
+export const version8Upgrade = upgradeFrom({
+  commit: '00242430',
+  clusterVersion: 8,
+  hasFramedTransport: true,
+});
 export const olderUpgrade = upgradeFrom({ commit: '0eb16cb', clusterVersion: 7, hasFramedTransport: false });
 
 function upgradeFrom(release: Release): Scenario {
@@ -123,6 +128,7 @@ async function waitForUpgraded(broker: ChildApp, count: number, previous: number
   const hasVersions = async (): Promise<boolean> => {
     const { members } = await clusterAt(broker);
     const countOf = (wanted: number): number => members.filter(({ version }) => version === wanted).length;
+    if (previous === CLUSTER_VERSION) return countOf(CLUSTER_VERSION) === BROKERS;
     return countOf(CLUSTER_VERSION) === count && countOf(previous) === BROKERS - count;
   };
   await until(`${count} upgraded members`, hasVersions, { timeoutMs: TOLD_WITHIN_MS });

@@ -2,6 +2,7 @@
  * A data fixture is a Brotli-compressed tar archive of:
  *
  *     data/          the data folder, as `npm start` lays it out
+ *     backup/        incremental backups, from cluster version 9
  *     fixture.json   what the release acknowledged, and the content of Redis
  */
 import { execFileSync } from 'node:child_process';
@@ -38,6 +39,8 @@ export interface Manifest {
   readonly version7?: Version7Data | undefined;
   /** Absent for the releases before cluster version 8. */
   readonly version8?: Version8Data | undefined;
+  /** Absent for the releases before cluster version 9. */
+  readonly version9?: Version9Data | undefined;
 }
 
 export interface Version7Data {
@@ -61,6 +64,16 @@ export interface Version8Data {
   readonly silences: readonly object[];
 }
 
+export interface Version9Data {
+  /** The samples in history blocks that no deletion covers. */
+  readonly sealed: readonly WrittenSeries[];
+  /** The messages to a receiver as the gateway listed them. */
+  readonly deliveries: readonly object[];
+  readonly haPairs: readonly object[];
+  /** The newest backup has this many of the acknowledged reports, from the first. */
+  readonly backedUpReports: number;
+}
+
 export interface RecordedQuery {
   readonly request: ApiRequest;
   readonly response: ApiResponse;
@@ -72,6 +85,7 @@ export interface Fixture extends Manifest {
   readonly data: string;
 }
 
+export const BACKUP_FOLDER = 'backup';
 const MANIFEST = 'fixture.json';
 const ARCHIVE_BYTES_MAX = 512 * 1024 * 1024;
 
@@ -79,11 +93,12 @@ function pathOf({ release, store, stop }: FixtureId): string {
   return join(import.meta.dirname, 'testdata', `${release}-${store}-${stop}.tar.br`);
 }
 
-/** Archives `folder/data` with the manifest. */
+/** Archives `folder/data` and any backups with the manifest. */
 export function saveFixture(id: FixtureId, folder: string, manifest: Manifest): void {
   writeFileSync(join(folder, MANIFEST), JSON.stringify(manifest));
   const anonymous = ['--owner=0', '--group=0', '--numeric-owner', '--mtime=@0', '--sort=name'];
-  const tar = execFileSync('tar', ['-c', ...anonymous, '-C', folder, 'data', MANIFEST], {
+  const backups = manifest.version9 === undefined ? [] : [BACKUP_FOLDER];
+  const tar = execFileSync('tar', ['-c', ...anonymous, '-C', folder, 'data', ...backups, MANIFEST], {
     maxBuffer: ARCHIVE_BYTES_MAX,
   });
   const params = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 24 };

@@ -14,12 +14,15 @@ import { startRedis } from '../../../../tools/services/index.mjs';
 import { turnOffSelfReports } from '../system.ts';
 import { writeReportBuffer, writeSampleBuffer } from './agent-buffers.ts';
 import { saveFixture, shiftedClockEnv, type FixtureId } from './fixture.ts';
+import { startReceivers } from './fixture-receivers.ts';
 import * as samples from './fixture-reports.ts';
 import { BUFFERED_HOST } from './fixture-series.ts';
 import { dumpRedis, type RedisKey } from './redis-dump.ts';
 import { ReleaseSystem } from './release-system.ts';
 import { Version7Writer } from './version-7-writer.ts';
 import { Version8Writer } from './version-8-writer.ts';
+import { NOTIFIED_RECEIVER } from './version-9-state.ts';
+import { Version9Writer } from './version-9-writer.ts';
 
 const [release = '', checkoutPath] = process.argv.slice(2);
 if (checkoutPath === undefined) throw new Error('usage: node src/upgrade/main.ts NAME CHECKOUT');
@@ -27,6 +30,7 @@ const checkout = resolve(checkoutPath);
 const isSingleBroker = release === samples.SINGLE_BROKER_RELEASE;
 const hasVersion7 = !samples.REPORTS_ONLY_RELEASES.includes(release);
 const hasVersion8 = !samples.RELEASES_BEFORE_VERSION_8.includes(release);
+const hasVersion9 = !samples.RELEASES_BEFORE_VERSION_9.includes(release);
 const startedMs = Date.now();
 const nowMs = (): number => samples.NOW * 1_000 + Date.now() - startedMs;
 Object.assign(process.env, shiftedClockEnv(nowMs()));
@@ -40,7 +44,7 @@ Object.assign(process.env, {
 /** Writes the history that only the store keeps, with both Redis codecs. Returns the deleted hosts. */
 async function writeHistory(
   system: ReleaseSystem,
-  writers: readonly (Version7Writer | Version8Writer | undefined)[],
+  writers: readonly (Version7Writer | Version8Writer | Version9Writer | undefined)[],
 ): Promise<string[]> {
   for (const hour of [0, 1] as const) {
     if (hour === 1) await system.stop('clean');
@@ -69,15 +73,25 @@ async function writeFixtures(store: FixtureId['store'], redisUrl?: string): Prom
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-fixture-'));
   const data = join(folder, 'live');
   const staged = join(folder, 'data');
-  const system = new ReleaseSystem({ checkout, isSingleBroker, hasBrokerNames: hasVersion8, data, redisUrl });
+  const receivers = hasVersion9 ? await startReceivers(folder, { [NOTIFIED_RECEIVER]: '1s' }) : undefined;
+  const system = new ReleaseSystem({
+    checkout,
+    isSingleBroker,
+    hasBrokerNames: hasVersion8,
+    data,
+    redisUrl,
+    receiversFile: receivers?.file,
+  });
   const writer7 = hasVersion7 ? new Version7Writer(system, nowMs) : undefined;
   const writer8 = hasVersion8 ? new Version8Writer(system) : undefined;
-  const absentHosts = await writeHistory(system, [writer7, writer8]);
+  const writer9 = hasVersion9 ? new Version9Writer(system, store) : undefined;
+  const absentHosts = await writeHistory(system, [writer7, writer8, writer9]);
   const dump = async (): Promise<RedisKey[]> => (redisUrl === undefined ? [] : dumpRedis(redisUrl));
   for (const [round, stop] of (['clean', 'killed'] as const).entries()) {
     if (round > 0) await system.start('json');
     const documents = await system.documents();
     await writer8?.recordState();
+    await writer9?.recordState(round);
     // Release 529322a flushes within milliseconds. Its store is captured before the last reports, so that
     // the fixture is that of a broker killed between the acknowledgement and the flush.
     const isUnflushed = isSingleBroker && stop === 'killed';
@@ -95,6 +109,7 @@ async function writeFixtures(store: FixtureId['store'], redisUrl?: string): Prom
     await system.post(refused, 0);
     const version7 = await writer7?.finishRound(round);
     const version8 = await writer8?.finishRound(round);
+    const version9 = await writer9?.finishRound();
     await system.stop(stop);
     rmSync(staged, { recursive: true, force: true });
     cpSync(data, staged, { recursive: true });
@@ -116,9 +131,11 @@ async function writeFixtures(store: FixtureId['store'], redisUrl?: string): Prom
       redis,
       version7,
       version8,
+      version9,
     });
     console.log(`${release} ${store} ${stop}: ${acknowledged.length} reports, ${redis.length} Redis keys`);
   }
+  receivers?.close();
   rmSync(folder, { recursive: true });
 }
 

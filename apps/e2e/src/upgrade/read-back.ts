@@ -42,8 +42,12 @@ export function connect(grpc: string): BrokerQueries {
 }
 
 /** Every report of a host, or undefined if the response is partial. */
-async function historyOf(broker: BrokerQueries, hostId: string): Promise<PlainReport[] | undefined> {
-  const when = { $case: 'range', value: { start: HISTORY_START, end: NOW + HOUR } } as const;
+export async function historyOf(
+  broker: BrokerQueries,
+  hostId: string,
+  range = { start: HISTORY_START, end: NOW + HOUR },
+): Promise<PlainReport[] | undefined> {
+  const when = { $case: 'range', value: range } as const;
   const reply = await broker.getMetrics({ hostId, when, metrics: [], limit: 0 });
   return reply.completeness?.partial === true ? undefined : reportsOfResponse(reply).map(toPlain);
 }

@@ -29,6 +29,7 @@ export interface ReleaseOptions {
   readonly hasBrokerNames: boolean;
   readonly data: string;
   readonly redisUrl: string | undefined;
+  readonly receiversFile: string | undefined;
 }
 
 const FILLER_COPIES = 25;
@@ -62,7 +63,7 @@ export class ReleaseSystem {
   }
 
   async start(codec: 'json' | 'columns'): Promise<void> {
-    const { isSingleBroker, hasBrokerNames, data, redisUrl } = this.#options;
+    const { isSingleBroker, hasBrokerNames, data, redisUrl, receiversFile } = this.#options;
     const redis = redisUrl === undefined ? [] : ['--redis-url', redisUrl];
     const args = ['--http-port', '0', '--grpc-port', '0', '--data-dir', join(data, 'config-sync'), ...redis];
     this.#sync = await ChildApp.start({ main: this.#mainOf('config-sync'), args });
@@ -84,6 +85,7 @@ export class ReleaseSystem {
       codec,
     ];
     if (!isSingleBroker) flags.push('--partitions', '2');
+    if (receiversFile !== undefined) flags.push('--receivers', receiversFile);
     const nameOf = (i: number): string[] => (hasBrokerNames ? ['--process-name', brokerNameOf(i)] : []);
     this.#brokers = await Promise.all(
       this.#starters.map((start, i) => start(...flags, ...redis, ...nameOf(i))),

@@ -1,15 +1,18 @@
 /** Data folders that earlier releases wrote open whole under `npm start`. */
 // @module-tag redis
+import { join } from 'node:path';
 import type { BrokerQueries } from '@ringwatch/broker-client';
 import { stopAll, type ChildApp } from '@ringwatch/testing';
 import { afterEach, expect, test } from 'vitest';
 import { clusterAt } from '../cluster/cluster-state.ts';
 import { launch, stopLaunchers } from '../launcher.ts';
+import { BackupSystem } from '../storage/backup-system.ts';
 import { appMain } from '../system.ts';
 import { brokerNameOf, planBrokers } from './broker-group.ts';
-import type { FixtureId } from './fixture.ts';
+import { BACKUP_FOLDER, type FixtureId, type Version9Data } from './fixture.ts';
 import {
   RELEASES_BEFORE_VERSION_8,
+  RELEASES_BEFORE_VERSION_9,
   REPORTS_ONLY_RELEASES,
   SINGLE_BROKER_RELEASE,
 } from './fixture-reports.ts';
@@ -27,12 +30,20 @@ import {
   expectRules,
   expectSamples,
 } from './version-7-read-back.ts';
+import { ACTIVE_SILENCE, DASHBOARD } from './version-8-documents.ts';
 import { expectDocuments, expectElection, expectLongSeries, expectRollups } from './version-8-read-back.ts';
 import { ARCHIVED_HOURS, BUILT_HOURS } from './version-8-series.ts';
+import {
+  expectControlState,
+  expectDeliveries,
+  expectDropRule,
+  expectSealed,
+  useReceivers,
+} from './version-9-read-back.ts';
 
 type Case = FixtureId & { readonly brokers: number };
 
-const LAST_RELEASE = '0.2.0';
+const LAST_RELEASE = '0.3.0';
 /**
  * The releases with an older cluster version. A migration from the single-broker release bootstraps a new
  * cluster, which starts finalised.
@@ -40,7 +51,7 @@ const LAST_RELEASE = '0.2.0';
 const UNFINALISED_RELEASES = new Set(['3ab8ab0', '0eb16cb', '0.2.0']);
 
 const CASES: Case[] = [
-  ...[LAST_RELEASE, ...RELEASES_BEFORE_VERSION_8].flatMap((release) =>
+  ...[LAST_RELEASE, ...RELEASES_BEFORE_VERSION_9].flatMap((release) =>
     (['embedded', 'redis'] as const).flatMap((store) =>
       (['clean', 'killed'] as const).map((stop) => ({ release, store, stop, brokers: 3 })),
     ),
@@ -56,6 +67,7 @@ function isQuick({ release, store, stop, brokers }: Case): boolean {
 
 afterEach(stopLaunchers);
 afterEach(stopAll);
+afterEach(() => BackupSystem.destroyAll());
 
 for (const one of CASES) {
   const { brokers: count, ...id } = one;
@@ -65,6 +77,7 @@ for (const one of CASES) {
     { tags },
     async () => {
       const fixture = await openFixture(id);
+      const receivers = fixture.version9 && (await useReceivers(fixture));
       const flags = fixture.server === undefined ? [] : ['--redis', fixture.server.url];
       const system = await launch(
         '--data',
@@ -85,13 +98,21 @@ for (const one of CASES) {
         const { hash, value } = document as Record<string, unknown>;
         expect(await response.json()).toEqual(expect.objectContaining({ hash, value }));
       }
-      const { version7, version8 } = fixture;
+      const { version7, version8, version9 } = fixture;
       expect(version7 === undefined).toBe(REPORTS_ONLY_RELEASES.includes(id.release));
       if (version7 !== undefined) {
         for (const broker of brokers) await expectSamples(broker, version7);
         await expectRecordedQueries(`${system.url}prometheus`, version7);
         await expectRules(`${system.url}prometheus`, version7, fixture.stoppedAtMs);
         await expectConfiguration(system, version7);
+      }
+      expect(version9 === undefined).toBe(RELEASES_BEFORE_VERSION_9.includes(id.release));
+      // These checks precede `expectElection`, whose writes change the state of the HA pair.
+      if (version9 !== undefined && receivers !== undefined) {
+        for (const broker of brokers) await expectSealed(broker, version9);
+        await expectControlState(system, version9);
+        await expectDropRule(system, brokers[0] as BrokerQueries);
+        await expectDeliveries(system, version9, receivers);
       }
       expect(version8 === undefined).toBe(RELEASES_BEFORE_VERSION_8.includes(id.release));
       if (version8 !== undefined) {
@@ -110,9 +131,28 @@ for (const one of CASES) {
   );
 }
 
+for (const store of ['embedded', 'redis'] as const) {
+  const tags = ['full'];
+  test(`${LAST_RELEASE}, ${store}: a new cluster restores the incremental backup`, { tags }, async () => {
+    const fixture = await openFixture({ release: LAST_RELEASE, store, stop: 'killed' });
+    const version9 = fixture.version9 as Version9Data;
+    const system = await BackupSystem.start({ store: 'embedded', partitions: 2 });
+    await system.run('store', 'restore', join(fixture.folder, BACKUP_FOLDER));
+    const broker = connect(system.first.grpc);
+    const acknowledged = fixture.acknowledged.slice(0, version9.backedUpReports);
+    await expectAcknowledged(broker, { ...fixture, acknowledged });
+    await expectSealed(broker, version9);
+    await expectRollups(broker, ARCHIVED_HOURS);
+    expect(await system.readSetup()).toMatchObject({
+      dashboards: [{ value: DASHBOARD }],
+      silences: [{ comment: ACTIVE_SILENCE.comment }],
+    });
+  });
+}
+
 // A running broker announces its name again, so only an absent broker shows the stored name.
 test('the fixture of cluster version 8 has the name of an absent broker', { tags: ['full'] }, async () => {
-  const { data } = await openFixture({ release: LAST_RELEASE, store: 'embedded', stop: 'killed' });
+  const { data } = await openFixture({ release: '0.2.0', store: 'embedded', stop: 'killed' });
   const starters = await planBrokers({ main: appMain('broker'), data, count: 3 });
   const quorum = starters.slice(0, 2);
   const [broker] = await Promise.all(quorum.map((start, i) => start('--process-name', `renamed-${i + 1}`)));

@@ -19,9 +19,12 @@ import { WAIT } from './read-back.ts';
 /** Pairs of Unix milliseconds and value, by the labels of their series. */
 type Points = Record<string, number[][]>;
 
-/** Uses the first response that claims to be complete. */
-export async function storedPoints(broker: BrokerQueries, selector: string): Promise<Points> {
-  const timeMs = (NOW + HOUR) * 1_000;
+/** Reads the four hours up to `timeMs`. Uses the first response that claims to be complete. */
+export async function storedPoints(
+  broker: BrokerQueries,
+  selector: string,
+  timeMs = (NOW + HOUR) * 1_000,
+): Promise<Points> {
   const { result } = await vi.waitFor(async () => {
     const response = await broker.query({ expression: `${selector}[4h]`, startMs: timeMs, endMs: timeMs });
     expect(response.warnings).toEqual([]);
