@@ -5,12 +5,18 @@
 // secret.
 import http from 'node:http';
 import https from 'node:https';
+import { networkInterfaces } from 'node:os';
 
 const TIMEOUT_MS = 4_000;
-const LOOPBACK_OF_WILDCARD = { '0.0.0.0': '127.0.0.1', '::': '::1' };
+// Without IPv6, a process binds 0.0.0.0 instead of `::`.
+const hasIpv6 = Object.values(networkInterfaces())
+  .flat()
+  .some((own) => own?.address === '::1');
+const LOOPBACK_OF_WILDCARD = { '0.0.0.0': '127.0.0.1', '::': hasIpv6 ? '::1' : '127.0.0.1' };
 
 const { RINGWATCH_LISTEN: listen = '0.0.0.0', RINGWATCH_HTTP_PORT: port, RINGWATCH_HTTPS } = process.env;
-const host = LOOPBACK_OF_WILDCARD[listen] ?? listen;
+const bare = listen.replace(/^\[|\]$/g, '');
+const host = LOOPBACK_OF_WILDCARD[bare] ?? bare;
 const signal = AbortSignal.timeout(TIMEOUT_MS);
 
 /** Resolves with the status code, or with the error message if there is no response. */

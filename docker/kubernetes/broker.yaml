@@ -95,6 +95,7 @@ spec:
             - name: RINGWATCH_CERTIFICATES
               value: /etc/ringwatch/certificates/$(POD_NAME)
             - { name: RINGWATCH_HTTPS, value: 'true' }
+            - { name: RINGWATCH_LISTEN, value: '::' }
             - { name: RINGWATCH_ACCESS, value: /etc/ringwatch/access/access.json }
             - { name: RINGWATCH_CONSUL_URL, value: 'https://ringwatch-config-sync:7201' }
             - { name: RINGWATCH_CONFIG_SYNC_GRPC, value: 'ringwatch-config-sync:7202' }

@@ -49,6 +49,7 @@ spec:
             - name: RINGWATCH_BROKERS
               value: ringwatch-broker-0.ringwatch-broker:7102,ringwatch-broker-1.ringwatch-broker:7102,ringwatch-broker-2.ringwatch-broker:7102
             - { name: RINGWATCH_HTTPS, value: 'true' }
+            - { name: RINGWATCH_LISTEN, value: '::' }
             - { name: RINGWATCH_ACCESS, value: /etc/ringwatch/access/access.json }
           ports:
             - { name: http, containerPort: 7201 }

@@ -67,6 +67,7 @@ spec:
             - { name: RINGWATCH_CONFIG_SYNC_URL, value: 'https://ringwatch-config-sync:7201' }
             - { name: RINGWATCH_CONFIG_SYNC_TOKEN_FILE, value: /etc/ringwatch/token/gateway.token }
             - { name: RINGWATCH_HTTPS, value: 'true' }
+            - { name: RINGWATCH_LISTEN, value: '::' }
             - { name: RINGWATCH_ACCESS, value: /etc/ringwatch/access/access.json }
             - { name: RINGWATCH_CONSUL_URL, value: 'https://ringwatch-config-sync:7201' }
             - { name: RINGWATCH_CONFIG_SYNC_GRPC, value: 'ringwatch-config-sync:7202' }
@@ -175,6 +176,7 @@ spec:
             - { name: RINGWATCH_CONFIG_SYNC_URL, value: 'https://ringwatch-config-sync:7201' }
             - { name: RINGWATCH_CONFIG_SYNC_TOKEN_FILE, value: /etc/ringwatch/token/gateway.token }
             - { name: RINGWATCH_HTTPS, value: 'true' }
+            - { name: RINGWATCH_LISTEN, value: '::' }
             - { name: RINGWATCH_ACCESS, value: /etc/ringwatch/access/access.json }
             - { name: RINGWATCH_CONSUL_URL, value: 'https://ringwatch-config-sync:7201' }
             - { name: RINGWATCH_CONFIG_SYNC_GRPC, value: 'ringwatch-config-sync:7202' }

@@ -4,6 +4,11 @@
 {{- $values := (index . 0).Values -}}
 {{- $role := index . 1 -}}
 - { name: RINGWATCH_HTTPS, value: 'true' }
+{{- $own := get $values (ternary "configSync" $role (eq $role "config-sync")) }}
+{{- /* The images listen only on IPv4, which a pod may lack. */}}
+{{- if not (hasKey ($own.env | default dict) "RINGWATCH_LISTEN") }}
+- { name: RINGWATCH_LISTEN, value: '::' }
+{{- end }}
 - { name: RINGWATCH_ACCESS, value: /etc/ringwatch/access/access.json }
 {{- if $values.consul.url }}
 - { name: RINGWATCH_CONSUL_URL, value: {{ quote $values.consul.url }} }

@@ -98,7 +98,7 @@ export class LocalMachine {
   /** Returns the container with its paths below `folder/NAME`, and its listeners on `address`. */
   localise<T extends Container>(container: T, address: string, replaceNames: (text: string) => string): T {
     const replace = (text: string): string =>
-      replaceNames(text.replace(/^(0\.0\.0\.0|127\.0\.0\.1)$/, address))
+      replaceNames(text.replace(/^(0\.0\.0\.0|::|127\.0\.0\.1)$/, address))
         .replaceAll(/\/(etc|var\/lib)\/ringwatch/g, (path) => join(this.folder, container.name, path))
         .replace(/^\/host$/, '/');
     const variables = Object.entries(container.env).map(([name, value]): [string, string] => [
