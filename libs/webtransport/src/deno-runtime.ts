@@ -1,7 +1,7 @@
 /** Locates the Deno binary, and builds the command line that confines it. */
 import { createRequire } from 'node:module';
-import { isIPv6 } from 'node:net';
 import { devNull } from 'node:os';
+import { formatHostPort } from '@ringwatch/kernel/internal/address';
 
 const LIBC = process.platform === 'linux' ? '-glibc' : '';
 /** The optional dependency that contains Deno for this platform. */
@@ -38,7 +38,7 @@ export function runtimeArguments(script: string, hostname: string, port: number)
     '--no-prompt',
     '--no-code-cache',
     '--v8-flags=--expose-gc,--max-semi-space-size=4',
-    `--allow-net=${isIPv6(hostname) ? `[${hostname}]` : hostname}:${port}`,
+    `--allow-net=${formatHostPort(hostname, port)}`,
     script,
   ];
 }

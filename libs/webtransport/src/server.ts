@@ -7,6 +7,8 @@
  * 3. On demand, the child runs from {@link WebTransportServer.wake} until it has been unused for a while. A
  *    child that fails keeps being restarted, because clients request no ticket while QUIC is unavailable.
  */
+import { lookup } from 'node:dns/promises';
+import { isIP } from 'node:net';
 import { backoffMs, Fault, sleep, toFault, type Clock, type Logger, type Random } from '@ringwatch/kernel';
 import { CertificateRotation } from './certificate-rotation.ts';
 import { ChildProcess, type ChildExit } from './child-process.ts';
@@ -66,12 +68,15 @@ export class WebTransportServer<Grant> {
   #waking: Promise<void> | undefined;
   #usedMs = 0;
   #isClosed = false;
+  /** The IP address that the child binds. */
+  #address: string;
   #port: number;
   #residentBytes = 0;
 
   constructor(options: WebTransportServerOptions<Grant>) {
     this.#options = options;
     this.#tickets = new Tickets(options.clock);
+    this.#address = options.hostname;
     this.#port = options.port;
   }
 
@@ -178,7 +183,7 @@ export class WebTransportServer<Grant> {
     const { clock, random } = this.#options;
     for (let attempt = 0; !signal.aborted; attempt++) {
       const startedMs = clock.monotonicMs();
-      const exit = await this.#runChild(runtime);
+      const exit = await this.#runChild(runtime, signal);
       if (!signal.aborted) this.#fail(exit);
       this.#starting.abort();
       this.#child = undefined;
@@ -194,14 +199,21 @@ export class WebTransportServer<Grant> {
     }
   }
 
-  async #runChild(runtime: string): Promise<ChildExit> {
+  async #runChild(runtime: string, signal: AbortSignal): Promise<ChildExit> {
     const { script, hostname } = this.#options;
+    // Deno compares its network permission with the resolved address, so the child cannot bind a name.
+    if (isIP(hostname) === 0) {
+      const resolved = await lookup(hostname).catch(() => undefined);
+      if (resolved === undefined || signal.aborted)
+        return { reason: `cannot resolve the listen address ${hostname}`, stderr: '' };
+      this.#address = resolved.address;
+    }
     try {
       const onMessage = (message: PipeMessage): void => this.#receive(child, message);
       const child: ChildProcess = new ChildProcess({
         runtime,
         script,
-        hostname,
+        hostname: this.#address,
         port: this.#port,
         onMessage,
       });
@@ -229,7 +241,7 @@ export class WebTransportServer<Grant> {
   #sendCertificate(): void {
     if (this.#certificates === undefined) return;
     const { certificate: cert, key } = this.#certificates.current;
-    const request: ListenRequest = { hostname: this.#options.hostname, port: this.#port, cert, key };
+    const request: ListenRequest = { hostname: this.#address, port: this.#port, cert, key };
     this.#child?.send(MESSAGE.listen, 0, JSON.stringify(request));
   }
 
