@@ -2,12 +2,11 @@ import { hostname } from 'node:os';
 import { OPTIONAL_SOURCES } from '@ringwatch/host-collector';
 import { checkHostId, checkLabels, DEFAULT_LIMITS } from '@ringwatch/metrics';
 import { commonFields, consulTokenFields, durationMsField, urlsField } from '@ringwatch/service';
-import { configFileFields } from '@ringwatch/service/internal';
+import { configFileFields, hostPortField } from '@ringwatch/service/internal';
 import { z } from 'zod';
 import { scrapeFields } from './scraping/scrape-fields.ts';
 
 const MIB = 1024 * 1024;
-const address = z.string().regex(/^[^\s:]+:\d{1,5}$|^\[[0-9a-f:]+\]:\d{1,5}$/i, 'expected host:port');
 const labelPair = z.string().superRefine((pair, { addIssue }) => {
   const [name, value] = splitPair(pair);
   if (name === '' || value === '') addIssue('expected name=value');
@@ -19,7 +18,7 @@ const labelPair = z.string().superRefine((pair, { addIssue }) => {
 export const agentConfig = z.object({
   ...configFileFields(),
   ...commonFields({ httpPort: 7401 }),
-  brokers: z.array(address).min(1).max(64).optional().meta({
+  brokers: z.array(hostPortField()).min(1).max(64).optional().meta({
     description: 'gRPC addresses of the brokers, host:port',
     defaultText: 'discovered through Consul, otherwise 127.0.0.1:7102',
   }),

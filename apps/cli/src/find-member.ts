@@ -1,12 +1,13 @@
 /** Resolves a broker argument: an id prefix, an address, or a process name such as `broker-2`. */
 import { isReplaced } from '@ringwatch/cluster/internal';
 import type { Cluster, ClusterMember } from '@ringwatch/contracts';
+import { parseHostPort, toCanonicalHost } from '@ringwatch/kernel/internal/address';
 import { Failure, shortId, type BrokerApi } from '@ringwatch/operator-client';
 import { memberOf } from './cluster-view.ts';
 
 /** @throws {Failure} unless exactly one member matches. */
 export async function findMember(api: BrokerApi, cluster: Cluster, given: string): Promise<ClusterMember> {
-  const address = given.replace(/^https?:\/\/|\/$/g, '').replace(/^localhost:/, '127.0.0.1:');
+  const address = given.replace(/^https?:\/\/|\/$/g, '');
   const isPrinted = ({ id, addresses }: ClusterMember): boolean =>
     [id, shortId(id), addresses['http']].includes(given);
   if (cluster.members.some(isPrinted)) return memberOf(cluster, given);
@@ -24,7 +25,7 @@ export async function findMember(api: BrokerApi, cluster: Cluster, given: string
     ({ member, name, addresses }) =>
       name === given ||
       (given !== '' && member.id.startsWith(given)) ||
-      addresses.some((own) => own === address || own.replace(/:\d+$/, '') === address),
+      addresses.some((own) => matchesAddress(own, address)),
   );
   if (matches.length === 1) return (matches[0] as (typeof matches)[number]).member;
   const candidates = (matches.length === 0 ? members : matches).map(
@@ -33,6 +34,15 @@ export async function findMember(api: BrokerApi, cluster: Cluster, given: string
   );
   const problem = matches.length === 0 ? `no broker ${given}` : `${given} matches ${matches.length} brokers`;
   throw new Failure(`${problem}; use a name, address or id of: ${candidates.join(', ')}`);
+}
+
+/** @param given a host in any spelling, with or without a port. */
+function matchesAddress(address: string, given: string): boolean {
+  const own = parseHostPort(address);
+  if (own === undefined) return false;
+  const { host, port } = parseHostPort(given) ?? { host: given, port: own.port };
+  const spellings = host === 'localhost' ? [host, '127.0.0.1', '::1'] : [toCanonicalHost(host)];
+  return port === own.port && spellings.includes(toCanonicalHost(own.host));
 }
 
 /** All members of the zone that `given` names, or the one that {@link findMember} finds. */

@@ -1,11 +1,12 @@
 import { CONFIG_SYNC_SERVICE, configSyncMeta } from '@ringwatch/config-store/internal';
 import type { EmbeddedConsul } from '@ringwatch/consul-client';
 import { ServiceRegistry } from '@ringwatch/consul-client/internal';
+import { parseHostPort } from '@ringwatch/kernel/internal/address';
 import { reachableAddress, type ServiceProcess } from '@ringwatch/service';
 import type { RunningApp } from '@ringwatch/service/nest';
 import type { ConfigSyncConfig } from './config.ts';
 
-const portOf = (address: string): number => Number(address.slice(address.lastIndexOf(':') + 1));
+const portOf = (address: string): number => parseHostPort(address.replace(/^https?:\/\//, ''))?.port ?? 0;
 
 /**
  * Registers config-sync in its embedded Consul, so that brokers and gateways find it as in a real Consul.

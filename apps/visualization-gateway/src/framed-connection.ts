@@ -3,18 +3,17 @@ import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Connect } from '@ringwatch/broker-client';
 import { QUERY_METHOD } from '@ringwatch/contracts/internal/query-method';
+import { parseHostPort, type HostPort } from '@ringwatch/kernel/internal/address';
 import { systemClock } from '@ringwatch/kernel/system';
 import { FramedClient } from '@ringwatch/service/internal/nest';
 import { clientOptions, type Certificates } from '@ringwatch/tls';
 
-const HOST_AND_PORT = /^\[?([^/\]]+)\]?:(\d+)$/;
-
 export function preferFramed(connectGrpc: Connect, certificates: Certificates | undefined): Connect {
   return (address, credentials) => {
     const grpc = connectGrpc(address, credentials);
-    const [, host, port] = HOST_AND_PORT.exec(address) ?? [];
-    if (host === undefined || Number(port) > 65_535) return grpc;
-    const framed = new FramedClient(() => dial(host, Number(port), certificates), systemClock);
+    const target = parseHostPort(address);
+    if (target === undefined) return grpc;
+    const framed = new FramedClient(() => dial(target, certificates), systemClock);
     return {
       call: (method, request, options, observer) => {
         if (method === 'query' && framed.isReady) {
@@ -32,7 +31,7 @@ export function preferFramed(connectGrpc: Connect, certificates: Certificates | 
   };
 }
 
-function dial(host: string, port: number, certificates: Certificates | undefined): Socket {
+function dial({ host, port }: HostPort, certificates: Certificates | undefined): Socket {
   if (certificates === undefined) return connectTcp({ host, port });
   return connectTls({ host, port, ...clientOptions(certificates, { roles: ['broker'] }) });
 }

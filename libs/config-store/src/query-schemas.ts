@@ -1,4 +1,5 @@
 /** The schemas of `query-storages` and `query-routes`, the families that other services read. */
+import { stripBrackets } from '@ringwatch/kernel/internal/address';
 import { z } from 'zod';
 
 const PORT_MAX = 65_535;
@@ -31,7 +32,7 @@ export function parseStorageAddress(address: string): StorageEndpoint | undefine
   if (host === undefined || (scheme === undefined && path !== undefined)) return undefined;
   const port = Number(digits ?? DEFAULT_PORTS[scheme ?? '']);
   if (!(port >= 1 && port <= PORT_MAX) || !URL.canParse(`http://${host}`)) return undefined;
-  return { scheme, host: host.replace(/^\[|\]$/g, ''), port };
+  return { scheme, host: stripBrackets(host), port };
 }
 
 const text = z.string().regex(/^\P{Cc}{0,256}$/u, 'expected at most 256 characters on one line');

@@ -1,6 +1,7 @@
 /** Reads one item of `receivers`. */
 import type { Receiver } from '@ringwatch/alerting';
 import type { MessageReceiver } from '@ringwatch/alerting/internal';
+import { parseHostPort } from '@ringwatch/kernel/internal/address';
 import type { HttpSettings } from '@ringwatch/scrape/internal/http';
 import { readHttp, readTls } from '@ringwatch/scrape/internal/prometheus';
 import { emailSender, TLS_MODES, type EmailSettings } from './email.ts';
@@ -127,9 +128,8 @@ function readGroupBy(fields: ReceiverFields): MessageReceiver['groupBy'] {
 
 async function readEmail(fields: ReceiverFields): Promise<EmailSettings> {
   const server = fields.text('server');
-  const [, name, ipv6 = '', digits] = /^(?:([\w.-]+)|\[([\da-f:]+)\]):(\d+)$/i.exec(server) ?? [];
-  const port = Number(digits);
-  if (server !== '' && !(port >= 1 && port <= 65_535))
+  const { host, port } = parseHostPort(server) ?? { host: '', port: 0 };
+  if (server !== '' && (port === 0 || !/^[\w.:-]+$/.test(host)))
     fields.fail('server', 'server must be HOST:PORT, such as smtp.example.com:587');
   const from = fields.text('from');
   if (from !== '' && !MAILBOX.test(from)) fields.fail('from', 'from must be one e-mail address');
@@ -149,5 +149,5 @@ async function readEmail(fields: ReceiverFields): Promise<EmailSettings> {
   const login = hasLogin
     ? { user: fields.text('username'), readPassword: await fields.secret('password_file', readSecret) }
     : undefined;
-  return { host: name ?? ipv6, port, tls, tlsConfig, hello, from, to, login, ...readTemplates(fields) };
+  return { host, port, tls, tlsConfig, hello, from, to, login, ...readTemplates(fields) };
 }

@@ -19,6 +19,7 @@
  * - `tls-min-version`: `1.2` for a server that does not support TLS 1.3.
  */
 import { Fault } from '@ringwatch/kernel';
+import { formatHostPort } from '@ringwatch/kernel/internal/address';
 
 export interface RedisNode {
   readonly host: string;
@@ -93,7 +94,7 @@ export function formatRedisUrl(address: RedisAddress): string {
   const { mode, isTls, nodes, database, user = '', password, passwordFile, primary, sentinel, tls } = address;
   const scheme = `redis${isTls ? 's' : ''}${mode === 'standalone' ? '' : `-${mode}`}`;
   const login = [user, ...(password === undefined ? [] : [password])].map(encodeURIComponent).join(':');
-  const hosts = nodes.map(({ host, port }) => `${host.includes(':') ? `[${host}]` : host}:${port}`);
+  const hosts = nodes.map(({ host, port }) => formatHostPort(host, port));
   const parameters = Object.entries({
     'password-file': passwordFile,
     'credentials-file': address.credentialsFile,

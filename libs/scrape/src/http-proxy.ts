@@ -3,6 +3,7 @@ import { request as requestHttp, type IncomingMessage } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { BlockList, isIP, type Socket } from 'node:net';
 import { unescape } from 'node:querystring';
+import { stripBrackets } from '@ringwatch/kernel/internal/address';
 
 /** Plain data. */
 export interface ProxyChoice {
@@ -102,7 +103,7 @@ function containsAddress(range: string, address: string): boolean {
 }
 
 function hostOf({ hostname }: URL): string {
-  return hostname.replace(/^\[(.*)\]$/, '$1');
+  return stripBrackets(hostname);
 }
 
 function portOf({ port, protocol }: URL): string {

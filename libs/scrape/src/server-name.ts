@@ -5,6 +5,7 @@
 import { Agent, type RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
 import { checkServerIdentity, type PeerCertificate } from 'node:tls';
+import { stripBrackets } from '@ringwatch/kernel/internal/address';
 
 export interface ServerNameOptions extends Pick<RequestOptions, 'servername' | 'checkServerIdentity'> {
   /** The IP address that the certificate must have. Only {@link ServerNameAgent} reads it. */
@@ -12,7 +13,7 @@ export interface ServerNameOptions extends Pick<RequestOptions, 'servername' | '
 }
 
 export function expectServerName(name: string): ServerNameOptions {
-  const address = name.replace(/^\[(.*)\]$/, '$1');
+  const address = stripBrackets(name);
   if (isIP(address) === 0) return { servername: name };
   return {
     servername: '',

@@ -141,10 +141,6 @@ export function storedLabelsOf(labels: Labels): Labels {
   );
 }
 
-export function joinHostPort(host: string, port: number | string): string {
-  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
-}
-
 function withHost(address: string): string {
   return /^:\d+$/.test(address) ? `localhost${address}` : address;
 }

@@ -27,6 +27,7 @@ import {
   X509CertificateGenerator,
 } from '@peculiar/x509';
 import { Fault } from '@ringwatch/kernel';
+import { stripBrackets } from '@ringwatch/kernel/internal/address';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { readPem, type CertificateTexts } from './certificate-set.ts';
 import { CERTIFICATE_FILES } from './certificates.ts';
@@ -211,7 +212,8 @@ function lifetime(days: number): Lifetime {
 
 /** @throws {Fault} `invalid_argument` unless `value` is a host name or an IP address. */
 function toAltName(value: string): { readonly type: 'dns' | 'ip'; readonly value: string } {
-  if (isIP(value) !== 0) return { type: 'ip', value };
+  const address = stripBrackets(value);
+  if (isIP(address) !== 0) return { type: 'ip', value: address };
   if (/^(\*\.)?[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)*$/.test(value)) return { type: 'dns', value };
   throw new Fault('invalid_argument', `${JSON.stringify(value)} is not a host name or IP address`, {
     reason: 'bad_address',

@@ -15,6 +15,7 @@ import {
   type ServerInterceptor,
 } from '@grpc/grpc-js';
 import { TIMER_MAX_MS, type Clock, type Logger } from '@ringwatch/kernel';
+import { parseHostPort, stripBrackets } from '@ringwatch/kernel/internal/address';
 import { FollowedFiles } from '@ringwatch/kernel/system';
 import type { Certificates } from './certificates.ts';
 import { authorizeMemberCall } from './member-calls.ts';
@@ -183,7 +184,7 @@ class ReloadingChannelCredentials extends ChannelCredentials {
       ChannelCredentials['_createSecureConnector']
     >
   ): Connector {
-    const host = path.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
+    const host = parseHostPort(path)?.host ?? stripBrackets(path);
     return {
       connect: async (socket) => ({ socket: await this.#secure(socket, host), secure: true }),
       waitForReady: () => Promise.resolve(),

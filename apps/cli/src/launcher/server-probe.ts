@@ -9,6 +9,7 @@
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
+import { formatHostPort, stripBrackets } from '@ringwatch/kernel/internal/address';
 import { probeConsul, type ConsulSecrets } from './consul-probe.ts';
 import {
   ACCEPTED,
@@ -74,7 +75,7 @@ async function probeGroup({ kind, servers, primary = '', urlOf }: RedisGroup): P
     if (found.startsWith('-')) return permanent(`returned an error: ${firstLine(found.slice(1))}`);
     return host === undefined
       ? permanent(`does not monitor a primary named ${firstLine(primary)}`)
-      : probeRedis(new URL(urlOf(`${host}:${port}`)));
+      : probeRedis(new URL(urlOf(formatHostPort(host, port ?? ''))));
   }
 }
 
@@ -126,7 +127,7 @@ function checkRole(info: string, wantedMode: string): Attempt {
     (field) => new RegExp(`^master_${field}:(.*)`, 'm').exec(info)?.[1],
   );
   // It may be promoted in a moment.
-  return transient(`is a read-only replica of ${firstLine(`${host}:${port}`)}`);
+  return transient(`is a read-only replica of ${firstLine(formatHostPort(host ?? '', port ?? ''))}`);
 }
 
 /** The password may be in a file, as in `libs/redis-client/src/redis-url.ts`. */
@@ -148,7 +149,7 @@ function tlsOf({ searchParams }: URL): ConnectionOptions {
 
 /** Sends commands and resolves with their replies: see parseReplies. */
 function redisReplies(url: URL, commands: readonly (readonly string[])[]): Promise<string[]> {
-  const address = { host: url.hostname.replace(/^\[|\]$/g, ''), port: Number(url.port) || 6_379 };
+  const address = { host: stripBrackets(url.hostname), port: Number(url.port) || 6_379 };
   return new Promise((resolve, reject) => {
     const socket = url.protocol === 'rediss:' ? connectTls({ ...address, ...tlsOf(url) }) : connect(address);
     let received = '';

@@ -23,6 +23,7 @@ import {
 } from '@ringwatch/consul-client';
 import { reportDenial, SavedAddresses } from '@ringwatch/consul-client/internal';
 import { Fault, sleep, toFault, type Logger } from '@ringwatch/kernel';
+import { stripBrackets } from '@ringwatch/kernel/internal/address';
 import { systemClock } from '@ringwatch/kernel/system';
 
 const RETRY_MS = 1_000;
@@ -96,7 +97,7 @@ export class ConsulDirectory {
     const service = {
       name: BROKER_SERVICE,
       id: `${BROKER_SERVICE}-${id}`,
-      address: grpc.hostname.replace(/^\[|\]$/g, ''),
+      address: stripBrackets(grpc.hostname),
       port: Number(grpc.port),
       meta: { broker: id, zone, ...addresses },
       checks: [{ kind: 'ttl', health }],

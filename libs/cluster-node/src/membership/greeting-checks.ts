@@ -5,19 +5,18 @@
 import type { ControlEntry, Greeting, MemberProfile } from '@ringwatch/cluster';
 import { HA_HASHES_MAX, LOSS_CAUSES } from '@ringwatch/cluster/internal';
 import { Fault } from '@ringwatch/kernel';
+import { parseHostPort } from '@ringwatch/kernel/internal/address';
 import { REPORTED_SENDERS_MAX } from '@ringwatch/replica/internal';
 import { z } from 'zod';
 import type { GreetingRequest, Proposal } from './greeting-protocol.ts';
 
-const PORT_MAX = 65_535;
 const id = z.string().min(1).max(255);
 const ids = z.array(id).max(64);
 const count = z.number().int().min(0);
 const address = z
   .string()
   .max(300)
-  .regex(/^(?:\[[\da-fA-F:.]+\]|[^:[\]/\s@]+):\d{1,5}$/)
-  .refine((text) => Number(text.slice(text.lastIndexOf(':') + 1)) <= PORT_MAX);
+  .refine((text) => parseHostPort(text) !== undefined);
 const member = z.looseObject({
   id,
   name: z.string().min(1).max(300).optional(),

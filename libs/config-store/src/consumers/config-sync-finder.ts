@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { Consul, type ConsulOptions, type ServiceInstance } from '@ringwatch/consul-client';
 import { SavedAddresses } from '@ringwatch/consul-client/internal';
 import { toFault, type Logger } from '@ringwatch/kernel';
+import { formatHostPort } from '@ringwatch/kernel/internal/address';
 
 export const CONFIG_SYNC_SERVICE = 'ringwatch-config-sync';
 const INSTANCES_MAX = 8;
@@ -71,9 +72,11 @@ export class ConfigSyncFinder {
 }
 
 function toInstance({ address, port, meta }: ServiceInstance): ConfigSyncInstance {
-  const host = address.includes(':') ? `[${address}]` : address;
   const scheme = meta['scheme'] === 'https' ? 'https' : 'http';
-  return { url: `${scheme}://${host}:${port}`, grpc: `${host}:${Number(meta['grpcPort'])}` };
+  return {
+    url: `${scheme}://${formatHostPort(address, port)}`,
+    grpc: formatHostPort(address, Number(meta['grpcPort'])),
+  };
 }
 
 function parseInstance(saved: string): ConfigSyncInstance {

@@ -5,6 +5,7 @@
 import { connect, isIP, type Socket } from 'node:net';
 import { connect as connectTls, TLSSocket } from 'node:tls';
 import type { Health } from '@ringwatch/consul-client';
+import { formatHostPort } from '@ringwatch/kernel/internal/address';
 
 export interface Endpoint {
   /** `http`, `https`, `redis` or `rediss`. Any other scheme is probed with a TCP connection only. */
@@ -65,7 +66,7 @@ export const probeEndpoint: Probe = (endpoint, signal) =>
 function requestOf({ scheme, host, port, path }: Endpoint): string | undefined {
   if (/^rediss?$/.test(scheme)) return '*1\r\n$4\r\nPING\r\n';
   if (!/^https?$/.test(scheme)) return undefined;
-  const authority = `${isIP(host) === 6 ? `[${host}]` : host}:${port}`;
+  const authority = formatHostPort(host, port);
   return `GET ${path} HTTP/1.1\r\nHost: ${authority}\r\nUser-Agent: ringwatch\r\nConnection: close\r\n\r\n`;
 }
 

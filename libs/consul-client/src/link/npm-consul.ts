@@ -3,6 +3,7 @@ import { Agent, type ClientRequest } from 'node:http';
 import { Agent as TlsAgent, type AgentOptions } from 'node:https';
 import type { Writable } from 'node:stream';
 import { Fault } from '@ringwatch/kernel';
+import { stripBrackets } from '@ringwatch/kernel/internal/address';
 import { closeIdleSockets } from '@ringwatch/kernel/internal/socket-pool';
 import Consul from 'consul';
 import type { ConsulOptions } from './consul-options.ts';
@@ -105,7 +106,7 @@ export function openConsul(url: string, maxSockets: number, tls: ConsulOptions['
   const client = new Consul({ baseUrl: `${url}/v1`, agent } as object) as unknown as NpmConsul;
   // The package keeps the brackets of an IPv6 address, which Node would then resolve as a name.
   const { baseUrl } = (client as unknown as Internals)._opts;
-  baseUrl.hostname = baseUrl.hostname.replace(/^\[(.*)\]$/, '$1');
+  baseUrl.hostname = stripBrackets(baseUrl.hostname);
   const request = client._request.bind(client);
   client._request = (options, ...steps) => request(options, ...steps.map(catching));
   return client;

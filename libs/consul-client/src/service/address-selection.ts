@@ -5,6 +5,7 @@
  * 2. Otherwise health is no guide, and they are those of all instances that were registered since then.
  */
 import type { Clock } from '@ringwatch/kernel';
+import { formatHostPort } from '@ringwatch/kernel/internal/address';
 import type { ServiceInstance } from './instance.ts';
 import type { SavedAddresses } from './saved-addresses.ts';
 
@@ -24,8 +25,8 @@ export class AddressSelection {
 
   /** @param instances all registered instances, including the critical ones. */
   update(instances: readonly Instance[]): void {
-    const usable = new Set(instances.filter(({ status }) => status !== 'critical').map(formatHostPort));
-    const registered = instances.map(formatHostPort);
+    const usable = new Set(instances.filter(({ status }) => status !== 'critical').map(formatInstance));
+    const registered = instances.map(formatInstance);
     const graceEndMs = this.clock.monotonicMs() + this.graceMs;
     const previous = this.#untilMs;
     this.#untilMs = new Map();
@@ -46,6 +47,6 @@ export class AddressSelection {
   }
 }
 
-function formatHostPort({ address, port }: Instance): string {
-  return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
+function formatInstance({ address, port }: Instance): string {
+  return formatHostPort(address, port);
 }

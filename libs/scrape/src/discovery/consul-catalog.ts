@@ -3,9 +3,10 @@
  * keeps its last instances while its query fails.
  */
 import { sleep, toFault } from '@ringwatch/kernel';
+import { formatHostPort } from '@ringwatch/kernel/internal/address';
 import type { Labels } from '@ringwatch/metrics';
 import { requestFault, type HttpSettings } from '../http-client.ts';
-import { joinHostPort, redactUrl } from '../target.ts';
+import { redactUrl } from '../target.ts';
 import { getJson, metaLabels, WHOLE_SOURCE, type DiscoveryContext } from './polling.ts';
 
 export interface CatalogDiscovery {
@@ -188,7 +189,7 @@ function labelsOf(service: string, { Node, Service, Checks }: HealthEntry, separ
     ),
   );
   return {
-    __address__: joinHostPort(Service.Address || Node.Address, Service.Port ?? 0),
+    __address__: formatHostPort(Service.Address || Node.Address, Service.Port ?? 0),
     ...metaLabels('consul', {
       address: Node.Address,
       dc: Node.Datacenter,

@@ -6,8 +6,8 @@
  */
 import type { ConsulWatches, ServiceInstance, State, WatchStatesOptions } from '@ringwatch/consul-client';
 import { toFault } from '@ringwatch/kernel';
+import { formatHostPort } from '@ringwatch/kernel/internal/address';
 import {
-  joinHostPort,
   labelsOfHost,
   targetOfAddress,
   type Discovery,
@@ -148,5 +148,5 @@ function targetOfInstance(instance: ServiceInstance, defaults: TargetDefaults): 
     __metrics_path__: meta['metrics_path'] ?? '',
     ...(node === defaults.hostId && labelsOfHost(node, port)),
   };
-  return targetOfAddress(joinHostPort(address, port), labels, defaults);
+  return targetOfAddress(formatHostPort(address, port), labels, defaults);
 }

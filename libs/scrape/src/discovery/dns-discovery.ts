@@ -1,8 +1,8 @@
 /** `dns_sd_configs`: the records of one name. */
 import { Resolver } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
+import { formatHostPort } from '@ringwatch/kernel/internal/address';
 import type { Labels } from '@ringwatch/metrics';
-import { joinHostPort } from '../target.ts';
 import { metaLabels, pollTargets, type DiscoveryContext, type LabelValues } from './polling.ts';
 
 export const RECORD_TYPES = ['SRV', 'A', 'AAAA', 'MX', 'NS'] as const;
@@ -54,7 +54,7 @@ async function resolveTargets(
   config: DnsDiscovery,
 ): Promise<Labels[]> {
   const target = (host: string, meta: LabelValues = {}, port = config.port): Labels => ({
-    __address__: joinHostPort(host, port),
+    __address__: formatHostPort(host, port),
     ...metaLabels('dns', { name: config.name, ...meta }),
   });
   switch (config.type) {

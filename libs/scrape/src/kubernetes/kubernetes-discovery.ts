@@ -1,9 +1,9 @@
 /** `kubernetes_sd_configs`: watches the collections of a role in one namespace, and derives its targets. */
 import { toFault } from '@ringwatch/kernel';
+import { formatHostPort } from '@ringwatch/kernel/internal/address';
 import type { Labels } from '@ringwatch/metrics';
 import { WHOLE_SOURCE, type DiscoveryContext } from '../discovery/polling.ts';
 import { readSecret, type HttpSettings, type Secret } from '../http-client.ts';
-import { joinHostPort } from '../target.ts';
 import { listWatchedKinds, type Derivation } from './derive-targets.ts';
 import type { Kind } from './objects.ts';
 import { ResourceWatch } from './resource-watch.ts';
@@ -82,7 +82,7 @@ function inCluster(env: NodeJS.ProcessEnv): Pick<KubernetesDiscovery, 'url' | 'h
   if (!host || !port) throw new Error('the agent does not run in a pod; set api_server');
   const authorization = { type: 'Bearer', credentials: { file: `${SERVICE_ACCOUNT}/token` } };
   return {
-    url: `https://${joinHostPort(host, port)}`,
+    url: `https://${formatHostPort(host, port)}`,
     http: { authorization, tls: { ca: { file: `${SERVICE_ACCOUNT}/ca.crt` } } },
   };
 }

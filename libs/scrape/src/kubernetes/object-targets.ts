@@ -1,7 +1,7 @@
 /** The targets of nodes, pods, services and ingresses, with Prometheus' `__meta_kubernetes_*` labels. */
+import { formatHostPort } from '@ringwatch/kernel/internal/address';
 import type { Labels } from '@ringwatch/metrics';
 import { metaLabels, type LabelValues } from '../discovery/polling.ts';
-import { joinHostPort } from '../target.ts';
 import type {
   Container,
   Ingress,
@@ -96,7 +96,7 @@ export function containerPortsOf({ spec: { containers, initContainers = [] } }: 
 }
 
 export function addressOf(host: string, port: number | undefined): string {
-  return port === undefined ? host : joinHostPort(host, port);
+  return port === undefined ? host : formatHostPort(host, port);
 }
 
 export function podTargets(pod: Pod, lookup: Lookup): Labels[] {
@@ -123,7 +123,7 @@ export function nodeTargets({ metadata, spec, status }: Node): Labels[] {
   );
   return [
     {
-      __address__: joinHostPort(address, status.daemonEndpoints?.kubeletEndpoint.Port ?? 0),
+      __address__: formatHostPort(address, status.daemonEndpoints?.kubeletEndpoint.Port ?? 0),
       instance: metadata.name,
       ...meta('node', { provider_id: spec.providerID }),
       ...meta('node_address', firstByType),
