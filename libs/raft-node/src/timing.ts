@@ -8,6 +8,8 @@ export interface TimingOptions {
   readonly electionMs?: number;
   /** A proposal that is not applied within this time fails with an unknown outcome. Default 10,000. */
   readonly proposalTimeoutMs?: number;
+  /** Proposals fail in the same way once the node has known no leader for this long. Default: as above. */
+  readonly leaderlessTimeoutMs?: number;
   /** A read that no quorum confirms within this time is rejected. Default: twice `electionMs`. */
   readonly readTimeoutMs?: number;
 }
@@ -18,6 +20,8 @@ export interface Timing {
   readonly heartbeatTicks: number;
   readonly electionTicks: number;
   readonly proposalTicks: number;
+  /** Default: `proposalTicks`. */
+  readonly leaderlessTicks?: number;
   readonly readTicks: number;
   /** The disk counts as stalled once a flush has been pending for this long. */
   readonly stalledMs: number;
@@ -42,7 +46,8 @@ export function quietTicksOf({ electionTicks, heartbeatTicks }: Timing): number 
 export function withDefaults(options: TimingOptions): Required<TimingOptions> {
   const { heartbeatMs = HEARTBEAT_MS, electionMs = ELECTION_MS } = options;
   const { proposalTimeoutMs = PROPOSAL_TIMEOUT_MS, readTimeoutMs = 2 * electionMs } = options;
-  return { heartbeatMs, electionMs, proposalTimeoutMs, readTimeoutMs };
+  const { leaderlessTimeoutMs = proposalTimeoutMs } = options;
+  return { heartbeatMs, electionMs, proposalTimeoutMs, leaderlessTimeoutMs, readTimeoutMs };
 }
 
 /** @throws {Fault} `invalid_argument` for an invalid duration, or an election timeout below 3 heartbeats. */
@@ -63,6 +68,7 @@ export function timingOf(options: TimingOptions, random: Random): Timing {
     heartbeatTicks: HEARTBEAT_TICKS,
     electionTicks: ticks(electionMs),
     proposalTicks: ticks(proposalTimeoutMs),
+    leaderlessTicks: ticks(timing.leaderlessTimeoutMs),
     readTicks: ticks(readTimeoutMs),
     stalledMs: electionMs / 2,
     random,

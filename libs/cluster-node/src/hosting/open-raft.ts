@@ -9,6 +9,8 @@ const SEGMENT_PART = 1 / 8;
 const CACHE_BYTES = 16 * 1024 * 1024;
 /** After this time a broker responds with its local data and a gap, which leaves the client time to retry. */
 const READ_TIMEOUT_MS = 700;
+/** A broker that is cut off refuses its waiting writes after this time, so their senders can leave it. */
+const LEADERLESS_TIMEOUT_MS = 1_500;
 /** Brokers that start together open their Raft ports at different times. */
 const START_GRACE_MS = 30_000;
 
@@ -38,6 +40,7 @@ export function openRaft({ dataDir, logBytesMax, ...options }: OpenRaftOptions):
     firstSegmentBytes: FIRST_SEGMENT_BYTES,
     cacheBytes: CACHE_BYTES,
     readTimeoutMs: READ_TIMEOUT_MS,
+    leaderlessTimeoutMs: LEADERLESS_TIMEOUT_MS,
     startGraceMs: START_GRACE_MS,
   });
 }

@@ -5,6 +5,7 @@
 import { Fault } from '@ringwatch/kernel';
 import {
   encodeConfChange,
+  NONE,
   type ConfChange,
   type ConfChangeV2,
   type Entry,
@@ -49,6 +50,8 @@ export class GroupIntake {
   #queue: Proposal[] = [];
   #queuedBytes = 0;
   #ticks = 0;
+  /** The ticks for which proposals have waited without a known leader. */
+  #leaderlessTicks = 0;
   #failure: Fault | undefined;
   /** Number of proposals accepted since startup. */
   accepted = 0;
@@ -112,11 +115,20 @@ export class GroupIntake {
 
   tick(): void {
     this.#ticks++;
-    this.#proposals.expire(this.#ticks);
+    this.#expireProposals();
     this.#reads.expire(this.#ticks, () =>
       busy('linearizable read timed out: no quorum confirmed the leader; retry'),
     );
     if (this.#ticks % Math.ceil(this.#context.timing.readTicks / READ_REQUESTS) === 0) this.retryReads();
+  }
+
+  /** A deposed leader that is cut off never learns the outcomes, and its clients should try another node. */
+  #expireProposals(): void {
+    const { node, timing } = this.#context;
+    const isLeaderless = this.#proposals.count > 0 && node.softState.lead === NONE;
+    this.#leaderlessTicks = isLeaderless ? this.#leaderlessTicks + 1 : 0;
+    const isCutOff = this.#leaderlessTicks >= (timing.leaderlessTicks ?? timing.proposalTicks);
+    this.#proposals.expire(isCutOff ? Infinity : this.#ticks);
   }
 
   /** Handles the reads that the core has confirmed. */

@@ -8,14 +8,27 @@
  * 2. Messages wait for a connection attempt in progress, but are dropped during a backoff, because they would
  *    be stale by the next attempt.
  * 3. A renewed connection replaces the previous connection without reporting the peer as down.
+ * 4. A connection that the peer's receipts stop confirming is replaced. A new append connection first proves
+ *    that its path carries full-size packets.
  *
  * Tested by tcp-transport.isolated.spec.ts, peer-transport.suite.ts and tcp-renewal.spec.ts.
  */
 import type { Message, NodeId } from '@ringwatch/raft';
 import { ByteWriter } from '../byte-writer.ts';
+import { LaneProgress, PATH_PROBE_BYTES, RECEIPT_TIMEOUT_MS } from './lane-progress.ts';
 import { encodeMessage } from './message-codec.ts';
 import { PeerDialer, type DownReason, type PeerContext } from './peer-dialer.ts';
-import { beginFrame, bodyBytes, endFrame, FRAME_BYTES_MAX, type Lane } from './peer-frame.ts';
+import {
+  beginFrame,
+  bodyBytes,
+  endFrame,
+  FRAME_BYTES_MAX,
+  FRAME_HEADER_BYTES,
+  readReceipt,
+  writeKeepAlive,
+  type FrameKind,
+  type Lane,
+} from './peer-frame.ts';
 import type { PeerAddress } from './peer-socket.ts';
 import type { GroupId } from './peer-transport.ts';
 
@@ -40,6 +53,8 @@ export class MessageLane {
   readonly #waitingBytesMax: number;
   readonly #events: LaneEvents;
   readonly #newDialer: () => PeerDialer;
+  readonly #probeBytes: number;
+  readonly #progress: LaneProgress;
   #dialer: PeerDialer;
   /** The replacement connection during a certificate renewal. */
   #next: PeerDialer | undefined;
@@ -66,16 +81,23 @@ export class MessageLane {
     this.#to = to;
     this.#waitingBytesMax = waitingBytesMax;
     this.#events = events;
+    this.#probeBytes = lane === 'append' ? PATH_PROBE_BYTES : 0;
+    this.#progress = new LaneProgress(this.#probeBytes);
     this.#newDialer = () => {
       const dialer: PeerDialer = new PeerDialer(context, to, address, lane, {
         onUp: () => this.#up(dialer),
         onDown: (reason) => this.#down(dialer, reason),
         onWritten: () => void (dialer === this.#dialer && this.#onWritten()),
-        onFrame: () => dialer.drop('unexpected frame'),
+        onFrame: (kind, body) => this.#onFrame(kind, body),
       });
       return dialer;
     };
     this.#dialer = this.#newDialer();
+  }
+
+  /** The time since the peer last confirmed progress on this lane. */
+  get silentMs(): number {
+    return this.#progress.silentMs;
   }
 
   dial(): void {
@@ -129,12 +151,15 @@ export class MessageLane {
     return true;
   }
 
-  /** Sends an empty frame as a keep-alive, unless other data is already queued or in flight. */
-  ping(): void {
-    if (!this.#dialer.isUp || this.#written.length > 0 || this.#full.length > 0) return;
-    if (this.#block.length > 0) return;
-    this.#frameAt = beginFrame(this.#block, 'messages');
-    this.flush();
+  /** Replaces a stalled connection, or sends a keep-alive. The transport calls it at each check. */
+  check(): void {
+    this.#progress.recordCheck(this.#dialer.isUp);
+    if (this.#progress.isStalled) {
+      this.redial(`no receipt for ${RECEIPT_TIMEOUT_MS} ms`);
+      return;
+    }
+    const isIdle = this.#waitingBytes === 0 && this.#block.length === 0;
+    if (this.#dialer.isUp && isIdle) this.#sendPadding(FRAME_HEADER_BYTES);
   }
 
   /** Drops the connection and reconnects immediately. */
@@ -154,7 +179,23 @@ export class MessageLane {
     if (this.#dialer.write(this.#written)) this.#recycle();
   }
 
+  #onFrame(kind: FrameKind, body: Buffer): void {
+    if (kind !== 'receipt') {
+      this.#dialer.drop('unexpected frame');
+      return;
+    }
+    if (!this.#progress.hasReceipts) this.#sendPadding(this.#probeBytes);
+    this.#progress.recordReceipt(readReceipt(body));
+  }
+
+  #sendPadding(bytes: number): void {
+    this.#endFrame();
+    for (let written = 0; written < bytes; written += FRAME_HEADER_BYTES) writeKeepAlive(this.#block);
+    this.flush();
+  }
+
   #up(dialer: PeerDialer): void {
+    this.#progress.resetConnection();
     const wasUp = dialer !== this.#dialer && this.#dialer.isUp;
     if (dialer !== this.#dialer) this.#takeOver(dialer);
     if (!wasUp) this.#events.onUp();
@@ -163,6 +204,7 @@ export class MessageLane {
 
   #down(dialer: PeerDialer, reason: DownReason): void {
     if (dialer !== this.#dialer) return;
+    this.#progress.resetConnection();
     const next = this.#next;
     if (next !== undefined && !next.isWaiting) {
       // The peer accepted the new connection and closed this one. The close sometimes arrives first.

@@ -1,6 +1,6 @@
 /**
  * An inbound connection from a peer: the handshake (hello), followed by the frames of its lane. This side
- * sends only the handshake response and snapshot outcomes.
+ * sends only the handshake response, receipts and snapshot outcomes.
  */
 import type { Socket } from 'node:net';
 import { Fault } from '@ringwatch/kernel';
@@ -8,6 +8,7 @@ import type { Message, NodeId } from '@ringwatch/raft';
 import { certifiedUntil, memberAt } from '@ringwatch/tls';
 import { malformed } from '../byte-reader.ts';
 import { ByteWriter } from '../byte-writer.ts';
+import { PATH_PROBE_BYTES } from './lane-progress.ts';
 import { decodeMessages } from './message-codec.ts';
 import { isGone, type PeerContext } from './peer-dialer.ts';
 import {
@@ -37,6 +38,8 @@ export interface AcceptorEvents {
   hasExpectedName(from: NodeId, name: string | undefined): boolean;
   /** Returns whether `logId` matches the peer's recorded log id. Records the log id of a new peer. */
   hasExpectedLog(from: NodeId, logId: string | undefined): boolean;
+  /** Returns whether the messages of a peer must be ignored, because entries cannot reach it. */
+  isCutFrom(from: NodeId): boolean;
   onWelcomed(connection: PeerAcceptor): void;
   /** Called when the connection closes. `reset` is true if the peer closed it or its process exited. */
   onClosed(connection: PeerAcceptor, reset: boolean): void;
@@ -51,6 +54,11 @@ export class PeerAcceptor {
   #hello: Hello | undefined;
   #snapshots: SnapshotReceiver | undefined;
   #closed = false;
+  /** True until the welcome has left. Only a peer that reads receipts sends more before that. */
+  #isHandshaking = true;
+  #wantsReceipts = false;
+  #receivedBytes = 0;
+  #confirmedBytes = 0;
   /** Expiry of the peer's certificate, in Unix milliseconds. The connection is closed at that time. */
   endsAtMs = Infinity;
   /** Whether data has arrived since the transport's last liveness check. */
@@ -83,10 +91,38 @@ export class PeerAcceptor {
     this.#end(false);
   }
 
+  /** Confirms the bytes that have arrived since the last receipt, if there are any. */
+  sendReceipt(): void {
+    if (!this.#wantsReceipts || this.#confirmedBytes === this.#receivedBytes) return;
+    if (this.#socket.writableNeedDrain) return;
+    this.#confirmedBytes = this.#receivedBytes;
+    this.#send('receipt', this.#receivedBytes);
+  }
+
   #received(received: Buffer): void {
     if (this.#closed) return;
     this.hasReceived = true;
     this.#context.counters.receivedBytes += received.length;
+    this.#receivedBytes += received.length;
+    if (this.#isHandshaking) this.#readHandshake(received);
+    else this.#read(received);
+    // The peer waits for the outcome of its path probe.
+    if (this.#confirmedBytes < PATH_PROBE_BYTES && this.#receivedBytes >= PATH_PROBE_BYTES)
+      this.sendReceipt();
+  }
+
+  /** The welcome and the first receipt share a packet, so the peer knows at once that receipts are due. */
+  #readHandshake(received: Buffer): void {
+    this.#socket.cork();
+    this.#read(received);
+    this.sendReceipt();
+    this.#socket.uncork();
+    this.#isHandshaking = this.#hello === undefined;
+    // This closes the connection's predecessor, so the welcome must have left.
+    if (!this.#isHandshaking && !this.#closed) this.#events.onWelcomed(this);
+  }
+
+  #read(received: Buffer): void {
     try {
       this.#reader.push(received);
     } catch (error) {
@@ -108,10 +144,13 @@ export class PeerAcceptor {
       this.#snapshots.take(kind, body);
     } else {
       if (kind !== 'messages') throw malformed(`unexpected ${kind} frame`);
-      if (body.length === 0) return;
+      if (body.length === 0) {
+        this.#wantsReceipts ||= this.#isHandshaking;
+        return;
+      }
       const messages = decodeMessages(body, hello.from, this.#context.nodeId);
       for (const { message } of messages) checkMessage(message);
-      this.#handler.onMessages(hello.from, messages);
+      if (!this.#events.isCutFrom(hello.from)) this.#handler.onMessages(hello.from, messages);
     }
   }
 
@@ -140,7 +179,6 @@ export class PeerAcceptor {
       this.#snapshots = new SnapshotReceiver(this.#handler, hello.from, nodeId, logger, outcome);
     }
     this.#send('answer', ANSWERS.indexOf('welcome'));
-    this.#events.onWelcomed(this);
   }
 
   #checkHello({ clusterId, from, to, logId }: Hello): Answer {
@@ -156,11 +194,12 @@ export class PeerAcceptor {
     this.#end(false);
   }
 
-  #send(kind: FrameKind, code: number): void {
+  /** Answers and outcomes are below 128, so their varint is the byte that the format specifies. */
+  #send(kind: FrameKind, value: number): void {
     if (this.#closed) return;
     const writer = new ByteWriter();
     const at = beginFrame(writer, kind);
-    writer.u8(code);
+    writer.varint(value);
     endFrame(writer, at);
     this.#context.counters.sentBytes += writer.length;
     this.#socket.write(writer.bytes);

@@ -1,6 +1,6 @@
 /**
  * An outbound connection to a peer for one lane, which reconnects whenever it is lost. The peer sends only
- * the handshake response and snapshot outcomes on it.
+ * the handshake response, receipts and snapshot outcomes on it.
  *
  *     idle ── dial ──► dialling ── welcome ──► up
  *                        │  ▲                  │
@@ -8,7 +8,7 @@
  *                refused ▼  │                  │
  *                       waiting ◄──────────────┘
  *
- * 1. Only the hello is written until the peer responds with `welcome`.
+ * 1. Only the hello and its request for receipts are written until the peer responds with `welcome`.
  * 2. Attempts use exponential backoff with jitter, which resets only after a stable connection. An attempt
  *    that timed out is retried after the minimum delay.
  * 3. Exactly one event ends each state. Events from an abandoned socket are ignored.
@@ -25,6 +25,7 @@ import {
   HELLO_BYTES_MAX,
   readAnswer,
   writeHello,
+  writeKeepAlive,
   type Answer,
   type FrameKind,
   type Lane,
@@ -162,6 +163,7 @@ export class PeerDialer {
     const writer = new ByteWriter();
     const hello = { lane: this.#lane, clusterId, from, to: this.#to };
     writeHello(writer, logId === undefined ? hello : { ...hello, logId });
+    if (this.#lane !== 'snapshot') writeKeepAlive(writer);
     socket.write(writer.bytes);
   }
 

@@ -5,6 +5,7 @@
  *     hello    u8 lane | varint from | varint to | varint bytes | cluster id, UTF-8 | 16 B log id?
  *     answer   u8 index in ANSWERS
  *     outcome  u8 1 if the snapshot was accepted
+ *     receipt  varint bytes received on the connection
  *
  * A `messages` body is a sequence of messages (message-codec.ts), a `snapshot` body is one MsgSnap, a `chunk`
  * body is snapshot data, and `end` and `abort` are empty.
@@ -37,6 +38,7 @@ export const FRAME_KINDS = {
   end: 6,
   abort: 7,
   outcome: 8,
+  receipt: 9,
 } as const;
 export type FrameKind = keyof typeof FRAME_KINDS;
 
@@ -98,6 +100,19 @@ export function writeHello(writer: ByteWriter, { lane, clusterId, from, to, logI
   writer.data(id);
   if (logId !== undefined) writer.data(Buffer.from(logId, 'hex'));
   endFrame(writer, at);
+}
+
+/** Writes a frame without messages. Directly behind a hello, it requests receipts. */
+export function writeKeepAlive(writer: ByteWriter): void {
+  endFrame(writer, beginFrame(writer, 'messages'));
+}
+
+/** Returns the bytes that the peer has received. @throws {Fault} `data_loss`, `peer_frame_malformed`. */
+export function readReceipt(body: Buffer): number {
+  const reader = new ByteReader(body);
+  const receivedBytes = reader.varint();
+  if (reader.left > 0) throw malformed('invalid receipt');
+  return receivedBytes;
 }
 
 /** @throws {Fault} `invalid_argument` if the cluster id is empty or too long for a hello. */

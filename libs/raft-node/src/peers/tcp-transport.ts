@@ -15,6 +15,9 @@
  * 7. After a certificate renewal, new connections replace the old ones at once, without a reset. A connection
  *    is closed when the certificate that it was accepted with expires.
  * 8. The handler is never called from within a call to the transport.
+ * 9. Each message lane proves its own progress (lane-progress.ts). While the append lane has none, heartbeats
+ *    and votes are dropped too, in both directions. Raft then sees a cut link, so a leader that cannot
+ *    replicate steps down, and is not elected again.
  *
  * Without certificates there is no encryption or authentication, so the default address is loopback.
  */
@@ -31,6 +34,7 @@ import {
 } from '@ringwatch/kernel';
 import type { Message, MessageType, NodeId } from '@ringwatch/raft';
 import type { Certificates } from '@ringwatch/tls';
+import { CHECK_MS, RECEIPT_TIMEOUT_MS } from './lane-progress.ts';
 import { MessageLane } from './message-lane.ts';
 import { PeerAcceptor, type AcceptorEvents } from './peer-acceptor.ts';
 import type { DownReason, PeerContext, PeerCounters } from './peer-dialer.ts';
@@ -42,8 +46,8 @@ import { SnapshotLane } from './snapshot-lane.ts';
 
 const CONTROL_BYTES_MAX = 1024 * 1024;
 const APPEND_BYTES_MAX = 16 * 1024 * 1024;
-/** Interval of keep-alives and liveness checks. */
-const CHECK_MS = 500;
+/** Invariant 9. It leaves a stalled append lane the time to connect again. */
+const APPEND_SILENT_MS = RECEIPT_TIMEOUT_MS + CHECK_MS;
 /** A peer that is silent for this long is redialled. */
 export const SILENT_MS = 2_000;
 /** Maximum number of inbound connections, including those before the handshake. Others are closed. */
@@ -98,6 +102,7 @@ export class TcpTransport implements PeerTransport {
     knows: (from) => this.#peers.has(from),
     hasExpectedName: (from, name) => this.#hasExpectedName(from, name),
     hasExpectedLog: (from, logId) => this.#hasExpectedLog(from, logId),
+    isCutFrom: (from) => isCut(this.#peers.get(from)),
     onWelcomed: (connection) => this.#welcomed(connection),
     onClosed: (connection, reset) => this.#incomingClosed(connection, reset),
   };
@@ -158,6 +163,14 @@ export class TcpTransport implements PeerTransport {
     return this.#context.counters;
   }
 
+  /** By peer: the milliseconds since it last confirmed that messages reach it, in steps of 500 ms. */
+  get peerSilences(): readonly (readonly [NodeId, number])[] {
+    return Array.from(this.#peers, ([id, { control, append }]) => [
+      id,
+      Math.max(control.silentMs, append.silentMs),
+    ]);
+  }
+
   /**
    * Sets this process's durable log id (32 hex digits) and the store of its peers' log ids. Call it before
    * {@link TcpTransport.start}. Without it, peers do not check this node's log id.
@@ -201,6 +214,10 @@ export class TcpTransport implements PeerTransport {
     if (peer === undefined) return;
     const lane = LANES_OF[message.type];
     assert(lane !== undefined, 'send() does not accept local messages or MsgSnap');
+    if (lane === 'control' && isCut(peer)) {
+      this.#context.counters.droppedMessages++;
+      return;
+    }
     if (!peer[lane].send(group, message)) peer.dropped = true;
   }
 
@@ -279,8 +296,11 @@ export class TcpTransport implements PeerTransport {
 
   /** Sends a keep-alive and checks liveness. Only a peer with an inbound connection can count as silent. */
   #check(peer: Peer): void {
-    peer.control.ping();
+    peer.control.check();
+    peer.append.check();
+    if (peer.append.silentMs === RECEIPT_TIMEOUT_MS) peer.snapshots.drop('silent');
     const incoming = [...peer.incoming.values()];
+    for (const connection of incoming) connection.sendReceipt();
     for (const connection of incoming)
       if (this.#context.clock.nowMs() >= connection.endsAtMs) connection.close();
     const isLive = !peer.incoming.has('control') || incoming.some(({ hasReceived }) => hasReceived);
@@ -392,6 +412,11 @@ const LANES_OF: Readonly<Record<MessageType, 'control' | 'append' | undefined>> 
   MsgStorageApply: undefined,
   MsgStorageApplyResp: undefined,
 };
+
+/** Invariant 9. */
+function isCut(peer: Peer | undefined): boolean {
+  return peer !== undefined && peer.append.silentMs >= APPEND_SILENT_MS;
+}
 
 /** Dials the message lanes. The snapshot lane is dialled on demand. */
 function dial({ control, append }: Peer): void {

@@ -281,6 +281,7 @@ class RaftWorker {
           wal: this.#wal?.stats,
           syncs: this.#timed.durations,
           isDiskFull: raft.isDiskFull,
+          peerSilences: this.#transport?.peerSilences,
           groups: [...raft.groups()].map((group) => [group.id, group.stats()]),
         };
       case 'copy':

@@ -120,6 +120,8 @@ export interface ThreadStats {
   readonly syncs: SyncDurations;
   /** While the disk is full this node gives up its leaderships, and accepts only the entries that fit. */
   readonly isDiskFull: boolean;
+  /** See `TcpTransport.peerSilences`. */
+  readonly peerSilences?: readonly (readonly [NodeId, number])[];
   readonly groups: readonly (readonly [GroupId, GroupStats])[];
 }
 
