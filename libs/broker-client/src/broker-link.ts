@@ -6,17 +6,23 @@
  * is silent, a cheap rpc probes it. Only a broker that does not even respond to the probe counts as frozen.
  *
  * Silence is counted in timer ticks, so that a pause of this process is not blamed on the broker.
+ *
+ * A connection on which a probe gets no response is replaced. Its calls are abandoned once the new connection
+ * responds, which shows that the fault was in the network.
  */
 import { Fault, type Clock } from '@ringwatch/kernel';
 import type { Breaker } from './breaker.ts';
 import { faultOfGrpc, isTransportError } from './grpc-fault.ts';
 import type { MonitorConnection, MonitorMethod } from './monitor-connection.ts';
+import { ProbedConnection } from './probed-connection.ts';
 
 export interface Rpc<R> {
   readonly method: MonitorMethod;
   readonly request: object;
   /** Builds the result from the messages of a complete call. */
   readonly result: (messages: readonly unknown[]) => R | Fault;
+  /** Whether a result may come from a broker that is cut off from its cluster. */
+  readonly mayBeCutOff?: (result: R) => boolean;
 }
 
 export interface AttemptLimits {
@@ -31,24 +37,38 @@ export interface AttemptLimits {
 /** The fault reason for a call that was abandoned because the broker had stopped responding. */
 export const BROKER_SILENT = 'broker_silent';
 const TICKS_PER_SILENCE = 6;
-const PROBE_TIMEOUT_MS = 5_000;
+/** A broker that could not serve a call is the last choice for this long. */
+const AVOID_MS = 10_000;
 
 export class BrokerLink {
-  /** The number of messages and errors that the broker has sent. */
-  #received = 0;
-  #isProbing = false;
-  #isClosed = false;
+  #connection: ProbedConnection;
+  #avoidedUntilMs = -Infinity;
 
   constructor(
     readonly address: string,
     readonly breaker: Breaker,
-    private readonly connection: MonitorConnection,
+    private readonly connect: () => MonitorConnection,
     private readonly clock: Clock,
-  ) {}
+  ) {
+    this.#connection = this.#open();
+  }
+
+  get isAvoided(): boolean {
+    return this.clock.monotonicMs() < this.#avoidedUntilMs;
+  }
+
+  avoid(): void {
+    this.#avoidedUntilMs = this.clock.monotonicMs() + AVOID_MS;
+  }
+
+  /** Checks the current connection, and replaces it if the broker does not respond. */
+  probe(): void {
+    this.#connection.probe();
+  }
 
   /** Makes one call, and records its outcome in the breaker. Never rejects. */
   async attempt<R>(rpc: Rpc<R>, limits: AttemptLimits): Promise<R | Fault> {
-    const { outcome, silentMs } = await this.#call(rpc, limits);
+    const { outcome, silentMs } = await this.#connection.keepOpenDuring(this.#call(rpc, limits));
     if (limits.signal?.aborted === true) this.breaker.release();
     else if (outcome instanceof Fault && isBrokerFailure(outcome, silentMs >= limits.silenceMs))
       this.breaker.fail();
@@ -57,16 +77,23 @@ export class BrokerLink {
   }
 
   close(): void {
-    this.#isClosed = true;
-    this.connection.close();
+    this.#connection.close();
+  }
+
+  #open(): ProbedConnection {
+    return new ProbedConnection(this.connect(), this.clock, () => {
+      this.#connection.retire();
+      this.#connection = this.#open();
+    });
   }
 
   #call<R>(rpc: Rpc<R>, limits: AttemptLimits): Promise<{ outcome: R | Fault; silentMs: number }> {
     const { timeoutMs, silenceMs, abandonMs, signal } = limits;
+    const connection = this.#connection;
     const tickMs = Math.ceil(silenceMs / TICKS_PER_SILENCE);
     return new Promise((resolve) => {
       const messages: unknown[] = [];
-      let [received, silentMs] = [this.#received, 0];
+      let [received, silentMs] = [connection.received, 0];
       let [stopTimer, cancel] = [(): void => undefined, (): void => undefined];
       const settle = (outcome: R | Fault): void => {
         stopTimer();
@@ -79,20 +106,21 @@ export class BrokerLink {
       };
       const onAbort = (): void => abandon(cancelledFault(signal));
       const tick = (): void => {
-        silentMs = received === this.#received ? silentMs + tickMs : 0;
-        received = this.#received;
-        if (silentMs >= abandonMs()) return abandon(this.#silentFault(silentMs));
-        if (silentMs > 0) this.#probe();
+        silentMs = received === connection.received ? silentMs + tickMs : 0;
+        received = connection.received;
+        const isSuperseded = connection !== this.#connection && this.#connection.received > 0;
+        if (silentMs >= (isSuperseded ? silenceMs : abandonMs())) return abandon(this.#silentFault(silentMs));
+        if (silentMs > 0) {
+          connection.probe();
+          this.probe();
+        }
         stopTimer = this.clock.after(tickMs, tick);
       };
       stopTimer = this.clock.after(tickMs, tick);
       signal?.addEventListener('abort', onAbort);
       try {
-        cancel = this.connection.call(rpc.method, rpc.request, this.#deadlineIn(timeoutMs), {
-          next: (message) => {
-            this.#received++;
-            messages.push(message);
-          },
+        cancel = connection.call(rpc.method, rpc.request, timeoutMs, {
+          next: (message) => void messages.push(message),
           error: (error) => {
             const fault = this.#faultOf(error);
             // Keepalive may close the connection to a frozen broker before this call gives up on it.
@@ -108,25 +136,10 @@ export class BrokerLink {
     });
   }
 
-  /** Any response will do, also an error such as `permission_denied`. */
-  #probe(): void {
-    if (this.#isProbing || this.#isClosed) return;
-    this.#isProbing = true;
-    this.connection.call('getCluster', { consistent: false }, this.#deadlineIn(PROBE_TIMEOUT_MS), {
-      next: () => void this.#received++,
-      error: (error) => {
-        this.#isProbing = false;
-        this.#faultOf(error);
-      },
-      complete: () => void (this.#isProbing = false),
-    });
-  }
-
   #faultOf(error: unknown): Fault {
     const fault = faultOfGrpc(error, this.address);
-    if (!isTransportError(error)) this.#received++;
     // grpc-js reports a connection that breaks during a call with any of these codes.
-    else if (fault.code === 'cancelled' || fault.code === 'internal')
+    if (isTransportError(error) && (fault.code === 'cancelled' || fault.code === 'internal'))
       return new Fault('unavailable', fault.detail, { cause: error });
     return fault;
   }
@@ -134,10 +147,6 @@ export class BrokerLink {
   #silentFault(silentMs: number): Fault {
     const detail = `broker ${this.address} has not responded for ${silentMs} ms; check that it is running`;
     return new Fault('unavailable', detail, { reason: BROKER_SILENT });
-  }
-
-  #deadlineIn(timeoutMs: number): { readonly deadline: Date } {
-    return { deadline: new Date(this.clock.nowMs() + timeoutMs) };
   }
 }
 

@@ -14,6 +14,8 @@
  *    brokers does not open every breaker.
  * 7. With `triesAllBrokers`, a gap or a `data_loss` fault stands only after every broker was tried, whatever
  *    the budget and the latency. A broker prefers its own replica, so the call reaches every replica.
+ * 8. A broker that is cut off from its peers or its store responds, so its breaker stays closed. It becomes
+ *    the last choice for a while instead, or its partial responses would exhaust the retry budget.
  */
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { Completeness, Missing } from '@ringwatch/contracts';
@@ -54,6 +56,7 @@ const FAST_RESPONSE_MS = 1_000;
 const READ_INDEX_WAIT_MS = 600;
 /** Such a response is retried if it took less than this share of the deadline. */
 const BEHIND_RETRY_SHARE = 2 / 3;
+const CUT_OFF_CAUSES: ReadonlySet<string | undefined> = new Set(['behind', 'unavailable', 'unreachable']);
 
 export class BrokerPool {
   readonly #options: BrokerPoolOptions;
@@ -91,12 +94,14 @@ export class BrokerPool {
       const hasFallback = (): boolean => !isLast && !hasSideEffects && this.#hasHealthyUntried(tried);
       const limits = attemptLimits({ deadlineMs, signal }, endMs - startMs, hasFallback);
       const outcome = await link.attempt(rpc, limits);
+      this.#learnFrom(link, rpc, outcome);
       const isSkipped = isFirst && outcome instanceof Fault && didNotRun(outcome);
       // Only the intact replica may exceed a limit. The caller must then narrow the query.
       if (triesAllBrokers && outcome instanceof Fault && outcome.code === 'out_of_range') throw outcome;
-      if (best === undefined || isFinal(outcome) || (best instanceof Fault && !isSkipped)) best = outcome;
+      if (best === undefined || isFinal(rpc, outcome) || (best instanceof Fault && !isSkipped))
+        best = outcome;
       hasGap ||= !(outcome instanceof Fault) || outcome.code === 'data_loss';
-      if (isFinal(outcome) || clock.monotonicMs() >= endMs) break;
+      if (isFinal(rpc, outcome) || clock.monotonicMs() >= endMs) break;
       if (isSkipped) continue;
       if (++attempts === attemptsMax) break;
       if (triesAllBrokers && hasGap && tried.size < this.#links.length) continue;
@@ -124,6 +129,13 @@ export class BrokerPool {
   close(): void {
     this.#isClosed = true;
     for (const link of this.#links) link.close();
+  }
+
+  #learnFrom<R>(link: BrokerLink, rpc: Rpc<R>, outcome: R | Fault): void {
+    if (isCutOff(rpc, outcome)) link.avoid();
+    // A firewall that has forgotten one connection has probably forgotten all of them.
+    if (outcome instanceof Fault && outcome.reason === BROKER_SILENT)
+      for (const other of this.#links) if (other !== link) other.probe();
   }
 
   #mayRetry(
@@ -165,14 +177,16 @@ export class BrokerPool {
     this.#links = addresses.map(
       (address) =>
         known.get(address) ??
-        new BrokerLink(address, new Breaker(clock, random), connect(address, credentials), clock),
+        new BrokerLink(address, new Breaker(clock, random), () => connect(address, credentials), clock),
     );
   }
 
   /** The next broker that its breaker admits. Brokers that this call has not tried come first. */
   #pick(tried: ReadonlySet<BrokerLink>): BrokerLink | undefined {
-    const start = this.#nextIndex++ % this.#links.length;
-    const ordered = [...this.#links.slice(start), ...this.#links.slice(0, start)];
+    const turn = this.#nextIndex++;
+    const avoided = this.#links.filter(({ isAvoided }) => isAvoided);
+    const preferred = this.#links.filter((link) => !avoided.includes(link));
+    const ordered = [...rotate(preferred, turn), ...rotate(avoided, turn)];
     const untried = ordered.filter((link) => !tried.has(link));
     return (
       untried.find(({ breaker }) => breaker.admit()) ??
@@ -185,6 +199,11 @@ export class BrokerPool {
     const retryAfterMs = Math.min(...this.#links.map(({ breaker }) => breaker.waitMs));
     return new Fault('unavailable', 'no healthy broker', { reason: 'no_healthy_broker', retryAfterMs });
   }
+}
+
+function rotate(links: readonly BrokerLink[], turn: number): BrokerLink[] {
+  const start = turn % Math.max(1, links.length);
+  return [...links.slice(start), ...links.slice(0, start)];
 }
 
 function attemptLimits(
@@ -207,11 +226,18 @@ function didNotRun({ code, reason }: Fault): boolean {
 }
 
 /** True for a response that no other broker can improve: it is complete, or lacks only expired data. */
-function isFinal(outcome: unknown): boolean {
-  if (outcome instanceof Fault) return false;
+function isFinal<R>(rpc: Rpc<R>, outcome: R | Fault): boolean {
+  if (outcome instanceof Fault || isCutOff(rpc, outcome)) return false;
   const { completeness } = outcome as { readonly completeness?: Completeness };
   if (completeness?.partial !== true) return true;
   return completeness.missing.length > 0 && completeness.missing.every(isExpired);
+}
+
+function isCutOff<R>({ mayBeCutOff }: Rpc<R>, outcome: R | Fault): boolean {
+  if (outcome instanceof Fault) return outcome.reason === 'partition_unreachable';
+  if (mayBeCutOff !== undefined) return mayBeCutOff(outcome);
+  const { completeness } = outcome as { readonly completeness?: Completeness };
+  return completeness?.missing.some((gap) => CUT_OFF_CAUSES.has(causeOfGap(gap))) ?? false;
 }
 
 function isBehind(outcome: unknown): boolean {

@@ -193,7 +193,8 @@ export class BrokerQueries {
     options?: QueryOptions,
     { withLoad }: Pick<GetClusterRequest, 'withLoad'> = {},
   ): Promise<Cluster> {
-    const rpc = unary<Cluster>('getCluster', { consistent: false, withLoad });
+    const mayBeCutOff = ({ leader }: Cluster): boolean => leader === undefined;
+    const rpc = { ...unary<Cluster>('getCluster', { consistent: false, withLoad }), mayBeCutOff };
     return this.#pool.callAny(rpc, limitsOf(options, this.#deadlineMs));
   }
 

@@ -2,6 +2,7 @@ import { Metadata, type CallOptions, type Client, type ClientUnaryCall } from '@
 import { Fault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { faultOfGrpc } from './grpc-fault.ts';
+import { classifyRefusal } from './refusal-kind.ts';
 
 /** The brokers that one call tries. */
 const ATTEMPTS_MAX = 3;
@@ -35,6 +36,7 @@ export class FailoverCaller<C extends Client> {
         return await this.#attempt(broker, start, signal);
       } catch (error) {
         fault = faultOfGrpc(error, broker);
+        if (classifyRefusal(fault) === 'backpressure') break;
         this.close();
         this.skipBroker();
       }

@@ -3,6 +3,8 @@
  * its listener.
  *
  * The keys of a schema are sent once per connection. Later reports refer to the schema by its hash.
+ *
+ * The connection ends when the broker responds neither to a batch nor to a probe.
  */
 import {
   Metadata,
@@ -17,10 +19,11 @@ import {
   type BatchAck,
   type GetLeadersReply,
 } from '@ringwatch/contracts';
-import { Fault } from '@ringwatch/kernel';
+import { Fault, toFault, type Clock } from '@ringwatch/kernel';
 import { encodeBlock, type Report } from '@ringwatch/metrics';
 import { CHANNEL_OPTIONS } from './channel.ts';
-import { faultOfGrpc } from './grpc-fault.ts';
+import { faultOfGrpc, isTransportError } from './grpc-fault.ts';
+import { PROBE_TIMEOUT_MS, SilenceProbe } from './silence-probe.ts';
 
 export interface PushListener {
   onAck(ack: BatchAck): void;
@@ -32,6 +35,8 @@ export interface PushListener {
 
 /** Includes the time to connect, if the connection is new. */
 const GET_LEADERS_TIMEOUT_MS = 5_000;
+/** On a slow link, a probe behind more data than this would time out although the connection works. */
+const PROBED_BYTES_MAX = 32 * 1024;
 
 export class PushConnection {
   readonly broker: string;
@@ -40,15 +45,29 @@ export class PushConnection {
   readonly #listener: PushListener;
   readonly #sentSchemas = new Set<string>();
   #leadersCall: ClientUnaryCall | undefined;
+  readonly #probe: SilenceProbe;
+  /** The sizes of the unacknowledged batches, by sequence. */
+  readonly #pendingBytes = new Map<number, number>();
+  /** A handshake with an overloaded broker is slow, and a new connection would only add to its load. */
+  #hasResponded = false;
+  #isProbing = false;
   #writable = true;
   #ended = false;
 
-  constructor(broker: string, credentials: ChannelCredentials, listener: PushListener) {
+  constructor(broker: string, credentials: ChannelCredentials, clock: Clock, listener: PushListener) {
+    this.#probe = new SilenceProbe(
+      clock,
+      () => void this.#sendProbe(),
+      () => this.end(silentFault(broker)),
+    );
     this.broker = broker;
     this.#listener = listener;
     this.#client = new IngestServiceClient(broker, credentials, CHANNEL_OPTIONS);
     this.#call = this.#client.push();
     this.#call.on('data', (ack: BatchAck) => {
+      this.#hasResponded = true;
+      this.#pendingBytes.delete(ack.sequence);
+      this.#probe.reset();
       if (!this.#ended) listener.onAck(ack);
     });
     this.#call.on('drain', () => {
@@ -68,6 +87,8 @@ export class PushConnection {
     const block = encodeBlock(reports, (hash) => this.#sentSchemas.has(hash));
     for (const { schema } of reports) this.#sentSchemas.add(schema.hash);
     this.#writable = this.#call.write({ sequence, schemas: [], reports: [], block });
+    this.#pendingBytes.set(sequence, block.length);
+    if (this.#hasResponded) this.#probe.recordRequest();
   }
 
   /** Makes the next report that uses the schema `hash` carry its keys again. */
@@ -96,9 +117,29 @@ export class PushConnection {
   end(fault: Fault): void {
     if (this.#ended) return;
     this.#ended = true;
+    this.#probe.reset();
     this.#call.cancel();
     this.#leadersCall?.cancel();
     this.#client.close();
     this.#listener.onEnd(fault);
   }
+
+  /** Any response will do, also the `unimplemented` of an older broker. */
+  async #sendProbe(): Promise<void> {
+    if (this.#isProbing) return;
+    const pendingBytes = [...this.#pendingBytes.values()].reduce((sum, bytes) => sum + bytes, 0);
+    if (pendingBytes > PROBED_BYTES_MAX) return this.#probe.reset();
+    this.#isProbing = true;
+    const hasResponse = await this.getLeaders().then(
+      () => true,
+      (error: unknown) => !isTransportError(toFault(error).cause),
+    );
+    this.#isProbing = false;
+    if (hasResponse) this.#probe.reset();
+  }
+}
+
+function silentFault(broker: string): Fault {
+  const detail = `broker ${broker} has not responded to a probe for ${PROBE_TIMEOUT_MS} ms`;
+  return new Fault('unavailable', detail, { reason: 'broker_silent' });
 }

@@ -2,7 +2,8 @@
  * A queue of batches and the connection that carries them. It reconnects until each outcome is known.
  *
  * 1. Batches that are unacknowledged when a connection ends are resent on the next connection, oldest first.
- * 2. If a broker acknowledges nothing for `ackTimeoutMs`, the lane moves to the next broker.
+ * 2. If a broker acknowledges nothing for `ackTimeoutMs`, the lane moves to the next broker. So it does if
+ *    the broker keeps refusing a batch because it reaches no leader (leave-policy.ts).
  * 3. If brokers end the stream {@link POISON_ENDINGS_MAX} times while the same batch is the oldest, that
  *    batch is rejected. Otherwise it would block all later batches.
  * 4. Reconnection uses backoff with full jitter, and obeys the broker's retry hint.
@@ -14,6 +15,7 @@ import type { Report } from '@ringwatch/metrics';
 import { brokersIn, orderBrokers, retryDelayMs, type BrokerList } from './channel.ts';
 import { ConnectionLog } from './connection-log.ts';
 import { acknowledge, LEADERLESS, newBatch, type BatchResult, type BatchState } from './ingest-batch.ts';
+import { findUnserved, LeavePolicy } from './leave-policy.ts';
 import { PushConnection } from './push-connection.ts';
 
 export interface LaneSettings {
@@ -33,7 +35,10 @@ export interface LaneListener {
   onLost(fault: Fault): void;
 }
 
-/** For readiness and metrics. `connected` means that a batch was acknowledged on this connection. */
+/**
+ * For readiness and metrics. `connected` means that a batch was acknowledged on this connection. `waiting`
+ * means that the connection is lost, or that the broker stored nothing because it reaches no leader.
+ */
 export type IngestState =
   | { readonly kind: 'connecting' | 'connected'; readonly broker: string }
   | { readonly kind: 'waiting'; readonly broker: string; readonly fault: Fault }
@@ -52,6 +57,10 @@ interface Pending {
   endings: number;
   /** True while the batch waits for its retry delay. */
   held: boolean;
+  /** The monotonic time since which the current connection has not brought the batch to its leaders. */
+  unservedSinceMs?: number | undefined;
+  /** True if the last acknowledgement, on any connection, reported an unreachable leader. */
+  isUnserved?: boolean;
   /** Called for each acknowledgement that reports a partition without a leader. */
   readonly onLeaderless: () => void;
   readonly resolve: (result: BatchResult) => void;
@@ -62,6 +71,7 @@ export class PushLane {
   readonly #options: LaneSettings;
   readonly #listener: LaneListener;
   readonly #log: ConnectionLog;
+  readonly #leavePolicy: LeavePolicy;
   /** By sequence, oldest first. */
   readonly #pending = new Map<number, Pending>();
   readonly #timers = new Set<() => void>();
@@ -78,6 +88,7 @@ export class PushLane {
     this.#options = options;
     this.#listener = listener;
     this.#log = new ConnectionLog(options.logger, options.clock);
+    this.#leavePolicy = new LeavePolicy(options.random);
     this.#state = { kind: 'connecting', broker: this.#nextBroker };
     this.#connect();
   }
@@ -134,7 +145,8 @@ export class PushLane {
     this.#pending.clear();
     this.close();
     other.resume();
-    for (const pending of moved) other.#add({ ...pending, written: false, held: false });
+    for (const pending of moved)
+      other.#add({ ...pending, written: false, held: false, unservedSinceMs: undefined });
   }
 
   /** Reconnects a paused lane. */
@@ -177,8 +189,8 @@ export class PushLane {
   #connect(): void {
     const broker = this.#nextBroker;
     this.#state = { kind: 'connecting', broker };
-    const { credentials } = this.#options;
-    const connection: PushConnection = new PushConnection(broker, credentials, {
+    const { credentials, clock } = this.#options;
+    const connection: PushConnection = new PushConnection(broker, credentials, clock, {
       onAck: (ack) => this.#onAck(ack),
       onWritable: () => this.#pump(),
       onEnd: (fault) => this.#onEnd(connection, fault),
@@ -193,6 +205,7 @@ export class PushLane {
       if (this.#connection?.writable !== true) return;
       if (pending.written || pending.held) continue;
       pending.written = true;
+      pending.unservedSinceMs ??= this.#options.clock.monotonicMs();
       this.#connection.write(sequence, pending.state.reports);
       if (this.#writtenCount() === 1) this.#armAckTimer();
     }
@@ -201,10 +214,8 @@ export class PushLane {
   #onAck(ack: BatchAck): void {
     const pending = this.#pending.get(ack.sequence);
     if (pending === undefined || !pending.written) return; // A stale acknowledgement.
-    const broker = this.#connection?.broker ?? '';
-    this.#state = { kind: 'connected', broker };
-    this.#failures = 0;
-    this.#log.recordResponse(broker, 'broker connected');
+    const unserved = findUnserved(ack);
+    this.#recordResponse(ack, unserved);
     const { state, retryAfterMs, forgotten } = acknowledge(pending.state, ack);
     for (const hash of forgotten) this.#connection?.forgetSchema(hash);
     pending.state = state;
@@ -220,6 +231,35 @@ export class PushLane {
     }
     this.#pump();
     this.#listener.onAck(ack, state.attempts);
+    this.#leaveIfUnserved(pending, unserved);
+  }
+
+  #recordResponse({ accepted, late, duplicates }: BatchAck, unserved: Fault | undefined): void {
+    const broker = this.#connection?.broker ?? '';
+    this.#failures = 0;
+    if (unserved !== undefined && accepted + late + duplicates === 0) {
+      this.#state = { kind: 'waiting', broker, fault: unserved };
+      return;
+    }
+    this.#state = { kind: 'connected', broker };
+    this.#log.recordResponse(broker, 'broker connected');
+  }
+
+  #leaveIfUnserved(pending: Pending, unserved: Fault | undefined): void {
+    const wasUnserved = pending.isUnserved ?? false;
+    pending.isUnserved = unserved !== undefined;
+    if (unserved === undefined) {
+      pending.unservedSinceMs = undefined;
+      if (wasUnserved) this.#leavePolicy.recordRecovery();
+      return;
+    }
+    const { clock, brokers } = this.#options;
+    const waitedMs = clock.monotonicMs() - (pending.unservedSinceMs ?? Infinity);
+    if (!this.#leavePolicy.shouldLeave(unserved, waitedMs, brokersIn(brokers).length)) return;
+    this.#leavePolicy.recordMove();
+    // The retry delays applied to the broker that the lane leaves.
+    for (const batch of this.#pending.values()) if (batch.isUnserved === true) batch.held = false;
+    this.#connection?.end(unserved);
   }
 
   /**
@@ -240,7 +280,10 @@ export class PushLane {
     this.#disconnects++;
     this.#cancelAckTimer();
     this.#blameOldest(fault);
-    for (const pending of this.#pending.values()) pending.written = false;
+    for (const pending of this.#pending.values()) {
+      pending.written = false;
+      pending.unservedSinceMs = undefined;
+    }
     const delayMs = retryDelayMs(this.#options.random, this.#failures++, fault.retryAfterMs);
     const { broker } = connection;
     this.#state = { kind: 'waiting', broker, fault };

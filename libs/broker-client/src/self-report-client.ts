@@ -3,6 +3,7 @@ import { ChannelCredentials } from '@grpc/grpc-js';
 import { SelfReportServiceClient, type Batch, type BatchAck } from '@ringwatch/contracts';
 import { CHANNEL_OPTIONS } from './channel.ts';
 import { FailoverCaller } from './failover-caller.ts';
+import { classifyRefusal } from './refusal-kind.ts';
 
 const TIMEOUT_MS = 5_000;
 
@@ -23,7 +24,7 @@ export class SelfReportClient {
   async send(batch: Batch, signal: AbortSignal): Promise<BatchAck> {
     const ack = await this.#caller.call<BatchAck>((client, ...rest) => client.store(batch, ...rest), signal);
     // A broker that is cut off from its cluster responds, but stores nothing.
-    if (ack.faults.length > 0) this.#caller.skipBroker();
+    if (ack.faults.some((fault) => classifyRefusal(fault) !== 'backpressure')) this.#caller.skipBroker();
     return ack;
   }
 
