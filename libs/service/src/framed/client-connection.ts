@@ -3,11 +3,14 @@ import type { Socket } from 'node:net';
 import { status } from '@grpc/grpc-js';
 import type { WritePacket } from '@nestjs/microservices';
 import type { Clock } from '@ringwatch/kernel';
+import { StallDetector } from '@ringwatch/kernel/internal/stall-detector';
 import { decodeStatus, serviceError } from './frame-bodies.ts';
 import { CALLS_MAX, FrameKind, FrameSocket, HELLO } from './frame-socket.ts';
 
 /** Open calls receive a heartbeat every second. A connection that is silent for longer may be dead. */
 const SILENT_MS = 1_500;
+/** After this much silence the connection is closed. A ping does not prove that requests arrive. */
+const STALL_MS = 5_000;
 
 export interface OpenCall {
   readonly decode: (message: Buffer) => unknown;
@@ -21,6 +24,7 @@ export class ClientConnection {
   readonly settled: Promise<void>;
   readonly #frames: FrameSocket;
   readonly #calls = new Map<number, OpenCall>();
+  readonly #stall: StallDetector;
   #lastCall = 0;
   #silentSinceMs = 0;
   #settle = (): void => undefined;
@@ -32,8 +36,12 @@ export class ClientConnection {
     this.settled = new Promise((resolve) => {
       this.#settle = resolve;
     });
+    this.#stall = new StallDetector(clock, STALL_MS, () =>
+      this.#frames.destroy('the peer has stopped responding'),
+    );
     this.#frames = new FrameSocket(socket, clock, {
       onFrame: (kind, call, body) => this.#receive(kind, call, body),
+      onProgress: () => this.#stall.progress(),
       onClosed: (cause) => this.#failAll(cause),
     });
     this.#frames.send(FrameKind.hello, 0, HELLO);
@@ -50,6 +58,7 @@ export class ClientConnection {
     const call = this.#lastCall;
     if (this.#calls.size === 0) this.#silentSinceMs = this.clock.monotonicMs();
     this.#calls.set(call, open);
+    this.#stall.expect();
     this.#frames.send(FrameKind.request, call, request);
     return () => {
       if (!this.#calls.has(call)) return;
@@ -94,11 +103,13 @@ export class ClientConnection {
 
   #end(call: number): void {
     this.#calls.delete(call);
+    if (this.#calls.size === 0) this.#stall.idle();
     if (this.state === 'retired') this.retire();
   }
 
   #failAll(cause: string): void {
     this.state = 'closed';
+    this.#stall.stop();
     this.#settle();
     const calls = [...this.#calls.values()];
     this.#calls.clear();

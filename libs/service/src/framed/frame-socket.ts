@@ -36,6 +36,8 @@ const SILENT_TICKS_MAX = 4;
 export interface FrameEvents {
   /** An exception closes the connection. */
   readonly onFrame: (kind: number, call: number, body: Buffer) => void;
+  /** Called when bytes other than a lone ping arrive, even if they do not complete a frame. */
+  readonly onProgress?: () => void;
   readonly onClosed: (cause: string) => void;
 }
 
@@ -48,7 +50,7 @@ export class FrameSocket {
   constructor(
     private readonly socket: Socket,
     private readonly clock: Clock,
-    { onFrame, onClosed }: FrameEvents,
+    { onFrame, onProgress, onClosed }: FrameEvents,
   ) {
     const splitter = new FrameSplitter({
       headerBytes: HEADER.bytes,
@@ -61,7 +63,10 @@ export class FrameSocket {
         ),
     });
     socket.setNoDelay(true);
-    socket.on('data', (chunk: Buffer) => this.#receive(splitter, chunk));
+    socket.on('data', (chunk: Buffer) => {
+      if (chunk.length !== HEADER.bytes) onProgress?.();
+      this.#receive(splitter, chunk);
+    });
     socket.on('drain', () => this.#wakeWriters());
     socket.on('error', ({ message }) => this.destroy(message));
     socket.on('end', () => socket.destroy());

@@ -5,8 +5,10 @@ import { setImmediate as tick, setTimeout as delay } from 'node:timers/promises'
 import { status, type ServiceError } from '@grpc/grpc-js';
 import { Fault, randomBelow } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
+import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
 import { lastValueFrom, throwError, toArray } from 'rxjs';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
 import { faultToGrpc } from '../fault-mapping.ts';
 import { encodeRequest } from './frame-bodies.ts';
 import { FrameKind, FrameSocket, HELLO, MARK } from './frame-socket.ts';
@@ -233,4 +235,32 @@ test.each<[string, (kind: number, call: number) => [number, number]]>([
     send.call(this, ...change(kind, call), body);
   });
   expect(await runModel(0)).toBeDefined();
+});
+
+/** Returns whether a connection that loses its requests, but still receives pings, is closed in time. */
+async function closesHalfDeadConnection(Client: typeof FramedClient) {
+  const { clock, port } = await open();
+  const proxy = await DroppingProxy.open(port);
+  onTestFinished(() => proxy.close());
+  const socket = connect(proxy.port, '127.0.0.1');
+  const client = new Client(() => socket, clock);
+  await client.connect();
+  proxy.dropExisting('to-server');
+  client.send(METHOD, SMALL).subscribe({ error: () => undefined });
+  await Promise.all([once(socket, 'data'), clock.advance(4_000)]);
+  await clock.advance(1_000);
+  return socket.destroyed;
+}
+
+test('pings do not keep a connection open whose requests are lost', async () => {
+  expect(await closesHalfDeadConnection(FramedClient)).toBe(true);
+});
+
+test('that check finds a planted bug', async () => {
+  const planted = await importWithBug<{ FramedClient: typeof FramedClient }>(
+    new URL('..', import.meta.url),
+    ['framed/frame-socket.ts', 'chunk.length !== HEADER.bytes', 'true'],
+    'framed/framed-client.ts',
+  );
+  expect(await closesHalfDeadConnection(planted.FramedClient)).toBe(false);
 });

@@ -10,6 +10,9 @@ import { assert } from '@ringwatch/kernel';
 import { isPeerReset } from './peer-reset.ts';
 import { GuardedRoutes, PATTERN, type GuardedRoute, type RouteRights } from './route-rights.ts';
 
+/** The server only responds, so without keepalive it would keep the socket of a vanished client forever. */
+const KEEP_ALIVE_MS = 10_000;
+
 export class PatternListener extends ServerTCP {
   readonly #routes: GuardedRoutes;
 
@@ -27,6 +30,7 @@ export class PatternListener extends ServerTCP {
   /** Nest's last error listener logs every error as an invalid message, so resets are kept from it. */
   override bindHandler(socket: Socket): void {
     super.bindHandler(socket);
+    socket.setKeepAlive(true, KEEP_ALIVE_MS);
     const logError = socket.listeners('error').at(-1) as (error: Error) => void;
     socket.off('error', logError);
     socket.on('error', (error) => {

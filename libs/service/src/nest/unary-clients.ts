@@ -1,5 +1,11 @@
 /** Calls one unary gRPC method through Nest's `ClientGrpc`, on servers whose addresses may change. */
-import { Metadata, type CallOptions, type ChannelCredentials } from '@grpc/grpc-js';
+import {
+  Metadata,
+  status,
+  type ServiceError,
+  type CallOptions,
+  type ChannelCredentials,
+} from '@grpc/grpc-js';
 import { ClientGrpcProxy } from '@nestjs/microservices';
 import { firstValueFrom, fromEvent, takeUntil, type Observable } from 'rxjs';
 import type { PackageDefinition } from './decode-strictly.ts';
@@ -27,6 +33,8 @@ const CHANNEL_OPTIONS = {
   'grpc.enable_channelz': 0,
   // Variables such as `http_proxy` are meant for the web, not for the processes of a cluster.
   'grpc.enable_http_proxy': 0,
+  // Otherwise a new client would share the dead connection of the client that it replaces.
+  'grpc.use_local_subchannel_pool': 1,
 };
 
 export class UnaryClients {
@@ -41,9 +49,21 @@ export class UnaryClients {
   async call(address: string, request: object, signal: AbortSignal): Promise<unknown> {
     signal.throwIfAborted();
     const { service, method } = this.#options;
-    const call = this.#clientOf(address).getService<Record<string, Method>>(service)[method] as Method;
+    const client = this.#clientOf(address);
+    const call = client.getService<Record<string, Method>>(service)[method] as Method;
     const response = call(request, new Metadata(), { deadline: Date.now() + DEADLINE_MS });
-    return firstValueFrom(response.pipe(takeUntil(fromEvent(signal, 'abort'))));
+    try {
+      return await firstValueFrom(response.pipe(takeUntil(fromEvent(signal, 'abort'))));
+    } catch (error) {
+      // The connection may be dead, or an attempt to connect may hang. The next call opens another.
+      const { code } = error as Partial<ServiceError>;
+      const isLost = code === status.DEADLINE_EXCEEDED || code === status.UNAVAILABLE;
+      if (isLost && this.#clients.get(address) === client) {
+        this.#clients.delete(address);
+        client.close();
+      }
+      throw error;
+    }
   }
 
   close(): void {
