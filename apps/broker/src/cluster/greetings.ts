@@ -5,56 +5,31 @@
  */
 import { isInternal } from '@ringwatch/service';
 import 'reflect-metadata';
-import type { PeerCertificate, Server } from 'node:tls';
+import type { Server } from 'node:tls';
 import { Controller, Inject, Module, type DynamicModule, type ExecutionContext } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import {
-  ClientProxyFactory,
   Ctx,
   MessagePattern,
   Payload,
   RpcException,
   TcpContext,
-  Transport,
-  type ClientProxy,
   type MicroserviceOptions,
 } from '@nestjs/microservices';
-import { faultCodeOf } from '@ringwatch/broker-client';
 import type { Greeting, MemberProfile } from '@ringwatch/cluster';
-import {
-  checkGreeting,
-  checkGreetingRequest,
-  checkProposal,
-  nameIn,
-  type Answer,
-  type GreetingClient,
-  type GreetingHandler,
-  type GreetingRequest,
-  type Proposal,
-} from '@ringwatch/cluster-node';
-import { Fault, toFault, type Logger } from '@ringwatch/kernel';
+import { checkGreetingRequest, checkProposal, nameIn, type GreetingHandler } from '@ringwatch/cluster-node';
+import { toFault, type Logger } from '@ringwatch/kernel';
 import { PatternListener } from '@ringwatch/service/nest';
-import {
-  clientOptions,
-  guardServer,
-  memberIn,
-  serverOptions,
-  peerRefusal,
-  type Certificates,
-} from '@ringwatch/tls';
-import { firstValueFrom, timeout } from 'rxjs';
+import { guardServer, serverOptions, peerRefusal, type Certificates } from '@ringwatch/tls';
 
-const GREET = 'greet';
-const PROPOSE = 'propose';
+export const GREET = 'greet';
+export const PROPOSE = 'propose';
 /** The cluster port accepts broker certificates only. */
 const PATTERN_RIGHTS = { 'PATTERN /greet': 'member', 'PATTERN /propose': 'member' } as const;
-const GREETING_TIMEOUT_MS = 1_000;
-/** A proposal is answered when a quorum has committed it, or when it times out. */
-const PROPOSAL_TIMEOUT_MS = 10_000;
 /** Large enough for a greeting, which lists the replicas of every partition. */
-const MESSAGE_CHARS_MAX = 4 * 1024 * 1024;
+export const MESSAGE_CHARS_MAX = 4 * 1024 * 1024;
 
-interface ProposalAnswer {
+export interface ProposalAnswer {
   readonly fault?: { readonly code: string; readonly reason: string; readonly detail: string };
 }
 
@@ -149,95 +124,4 @@ export async function listenForGreetings(
   return () => app.close();
 }
 
-const BROKERS = { roles: ['broker'] } as const;
-
-interface Contact {
-  readonly client: ClientProxy;
-  /** The name in the peer's certificate; undefined without certificates. */
-  name?: string | undefined;
-}
-
-/** The client side of the membership protocol. */
-export class Greeter implements GreetingClient {
-  readonly #contacts = new Map<string, Contact>();
-
-  constructor(private readonly certificates?: Certificates) {}
-
-  async ask(
-    asker: GreetingRequest,
-    addresses: readonly string[],
-  ): Promise<ReadonlyMap<string, Answer | undefined>> {
-    const answers = Array.from(new Set(addresses), async (address) => {
-      const sentMs = Date.now();
-      const answer = this.#send<unknown>(address, GREET, asker, GREETING_TIMEOUT_MS);
-      const message = await answer.then(checkGreeting).catch(() => undefined);
-      const greeting =
-        message !== undefined && this.#matchesCertificate(address, message.member) ? message : undefined;
-      const offsetMs = (greeting?.timeMs ?? Number.NaN) - (sentMs + Date.now()) / 2;
-      return [address, greeting && { ...greeting, offsetMs }] as const;
-    });
-    return new Map(await Promise.all(answers));
-  }
-
-  async propose(address: string, proposal: Proposal): Promise<void> {
-    let answer: ProposalAnswer;
-    try {
-      answer = await this.#send<ProposalAnswer>(address, PROPOSE, proposal, PROPOSAL_TIMEOUT_MS);
-    } catch (error) {
-      const detail = `broker ${address} did not respond`;
-      throw new Fault('deadline_exceeded', detail, { reason: 'peer_silent', cause: error });
-    }
-    if (answer.fault === undefined) return;
-    const { code, reason, detail } = answer.fault;
-    throw new Fault(faultCodeOf(code), detail, { reason });
-  }
-
-  close(): void {
-    for (const address of this.#contacts.keys()) this.#disconnect(address);
-  }
-
-  #matchesCertificate(address: string, { id }: MemberProfile): boolean {
-    return this.certificates === undefined || this.#contacts.get(address)?.name === nameIn(id);
-  }
-
-  #send<T>(address: string, pattern: string, message: object, timeoutMs: number): Promise<T> {
-    let contact = this.#contacts.get(address);
-    if (contact === undefined) {
-      contact = contactAt(address, this.certificates);
-      this.#contacts.set(address, contact);
-    }
-    const answer = firstValueFrom(contact.client.send<T>(pattern, message).pipe(timeout(timeoutMs)));
-    // Reconnect after a failure: after a network outage, TCP backoff takes longer than a new connection.
-    answer.catch(() => this.#disconnect(address));
-    return answer;
-  }
-
-  #disconnect(address: string): void {
-    void this.#contacts.get(address)?.client.close();
-    this.#contacts.delete(address);
-  }
-}
-
-function contactAt(address: string, certificates: Certificates | undefined): Contact {
-  const colon = address.lastIndexOf(':');
-  const tlsOptions = certificates && clientOptions(certificates, BROKERS);
-  const client = ClientProxyFactory.create({
-    transport: Transport.TCP,
-    options: {
-      host: address.slice(0, colon),
-      port: Number(address.slice(colon + 1)),
-      maxBufferSize: MESSAGE_CHARS_MAX,
-      ...(tlsOptions && {
-        tlsOptions: {
-          ...tlsOptions,
-          checkServerIdentity: (host: string, certificate: PeerCertificate) => {
-            contact.name = memberIn(certificate.subjectaltname)?.name;
-            return tlsOptions.checkServerIdentity?.(host, certificate);
-          },
-        },
-      }),
-    },
-  });
-  const contact: Contact = { client };
-  return contact;
-}
+export const BROKERS = { roles: ['broker'] } as const;

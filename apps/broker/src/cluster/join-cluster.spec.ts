@@ -12,10 +12,12 @@ import {
 } from '@ringwatch/cluster-node';
 import { profileOf } from '@ringwatch/cluster/fake';
 import { MemoryLogger } from '@ringwatch/kernel/fake';
+import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
 import { systemClock } from '@ringwatch/kernel/system';
 import { afterEach, expect, test } from 'vitest';
 import { brokerConfig } from '../config.ts';
-import { Greeter, listenForGreetings } from './greetings.ts';
+import { Greeter } from './greeter.ts';
+import { listenForGreetings } from './greetings.ts';
 import { joinCluster } from './join-cluster.ts';
 
 const closers: (() => Promise<void>)[] = [];
@@ -54,6 +56,7 @@ async function answerAs(
   id: string,
   founding: Founding,
   numbers = new Map<string, number>(),
+  host = '127.0.0.1',
 ): Promise<number> {
   const port = await freePort();
   const greet = ({ member }: GreetingRequest): Greeting => ({
@@ -66,7 +69,7 @@ async function answerAs(
   const propose = async ({ entry }: Proposal): Promise<void> => {
     if (entry.kind === 'join') numbers.set(entry.member.id, founding.members.length + 1);
   };
-  closers.push(await listenForGreetings({ greet, propose }, { host: '127.0.0.1', port }));
+  closers.push(await listenForGreetings({ greet, propose }, { host, port }));
   return port;
 }
 
@@ -92,4 +95,31 @@ test('an empty broker joins an existing cluster', async () => {
   };
   expect(await open()).toMatchObject({ nodeId: 3, founding: { clusterId: 'ours' } });
   expect(await open()).toMatchObject({ nodeId: 3 });
+});
+
+function greeterAt(address: string) {
+  const logger = new MemoryLogger();
+  const greeter = new Greeter(undefined, logger);
+  closers.unshift(async () => greeter.close());
+  const greet = async () => {
+    const answers = await greeter.ask({ member: profileOf('a') }, [address]);
+    return answers.get(address)?.member.id;
+  };
+  return { greet, logger };
+}
+
+test('a dead membership connection is logged and replaced', async () => {
+  const proxy = await DroppingProxy.open(await answerAs('b', foundingOf('ours', 'b')));
+  closers.unshift(async () => proxy.close());
+  const { greet, logger } = greeterAt(proxy.address);
+  await expect.poll(greet).toBe('b');
+  proxy.dropExisting('to-client');
+  expect(await greet()).toBeUndefined();
+  expect(logger.lines.at(-1)?.message).toBe('cannot reach the cluster port of a broker');
+  await expect.poll(greet).toBe('b');
+});
+
+test('a broker is greeted at an IPv6 address', async () => {
+  const port = await answerAs('b', foundingOf('ours', 'b'), undefined, '::1');
+  await expect.poll(greeterAt(`[::1]:${port}`).greet).toBe('b');
 });

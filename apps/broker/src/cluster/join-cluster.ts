@@ -5,7 +5,8 @@ import type { LegacyFolder } from '@ringwatch/migration';
 import { formatHostPort, reachableAddress } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';
 import { hasOthers, type BrokerConfig } from '../config.ts';
-import { Greeter, listenForGreetings } from './greetings.ts';
+import { Greeter } from './greeter.ts';
+import { listenForGreetings } from './greetings.ts';
 
 export interface JoinOptions extends Pick<MembershipOptions, 'clock' | 'logger' | 'directory'> {
   readonly config: BrokerConfig;
@@ -22,7 +23,7 @@ export function joinCluster({ certificates, legacyFolder, ...options }: JoinOpti
     ...options,
     certificateName: certificates?.current.member.name,
     profileOf: (id) => profileOf(config, id, legacyFolder !== undefined),
-    greeter: new Greeter(certificates),
+    greeter: new Greeter(certificates, logger),
     listen: hasOthers(config) ? (handler) => listenForGreetings(handler, at) : undefined,
   });
 }
