@@ -21,9 +21,15 @@ import { SchemaTable } from '@ringwatch/metrics';
 import { Lifecycle } from '@ringwatch/service';
 import { serveInOrder } from '../ingest/push-stream.ts';
 
+const FORWARDED_SCHEMAS_MAX = 200_000;
+const FORWARDED_KEY_BYTES_MAX = 64 * 1024 * 1024;
+
 /** Serves requests from other brokers: forwarded writes and deletions, and reads of hourly rollups. */
 @Controller()
 export class PeerController {
+  /** Shared by all streams, so that a peer's new stream validates no known schema again. */
+  readonly #schemas = new SchemaTable(FORWARDED_SCHEMAS_MAX, FORWARDED_KEY_BYTES_MAX);
+
   constructor(
     @Inject(Partitions) private readonly partitions: Partitions,
     private readonly lifecycle: Lifecycle,
@@ -31,9 +37,8 @@ export class PeerController {
 
   @GrpcStreamCall('PeerService', 'Forward')
   forward(call: ServerDuplexStream<Part, PartOutcome>): Promise<void> {
-    const schemas = new SchemaTable();
     const answer = (part: Part): Promise<PartOutcome> =>
-      this.partitions.writes.local.storePart(part, schemas);
+      this.partitions.writes.local.storePart(part, this.#schemas);
     return serveInOrder(call, { answer, bytesOf: ({ block }) => block.length }, this.lifecycle.signal);
   }
 

@@ -1,20 +1,25 @@
 /** One shared gRPC channel per peer, for unary calls and reads. Forwarded reports have their own channels. */
-import type { ChannelCredentials, ClientOptions } from '@grpc/grpc-js';
+import { connectivityState, type ChannelCredentials, type ClientOptions } from '@grpc/grpc-js';
 import { CHANNEL_OPTIONS } from '@ringwatch/broker-client';
 import { PeerServiceClient } from '@ringwatch/contracts';
-import { Fault } from '@ringwatch/kernel';
+import { Fault, type Clock } from '@ringwatch/kernel';
+import { systemClock } from '@ringwatch/kernel/system';
 
 /** Far above the size of a cluster. Brokers that return at new addresses leave unused channels behind. */
 const CHANNELS_MAX = 256;
+/** grpc-js has no connect timeout, and does not resolve a name again while an attempt hangs. */
+const CONNECT_MS_MAX = 5_000;
 
 export class PeerChannels {
   /** By address, least recently used first. */
   readonly #clients = new Map<string, PeerServiceClient>();
+  readonly #connectingSinceMs = new WeakMap<PeerServiceClient, number>();
   #isClosed = false;
 
   constructor(
     private readonly credentials: ChannelCredentials,
     private readonly options: ClientOptions = {},
+    private readonly clock: Clock = systemClock,
   ) {}
 
   /**
@@ -23,6 +28,7 @@ export class PeerChannels {
    */
   clientOf(address: string): PeerServiceClient {
     if (this.#isClosed) throw new Fault('unavailable', 'this broker is stopping');
+    this.#closeIfStuck(address);
     const client =
       this.#clients.get(address) ??
       new PeerServiceClient(address, this.credentials, { ...CHANNEL_OPTIONS, ...this.options });
@@ -40,5 +46,21 @@ export class PeerChannels {
     this.#isClosed = true;
     for (const client of this.#clients.values()) client.close();
     this.#clients.clear();
+  }
+
+  #closeIfStuck(address: string): void {
+    const client = this.#clients.get(address);
+    if (client === undefined) return;
+    const state = client.getChannel().getConnectivityState(false);
+    if (state === connectivityState.READY || state === connectivityState.IDLE) {
+      this.#connectingSinceMs.delete(client);
+      return;
+    }
+    const nowMs = this.clock.monotonicMs();
+    const sinceMs = this.#connectingSinceMs.get(client) ?? nowMs;
+    this.#connectingSinceMs.set(client, sinceMs);
+    if (nowMs - sinceMs < CONNECT_MS_MAX) return;
+    client.close();
+    this.#clients.delete(address);
   }
 }

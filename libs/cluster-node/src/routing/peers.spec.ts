@@ -1,8 +1,11 @@
 import { ChannelCredentials, Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-js';
 import { PeerServiceService, type Part, type PartOutcome } from '@ringwatch/contracts';
 import { FakeClock } from '@ringwatch/kernel/fake';
+import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
 import { Block, encodeBlock, packValues, schemaOf, type Selection } from '@ringwatch/metrics';
 import { afterEach, expect, test } from 'vitest';
+import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
+import { PeerChannels } from './peer-channels.ts';
 import { Peers } from './peers.ts';
 
 type Call = ServerDuplexStream<Part, PartOutcome>;
@@ -13,9 +16,7 @@ afterEach(() => {
 });
 
 /** Starts a peer that calls `serve` for each part. */
-async function newPeers(
-  serve: (part: Part, call: Call) => void,
-): Promise<{ peers: Peers; clock: FakeClock }> {
+async function newPeers(serve: (part: Part, call: Call) => void, Subject = Peers) {
   const server = new Server();
   server.addService(PeerServiceService, {
     forward: (call: Call) => void call.on('data', (part: Part) => serve(part, call)),
@@ -26,16 +27,18 @@ async function newPeers(
     server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (_, bound) => resolve(bound));
   });
   const clock = new FakeClock();
-  const peers = new Peers({
+  const proxy = await DroppingProxy.open(port);
+  const peers = new Subject({
     credentials: ChannelCredentials.createInsecure(),
     clock,
-    addressOf: (node) => (node === 2 ? `127.0.0.1:${port}` : undefined),
+    addressOf: (node) => (node === 2 ? proxy.address : undefined),
   });
   closers.push(() => {
     peers.close();
+    proxy.close();
     server.forceShutdown();
   });
-  return { peers, clock };
+  return { peers, clock, proxy };
 }
 
 /** Returns one report per metric name. */
@@ -114,10 +117,10 @@ test('a late error of a timed-out stream does not end its successor', async () =
     if (calls.size > 1) call.write(stored(part));
   });
   const send = (): Promise<unknown> => peers.forward(2, 3, selectionOf('a'));
-  const again = send().catch(send);
+  send().catch(() => undefined);
   await expect.poll(() => calls.size).toBe(1);
-  await clock.advance(2_000);
-  await again;
+  await clock.advance(5_625);
+  await send();
   await send();
   expect(calls.size).toBe(2);
 });
@@ -140,4 +143,84 @@ test('schema keys are sent again after many other schemas', async () => {
 test('forwarding to a node with an unknown address fails with peer_unknown', async () => {
   const { peers } = await newPeers(() => undefined);
   await expect(peers.forward(3, 0, selectionOf('a'))).rejects.toMatchObject({ reason: 'peer_unknown' });
+});
+
+test('a slow leader keeps its stream, and receives no schema keys again', async () => {
+  const keys: number[] = [];
+  let respondLate = (): unknown => undefined;
+  const { peers, clock, proxy } = await newPeers((part, call) => {
+    keys.push(new Block(part.block).schemas[0]!.keys.length);
+    if (keys.length === 1) respondLate = () => call.write(stored(part));
+    else call.write(stored(part));
+  });
+  const slow = peers.forward(2, 3, selectionOf('a')).catch((fault: unknown) => fault);
+  await expect.poll(() => keys).toHaveLength(1);
+  await clock.advance(4_000);
+  expect(await slow).toMatchObject({ reason: 'peer_silent' });
+  respondLate();
+  await peers.forward(2, 3, selectionOf('a'));
+  await clock.advance(60_000);
+  expect(keys).toEqual([1, 0]);
+  expect(peers.endedStreams).toBe(0);
+  expect(proxy.connections).toHaveLength(1);
+});
+
+const respond = (part: Part, call: Call) => void call.write(stored(part));
+
+test('an idle stream that a firewall has forgotten is replaced before the next part', async () => {
+  const { peers, proxy } = await newPeers(respond);
+  await peers.forward(2, 3, selectionOf('a'));
+  proxy.dropExisting();
+  await expect.poll(() => peers.endedStreams).toBe(1);
+  expect(await peers.forward(2, 3, selectionOf('a'))).toMatchObject({ index: 9 });
+});
+
+async function checkStreamConnectsAgain(Subject: typeof Peers) {
+  const { peers, clock, proxy } = await newPeers(respond, Subject);
+  proxy.dropAll();
+  peers.deleteHost(2, 'a', 'me').catch(() => undefined);
+  await clock.advance(5_625);
+  expect(peers.endedStreams, 'the attempt still hangs').toBe(1);
+  proxy.heal();
+  return peers.forward(2, 3, selectionOf('a'));
+}
+
+async function checkChannelConnectsAgain(Subject: typeof PeerChannels) {
+  const { clock, proxy } = await newPeers(respond);
+  const channels = new Subject(ChannelCredentials.createInsecure(), {}, clock);
+  closers.push(() => channels.close());
+  const call = () =>
+    new Promise((resolve) => {
+      channels.clientOf(proxy.address).deleteHost({ hostId: 'a' }, (error, reply) => resolve(error ?? reply));
+    });
+  proxy.dropAll();
+  void call();
+  await expect.poll(() => proxy.connections).toHaveLength(1);
+  proxy.dropExisting();
+  const hanging = channels.clientOf(proxy.address);
+  proxy.heal();
+  await clock.advance(5_000);
+  expect(channels.clientOf(proxy.address) === hanging, 'the attempt still hangs').toBe(false);
+  return call();
+}
+
+test('a stream and a channel replace an attempt to connect that hangs', async () => {
+  expect(await checkStreamConnectsAgain(Peers)).toMatchObject({ index: 9 });
+  expect(await checkChannelConnectsAgain(PeerChannels)).toMatchObject({ index: 7 });
+});
+
+test('those checks find a planted bug in each', async () => {
+  const sources = new URL('..', import.meta.url);
+  const stream = await importWithBug<{ Peers: typeof Peers }>(
+    sources,
+    ['routing/peers.ts', 'this.end(silentFault(address, STALL_MS))', 'undefined'],
+    'routing/peers.ts',
+  );
+  await expect(checkStreamConnectsAgain(stream.Peers)).rejects.toThrow('the attempt still hangs');
+  const channel = await importWithBug<{ PeerChannels: typeof PeerChannels }>(
+    sources,
+    ['routing/peer-channels.ts', 'set(client, sinceMs)', 'set(client, Infinity)'],
+    'routing/peer-channels.ts',
+  );
+  await expect(checkChannelConnectsAgain(channel.PeerChannels)).rejects.toThrow('the attempt still hangs');
 });

@@ -4,7 +4,9 @@
  *
  * 1. If a stream ends, the outcome of its pending parts is unknown. The client retries, which is idempotent
  *    because (host, timestamp) is the key.
- * 2. A stream without a response for {@link RESPONSE_TIMEOUT_MS} is closed. The next part opens a new stream.
+ * 2. Pending parts fail after {@link RESPONSE_TIMEOUT_MS} without a response. The stream stays open, because
+ *    a new connection would add work for an overloaded leader. It is closed after {@link STALL_MS} without a
+ *    response or a connection, or by keepalive. The next part opens a new stream.
  * 3. At most {@link WAITING_BYTES_MAX} are pending per broker.
  */
 import { Metadata, type ChannelCredentials, type ClientDuplexStream } from '@grpc/grpc-js';
@@ -21,6 +23,7 @@ import {
   type PartOutcome,
 } from '@ringwatch/contracts';
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
+import { StallDetector } from '@ringwatch/kernel/internal/stall-detector';
 import { gatherBlock, selectedBytes, type Selection } from '@ringwatch/metrics';
 import type { NodeId } from '@ringwatch/raft';
 import { Submissions, type Outcome } from '@ringwatch/replica';
@@ -28,8 +31,11 @@ import { Redirect } from './leader-finder.ts';
 
 /** The longest delay that a frozen leader causes for senders. A new leader is elected within this time. */
 const RESPONSE_TIMEOUT_MS = 2_000;
+const STALL_MS = 5_000;
+/** An idle stream must be known dead by the time that the senders of this broker have reconnected. */
+const KEEPALIVE = { 'grpc.keepalive_time_ms': 1_000 };
 const WAITING_BYTES_MAX = 16 * 1024 * 1024;
-/** Half the size of the receiver's schema table for a stream. */
+/** A quarter of the receiver's schema table. */
 const SENT_SCHEMAS_MAX = 50_000;
 
 export interface PeersOptions {
@@ -132,7 +138,8 @@ class PeerStream {
   readonly #sent = new Set<string>();
   #sequence = 0;
   #waitingBytes = 0;
-  #cancelTimer = (): void => undefined;
+  readonly #timeout: StallDetector;
+  readonly #stall: StallDetector;
   #isOver = false;
 
   constructor(
@@ -140,7 +147,16 @@ class PeerStream {
     private readonly options: PeersOptions,
     private readonly onEnd: () => void,
   ) {
-    this.#client = new PeerServiceClient(address, options.credentials, CHANNEL_OPTIONS);
+    this.#client = new PeerServiceClient(address, options.credentials, { ...CHANNEL_OPTIONS, ...KEEPALIVE });
+    this.#timeout = new StallDetector(options.clock, RESPONSE_TIMEOUT_MS, () =>
+      this.#failPending(silentFault(address, RESPONSE_TIMEOUT_MS)),
+    );
+    this.#stall = new StallDetector(options.clock, STALL_MS, () => this.end(silentFault(address, STALL_MS)));
+    // grpc-js has no connect timeout, and a stream that carries only unary calls has no other.
+    this.#stall.expect();
+    this.#client.waitForReady(Infinity, () => {
+      if (this.#sequence === 0) this.#stall.idle();
+    });
     this.#call = this.#client.forward();
     this.#call.on('data', (outcome: PartOutcome) => this.#handleOutcome(outcome));
     this.#call.on('error', (error) => this.end(peerFault(error, address)));
@@ -181,7 +197,8 @@ class PeerStream {
     return new Promise((resolve, reject) => {
       this.#sequence = (this.#sequence + 1) >>> 0;
       this.#waiting.set(this.#sequence, { resolve, reject });
-      if (this.#waiting.size === 1) this.#armTimer();
+      this.#timeout.expect();
+      this.#stall.expect();
       this.#call.write({ sequence: this.#sequence, partition, block, ...(checks !== 0 && { checks }) });
     });
   }
@@ -199,21 +216,26 @@ class PeerStream {
     // Cancelling the call raises an error event later, when a new stream may already exist.
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#cancelTimer();
+    this.#timeout.stop();
+    this.#stall.stop();
     this.onEnd();
     this.#call.cancel();
     this.#client.close();
+    this.#failPending(fault);
+  }
+
+  #failPending(fault: Fault): void {
     for (const submissions of this.#submissions.values()) submissions.stop(fault);
+    this.#submissions.clear();
     for (const { reject } of this.#waiting.values()) reject(fault);
     this.#waiting.clear();
   }
 
   #handleOutcome({ sequence, index, statuses, fault, leader }: PartOutcome): void {
     const waiting = this.#waiting.get(sequence);
-    if (waiting === undefined) return;
     this.#waiting.delete(sequence);
-    this.#cancelTimer();
-    if (this.#waiting.size > 0) this.#armTimer();
+    this.#recordResponse();
+    if (waiting === undefined) return;
     if (fault === undefined) {
       waiting.resolve({ index, statuses });
       return;
@@ -229,13 +251,18 @@ class PeerStream {
     );
   }
 
-  /** Starts the response timeout. Each response restarts it. */
-  #armTimer(): void {
-    this.#cancelTimer = this.options.clock.after(RESPONSE_TIMEOUT_MS, () => {
-      const detail = `broker ${this.address} has not responded for ${RESPONSE_TIMEOUT_MS} ms`;
-      this.end(new Fault('deadline_exceeded', detail, { reason: 'peer_silent' }));
-    });
+  /** The late response to a failed part is progress too. */
+  #recordResponse(): void {
+    for (const detector of [this.#timeout, this.#stall]) {
+      if (this.#waiting.size === 0) detector.idle();
+      else detector.progress();
+    }
   }
+}
+
+function silentFault(address: string, silentMs: number): Fault {
+  const detail = `broker ${address} has not responded for ${silentMs} ms`;
+  return new Fault('deadline_exceeded', detail, { reason: 'peer_silent' });
 }
 
 /** grpc-js reports a connection that breaks during a call as `cancelled` or `internal`, without a reason. */
