@@ -450,7 +450,16 @@ groups:
         annotations:
           summary: Broker {{ $labels.broker }} is down
           description: Another failure may cost the quorum. Restart the broker, or remove it from the cluster if it is
-            lost.
+            lost. If it runs, `ringwatch health` names its broken links.
+      - alert: RingwatchBrokerLinkDown
+        expr: max by (job, broker, peer) (last_over_time(ringwatch_broker_link_down[1m])) > 0
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: The link between the brokers {{ $labels.broker }} and {{ $labels.peer }} is broken
+          description: Both brokers run, but cannot replicate to each other, so another failure may cost the quorum.
+            Check the firewalls, routes and MTUs between their Raft ports.
       - alert: RingwatchNoLeader
         expr: max by (job, partition) (last_over_time(ringwatch_partition_leaderless[1m])) > 0
         for: 1m

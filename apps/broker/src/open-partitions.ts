@@ -7,6 +7,7 @@ import {
   ClusterLosses,
   ControlGroup,
   HostFinder,
+  LinkMonitor,
   openHistory,
   openRaft,
   Partitions,
@@ -68,6 +69,7 @@ export interface OpenedPartitions {
   readonly memory: MemoryPlan;
   readonly raft: RaftThread;
   readonly peers: Peers;
+  readonly links: LinkMonitor;
   /** Present if release 529322a wrote the data directory, which must then be migrated. */
   readonly migration: Migration | undefined;
   /** Flushes for up to `--drain-ms`, then closes the log and the store. */
@@ -141,7 +143,8 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     });
     await recordLogExists();
     const migration = legacyFolder && (await startMigration(legacyFolder, { ...options, partitions, store }));
-    const reconciliation = reconcile({ control, partitions, history, migration }, options);
+    const links = monitorLinks({ raft, control, partitions }, options);
+    const reconciliation = reconcile({ control, partitions, history, links, migration }, options);
     others.setGapSource(() => partitions.lacksUntil(history));
     const losses = new ClusterLosses({
       partitions,
@@ -150,7 +153,12 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       corruption,
       peerLosses: () => others.conditions.flatMap((condition) => condition.losses),
     });
-    others.setConditionSource(() => ({ seriesUsage: partitions.seriesBudget.usage, losses: losses.own }));
+    others.setConditionSource(() => ({
+      seriesUsage: partitions.seriesBudget.usage,
+      losses: losses.own,
+      peerSilences: links.silences,
+      fullPartitions: partitions.full,
+    }));
     copying.start(partitions);
     const hasCaughtUp = (partition: number): boolean => partitions.local.get(partition)?.hasCaughtUp ?? false;
     if (sealed !== undefined) {
@@ -165,6 +173,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     const finder = new HostFinder({ partitions, stores, sealed, clock, logger });
     partitions.poller.start();
     const close = async (): Promise<void> => {
+      links.stop();
       // Stopping the history interrupts a drop, for which the reconciliation would wait.
       await Promise.all([reconciliation.stop(), copying.stop(), shared.stop()]);
       partitions.poller.stop();
@@ -191,6 +200,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       memory,
       raft,
       peers,
+      links,
       migration,
       close,
     };
@@ -253,13 +263,30 @@ async function openControl(raft: RaftThread, options: OpenPartitionsOptions): Pr
   }
 }
 
+function monitorLinks(
+  { raft, control, partitions }: Pick<OpenedPartitions, 'raft' | 'control' | 'partitions'>,
+  { membership: { nodeId, others }, clock, logger }: OpenPartitionsOptions,
+): LinkMonitor {
+  const links = new LinkMonitor({
+    nodeId,
+    raft,
+    others,
+    groups: () => [control.group, ...Array.from(partitions.local.values(), ({ group }) => group)],
+    clock,
+    logger: withPeerNames(logger, () => control.state),
+  });
+  void links.run();
+  return links;
+}
+
 function reconcile(
   {
     control,
     partitions,
     history,
+    links,
     migration,
-  }: Pick<OpenedPartitions, 'control' | 'partitions' | 'history' | 'migration'>,
+  }: Pick<OpenedPartitions, 'control' | 'partitions' | 'history' | 'links' | 'migration'>,
   { config, certificates, membership, clock, logger }: OpenPartitionsOptions,
 ): Reconciliation {
   const name = processNameOf(config, certificates?.current.member.name);
@@ -271,6 +298,7 @@ function reconcile(
     control,
     onControlChange: (listener) => control.onChange(listener),
     host: partitions,
+    links,
     history,
     freeBytes: () => statfs(config.dataDir).then(({ bavail, bsize }) => bavail * bsize),
     // A migration reads the old history of all partitions from the store, so a drop would lose reports.

@@ -249,6 +249,9 @@ export const clusterAnswer = z
         silentMs: milliseconds.meta({
           description: 'Time since the responding broker received its last heartbeat',
         }),
+        isLinkBroken: z.boolean().optional().meta({
+          description: 'True if the broker runs, but its link to the responding broker is broken',
+        }),
         zone: z.string(),
         weight: z.number().min(0),
         inMaintenance: z.boolean().meta({ description: 'True if the broker should lead no partition' }),

@@ -10,6 +10,7 @@ import {
   recoverLocalPartitions,
   restoreSnapshot,
   ConsulDirectory,
+  WriteAvailability,
   type ControlGroup,
   type Membership,
 } from '@ringwatch/cluster-node';
@@ -120,7 +121,6 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const opened = await openStorage(service, opening);
   const { partitions, control, history, losses, peers, migration } = opened;
   commitSettings(service, settings, control, consul);
-  const status = publishStatus(service, opened, settings, certificates);
   const { member, others, nodeId, before, clearFormerCluster } = membership;
   const identity = { self: member.id, credentials: channelCredentials(certificates) };
   const hasAliases = (): boolean => settings.hasAliases(membership.founding);
@@ -132,7 +132,10 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     readPath,
     membership,
     watchFormation(service, opening, opened),
+    opened.links,
   );
+  const availability = new WriteAvailability({ partitions, others, leaderOf: (at) => view.leaderOf(at) });
+  const status = publishStatus(service, opened, settings, certificates, availability);
   publishCluster({ view, control, others, peers, offlineMs }, metrics, readiness);
   let port = 0;
   const httpPort = (): number => port;
@@ -151,6 +154,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const { alerting, start: startEvaluation } = prepareEvaluation({
     ...shared,
     ...identity,
+    availability,
     reader,
     receivers,
   });
@@ -209,13 +213,14 @@ function publishStatus(
   { partitions, store, control }: OpenedPartitions,
   settings: OpenPartitionsOptions['settings'],
   certificates: Certificates | undefined,
+  availability: WriteAvailability,
 ): BrokerStatus {
   const name = processNameOf(config, certificates?.current.member.name);
   // Without evaluation, the committed alerts never resolve.
   const readAlerts = (): ControlGroup['state']['alerts'] =>
     config.evaluateRules ? control.state.alerts : new Map();
   const status = new BrokerStatus(name, partitions, store, settings, readAlerts);
-  status.publish(metrics, readiness);
+  status.publish(metrics, readiness, availability);
   return status;
 }
 

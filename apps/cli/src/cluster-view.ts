@@ -8,7 +8,7 @@ import type { Build } from '@ringwatch/service/internal';
 type Members = readonly ClusterMember[];
 
 /** Brokers exchange heartbeats every second. */
-const SILENT_MS = 3_000;
+export const SILENT_MS = 3_000;
 
 /** Returns a broker's name, or its {@link shortId} if the cluster has no name for it. */
 export function nameOf(members: Members, id: string | undefined): string {
@@ -162,9 +162,14 @@ export function recoveryText(recovery: Recovery, members: Members, isDone = fals
 }
 
 /** Lists the cluster's problems, including the groups that would lose their quorum without `stopped`. */
-export function listProblems(cluster: Cluster, stopped: readonly ClusterMember[]): readonly string[] {
+export function listProblems(
+  cluster: Cluster,
+  stopped: readonly ClusterMember[],
+  brokenLinks: readonly string[] = [],
+): readonly string[] {
   const formation = describeFormation(cluster);
-  if (formation === undefined) return listOutages(cluster, stopped);
+  if (formation === undefined)
+    return [...brokenLinks, ...listOutages(cluster, stopped, brokenLinks.length > 0)];
   return [formation];
 }
 
@@ -182,6 +187,7 @@ export function describeFormation(cluster: Cluster): string | undefined {
 function listOutages(
   { members, partitions, movesPaused, voters, load }: Cluster,
   stopped: readonly ClusterMember[],
+  hasBrokenLinks = false,
 ): readonly string[] {
   // Without a quorum no member can be marked down, so silence is checked as well.
   const silent = members.filter(({ state, silentMs }) => state === 'down' || silentMs > SILENT_MS);
@@ -194,7 +200,8 @@ function listOutages(
   const verdict = stopped.length > 0 ? 'would have no quorum' : 'has no quorum';
   const leaderless = numbers(({ leader }) => leader === undefined);
   const copying = members.filter(({ id, lacksUntil }) => lacksUntil !== undefined && !away.includes(id));
-  const needsRecovery = stopped.length === 0 && lacksQuorum(voters);
+  // A recovery beside running brokers would split the cluster.
+  const needsRecovery = stopped.length === 0 && lacksQuorum(voters) && !hasBrokenLinks;
   // A member without a vote does not affect whether another may stop, and a replaced one will not return.
   const voting = new Set([
     ...voters,

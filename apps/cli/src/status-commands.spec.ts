@@ -29,3 +29,36 @@ test.each([
   expect(await run('health')).toContain(text);
   expect(JSON.parse(await run('health', '--json'))).toMatchObject({ healthy });
 });
+
+/** Runs `health` against the first of three brokers. `viewOf` adds fields to a broker's view of a member. */
+async function checkHealth(viewOf: (pair: string) => object | undefined) {
+  const addresses: string[] = [];
+  for (const self of [0, 1, 2]) {
+    const broker = await serve(({ pathname }) => {
+      if (pathname !== '/api/v1/cluster') return { settings: { historyRetentionMs: 86_400_000 } };
+      const cluster = clusterAt(addresses);
+      const members = cluster.members.map((member, at) => ({ ...member, ...viewOf(`${self}${at}`) }));
+      return { ...cluster, members };
+    });
+    addresses.push(broker.address);
+  }
+  const { stdout } = await ringwatch('--broker', addresses[0]!, 'health');
+  return stdout
+    .replaceAll(/ \(.*?\)|;.*/g, '')
+    .trim()
+    .split('\n');
+}
+
+test('health names a broken link between two other brokers', async () => {
+  const lines = await checkHealth((pair) => (pair === '21' ? { isLinkBroken: true } : undefined));
+  expect(lines).toEqual(['the link between bbbbbbbb and cccccccc is broken']);
+});
+
+test('health on an isolated broker blames that broker, and suggests no recovery', async () => {
+  const lines = await checkHealth((pair) => (/^(0[12]|[12]0)$/.test(pair) ? { silentMs: 9_000 } : undefined));
+  expect(lines).toEqual([
+    'the link between aaaaaaaa and bbbbbbbb is broken',
+    'the link between aaaaaaaa and cccccccc is broken',
+    'aaaaaaaa has been silent for 9 s',
+  ]);
+});

@@ -1,6 +1,6 @@
 /** The commands that show the state of a cluster and change nothing. */
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Cluster } from '@ringwatch/contracts';
+import type { Cluster, ClusterMember } from '@ringwatch/contracts';
 import { EXIT, plural, tableCell, type BrokerApi, type Status } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
 import {
@@ -13,6 +13,7 @@ import {
   listProblems,
 } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
+import { compareViews } from './compare-views.ts';
 import { findZoneOrMember } from './find-member.ts';
 
 const DAY_MS = 86_400_000;
@@ -88,7 +89,7 @@ function addDiagnosticCommands(program: Command, { api, print }: CommandContext)
       const findings =
         without === undefined
           ? await collectFindings(api(), cluster, await api().status())
-          : { problems: listProblems(cluster, stopped), warnings: [] };
+          : { problems: await findClusterProblems(api(), cluster, stopped), warnings: [] };
       const { warnings } = findings;
       const problems = strict ? [...findings.problems, ...warnings] : findings.problems;
       const healthy = problems.length === 0;
@@ -112,13 +113,34 @@ function addDiagnosticCommands(program: Command, { api, print }: CommandContext)
 }
 
 async function collectFindings(api: BrokerApi, cluster: Cluster, status: Status): Promise<Findings> {
-  const checks = await failedChecks(api, cluster);
+  const [outages, checks] = await Promise.all([
+    findClusterProblems(api, cluster, []),
+    failedChecks(api, cluster),
+  ]);
   // A broker of an older release omits these fields.
   const { problems = [], warnings = [] } = status;
   return {
-    problems: [...listProblems(cluster, []), ...checks, ...problems.map((alert) => tableCell(alert))],
+    problems: [...outages, ...checks, ...problems.map((alert) => tableCell(alert))],
     warnings: warnings.map((alert) => tableCell(alert)),
   };
+}
+
+/** The other views matter even if the first shows no fault: a link between two of them may be cut. */
+async function findClusterProblems(
+  api: BrokerApi,
+  first: Cluster,
+  stopped: readonly ClusterMember[],
+): Promise<readonly string[]> {
+  const requests = first.members.map(async (member) => {
+    const view = await api
+      .member(member)
+      .ownView()
+      .catch(() => undefined);
+    return view === undefined ? [] : [[member.id, view] as const];
+  });
+  const responses = await Promise.all(requests);
+  const { cluster, brokenLinks } = compareViews(first, responses.flat());
+  return listProblems(cluster, stopped, brokenLinks);
 }
 
 function formatRetention({ settings, effectiveRetentionMs = Infinity }: Status): string {

@@ -1,7 +1,7 @@
 /** Forwards requests to the broker that evaluates rules. A request is forwarded at most once. */
-import { Client, type ChannelCredentials, type MethodDefinition } from '@grpc/grpc-js';
-import { CHANNEL_OPTIONS, faultOfGrpc } from '@ringwatch/broker-client';
-import type { ControlGroup } from '@ringwatch/cluster-node';
+import type { MethodDefinition } from '@grpc/grpc-js';
+import { faultOfGrpc } from '@ringwatch/broker-client';
+import type { ControlGroup, PeerChannels } from '@ringwatch/cluster-node';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
 
 const METHODS = {
@@ -10,11 +10,9 @@ const METHODS = {
 };
 
 export class LeaderClient {
-  #leader: { readonly address: string; readonly connection: Client } | undefined;
-
   constructor(
     private readonly control: ControlGroup,
-    private readonly credentials: ChannelCredentials,
+    private readonly channels: Pick<PeerChannels, 'clientOf'>,
   ) {}
 
   /** Resolves with undefined if this broker must serve the request itself. @throws {Fault} */
@@ -25,11 +23,7 @@ export class LeaderClient {
   ): Promise<Reply | undefined> {
     const address = this.control.remoteLeader?.addresses.grpc;
     if (address === undefined || request.isLocal === true) return undefined;
-    if (this.#leader?.address !== address) {
-      this.close();
-      this.#leader = { address, connection: new Client(address, this.credentials, CHANNEL_OPTIONS) };
-    }
-    const { connection } = this.#leader;
+    const connection = this.channels.clientOf(address);
     const options = { deadline: Date.now() + timeoutMs };
     const { path, requestSerialize, responseDeserialize } = METHODS[method] as MethodDefinition<
       unknown,
@@ -46,9 +40,5 @@ export class LeaderClient {
       );
       signal.addEventListener('abort', () => call.cancel(), { once: true });
     });
-  }
-
-  close(): void {
-    this.#leader?.connection.close();
   }
 }

@@ -46,6 +46,7 @@ const QUERIES = 'ringwatch_query_duration_seconds';
 const connection = (target: string): string => `ringwatch_connection_up{target="${target}"}`;
 const storage = (gauge: string): string => `ringwatch_storage_cluster_${gauge}{storage_cluster="main"}`;
 const BROKER_DOWN = 'ringwatch_broker_down{broker="broker-3"}';
+const LINK_DOWN = 'ringwatch_broker_link_down{broker="broker-1",peer="broker-3"}';
 const MISSING_VOTES = 'ringwatch_broker_missing_votes{broker="broker-3"}';
 const LEADERLESS = 'ringwatch_partition_leaderless{partition="7"}';
 const TARGET = 'up{job="node",instance="legacy-7"}';
@@ -185,6 +186,7 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
     },
   ],
   ['RingwatchBrokerDown', { [BROKER_DOWN]: step(0, 1) }],
+  ['RingwatchBrokerLinkDown', { [LINK_DOWN]: step(0, 1) }],
   ['RingwatchNoLeader', { [LEADERLESS]: step(0, 1) }],
   ['RingwatchUnderReplicated', { [MISSING_VOTES]: step(0, 16) }],
   ['RingwatchRepeatedElections', { ringwatch_elections_total: counter(0, 0.3) }],

@@ -76,3 +76,5 @@ export { planMemory, type MemoryPlan } from './hosting/memory-plan.ts';
 export { ClusterLosses } from './losses/cluster-losses.ts';
 export { CorruptionLog } from './losses/corruption-log.ts';
 export { SeriesAdmin } from './routing/series-admin.ts';
+export { LinkMonitor } from './membership/link-monitor.ts';
+export { WriteAvailability } from './routing/write-availability.ts';

@@ -149,7 +149,8 @@ export class ClusterReconciler {
     const mover = followsCopies ? new PartitionMover(control, partition, group) : undefined;
     for (;;) {
       const keepsLeader = !this.#hasLedForHoldDown(partition, group) && !this.#isInMaintenance;
-      const options = { ...this.options, busy, keepsLeader };
+      const unfit = new Set([...busy, ...(this.options.busy ?? [])]);
+      const options = { ...this.options, busy: unfit, keepsLeader };
       const step = await (mover?.step(options) ?? this.#step(partition, group, options));
       if (step === undefined && group.isLeader)
         await (mover?.report() ?? this.#reportPlacement(partition, group));

@@ -82,12 +82,8 @@ export async function moveGroup(
   const following = all.filter((id) => !wanted.includes(id));
   const isLed = keepsLeader || wanted[0] === leader;
   if (isLed && isSame(members.voters, wanted) && isSame(members.learners, following)) return undefined;
-  const { progress, hardState } = await group.status();
-  const isCaughtUp = (id: NodeId): boolean => {
-    const member = progress.find((one) => one.id === id);
-    const isFollowing = member?.isActive === true && member.state === 'StateReplicate';
-    return isFollowing && !busy.has(id) && hardState.commit - member.match <= lagMax;
-  };
+  const status = await group.status();
+  const isCaughtUp = (id: NodeId): boolean => !busy.has(id) && isCaughtUpIn(status, id, lagMax);
   const order =
     keepsLeader && wanted.includes(leader) ? [leader, ...wanted.filter((id) => id !== leader)] : wanted;
   const step = nextStep(order, { leader, ...members, isCaughtUp }, following);
@@ -96,6 +92,13 @@ export async function moveGroup(
   if (type !== undefined) await group.changeMembers({ kind: 'v1', type, nodeId: step.id });
   else if (step.kind === 'lead') await group.transferLeadership(step.id);
   return step.kind;
+}
+
+/** Whether a member replicates the log, and lags by at most `lagMax` entries. */
+export function isCaughtUpIn({ progress, hardState }: GroupProgress, id: NodeId, lagMax = LAG_MAX): boolean {
+  const member = progress.find((one) => one.id === id);
+  const isFollowing = member?.isActive === true && member.state === 'StateReplicate';
+  return isFollowing && hardState.commit - member.match <= lagMax;
 }
 
 /** Returns the active members that lag by more than `lagMax` entries in a group that this node leads. */

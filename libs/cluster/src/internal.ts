@@ -60,3 +60,4 @@ export {
   type MessageOutcome,
   type RecentMessage,
 } from './delivery-table.ts';
+export { BrokenLinks, type LinkView } from './broken-links.ts';

@@ -1,5 +1,4 @@
 /** Wires the rule evaluator to the control group, the configuration, queries, writes and the notifier. */
-import type { ChannelCredentials } from '@grpc/grpc-js';
 import {
   ClusterTests,
   ConfiguredRules,
@@ -21,7 +20,7 @@ import {
   type RuleQuery,
 } from '@ringwatch/alerting/internal';
 import { ALERTING_VERSION } from '@ringwatch/cluster';
-import type { ControlGroup, Partitions } from '@ringwatch/cluster-node';
+import type { ControlGroup, Partitions, WriteAvailability } from '@ringwatch/cluster-node';
 import { DELIVERIES_VERSION, RULE_FILES_VERSION } from '@ringwatch/cluster/internal';
 import type { ConfigReader } from '@ringwatch/config-store';
 import type { FairIngest } from '@ringwatch/ingest';
@@ -40,10 +39,10 @@ export interface EvaluationParts {
   readonly self: string;
   readonly partitions: Pick<Partitions, 'channels'>;
   readonly control: ControlGroup;
+  readonly availability: WriteAvailability;
   readonly reader: ConfigReader;
   readonly readPath: ReadPath;
   readonly receivers: Receivers;
-  readonly credentials: ChannelCredentials;
 }
 
 export interface Evaluation {
@@ -53,7 +52,7 @@ export interface Evaluation {
 }
 
 export function prepareEvaluation(parts: EvaluationParts): Evaluation {
-  const { control, reader, readPath, credentials, receivers } = parts;
+  const { control, reader, readPath, receivers } = parts;
   const { config, logger, lifecycle } = parts.process;
   const { clock } = readPath;
 
@@ -80,14 +79,14 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
     source,
     ...queries,
     ...writes,
+    findBlockedHosts: () => parts.availability.findBlockedHosts(),
     notifier,
     clock,
     logger,
   });
   publishEvaluation(parts.process, evaluator, peerQueries);
   lifecycle.signal.addEventListener('abort', () => evaluator.stop(), { once: true });
-  const leader = new LeaderClient(control, credentials);
-  lifecycle.on('close', 'evaluating broker', () => leader.close());
+  const leader = new LeaderClient(control, parts.partitions.channels);
   const ruleListing = new RuleListing({
     evaluator: config.evaluateRules ? evaluator : undefined,
     source,

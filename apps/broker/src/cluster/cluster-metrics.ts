@@ -27,7 +27,10 @@ export function publishCluster(
     metrics.gauge(name, help, [], () => read(view.read()));
   gauge('ringwatch_brokers', 'Members of the cluster', ({ members }) => members.length);
   const downOf = ({ members }: Cluster): readonly string[] =>
-    members.flatMap(({ id, state, silentMs }) => (state === 'down' || silentMs >= offlineMs ? [id] : []));
+    members.flatMap(({ id, state, silentMs, isLinkBroken = false }) => {
+      const isSilent = silentMs >= offlineMs && !isLinkBroken;
+      return state === 'down' || isSilent ? [id] : [];
+    });
   gauge('ringwatch_brokers_down', 'Members that are down or have missed their heartbeats', (cluster) => {
     return downOf(cluster).length;
   });
@@ -48,6 +51,7 @@ export function publishCluster(
     () => others.clockOffsetMs / 1_000,
   );
   publishSubjects(metrics, view, downOf);
+  publishLinks(metrics, view);
   publishConnection(metrics, 'peer', () => ({
     isUp: Object.values(others.silentMs).every((silentMs) => silentMs < offlineMs),
     errors: peers.endedStreams,
@@ -94,6 +98,20 @@ function publishSubjects(
       return partitions.map(({ leader }, i) => [{ partition: String(i) }, Number(leader === undefined)]);
     },
   );
+}
+
+/** Both ends of a link publish the same labels, so that it raises one alert. */
+function publishLinks(metrics: Metrics, view: ClusterView): void {
+  const help = 'Whether the link between two running brokers is broken';
+  metrics.gauges('ringwatch_broker_link_down', help, ['broker', 'peer'], () => {
+    const { members } = view.read();
+    const ownName = members.find(({ id }) => id === view.self)?.name ?? view.self;
+    const others = members.filter(({ id }) => id !== view.self);
+    return others.map(({ id, name = id, isLinkBroken = false }) => {
+      const labels = ownName < name ? { broker: ownName, peer: name } : { broker: name, peer: ownName };
+      return [labels, Number(isLinkBroken)];
+    });
+  });
 }
 
 function clockCheck(offsetMs: number): Check {

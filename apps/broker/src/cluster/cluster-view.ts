@@ -1,5 +1,10 @@
 import type { ClusterMember as Known } from '@ringwatch/cluster';
-import { ROLLBACK_PROBLEM, type ControlGroup, type Membership } from '@ringwatch/cluster-node';
+import {
+  ROLLBACK_PROBLEM,
+  type ControlGroup,
+  type LinkMonitor,
+  type Membership,
+} from '@ringwatch/cluster-node';
 import { memberNameOf } from '@ringwatch/cluster/internal';
 import type { Cluster, ClusterMember } from '@ringwatch/contracts';
 import type { DeletedHost } from '@ringwatch/partition';
@@ -22,6 +27,7 @@ export class ClusterView {
     private readonly reads: Pick<ReadPath, 'partitionCount' | 'reader' | 'served' | 'statuses'>,
     private readonly membership: Pick<Membership, 'others' | 'foundBy'>,
     private readonly formation: Formation,
+    private readonly links: Pick<LinkMonitor, 'cutPeers'>,
   ) {}
 
   /**
@@ -64,6 +70,7 @@ export class ClusterView {
     const { clusterId, clusterVersion, members, map, placements, arePaused, settings } = this.control.state;
     const { others, foundBy } = this.membership;
     const { silentMs, lacksUntil } = others;
+    const { cutPeers } = this.links;
     const idOf = (node: NodeId): string | undefined =>
       Array.from(members.values()).find(({ nodeId }) => nodeId === node)?.id;
     return {
@@ -83,6 +90,7 @@ export class ClusterView {
         name: memberNameOf(members, member.id),
         // The control log records this broker's ephemeral ports only some time after they are bound.
         ...(member.id === this.self && { addresses: { ...others.asker.member.addresses } }),
+        ...(cutPeers.includes(member.nodeId) && { isLinkBroken: true }),
         lacksUntil: lacksUntil[member.id],
         problem: others.isRolledBack(member.id) ? ROLLBACK_PROBLEM : undefined,
       })),
@@ -95,6 +103,11 @@ export class ClusterView {
         return { leader: idOf(leader), replicas, wanted, hosts };
       }),
     };
+  }
+
+  /** Returns 0 if this broker knows no leader of the partition. */
+  leaderOf(partition: number): NodeId {
+    return this.#summaryOf(partition).leader;
   }
 
   get #partitions(): number[] {

@@ -1,6 +1,6 @@
 import { listSystemProblems, listSystemWarnings } from '@ringwatch/alerting/internal';
 import type { ControlState } from '@ringwatch/cluster';
-import type { Partitions } from '@ringwatch/cluster-node';
+import type { Partitions, WriteAvailability } from '@ringwatch/cluster-node';
 import { systemClock } from '@ringwatch/kernel/system';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
 import { estimateRetention, tablesOf, type EffectiveRetention } from '@ringwatch/metrics-store/internal';
@@ -66,7 +66,7 @@ export class BrokerStatus {
   }
 
   /** Registers the gauges, which aggregate the hosted replicas, and the readiness checks. */
-  publish(metrics: Metrics, readiness: Readiness): void {
+  publish(metrics: Metrics, readiness: Readiness, availability: WriteAvailability): void {
     const gauge = (name: string, help: string, read: () => number): unknown =>
       metrics.gauge(name, help, [], read);
     const sum = (of: (replica: Replica) => number) => (): number => this.#sum(of);
@@ -139,7 +139,7 @@ export class BrokerStatus {
       () => Number(this.#retention.isEvicting),
     );
     readiness.watch('settings', () => this.settings.check());
-    readiness.watch('partitions', () => this.#partitionsCheck());
+    readiness.watch('partitions', () => this.#partitionsCheck(availability.canCommit));
     readiness.watch('store', () => this.#storeCheck());
     readiness.watch('log', () => this.#logCheck());
   }
@@ -174,16 +174,16 @@ export class BrokerStatus {
     return Object.entries(counts).map(([status, count]) => [{ status }, count]);
   }
 
-  #partitionsCheck(): Check {
-    const { failed, leaderless, count } = this.partitions;
-    if (failed.size + leaderless.length === 0) return { state: 'ok' };
+  #partitionsCheck(canCommit: boolean): Check {
+    const { failed, leaderless } = this.partitions;
+    if (canCommit && failed.size + leaderless.length === 0) return { state: 'ok' };
     const reasons = Array.from(
       failed,
       ([partition, fault]) => `partition ${partition} has stopped: ${fault.detail}`,
     );
     if (leaderless.length > 0) reasons.push(`partitions without a leader: ${leaderless.join(', ')}`);
-    const isOut = failed.size === count || leaderless.length === count;
-    return { state: isOut ? 'failed' : 'degraded', detail: reasons.join('; ') };
+    if (reasons.length === 0) reasons.push('this broker reaches the leader of no partition');
+    return { state: canCommit ? 'degraded' : 'failed', detail: reasons.join('; ') };
   }
 
   /** With a full disk, a single broker rejects reports. In a cluster, another broker becomes the leader. */

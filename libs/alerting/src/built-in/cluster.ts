@@ -1,4 +1,4 @@
-import { MINUTE, worstOf, type Definition } from './definition.ts';
+import { MINUTE, SECOND, worstOf, type Definition } from './definition.ts';
 
 export const CLUSTER: readonly Definition[] = [
   {
@@ -8,7 +8,18 @@ export const CLUSTER: readonly Definition[] = [
     severity: 'critical',
     summary: 'Broker {{ $labels.broker }} is down',
     description:
-      'Another failure may cost the quorum. Restart the broker, or remove it from the cluster if it is lost.',
+      'Another failure may cost the quorum. Restart the broker, or remove it from the cluster if it is ' +
+      'lost. If it runs, `ringwatch health` names its broken links.',
+  },
+  {
+    name: 'RingwatchBrokerLinkDown',
+    expression: `${worstOf('ringwatch_broker_link_down', 'broker', 'peer')} > 0`,
+    forMs: 30 * SECOND,
+    severity: 'critical',
+    summary: 'The link between the brokers {{ $labels.broker }} and {{ $labels.peer }} is broken',
+    description:
+      'Both brokers run, but cannot replicate to each other, so another failure may cost the quorum. Check ' +
+      'the firewalls, routes and MTUs between their Raft ports.',
   },
   {
     name: 'RingwatchNoLeader',

@@ -7,7 +7,12 @@ import { stateOf } from '../rule-state.ts';
 const LINES_PER_RULE_MAX = 10;
 
 /** The command reads these conditions from the cluster state, which needs no quorum and has no delay. */
-const IN_CLUSTER_STATE = new Set(['RingwatchBrokerDown', 'RingwatchNoLeader', 'RingwatchUnderReplicated']);
+const IN_CLUSTER_STATE = new Set([
+  'RingwatchBrokerDown',
+  'RingwatchBrokerLinkDown',
+  'RingwatchNoLeader',
+  'RingwatchUnderReplicated',
+]);
 
 /**
  * The rules that fail `ringwatch health`. Scripts depend on its exit status, so this list is closed, and

@@ -40,6 +40,8 @@ export class Bench {
   hosts = ['a'];
   gaps: string[] = [];
   truncatedHosts: string[] | undefined;
+  /** The hosts whose partition accepts no writes. */
+  blocked: string[] = [];
   isConfigured = true;
   durationMsOf = (_expression: string): number => 1;
   samplesOf = (_query: RuleQuery): RuleSample[] =>
@@ -85,6 +87,7 @@ export class Bench {
       clock,
       logger: silentLogger,
       limits,
+      findBlockedHosts: () => (this.blocked.length > 0 ? (host) => this.blocked.includes(host) : undefined),
     });
     this.group.elect(log);
     void evaluator.run();

@@ -13,6 +13,7 @@ import { templatesOf } from './expansion.ts';
 import type { AlertLog, RuleQuery, RuleQueryResult, RuleSource, WriteSamples } from './ports.ts';
 import { QueryDispatcher, type DispatchOptions } from './query-dispatcher.ts';
 import { QuerySlots } from './query-slots.ts';
+import type { FindBlockedHosts } from './blocked-hosts.ts';
 import { RuleRunner } from './rule-runner.ts';
 import { RuleSchedule, type Step } from './rule-schedule.ts';
 import { RuleSeries, unrecordedGaps } from './rule-series.ts';
@@ -32,6 +33,7 @@ export interface EvaluatorOptions extends DispatchOptions {
   readonly hasAlertSeries?: boolean;
   readonly notifier: Pick<Notifier, 'send' | 'clear'>;
   readonly limits?: AlertLimits;
+  readonly findBlockedHosts?: FindBlockedHosts;
 }
 
 /** Counts of rule evaluations. `failed` includes the evaluations with a partial result. */
@@ -85,7 +87,7 @@ export class LeaderTerm {
   ) {
     const { log, source, clock, limits = ALERT_LIMITS } = options;
     this.store = new AlertStore(log, limits);
-    this.#runner = new RuleRunner(this.store, source, clock, this.#end.signal);
+    this.#runner = new RuleRunner(this.store, source, clock, this.#end.signal, options.findBlockedHosts);
     this.#dispatcher = new QueryDispatcher(options, this.#end.signal);
     this.#sender = new AlertSender(this.store);
     this.#series = new RuleSeries(this.store, options, counts);

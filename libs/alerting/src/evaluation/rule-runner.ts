@@ -11,9 +11,11 @@
  */
 import { xxh32 } from '@ringwatch/hash-ring';
 import { Fault, type Clock } from '@ringwatch/kernel';
+import { HOST_OFFLINE } from '../built-in/hosts.ts';
 import { retireAlerts, stepRule, type Alert } from '../rule-state.ts';
 import type { Rule } from '../rule.ts';
 import type { AlertStore, RuleRecord } from './alert-store.ts';
+import { omitBlockedHosts, type FindBlockedHosts } from './blocked-hosts.ts';
 import { lookupOf } from './expansion.ts';
 import type { RuleQueryResult, RuleSource } from './ports.ts';
 import { truncateResult } from './truncation.ts';
@@ -30,6 +32,7 @@ export class RuleRunner {
     private readonly source: RuleSource,
     private readonly clock: Clock,
     private readonly signal: AbortSignal,
+    private readonly findBlockedHosts?: FindBlockedHosts,
   ) {
     for (const key of store.keys) this.#inherited.set(key, store.read(key));
     this.#holdUntilMs = clock.monotonicMs() + TAKEOVER_HOLD_MS;
@@ -48,13 +51,16 @@ export class RuleRunner {
     const isUnconfirmed = (id: string): boolean => inherited?.has(id) === true;
     const isHeld = (id: string): boolean =>
       gaps.length > 0 || isStale || isUnconfirmed(id) || mayOmit(before?.alerts.get(id) as Alert);
-    const alerts = stepRule(rule, before?.alerts ?? new Map(), {
+    const known = before?.alerts ?? new Map<string, Alert>();
+    const stepped = stepRule(rule, known, {
       timeMs,
       samples,
       ...lookup,
       isHeld,
       isUnconfirmed,
     });
+    const isBlocked = key === HOST_OFFLINE ? this.findBlockedHosts?.() : undefined;
+    const alerts = isBlocked === undefined ? stepped : omitBlockedHosts(known, stepped, isBlocked, timeMs);
     const origin = isStale ? originOf(before) : { expression, definition };
     await this.store.write(key, origin, alerts, this.signal);
     if (truncation !== undefined) throw truncation;

@@ -35,6 +35,7 @@ export const BUILT_IN_INHIBITIONS: readonly BuiltInInhibition[] = [
   { source: HOST_OFFLINE },
   { source: 'RingwatchBrokerDown', targets: ['RingwatchUnderReplicated'], equal: ['broker'] },
   { source: 'RingwatchBrokerDown', targets: LATE_EVALUATIONS },
+  { source: 'RingwatchBrokerLinkDown', targets: LATE_EVALUATIONS },
   {
     source: 'RingwatchNoLeader',
     targets: [

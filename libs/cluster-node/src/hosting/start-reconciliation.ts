@@ -1,6 +1,7 @@
 /** Runs a broker's two reconciliation loops: one for the groups that it leads, and one for its replicas. */
 import { ClusterReconciler, type MovedGroup, type ReconcilerOptions } from '@ringwatch/cluster';
 import { toFault, type Logger } from '@ringwatch/kernel';
+import type { LinkMonitor } from '../membership/link-monitor.ts';
 import type { PartitionHistory } from './partition-history.ts';
 import { ReplicaReconciler, type PlacedReplica, type ReplicaHost } from './replica-reconciler.ts';
 import { RestingLoop } from './resting-loop.ts';
@@ -17,6 +18,7 @@ export interface ReconciliationOptions extends Omit<ReconcilerOptions, 'member' 
     readonly local: ReadonlyMap<number, PlacedReplica & { readonly group: MovedGroup }>;
   };
   readonly history: PartitionHistory;
+  readonly links?: Pick<LinkMonitor, 'poorlyConnected'>;
   /** See `ReplicaReconcilerOptions.mayDrop`. */
   readonly mayDrop?: () => boolean;
   /** See `ReplicaReconcilerOptions.hasImported`. */
@@ -42,6 +44,9 @@ export function startReconciliation(options: ReconciliationOptions): Reconciliat
     ...options,
     get member() {
       return member();
+    },
+    get busy() {
+      return options.links?.poorlyConnected ?? new Set<number>();
     },
     get partitions() {
       return new Map(Array.from(local(), ([partition, { group }]) => [partition, group]));

@@ -37,13 +37,23 @@ const seriesUsage = z.looseObject({
 /** A later release may report further causes. */
 const loss = z.looseObject({ cause: id, storage: id, until: z.number() });
 
+const condition = z.looseObject({
+  seriesUsage,
+  losses: z.array(loss.extend({ detail: z.string() })),
+  peerSilences: z
+    .array(z.tuple([count, count]))
+    .max(1_024)
+    .optional(),
+  fullPartitions: z.array(count).max(1_024).optional(),
+});
+
 const asker = z.looseObject({
   member,
   clusterId: id.optional(),
   nodeId: count.optional(),
   silentMs: z.record(z.string(), z.number().nullable()).optional(),
   lacksUntil: z.number().nullish(),
-  condition: z.looseObject({ seriesUsage, losses: z.array(loss.extend({ detail: z.string() })) }).optional(),
+  condition: condition.optional(),
   generation: count.optional(),
   isRolledBack: z.boolean().optional(),
   hasStarted: z.boolean().optional(),

@@ -4,10 +4,17 @@ import type { NodeId } from '@ringwatch/raft';
 import type { SeriesUsage } from '@ringwatch/replica/internal';
 import type { FoundLoss } from '../losses/found-loss.ts';
 
+/** By peer: the milliseconds since it confirmed that Raft messages reach it. */
+export type PeerSilences = readonly (readonly [NodeId, number])[];
+
 /** The findings of a broker that all brokers act on. */
 export interface BrokerCondition {
   readonly seriesUsage: SeriesUsage;
   readonly losses: readonly FoundLoss[];
+  /** Absent up to release 0.3.0, like `fullPartitions`. */
+  readonly peerSilences?: PeerSilences;
+  /** See `Partitions.full`. */
+  readonly fullPartitions?: readonly number[];
 }
 
 /** The sender of a greeting. It carries its own addresses, because they may have changed. */

@@ -7,6 +7,7 @@
  * 3. A removed member no longer receives the control log, so it learns of its removal from a greeting.
  */
 import type { ClusterMember, MemberAddresses, MemberProfile, LivenessReport } from '@ringwatch/cluster';
+import type { LinkView } from '@ringwatch/cluster/internal';
 import type { Clock } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import { nameIn } from './cluster-file.ts';
@@ -124,6 +125,17 @@ export class OtherBrokers {
     const sinceMs = this.options.clock.monotonicMs() - CONDITION_VALID_MS;
     const running = [...this.#others.values()].filter(({ heardMs }) => heardMs >= sinceMs);
     return running.flatMap(({ condition }) => condition ?? []);
+  }
+
+  /** Each other broker's latest view of its Raft connections. */
+  get linkViews(): ReadonlyMap<NodeId, LinkView> {
+    const views = new Map<NodeId, LinkView>();
+    for (const [node, { profile, condition }] of this.#others) {
+      const atMs = this.#sights.get(profile.id)?.atMs;
+      if (atMs === undefined || condition === undefined) continue;
+      views.set(node, { atMs, silentMs: new Map(condition.peerSilences) });
+    }
+    return views;
   }
 
   /** The end of each member's gap in Unix seconds, by id, including this broker. */

@@ -152,6 +152,8 @@ export interface BrokerResponses {
       readonly sinceMs: number;
       /** Time since the responding broker received its last heartbeat */
       readonly silentMs: number;
+      /** True if the broker runs, but its link to the responding broker is broken */
+      readonly isLinkBroken?: boolean;
       readonly zone: string;
       readonly weight: number;
       /** True if the broker should lead no partition */

@@ -59,6 +59,7 @@ const RULES = 'config/access/rules';
 /** The POST routes that change nothing. */
 const READING_FORMS = /^\/prometheus\/api\/v1\/(?!admin\/)|\/preview_delete_series$/;
 const TIMEOUT_MS = 15_000;
+const VIEW_TIMEOUT_MS = 3_000;
 /** A stopped broker must not delay a command for long. */
 const PROBE_MS = 3_000;
 /** A recovery waits for leader elections. */
@@ -179,6 +180,15 @@ export class BrokerApi {
 
   async cluster(withLoad = false): Promise<Cluster> {
     return (await this.#request('GET', withLoad ? 'cluster?load=true' : 'cluster')) as Cluster;
+  }
+
+  /** The view of this very broker, even if it is cut off from its peers. */
+  async ownView(): Promise<Cluster> {
+    const url = new URL('/api/v1/cluster', this.#addresses.current);
+    const { text } = await send(url, { method: 'GET' }, VIEW_TIMEOUT_MS, this.#credentials);
+    const view = tryParseJson(text) as Partial<Cluster> | undefined;
+    if (view?.members === undefined) throw new Failure(`cannot read the cluster from ${url.host}`);
+    return view as Cluster;
   }
 
   /** The members, for their names. Empty on a failure: a token that may operate need not be able to read. */

@@ -32,6 +32,7 @@ const SUBJECT_METRICS: ReadonlySet<string> = new Set([
   'ringwatch_backup_age_seconds',
   'ringwatch_backup_interval_seconds',
   'ringwatch_broker_down',
+  'ringwatch_broker_link_down',
   'ringwatch_broker_missing_votes',
   'ringwatch_ha_pair_problem',
   'ringwatch_history_loss_timestamp_seconds',

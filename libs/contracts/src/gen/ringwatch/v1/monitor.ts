@@ -928,7 +928,11 @@ export interface ClusterMember {
     | string
     | undefined;
   /** The broker's process name, with a suffix if several members share it. Absent below cluster version 8. */
-  readonly name?: string | undefined;
+  readonly name?:
+    | string
+    | undefined;
+  /** True if the broker runs, but its link to the responding broker is broken. */
+  readonly isLinkBroken?: boolean | undefined;
 }
 
 export interface ClusterMember_AddressesEntry {
@@ -6565,6 +6569,7 @@ function createBaseClusterMember(): ClusterMember {
     lacksUntil: undefined,
     problem: undefined,
     name: undefined,
+    isLinkBroken: undefined,
   };
 }
 
@@ -6605,6 +6610,9 @@ export const ClusterMember: MessageFns<ClusterMember> = {
     }
     if (message.name !== undefined) {
       writer.uint32(98).string(message.name);
+    }
+    if (message.isLinkBroken !== undefined) {
+      writer.uint32(104).bool(message.isLinkBroken);
     }
     return writer;
   },
@@ -6719,6 +6727,14 @@ export const ClusterMember: MessageFns<ClusterMember> = {
             }
 
             message.name = reader.string();
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.isLinkBroken = reader.bool();
             continue;
           }
         }

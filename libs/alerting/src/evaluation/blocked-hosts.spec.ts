@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import { Bench } from './bench.suite.ts';
+import { testRule } from './test-rule.suite.ts';
+
+const HOST_OFFLINE = testRule('HostOffline', { forMs: 30_000 });
+
+test('a blocked host gets no alert, and has the whole `for` to report after the outage', async () => {
+  const bench = new Bench([HOST_OFFLINE]);
+  bench.hosts = ['blocked', 'dead'];
+  expect(await bench.after()).toEqual(['blocked pending', 'dead pending']);
+  bench.blocked = ['blocked'];
+  bench.gaps = ['partition 1 has no leader'];
+  expect(await bench.after(120_000)).toEqual(['dead firing']);
+  bench.blocked = [];
+  expect(await bench.after(25_000)).toEqual(['dead firing', 'blocked pending']);
+  expect(await bench.after(15_000)).toContain('blocked firing');
+});
+
+test('a firing alert continues while its host is blocked', async () => {
+  const bench = new Bench([HOST_OFFLINE]);
+  await bench.after(60_000);
+  bench.blocked = ['a'];
+  expect(await bench.after(60_000)).toEqual(['a firing']);
+});
+
+test('any blocked partition withholds the alerts of scraped machines', async () => {
+  const bench = new Bench([HOST_OFFLINE]);
+  bench.samplesOf = () => [{ labels: { instance: 'a', job: 'node' }, value: 0 }];
+  bench.blocked = ['b'];
+  expect(await bench.after(60_000)).toEqual([]);
+});
+
+test('other rules fire for a blocked host', async () => {
+  const bench = new Bench([testRule('Hot')]);
+  bench.blocked = ['a'];
+  expect(await bench.after()).toEqual(['a firing']);
+});
