@@ -1,5 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import type { ConfigEnv, ViteUserConfigFn } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { vitestConfig } from '../../vitest.shared.ts';
 
@@ -50,7 +51,7 @@ class LongestFirst extends BaseSequencer {
 }
 
 /** Specs mostly wait, so three run at a time. The specs of `ALONE` follow, one at a time. */
-export default vitestConfig({
+const systemTests = vitestConfig({
   maxConcurrency: 2,
   testTimeout: TIMEOUT_MS,
   hookTimeout: TIMEOUT_MS,
@@ -78,3 +79,9 @@ export default vitestConfig({
     },
   ],
 });
+
+/** Unit specs run in Vitest's default mode, and need no bundles. */
+export default function selectConfig(env: ConfigEnv): ReturnType<ViteUserConfigFn> {
+  const config = env.mode === 'test' ? vitestConfig() : systemTests;
+  return (config as ViteUserConfigFn)(env);
+}

@@ -9,7 +9,8 @@
  * the load presents a token instead of a certificate. Redis and Consul use TLS and require a certificate,
  * except for the Sentinels and Redis Clusters of `redis`.
  *
- * Prints one line per check, then `N passed, N failed`. Requires Linux; the disk scenarios require root.
+ * Prints one line per check, then `N passed, N failed`. Requires Linux; disk and network scenarios
+ * require root.
  */
 import { argv, exit, getuid, stdout } from 'node:process';
 import { parseArgs } from 'node:util';
@@ -30,6 +31,7 @@ import {
 import { consulOutage } from './consul-outage.ts';
 import { eio, fullDisk, fullStore, powerLoss, readOnly } from './disks.ts';
 import { lostPartition } from './lost-partition.ts';
+import { network } from './network/launch.ts';
 import { cutOff } from './networks.ts';
 import { packedHistory } from './packed-history.ts';
 import { kill, pause, redisOutage, stops } from './processes.ts';
@@ -70,6 +72,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'packed-history': packedHistory,
   'control-history': controlHistory,
   'cut-off': cutOff,
+  network,
   'consul-outage': consulOutage,
   renewal,
   'cluster-redis-outage': clusterRedisOutage,
@@ -109,7 +112,7 @@ const TRIAL_MAX_MS = 30 * 60_000;
 const SEEDS = 2 ** 31;
 const USAGE =
   'usage: npm run chaos -- [SCENARIO …] [--rounds N] [--seed S] [--store embedded|redis] ' +
-  '[--short] [--guarded]';
+  '[--short] [--guarded] [--faults PART,…] [--release] [--release-dir CHECKOUT]';
 const EXIT_USAGE = 64;
 const OPTIONS = {
   rounds: { type: 'string' },
@@ -117,6 +120,9 @@ const OPTIONS = {
   store: { type: 'string' },
   short: { type: 'boolean', default: false },
   guarded: { type: 'boolean', default: false },
+  faults: { type: 'string' },
+  release: { type: 'boolean', default: false },
+  'release-dir': { type: 'string' },
   help: { type: 'boolean', short: 'h', default: false },
 } as const;
 
@@ -137,7 +143,7 @@ if (values.guarded) await guardAll();
 const counts = { passed: 0, failed: 0 };
 let running: Trial | undefined;
 let isInterrupted = false;
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => void interrupt());
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => void interrupt());
 stdout.write(`seed ${seed}\n`);
 for (const name of names.length > 0 ? names : Object.keys(SCENARIOS)) {
   const { stores } = SCENARIOS[name] as Scenario;
@@ -162,6 +168,8 @@ function refuse(problem: string): never {
 }
 
 async function interrupt(): Promise<void> {
+  // A terminal and a parent process may both send a signal.
+  if (isInterrupted) return;
   isInterrupted = true;
   await running?.end(false);
   exit(130);
@@ -170,7 +178,8 @@ async function interrupt(): Promise<void> {
 async function attempt(name: string, store: StoreKind): Promise<void> {
   const scenario = SCENARIOS[name] as Scenario;
   const say = (line: string): void => void stdout.write(`${name}, ${store}: ${line}\n`);
-  if (scenario.needsRoot === true && getuid?.() !== 0) return say('skipped: only root can mount a disk');
+  if (scenario.needsRoot === true && getuid?.() !== 0)
+    return say('skipped: mounts and network namespaces need root');
   if (values.guarded && scenario.unguarded !== undefined) return say(`skipped: ${scenario.unguarded}`);
   const part = `${name}, ${store}`;
   if (readPassed().some((passed) => passed.name === part)) return say('passed before the run was resumed');
@@ -181,10 +190,11 @@ async function attempt(name: string, store: StoreKind): Promise<void> {
     running = trial = await Trial.begin({
       store,
       say,
+      startsRedis: scenario.startsRedis,
       isShort: values.short,
       random: new SeededRandom(seed),
     });
-    await within(scenario.limitMs ?? TRIAL_MAX_MS, name, scenario.run(trial, rounds));
+    await within(scenario.limitMs ?? TRIAL_MAX_MS, name, scenario.run(trial, rounds, values));
     counts.passed++;
   } catch (error) {
     // The signal handler removes the mounts and networks, and exits the process.

@@ -1,17 +1,26 @@
 import type { StoreKind, Trial } from './trial.ts';
 
+/** The flags that only the scenario `network` reads. */
+export interface NetworkFlags {
+  readonly faults?: string | undefined;
+  readonly release?: boolean | undefined;
+  readonly 'release-dir'?: string | undefined;
+}
+
 /** One kind of fault, repeated for a number of rounds. */
 export interface Scenario {
   readonly rounds: number;
   readonly stores: readonly StoreKind[];
   /** True if the scenario needs root, for example to mount disks. */
   readonly needsRoot?: boolean;
+  /** True if the scenario starts its own Redis servers. */
+  readonly startsRedis?: boolean;
   /** The reason why the scenario cannot run with `--guarded`. */
   readonly unguarded?: string;
   /** The time after which the scenario fails. Default: 30 minutes. */
   readonly limitMs?: number;
   /** @throws if an acknowledged report is missing or altered, or a broker misbehaves. */
-  readonly run: (trial: Trial, rounds: number) => Promise<void>;
+  readonly run: (trial: Trial, rounds: number, flags: NetworkFlags) => Promise<void>;
 }
 
 export const BOTH_STORES: readonly StoreKind[] = ['embedded', 'redis'];

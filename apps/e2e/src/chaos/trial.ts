@@ -47,6 +47,8 @@ export type StoreKind = 'embedded' | 'redis';
 
 export interface TrialOptions {
   readonly store: StoreKind;
+  /** True if the scenario starts its own Redis servers. */
+  readonly startsRedis?: boolean | undefined;
   /** Scales down durations and report counts for a quick run. */
   readonly isShort: boolean;
   readonly random: Random;
@@ -63,6 +65,7 @@ export class Trial {
   readonly settled = new SettledHistory();
   readonly folder = mkdtempSync(join(tmpdir(), 'ringwatch-chaos-'));
   readonly dataDir = join(this.folder, 'broker');
+  readonly store: StoreKind;
   readonly isShort: boolean;
   readonly random: Random;
   readonly say: (line: string) => void;
@@ -75,7 +78,8 @@ export class Trial {
   /** The last acknowledgement of each load: Unix milliseconds. */
   readonly #lastAtMs: number[] = [];
 
-  private constructor({ random, say, isShort }: TrialOptions) {
+  private constructor({ store, random, say, isShort }: TrialOptions) {
+    this.store = store;
     this.isShort = isShort;
     this.random = random;
     this.say = say;
@@ -85,7 +89,7 @@ export class Trial {
   static async begin(options: TrialOptions): Promise<Trial> {
     process.env['RINGWATCH_HISTORY_WINDOW_SECONDS'] = String(WINDOW_SECONDS);
     const trial = new Trial(options);
-    if (options.store === 'redis') await trial.startRedis();
+    if (options.store === 'redis' && !options.startsRedis) await trial.startRedis();
     return trial;
   }
 

@@ -2,7 +2,7 @@
  * Simulates a separate machine per broker with Linux network namespaces, which requires root. Each has a link
  * to its peers that can be cut, and a link to the tests that stays up.
  */
-import { execFileSync } from 'node:child_process';
+import { Namespaces, run } from './namespaces.ts';
 
 /** `out` drops the broker's outbound packets, and `in` drops its inbound packets. */
 export type Cut = 'both' | 'out' | 'in';
@@ -14,7 +14,7 @@ const SILENCE = ['root', 'blackhole'];
 
 export class BrokerNetwork {
   readonly #number = process.pid % NETWORKS;
-  readonly #machines: string[] = [];
+  readonly #machines = new Namespaces(`ringwatch-${this.#number}`);
 
   /** @throws without root or without namespace support. */
   constructor(machines: number) {
@@ -31,8 +31,7 @@ export class BrokerNetwork {
 
   /** Returns the command prefix that runs a program on a machine. */
   on(machine: number): readonly string[] {
-    // `ip netns exec` would copy all mounts and keep them busy.
-    return ['nsenter', `--net=/run/netns/${this.#machines[machine]}`];
+    return this.#machines.on(machine);
   }
 
   /** The machine's address on the peer network. */
@@ -57,7 +56,7 @@ export class BrokerNetwork {
   }
 
   remove(): void {
-    for (const machine of this.#machines) run('ip', 'netns', 'delete', machine);
+    this.#machines.remove();
     for (const name of ['peers', 'tests'])
       try {
         run('ip', 'link', 'delete', this.#switch(name));
@@ -72,10 +71,8 @@ export class BrokerNetwork {
   }
 
   #add(index: number): void {
-    const machine = `ringwatch-${this.#number}-${index}`;
-    run('ip', 'netns', 'add', machine);
-    this.#machines.push(machine);
-    run(...this.on(index), 'ip', 'link', 'set', 'lo', 'up');
+    const machine = this.#machines.nameOf(index);
+    this.#machines.add(index);
     for (const name of ['peers', 'tests']) {
       const plug = this.#plug(name, index);
       run('ip', 'link', 'add', plug, 'type', 'veth', 'peer', 'name', name, 'netns', machine);
@@ -97,8 +94,4 @@ export class BrokerNetwork {
   #address(name: string, host: number): string {
     return `10.${name === 'peers' ? 201 : 202}.${this.#number}.${host}`;
   }
-}
-
-function run(...[program, ...args]: readonly string[]): void {
-  execFileSync(program as string, args, { stdio: ['ignore', 'ignore', 'pipe'] });
 }
