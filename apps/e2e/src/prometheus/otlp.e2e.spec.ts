@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execPath } from 'node:process';
@@ -125,6 +126,18 @@ test('an HTTP error is a Status in the encoding of the request', async () => {
   const protobuf = await post('/otlp/v1/metrics', 'application/x-protobuf');
   expect([protobuf.status, protobuf.headers.get('content-type')]).toEqual([400, 'application/x-protobuf']);
   expect(Buffer.from(await protobuf.arrayBuffer()).toString('hex')).toMatch(/^080312/);
+});
+
+test('a stalled write gets a closed connection, and a stalled report gets 408', async () => {
+  const stall = async (path: string): Promise<string> => {
+    const socket = connect(Number(new URL(broker.http).port), '127.0.0.1');
+    socket.write(`POST ${path} HTTP/1.1\r\n`);
+    return (await socket.toArray()).join('');
+  };
+  const paths = ['/api/v1/reports', '/api/v1/write', '/v1/metrics', '/otlp/v1/metrics'];
+  const [report, ...writes] = await Promise.all(paths.map(stall));
+  expect(report).toContain('HTTP/1.1 408');
+  expect(writes).toEqual(['', '', '']);
 });
 
 // The test of backups restores these series.
