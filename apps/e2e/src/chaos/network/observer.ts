@@ -11,6 +11,8 @@ import type { QueryResponse } from './judge.ts';
 import type { Lan } from './lan.ts';
 import { BROKERS, PORTS, TARGET, type Machine } from './plan.ts';
 
+/** The pool closes idle connections soon, because a fault may have killed them. */
+const IDLE_TIMEOUT_MS = 3_000;
 const STATUS_TIMEOUT_MS = 10_000;
 /** Longer than the permitted pause, so that the probe's own retry cannot rescue a stuck query. */
 const QUERY_TIMEOUT_MS = 30_000;
@@ -30,7 +32,8 @@ export class Observer {
 
   constructor(lan: Lan) {
     this.#lan = lan;
-    this.#agent = new Agent({ keepAlive: true, ca: this.ca, localAddress: lan.observerAddress });
+    const localAddress = lan.observerAddress;
+    this.#agent = new Agent({ keepAlive: true, timeout: IDLE_TIMEOUT_MS, ca: this.ca, localAddress });
   }
 
   /** Returns the base URL of a broker or gateway. */

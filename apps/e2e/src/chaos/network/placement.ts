@@ -1,7 +1,7 @@
 /** Returns a deployment to its starting position between two faults. */
 import assert from 'node:assert/strict';
 import { partitionOf } from '@ringwatch/hash-ring';
-import { AGENTS, GATEWAYS, PORTS, TARGET, type Machine } from './plan.ts';
+import { AGENTS, GATEWAYS, PEERS, PORTS, TARGET, type Machine } from './plan.ts';
 import { SETTLED_WITHIN_MS, type Site } from './site.ts';
 import { eventually } from './wait.ts';
 
@@ -64,6 +64,8 @@ async function placeLeader({ observer, deployment }: Site): Promise<void> {
     // Leader balancing may have reassigned the partition.
     if (preferred[partition] !== TARGET) await deployment.ringwatch('lead', String(partition), TARGET);
     assert(current[partition] === TARGET, `${current[partition]} leads partition ${partition}`);
+    // The link to this peer must carry entries in both directions.
+    assert(current.includes(PEERS[0]), `${PEERS[0]} leads no partition`);
   });
 }
 
