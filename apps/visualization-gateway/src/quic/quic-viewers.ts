@@ -11,9 +11,12 @@ import { enterViewer } from '../viewer-entry.ts';
 
 /** How often overdue datagrams are repaired. */
 const REPAIR_EVERY_MS = 100;
+/** The time between a datagram and each of its copies. */
+const COPY_AFTER_MS = 15;
 
 export class QuicViewers {
   readonly #senders = new Set<DatagramSender>();
+  readonly #sendersWithCopies = new Set<DatagramSender>();
   #cancelRepairs = (): void => undefined;
 
   constructor(
@@ -31,7 +34,7 @@ export class QuicViewers {
   }
 
   #connect(session: WebTransportSession, request: ViewerRequest): void {
-    const sender = new DatagramSender(session);
+    const sender: DatagramSender = new DatagramSender(session, () => this.#scheduleCopies(sender));
     sender.tick(this.clock.monotonicMs());
     session.accept({
       receive: (bytes) => {
@@ -48,10 +51,22 @@ export class QuicViewers {
     const entry = enterViewer(this.views, this.admission, request, sender);
   }
 
+  #scheduleCopies(sender: DatagramSender): void {
+    if (this.#sendersWithCopies.size === 0) this.clock.after(COPY_AFTER_MS, () => this.#sendCopies());
+    this.#sendersWithCopies.add(sender);
+  }
+
+  #sendCopies(): void {
+    const senders = [...this.#sendersWithCopies];
+    this.#sendersWithCopies.clear();
+    for (const sender of senders) sender.tick(this.clock.monotonicMs());
+  }
+
   #scheduleRepairs(): void {
     this.#cancelRepairs = this.clock.after(REPAIR_EVERY_MS, () => {
       const nowMs = this.clock.monotonicMs();
-      for (const sender of this.#senders) sender.tick(nowMs);
+      // An earlier tick could put a copy into the same packet as its original.
+      for (const sender of this.#senders) if (!this.#sendersWithCopies.has(sender)) sender.tick(nowMs);
       this.#scheduleRepairs();
     });
   }

@@ -6,9 +6,11 @@
  * 2. A datagram is repaired (sent again on the stream) at most once: when the client lists it as missing,
  *    after REPAIR_AFTER_MS without an acknowledgement, or before a barrier frame.
  * 3. Invalid input closes the session and never throws. The close code and reason are the last message.
+ * 4. Ticks send the copies that {@link Redundancy} chooses, so most losses need no repair.
  */
 import { TokenBucket } from '@ringwatch/kernel';
 import { CLOSE_GOING_AWAY, CLOSE_POLICY, CLOSE_TRY_AGAIN, FRAME_SIZE_MAX } from '../limits.ts';
+import { Redundancy } from './redundancy.ts';
 import { routeFrame } from './route.ts';
 import {
   ACK_EVERY_MS,
@@ -53,6 +55,7 @@ export class DatagramSender {
   readonly #reader = new MessageReader(FRAME_SIZE_MAX);
   readonly #acks = new TokenBucket(ACKS_PER_SECOND_MAX, 0, ACKS_PER_SECOND_MAX);
   readonly #unacknowledged = new Map<number, Unacknowledged>();
+  readonly #redundancy = new Redundancy();
   #bufferedBytes = 0;
   #sent = 0;
   #acknowledged = 0;
@@ -62,7 +65,11 @@ export class DatagramSender {
   #nowMs: number | undefined;
   #closed: SessionClose | undefined;
 
-  constructor(private readonly port: DatagramPort) {}
+  /** @param requestTick asks for an early {@link tick}, because copies are waiting. */
+  constructor(
+    private readonly port: DatagramPort,
+    private readonly requestTick: () => void = () => undefined,
+  ) {}
 
   /** The bytes that the client has not acknowledged. */
   get bufferedBytes(): number {
@@ -80,6 +87,7 @@ export class DatagramSender {
     const route = routeFrame(data);
     if (route.via === 'datagrams') {
       for (const part of route.parts) this.#sendFragments(part);
+      if (this.#redundancy.hasCopies) this.requestTick();
       return;
     }
     if (route.barrier) this.#repairUpTo(this.#sent);
@@ -116,12 +124,15 @@ export class DatagramSender {
     return this.#closed === undefined ? frames : [];
   }
 
-  /** Repairs overdue datagrams. Call it every 100 to 250 ms with a monotonic time. */
+  /** Sends copies, and repairs overdue datagrams. Call it every 100 to 250 ms with a monotonic time. */
   tick(nowMs: number): void {
     this.#nowMs = nowMs;
     let overdue = this.#secured;
     while ((this.#unacknowledged.get(overdue + 1)?.sentMs ?? Infinity) <= nowMs - REPAIR_AFTER_MS) overdue++;
     this.#repairUpTo(overdue);
+    if (this.#closed !== undefined || !this.#redundancy.hasCopies) return;
+    for (const copy of this.#redundancy.flush(nowMs)) this.port.datagram(copy);
+    if (this.#redundancy.hasCopies) this.requestTick();
   }
 
   #sendFragments(part: Uint8Array): void {
@@ -138,6 +149,7 @@ export class DatagramSender {
       });
       if (!this.#retain(payload.length, bytes)) return;
       this.port.datagram(bytes);
+      this.#redundancy.add(bytes, this.#nowMs ?? 0);
     }
   }
 
@@ -157,7 +169,8 @@ export class DatagramSender {
   }
 
   #receiveAck(body: Uint8Array): void {
-    if (!this.#acks.tryTake(1, this.#nowMs ?? 0))
+    const nowMs = this.#nowMs ?? 0;
+    if (!this.#acks.tryTake(1, nowMs))
       return this.close(CLOSE_POLICY, `more than ${ACKS_PER_SECOND_MAX} acknowledgements per second`);
     const [delivered, highest] = [wordAt(body, 0), wordAt(body, 1)];
     const count = body.length / 4 - 2;
@@ -174,6 +187,9 @@ export class DatagramSender {
       if (missing > this.#secured) this.#repair(missing);
       previous = missing;
     }
+    if (count > 0) this.#redundancy.recordLoss(nowMs);
+    const unseenSinceMs = this.#unacknowledged.get(highest + 1)?.sentMs ?? nowMs;
+    this.#redundancy.recordLag(nowMs - unseenSinceMs, nowMs);
     this.#secured = Math.max(this.#secured, highest);
     while (this.#acknowledged < delivered) {
       this.#bufferedBytes -= this.#unacknowledged.get(++this.#acknowledged)?.size ?? 0;
