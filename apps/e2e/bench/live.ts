@@ -5,6 +5,8 @@
  * - `viewers`: CPU per frame and memory with 10,000 WebSocket viewers, 500 of which receive updates.
  * - `stalled`: the memory of a WebSocket viewer that stops reading.
  * - `connects`: the memory of the WebTransport child process after 20,000 sessions.
+ * - `network`: QUIC and WebSocket under packet loss and address changes. It runs only if named, because it
+ *   needs root, nftables, vde-switch and vde-wirefilter.
  *
  * In `delay`, the p95 of all updates becomes the delay of a repair once more than 5% of them need one.
  * `viewers` needs a limit of open files (`ulimit -n`) of at least 11,000.
@@ -17,6 +19,7 @@ import { stopAll } from '@ringwatch/testing';
 import type { BrowserContext } from 'playwright-core';
 import { openBrowser } from '../src/browser.ts';
 import { turnOffSelfReports } from '../src/system.ts';
+import { measureNetwork } from './live-network/launch.ts';
 import { measureConnects, measureDelay } from './live-quic.ts';
 import { startSystem, type LiveSystem } from './live-system.ts';
 import { measureStalled, measureViewers } from './live-viewers.ts';
@@ -28,6 +31,7 @@ const scaled = (full: number): number => Math.ceil(full * scale);
 
 const PARTS: Readonly<Record<string, () => Promise<void>>> = {
   delay: () => withQuic((browser, system, port) => measureDelay(browser, system, port, scaled(120_000))),
+  network: () => measureNetwork(scaled(55_000)),
   viewers: async () => measureViewers(await startSystem(), scaled(10_000), Math.max(1_000, scaled(5_000))),
   stalled: async () => measureStalled(await startSystem()),
   connects: () => withQuic((browser, system) => measureConnects(browser, system, scaled(20_000))),
@@ -49,7 +53,7 @@ async function withQuic(
   }
 }
 
-const parts = process.argv[3]?.split(',') ?? Object.keys(PARTS);
+const parts = process.argv[3]?.split(',') ?? Object.keys(PARTS).filter((part) => part !== 'network');
 if (!(scale > 0) || parts.some((part) => !Object.hasOwn(PARTS, part))) {
   console.error(`usage: npm run bench -- live [SCALE above 0] [${Object.keys(PARTS).join(',')}]`);
   process.exit(EXIT_USAGE);

@@ -40,8 +40,11 @@ const FLAGS = [
 export const VIEWPORT = { width: 1280, height: 1400 };
 
 /** A headless Chromium for several contexts. */
-export async function launchChromium(): Promise<Browser> {
-  return chromium.launch({ executablePath: await ensureProgram('chromium'), args: FLAGS });
+export async function launchChromium(executablePath?: string): Promise<Browser> {
+  return chromium.launch({
+    executablePath: executablePath ?? (await ensureProgram('chromium')),
+    args: FLAGS,
+  });
 }
 
 /** A headless Chromium with a fresh profile. */
