@@ -16,7 +16,7 @@ import { Fault, silentLogger, type Logger } from '@ringwatch/kernel';
 import { parseHostPort } from '@ringwatch/kernel/internal/address';
 import { clientOptions, memberIn, type Certificates } from '@ringwatch/tls';
 import { firstValueFrom, timeout } from 'rxjs';
-import { BROKERS, GREET, MESSAGE_CHARS_MAX, PROPOSE, type ProposalAnswer } from './greetings.ts';
+import { BROKERS, GREET, MESSAGE_CHARS_MAX, PROPOSE, type ProposalAnswer } from './greeting-wire.ts';
 
 const GREETING_TIMEOUT_MS = 1_000;
 /** A proposal is answered when a quorum has committed it, or when it times out. */

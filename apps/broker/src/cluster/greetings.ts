@@ -21,17 +21,10 @@ import { checkGreetingRequest, checkProposal, nameIn, type GreetingHandler } fro
 import { toFault, type Logger } from '@ringwatch/kernel';
 import { PatternListener } from '@ringwatch/service/nest';
 import { guardServer, serverOptions, peerRefusal, type Certificates } from '@ringwatch/tls';
+import { BROKERS, GREET, MESSAGE_CHARS_MAX, PROPOSE, type ProposalAnswer } from './greeting-wire.ts';
 
-export const GREET = 'greet';
-export const PROPOSE = 'propose';
 /** The cluster port accepts broker certificates only. */
 const PATTERN_RIGHTS = { 'PATTERN /greet': 'member', 'PATTERN /propose': 'member' } as const;
-/** Large enough for a greeting, which lists the replicas of every partition. */
-export const MESSAGE_CHARS_MAX = 4 * 1024 * 1024;
-
-export interface ProposalAnswer {
-  readonly fault?: { readonly code: string; readonly reason: string; readonly detail: string };
-}
 
 export interface GreetingOptions {
   readonly host: string;
@@ -123,5 +116,3 @@ export async function listenForGreetings(
   logger?.debug({ routes: strategy.routes }, 'routes');
   return () => app.close();
 }
-
-export const BROKERS = { roles: ['broker'] } as const;

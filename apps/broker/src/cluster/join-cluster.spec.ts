@@ -15,6 +15,7 @@ import { MemoryLogger } from '@ringwatch/kernel/fake';
 import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
 import { systemClock } from '@ringwatch/kernel/system';
 import { afterEach, expect, test } from 'vitest';
+import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
 import { brokerConfig } from '../config.ts';
 import { Greeter } from './greeter.ts';
 import { listenForGreetings } from './greetings.ts';
@@ -97,9 +98,9 @@ test('an empty broker joins an existing cluster', async () => {
   expect(await open()).toMatchObject({ nodeId: 3 });
 });
 
-function greeterAt(address: string) {
+function greeterAt(address: string, Subject = Greeter) {
   const logger = new MemoryLogger();
-  const greeter = new Greeter(undefined, logger);
+  const greeter = new Subject(undefined, logger);
   closers.unshift(async () => greeter.close());
   const greet = async () => {
     const answers = await greeter.ask({ member: profileOf('a') }, [address]);
@@ -108,15 +109,34 @@ function greeterAt(address: string) {
   return { greet, logger };
 }
 
-test('a dead membership connection is logged and replaced', async () => {
+/** Silences a working connection, and greets twice. */
+async function greetAfterFault(Subject: typeof Greeter) {
   const proxy = await DroppingProxy.open(await answerAs('b', foundingOf('ours', 'b')));
   closers.unshift(async () => proxy.close());
-  const { greet, logger } = greeterAt(proxy.address);
+  const { greet, logger } = greeterAt(proxy.address, Subject);
   await expect.poll(greet).toBe('b');
+  const connectionsBefore = proxy.connections.length;
   proxy.dropExisting('to-client');
-  expect(await greet()).toBeUndefined();
-  expect(logger.lines.at(-1)?.message).toBe('cannot reach the cluster port of a broker');
+  await greet();
+  await greet();
+  return { greet, logger, hasReconnected: () => proxy.connections.length > connectionsBefore };
+}
+
+test('a dead membership connection is logged and replaced', async () => {
+  const { greet, logger, hasReconnected } = await greetAfterFault(Greeter);
   await expect.poll(greet).toBe('b');
+  expect(hasReconnected()).toBe(true);
+  expect(logger.lines.at(-1)?.message).toBe('cannot reach the cluster port of a broker');
+});
+
+test('that check finds a planted bug', async () => {
+  const planted = await importWithBug<{ Greeter: typeof Greeter }>(
+    new URL('..', import.meta.url),
+    ['cluster/greeter.ts', '=== contact', '!== contact'],
+    'cluster/greeter.ts',
+  );
+  const { hasReconnected } = await greetAfterFault(planted.Greeter);
+  expect(hasReconnected()).toBe(false);
 });
 
 test('a broker is greeted at an IPv6 address', async () => {

@@ -1,19 +1,33 @@
 import { expect, test } from 'vitest';
+import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
 import { Bench } from './bench.suite.ts';
 import { testRule } from './test-rule.suite.ts';
 
 const HOST_OFFLINE = testRule('HostOffline', { forMs: 30_000 });
 
-test('a blocked host gets no alert, and has the whole `for` to report after the outage', async () => {
-  const bench = new Bench([HOST_OFFLINE]);
+async function checkOutage(Subject: typeof Bench) {
+  const bench = new Subject([HOST_OFFLINE]);
   bench.hosts = ['blocked', 'dead'];
   expect(await bench.after()).toEqual(['blocked pending', 'dead pending']);
   bench.blocked = ['blocked'];
   bench.gaps = ['partition 1 has no leader'];
-  expect(await bench.after(120_000)).toEqual(['dead firing']);
+  expect(await bench.after(120_000), 'a blocked host is blamed').toEqual(['dead firing']);
   bench.blocked = [];
   expect(await bench.after(25_000)).toEqual(['dead firing', 'blocked pending']);
   expect(await bench.after(15_000)).toContain('blocked firing');
+}
+
+test('a blocked host gets no alert, and has the whole `for` to report after the outage', async () => {
+  await expect(checkOutage(Bench)).resolves.toBeUndefined();
+});
+
+test('that check finds a planted bug', async () => {
+  const planted = await importWithBug<{ Bench: typeof Bench }>(
+    new URL('..', import.meta.url),
+    ['evaluation/blocked-hosts.ts', "=== 'firing'", "!== 'resolved'"],
+    'evaluation/bench.suite.ts',
+  );
+  await expect(checkOutage(planted.Bench)).rejects.toThrow('a blocked host is blamed');
 });
 
 test('a firing alert continues while its host is blocked', async () => {

@@ -25,6 +25,10 @@ const DEADLINE_MS = 5_000;
 /** Beyond this, the least recently used connection is closed. A call to all brokers must fit. */
 const CONNECTIONS_MAX = 64;
 const CHANNEL_OPTIONS = {
+  // A connection that dies while it is idle must not fail the next call.
+  'grpc.keepalive_time_ms': 10_000,
+  'grpc.keepalive_timeout_ms': 3_000,
+  'grpc.keepalive_permit_without_calls': 1,
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1_000,
   // A server may return at another address, and by default a name is resolved at most every 30 s.
