@@ -5,6 +5,7 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { connect as connectSecurely, createServer as createSecureServer } from 'node:tls';
 import { Fault } from '@ringwatch/kernel';
+import { formatHostPort, parseHostPort } from '@ringwatch/kernel/internal/address';
 import { clientOptions, guardServer, serverOptions, type Certificates } from '@ringwatch/tls';
 
 const KEEP_ALIVE_MS = 10_000;
@@ -24,21 +25,19 @@ export interface PeerAddress {
  * @throws {Fault} `invalid_argument` for any other format.
  */
 export function parseAddress(address: string): PeerAddress {
-  const [, name, ipv6, dns, digits] =
-    /^(?:([\w.-]+)@)?(?:\[([\da-fA-F:.]+)\]|([^:[\]/\s@]+)):(\d{1,5})$/.exec(address) ?? [];
-  const host = ipv6 ?? dns;
-  const port = Number(digits);
-  if (host === undefined || port < 1 || port > 65_535) {
+  const [, name, hostPort = address] = /^([\w.-]+)@(.*)$/.exec(address) ?? [];
+  const target = parseHostPort(hostPort);
+  if (target === undefined || target.port === 0) {
     throw new Fault(
       'invalid_argument',
       `invalid peer address ${JSON.stringify(address)}: expected host:port or name@host:port`,
     );
   }
-  return name === undefined ? { host, port } : { host, port, name };
+  return name === undefined ? target : { ...target, name };
 }
 
 export function formatAddress({ host, port }: PeerAddress): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
+  return formatHostPort(host, port);
 }
 
 /** @param onReady called once the socket is writable and, with TLS, the peer's identity is verified. */
