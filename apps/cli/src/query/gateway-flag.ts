@@ -15,7 +15,8 @@ export const RESPONSE_MS_MAX = 600_000;
 export const UPGRADE_REMEDY = 'set --gateway to the address of an up-to-date gateway';
 
 export function gatewayOption(): Option {
-  const description = `gateways, separated by commas; default: port ${GATEWAY_PORT} on the host of the first --broker`;
+  const fallback = `port ${GATEWAY_PORT} on the host of the first --broker`;
+  const description = `gateways, separated by commas; default: ${fallback}`;
   return new Option('--gateway <url>', description).env('RINGWATCH_GATEWAY');
 }
 
