@@ -68,7 +68,6 @@ export class WebTransportServer<Grant> {
   #waking: Promise<void> | undefined;
   #usedMs = 0;
   #isClosed = false;
-  /** The IP address that the child binds. */
   #address: string;
   #port: number;
   #residentBytes = 0;
@@ -83,6 +82,11 @@ export class WebTransportServer<Grant> {
   /** The reason why no session can be opened now, or undefined while the server listens or sleeps. */
   get unavailable(): string | undefined {
     return this.#unavailable;
+  }
+
+  /** The IP address that the child binds, once it has started. */
+  get address(): string {
+    return this.#address;
   }
 
   /** The UDP port. If 0 was configured, it is 0 until the first child listens. */

@@ -2,6 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { Fault, type FaultCode } from '@ringwatch/kernel';
+import { formatHostPort, isLoopback } from '@ringwatch/kernel/internal/address';
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
 import type { LiveFeature } from '@ringwatch/live';
 import { HUB_FEATURES } from '@ringwatch/live/internal';
@@ -99,14 +100,19 @@ export class QuicTransport {
         reason: 'quic_not_enabled',
       });
     await this.#server.wake();
-    const url = new URL(LIVE_PATH, this.#advertised ?? originAt(headers.host, this.#server.port)).href;
+    const url = new URL(LIVE_PATH, this.#advertised ?? originAt(headers.host, this.#server)).href;
     return { url, ...this.#server.issueTicket(this.#admission.clientOf(request), request) };
   }
 }
 
-function originAt(host: string | undefined, port: number): string {
+function originAt(host: string | undefined, { address, port }: WebTransportServer<ViewerRequest>): string {
   const url = `https://${host ?? ''}`;
-  if (URL.canParse(url)) return `https://${new URL(url).hostname}:${port}`;
+  if (URL.canParse(url)) {
+    const { hostname } = new URL(url);
+    // Chromium's handshake with `localhost` fails if the endpoint is on 127.0.0.1.
+    const needsAddress = hostname === 'localhost' && isLoopback(address);
+    return `https://${formatHostPort(needsAddress ? address : hostname, port)}`;
+  }
   const remedy = "send the gateway's name or address in it";
   throw new Fault(
     'invalid_argument',
