@@ -3,20 +3,19 @@ import type { HostRecord } from '@ringwatch/partition';
 import { MissingParts, type Replica } from '@ringwatch/replica';
 import type { HostPart, Scan, ScanPart } from '@ringwatch/replica/internal';
 import { expiredGaps, expiredUntil, type Expiry } from '../../model/expiry.ts';
-import { isRollupUse } from '../../model/rollup-request.ts';
+import { isRollupUse, sizeOfRollups } from '../../model/rollup-request.ts';
 import { sortHosts } from '../../model/scan-order.ts';
 import { SeriesFilter } from '../../model/series-filter.ts';
+import { sizeOfPart } from '../imported-part.ts';
 import { isTouchedBy, type ScanBatch, type ScanRequest } from '../scan-batch.ts';
+import { concatAhead } from './concat-ahead.ts';
 import { ImportedRollups } from './imported-rollups.ts';
 import { ImportedScan, type ImportedScanPart } from './imported-scan.ts';
 import type { LocalRead } from './local-reader.ts';
 import { ReportRollups } from './report-rollups.ts';
 import { evictedUntilOf, RollupScan, type RollupScanOptions, type RollupSource } from './rollup-scan.ts';
-import { newestOf, ScanBatcher } from './scan-batcher.ts';
+import { HOST_BYTES, newestOf, ScanBatcher } from './scan-batcher.ts';
 import { HOSTS_PER_STEP, ScanHosts } from './scan-hosts.ts';
-
-/** Partitions that are started ahead of their turn, to hide the latency of a shared store. */
-const PARTITIONS_AHEAD = 3;
 
 export async function* scanLocally(request: ScanRequest, read: LocalRead): AsyncGenerator<ScanBatch> {
   const { byPartition, pause, clock } = read;
@@ -27,7 +26,7 @@ export async function* scanLocally(request: ScanRequest, read: LocalRead): Async
     yield* scan.partsOf(replica);
     if (read.isRouted) yield { kind: 'partition', partition } as const;
   });
-  for await (const part of concatAhead(sources)) {
+  for await (const part of concatAhead(sources, estimateBytes)) {
     if (part.kind === 'partition') {
       const isLast = part.partition === read.partitions.at(-1);
       yield { ...batcher.take(clock.nowMs()), completes: part.partition, ...(isLast && { chunkCache }) };
@@ -206,21 +205,11 @@ function* latestParts(hosts: readonly HostRecord[], { start, end }: ScanRequest)
   }
 }
 
-/** Yields the items of all sources in order, while the next few sources produce their first item. */
-async function* concatAhead<T>(sources: readonly AsyncGenerator<T>[]): AsyncGenerator<T> {
-  const firsts: Promise<IteratorResult<T>>[] = [];
-  for (const [i, source] of sources.entries()) {
-    for (const ahead of sources.slice(firsts.length, i + 1 + PARTITIONS_AHEAD)) {
-      const first = ahead.next();
-      first.catch(() => undefined); // It is awaited below, unless the scan is cancelled first.
-      firsts.push(first);
-    }
-    const first = await (firsts[i] as Promise<IteratorResult<T>>);
-    firsts[i] = DONE;
-    if (first.done === true) continue;
-    yield first.value;
-    yield* source;
-  }
+function estimateBytes(part: ImportedScanPart | { readonly kind: 'partition' }): number {
+  if (part.kind === 'imported') return HOST_BYTES + sizeOfPart(part.imported);
+  if (part.kind === 'rollups') return HOST_BYTES + sizeOfRollups(part.rollups);
+  if (part.kind !== 'host') return HOST_BYTES;
+  const chunkBytes = part.chunks.reduce((sum, { length }) => sum + length, 0);
+  const cellCount = part.runs.reduce((sum, { cells }) => sum + cells.length, 0);
+  return HOST_BYTES + chunkBytes + cellCount * Float64Array.BYTES_PER_ELEMENT;
 }
-
-const DONE = Promise.resolve({ done: true, value: undefined } as const);

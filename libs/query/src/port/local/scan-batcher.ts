@@ -14,7 +14,7 @@ import type { ScanBatch, ScannedHost, ScannedSchema, ScanRequest } from '../scan
 /** A batch is sent when it has about this size. */
 const BATCH_BYTES = 512 * 1024;
 /** The estimated size of a host's and of a series key's objects. */
-const HOST_BYTES = 1_000;
+export const HOST_BYTES = 1_000;
 const KEY_BYTES = 100;
 const NO_REPORTS = { chunkBytes: [], runs: [], schemas: [], storeEnd: 0, mayConflict: false };
 
