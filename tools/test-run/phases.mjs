@@ -80,6 +80,7 @@ function trialPhase(name, subjects = [name]) {
 function oldestNodePhase(folders, isFull) {
   const selected = OLDEST_NODE_FOLDERS.filter((folder) => folders.includes(folder));
   const flags = isFull ? [] : [`--exclude=${REDIS_DEPLOYMENT_SPECS}`];
+  if (folders.includes('libs/live')) flags.push('libs/live/src/json-text.spec.ts');
   if (folders.includes('libs/service')) flags.push(HTTP_LISTENER_SPEC);
   const steps = ['unit', 'contract'].flatMap((suite) => vitestSteps(suite, selected, OLDEST_NODE, flags));
   return { name: 'oldest-node', program: 'oldest-node', steps };

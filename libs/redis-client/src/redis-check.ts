@@ -119,7 +119,8 @@ export class RedisCheck {
     const candidates = mode === 'cluster' ? nodes.map((node) => ({ ...login, ...node })) : [login];
     let reason: unknown;
     for (const candidate of candidates) {
-      const redis = createRedis({ ...candidate, ...PROBE_OPTIONS });
+      // Failover detection would open a connection to every Sentinel for each check.
+      const redis = createRedis({ ...candidate, ...PROBE_OPTIONS, failoverDetector: false });
       const reasonOf = reasonsOf(redis, silentLogger);
       try {
         await redis.connect();
