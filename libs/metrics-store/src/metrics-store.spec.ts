@@ -238,7 +238,6 @@ describe('embedded store', () => {
 describe('a corrupt embedded store', () => {
   const damages: [title: string, damage: (file: Buffer) => Buffer][] = [
     ['cut to half', (file) => file.subarray(0, file.length / 2)],
-    ['cut by a page', (file) => file.subarray(0, file.length - 4_096)],
     ['cut to a byte', (file) => file.subarray(0, 1)],
     ['cut behind its first page', (file) => file.subarray(0, 4_096)],
     ['with zeros for its first page', (file) => file.fill(0, 0, 4_096)],
@@ -260,6 +259,26 @@ describe('a corrupt embedded store', () => {
       code: 'data_loss',
       reason: 'store_damaged',
     });
+  });
+
+  // The last page is sometimes free, because the reuse of pages depends on the timing of syncs.
+  test('cut page by page is rejected before it loses a report', async () => {
+    const path = await folder();
+    const store = await EmbeddedStore.open({ folder: path });
+    for (let at = 0; at < 50; at++) await store.write([reportOf('h', at, { x: at })], FOR_A_MINUTE);
+    await store.close();
+    const file = await readFile(join(path, 'data.mdb'));
+    const cutUntilRejected = async () => {
+      for (let bytes = file.length - 4_096; bytes > 0; bytes -= 4_096) {
+        const copy = await folder();
+        await writeFile(join(copy, 'data.mdb'), file.subarray(0, bytes));
+        const opened = await EmbeddedStore.open({ folder: copy });
+        const { reports } = await opened.range('h', 0, 50, 100);
+        await opened.close();
+        expect(reports).toHaveLength(50);
+      }
+    };
+    await expect(cutUntilRejected()).rejects.toMatchObject({ code: 'data_loss', reason: 'store_damaged' });
   });
 
   const PAGE = 4_096;
