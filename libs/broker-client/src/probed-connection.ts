@@ -6,11 +6,13 @@ import type { CallObserver, MonitorConnection, MonitorMethod } from './monitor-c
 import { PROBE_TIMEOUT_MS } from './silence-probe.ts';
 
 const PROBE_DEADLINE_MS = 5_000;
+/** A connection's first response also waits for DNS, where a dead name server alone costs 5 s. */
+const CONNECT_TIMEOUT_MS = 10_000;
 
 export class ProbedConnection {
   /** The number of messages and errors that the broker has sent on this connection. */
   received = 0;
-  readonly #stall: StallDetector;
+  #stall: StallDetector;
   #openCalls = 0;
   #isProbing = false;
   #state: 'open' | 'retired' | 'closed' = 'open';
@@ -19,9 +21,9 @@ export class ProbedConnection {
   constructor(
     private readonly connection: MonitorConnection,
     private readonly clock: Clock,
-    onSilent: () => void,
+    private readonly onSilent: () => void,
   ) {
-    this.#stall = new StallDetector(clock, PROBE_TIMEOUT_MS, onSilent);
+    this.#stall = new StallDetector(clock, CONNECT_TIMEOUT_MS, onSilent);
   }
 
   /** Starts a call. @returns a function that cancels it. @throws if the channel is closed. */
@@ -83,5 +85,6 @@ export class ProbedConnection {
   #recordResponse(): void {
     this.received++;
     this.#stall.stop();
+    if (this.received === 1) this.#stall = new StallDetector(this.clock, PROBE_TIMEOUT_MS, this.onSilent);
   }
 }

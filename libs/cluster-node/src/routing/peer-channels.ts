@@ -1,5 +1,5 @@
 /** One shared gRPC channel per peer, for unary calls and reads. Forwarded reports have their own channels. */
-import { connectivityState, type ChannelCredentials, type ClientOptions } from '@grpc/grpc-js';
+import { connectivityState, type ChannelCredentials } from '@grpc/grpc-js';
 import { CHANNEL_OPTIONS } from '@ringwatch/broker-client';
 import { PeerServiceClient } from '@ringwatch/contracts';
 import { Fault, type Clock } from '@ringwatch/kernel';
@@ -8,7 +8,7 @@ import { systemClock } from '@ringwatch/kernel/system';
 /** Far above the size of a cluster. Brokers that return at new addresses leave unused channels behind. */
 const CHANNELS_MAX = 256;
 /** grpc-js has no connect timeout, and does not resolve a name again while an attempt hangs. */
-const CONNECT_MS_MAX = 5_000;
+const CONNECT_MS_MAX = 10_000;
 
 export class PeerChannels {
   /** By address, least recently used first. */
@@ -18,7 +18,6 @@ export class PeerChannels {
 
   constructor(
     private readonly credentials: ChannelCredentials,
-    private readonly options: ClientOptions = {},
     private readonly clock: Clock = systemClock,
   ) {}
 
@@ -30,8 +29,7 @@ export class PeerChannels {
     if (this.#isClosed) throw new Fault('unavailable', 'this broker is stopping');
     this.#closeIfStuck(address);
     const client =
-      this.#clients.get(address) ??
-      new PeerServiceClient(address, this.credentials, { ...CHANNEL_OPTIONS, ...this.options });
+      this.#clients.get(address) ?? new PeerServiceClient(address, this.credentials, CHANNEL_OPTIONS);
     this.#clients.delete(address);
     this.#clients.set(address, client);
     for (const [oldest, unused] of this.#clients) {

@@ -145,7 +145,7 @@ test('forwarding to a node with an unknown address fails with peer_unknown', asy
   await expect(peers.forward(3, 0, selectionOf('a'))).rejects.toMatchObject({ reason: 'peer_unknown' });
 });
 
-test('a slow leader keeps its stream, and receives no schema keys again', async () => {
+test('a slow leader keeps its stream, and receives neither retries nor schema keys meanwhile', async () => {
   const keys: number[] = [];
   let respondLate = (): unknown => undefined;
   const { peers, clock, proxy } = await newPeers((part, call) => {
@@ -157,8 +157,9 @@ test('a slow leader keeps its stream, and receives no schema keys again', async 
   await expect.poll(() => keys).toHaveLength(1);
   await clock.advance(4_000);
   expect(await slow).toMatchObject({ reason: 'peer_silent' });
+  await expect(peers.forward(2, 3, selectionOf('a'))).rejects.toMatchObject({ reason: 'peer_silent' });
   respondLate();
-  await peers.forward(2, 3, selectionOf('a'));
+  await expect.poll(() => peers.forward(2, 3, selectionOf('a'))).toMatchObject({ index: 9 });
   await clock.advance(60_000);
   expect(keys).toEqual([1, 0]);
   expect(peers.endedStreams).toBe(0);
@@ -187,7 +188,7 @@ async function checkStreamConnectsAgain(Subject: typeof Peers) {
 
 async function checkChannelConnectsAgain(Subject: typeof PeerChannels) {
   const { clock, proxy } = await newPeers(respond);
-  const channels = new Subject(ChannelCredentials.createInsecure(), {}, clock);
+  const channels = new Subject(ChannelCredentials.createInsecure(), clock);
   closers.push(() => channels.close());
   const call = () =>
     new Promise((resolve) => {
@@ -199,7 +200,7 @@ async function checkChannelConnectsAgain(Subject: typeof PeerChannels) {
   proxy.dropExisting();
   const hanging = channels.clientOf(proxy.address);
   proxy.heal();
-  await clock.advance(5_000);
+  await clock.advance(10_000);
   expect(channels.clientOf(proxy.address) === hanging, 'the attempt still hangs').toBe(false);
   return call();
 }

@@ -7,7 +7,8 @@
  * 2. Pending parts fail after {@link RESPONSE_TIMEOUT_MS} without a response. The stream stays open, because
  *    a new connection would add work for an overloaded leader. It is closed after {@link STALL_MS} without a
  *    response or a connection, or by keepalive. The next part opens a new stream.
- * 3. At most {@link WAITING_BYTES_MAX} are pending per broker.
+ * 3. At most {@link WAITING_BYTES_MAX} are pending per broker. New parts are refused until the failed parts
+ *    have a response, so retries cannot pile up behind them.
  */
 import { Metadata, type ChannelCredentials, type ClientDuplexStream } from '@grpc/grpc-js';
 import { CHANNEL_OPTIONS, faultCodeOf, faultOfGrpc } from '@ringwatch/broker-client';
@@ -134,6 +135,8 @@ class PeerStream {
   /** One queue per partition and set of checks, which merges concurrent batches into one part. */
   readonly #submissions = new Map<string, Submissions>();
   readonly #waiting = new Map<number, Waiting>();
+  /** The sequences of the parts that failed, but are still in the stream. */
+  readonly #overdue = new Set<number>();
   /** Hashes of the schemas whose keys were sent on this stream. */
   readonly #sent = new Set<string>();
   #sequence = 0;
@@ -164,6 +167,7 @@ class PeerStream {
   }
 
   async forward(partition: number, selection: Selection, checks: number): Promise<Outcome> {
+    if (this.#overdue.size > 0) throw silentFault(this.address, RESPONSE_TIMEOUT_MS);
     const bytes = selectedBytes(selection);
     if (this.#waitingBytes > 0 && this.#waitingBytes + bytes > WAITING_BYTES_MAX) {
       const detail = `forwarding queue to ${this.address} is full (limit ${WAITING_BYTES_MAX} bytes)`;
@@ -227,13 +231,17 @@ class PeerStream {
   #failPending(fault: Fault): void {
     for (const submissions of this.#submissions.values()) submissions.stop(fault);
     this.#submissions.clear();
-    for (const { reject } of this.#waiting.values()) reject(fault);
+    for (const [sequence, { reject }] of this.#waiting) {
+      this.#overdue.add(sequence);
+      reject(fault);
+    }
     this.#waiting.clear();
   }
 
   #handleOutcome({ sequence, index, statuses, fault, leader }: PartOutcome): void {
     const waiting = this.#waiting.get(sequence);
     this.#waiting.delete(sequence);
+    this.#overdue.delete(sequence);
     this.#recordResponse();
     if (waiting === undefined) return;
     if (fault === undefined) {
@@ -254,7 +262,7 @@ class PeerStream {
   /** The late response to a failed part is progress too. */
   #recordResponse(): void {
     for (const detector of [this.#timeout, this.#stall]) {
-      if (this.#waiting.size === 0) detector.idle();
+      if (this.#waiting.size + this.#overdue.size === 0) detector.idle();
       else detector.progress();
     }
   }
