@@ -8,6 +8,7 @@ import {
   ControlGroup,
   HostFinder,
   LinkMonitor,
+  listFullStores,
   openHistory,
   openRaft,
   Partitions,
@@ -157,7 +158,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       seriesUsage: partitions.seriesBudget.usage,
       losses: losses.own,
       peerSilences: links.silences,
-      fullPartitions: partitions.full,
+      fullStores: listFullStores(partitions),
     }));
     copying.start(partitions);
     const hasCaughtUp = (partition: number): boolean => partitions.local.get(partition)?.hasCaughtUp ?? false;

@@ -77,4 +77,4 @@ export { ClusterLosses } from './losses/cluster-losses.ts';
 export { CorruptionLog } from './losses/corruption-log.ts';
 export { SeriesAdmin } from './routing/series-admin.ts';
 export { LinkMonitor } from './membership/link-monitor.ts';
-export { WriteAvailability } from './routing/write-availability.ts';
+export { listFullStores, WriteAvailability } from './routing/write-availability.ts';

@@ -52,7 +52,9 @@ async function simulate(Subject: typeof BrokenLinks, seed: number): Promise<stri
       for (const peer of brokers)
         if (!isCut(node, peer.node)) peer.views.set(node, { ...views.get(node)!, atMs: nowMs });
     }
-    const blamed = brokers.map(({ links }) => [...links.findPoorlyConnected(NODES)].join());
+    const blamed = brokers.map(({ links }) =>
+      [...links.findPoorlyConnected()].toSorted((a, b) => a - b).join(),
+    );
     const mayBeBroken = !isCrash && nowMs >= FAULT_MS.from && nowMs < FAULT_MS.until + 5_000;
     if (!mayBeBroken && blamed.some((ends) => ends !== '')) return `seed ${seed}: a working link is blamed`;
     const isDue = !isCrash && isFaulty && nowMs >= FAULT_MS.from + 10_000;
@@ -71,6 +73,16 @@ async function findViolation(Subject: typeof BrokenLinks) {
 
 test('a broken link moves leadership once, and a broker that stops and returns moves nothing', async () => {
   expect(await findViolation(BrokenLinks)).toBeUndefined();
+});
+
+test('a stopped broker does not count as the best-connected', () => {
+  const links = new BrokenLinks();
+  for (const atMs of [0, 3_000]) {
+    const cutFrom = (...peers: number[]) => ({ atMs, silentMs: new Map(peers.map((peer) => [peer, 9_000])) });
+    const views = [cutFrom(3, 4), cutFrom(3, 4), cutFrom(1, 2, 4)];
+    links.update(new Map(views.map((view, i) => [i + 1, view])), atMs);
+  }
+  expect([...links.findPoorlyConnected()]).toEqual([3]);
 });
 
 test.for([

@@ -29,13 +29,15 @@ const CONFIRM_MS = 3_000;
 export class BrokenLinks {
   #suspectedSinceMs = new Map<string, number>();
   #broken: readonly Link[] = [];
+  #running: ReadonlySet<NodeId> = new Set();
 
   /** @param views the latest view of each broker, including this broker. */
   update(views: ReadonlyMap<NodeId, LinkView>, nowMs: number): void {
     const current = new Map([...views].filter(([, { atMs }]) => nowMs - atMs < VIEW_AGE_MS_MAX));
     const suspectedSinceMs = new Map<string, number>();
     const broken: Link[] = [];
-    for (const [key, link] of findSuspectedLinks(current)) {
+    this.#running = findRunning(current);
+    for (const [key, link] of findSuspectedLinks(current, this.#running)) {
       const sinceMs = this.#suspectedSinceMs.get(key) ?? nowMs;
       suspectedSinceMs.set(key, sinceMs);
       if (nowMs - sinceMs >= CONFIRM_MS) broken.push(link);
@@ -50,8 +52,9 @@ export class BrokenLinks {
     return links.map(([low, high]) => (low === node ? high : low));
   }
 
-  /** Returns the `nodes` with more broken links than the best-connected node. They should not lead. */
-  findPoorlyConnected(nodes: readonly NodeId[]): Set<NodeId> {
+  /** Returns the running brokers with more broken links than the best-connected. They should not lead. */
+  findPoorlyConnected(): Set<NodeId> {
+    const nodes = [...this.#running];
     const fewest = Math.min(...nodes.map((node) => this.#countAt(node)));
     return new Set(nodes.filter((node) => this.#countAt(node) > fewest));
   }
@@ -72,10 +75,17 @@ export class BrokenLinks {
   }
 }
 
-function findSuspectedLinks(views: ReadonlyMap<NodeId, LinkView>): Map<string, Link> {
+function findRunning(views: ReadonlyMap<NodeId, LinkView>): Set<NodeId> {
   const running = new Set(views.keys());
   for (const view of views.values())
     for (const [peer, silentMs] of view.silentMs) if (silentMs <= REACHED_MS) running.add(peer);
+  return running;
+}
+
+function findSuspectedLinks(
+  views: ReadonlyMap<NodeId, LinkView>,
+  running: ReadonlySet<NodeId>,
+): Map<string, Link> {
   const links = new Map<string, Link>();
   for (const [node, view] of views) {
     for (const [peer, silentMs] of view.silentMs) {

@@ -16,3 +16,4 @@ export { StoreOutages } from './flush/store-outages.ts';
 export { estimateHostBytes, HostOwners } from './quota/host-owners.ts';
 export { ReportQuota, schemasFullFault, type ReportState } from './quota/report-quota.ts';
 export { REPORTED_SENDERS_MAX, SeriesBudget, type SeriesUsage } from './quota/series-budget.ts';
+export { FILL_MAX } from './log/admission.ts';

@@ -49,3 +49,12 @@ test('other rules fire for a blocked host', async () => {
   bench.blocked = ['a'];
   expect(await bench.after()).toEqual(['a firing']);
 });
+
+test('brief, repeated elections do not keep a dead host from paging', async () => {
+  const bench = new Bench([HOST_OFFLINE]);
+  for (let round = 0; round < 8; round++) {
+    bench.blocked = round % 2 === 0 ? ['a'] : [];
+    await bench.after(5_000);
+  }
+  expect(await bench.after(0)).toEqual(['a firing']);
+});

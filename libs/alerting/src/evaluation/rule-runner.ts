@@ -26,6 +26,8 @@ export class RuleRunner {
   readonly #definitions = new WeakMap<Rule, number>();
   readonly #inherited = new Map<string, RuleRecord | undefined>();
   readonly #holdUntilMs: number;
+  /** Whether any host was blocked at the previous evaluation of `HostOffline`. */
+  #hadBlockedHosts = false;
 
   constructor(
     private readonly store: AlertStore,
@@ -59,7 +61,7 @@ export class RuleRunner {
       isHeld,
       isUnconfirmed,
     });
-    const isBlocked = key === HOST_OFFLINE ? this.findBlockedHosts?.() : undefined;
+    const isBlocked = key === HOST_OFFLINE ? this.#findLastingBlock() : undefined;
     const alerts = isBlocked === undefined ? stepped : omitBlockedHosts(known, stepped, isBlocked, timeMs);
     const origin = isStale ? originOf(before) : { expression, definition };
     await this.store.write(key, origin, alerts, this.signal);
@@ -74,6 +76,14 @@ export class RuleRunner {
     if (before === undefined || !this.source.isCurrent(key) || this.#inheritedOf(key) !== undefined) return;
     const alerts = retireAlerts(before.alerts, this.clock.nowMs());
     await this.store.write(key, originOf(before), alerts, this.signal);
+  }
+
+  /** An election during one evaluation must not restart the `for` of a host that is really offline. */
+  #findLastingBlock(): ReturnType<FindBlockedHosts> {
+    const isBlocked = this.findBlockedHosts?.();
+    const hasLasted = this.#hadBlockedHosts;
+    this.#hadBlockedHosts = isBlocked !== undefined;
+    return hasLasted ? isBlocked : undefined;
   }
 
   #inheritedOf(key: string): RuleRecord | undefined {

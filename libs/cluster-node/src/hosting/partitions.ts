@@ -204,13 +204,6 @@ export class Partitions implements ReplicaHost {
     );
   }
 
-  /** The partitions whose writes this broker refuses as their leader, because the store is too far behind. */
-  get full(): readonly number[] {
-    return [...this.#local].flatMap(([partition, { replica }]) =>
-      replica.isLeading && replica.isFull ? [partition] : [],
-    );
-  }
-
   /** Returns a host's partition. */
   partitionOf(hostId: string): number {
     return xxh32(hostId) % this.count;

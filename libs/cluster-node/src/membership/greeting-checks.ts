@@ -44,7 +44,7 @@ const condition = z.looseObject({
     .array(z.tuple([count, count]))
     .max(1_024)
     .optional(),
-  fullPartitions: z.array(count).max(1_024).optional(),
+  fullStores: z.array(z.tuple([count, z.string()])).optional(),
 });
 
 const asker = z.looseObject({

@@ -7,14 +7,16 @@ import type { FoundLoss } from '../losses/found-loss.ts';
 /** By peer: the milliseconds since it confirmed that Raft messages reach it. */
 export type PeerSilences = readonly (readonly [NodeId, number])[];
 
+/** A storage cluster that is so far behind a partition's log that the leader refuses writes to it. */
+export type FullStore = readonly [partition: number, storageCluster: string];
+
 /** The findings of a broker that all brokers act on. */
 export interface BrokerCondition {
   readonly seriesUsage: SeriesUsage;
   readonly losses: readonly FoundLoss[];
-  /** Absent up to release 0.3.0, like `fullPartitions`. */
+  /** Absent up to release 0.3.0, like `fullStores`. */
   readonly peerSilences?: PeerSilences;
-  /** See `Partitions.full`. */
-  readonly fullPartitions?: readonly number[];
+  readonly fullStores?: readonly FullStore[];
 }
 
 /** The sender of a greeting. It carries its own addresses, because they may have changed. */

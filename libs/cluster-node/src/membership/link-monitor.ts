@@ -38,8 +38,7 @@ export class LinkMonitor {
 
   /** The brokers that must get neither a vote nor leadership until their links work again. */
   get poorlyConnected(): ReadonlySet<NodeId> {
-    const peers = this.#silences.map(([peer]) => peer);
-    return this.#links.findPoorlyConnected([this.options.nodeId, ...peers]);
+    return this.#links.findPoorlyConnected();
   }
 
   /** Runs until {@link stop}. Never rejects. */

@@ -21,8 +21,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: MOVES,
-        find: 'return isFollowing && !busy.has(id) && hardState.commit - member.match <= lagMax;',
-        replace: 'return true;',
+        find: '!busy.has(id) && isCaughtUpIn(status, id, lagMax)',
+        replace: 'true',
       },
     ],
   },
