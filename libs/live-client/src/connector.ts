@@ -20,7 +20,7 @@ import { SocketLink } from './socket-link.ts';
 import type { SubscriptionTable } from './subscription-table.ts';
 
 /** Silence that recurs within this time indicates a slow network, on which a new link would be no faster. */
-const SILENCE_RECURS_MS = 15_000;
+const SILENCE_RECURS_MS = 8_000;
 const DISCONNECTED = { transport: undefined, retryAtMs: undefined, quietSinceMs: undefined };
 
 export interface ConnectorEvents {
