@@ -19,8 +19,11 @@ import { QuicUpgrade } from './quic-upgrade.ts';
 import { SocketLink } from './socket-link.ts';
 import type { SubscriptionTable } from './subscription-table.ts';
 
-/** Silence that recurs within this time indicates a slow network, on which a new link would be no faster. */
-const SILENCE_RECURS_MS = 8_000;
+/**
+ * Silence that recurs within this time indicates a slow network, on which a new link would be no faster. A
+ * link whose frames take longer is given up anyway.
+ */
+const SILENCE_RECURS_MS = 10_500;
 const DISCONNECTED = { transport: undefined, retryAtMs: undefined, quietSinceMs: undefined };
 
 export interface ConnectorEvents {
