@@ -17,7 +17,7 @@ export class ProbedConnection {
   #isProbing = false;
   #state: 'open' | 'retired' | 'closed' = 'open';
 
-  /** @param onSilent is called when a probe fails or times out. grpc-js has no connect timeout. */
+  /** @param onSilent is called when nothing follows a probe in time. grpc-js has no connect timeout. */
   constructor(
     private readonly connection: MonitorConnection,
     private readonly clock: Clock,
@@ -55,12 +55,7 @@ export class ProbedConnection {
     const end = (): void => {
       this.#isProbing = false;
     };
-    const error = (cause: unknown): void => {
-      end();
-      // gRPC would reconnect by itself, and then vouch for a framed connection that is still dead.
-      if (this.#state === 'open' && this.received > 0 && isTransportError(cause)) this.onSilent();
-    };
-    const observer = { next: () => undefined, error, complete: end };
+    const observer = { next: () => undefined, error: end, complete: end };
     this.call('getCluster', { consistent: false }, PROBE_DEADLINE_MS, observer);
   }
 
@@ -78,7 +73,6 @@ export class ProbedConnection {
   /** Closes the connection after its last call. */
   retire(): void {
     this.#state = 'retired';
-    this.#stall.stop();
     if (this.#openCalls === 0) this.close();
   }
 
