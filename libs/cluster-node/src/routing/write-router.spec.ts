@@ -63,6 +63,8 @@ class Cluster {
   leader = 2;
   readonly hosting = new Set([2, 3, 4]);
   readonly frozen = new Set<number>();
+  /** The parts that a frozen node serves when it resumes. */
+  readonly unserved: (() => void)[] = [];
   /** The nodes that received a part, in order. */
   readonly visited: number[] = [];
   readonly replica = newReplica();
@@ -140,8 +142,9 @@ class Cluster {
         const table = new SchemaTable();
         call.on('data', (part: Part) => {
           this.visited.push(node);
-          if (!this.frozen.has(node))
-            void local.storePart(part, table).then((outcome) => call.write(outcome));
+          const serve = () => void local.storePart(part, table).then((outcome) => call.write(outcome));
+          if (this.frozen.has(node)) this.unserved.push(serve);
+          else serve();
         });
       },
       deleteHost: unary(({ hostId }: DeleteHostRequest) => local.deleteHost(hostId, '')),
@@ -220,6 +223,7 @@ test('a frozen broker delays one write, and is used again after it responds to a
   await expect(cluster.write('b')).rejects.toMatchObject({ reason: 'partition_unavailable' });
   expect(cluster.visited).toEqual([3, 4]);
   cluster.frozen.clear();
+  for (const serve of cluster.unserved) serve();
   await expect.poll(() => cluster.write('c'), SOON).toContain(2);
 });
 
