@@ -29,7 +29,7 @@ const machine: StateMachine = {
 };
 
 /** Node 1 leads. @param transports the transport of each node. */
-async function startCluster(transports: readonly Transport[]) {
+async function startCluster(transports: readonly Transport[], Raft = MultiRaft) {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-network-faults-'));
   const clock = new FakeClock();
   const nodes = [];
@@ -39,7 +39,7 @@ async function startCluster(transports: readonly Transport[]) {
     const sizes = { segmentBytes: 256 * 1024, limitBytes: 4 * 1024 * 1024 };
     const wal = Wal.open({ ...shared, ...sizes, disk, folder: join(folder, `wal-${nodeId}`) });
     const snapshots = new SnapshotFiles(disk, join(folder, `snapshots-${nodeId}`));
-    const raft = new MultiRaft({
+    const raft = new Raft({
       ...shared,
       wal,
       snapshots,
@@ -139,13 +139,27 @@ test('a leader whose large packets vanish gives way, and rejoins after the repai
   await expect(checkMtuHole(TcpTransport)).resolves.toBeUndefined();
 });
 
-test('an isolated leader fails its proposals after the leaderless timeout', async () => {
-  const { groups, proxiesOf, pass } = await startCluster([TcpTransport, TcpTransport, TcpTransport]);
+/** Returns the faults of a proposal, 4 s after its leader was isolated. */
+async function proposeInIsolation(Subject: typeof MultiRaft) {
+  const { groups, proxiesOf, pass } = await startCluster([TcpTransport, TcpTransport, TcpTransport], Subject);
   for (const proxy of proxiesOf(1)) proxy.dropAll();
   const faults: unknown[] = [];
   groups[0]!.propose(ENTRY).catch((fault: unknown) => faults.push(fault));
   await pass(4_000);
-  expect(faults).toMatchObject([{ reason: 'proposal_unknown' }]);
+  return faults;
+}
+
+test('an isolated leader fails its proposals after the leaderless timeout', async () => {
+  expect(await proposeInIsolation(MultiRaft)).toMatchObject([{ reason: 'proposal_unknown' }]);
+});
+
+test('that check finds a planted bug', async () => {
+  const planted = await importWithBug<{ MultiRaft: typeof MultiRaft }>(
+    new URL('.', import.meta.url),
+    ['group/group-intake.ts', 'isCutOff ? Infinity :', ''],
+    'multi-raft.ts',
+  );
+  expect(await proposeInIsolation(planted.MultiRaft)).toEqual([]);
 });
 
 test('a peer that sends no receipts, as up to release 0.3.0, keeps its connections', async () => {

@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { ChannelCredentials, Server, ServerCredentials, status, type sendUnaryData } from '@grpc/grpc-js';
 import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
 import { expect, test } from 'vitest';
@@ -18,8 +19,24 @@ const SERVICE = {
   },
 };
 
-/** Lets one call time out on a connection whose handshake is lost, and makes another after the repair. */
-async function callAfterTimeout(Subject: typeof UnaryClients) {
+type Fault = (proxy: DroppingProxy, call: () => Promise<unknown>) => Promise<void>;
+
+/** Lets one call time out on a connection whose handshake is lost. */
+const loseHandshake: Fault = async (proxy, call) => {
+  proxy.dropAll();
+  expect(await call()).toMatchObject({ code: status.DEADLINE_EXCEEDED });
+  proxy.heal();
+};
+
+const loseIdleConnection: Fault = async (proxy, call) => {
+  expect(await call()).toBe('pong');
+  proxy.dropExisting();
+  // grpc-js uses real timers. Each wait ends after its counterpart, however slow the process is.
+  await delay(10_100);
+  await delay(3_100);
+};
+
+async function callAfter(fault: Fault, Subject: typeof UnaryClients) {
   const server = new Server();
   server.addService(SERVICE, { Ping: (_: unknown, done: sendUnaryData<string>) => done(null, 'pong') });
   const port = await new Promise<number>((resolve) => {
@@ -36,9 +53,7 @@ async function callAfterTimeout(Subject: typeof UnaryClients) {
   const call = () =>
     clients.call(proxy.address, {}, new AbortController().signal).catch((error: unknown) => error);
   try {
-    proxy.dropAll();
-    expect(await call()).toMatchObject({ code: status.DEADLINE_EXCEEDED });
-    proxy.heal();
+    await fault(proxy, call);
     return await call();
   } finally {
     clients.close();
@@ -48,15 +63,22 @@ async function callAfterTimeout(Subject: typeof UnaryClients) {
 }
 
 test.concurrent('a call that times out gives the next call a new connection', async () => {
-  expect(await callAfterTimeout(UnaryClients)).toBe('pong');
+  expect(await callAfter(loseHandshake, UnaryClients)).toBe('pong');
 });
 
-test.concurrent('that check finds a planted bug', async () => {
+test.concurrent('keepalive replaces a connection that dies while it is idle', async () => {
+  expect(await callAfter(loseIdleConnection, UnaryClients)).toBe('pong');
+});
+
+test.concurrent.for([
+  ['if (isLost &&', 'if (!isLost &&', loseHandshake],
+  ["'grpc.keepalive_time_ms': 10_000,", '', loseIdleConnection],
+] as const)('those checks find a planted bug in `%s`', async ([from, to, fault]) => {
   const file = 'nest/unary-clients.ts';
   const planted = await importWithBug<{ UnaryClients: typeof UnaryClients }>(
     new URL('..', import.meta.url),
-    [file, 'if (isLost &&', 'if (!isLost &&'],
+    [file, from, to],
     file,
   );
-  expect(await callAfterTimeout(planted.UnaryClients)).toMatchObject({ code: status.DEADLINE_EXCEEDED });
+  expect(await callAfter(fault, planted.UnaryClients)).toMatchObject({ code: status.DEADLINE_EXCEEDED });
 });
