@@ -458,8 +458,8 @@ groups:
           severity: critical
         annotations:
           summary: The link between the brokers {{ $labels.broker }} and {{ $labels.peer }} is broken
-          description: Both brokers run, but cannot replicate to each other, so another failure may cost the quorum.
-            Check the firewalls, routes and MTUs between their Raft ports.
+          description: Both brokers run, but cannot reach each other, so another failure may cost the quorum. Check the
+            firewalls, routes and MTUs between their gRPC and Raft ports.
       - alert: RingwatchNoLeader
         expr: max by (job, partition) (last_over_time(ringwatch_partition_leaderless[1m])) > 0
         for: 1m

@@ -144,7 +144,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     });
     await recordLogExists();
     const migration = legacyFolder && (await startMigration(legacyFolder, { ...options, partitions, store }));
-    const links = monitorLinks({ raft, control, partitions }, options);
+    const links = monitorLinks({ raft, control, partitions, peers }, options);
     const reconciliation = reconcile({ control, partitions, history, links, migration }, options);
     others.setGapSource(() => partitions.lacksUntil(history));
     const losses = new ClusterLosses({
@@ -265,13 +265,14 @@ async function openControl(raft: RaftThread, options: OpenPartitionsOptions): Pr
 }
 
 function monitorLinks(
-  { raft, control, partitions }: Pick<OpenedPartitions, 'raft' | 'control' | 'partitions'>,
+  { raft, control, partitions, peers }: Pick<OpenedPartitions, 'raft' | 'control' | 'partitions' | 'peers'>,
   { membership: { nodeId, others }, clock, logger }: OpenPartitionsOptions,
 ): LinkMonitor {
   const links = new LinkMonitor({
     nodeId,
     raft,
     others,
+    peers,
     groups: () => [control.group, ...Array.from(partitions.local.values(), ({ group }) => group)],
     clock,
     logger: withPeerNames(logger, () => control.state),

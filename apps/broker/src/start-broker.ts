@@ -134,7 +134,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     watchFormation(service, opening, opened),
     opened.links,
   );
-  const availability = new WriteAvailability({ partitions, others, leaderOf: (at) => view.leaderOf(at) });
+  const availability = new WriteAvailability({ ...opened, others, leaderOf: (at) => view.leaderOf(at) });
   const status = publishStatus(service, opened, settings, certificates, availability);
   publishCluster({ view, control, others, peers, offlineMs }, metrics, readiness);
   let port = 0;
@@ -192,6 +192,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   port = Number(new URL(running.http).port);
   membership.advertise(running);
   others.announceStart();
+  lifecycle.on('stop-accepting', 'heartbeats', () => others.announceStop());
   startEvaluation(running.app.get(FairIngest));
   reportSelf(service, running.app.get(SystemIngest), certificates);
   exitOnRemoval(service, others.forgotten);

@@ -10,7 +10,7 @@
 import type { NodeId } from '@ringwatch/raft';
 import { isCaughtUpIn, type MovedGroup } from './group-moves.ts';
 
-/** One broker's view of its Raft connections. */
+/** One broker's view of its links. */
 export interface LinkView {
   /** The arrival time of the view, on this broker's monotonic clock. */
   readonly atMs: number;

@@ -18,8 +18,8 @@ export const CLUSTER: readonly Definition[] = [
     severity: 'critical',
     summary: 'The link between the brokers {{ $labels.broker }} and {{ $labels.peer }} is broken',
     description:
-      'Both brokers run, but cannot replicate to each other, so another failure may cost the quorum. Check ' +
-      'the firewalls, routes and MTUs between their Raft ports.',
+      'Both brokers run, but cannot reach each other, so another failure may cost the quorum. Check ' +
+      'the firewalls, routes and MTUs between their gRPC and Raft ports.',
   },
   {
     name: 'RingwatchNoLeader',

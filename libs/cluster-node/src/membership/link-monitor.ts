@@ -1,16 +1,19 @@
-/** Compares this broker's Raft connections with the views of the other brokers, and acts on broken links. */
+/** Compares this broker's connections with the views of the other brokers, and acts on broken links. */
 import type { MovedGroup } from '@ringwatch/cluster';
 import { BrokenLinks } from '@ringwatch/cluster/internal';
 import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 import type { NodeId } from '@ringwatch/raft';
+import type { Peers } from '../routing/peers.ts';
+import { ForwardingLinks } from './forwarding-links.ts';
 import type { PeerSilences } from './greeting-protocol.ts';
 import type { OtherBrokers } from './other-brokers.ts';
 
 export interface LinkMonitorOptions {
   readonly nodeId: NodeId;
   readonly raft: { stats(): Promise<{ readonly peerSilences?: PeerSilences }> };
-  readonly others: Pick<OtherBrokers, 'linkViews' | 'raftAddresses'>;
+  readonly others: Pick<OtherBrokers, 'linkViews' | 'raftAddresses' | 'serving'>;
+  readonly peers: Pick<Peers, 'isDisconnected' | 'connect'>;
   /** Returns the open Raft groups, including the control group. */
   readonly groups: () => readonly MovedGroup[];
   readonly clock: Clock;
@@ -18,13 +21,18 @@ export interface LinkMonitorOptions {
 }
 
 const PASS_EVERY_MS = 1_000;
+/** The silence that a view reports for a peer whose gRPC port is cut. */
+const CUT_SILENCE_MS = 60_000;
 
 export class LinkMonitor {
   readonly #links = new BrokenLinks();
+  readonly #forwarding: ForwardingLinks;
   readonly #stop = new AbortController();
   #silences: PeerSilences = [];
 
-  constructor(private readonly options: LinkMonitorOptions) {}
+  constructor(private readonly options: LinkMonitorOptions) {
+    this.#forwarding = new ForwardingLinks(options.peers);
+  }
 
   /** This broker's view, which its heartbeats carry. */
   get silences(): PeerSilences {
@@ -39,6 +47,11 @@ export class LinkMonitor {
   /** The brokers that must get neither a vote nor leadership until their links work again. */
   get poorlyConnected(): ReadonlySet<NodeId> {
     return this.#links.findPoorlyConnected();
+  }
+
+  /** False if the node runs, but this broker cannot connect to its gRPC port. */
+  canForwardTo(node: NodeId): boolean {
+    return !this.#forwarding.isCut(node);
   }
 
   /** Runs until {@link stop}. Never rejects. */
@@ -62,7 +75,10 @@ export class LinkMonitor {
     // The Raft thread of a single broker may rest.
     if (others.raftAddresses.size === 0 && this.#silences.length === 0) return;
     const stats = await raft.stats();
-    this.#silences = stats.peerSilences ?? [];
+    if (this.#stop.signal.aborted) return;
+    this.#forwarding.update(others.serving);
+    const raftSilences = stats.peerSilences ?? [];
+    this.#silences = raftSilences.map(([node, ms]) => [node, this.canForwardTo(node) ? ms : CUT_SILENCE_MS]);
     const nowMs = clock.monotonicMs();
     const views = new Map(others.linkViews);
     views.set(nodeId, { atMs: nowMs, silentMs: new Map(this.#silences) });

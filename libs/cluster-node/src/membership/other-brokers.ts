@@ -95,6 +95,21 @@ export class OtherBrokers {
     void this.greetAll();
   }
 
+  /** Reports with the next heartbeat that this broker closes its listeners. */
+  announceStop(): void {
+    this.#hasStarted = false;
+  }
+
+  /** The arrival time of the last heartbeat request of each other member that serves requests. */
+  get serving(): ReadonlyMap<NodeId, number> {
+    const serving = new Map<NodeId, number>();
+    for (const [node, { profile, hasStarted = false }] of this.#others) {
+      const atMs = this.#sights.get(profile.id)?.atMs;
+      if (hasStarted && atMs !== undefined) serving.set(node, atMs);
+    }
+    return serving;
+  }
+
   /** Whether the latest request of each other member reported that it serves requests. */
   get haveStarted(): boolean {
     return [...this.#others.values()].every(({ hasStarted = false }) => hasStarted);
@@ -127,7 +142,7 @@ export class OtherBrokers {
     return running.flatMap(({ condition }) => condition ?? []);
   }
 
-  /** Each other broker's latest view of its Raft connections. */
+  /** Each other broker's latest view of its links. */
   get linkViews(): ReadonlyMap<NodeId, LinkView> {
     const views = new Map<NodeId, LinkView>();
     for (const [node, { profile, condition }] of this.#others) {

@@ -1,10 +1,12 @@
 import { ChannelCredentials, Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-js';
 import { PeerServiceService, type Part, type PartOutcome } from '@ringwatch/contracts';
+import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
 import { Block, encodeBlock, packValues, schemaOf, type Selection } from '@ringwatch/metrics';
 import { afterEach, expect, test } from 'vitest';
 import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
+import { LinkMonitor } from '../membership/link-monitor.ts';
 import { PeerChannels } from './peer-channels.ts';
 import { Peers } from './peers.ts';
 
@@ -168,12 +170,21 @@ test('a slow leader keeps its stream, and receives neither retries nor schema ke
 
 const respond = (part: Part, call: Call) => void call.write(stored(part));
 
-test('an idle stream that a firewall has forgotten is replaced before the next part', async () => {
-  const { peers, proxy } = await newPeers(respond);
-  await peers.forward(2, 3, selectionOf('a'));
-  proxy.dropExisting();
-  await expect.poll(() => peers.endedStreams).toBe(1);
-  expect(await peers.forward(2, 3, selectionOf('a'))).toMatchObject({ index: 9 });
+test('keepalive replaces an idle stream that a firewall has forgotten, unless a bug is planted', async () => {
+  const planted = await importWithBug<{ Peers: typeof Peers }>(
+    new URL('..', import.meta.url),
+    ['routing/peers.ts', "_time_ms': 1_000", "_time_ms': -1"],
+    'routing/peers.ts',
+  );
+  const faulty = await newPeers(respond, planted.Peers);
+  const correct = await newPeers(respond);
+  for (const { peers, proxy } of [faulty, correct]) {
+    await peers.forward(2, 3, selectionOf('a'));
+    proxy.dropExisting();
+  }
+  await expect.poll(() => correct.peers.endedStreams).toBe(1);
+  expect(await correct.peers.forward(2, 3, selectionOf('a'))).toMatchObject({ index: 9 });
+  expect(faulty.peers.endedStreams).toBe(0);
 });
 
 async function checkStreamConnectsAgain(Subject: typeof Peers) {
@@ -224,4 +235,60 @@ test('those checks find a planted bug in each', async () => {
     'routing/peer-channels.ts',
   );
   await expect(checkChannelConnectsAgain(channel.PeerChannels)).rejects.toThrow('the attempt still hangs');
+});
+
+/** Raft reaches node 2 throughout, but its gRPC port does not respond. */
+async function checkCutPort(Subject: typeof LinkMonitor) {
+  const { peers, clock, proxy } = await newPeers(respond);
+  const serving = new Map([[2, 0]]);
+  const linkViews = new Map();
+  const links = new Subject({
+    nodeId: 1,
+    raft: { stats: async () => ({ peerSilences: [[2, 0]] }) },
+    others: { serving, linkViews, raftAddresses: new Map([[2, '']]) },
+    peers,
+    groups: () => [],
+    clock,
+    logger: silentLogger,
+  });
+  void links.run();
+  closers.push(() => links.stop());
+  const receiveHeartbeats = async (count: number) => {
+    for (let received = 0; received < count; received++) {
+      serving.set(2, clock.monotonicMs());
+      linkViews.set(2, { atMs: clock.monotonicMs(), silentMs: new Map([[1, 0]]) });
+      await clock.advance(1_000);
+    }
+  };
+  proxy.dropAll();
+  peers.forward(2, 3, selectionOf('a')).catch(() => undefined);
+  await clock.advance(30_000);
+  expect(links.canForwardTo(2), 'a frozen broker counts as a cut').toBe(true);
+  await receiveHeartbeats(7);
+  expect(links.cutPeers, 'the link is not named').toEqual([2]);
+  expect(links.canForwardTo(2)).toBe(false);
+  await clock.advance(6_000);
+  expect(peers.endedStreams, 'nothing tries the port again').toBeGreaterThan(1);
+  proxy.heal();
+  await receiveHeartbeats(1);
+  await expect.poll(() => links.canForwardTo(2)).toBe(true);
+  await receiveHeartbeats(5);
+  return links.cutPeers;
+}
+
+test('a cut of only the gRPC port is a broken link until its repair', async () => {
+  expect(await checkCutPort(LinkMonitor)).toEqual([]);
+});
+
+test.for([
+  ['forwarding-links', 'lastHeartbeatMs === outage.lastHeartbeatMs', 'false', 'a frozen broker'],
+  ['link-monitor', ': CUT_SILENCE_MS', ': ms', 'the link is not named'],
+  ['forwarding-links', 'this.peers.connect(node);', '', 'nothing tries the port again'],
+] as const)('that check finds a planted bug in %s: %s', async ([file, from, to, violation]) => {
+  const planted = await importWithBug<{ LinkMonitor: typeof LinkMonitor }>(
+    new URL('..', import.meta.url),
+    [`membership/${file}.ts`, from, to],
+    'membership/link-monitor.ts',
+  );
+  await expect(checkCutPort(planted.LinkMonitor)).rejects.toThrow(violation);
 });

@@ -48,6 +48,7 @@ export interface PeersOptions {
 
 export class Peers {
   readonly #streams = new Map<string, PeerStream>();
+  readonly #disconnected = new Set<NodeId>();
   #endedStreams = 0;
 
   constructor(private readonly options: PeersOptions) {}
@@ -55,6 +56,16 @@ export class Peers {
   /** The number of streams that failed or that the other broker ended. */
   get endedStreams(): number {
     return this.#endedStreams;
+  }
+
+  /** True from the end of a stream to the node until another stream has connected. */
+  isDisconnected(node: NodeId): boolean {
+    return this.#disconnected.has(node);
+  }
+
+  /** Opens a stream to the node. One may exist already, if the ended stream used a previous address. */
+  connect(node: NodeId): void {
+    if (this.#to(node).isConnected) this.#disconnected.delete(node);
   }
 
   /**
@@ -107,9 +118,13 @@ export class Peers {
     }
     let stream = this.#streams.get(address);
     if (stream === undefined) {
-      stream = new PeerStream(address, this.options, () => {
-        this.#streams.delete(address);
-        this.#endedStreams++;
+      stream = new PeerStream(address, this.options, {
+        onConnect: () => this.#disconnected.delete(node),
+        onEnd: () => {
+          this.#streams.delete(address);
+          this.#disconnected.add(node);
+          this.#endedStreams++;
+        },
       });
       this.#streams.set(address, stream);
     }
@@ -129,7 +144,13 @@ interface Waiting {
   readonly reject: (fault: Fault) => void;
 }
 
+interface StreamListener {
+  readonly onConnect: () => void;
+  readonly onEnd: () => void;
+}
+
 class PeerStream {
+  isConnected = false;
   readonly #client: PeerServiceClient;
   readonly #call: ClientDuplexStream<Part, PartOutcome>;
   /** One queue per partition and set of checks, which merges concurrent batches into one part. */
@@ -148,7 +169,7 @@ class PeerStream {
   constructor(
     private readonly address: string,
     private readonly options: PeersOptions,
-    private readonly onEnd: () => void,
+    private readonly listener: StreamListener,
   ) {
     this.#client = new PeerServiceClient(address, options.credentials, { ...CHANNEL_OPTIONS, ...KEEPALIVE });
     this.#timeout = new StallDetector(options.clock, RESPONSE_TIMEOUT_MS, () =>
@@ -157,7 +178,10 @@ class PeerStream {
     this.#stall = new StallDetector(options.clock, STALL_MS, () => this.end(silentFault(address, STALL_MS)));
     // grpc-js has no connect timeout, and a stream that carries only unary calls has no other.
     this.#stall.expect();
-    this.#client.waitForReady(Infinity, () => {
+    this.#client.waitForReady(Infinity, (error) => {
+      if (error !== undefined || this.#isOver) return;
+      this.isConnected = true;
+      listener.onConnect();
       if (this.#sequence === 0) this.#stall.idle();
     });
     this.#call = this.#client.forward();
@@ -222,7 +246,7 @@ class PeerStream {
     this.#isOver = true;
     this.#timeout.stop();
     this.#stall.stop();
-    this.onEnd();
+    this.listener.onEnd();
     this.#call.cancel();
     this.#client.close();
     this.#failPending(fault);

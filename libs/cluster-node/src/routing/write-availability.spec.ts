@@ -6,7 +6,7 @@ import { WriteAvailability } from './write-availability.ts';
 /** A host's id is the number of its partition. A suffix routes the host to the store `cold`. */
 function availabilityOf(
   leaders: number[],
-  { failed = [], full = [], fullElsewhere = [] }: Record<string, number[]> = {},
+  { failed = [], full = [], fullElsewhere = [], cut = [] }: Record<string, number[]> = {},
 ) {
   const faults = new Map(failed.map((partition) => [partition, new Fault('data_loss', 'corrupt')]));
   const condition: Partial<BrokerCondition> = { fullStores: fullElsewhere.map((at) => [at, 'main']) };
@@ -17,6 +17,7 @@ function availabilityOf(
   return new WriteAvailability({
     partitions: { count: leaders.length, failed: faults, local, partitionOf: (id) => Number(id[0]) },
     others: { conditions: [condition as BrokerCondition] },
+    links: { canForwardTo: (node) => !cut.includes(node) },
     leaderOf: (partition) => leaders[partition]!,
   });
 }
@@ -25,6 +26,11 @@ test('a broker can commit while it knows the leader of a partition that has not 
   expect(availabilityOf([0, 0, 2]).canCommit).toBe(true);
   expect(availabilityOf([0, 0, 0]).canCommit).toBe(false);
   expect(availabilityOf([0, 0, 2], { failed: [2] }).canCommit).toBe(false);
+});
+
+test('a broker cannot commit if it can forward to no leader', () => {
+  expect(availabilityOf([2, 3], { cut: [2] }).canCommit).toBe(true);
+  expect(availabilityOf([2, 3], { cut: [2, 3] }).canCommit).toBe(false);
 });
 
 test('a host is blocked by a missing leader, and by its full store on any leader', () => {

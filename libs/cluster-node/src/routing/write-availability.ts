@@ -3,11 +3,13 @@ import type { NodeId } from '@ringwatch/raft';
 import { FILL_MAX } from '@ringwatch/replica/internal';
 import type { Partitions } from '../hosting/partitions.ts';
 import type { FullStore } from '../membership/greeting-protocol.ts';
+import type { LinkMonitor } from '../membership/link-monitor.ts';
 import type { OtherBrokers } from '../membership/other-brokers.ts';
 
 export interface WriteAvailabilityOptions {
   readonly partitions: Pick<Partitions, 'count' | 'failed' | 'local' | 'partitionOf'>;
   readonly others: Pick<OtherBrokers, 'conditions'>;
+  readonly links: Pick<LinkMonitor, 'canForwardTo'>;
   /** Returns the current leader of any partition, hosted or not, or 0 if this broker knows none. */
   readonly leaderOf: (partition: number) => NodeId;
 }
@@ -17,8 +19,9 @@ export class WriteAvailability {
 
   /** False if this broker can commit to no partition, neither as its leader nor by forwarding. */
   get canCommit(): boolean {
-    const { partitions, leaderOf } = this.options;
-    return this.#all.some((partition) => !partitions.failed.has(partition) && leaderOf(partition) !== 0);
+    const { partitions, links, leaderOf } = this.options;
+    const running = this.#all.filter((partition) => !partitions.failed.has(partition));
+    return running.map(leaderOf).some((leader) => leader !== 0 && links.canForwardTo(leader));
   }
 
   /**

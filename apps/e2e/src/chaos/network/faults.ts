@@ -52,8 +52,20 @@ async function holdDrops(measurement: Measurement, holdMs = HOLD_MS): Promise<vo
 }
 
 export async function breakBrokerLink(measurement: Measurement): Promise<void> {
-  const ends = [TARGET, PEERS[0]];
   await measurement.site.filter.cut([TARGET], [PEERS[0]]);
+  await expectBrokenLink(measurement, [TARGET, PEERS[0]]);
+}
+
+/** Raft and the heartbeats keep working, but the target cannot forward a write. */
+export async function cutGrpcPort(measurement: Measurement): Promise<void> {
+  const { filter, observer } = measurement.site;
+  await filter.cut([TARGET], PEERS, `th dport ${PORTS.brokerGrpc}`);
+  // The alert about the other link may still fire from an earlier fault.
+  await expectBrokenLink(measurement, [TARGET, PEERS[1]]);
+  await assert.rejects(observer.read(TARGET, '/readyz'), /503/, `${TARGET} is ready, but cannot commit`);
+}
+
+async function expectBrokenLink(measurement: Measurement, ends: readonly Machine[]): Promise<void> {
   const alert = measurement.attempt(() => expectAlert(measurement, 'RingwatchBrokerLinkDown', ends));
   await Promise.all([alert, measurement.hold(PAGING_HOLD_MS)]);
   const health = await recordDiagnosis(measurement.site);

@@ -21,8 +21,9 @@ const { dropping, LOSS_PERCENT, PAGING_HOLD_MS } = faults;
 const LARGE_PACKETS = 'meta length > 1400';
 
 export const PARTS: readonly Part[] = [
-  // This part is first, because its alert must not be firing from an earlier fault.
+  // These two parts are first, because their alerts must not be firing from an earlier fault.
   { name: 'between', inject: faults.breakBrokerLink },
+  { name: 'grpc-port', inject: faults.cutGrpcPort },
   { name: 'isolated', inject: dropping((filter) => filter.cut([TARGET], PEERS), PAGING_HOLD_MS) },
   { name: 'one-way', inject: dropping((filter) => filter.drop(PEERS, [TARGET]), PAGING_HOLD_MS) },
   {
