@@ -127,7 +127,7 @@ type ControlChange =
   | { readonly kind: 'version'; readonly version: number };
 
 /** The newest version that this release supports. Its entries are written once every member supports it. */
-export const CLUSTER_VERSION = 9;
+export const CLUSTER_VERSION = 10;
 /** The first version in which partitions support several storage clusters. */
 export const STORAGE_ROUTES_VERSION = 4;
 /** The first version in which partitions support the packed storage tier. */
@@ -178,6 +178,12 @@ export const DELIVERIES_VERSION = 9;
 const ACCEPTED_LOSSES_VERSION = 9;
 /** The first version that records scheduled backups. */
 const BACKUP_SCHEDULES_VERSION = 9;
+/** The first version in which a restore may fill deleted values into an existing report. */
+export const REPORT_REFILL_VERSION = 10;
+/** The first version in which an operator can apply a retention to stored history. */
+export const APPLIED_RETENTION_VERSION = 10;
+/** The first version in which a host can be retired. */
+export const RETIRED_HOSTS_VERSION = 10;
 
 const FORMAT = 1;
 /** The cluster version that introduced each kind of entry. */

@@ -61,3 +61,4 @@ export {
   type RecentMessage,
 } from './delivery-table.ts';
 export { BrokenLinks, type LinkView } from './broken-links.ts';
+export { APPLIED_RETENTION_VERSION, REPORT_REFILL_VERSION, RETIRED_HOSTS_VERSION } from './control-entry.ts';
