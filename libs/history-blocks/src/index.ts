@@ -72,3 +72,4 @@ export { tombstonesOf, type ReadableBlock, type Tombstone } from './read/tombsto
 export { isCorruption, type ByteRange } from './format/part.ts';
 export type { PrefetchBudget } from './read/slice-cache.ts';
 export { WaitBudget } from './read/wait-budget.ts';
+export { VERSIONING_WARNING } from './bucket/bucket.ts';

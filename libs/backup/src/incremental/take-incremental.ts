@@ -1,5 +1,6 @@
 /** `ringwatch store backup --incremental`. */
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
+import { VERSIONING_WARNING } from '@ringwatch/history-blocks';
 import { BackupRoutes, Failure, type BrokerApi } from '@ringwatch/operator-client';
 import { writeParts, type BackupOptions } from '../backup/take-backup.ts';
 import { locateReplicas } from '../transfer/replica-client.ts';
@@ -36,6 +37,7 @@ export async function takeIncremental(
   await protectParts(repository);
   const summary = await writeBackup(repository, await connectCluster(broker, options), log);
   if (summary.lacks.length === 0) await record(true);
+  if (repository.bucket.keepsVersions) log(`warning: ${VERSIONING_WARNING}`);
   if (isShared && summary.blocks === 0)
     log(
       'the cluster has no blocks, so this backup has read all history; Redis has blocks only with a bucket',

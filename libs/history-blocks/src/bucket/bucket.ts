@@ -1,6 +1,10 @@
 /** The storage of immutable objects. bucket.suite.ts is the contract of every implementation. */
 import type { ByteRange } from '../format/part.ts';
 
+export const VERSIONING_WARNING =
+  'the bucket is versioned, so deleted objects stay and are billed; ' +
+  'make sure that a lifecycle rule expires noncurrent versions';
+
 export interface StoredObject {
   readonly name: string;
   readonly bytes: number;
@@ -17,6 +21,8 @@ export interface RemoteReads extends Pick<Bucket, 'gapBytes'> {
 export interface Bucket {
   /** Ranges that are at most this many bytes apart are cheaper to read as one range. */
   readonly gapBytes: number;
+  /** True if the latest deletion has only hidden its object, as in a versioned S3 bucket. */
+  readonly keepsVersions?: boolean;
   /** Resolves when the object is durable. A failed call leaves the whole object or none. */
   put(name: string, content: ObjectContent): Promise<void>;
   /** @throws {Fault} `data_loss` if the object is missing or shorter. */
@@ -32,4 +38,5 @@ export interface Bucket {
 }
 
 /** The protocol of a remote bucket. Its listing has any order. */
-export type BucketClient = Required<Pick<Bucket, 'put' | 'read' | 'list' | 'delete' | 'close'>>;
+export type BucketClient = Required<Pick<Bucket, 'put' | 'read' | 'list' | 'delete' | 'close'>> &
+  Pick<Bucket, 'keepsVersions'>;

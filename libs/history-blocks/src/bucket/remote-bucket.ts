@@ -11,6 +11,7 @@ const REDIS_READS: RemoteReads = { sliceBytes: 16 * 1024, gapBytes: 16 * 1024 };
 
 export class RemoteBucket implements Bucket {
   readonly gapBytes: number;
+  keepsVersions = false;
   #client: Promise<BucketClient> | undefined;
   #isClosed = false;
 
@@ -36,7 +37,10 @@ export class RemoteBucket implements Bucket {
   }
 
   delete(name: string): Promise<void> {
-    return this.#run('delete', name, (client) => client.delete(name));
+    return this.#run('delete', name, async (client) => {
+      await client.delete(name);
+      this.keepsVersions = client.keepsVersions ?? false;
+    });
   }
 
   async close(): Promise<void> {

@@ -84,3 +84,20 @@ test('reads an object again after the server was killed', { tags: ['full'] }, as
   await server.restart();
   expect(await readText(bucket, '1/a', 3)).toBe('abc');
 });
+
+test('a deletion reveals that the bucket is versioned', async () => {
+  await server.createBucket('versioned');
+  const address = { ...createAddress(), bucket: 'versioned' };
+  const bucket = openForTest(address);
+  const keepsDeleted = async () => {
+    await bucket.put('1/a', [Buffer.from('x')]);
+    await bucket.delete('1/a');
+    return bucket.keepsVersions;
+  };
+  expect(await keepsDeleted()).toBe(false);
+  const client = new S3Client(address, systemClock);
+  const body = Buffer.from('<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>');
+  await client.send({ method: 'PUT', key: '', query: { versioning: '' }, body });
+  client.close();
+  await expect.poll(keepsDeleted).toBe(true);
+});

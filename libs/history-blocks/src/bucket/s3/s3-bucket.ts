@@ -14,6 +14,7 @@ const PAGE_KEYS = 1_000;
 const PAGES_MAX = 1_000;
 
 export class S3Bucket implements BucketClient {
+  keepsVersions = false;
   readonly #client: S3Client;
   /** Empty, or ends with a slash. */
   readonly #prefix: string;
@@ -44,6 +45,9 @@ export class S3Bucket implements BucketClient {
     const response = await this.#client.send({ method: 'DELETE', key: this.#prefix + name });
     const isDeleted = response.status < 300 && response.body.length === 0;
     if (!isDeleted && errorCodeOf(response) !== 'NoSuchKey') throw responseFault(response);
+    // While versioning is suspended, the delete marker has the version "null", and replaces the object.
+    const markerVersion = response.headers['x-amz-version-id'] ?? 'null';
+    this.keepsVersions = markerVersion !== 'null';
   }
 
   async close(): Promise<void> {
