@@ -22,6 +22,12 @@ export interface IncrementalFlags extends ConfigurationFlags, S3Flags {
   readonly keep?: string;
 }
 
+interface PruneFlags extends S3Flags {
+  readonly keep: string;
+  readonly cluster?: string;
+  readonly dryRun?: boolean;
+}
+
 export function withS3Options(command: Command): Command {
   const endpoint = new Option('--s3-endpoint <url>', 'the server of a destination s3://BUCKET/PREFIX');
   const region = new Option('--s3-region <name>', 'the region of the S3 bucket');
@@ -48,7 +54,8 @@ export async function backUpIncrementally(
   const { log, pruneBackups, takeIncremental, withRepository } = await import('@ringwatch/backup');
   const done = withRepository(destination, flags, async (repository) => {
     const backup = await takeIncremental(api(), repository, { ...flags, everyMs, log });
-    const pruned = keep === undefined ? undefined : await pruneBackups(repository, keep);
+    const pruned =
+      keep === undefined ? undefined : await pruneBackups(repository, keep, false, backup.clusterId);
     print({ ...backup, pruned }, summaryText(backup) + (pruned ? prunedText(pruned, false) : ''));
     if (backup.lacks.length > 0) process.exitCode = EXIT.failed;
   });
@@ -86,20 +93,22 @@ export function addIncrementalCommands(store: Command, { api, print }: CommandCo
     });
 
   withS3Options(backups.command('prune <destination>'))
-    .description('delete old backups, and the blocks that no other backup needs')
-    .requiredOption('--keep <count>', 'the number of newest backups to keep')
+    .description('delete old backups of one cluster, and the blocks that no other backup needs')
+    .requiredOption('--keep <count>', 'the number of newest backups to keep; 0 needs --cluster')
+    .option('--cluster <id>', 'the cluster whose backups are pruned; default: that of the newest backup')
     .option('--dry-run', 'only show what would be deleted')
-    .action(
-      async (destination: string, flags: S3Flags & { readonly keep: string; readonly dryRun?: boolean }) => {
-        const { dryRun = false } = flags;
-        const keep = parseKeep(flags.keep);
-        const { pruneBackups, withRepository } = await import('@ringwatch/backup');
-        const pruned = await withFailures(
-          withRepository(destination, flags, (repository) => pruneBackups(repository, keep, dryRun)),
-        );
-        print(pruned, prunedText(pruned, dryRun));
-      },
-    );
+    .action(async (destination: string, flags: PruneFlags) => {
+      const { cluster, dryRun = false } = flags;
+      const givesUpCluster = cluster !== undefined && flags.keep === '0';
+      const keep = givesUpCluster ? 0 : parseKeep(flags.keep);
+      const { pruneBackups, resolveCluster, withRepository } = await import('@ringwatch/backup');
+      const pruning = withRepository(destination, flags, async (repository) => {
+        const clusterId = cluster === undefined ? undefined : await resolveCluster(repository, cluster);
+        return pruneBackups(repository, keep, dryRun, clusterId);
+      });
+      const pruned = await withFailures(pruning);
+      print(pruned, prunedText(pruned, dryRun));
+    });
 
   backups
     .command('unschedule <destination>')
@@ -152,10 +161,15 @@ function listingText(backups: readonly BackupSummary[]): string {
   return table([['id', 'time', 'cluster', 'size', 'copied', 'state'], ...rows]);
 }
 
-function prunedText({ removed, freedBytes, isDeferred }: Pruned, isDryRun: boolean): string {
+function prunedText({ removed, freedBytes, isDeferred, otherClusters }: Pruned, isDryRun: boolean): string {
   const verb = isDryRun ? 'would delete' : 'deleted';
   const data = isDeferred
     ? 'a backup is running, so the next pruning frees the space'
     : `${verb} ${formatBytes(freedBytes)} of unused data`;
-  return asLines([...removed.map((id) => `${verb} backup ${id}`), data]);
+  const others = Object.entries(otherClusters).map(
+    ([id, count]) =>
+      `kept ${plural(count, 'backup')} of another cluster, ${shortId(id)}; ` +
+      'only store backups prune --cluster deletes them',
+  );
+  return asLines([...removed.map((id) => `${verb} backup ${id}`), data, ...others]);
 }

@@ -56,7 +56,7 @@ export function openMemoryBucket(
 }
 
 export class ModelCluster implements BackedUpCluster, BlockSource {
-  readonly clusterId = 'model';
+  clusterId = 'model';
   readonly name = 'b1';
   readonly partitions = 1;
   readonly rows = new Set<number>();

@@ -5,7 +5,7 @@ import { afterEach, expect, test, vi } from 'vitest';
 import { listBackups, verifyBackups } from './inspect-backups.ts';
 import { decodeManifest, encodeManifest, type Manifest } from './manifest.ts';
 import { ModelCluster, openMemoryBucket, readBackup } from './model-cluster.suite.ts';
-import { pruneBackups } from './prune-backups.ts';
+import { pruneBackups, resolveCluster } from './prune-backups.ts';
 import { Repository } from './repository.ts';
 import { chooseBackup } from './restore-incremental.ts';
 import { writeBackup } from './write-backup.ts';
@@ -68,6 +68,33 @@ test('pruning keeps an intact backup if a part of the newest is truncated', asyn
     { id: ids[1], problems: [] },
     { id: ids[2], problems: [expect.stringContaining('it is missing or truncated; use another backup')] },
   ]);
+});
+
+test("the timer of an empty successor warns, and prunes none of the lost cluster's backups", async () => {
+  const { repository, ids } = await createRepository(3);
+  const successor = new ModelCluster(new SeededRandom(8));
+  successor.clusterId = 'successor';
+  const lines: string[] = [];
+  for (let run = 0; run < 4; run++) {
+    ids.push((await writeBackup(repository, successor, (line) => lines.push(line))).id);
+    expect(await pruneBackups(repository, 2)).toMatchObject({ otherClusters: { model: 3 } });
+  }
+  expect(lines.filter((line) => line.startsWith('warning'))).toEqual([expect.stringContaining(ids[2]!)]);
+  const intact = (kept: string[]) => kept.map((id) => ({ id, problems: [] }));
+  expect(await verifyBackups(repository, undefined, ignore)).toEqual(intact(ids.toSpliced(3, 2)));
+  await expect(resolveCluster(repository, '')).rejects.toThrow('expected one of model, successor');
+  await pruneBackups(repository, 0, false, await resolveCluster(repository, 'mod'));
+  expect(await verifyBackups(repository, undefined, ignore)).toEqual(intact(ids.slice(5)));
+});
+
+test('a backup from the future displaces no later backup', async () => {
+  const { repository, cluster } = await createRepository(1);
+  const ahead = new FakeClock();
+  await ahead.advance(365 * 86_400_000);
+  await writeBackup(new Repository(repository.bucket, 'backups', ahead), cluster, ignore);
+  const { id } = await writeBackup(repository, cluster, ignore);
+  await pruneBackups(repository, 1);
+  expect(await chooseBackup(repository)).toBe(id);
 });
 
 test('a manifest of a later version stops the pruning, but not the listing', async () => {

@@ -44,10 +44,11 @@ export class Repository {
     readonly clock: Clock,
   ) {}
 
-  /** Ids sort by time. */
-  createId(): string {
-    const time = new Date(this.clock.nowMs()).toISOString().replaceAll(/[-:.]/g, '');
-    return `${time}-${randomBytes(4).toString('hex')}`;
+  /** The id sorts after `previous`, so that a wrong clock cannot make a new backup look old. */
+  createId(previous?: string): string {
+    const earliestMs = previous === undefined ? 0 : parseIdMs(previous) + 1;
+    const time = new Date(Math.max(this.clock.nowMs(), earliestMs)).toISOString();
+    return `${time.replaceAll(/[-:.]/g, '')}-${randomBytes(4).toString('hex')}`;
   }
 
   /** Oldest first. */
@@ -158,6 +159,11 @@ export function findMissing(
 /** A bucket calls every object a history block. */
 function rejectLostPart(error: unknown): never {
   throw isCorruption(error) ? new Failure('it is missing or truncated; use another backup') : error;
+}
+
+/** Returns 0 for an impossible date. */
+function parseIdMs(id: string): number {
+  return Date.parse(id.replace(/^(....)(..)(..T..)(..)(..)(...Z).*/, '$1-$2-$3:$4:$5.$6')) || 0;
 }
 
 function partNameOf(id: string, file: string): string {

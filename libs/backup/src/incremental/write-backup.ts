@@ -1,6 +1,13 @@
 /** Writes an incremental backup: its new blocks, then all other data, and last its manifest. */
 import { sleep } from '@ringwatch/kernel';
-import { Failure, formatBar, formatBytes, plural, throttleProgress } from '@ringwatch/operator-client';
+import {
+  Failure,
+  formatBar,
+  formatBytes,
+  plural,
+  shortId,
+  throttleProgress,
+} from '@ringwatch/operator-client';
 import type { Backup } from '../backup/backup-folder.ts';
 import type { PartStore } from '../backup/part-files.ts';
 import { END_OF_TIME, type Remainder } from '../backup/take-backup.ts';
@@ -9,7 +16,7 @@ import { BlockCollector, type BlockSource, type PartitionCopy } from './block-co
 import { summarise, type BackupSummary } from './inspect-backups.ts';
 import { Lease } from './lease.ts';
 import { MANIFEST_VERSION, toBackupBlock, type Manifest } from './manifest.ts';
-import type { Repository } from './repository.ts';
+import type { Repository, StoredBackup } from './repository.ts';
 
 /** The gaps that are listed one by one. */
 const GAPS_MAX = 20;
@@ -32,7 +39,9 @@ export function writeBackup(
 ): Promise<BackupSummary> {
   return Lease.hold(repository, 'backup', async (lease) => {
     await awaitPruning(repository, lease, log);
-    const id = repository.createId();
+    const previous = (await repository.listBackups()).at(-1);
+    if (previous !== undefined) await warnOfOtherCluster(repository, previous, cluster, log);
+    const id = repository.createId(previous?.id);
     const time = new Date(repository.clock.nowMs()).toISOString();
     const progress = throttleProgress(log);
     const copies: PartitionCopy[] = [];
@@ -58,6 +67,21 @@ export function writeBackup(
     await repository.writeManifest(id, manifest, lease);
     return summarise(id, manifest);
   });
+}
+
+async function warnOfOtherCluster(
+  repository: Repository,
+  previous: StoredBackup,
+  { clusterId }: BackedUpCluster,
+  log: (line: string) => void,
+): Promise<void> {
+  // An unreadable manifest must not prevent a new backup.
+  const manifest = await repository.readManifest(previous).catch(() => undefined);
+  if (manifest === undefined || manifest.clusterId === clusterId) return;
+  log(
+    `warning: this is cluster ${shortId(clusterId)}, but the previous backup is of cluster ` +
+      `${shortId(manifest.clusterId)}; if its data is lost, restore it with --id ${previous.id}`,
+  );
 }
 
 async function awaitPruning(
