@@ -560,8 +560,8 @@ groups:
           severity: warning
         annotations:
           summary: History buckets have {{ $value }} folder(s) that this cluster does not own
-          description: Their history may be missing from queries, and never expires. After a restore or a recovery, run
-            `ringwatch store adopt BUCKET`. If another cluster writes them, choose another prefix.
+          description: Their history may be missing from queries, and never expires. If their cluster still runs, as in
+            a rehearsal, choose another prefix. If it is lost, run `ringwatch store adopt BUCKET`.
       - alert: RingwatchSnapshotsFailing
         expr: last_over_time(ringwatch_snapshots_failing[1m]) > 0
         for: 1m

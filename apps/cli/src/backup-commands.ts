@@ -26,6 +26,7 @@ interface BackupFlags extends IncrementalFlags {
 interface RestoreFlags extends ConfigurationFlags, S3Flags {
   readonly id?: string;
   readonly adopt?: boolean;
+  readonly force?: boolean;
   readonly rate?: string;
   readonly sameRedis?: boolean;
 }
@@ -40,7 +41,7 @@ export function addBackupCommands(store: Command, context: CommandContext): void
     .addOption(configSyncOption())
     .option('--no-configuration', 'leave the configuration out')
     .option('--incremental', 'add a backup to a folder or to s3://BUCKET/PREFIX, and copy only new blocks')
-    .option('--keep <count>', 'with --incremental: prune afterwards, and keep this many backups')
+    .option('--keep <count>', 'with --incremental: prune afterwards, and keep this many of this cluster')
     .option('--expect-every <duration>', 'with --incremental: alert when backups at this interval stop');
   withS3Options(backupCommand).action(async (folder: string, flags: BackupFlags) => {
     checkBackupFlags(folder, flags);
@@ -59,6 +60,7 @@ export function addBackupCommands(store: Command, context: CommandContext): void
     .option('--no-configuration', 'do not restore the configuration')
     .option('--same-redis', 'also restore storage clusters into a system that uses Redis')
     .option('--adopt', "take over the history in the original's buckets; it must have stopped for good")
+    .option('--force', 'with --adopt: adopt although the original still runs; it loses history')
     .option('--id <id>', 'the incremental backup to restore; default: the newest');
   withS3Options(restoreCommand).action(async (folder: string, flags: RestoreFlags) => {
     const restored = await withFailures(restore(api(), folder, flags));

@@ -9,9 +9,10 @@ export function addBucketCommands(store: Command, { api, print }: CommandContext
     .description(
       "take over a former cluster's history in a bucket, only after that cluster has stopped for good",
     )
-    .action(async (bucket: string) => {
+    .option('--force', 'adopt although another cluster still uses the bucket; that cluster loses history')
+    .action(async (bucket: string, { force = false }: { readonly force?: boolean }) => {
       const { adoptBucket } = await import('@ringwatch/backup');
-      const blocks = await adoptBucket(api(), bucket);
+      const blocks = await adoptBucket(api(), bucket, force);
       print({ bucket, blocks }, `adopted ${plural(blocks, 'block')}\n`);
     });
 

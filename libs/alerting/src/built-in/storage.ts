@@ -70,8 +70,8 @@ export const STORAGE: readonly Definition[] = [
     severity: 'warning',
     summary: 'History buckets have {{ $value }} folder(s) that this cluster does not own',
     description:
-      'Their history may be missing from queries, and never expires. After a restore or a recovery, run ' +
-      '`ringwatch store adopt BUCKET`. If another cluster writes them, choose another prefix.',
+      'Their history may be missing from queries, and never expires. If their cluster still runs, as in ' +
+      'a rehearsal, choose another prefix. If it is lost, run `ringwatch store adopt BUCKET`.',
   },
   {
     name: 'RingwatchSnapshotsFailing',

@@ -39,6 +39,8 @@ export interface RestoreOptions extends ConfigurationFlags {
   readonly sameRedis?: boolean;
   /** Also takes over the history that the original has left in its shared buckets. */
   readonly adopt?: boolean;
+  /** Adopts although the original still runs. */
+  readonly force?: boolean;
   /** Sends reports and samples to the brokers. */
   readonly send: (pages: Pages) => Promise<Imported>;
   /** Receives notes for the operator. */
@@ -103,7 +105,7 @@ export async function restoreParts(
   try {
     const keptMs = retentionOf(await session.ready(system.hasConfiguration ? configuration.restored : []));
     const { adopt = false } = options;
-    if (adopt) await session.adoptBuckets(options.log);
+    if (adopt) await session.adoptBuckets(options.log, options.force);
     for await (const page of readPart<HostRollups>(store, backup.parts?.rollups))
       for (const rollups of page) await session.mergeRollups(rollups);
 

@@ -97,11 +97,11 @@ export class RestoreSession {
   }
 
   /** Lists a former cluster's blocks in the routes' buckets. {@link adoptBlocks} must follow. */
-  async adoptBuckets(log: (line: string) => void): Promise<void> {
+  async adoptBuckets(log: (line: string) => void, isForced = false): Promise<void> {
     const { buckets } = await locateReplicas(this.#broker);
     if (buckets.length === 0) log('no route names a bucket, so there is nothing to adopt');
     for (const bucket of buckets) {
-      const blocks = await changeBucket(this.#broker, bucket, 'adopt');
+      const blocks = await changeBucket(this.#broker, bucket, { kind: 'adopt', isForced });
       log(`adopted ${plural(blocks, 'block')} of the bucket "${bucket}"`);
     }
   }

@@ -24,7 +24,10 @@ export type Listing = Omit<BrokerResponses['listBlocks'], 'blocks'> & {
   readonly blocks: readonly LiveBlock[];
 };
 
-type BucketChange = 'adopt' | 'release';
+interface BucketChange {
+  readonly kind: 'adopt' | 'release';
+  readonly isForced?: boolean;
+}
 
 export interface ClusterReplicas {
   readonly clusterId: string;
@@ -76,7 +79,9 @@ export class ReplicaClient {
   }
 
   async changeBucket(bucket: string, change: BucketChange): Promise<BrokerResponses['changeBucket']> {
-    const response = await this.#request('POST', `buckets/${encodeURIComponent(bucket)}/${change}`);
+    const { kind, isForced = false } = change;
+    const query = isForced ? '?force=true' : '';
+    const response = await this.#request('POST', `buckets/${encodeURIComponent(bucket)}/${kind}${query}`);
     return response as BrokerResponses['changeBucket'];
   }
 
@@ -121,6 +126,8 @@ export async function callReplicas<T extends { readonly isLeader: boolean }>(
 
 /** @returns the number of adopted or released blocks. */
 export async function changeBucket(broker: BrokerApi, bucket: string, change: BucketChange): Promise<number> {
+  if (change.kind === 'adopt' && !change.isForced)
+    logProgress(`checking that no other cluster uses the bucket "${bucket}", which may take 40 s`);
   const responses = await callReplicas(broker, (replica) => replica.changeBucket(bucket, change));
   return responses.reduce((sum, { blocks }) => sum + blocks, 0);
 }

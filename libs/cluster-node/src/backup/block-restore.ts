@@ -116,10 +116,11 @@ export class BlockRestore {
     partition: number,
     bucket: string,
     change: 'adopt' | 'release',
+    isForced = false,
   ): Promise<{ isLeader: boolean; blocks: number }> {
     const { partitions, shared } = this.options;
     if (!partitions.replica(partition).isLeading) return { isLeader: false, blocks: 0 };
-    const { length } = await shared[change](partition, bucket);
+    const { length } = await shared[change](partition, bucket, isForced);
     return { isLeader: true, blocks: length };
   }
 

@@ -51,6 +51,6 @@ test('the stored log and the stored snapshot list the same blocks', async () => 
 
 test('a new cluster adopts the stored bucket', async () => {
   const group = await openFixture();
-  await group.leader.shared.adopt(0, 'first');
+  await group.adopt();
   expect(await readRows(group)).toMatchObject(ROWS);
 });

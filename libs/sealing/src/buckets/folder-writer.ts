@@ -3,7 +3,8 @@
  *
  * 1. The bucket has a copy of the catalogue before a window or an object is deleted on its strength.
  * 2. A copy that is ahead of the log means that the log has lost its end, or that another cluster has adopted
- *    the folder. The folder is then read-only until it is adopted.
+ *    the folder. The folder is then read-only until it is adopted. So is a folder with unknown objects
+ *    and no copy, because nothing shows that those objects are garbage.
  * 3. An object is deleted only after its retirement is committed, and after the reads of all brokers have had
  *    time to end.
  * 4. Deletions are settled between jobs, so a deletion during a job also covers its output.
@@ -214,7 +215,7 @@ export class FolderWriter implements CompactedHistory {
   async #audit(hasMarker: boolean): Promise<void> {
     const listing = await this.#listOwned();
     if (listing === undefined) return;
-    const { serial, blocks, retired } = this.folder;
+    const { serial } = this.folder;
     const outdated = listing.copies.filter((copy) => copy.serial < serial).map(({ name }) => name);
     if (listing.copies[0]?.serial !== serial) await this.writeCopy([]);
     for (const name of outdated) await this.reader.bucket.delete(name);
@@ -222,9 +223,8 @@ export class FolderWriter implements CompactedHistory {
       await this.context.probes.open(this.folder).put(markerName(this.id), [Buffer.from(`${this.id}\n`)]);
       this.context.probes.clear();
     }
-    const known = new Set([...blocks.map(({ name }) => name), ...retired]);
     const sizes = new Map(listing.objects.map(({ name, bytes }) => [name, bytes]));
-    const unlisted = [...sizes.keys()].filter((name) => !known.has(name)).slice(0, NAMES_PER_ENTRY);
+    const unlisted = findUnlisted(listing, this.folder).slice(0, NAMES_PER_ENTRY);
     if (unlisted.length > 0) await this.claim.commit({ kind: 'change', id: this.id, retired: unlisted });
     this.#missing = this.blocksOf().flatMap(({ name, bytes }) => (sizes.get(name) === bytes ? [] : name));
     await this.#recheckCorrupt();
@@ -244,15 +244,25 @@ export class FolderWriter implements CompactedHistory {
   async #listOwned(): Promise<FolderListing | undefined> {
     const { id, partition } = this;
     const listing = await listFolder(this.reader.bucket, id, partition);
-    if ((listing.copies[0]?.serial ?? 0) <= this.folder.serial) return listing;
+    if (!isAheadOfLog(listing, this.folder)) return listing;
     await this.claim.commit({ kind: 'change', id, fields: { owner: '' } });
     const { bucket } = this.folder;
     this.context.logger.error(
       { partition, bucket, folder: id },
-      'the bucket has a newer catalogue than the log; run ringwatch store adopt',
+      'the bucket has changes that the log lacks; run ringwatch store adopt',
     );
     return undefined;
   }
+}
+
+function isAheadOfLog(listing: FolderListing, folder: BucketFolder): boolean {
+  const [copy] = listing.copies;
+  return copy === undefined ? findUnlisted(listing, folder).length > 0 : copy.serial > folder.serial;
+}
+
+function findUnlisted({ objects }: FolderListing, { blocks, retired }: BucketFolder): string[] {
+  const known = new Set([...blocks.map(({ name }) => name), ...retired]);
+  return objects.map(({ name }) => name).filter((name) => !known.has(name));
 }
 
 /** The writer is alone, so the inputs of a job are still listed, and have no new settled deletions. */

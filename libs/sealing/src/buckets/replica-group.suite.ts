@@ -14,11 +14,12 @@ import { controlEntry, PartitionState, readEntry, SnapshotReader, writeSnapshot 
 import type { DeletedSeries } from '@ringwatch/partition/internal/tombstones';
 import { EntryCache, Replica, type StorageTarget } from '@ringwatch/replica';
 import { SampleBatch, type HostSeries } from '@ringwatch/samples';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { HistoryModel, ORIGIN, RETENTION } from '../history-model.suite.ts';
 import { SealedStore } from '../sealed-store.ts';
 import { HostBlocks, type PackedTarget } from '../target/host-blocks.ts';
 import { openSharedHistory, type OpenedHistory } from './open-shared-history.ts';
+import { OwnerChallenges } from './owner-challenges.ts';
 import { redisTargetOf } from './redis-target.ts';
 
 const QUOTAS = { newHostsPerHourMax: 1_000, newSchemasPerHostHourMax: 1_000 };
@@ -172,6 +173,12 @@ export class ReplicaGroup extends HistoryModel {
       series,
     });
     await this.flush();
+  }
+
+  /** Adopts the bucket `first`. `meanwhile` replaces each wait for the answer of its owner. */
+  async adopt(meanwhile = async () => {}) {
+    const wait = vi.spyOn(OwnerChallenges.prototype, 'awaitPoll').mockImplementation(meanwhile);
+    return this.leader.shared.adopt(0, 'first').finally(() => wait.mockRestore());
   }
 
   /** Runs the background work of both nodes. */

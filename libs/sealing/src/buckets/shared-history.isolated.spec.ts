@@ -77,8 +77,8 @@ test('a new cluster leaves the objects alone until it adopts them, with their de
   for (let i = 0; i < 2; i++) await passHours(group);
   expect(group.leader.shared.statuses.get('first')?.unadopted).toBe(1);
   expect(await group.listBlocks()).toEqual(objects);
-  expect(await group.leader.shared.adopt(0, 'first')).not.toEqual([]);
-  expect(await group.leader.shared.adopt(0, 'first')).toEqual([]);
+  expect(await group.adopt()).not.toEqual([]);
+  expect(await group.adopt()).toEqual([]);
   await passHours(group);
   expect(group.leader.shared.statuses.get('first')?.unadopted).toBe(0);
   await group.check();
@@ -93,8 +93,46 @@ test('a log that has lost its end collects nothing, and an adoption lists the lo
   for (let i = 0; i < 3; i++) await passHours(group);
   expect(group.leader.shared.statuses.get('first')?.unadopted).toBe(1);
   expect(await group.listBlocks()).toEqual(expect.arrayContaining(objects));
-  await group.leader.shared.adopt(0, 'first');
+  await group.adopt();
   await passHours(group);
+  await group.check();
+});
+
+test('an adoption changes nothing while the owner answers, unless it is forced', async () => {
+  const group = await startGroup();
+  await group.start('two');
+  const answer = () => rm(join(group.folder, 'first', 'challenges'), { recursive: true });
+  await expect(group.adopt(answer)).rejects.toMatchObject({ reason: 'bucket_in_use' });
+  expect(group.folders).toEqual([]);
+  await group.leader.shared.adopt(0, 'first', true);
+  await passHours(group);
+  await group.check();
+});
+
+test('an adoption refuses a folder whose objects are not copied yet', async () => {
+  const group = await startGroup();
+  const path = join(group.folder, 'first', group.folders[0]!.id);
+  await rename(path, join(group.folder, 'source'));
+  await group.start('two');
+  await expect(group.adopt()).rejects.toThrow('finish copying the bucket');
+  await rename(join(group.folder, 'source'), path);
+  await group.adopt();
+  for (let i = 0; i < 2; i++) await passHours(group);
+  await group.check();
+});
+
+test('a log that has lost its end collects nothing, although the catalogue is missing too', async () => {
+  const group = await startGroup();
+  const surviving = [...group.log];
+  await addHistory(group);
+  const { id, serial } = group.folders[0]!;
+  await rm(join(group.folder, 'first', id, '0', `catalogue-${serial}`));
+  const objects = await group.listBlocks();
+  await group.start('one', surviving);
+  for (let i = 0; i < 3; i++) await passHours(group);
+  expect(await group.listBlocks()).toEqual(expect.arrayContaining(objects));
+  await group.adopt();
+  for (let i = 0; i < 2; i++) await passHours(group);
   await group.check();
 });
 
@@ -110,7 +148,7 @@ test('a release drops only the folders that no route uses, and keeps their objec
   await group.leader.shared.release(0, 'first');
   expect(group.folders).toEqual([]);
   await expect.poll(() => summaries.missing([window]), { timeout: 30_000 }).toEqual([window]);
-  await group.leader.shared.adopt(0, 'first');
+  await group.adopt();
   group.replicate();
   await group.check();
 });

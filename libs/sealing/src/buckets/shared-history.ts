@@ -5,11 +5,14 @@
 import {
   runBlockJob,
   settledUntilMs,
+  VERSIONING_WARNING,
+  type Bucket,
   type BucketAddress,
   type BucketSet,
   type LiveBlock,
 } from '@ringwatch/history-blocks';
 import { Fault, Semaphore, toFault } from '@ringwatch/kernel';
+import type { BucketFolder } from '@ringwatch/partition/internal';
 import type { Replica } from '@ringwatch/replica';
 import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
 import { JobThread } from '../jobs/job-thread.ts';
@@ -18,6 +21,7 @@ import { BucketProbes, type BucketLocation } from './bucket-probes.ts';
 import { Claim } from './claim.ts';
 import { liveBlocksOf } from './folder-blocks.ts';
 import type { HistorySupply, PartitionPass } from './history-supply.ts';
+import { OwnerChallenges } from './owner-challenges.ts';
 import { locate, PartitionWriter, type SharedImport } from './partition-writer.ts';
 import type { SharedContext } from './shared-context.ts';
 
@@ -46,6 +50,9 @@ export class SharedHistory {
   /** How much settled history waited for a bucket after the latest pass. */
   backlogSeconds = 0;
   readonly #context: SharedContext;
+  readonly #challenges: OwnerChallenges;
+  /** The names of the buckets whose versioning was logged. */
+  readonly #versioned = new Set<string>();
   readonly #thread: JobThread | undefined;
   /** By partition. */
   readonly #turns: readonly Semaphore[];
@@ -65,6 +72,9 @@ export class SharedHistory {
     this.#thread = thread;
     this.#context = { ...options, run, probes: new BucketProbes(buckets, addressOf, history.clock) };
     this.#turns = history.partitions.map(() => new Semaphore(1));
+    const listOwned = (): Set<Bucket> =>
+      new Set(this.#ownedFolders.map((folder) => this.#context.probes.open(folder)));
+    this.#challenges = new OwnerChallenges({ ...options, clock: history.clock, listOwned });
   }
 
   /** The fault of the first failing bucket. */
@@ -121,6 +131,7 @@ export class SharedHistory {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#cancelTimer?.();
+    this.#challenges.stop();
     await this.#thread?.interrupt();
   }
 
@@ -153,6 +164,7 @@ export class SharedHistory {
       if (!problem && wasFailing) logger.info({ bucket }, 'a history bucket works again');
     }
     this.statuses = statuses;
+    this.#warnOfVersioning();
     this.backlogSeconds = Math.max(0, settledUntilMs(history.clock.nowMs()) / 1_000 - waitingFrom);
     await this.#thread?.release();
   }
@@ -162,8 +174,9 @@ export class SharedHistory {
     return this.#asLeader(request.block.partition, (writer) => writer.import(request));
   }
 
-  adopt(partition: number, bucket: string): Promise<LiveBlock[]> {
-    return this.#asLeader(partition, (writer) => adoptFolders(writer, bucket));
+  adopt(partition: number, bucket: string, isForced = false): Promise<LiveBlock[]> {
+    const adoption = { bucket, isForced, challenges: this.#challenges };
+    return this.#asLeader(partition, (writer) => adoptFolders(writer, adoption));
   }
 
   release(partition: number, bucket: string): Promise<LiveBlock[]> {
@@ -178,6 +191,23 @@ export class SharedHistory {
     for (const writer of this.#writers.values())
       for (const { id } of writer.state.catalogue.folders) writer.writerOf(id).compactor.hasten(blocks);
     return blocks.length;
+  }
+
+  get #ownedFolders(): BucketFolder[] {
+    const { history, clusterId } = this.options;
+    const folders = history.partitions.flatMap((at) => history.replicaOf(at)?.state.catalogue.folders ?? []);
+    return folders.filter(({ owner }) => owner === clusterId);
+  }
+
+  #warnOfVersioning(): void {
+    const { probes, logger } = this.#context;
+    for (const folder of this.#ownedFolders) {
+      const { bucket } = folder;
+      const { keepsVersions = false } = probes.open(folder);
+      if (!keepsVersions || this.#versioned.has(bucket)) continue;
+      this.#versioned.add(bucket);
+      logger.warn({ bucket }, VERSIONING_WARNING);
+    }
   }
 
   async #pass(partition: number, statuses: Map<string, BucketStatus>): Promise<number> {
@@ -258,6 +288,7 @@ export class SharedHistory {
     if (this.#isRunning === undefined || this.#isStopped || this.#cancelTimer !== undefined) return;
     if (this.statuses.size === 0 && !history.partitions.some((partition) => history.usesBuckets(partition)))
       return;
+    this.#challenges.start();
     const pass = async (): Promise<void> => {
       await this.maintain();
       this.#cancelTimer = undefined;
