@@ -60,6 +60,7 @@ export class Agent {
       folder: join(config.dataDir, 'buffer'),
       bytesMax: config.bufferBytesMax,
       ageMaxMs: config.bufferAgeMaxMs,
+      logger,
       clock,
     });
     this.#stream = new IngestStream({

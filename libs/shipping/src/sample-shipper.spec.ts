@@ -106,12 +106,12 @@ test.each([
   expect([shipper.counts.stored, shipper.problem]).toEqual([1, undefined]);
 });
 
-test('samples of a host outside the token are dropped, and the log names the remedy', async () => {
+test('samples of a host outside the token are kept, and the log names the remedy', async () => {
   const { clock, logger, buffer, broker, shipper, add } = setUp();
   broker.refusal = new Fault('permission_denied', 'for web-2 only', { reason: 'host_not_permitted' });
   for (const timeMs of [1, 2]) add(scrapeAt(timeMs));
   await clock.advance(0);
-  expect([shipper.counts.refused, buffer.waiting]).toEqual([2, 0]);
+  expect([shipper.counts.refused, buffer.waiting]).toEqual([2, 2]);
   expect(shipper.problem).toMatch(/for web-2 only.*allow that host in the agent's token/);
   expect(logger.lines).toMatchObject([{ fields: { reason: 'host_not_permitted', detail: shipper.problem } }]);
   await clock.advance(REFUSAL_SHOWN_MS);
@@ -155,4 +155,16 @@ test('samples that cannot be read back count as dropped', () => {
   expect(buffer.dropped).toBe(3);
   expect(buffer.waiting).toBe(0);
   buffer.close();
+});
+
+test('samples that a broker refused by its wrong clock arrive after the correction', async () => {
+  const { clock, buffer, broker, add } = setUp();
+  broker.refusal = new Fault('out_of_range', 'too old', { reason: 'timestamp_too_old' });
+  for (const timeMs of [1, 2]) add(scrapeAt(timeMs));
+  await clock.advance(0);
+  broker.refusal = undefined;
+  add(scrapeAt(3));
+  await clock.advance(0);
+  expect(broker.stored.flatMap(({ timesMs }) => timesMs)).toEqual([3, 1, 2]);
+  expect(buffer.waiting).toBe(0);
 });

@@ -6,12 +6,15 @@
  * 2. A failed request is retried with backoff until the buffer's limits drop its samples. That includes
  *    failures that an operator must repair, such as an expired token or a cluster that is not finalised.
  * 3. Each cause is logged at once, and then at most once a minute.
+ * 4. A batch with a request that is refused whole because of a clock or a token is held on disk. It is sent
+ *    once more when the brokers store samples again.
  */
 import type { PushedSamples, SampleClient } from '@ringwatch/broker-client/internal';
 import { backoffMs, toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
 import { systemRandom } from '@ringwatch/kernel/system';
 import type { TakenRecords } from './buffer/segment-queue.ts';
 import type { SampleBuffer } from './buffer/sample-buffer.ts';
+import { isRepairable } from './repairable-refusals.ts';
 import { SendLoop } from './send-loop.ts';
 
 const LOG_INTERVAL_MS = 60_000;
@@ -26,6 +29,7 @@ interface Batch {
   sent: number;
   /** The failed attempts of the next request. */
   failures: number;
+  mustHold: boolean;
 }
 
 export class SampleShipper {
@@ -76,7 +80,7 @@ export class SampleShipper {
 
   #take(): Batch | undefined {
     const taken = this.buffer.take();
-    return taken && { taken, sent: 0, failures: 0 };
+    return taken && { taken, sent: 0, failures: 0, mustHold: false };
   }
 
   async #send(batch: Batch, signal: AbortSignal): Promise<void> {
@@ -84,7 +88,12 @@ export class SampleShipper {
     for (const request of taken.contents.slice(batch.sent)) {
       if (signal.aborted || taken.isDropped()) return;
       try {
-        this.#count(await this.client.send(request, signal));
+        const pushed = await this.client.send(request, signal);
+        const { written, firstFault } = pushed;
+        if (written > 0) this.buffer.release();
+        else if (!taken.wasHeld && firstFault !== undefined && isRepairable(firstFault))
+          batch.mustHold = true;
+        this.#count(pushed, batch);
       } catch (error) {
         if (signal.aborted) return;
         const fault = toFault(error);
@@ -93,13 +102,14 @@ export class SampleShipper {
           return;
         }
         const refused = Math.ceil(taken.items / taken.contents.length);
-        this.#count({ written: 0, refused, firstFault: fault });
+        this.#count({ written: 0, refused, firstFault: fault }, batch);
       }
       batch.sent++;
       batch.failures = 0;
     }
     try {
-      taken.done();
+      if (batch.mustHold) taken.hold();
+      else taken.done();
     } catch (error) {
       this.logger.error({ error }, 'cannot delete acknowledged samples from the buffer');
     }
@@ -114,7 +124,7 @@ export class SampleShipper {
     this.#loop.retry(batch, Math.max(delayMs, requestedMs));
   }
 
-  #count({ written, refused, firstFault }: PushedSamples): void {
+  #count({ written, refused, firstFault }: PushedSamples, { mustHold }: Batch): void {
     if (this.#failure !== undefined) this.logger.info({}, 'brokers accept samples again');
     this.#failure = undefined;
     this.counts.stored += written;
@@ -122,7 +132,8 @@ export class SampleShipper {
     if (firstFault === undefined) return;
     const detail = describeRefusal(firstFault);
     this.#refusal = { detail, atMs: this.clock.monotonicMs() };
-    this.#warn(firstFault, { detail, samples: refused }, 'brokers refused samples, which are dropped');
+    const outcome = mustHold ? 'are kept for one more attempt' : 'are dropped';
+    this.#warn(firstFault, { detail, samples: refused }, `brokers refused samples, which ${outcome}`);
   }
 
   #warn({ reason }: Fault, fields: object, message: string): void {

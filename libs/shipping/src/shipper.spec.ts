@@ -227,3 +227,30 @@ test.each([
   expect(sends).toBeLessThanOrEqual(101 + 4);
   expect(shipper.quota.check()).toMatchObject({ state: 'degraded' });
 });
+
+test.for(['timestamp_too_old', 'timestamp_in_future', 'host_not_permitted'])(
+  'reports refused with %s block nothing, and get one more attempt after the repair',
+  async (reason) => {
+    const fault = new Fault('out_of_range', 'refused', { reason });
+    const stored: number[] = [];
+    let isRepaired = false;
+    const send = async (reports: readonly Report[]): Promise<BatchResult> => {
+      const valid = reports.filter(({ timestamp }) => isRepaired && timestamp < 100);
+      stored.push(...valid.map(({ timestamp }) => timestamp));
+      const refusals = reports.filter((one) => !valid.includes(one)).map((report) => ({ report, fault }));
+      return { accepted: valid.length, late: 0, duplicates: 0, refusals };
+    };
+    const shipper = new Shipper(buffer, { send }, new MemoryLogger());
+    const ship = (timestamp: number): Promise<void> => {
+      append(timestamp, 1);
+      shipper.pump();
+      return shipper.settled();
+    };
+    for (const timestamp of [1, 999, 2]) await ship(timestamp);
+    expect(buffer.waiting).toBe(3);
+    isRepaired = true;
+    for (const timestamp of [3, 998, 4]) await ship(timestamp);
+    expect(stored).toEqual([3, 1, 2, 4]);
+    expect(buffer.waiting).toBe(0);
+  },
+);

@@ -5,6 +5,8 @@
  *    Refusals are counted and logged.
  * 2. A report refused for its new series is resent without them (name-quota.ts). If that is impossible, it is
  *    parked for a retry and does not block later reports.
+ * 3. A batch that is refused whole because of a clock or a token is held on disk. It is sent once more when
+ *    the brokers store reports again.
  */
 import { NAME_QUOTAS, type BatchResult } from '@ringwatch/broker-client';
 import { toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
@@ -13,6 +15,7 @@ import { schemaOf, type Report } from '@ringwatch/metrics';
 import type { DiskBuffer } from './buffer/disk-buffer.ts';
 import { isInvalidSchema, NameQuota, REDUCTIONS_MAX } from './name-quota.ts';
 import { RefusalLog, type LabelsOfStored } from './refusal-log.ts';
+import { isRepairable } from './repairable-refusals.ts';
 import { SendLoop } from './send-loop.ts';
 
 /** The destination of reports, such as an `IngestStream`. */
@@ -42,6 +45,8 @@ interface Batch {
   readonly reports: readonly Report[];
   readonly attempt: number;
   readonly done: () => void;
+  /** Undefined if the batch cannot be held, or was held before. */
+  readonly hold?: (() => void) | undefined;
 }
 
 export interface ShipperOptions {
@@ -109,13 +114,16 @@ export class Shipper {
 
   #take(): Batch | undefined {
     const taken = this.#buffer.take(BATCH_REPORTS);
-    if (taken !== undefined) return { reports: taken.reports, attempt: 1, done: () => taken.done() };
+    if (taken !== undefined) {
+      const { reports, done, hold, wasHeld } = taken;
+      return { reports, attempt: 1, done, hold: wasHeld ? undefined : hold };
+    }
     const unbuffered = this.#unbuffered;
     this.#unbuffered = undefined;
     return unbuffered;
   }
 
-  async #send({ reports, attempt, done }: Batch): Promise<void> {
+  async #send({ reports, attempt, done, hold }: Batch): Promise<void> {
     try {
       const later: { report: Report; fault: Fault }[] = [];
       const fitted = reports.map((each) => this.quota.fitted(each));
@@ -124,7 +132,10 @@ export class Shipper {
       let reduced = this.#settle(fitted, result, later, true);
       for (let round = 1; reduced.length > 0; round++)
         reduced = this.#settle(reduced, await this.#sink.send(reduced), later, round < REDUCTIONS_MAX);
-      if (later.length === 0) done();
+      if (result.accepted + result.late > 0) this.#buffer.release();
+      const repairable = result.refusals.filter(({ fault }) => isRepairable(fault));
+      if (hold !== undefined && repairable.length === reports.length) hold();
+      else if (later.length === 0) done();
       else this.#park(later, attempt, done);
     } catch (error) {
       // The stream was closed. Reports in flight stay on disk for the next process.

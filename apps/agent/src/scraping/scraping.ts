@@ -57,6 +57,7 @@ export class Scraping {
       folder: sampleFolderOf(config.dataDir),
       bytesMax: config.bufferBytesMax,
       ageMaxMs: config.bufferAgeMaxMs,
+      logger,
       clock,
     });
     this.#client = new SampleClient({ brokers, credentials, key: hostId, renamesForeignHosts: true });

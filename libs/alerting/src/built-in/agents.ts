@@ -94,7 +94,7 @@ export const AGENTS: readonly Definition[] = [
     severity: 'warning',
     summary: `${AGENT} had reports or samples refused in the last 5 minutes`,
     description:
-      "The refused data is lost, although its targets are up. The agent's log names the reason. Raise " +
+      "The refused data may be lost, although its targets are up. The agent's log names the reason. Raise " +
       "that limit, correct the clock, widen the agent's host scope, or give it a unique " +
       '--host-id (RINGWATCH_HOST_ID).',
   },

@@ -10,9 +10,10 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { FakeClock } from '@ringwatch/kernel/fake';
+import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
 import { DEFAULT_LIMITS, packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import { DiskBuffer, type DiskBufferOptions } from './disk-buffer.ts';
+import { EXCESS_KEPT_MS } from './segment-queue.ts';
 
 const schemas = [schemaOf(['load1']), schemaOf(['load1', 'load5'])];
 const report = (timestamp: number, schema = 0): Report => ({
@@ -163,6 +164,27 @@ describe('bounds', () => {
     fill(buffer, 2, 11);
     expect(times(drain(buffer)).at(-1)).toBe(12);
     expect(buffer.dropped).toBeGreaterThan(5);
+  });
+
+  test('a clock that is a year ahead drops nothing, before or after a restart', () => {
+    const buffer = opened();
+    fill(buffer, 10);
+    clock.jumpWall(365 * 86_400_000);
+    fill(buffer, 2, 11);
+    expect(times(drain(opened()))).toEqual(upTo(12));
+  });
+
+  test('a lowered size limit warns first, and leaves time to send the backlog', async () => {
+    fill(opened(), 100);
+    const logger = new MemoryLogger();
+    const buffer = opened({ bytesMax: 1_000, logger });
+    fill(buffer, 1, 101);
+    expect(buffer.waiting).toBe(101);
+    expect(logger.lines).toHaveLength(1);
+    await clock.advance(EXCESS_KEPT_MS);
+    fill(buffer, 1, 102);
+    expect(buffer.bytes).toBeLessThanOrEqual(1_000);
+    expect(logger.lines).toHaveLength(2);
   });
 
   test('acknowledging reports that were already dropped has no effect', () => {

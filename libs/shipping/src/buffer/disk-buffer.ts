@@ -1,14 +1,18 @@
 /** The disk queue of unacknowledged reports. segment-queue.ts states its guarantees. */
 import { decodeBlock, encodeBlock, LIMITS_CEILING, SchemaTable, type Report } from '@ringwatch/metrics';
 import { decodeBatchPayload } from './batch-payload.ts';
-import { SegmentQueue, type SegmentFormat, type SegmentQueueOptions } from './segment-queue.ts';
+import {
+  SegmentQueue,
+  type SegmentFormat,
+  type SegmentQueueOptions,
+  type TakenRecords,
+} from './segment-queue.ts';
 
 export type DiskBufferOptions = SegmentQueueOptions;
 
 /** Reports handed out for sending. Call `done` when their outcome is known, so that they can be deleted. */
-export interface BufferedBatch {
+export interface BufferedBatch extends Pick<TakenRecords<unknown>, 'done' | 'hold' | 'wasHeld'> {
   readonly reports: readonly Report[];
-  done(): void;
 }
 
 /** The version, written by release 529322a, whose payload is a protobuf `Batch`. */
@@ -51,6 +55,8 @@ export class DiskBuffer extends SegmentQueue<readonly Report[]> {
   /** Returns the reports of the oldest waiting records, or undefined if none is waiting. */
   take(reportsMax: number, bytesMax = TAKE_BYTES_MAX): BufferedBatch | undefined {
     const taken = this.takeRecords(reportsMax, bytesMax);
-    return taken && { reports: taken.contents.flat(), done: taken.done };
+    return (
+      taken && { reports: taken.contents.flat(), done: taken.done, hold: taken.hold, wasHeld: taken.wasHeld }
+    );
   }
 }

@@ -2,11 +2,13 @@
  * A disk queue of unacknowledged items, which survives a restart of the agent or the brokers. An item is a
  * report or a sample, and a record holds several.
  *
- * 1. Size and age are limited. The oldest segment is deleted first, and its items count as dropped.
+ * 1. Size and age are limited. The oldest segment is deleted first, and its items count as dropped. Age is
+ *    running time, so a wrong clock drops nothing.
  * 2. Records are read oldest first, and a segment is deleted once all its records are acknowledged. A restart
  *    therefore resends at most one segment, and brokers discard the duplicates.
  * 3. Writes are not fsynced, so a power failure can lose the last few seconds.
  * 4. A torn tail is ignored at startup. Segments of an earlier process are never appended to.
+ * 5. A held record blocks no later record. It is read once more after a release or a restart.
  *
  * I/O is deliberately synchronous: it is a few kilobytes per second, and no state can change between a check
  * and a write.
@@ -22,7 +24,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { Fault, type Clock } from '@ringwatch/kernel';
+import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
 import {
   encodeRecord,
   HEADER_BYTES,
@@ -38,6 +40,7 @@ export interface SegmentQueueOptions {
   readonly bytesMax: number;
   readonly ageMaxMs: number;
   readonly clock: Clock;
+  readonly logger?: Logger;
   /** Default 256 KiB. */
   readonly segmentBytes?: number;
 }
@@ -59,23 +62,32 @@ export interface TakenRecords<T> {
   readonly items: number;
   /** True once the size or age limit has deleted the records. */
   isDropped(): boolean;
+  /** True if the records were held before. */
+  readonly wasHeld: boolean;
+  /** Replaces `done`: keeps the records until {@link SegmentQueue.release}. */
+  hold(): void;
   done(): void;
 }
 
 interface Entry {
   readonly record: SegmentRecord;
-  state: 'waiting' | 'taken' | 'done';
+  state: 'waiting' | 'taken' | 'held' | 'released' | 'done';
 }
 
 interface Segment<T> {
   readonly path: string;
   readonly fd: number;
   bytes: number;
+  /** The monotonic time of the last append. Undefined for a segment of an earlier process. */
+  writtenMs?: number;
   readonly entries: Entry[];
   readonly codec: PayloadCodec<T>;
 }
 
 const SEGMENT_BYTES = 256 * 1024;
+/** A backlog that exceeds a lowered size limit has this long to be sent. */
+export const EXCESS_KEPT_MS = 600_000;
+const LOG_INTERVAL_MS = 60_000;
 const SUFFIX = '.segment';
 
 export class SegmentQueue<T> {
@@ -86,6 +98,11 @@ export class SegmentQueue<T> {
   #active: Segment<T> | undefined;
   #nextId = 1;
   #dropped = 0;
+  #hasHeld = false;
+  #loggedMs = Number.NEGATIVE_INFINITY;
+  readonly #openedMs: number;
+  /** The size of the recovered backlog, if it exceeds the limit. */
+  readonly #excessBytes: number;
 
   /** Recovers existing segments. @throws {Fault} `failed_precondition` for an unsupported format version. */
   constructor(format: SegmentFormat<T>, options: SegmentQueueOptions) {
@@ -98,7 +115,15 @@ export class SegmentQueue<T> {
       this.#nextId = Number.parseInt(name, 10) + 1;
       this.#recover(join(options.folder, name));
     }
-    this.#enforceBounds();
+    const { bytesMax, clock, logger } = options;
+    this.#openedMs = clock.monotonicMs();
+    this.#excessBytes = this.bytes > bytesMax ? this.bytes : 0;
+    if (this.#excessBytes === 0) return;
+    logger?.warn(
+      { bytes: this.bytes, bytesMax, keptMs: EXCESS_KEPT_MS },
+      `the buffered ${format.noun} exceed --buffer-bytes-max (RINGWATCH_BUFFER_BYTES_MAX); ` +
+        'the oldest are dropped unless they are sent in time, or the limit is raised',
+    );
   }
 
   /** Bytes on disk. */
@@ -130,6 +155,7 @@ export class SegmentQueue<T> {
     }
     segment.entries.push({ record: placeRecord(record, segment.bytes), state: 'waiting' });
     segment.bytes += record.length;
+    segment.writtenMs = clock.monotonicMs();
     this.#enforceBounds();
   }
 
@@ -143,22 +169,34 @@ export class SegmentQueue<T> {
       let count = 0;
       let bytes = 0;
       for (const entry of segment.entries) {
-        if (entry.state !== 'waiting') continue;
+        if (entry.state !== 'waiting' && entry.state !== 'released') continue;
+        if (entry.state !== (entries[0] ?? entry).state) break;
         count += entry.record.items;
         bytes += entry.record.length;
         if (entries.length > 0 && (count > itemsMax || bytes > bytesMax)) break;
         entries.push(entry);
       }
       if (entries.length === 0) continue;
+      const wasHeld = entries[0]?.state === 'released';
       for (const entry of entries) entry.state = 'taken';
       return {
         contents: this.#readOrDrop(segment, entries),
         items: itemsLeft(entries),
         isDropped: () => !this.#segments.includes(segment),
+        wasHeld,
+        hold: () => this.#hold(entries),
         done: () => this.#done(segment, entries),
       };
     }
     return undefined;
+  }
+
+  /** Lets the held records be taken again. */
+  release(): void {
+    if (!this.#hasHeld) return;
+    this.#hasHeld = false;
+    for (const { entries } of this.#segments)
+      for (const entry of entries) if (entry.state === 'held') entry.state = 'released';
   }
 
   /** Closes the files, and deletes segments that are fully acknowledged. */
@@ -179,6 +217,11 @@ export class SegmentQueue<T> {
       this.#done(segment, entries);
       throw error;
     }
+  }
+
+  #hold(entries: readonly Entry[]): void {
+    for (const entry of entries) entry.state = 'held';
+    this.#hasHeld = true;
   }
 
   #done(segment: Segment<T>, entries: readonly Entry[]): void {
@@ -218,13 +261,23 @@ export class SegmentQueue<T> {
   /** Drops the oldest segments while the size or age limit is exceeded, and counts their items. */
   #enforceBounds(): void {
     const { bytesMax, ageMaxMs, clock } = this.#options;
+    const nowMs = clock.monotonicMs();
+    const allowedBytes = bytesMax + (nowMs - this.#openedMs < EXCESS_KEPT_MS ? this.#excessBytes : 0);
     for (let oldest = this.#segments[0]; oldest !== undefined; oldest = this.#segments[0]) {
-      const newestMs = oldest.entries.at(-1)?.record.timeMs ?? Number.POSITIVE_INFINITY;
-      const tooOld = newestMs < clock.nowMs() - ageMaxMs;
-      if (!tooOld && (this.bytes <= bytesMax || oldest === this.#active)) return;
-      this.#dropped += itemsLeft(oldest.entries);
+      const tooOld = nowMs - (oldest.writtenMs ?? this.#openedMs) > ageMaxMs;
+      if (!tooOld && (this.bytes <= allowedBytes || oldest === this.#active)) return;
+      this.#countDropped(itemsLeft(oldest.entries), tooOld ? { ageMaxMs } : { bytesMax });
       this.#remove(oldest);
     }
+  }
+
+  #countDropped(items: number, limit: object): void {
+    const { clock, logger } = this.#options;
+    this.#dropped += items;
+    if (items === 0 || clock.monotonicMs() - this.#loggedMs < LOG_INTERVAL_MS) return;
+    this.#loggedMs = clock.monotonicMs();
+    const message = `the disk buffer has reached a limit; dropping the oldest ${this.#format.noun}`;
+    logger?.warn({ ...limit, dropped: this.#dropped }, message);
   }
 
   #remove(segment: Segment<T>): void {
