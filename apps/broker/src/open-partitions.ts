@@ -24,6 +24,7 @@ import {
   type Reconciliation,
 } from '@ringwatch/cluster-node';
 import {
+  CLOCK_CORRECTION_VERSION,
   HISTORY_BLOCKS_VERSION,
   HOST_KINDS_VERSION,
   HOST_RESERVE_VERSION,
@@ -328,6 +329,7 @@ function partitionSettings(settings: SettingsHolder, isShared: boolean, version:
     : isRounding && settings.localRouting(hasBuckets);
   const others = version >= HOST_KINDS_VERSION && { otherHostsFactor: OTHER_HOSTS_FACTOR };
   const reserve = version >= HOST_RESERVE_VERSION && { newHostsReserve: RESERVE_FRACTION };
+  const correction = version >= CLOCK_CORRECTION_VERSION && { correctsClock: true };
   const storage = routing && { storage: routing };
-  return { newHostsPerHourMax, newSchemasPerHostHourMax, ...others, ...reserve, ...storage };
+  return { newHostsPerHourMax, newSchemasPerHostHourMax, ...others, ...reserve, ...correction, ...storage };
 }

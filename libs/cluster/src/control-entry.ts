@@ -166,6 +166,8 @@ export const SILENCE_SHARES_VERSION = 9;
 const HA_PAIRS_VERSION = 8;
 /** The first version with leases, shares, replica activity and manual failovers of HA pairs. */
 export const HA_LEASES_VERSION = 9;
+/** The first version in which reports and HA leases from the future do not outrank current data. */
+export const CLOCK_CORRECTION_VERSION = 10;
 /** The first version whose quotas of new hosts have a reserve. */
 export const HOST_RESERVE_VERSION = 9;
 /** Brokers may move their history into blocks, which earlier releases cannot read or copy. */
@@ -219,6 +221,7 @@ export function versionFor(entry: ControlEntry): number {
   if (entry.kind === 'alerts' && entry.set.some(({ queried }) => queried !== undefined))
     return RULE_FILES_VERSION;
   if (entry.kind === 'silence' && entry.silence.client !== undefined) return SILENCE_SHARES_VERSION;
+  if (entry.kind === 'elect' && entry.restarts) return CLOCK_CORRECTION_VERSION;
   if (entry.kind === 'elect' && entry.lease !== undefined) return HA_LEASES_VERSION;
   if (entry.kind === 'join' && entry.member.name !== undefined) return MEMBER_NAMES_VERSION;
   if (entry.kind === 'moved' && entry.learners !== undefined) return PARTIAL_PLACEMENT_VERSION;

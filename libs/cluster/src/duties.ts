@@ -12,6 +12,7 @@
 import { changesBetween, nextMap, type MapLimit, type PartitionChange } from '@ringwatch/hash-ring';
 import type { PartitionMap, RingMember } from '@ringwatch/hash-ring';
 import { Fault } from '@ringwatch/kernel';
+import { isFromFuture } from '@ringwatch/kernel/internal/future';
 import { encodeControl, type ControlEntry } from './control-entry.ts';
 import { ControlState, type ClusterMember } from './control-state.ts';
 import { memberNameOf } from './member-names.ts';
@@ -162,7 +163,7 @@ function mapFor(
   const { holdDownMs = HOLD_DOWN_MS, replicas = REPLICAS } = options;
   const placed = new Set(state.map.replicas.flat());
   const members = Array.from(state.members.values(), (member): RingMember => {
-    const isSettled = timeMs - member.sinceMs >= holdDownMs;
+    const isSettled = timeMs - member.sinceMs >= holdDownMs || isFromFuture(member.sinceMs, timeMs);
     return { ...member, state: stateFor(member, placed.has(member.id), isSettled) };
   });
   // Using a member that is still in its hold-down period is better than missing a replica.

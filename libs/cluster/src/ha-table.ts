@@ -41,6 +41,8 @@ export interface HaClaim {
   readonly replica: string;
   readonly afterIndex: number;
   readonly lease?: LeaseRequest | undefined;
+  /** Discards the election at `afterIndex` first, because its lease was granted while the clock was ahead. */
+  readonly restarts?: true;
 }
 
 interface StandbyReport {
@@ -95,6 +97,7 @@ export class HaTable {
 
   #elect(index: number, claim: HaClaim, timeMs: number): Fault | undefined {
     const { pair, replica, afterIndex, lease: request } = claim;
+    if (claim.restarts && this.#byPair.get(pair)?.index === afterIndex) this.#byPair.delete(pair);
     const current = this.#byPair.get(pair);
     if (current !== undefined && current.replica !== replica && current.index !== afterIndex)
       return refusal(OTHER_REPLICA, 'another replica of the pair is elected');

@@ -36,7 +36,12 @@ export {
   type BalanceThresholds,
   type LoadSample,
 } from './leader-balance.ts';
-export { HA_LEASES_VERSION, HISTORY_BLOCKS_VERSION, SERIES_DELETION_VERSION } from './control-entry.ts';
+export {
+  CLOCK_CORRECTION_VERSION,
+  HA_LEASES_VERSION,
+  HISTORY_BLOCKS_VERSION,
+  SERIES_DELETION_VERSION,
+} from './control-entry.ts';
 export { HA_HASHES_MAX, HA_REPLICAS_MAX, type ReplicaActivity, type ReplicaStatus } from './ha-replicas.ts';
 export {
   admitsPair,

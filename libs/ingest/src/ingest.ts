@@ -161,6 +161,8 @@ export class Ingest {
     }
     const nowMs = clock.nowMs();
     const retentionNowMs = Math.min(nowMs, this.#steady.nowMs());
+    const sampleMs = request.batch.hosts[0]?.timesMs[0];
+    if (sampleMs !== undefined) this.#steady.heard(undefined, sampleMs);
     const { acceptsLongSeries = false } = partitions.writes;
     const options = {
       limits: this.#limits(nowMs),

@@ -46,6 +46,8 @@ export interface PartitionSettings {
   readonly otherHostsFactor?: number;
   /** The fraction by which new hosts may exceed each quota. Brokers decide which senders can use it. */
   readonly newHostsReserve?: number;
+  /** If true, a trimmed report from the future does not make its host's current reports late. */
+  readonly correctsClock?: boolean;
   /** If unset, there is a single storage cluster. */
   readonly storage?: StorageRouting;
 }

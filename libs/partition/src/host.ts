@@ -7,6 +7,7 @@
  * 2. The latest record is copied into the host's own buffer, so that an idle host does not pin a log entry in
  *    memory.
  */
+import { isFromFuture, SKEW_MS_MAX } from '@ringwatch/kernel/internal/future';
 import { readLabels, type Block, type Labels, type Report } from '@ringwatch/metrics';
 import { recordArrival, runningAtMs } from './liveness.ts';
 import type { KnownSchema } from './schema-table.ts';
@@ -119,6 +120,16 @@ export function observe(
   setLatestSchema(host, schema);
   host.latestValues = copyInto(host.latestValues, block.bytes, valuesAt, block.next(at));
   return isRelabelled;
+}
+
+/**
+ * Returns whether a report is current and new, and would be late only because a report from the future was
+ * trimmed. `seenMs` is the leader's time.
+ */
+export function followsCorrection(host: HostRecord, timestamp: number, seenMs: number): boolean {
+  if (!isFromFuture(host.timeline.forgotten * 1_000, seenMs)) return false;
+  if (Math.abs(timestamp * 1_000 - seenMs) > SKEW_MS_MAX) return false;
+  return timestamp > host.latestTimestamp || isFromFuture(host.latestTimestamp * 1_000, seenMs);
 }
 
 /** Moves the times at which the host was seen back to `timeMs`, after the clock was set back. */

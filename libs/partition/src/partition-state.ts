@@ -6,7 +6,7 @@
  *    content is equal and a conflict otherwise. The first write wins.
  * 2. The log is retained from `firstIndex` on, and only a trim entry advances that index. A report is late if
  *    it is not newer than the newest trimmed report of its host. Only the store can then tell whether it is a
- *    duplicate.
+ *    duplicate. With `correctsClock`, a trimmed report from the future makes no current report late.
  * 3. A trim never removes an entry that an active shared storage target has not acknowledged, unless its
  *    reports were re-logged. Re-logged reports are treated as newly arrived, except for hosts deleted in the
  *    meantime.
@@ -33,7 +33,15 @@ import {
   type Watermark,
 } from './entry.ts';
 import { recordFingerprint, seedOf } from './fingerprint.ts';
-import { clampTimes, newHost, observe, setLatestSchema, type HostKind, type HostRecord } from './host.ts';
+import {
+  clampTimes,
+  followsCorrection,
+  newHost,
+  observe,
+  setLatestSchema,
+  type HostKind,
+  type HostRecord,
+} from './host.ts';
 import { HostTable } from './host-table.ts';
 import { ReportStatus } from './report-status.ts';
 import { ActiveSeries } from './samples/active-series.ts';
@@ -375,13 +383,19 @@ export class PartitionState {
     if (!this.#admitsSchema(host, schema, hour)) return ReportStatus.schemaQuota;
     if (this.seriesDeletions.hasWaiting) this.seriesDeletions.beforeData(index, hostId, toInstant(timestamp));
     this.catalogue.unseal(timestamp);
-    const isLate = timestamp <= host.timeline.forgotten;
+    const isLate = this.#isLate(host, timestamp);
     if (observe(host, { block, at, schema }, this.timeMs, isLate)) this.#relabelled.set(host, index);
     if (host.samples !== undefined) this.hosts.reindex(host);
     this.lastReporters.push(host);
     if (isLate) return ReportStatus.late;
     host.timeline.insert(timestamp, index, at, fingerprint);
     return ReportStatus.accepted;
+  }
+
+  #isLate(host: HostRecord, timestamp: number): boolean {
+    if (timestamp > host.timeline.forgotten) return false;
+    const { correctsClock = false } = this.settings;
+    return !correctsClock || !followsCorrection(host, timestamp, this.timeMs);
   }
 
   /** Trims are applied lazily: drops the host's trimmed reports before the host is read or changed. */

@@ -7,6 +7,7 @@
  * hosts, pseudo-hosts such as `job:batch`, and hosts that have only results of rules are never listed.
  */
 import { isSystemHost } from '@ringwatch/kernel';
+import { isFromFuture } from '@ringwatch/kernel/internal/future';
 import type { HostRecord, PartitionState } from '@ringwatch/partition';
 import { hasReports, kindOf } from '@ringwatch/partition/internal';
 import { isPseudoHost } from '@ringwatch/samples';
@@ -110,7 +111,10 @@ export class HostRetention {
    * Results of rules do not advance `lastSeenMs` of a host that has had other data, but they must not be
    * deleted early. Only alerts about a silent machine do not count, because they could keep it forever.
    */
-  #lastWrittenMs({ hostId, lastSeenMs, samples }: HostRecord): number {
+  #lastWrittenMs({ hostId, lastSeenMs, latestTimestamp, samples }: HostRecord): number {
+    // A clock that was behind may have moved `lastSeenMs` back by years.
+    const latestMs = latestTimestamp * 1_000;
+    if (isFromFuture(latestMs, lastSeenMs)) return Math.max(latestMs, samples?.lastMs ?? 0);
     const active = this.options.state.series.keysOf(hostId);
     const hasOnlyAlerts = active.length > 0 && active.every((key) => key.startsWith(ALERTS_PREFIX));
     if (hasOnlyAlerts && !isPseudoHost(hostId)) return lastSeenMs;

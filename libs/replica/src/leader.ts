@@ -107,6 +107,8 @@ export class Leader {
     });
     this.samples = new SampleSubmissions({
       store: async (slices, metadata) => {
+        for (const { samples, from } of slices)
+          options.clock.heard(undefined, samples.timesMs[from] as number);
         // A host's route decides whether its samples can be stored.
         await this.#changing;
         return this.#proposer.store(slices, metadata);
@@ -128,8 +130,11 @@ export class Leader {
   submit(selection: Selection): Promise<Outcome> {
     const { block, records } = selection;
     const newest = records.at(-1);
-    if (newest !== undefined && this.#submitted++ % HEARD_EVERY === 0)
-      this.#options.clock.heard(block.hostIdAt(newest), block.timestampAt(newest) * 1_000);
+    if (newest !== undefined) {
+      const hostId = this.#submitted % HEARD_EVERY === 0 ? block.hostIdAt(newest) : undefined;
+      this.#options.clock.heard(hostId, block.timestampAt(newest) * 1_000);
+      this.#submitted++;
+    }
     return this.submissions.submit(selection);
   }
 

@@ -132,3 +132,27 @@ test.each([
   expect(await scrape('a', fault)).toMatchObject({ dropped: 200 });
   expect(await scrape('b', {})).toMatchObject({ dropped: 0 });
 });
+
+test.for([
+  { version: 10, replica: 'a', dropped: 0 },
+  { version: 10, replica: 'b', dropped: 0 },
+  { version: 9, replica: 'b', dropped: 1 },
+])('after a failover in the future, version $version drops $dropped samples of $replica', async (row) => {
+  const { clock, send } = createFilter(row.version);
+  const countDropped = async (replica: string) => (await send([`m{__r__="${replica}",c="1"}`])).dropped;
+  await countDropped('a');
+  await clock.advance(60_000);
+  expect(await countDropped('b')).toBe(0);
+  clock.jumpWall(-365 * 86_400_000);
+  expect(await countDropped(row.replica)).toBe(row.dropped);
+  expect(await countDropped(row.replica === 'a' ? 'b' : 'a')).toBe(1);
+});
+
+test('a broker whose clock is behind discards no lease', async () => {
+  const { clock, send, pairs } = createFilter(10);
+  const nowMs = clock.nowMs();
+  await send(['m{__r__="a",c="1"}']);
+  clock.jumpWall(-365 * 86_400_000);
+  await send([['m{__r__="b",c="1"}', nowMs, 1]]);
+  expect(pairs.list()).toMatchObject([{ elected: 'a' }]);
+});

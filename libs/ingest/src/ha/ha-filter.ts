@@ -69,6 +69,7 @@ export class HaFilter {
         client,
         replica: bounded(sender.replica),
         failoverMs: settings.failoverMs ?? FAILOVER_MS,
+        futureMaxMs: this.options.futureMaxMs(),
         samples: sender.samples,
       });
     };

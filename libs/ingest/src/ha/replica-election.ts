@@ -10,6 +10,7 @@
  */
 import {
   admitsPair,
+  CLOCK_CORRECTION_VERSION,
   HA_LEASES_VERSION,
   HA_PAIRS_MAX,
   HA_REPLICAS_MAX,
@@ -21,6 +22,7 @@ import {
   type ReplicaActivity,
 } from '@ringwatch/cluster/internal';
 import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { isFromFuture } from '@ringwatch/kernel/internal/future';
 import { Holdings } from '@ringwatch/kernel/internal/shares';
 import { LRUCache } from 'lru-cache';
 import { SampleSummary } from './sample-summary.ts';
@@ -38,6 +40,7 @@ export interface Offer {
   readonly replica: string;
   readonly client: string;
   readonly failoverMs: number;
+  readonly futureMaxMs: number;
   readonly samples: SampleSummary;
 }
 
@@ -90,12 +93,23 @@ export class ReplicaElection {
     this.#senders.set(id, sender);
     sender.unreported.merge(offer.samples.activity);
     if (current === undefined) return this.#claim(sender, offer, undefined, 0);
+    if (this.#mustRestart(offer, current)) return this.#claim(sender, offer, current, 0);
     if (current.replica === offer.replica) return this.#decideElected(sender, offer, current);
     return this.#decideStandby(sender, offer, current);
   }
 
   get #hasLeases(): boolean {
     return this.log.state.clusterVersion >= HA_LEASES_VERSION;
+  }
+
+  /** A lease from the future would drop all samples, or prevent every takeover, until its time has come. */
+  #mustRestart({ samples, futureMaxMs }: Offer, current: HaElection | undefined): boolean {
+    if (current?.lease === undefined || this.log.state.clusterVersion < CLOCK_CORRECTION_VERSION)
+      return false;
+    const nowMs = this.clock.nowMs();
+    const isClockConfirmed = !isFromFuture(nowMs, samples.newestMs);
+    // Both the lease and the margin of a failover may be ahead by `futureMaxMs`.
+    return isClockConfirmed && isFromFuture(current.lease.untilMs, nowMs + 2 * futureMaxMs);
   }
 
   async #decideElected(sender: Sender, offer: Offer, current: HaElection): Promise<Verdict> {
@@ -231,8 +245,16 @@ export class ReplicaElection {
     const { pair, replica, client, failoverMs, samples } = offer;
     const oldestMs = Math.min(samples.oldestMs, Math.floor(this.clock.nowMs()));
     const lease = this.#hasLeases ? { ...terms, client, failoverMs, oldestMs } : undefined;
+    const restart = this.#mustRestart(offer, current) && { restarts: true as const };
     try {
-      await this.log.propose({ kind: 'elect', pair, replica, afterIndex: current?.index ?? 0, lease });
+      await this.log.propose({
+        kind: 'elect',
+        pair,
+        replica,
+        afterIndex: current?.index ?? 0,
+        lease,
+        ...restart,
+      });
     } catch (error) {
       const fault = toFault(error);
       if (fault.reason === OTHER_REPLICA) return { kind: 'standby' };

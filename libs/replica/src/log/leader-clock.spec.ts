@@ -1,5 +1,6 @@
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
+import { UNOPPOSED_MS } from './correction-vote.ts';
 import { AGREEMENT_MS, CLOCK_JUMP_MS, LeaderClock } from './leader-clock.ts';
 
 const HOUR_MS = 3_600_000;
@@ -89,4 +90,36 @@ test('single old reports from many hosts hold back the certain time only briefly
   expect(leader.certainMs()).toBeLessThan(clock.nowMs() - 71 * HOUR_MS);
   await clock.advance(60_000);
   expect(leader.certainMs()).toBe(clock.nowMs());
+});
+
+test('senders that stopped in the future do not outvote a correction', async () => {
+  const clock = new FakeClock();
+  const leader = new LeaderClock(clock, 0);
+  await pass(clock, leader, 5, ['a', 'b', 'c']);
+  clock.jumpWall(-HOUR_MS);
+  await pass(clock, leader, 12, ['a']);
+  expect(leader.nowMs()).toBe(clock.nowMs());
+});
+
+test('without writes, the time goes back and returns, but never beyond its highest value', async () => {
+  const clock = new FakeClock();
+  const leader = new LeaderClock(clock, 0);
+  const offsetsMs: number[] = [];
+  for (const leapMs of [-HOUR_MS, HOUR_MS, HOUR_MS]) {
+    clock.jumpWall(leapMs);
+    await pass(clock, leader, UNOPPOSED_MS / 1_000 + 1);
+    offsetsMs.push(clock.nowMs() - leader.nowMs());
+  }
+  expect(offsetsMs).toEqual([0, 0, HOUR_MS]);
+});
+
+test('one write per minute contradicts a clock that is behind', async () => {
+  const clock = new FakeClock();
+  const leader = new LeaderClock(clock, 0);
+  clock.jumpWall(-HOUR_MS);
+  for (let minute = 0; minute < 5; minute++) {
+    await pass(clock, leader, 60);
+    leader.heard(undefined, clock.nowMs() + HOUR_MS);
+  }
+  expect(leader.nowMs() - clock.nowMs()).toBe(HOUR_MS);
 });

@@ -8,10 +8,14 @@
  * elapsed on the monotonic clock.
  * 4. A host whose timestamps do not advance with the monotonic clock is replaying old reports, and is
  * ignored. A host that was seen only once might be such a host, so it counts only for {@link UNSURE_MS}.
+ * 5. A wall clock that differs by more than any skew, and is not beyond the highest time so far, needs only
+ * a {@link CorrectionVote}. A partition without reports therefore returns from the future too.
  *
  * Tested by leader-clock.spec.ts.
  */
 import type { Clock } from '@ringwatch/kernel';
+import { isFromFuture, SKEW_MS_MAX } from '@ringwatch/kernel/internal/future';
+import { CorrectionVote } from './correction-vote.ts';
 
 /** An offset from the wall clock up to this size is slewed away. A larger one is a jump. */
 export const CLOCK_JUMP_MS = 5_000;
@@ -40,6 +44,9 @@ export class LeaderClock {
   readonly #sinceMs: number;
   /** The time of the last log entry before this leader's term, or 0 for an empty log. */
   readonly #logMs: number;
+  /** The time that this clock would have if it had never gone back. */
+  #highestMs = -Infinity;
+  #vote: CorrectionVote | undefined;
 
   /** @param logMs the time of the last log entry. Senders must confirm a wall clock that is behind it. */
   constructor(
@@ -58,11 +65,16 @@ export class LeaderClock {
     const aheadMs = this.clock.nowMs() - (this.#timeMs + elapsedMs);
     this.#atMs = atMs;
     this.#timeMs += elapsedMs;
+    this.#highestMs = Math.max(this.#highestMs + elapsedMs, this.#timeMs);
+    const mayBeCorrection =
+      Math.abs(aheadMs) > SKEW_MS_MAX && !isFromFuture(this.#timeMs + aheadMs, this.#highestMs);
+    this.#vote = mayBeCorrection ? (this.#vote ?? new CorrectionVote(atMs)) : undefined;
     if (Math.abs(aheadMs) <= CLOCK_JUMP_MS) {
       this.#agreedSinceMs = undefined;
       this.#timeMs += Math.sign(aheadMs) * Math.min(Math.abs(aheadMs), elapsedMs * SLEW);
-    } else if (this.#isConfirmed(atMs)) {
+    } else if (this.#isConfirmed(atMs) || this.#vote?.count(atMs)) {
       this.#timeMs += aheadMs;
+      this.#vote = undefined;
       this.#agreedSinceMs = undefined;
     }
     return this.#timeMs;
@@ -85,8 +97,10 @@ export class LeaderClock {
     return this.#atMs - this.#sinceMs >= ageMs || Math.abs(this.#sendersMs() - nowMs) <= CLOCK_JUMP_MS;
   }
 
-  /** Records that a host has just sent a report with the timestamp `timestampMs`. */
-  heard(hostId: string, timestampMs: number): void {
+  /** Records the timestamp of a write that has just arrived. Without a host, it counts only as a vote. */
+  heard(hostId: string | undefined, timestampMs: number): void {
+    this.#vote?.add(Math.abs(timestampMs - this.clock.nowMs()) < Math.abs(timestampMs - this.#timeMs));
+    if (hostId === undefined) return;
     const aheadMs = timestampMs - this.clock.monotonicMs();
     const before = this.#senders.get(hostId);
     const isLive = before !== undefined && Math.abs(aheadMs - before.aheadMs) <= CLOCK_JUMP_MS;

@@ -12,6 +12,7 @@
  * 7. A reader with a selection gets imported samples instead of reports, and its resets have no reports.
  */
 import { Fault, isSystemHost, sleep, SYSTEM_HOST_PREFIX, type Clock } from '@ringwatch/kernel';
+import { isFromFuture } from '@ringwatch/kernel/internal/future';
 import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 import type { Report } from '@ringwatch/metrics';
 import { latestOf, ReportStatus, type PartitionState } from '@ringwatch/partition';
@@ -118,6 +119,8 @@ export class Feed {
     let unlistedAtMs = retained.ledger.firstMs ?? nowMs();
     let next = cursor.logId === logId && cursor.fromIndex <= state.appliedIndex + 1 ? cursor.fromIndex : 0;
     while (!signal.aborted && !this.#isOver) {
+      // The hosts that left the listings while the clock was ahead return with a reset.
+      if (samples === undefined && isFromFuture(unlistedAtMs, nowMs())) next = 0;
       // A replica does not know which groups of samples were accepted before its state was restored.
       if (next < state.firstIndex || (samples !== undefined && next <= retained.samples.unseenIndex)) {
         const index = state.appliedIndex;
