@@ -6,9 +6,11 @@
  * 2. A pending alert that is absent from the result is dropped. A firing alert is resolved once it has been
  *    absent for `keepFiringForMs`, and is then retained so that its resolution can be sent again.
  * 3. Unlike in Prometheus, a rule that exceeds its limit keeps its alerts: a failure resolves nothing.
+ * 4. An alert's times from the future become the time of the evaluation, so that its timers run again.
  */
 import { alertIdOf, type StoredAlert } from '@ringwatch/cluster/internal';
 import { Fault } from '@ringwatch/kernel';
+import { isFromFuture } from '@ringwatch/kernel/internal/future';
 import { formatLabels, formatSampleValue, METRIC_NAME } from '@ringwatch/promql';
 import { namesMachine, ownerOfSeries } from '@ringwatch/samples/internal';
 import type { AlertIdentity, AlertLabels, Rule } from './rule.ts';
@@ -74,8 +76,9 @@ export function stateOf(alert: Alert): 'pending' | 'firing' | 'resolved' {
  * @throws {Fault} `out_of_range` above the rule's limit; `failed_precondition` if two alerts have equal
  *   labels in a rule without isolation.
  */
-export function stepRule(rule: Rule, before: Alerts, evaluation: RuleEvaluation): Alerts {
+export function stepRule(rule: Rule, stored: Alerts, evaluation: RuleEvaluation): Alerts {
   const { timeMs, samples, isHeld, queried } = evaluation;
+  const before = clampAlerts(stored, timeMs);
   if (samples.length > rule.limit) {
     const detail =
       `the rule yields more alerts than its limit of ${rule.limit}; ` +
@@ -127,11 +130,35 @@ export function stepRule(rule: Rule, before: Alerts, evaluation: RuleEvaluation)
 /** Returns the alerts of a rule that was deleted or disabled: firing alerts are resolved at once. */
 export function retireAlerts(before: Alerts, timeMs: number): Alerts {
   const after = new Map<string, Alert>();
-  for (const [id, alert] of before) {
+  for (const [id, alert] of clampAlerts(before, timeMs)) {
     const next = stepAbsent(alert, timeMs, 0);
     if (next !== undefined) after.set(id, next);
   }
   return after;
+}
+
+/** Invariant 4. */
+function clampAlerts(alerts: Alerts, timeMs: number): Alerts {
+  const clamp = (atMs: number | undefined): number | undefined => atMs && Math.min(atMs, timeMs);
+  let clamped: Map<string, Alert> | undefined;
+  for (const [id, alert] of alerts) {
+    const { activeAtMs, firedAtMs, keepFiringSinceMs, resolvedAtMs, previous } = alert;
+    if (!isFromFuture(resolvedAtMs ?? keepFiringSinceMs ?? firedAtMs ?? activeAtMs, timeMs)) continue;
+    clamped ??= new Map(alerts);
+    clamped.set(id, {
+      ...alert,
+      activeAtMs: Math.min(activeAtMs, timeMs),
+      firedAtMs: clamp(firedAtMs),
+      firstFiredAtMs: clamp(alert.firstFiredAtMs),
+      keepFiringSinceMs: clamp(keepFiringSinceMs),
+      resolvedAtMs: clamp(resolvedAtMs),
+      previous: previous && {
+        firedAtMs: Math.min(previous.firedAtMs, timeMs),
+        resolvedAtMs: Math.min(previous.resolvedAtMs, timeMs),
+      },
+    });
+  }
+  return clamped ?? alerts;
 }
 
 function stepAbsent(alert: Alert, timeMs: number, keepFiringForMs: number): Alert | undefined {

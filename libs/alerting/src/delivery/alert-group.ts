@@ -1,4 +1,5 @@
 /** The latest state of each alert of one group, and the message that its receiver needs. */
+import { isFromFuture } from '@ringwatch/kernel/internal/future';
 import type { Delivery, DeliveryUpdate } from '@ringwatch/cluster/internal';
 import type { AlertNotice } from '../rule.ts';
 import type { DeliveryLedger } from './delivery-ledger.ts';
@@ -112,7 +113,7 @@ export class AlertGroup {
       const verdict = found === 'resolved' && receiver.sendsResolved === false ? 'none' : found;
       lists[verdict].push(alert);
       member.verdict = verdict;
-      member.newSinceMs = verdict === 'new' ? (member.newSinceMs ?? nowMs) : undefined;
+      member.newSinceMs = verdict === 'new' ? Math.min(member.newSinceMs ?? nowMs, nowMs) : undefined;
       const waitEndsAtMs = (member.newSinceMs ?? Infinity) + receiver.groupWaitMs;
 
       // Without its record, an alert that is older than the ledger would count as sent again.
@@ -133,6 +134,7 @@ export class AlertGroup {
   removeExpired(nowMs: number): number {
     let dropped = 0;
     for (const [fingerprint, member] of this.#members) {
+      member.seenAtMs = Math.min(member.seenAtMs, nowMs);
       if (nowMs < expiryOf(member)) continue;
       this.#members.delete(fingerprint);
       if (needsMessage(member.verdict)) dropped++;
@@ -177,6 +179,7 @@ function expiryOf({ alert, seenAtMs, verdict }: Member): number {
 }
 
 function supersedes(alert: AlertNotice, known: AlertNotice, nowMs: number): boolean {
+  if (isFromFuture(known.startsAtMs, nowMs)) return true;
   if (known.isResolved) return !alert.isResolved || alert.endsAtMs > known.endsAtMs;
   if (known.endsAtMs <= nowMs) return true;
   return !alert.isResolved && alert.startsAtMs > known.startsAtMs;

@@ -71,6 +71,7 @@ function setUp(recordsDeliveries = true, fields: Partial<MessageReceiver> = {}) 
       })),
   });
   return {
+    clock,
     notifier,
     mail,
     log,
@@ -360,4 +361,20 @@ test('the heartbeat goes to its receiver every minute, despite silences, and to 
   fire('b');
   await after(3);
   expect([postsTo('heartbeat').length, postsTo('webhook').length]).toEqual([6, 0]);
+});
+
+test('an alert from the future is repeated, resolved and sent again after the correction', async () => {
+  const { clock, fire, resolve, after, postsTo } = setUp();
+  fire('a');
+  expect(await after(2)).toEqual(['Down +a -']);
+  clock.jumpWall(-365 * 1_440 * MINUTE);
+  // The evaluator moves the start of the alert to the present.
+  fire('a');
+  expect(await after(250)).toEqual(['Down +a -']);
+  expect(postsTo('webhook firing')).toHaveLength(3);
+  resolve('a');
+  expect(await after(10)).toEqual(['Down + -a']);
+  fire('a');
+  expect(await after(10)).toEqual(['Down +a -']);
+  expect(postsTo('webhook').slice(3)).toEqual(['webhook resolved', 'webhook firing']);
 });

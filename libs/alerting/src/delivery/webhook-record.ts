@@ -1,4 +1,5 @@
 /** Decides which changes a plain webhook needs, from its record in the ledger. */
+import { isFromFuture } from '@ringwatch/kernel/internal/future';
 import type { Delivery, DeliveryUpdate, MessageOutcome } from '@ringwatch/cluster/internal';
 import type { AlertNotice } from '../rule.ts';
 import { FiringAlerts } from './firing-alerts.ts';
@@ -22,6 +23,7 @@ export class WebhookRecord {
   isDelivered(alert: OutgoingAlert): boolean {
     const delivery = this.#read(alert);
     if (delivery === undefined || delivery.startsAtMs < alert.startsAtMs) return false;
+    if (isFromFuture(delivery.atMs, this.context.clock.nowMs())) return false;
     if (alert.isResolved) return delivery.state === 'resolved';
     return delivery.state === 'firing' && this.context.clock.nowMs() - delivery.atMs < REMINDER_MS;
   }
@@ -88,7 +90,8 @@ export class WebhookRecord {
   /** Two rules may yield equal labels with different starts. The later start stands for both. */
   #toUpdate(alert: OutgoingAlert, state: Delivery['state']): DeliveryUpdate {
     const known = this.#read(alert);
-    const startsAtMs = Math.max(alert.startsAtMs, known?.state === state ? known.startsAtMs : -Infinity);
+    const isShared = known?.state === state && !isFromFuture(known.startsAtMs, this.context.clock.nowMs());
+    const startsAtMs = Math.max(alert.startsAtMs, isShared ? known.startsAtMs : -Infinity);
     return [this.#keyPrefix + alert.fingerprint, state, startsAtMs];
   }
 }

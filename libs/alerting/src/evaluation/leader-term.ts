@@ -267,7 +267,7 @@ export class LeaderTerm {
     const last = this.evaluations.get(HEARTBEAT);
     const rule = this.#schedule.ruleOf(HEARTBEAT);
     if (last === undefined || rule === undefined || last.fault !== undefined) return false;
-    return this.options.clock.nowMs() - last.timeMs < rule.intervalMs + HEARTBEAT_DELAY_MS_MAX;
+    return Math.abs(this.options.clock.nowMs() - last.timeMs) < rule.intervalMs + HEARTBEAT_DELAY_MS_MAX;
   }
 
   /** Never rejects. A quorum confirms the leader first, so a deposed leader sends nothing. */

@@ -68,7 +68,31 @@ test('evaluation continues after the wall clock goes back', async () => {
   bench.clock.jumpWall(-3_600_000);
   bench.hosts = [];
   expect(await bench.after()).toEqual(['a resolved']);
+  expect(bench.sent.at(-1)?.endsAtMs).toBe(bench.sent.at(-1)?.startsAtMs);
+  expect(bench.sent.at(-1)?.endsAtMs).toBeLessThanOrEqual(bench.clock.nowMs());
+});
+
+test('an alert does not end before its start after a small step back', async () => {
+  const bench = new Bench([testRule('Hot')]);
+  await bench.after();
+  bench.clock.jumpWall(-120_000);
+  bench.hosts = [];
+  expect(await bench.after()).toEqual(['a resolved']);
   expect(bench.sent.at(-1)?.endsAtMs).toBe(bench.sent[0]?.startsAtMs);
+});
+
+test('the timers of an alert run again after each correction by a year', async () => {
+  const bench = new Bench([testRule('Hot', { forMs: 60_000, keepFiringForMs: 60_000 })]);
+  const afterCorrection = (ms: number) => {
+    bench.clock.jumpWall(-365 * 86_400_000);
+    return bench.after(ms);
+  };
+  expect(await bench.after(20_000)).toEqual(['a pending']);
+  expect(await afterCorrection(90_000)).toEqual(['a firing']);
+  bench.hosts = [];
+  expect(await bench.after(20_000)).toEqual(['a firing']);
+  expect(await afterCorrection(90_000)).toEqual(['a resolved']);
+  expect(await afterCorrection(20 * 60_000)).toEqual([]);
 });
 
 test('a changed expression keeps alerts with equal labels, and changed labels replace them', async () => {
