@@ -72,6 +72,7 @@ export class QueryBench {
       (store) =>
         new ReplicaBench({
           target: this.#targetOf(store, kind),
+          settings: () => ({ newHostsPerHourMax: 1_000, newSchemasPerHostHourMax: 100, correctsClock: true }),
           allowsSampleRollups: () => this.hasSampleRollups,
         }),
     );

@@ -13,7 +13,10 @@ export interface BlocksRequest extends Pick<
   readonly generations: readonly number[];
 }
 
-export type ReportingHost = Pick<ScannedHost, 'hostId' | 'labels' | 'intervalMs' | 'newest' | 'latestUp'>;
+export type ReportingHost = Pick<
+  ScannedHost,
+  'hostId' | 'labels' | 'intervalMs' | 'newest' | 'latestUp' | 'arrivedMs'
+>;
 
 /** A selected host whose samples may have expired, or been evicted, within the range. */
 export interface ExpiredHost {

@@ -105,6 +105,8 @@ export interface ScannedHost {
    * release 0eb16cb omit it.
    */
   readonly latestUp?: number;
+  /** The arrival of the host's latest report, in Unix milliseconds. Set if that report is from the future. */
+  readonly arrivedMs?: number;
   /** The sizes of this part's chunks, which are consecutive in `ScanBatch.bytes`. */
   readonly chunkBytes: readonly number[];
   /** Rows of chunks count only before this time. */

@@ -13,7 +13,7 @@ export const REPORTS_KEY = '';
 
 export interface BatchHost extends Pick<ScannedHost, 'hostId' | 'skipsReports'> {
   /** Set in the batch that has {@link REPORTS_KEY}. */
-  readonly latest?: Pick<ScannedHost, 'newest' | 'intervalMs' | 'latestUp'>;
+  readonly latest?: Pick<ScannedHost, 'newest' | 'intervalMs' | 'latestUp' | 'arrivedMs'>;
 }
 
 /** The host of a batch that has series of several hosts. */

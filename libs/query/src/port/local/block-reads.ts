@@ -16,7 +16,7 @@ import type {
   SealedPartition,
 } from '../blocks-batch.ts';
 import type { LocalRead } from './local-reader.ts';
-import { latestUpOf, newestOf } from './scan-batcher.ts';
+import { findEarlyArrival, latestUpOf, newestOf } from './scan-batcher.ts';
 import { HOSTS_PER_STEP, ScanHosts } from './scan-hosts.ts';
 
 interface SelectedHosts extends Omit<SealedPartition, 'blocks'> {
@@ -138,5 +138,6 @@ function toReportingHost(host: HostRecord): ReportingHost {
     intervalMs: intervalOf(host),
     newest: newestOf(host),
     latestUp: latestUpOf(host),
+    ...findEarlyArrival(host),
   };
 }

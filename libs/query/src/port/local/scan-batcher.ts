@@ -1,4 +1,5 @@
 /** Packs the parts of a scan into batches that are cheap to send: two flat arrays and a few small objects. */
+import { isFromFuture } from '@ringwatch/kernel/internal/future';
 import { chunkSchemaHash, type Schema } from '@ringwatch/metrics';
 import { upgradeSeriesKey } from '@ringwatch/metrics/internal';
 import { intervalOf, type HostRecord } from '@ringwatch/partition';
@@ -121,7 +122,7 @@ export class ScanBatcher {
       labels: cachedLabelsOf(host),
       intervalMs: intervalOf(host),
       newest: newestOf(host),
-      ...(this.content === 'reports' && { latestUp: latestUpOf(host) }),
+      ...(this.content === 'reports' && { latestUp: latestUpOf(host), ...findEarlyArrival(host) }),
       ...data,
     });
     this.#size += HOST_BYTES;
@@ -145,4 +146,10 @@ export function latestUpOf({ latestSchema, latestValues }: HostRecord): number {
 /** The highest timestamp of the host, which is not its latest report's after its clock went back. */
 export function newestOf({ latestTimestamp, clockWentBackFrom = 0 }: HostRecord): number {
   return Math.max(latestTimestamp, clockWentBackFrom);
+}
+
+/** Returns `ScannedHost.arrivedMs`, if the host needs it. */
+export function findEarlyArrival(host: HostRecord): { readonly arrivedMs: number } | undefined {
+  const arrivedMs = Math.floor(host.samples?.reportedMs ?? host.lastSeenMs);
+  return isFromFuture(host.latestTimestamp * 1_000, arrivedMs) ? { arrivedMs } : undefined;
 }

@@ -6,10 +6,11 @@
  *     samples   origin | count | count × (twice the series number, plus 1 if stale | time in ms | value)
  *     report    origin | schema | timestamp in seconds | interval in ms | the values of the schema
  *     late      as `report`, for a report that is not the newest of its host
- *     latest    origin | the host's newest timestamp | its interval | `up` in its latest report
+ *     latest    origin | the host's newest timestamp | its interval | `up` in its latest report | `arrivedMs`
  */
 import type { Labels } from '@ringwatch/metrics';
 import type { Missing } from '@ringwatch/replica';
+import type { TimeSpan } from '@ringwatch/series-index';
 import type { HostRetention } from '../../model/expiry.ts';
 
 export const Operation = { event: 0, samples: 1, report: 2, late: 3, latest: 4 } as const;
@@ -24,6 +25,8 @@ export interface OriginEvent {
   readonly labels: Labels | undefined;
   /** All data from this time on will arrive through the feed. */
   readonly fromMs: number;
+  /** Set if the origin has data from the future: the span in which that data lies. */
+  readonly future?: TimeSpan | undefined;
   /** No data is older than this. */
   readonly oldestMs: number;
   readonly retention: HostRetention;

@@ -148,12 +148,14 @@ function addSamples({ head, ids, pages }: HostOrigin, cells: Float64Array, start
 function addReport(origin: HostOrigin, cells: Float64Array, start: number): number {
   const { head, rowIds, upColumn, latest } = origin;
   const intervalMs = cells[start + 1] as number;
-  latest.newest = cells[start] as number;
+  const timestamp = cells[start] as number;
+  latest.newest = Math.max(latest.newest, timestamp);
+  latest.arrivedMs = Infinity;
   latest.intervalMs = intervalMs || latest.intervalMs;
 
   latest.latestUp = upColumn < 0 ? Number.NaN : (cells[start + 2 + upColumn] as number);
-  const timeMs = Math.round(latest.newest * 1_000);
-  if (timeMs / 1_000 !== latest.newest) origin.isVerbatim = false;
+  const timeMs = Math.round(timestamp * 1_000);
+  if (timeMs / 1_000 !== timestamp) origin.isVerbatim = false;
   // A load in flight would remove a report that its scan has missed.
   if (timeMs < origin.completeFromMs) origin.invalidate(timeMs, 'samples');
   // Without a column of its own, `up` takes the cell of the timestamp.
@@ -178,5 +180,6 @@ function setLatest({ latest }: HostOrigin, cells: Float64Array, start: number): 
   latest.newest = cells[start] as number;
   latest.intervalMs = cells[start + 1] as number;
   latest.latestUp = cells[start + 2] as number;
-  return start + 3;
+  latest.arrivedMs = cells[start + 3] as number;
+  return start + 4;
 }

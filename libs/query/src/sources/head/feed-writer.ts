@@ -28,7 +28,7 @@ export class FeedWriter {
 
   constructor(
     private readonly send: (batch: FeedBatch) => void,
-    private readonly clock: Pick<Clock, 'nowMs'>,
+    readonly clock: Pick<Clock, 'nowMs'>,
   ) {}
 
   /** A number for a new origin or schema. */

@@ -14,6 +14,7 @@ const RETRY_MS = { first: 1_000, max: 300_000 };
 
 export interface HeadLoaderOptions {
   readonly context: () => QueryContext;
+  readonly nowMs: () => number;
   readonly hasSpareMemory: () => boolean;
   readonly onGrown: () => void;
 }
@@ -107,7 +108,7 @@ export class HeadLoader {
       const hasRoom = what === 'samples' ? head.floorMs !== Infinity : this.options.hasSpareMemory();
       if (!head.isReady || !hasRoom) throw new Fault('cancelled', 'the head has no memory for the load');
     };
-    const load = { context, span, origins, buffer: new SampleBuffer(), onGrown };
+    const load = { context, span, nowMs: this.options.nowMs(), origins, buffer: new SampleBuffer(), onGrown };
     for (const origin of origins) origin.beginLoad();
     try {
       await (what === 'samples' ? loadSamples(load) : loadKeys(load));

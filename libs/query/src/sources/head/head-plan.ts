@@ -148,6 +148,7 @@ export class HeadPlan {
 
   #isUnsuitable(origin: HostOrigin): boolean {
     const { exactRange, ignoresExpiry = false, startMs } = this.request;
+    if (origin.future?.overlaps(this.request)) return true;
     if ((exactRange !== undefined || this.#followsBlocks) && !origin.isVerbatim) return true;
     return ignoresExpiry && this.#mayHaveExpired(origin, startMs);
   }
@@ -206,6 +207,7 @@ export class HeadPlan {
 
   /** The merge joins the two parts by their keys, so the head must have the keys as they are stored. */
   #servesEnd(origin: HostOrigin): boolean {
+    if (origin.future?.overlaps(this.request)) return false;
     const { floorMs } = origin.head;
     const isInRange = this.request.startMs < floorMs && floorMs <= this.request.endMs;
     const isComplete = origin.completeFromMs <= floorMs && !this.#mayHaveExpired(origin, floorMs);

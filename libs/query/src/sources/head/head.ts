@@ -74,6 +74,7 @@ export class Head {
     this.pages = new PageCache(options.bytesMax * PAGES_PART, () => this.#hasSpareMemory);
     this.loader = new HeadLoader({
       context: options.loadContext,
+      nowMs: () => this.#nowMs,
       hasSpareMemory: () => this.#hasSpareMemory,
       onGrown: () => this.#enforceLimit(),
     });
@@ -140,6 +141,7 @@ export class Head {
 
   #restartAfterClockStep(): void {
     this.#floorMs = -Infinity;
+    this.#evictedMs = 0;
     for (const { partition } of this.#heads) this.#rebuild(partition);
   }
 

@@ -6,6 +6,7 @@ import { expiredUntil, expiryOf, type HostRetention } from '../../model/expiry.t
 import { seriesLabels, targetLabels } from '../../model/host-labels.ts';
 import { UP_KEY } from '../../model/up.ts';
 import type { OriginEvent } from './feed-protocol.ts';
+import { FutureSamples } from './future-samples.ts';
 import type { HostPages } from './host-pages.ts';
 
 export const NO_SERIES = -1;
@@ -21,6 +22,7 @@ export class HostOrigin extends Origin {
   readonly target: Labels | undefined;
   readonly retention: HostRetention;
   readonly shortestRetentionMs: number;
+  readonly future: FutureSamples | undefined;
   oldestMs: number;
   /** False once the head has rounded the timestamp of a report, or renamed or dropped a label of its key. */
   isVerbatim = true;
@@ -39,11 +41,11 @@ export class HostOrigin extends Origin {
   /** The pages that the page cache holds or is loading. */
   pages = NO_PAGES;
   /** As in `ScannedHost`. */
-  readonly latest = { newest: -Infinity, intervalMs: 0, latestUp: Number.NaN };
+  readonly latest = { newest: -Infinity, intervalMs: 0, latestUp: Number.NaN, arrivedMs: Infinity };
 
   constructor(
     readonly head: HostedHead,
-    { hostId, labels, fromMs, oldestMs, retention }: OriginEvent,
+    { hostId, labels, fromMs, oldestMs, retention, future }: OriginEvent,
   ) {
     super(fromMs);
     this.hostId = hostId;
@@ -51,6 +53,7 @@ export class HostOrigin extends Origin {
     this.target = labels && targetLabels(hostId, labels);
     this.oldestMs = oldestMs;
     this.retention = retention;
+    this.future = future && new FutureSamples(future);
     this.shortestRetentionMs = Math.min(...[retention, ...retention.past].map((one) => one.retentionMs));
     head.addOrigin(this);
     head.resetBounds();

@@ -18,6 +18,7 @@ const NO_TIMES = new Float64Array(0);
 export interface Load {
   readonly context: QueryContext;
   readonly span: TimeSpan;
+  readonly nowMs: number;
   /** At least one. All are reports, or all are imported. */
   readonly origins: readonly HostOrigin[];
   readonly buffer: SampleBuffer;
@@ -124,13 +125,15 @@ async function storeReports(load: Load, batches: readonly Batch[]): Promise<void
 
 /** Leaves the complete part of the origin alone, because the scan may turn out to have a gap. */
 function store(
-  { context, buffer }: Load,
+  { context, buffer, nowMs }: Load,
   origin: HostOrigin,
   id: number,
   samples: Samples,
 ): Promise<void> | undefined {
   const { timestamps, values, stale } = samples;
-  const end = timestamps.findLastIndex((timeMs) => timeMs < origin.completeFromMs) + 1;
+  const count = timestamps.findLastIndex((timeMs) => timeMs < origin.completeFromMs) + 1;
+  const end = origin.future?.omit(timestamps, count, nowMs) ?? count;
+  for (let row = end; row < count; row++) origin.head.observe(id, timestamps[row] as number);
   const missing =
     end === timestamps.length
       ? samples

@@ -1,4 +1,5 @@
 /** Turns the applied entries of one replica into the feed. It runs on the main thread and only copies. */
+import { isFromFuture, SKEW_MS_MAX } from '@ringwatch/kernel/internal/future';
 import type { Block, Schema } from '@ringwatch/metrics';
 import { intervalOf, ReportStatus, type HostRecord } from '@ringwatch/partition';
 import type { SampleGroup, SeriesTable } from '@ringwatch/partition/internal';
@@ -6,7 +7,7 @@ import type { Replica } from '@ringwatch/replica';
 import { acceptedGroups, deletedHosts, type RetainedEntry } from '@ringwatch/replica/internal';
 import { cachedLabelsOf } from '../../model/host-labels.ts';
 import type { RetentionHistory } from '../../port/local/retention-history.ts';
-import { latestUpOf, newestOf } from '../../port/local/scan-batcher.ts';
+import { findEarlyArrival, latestUpOf, newestOf } from '../../port/local/scan-batcher.ts';
 import { Operation, type OriginEvent } from './feed-protocol.ts';
 import type { FeedWriter } from './feed-writer.ts';
 
@@ -69,6 +70,9 @@ export class ReplicaFeed {
     if (entry.kind === 'reports') this.#addReports(entry.block, applied);
     else if (entry.kind === 'samples' && entry.block.copiedFrom === 0)
       for (const group of acceptedGroups(applied)) this.#addSamples(group);
+    else if (entry.kind === 'clock')
+      for (const [hostId, { origin }] of this.#reports)
+        this.#writeLatest(origin, this.replica.state.hosts.get(hostId) as HostRecord);
     else
       for (const hostId of deletedHosts(applied)) {
         this.#remove(this.#reports, hostId);
@@ -153,9 +157,10 @@ export class ReplicaFeed {
     this.#remove(this.#reports, host.hostId);
     const isNew = known === undefined && this.#remaining === undefined;
     const newestMs = isNew ? -Infinity : Math.round(newestOf(host) * 1_000);
-    const fields = { labels: cachedLabelsOf(host), oldestMs: -Infinity };
+    const future = this.#findFuture(newestMs);
+    const fields = { labels: cachedLabelsOf(host), oldestMs: -Infinity, future };
     const origin = this.#introduce(host, newestMs, fields, isNew ? timeMs : -Infinity);
-    const fed = { origin, labelledIndex, newestMs, schemaHash: '', schema: 0 };
+    const fed = { origin, labelledIndex, newestMs: future?.startMs ?? newestMs, schemaHash: '', schema: 0 };
     this.#reports.set(host.hostId, fed);
     this.#writeLatest(origin, host);
     return fed;
@@ -166,7 +171,9 @@ export class ReplicaFeed {
     if (known !== undefined) return known;
     const { firstMs: oldestMs, lastMs } = host.samples as NonNullable<HostRecord['samples']>;
     const isNew = this.#remaining === undefined;
-    const origin = this.#introduce(host, isNew ? -Infinity : lastMs, { labels: undefined, oldestMs });
+    const missedMs = isNew ? -Infinity : lastMs;
+    const future = this.#findFuture(missedMs);
+    const origin = this.#introduce(host, missedMs, { labels: undefined, oldestMs, future });
     const fed = { origin, oldestMs, hasKey: new Uint8Array(0) };
     this.#samples.set(host.hostId, fed);
     return fed;
@@ -179,7 +186,7 @@ export class ReplicaFeed {
   #introduce(
     host: HostRecord,
     missedMs: number,
-    fields: Pick<OriginEvent, 'labels' | 'oldestMs'>,
+    fields: Pick<OriginEvent, 'labels' | 'oldestMs' | 'future'>,
     firstMs = fields.oldestMs,
   ): number {
     const { hostId, firstSeenMs } = host;
@@ -203,9 +210,15 @@ export class ReplicaFeed {
     return origin;
   }
 
+  #findFuture(newestMs: number): OriginEvent['future'] {
+    const nowMs = Math.floor(this.writer.clock.nowMs());
+    return isFromFuture(newestMs, nowMs) ? { startMs: nowMs + SKEW_MS_MAX, endMs: newestMs } : undefined;
+  }
+
   #writeLatest(origin: number, host: HostRecord): void {
-    const cell = this.writer.reserve(Operation.latest, 4);
-    this.writer.cells.set([origin, newestOf(host), intervalOf(host), latestUpOf(host)], cell);
+    const { arrivedMs = Infinity } = findEarlyArrival(host) ?? {};
+    const cell = this.writer.reserve(Operation.latest, 5);
+    this.writer.cells.set([origin, newestOf(host), intervalOf(host), latestUpOf(host), arrivedMs], cell);
   }
 
   #remove(fed: Map<string, { readonly origin: number }>, hostId: string): void {

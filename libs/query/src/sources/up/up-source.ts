@@ -115,7 +115,14 @@ async function* hostsWithPreviousReport(read: SourceRead<SeriesRequest>): AsyncG
       yield { ...host, reports: [...earlier.reports, ...host.reports] };
     }
   }
-  yield* open.values();
+  for (const host of open.values()) yield withEarlyArrival(host);
+}
+
+/** A host that has reported only from the future is down after the arrival of its last report. */
+function withEarlyArrival(host: UpHost): UpHost {
+  const { arrivedMs = Infinity, intervalMs, latestUp = Number.NaN } = host.latest;
+  if (host.reports.length > 0 || arrivedMs === Infinity || !Number.isNaN(latestUp)) return host;
+  return { ...host, reports: [{ timeMs: arrivedMs, intervalMs, reported: Number.NaN }] };
 }
 
 /** Of a host's reports up to `firstInstantMs`, only the newest is returned. */
