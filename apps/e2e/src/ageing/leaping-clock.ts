@@ -26,8 +26,17 @@ export class LeapingClock {
     return Date.now() + this.#offsetMs;
   }
 
-  async leapTo(timeMs: number): Promise<void> {
-    const leap = { atMs: Date.now() + NOTICE_MS, byMs: Math.max(0, timeMs - this.nowMs()) };
+  leapTo(timeMs: number): Promise<void> {
+    return this.#leap({ byMs: Math.max(0, timeMs - this.nowMs()) });
+  }
+
+  /** Sets only the wall clock, in either direction. */
+  setDate(timeMs: number): Promise<void> {
+    return this.#leap({ byMs: timeMs - this.nowMs(), isWallOnly: true });
+  }
+
+  async #leap(size: Omit<Leap, 'atMs'>): Promise<void> {
+    const leap = { ...size, atMs: Date.now() + NOTICE_MS };
     this.#leaps.push(leap);
     this.#publish();
     while (Date.now() < leap.atMs) await delay(leap.atMs - Date.now());

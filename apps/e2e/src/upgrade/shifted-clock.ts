@@ -11,6 +11,8 @@ export interface Leap {
   /** The real time of the leap, in Unix milliseconds. */
   readonly atMs: number;
   readonly byMs: number;
+  /** The monotonic clock does not leap, as when an operator sets the date. */
+  readonly isWallOnly?: boolean;
 }
 
 const TRIGGER_POLL_MS = 500;
@@ -31,19 +33,20 @@ function shiftIfTriggered(): void {
 }
 
 /** A timer could not poll the file, because a busy thread would miss a leap. */
-function sumLeaps(realMs: number): number {
+function sumLeaps(realMs: number, clock: 'wall' | 'monotonic'): number {
   if (leapsFile !== undefined && realMs - polledAtMs >= LEAPS_POLL_MS) {
     leaps = JSON.parse(readFileSync(leapsFile, 'utf8')) as Leap[];
     polledAtMs = realMs;
   }
   let sumMs = 0;
-  for (const { atMs, byMs } of leaps) if (atMs <= realMs) sumMs += byMs;
+  for (const { atMs, byMs, isWallOnly = false } of leaps)
+    if (atMs <= realMs && (clock === 'wall' || !isWallOnly)) sumMs += byMs;
   return sumMs;
 }
 
 function now(): number {
   const realMs = realNow();
-  return realMs + offsetMs + sumLeaps(realMs);
+  return realMs + offsetMs + sumLeaps(realMs, 'wall');
 }
 
 shiftIfTriggered();
@@ -57,5 +60,5 @@ globalThis.Date = new Proxy(Date, {
 // The embedded store distrusts a wall clock that outruns the monotonic clock.
 if (leapsFile !== undefined) {
   const realMonotonic = performance.now.bind(performance);
-  performance.now = () => realMonotonic() + sumLeaps(realNow());
+  performance.now = () => realMonotonic() + sumLeaps(realNow(), 'monotonic');
 }
