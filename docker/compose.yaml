@@ -6,7 +6,7 @@
 name: ringwatch
 
 x-app: &app
-  restart: on-failure
+  restart: unless-stopped
   # Reaps children and lets the broker kill itself with SIGKILL, which Linux does not deliver to PID 1 from inside.
   init: true
   # Longer than the 20 s that a graceful shutdown may take.
@@ -19,7 +19,7 @@ services:
     image: redis:7.2-bookworm
     # Eviction would lose history, so a full Redis rejects writes instead.
     command: [redis-server, --appendonly, 'yes', --maxmemory-policy, noeviction]
-    restart: on-failure
+    restart: unless-stopped
     volumes: ['redis:/data']
     healthcheck:
       test: [CMD, redis-cli, ping]
@@ -30,7 +30,7 @@ services:
   consul:
     image: hashicorp/consul:1.20
     command: [agent, -server, -bootstrap-expect=1, -client=0.0.0.0, -data-dir=/consul/data]
-    restart: on-failure
+    restart: unless-stopped
     volumes: ['consul:/consul/data']
     healthcheck:
       # Prints the leader's address in quotes, or two quotes while there is none.

@@ -21,6 +21,7 @@ const json = (path: string): unknown => JSON.parse(read(path));
 interface Service {
   readonly image: string;
   readonly build?: { readonly context: string; readonly dockerfile: string };
+  readonly restart?: string;
   readonly init?: boolean;
   readonly environment?: Readonly<Record<string, string>>;
   readonly ports?: readonly string[];
@@ -205,6 +206,10 @@ test('the build context is an allowlist with every workspace, so it has no keys 
 });
 
 describe('docker/compose.yaml', () => {
+  test.each(Object.entries(compose.services))('%s starts again after a reboot', (_, { restart }) => {
+    expect(restart).toBe('unless-stopped');
+  });
+
   test('runs every app that has a Dockerfile', () => {
     expect(new Set(ours.map(([name]) => appOf(name)))).toEqual(new Set(apps));
   });
