@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { DeployResult, Inventory } from '@ringwatch/deployment';
+import { quoteShell } from '@ringwatch/kernel/internal/text';
 import { Failure, plural } from '@ringwatch/operator-client';
 import { BUILD } from '@ringwatch/service/internal';
 import type { Command } from 'commander';
@@ -48,11 +49,12 @@ function explainDiskError(error: NodeJS.ErrnoException): never {
   throw new Failure(`cannot write the deployment: ${error.message}; correct the cause, and run this again`);
 }
 
-function formatReport(
+export function formatReport(
   inventory: Inventory,
   { out, changed, deleted, removals, dashboardUrl }: Report,
 ): string {
   const names = changed.length > NAMES_SHOWN_MAX ? plural(changed.length, 'machine') : changed.join(', ');
+  const script = (path: string): string => quoteShell(join(out, path));
   const lines = [
     `${out} has the files of ${plural(inventory.machines.length, 'machine')}; changed: ${names || 'none'}`,
     ...deleted.map((path) => `deleted ${join(out, path)}, which the inventory does not need`),
@@ -62,10 +64,10 @@ function formatReport(
       ...steps.map((step, i) => `  ${i + 1}. ${step}`),
     ]),
     '',
-    ...(inventory.redis ? [`Redis users:    bash ${join(out, 'redis/apply.sh')} OPTIONS_OF_REDIS_CLI`] : []),
-    ...(inventory.consul ? [`Consul tokens:  bash ${join(out, 'consul/apply.sh')}`] : []),
-    `Install:        bash ${join(out, 'push.sh')}`,
-    `Use the CLI:    source ${join(out, 'workstation.env')}`,
+    ...(inventory.redis ? [`Redis users:    bash ${script('redis/apply.sh')} OPTIONS_OF_REDIS_CLI`] : []),
+    ...(inventory.consul ? [`Consul tokens:  bash ${script('consul/apply.sh')}`] : []),
+    `Install:        bash ${script('push.sh')}`,
+    `Use the CLI:    source ${script('workstation.env')}`,
     `Dashboard:      ${dashboardUrl}`,
     `Back up:        ${join(out, 'secrets')}`,
   ];

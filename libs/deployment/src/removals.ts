@@ -3,9 +3,9 @@
  * by every run, until the operator deletes the certificate.
  */
 import { Fault } from '@ringwatch/kernel';
+import { quoteShell } from '@ringwatch/kernel/internal/text';
 import { machinesWith, type Inventory } from './inventory/inventory.ts';
 import type { OutputFolder } from './output-folder.ts';
-import { quoteShell } from './output/quote.ts';
 import { certificateFolderOf, listHolders, type Holder } from './secrets/certificates.ts';
 import { backupNameOf, listSubjects } from './secrets/secrets.ts';
 import { ACCESS_FILE, tokenFileOf } from './secrets/tokens.ts';

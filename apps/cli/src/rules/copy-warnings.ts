@@ -1,5 +1,6 @@
 /** A copy of a rule file owns separate rules, so both versions of each rule would run. */
 import type { ImportPlan, StoredRule } from '@ringwatch/alerting/internal';
+import { quoteShell } from '@ringwatch/kernel/internal/text';
 import { SYNC_PREFIX } from './find-rule-files.ts';
 
 type Rule = Pick<StoredRule, 'key' | 'value'>;
@@ -53,10 +54,6 @@ function identify({ key, value }: Rule): string {
 function formatWarning({ file, owner, keys }: Overlap, { isNamedByPath }: CopyScope): string {
   const canTakeName = isNamedByPath && !owner.startsWith(SYNC_PREFIX);
   const words = canTakeName ? ['import', file, '--as', owner, '--prune'] : ['delete', ...keys];
-  const command = `ringwatch rules ${words.map(quoteForShell).join(' ')}`;
+  const command = `ringwatch rules ${words.map(quoteShell).join(' ')}`;
   return `${file} repeats rules of ${owner}, and both versions run; to replace that file, run: ${command}`;
-}
-
-function quoteForShell(word: string): string {
-  return /^[\w./:-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }

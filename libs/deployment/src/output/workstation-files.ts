@@ -1,4 +1,5 @@
 /** The files that stay on the workstation: its variables, and the scripts that apply the deployment. */
+import { quoteShell } from '@ringwatch/kernel/internal/text';
 import type { Consul, Files, Inventory, Redis } from '../inventory/inventory.ts';
 import type { OutputFolder } from '../output-folder.ts';
 import { certificateFolderOf } from '../secrets/certificates.ts';
@@ -6,7 +7,7 @@ import { OPERATOR, OPERATOR_TOKEN, type Secrets } from '../secrets/secrets.ts';
 import { tokenFileOf } from '../secrets/tokens.ts';
 import { listClientVariables } from './addresses.ts';
 import { CONSUL_POLICIES } from './consul-policies.ts';
-import { GENERATED, quoteShell, toLines } from './quote.ts';
+import { GENERATED, toLines } from './quote.ts';
 import { CLUSTER_ACL, formatAclCommand } from './redis-acl.ts';
 import type { Release } from './release.ts';
 

@@ -16,3 +16,4 @@ export {
 } from './query-table.ts';
 export { jsonDiff, type FieldChange } from './json-diff.ts';
 export { findPasteError } from './paste-errors.ts';
+export { quoteShell } from './quote-shell.ts';
