@@ -56,6 +56,23 @@ test.each<[MockResponse, string, object]>([
   ]);
 });
 
+const LOGIN = btoa('me:???pass');
+
+test.each([
+  LOGIN,
+  LOGIN.replaceAll('=', ''),
+  LOGIN.replaceAll('/', '\\/'),
+  encodeURIComponent(LOGIN),
+  '???pass',
+])('a login that the server or the proxy echoes as %s is redacted', async (echo) => {
+  const { address } = await openMock(() => ({ status: 401, body: `refused ${echo}` }));
+  const redacted = { message: 'HTTP status 401: refused xxxxx' };
+  const basic_auth = { username: 'me', password: '???pass' };
+  expect(await send(`http://${address}`, { basic_auth })).toMatchObject(redacted);
+  const proxy_url = `http://me:%3F%3F%3Fpass@${address}`;
+  expect(await send(`http://${address}`, { proxy_url })).toMatchObject(redacted);
+});
+
 test('a request that may have arrived is no refusal', async () => {
   const closing = createServer(({ socket }) => socket.destroy());
   const address = await listen(closing);

@@ -1,12 +1,12 @@
 /** Posts JSON to a receiver, and explains a refusal without revealing a secret. */
 import type { IncomingMessage } from 'node:http';
-import { unescape } from 'node:querystring';
+import { escape, unescape } from 'node:querystring';
 import { Refusal, type ApiReceiver } from '@ringwatch/alerting/internal';
 import {
   describeError,
+  listCredentials,
   proxyOfEnvironment,
   readBody,
-  readSecret,
   sendRequest,
   type HttpSettings,
 } from '@ringwatch/scrape/internal/http';
@@ -45,6 +45,8 @@ export async function postJson(
     ...(login && { authorization: `Basic ${unescapeBytes(login).toString('base64')}` }),
   };
   const target = Object.assign(new URL(url), { username: '', password: '' });
+  // A file with a secret may be rotated before the response arrives.
+  const credentials = await listCredentials(target, http).catch(throwRequestError);
   const response = await sendRequest(target, { http, headers, signal }, body).catch(throwRequestError);
   const { statusCode: status = 0 } = response;
   if (status >= 200 && status < 300) return discard(response);
@@ -54,7 +56,8 @@ export async function postJson(
   const hidden = [
     ...secrets,
     headers.authorization?.slice('Basic '.length),
-    ...(await listSecrets(url, http)),
+    ...listUrlSecrets(url),
+    ...credentials,
   ];
   const reason = oneLine(redact(reasonOf(text), hidden), REASON_LENGTH_MAX);
   const message = `HTTP status ${status}${reason && `: ${reason}`}`;
@@ -79,7 +82,7 @@ export function refuse(error: Error): never {
 
 export function redact(text: string, secrets: readonly (string | undefined)[]): string {
   const long = secrets.filter((secret = '') => secret.length >= SECRET_LENGTH_MIN) as string[];
-  const longestFirst = long.toSorted((a, b) => b.length - a.length);
+  const longestFirst = long.flatMap(listSpellings).toSorted((a, b) => b.length - a.length);
   return longestFirst.reduce((rest, secret) => rest.replaceAll(secret, 'xxxxx'), text);
 }
 
@@ -124,14 +127,17 @@ function parseObject(text: string): Record<string, unknown> {
   }
 }
 
-async function listSecrets(
-  url: URL,
-  { authorization, basicAuth, headers = {} }: HttpSettings,
-): Promise<string[]> {
+function listUrlSecrets(url: URL): string[] {
   const parts = [url.password, ...`${url.pathname}${url.search}`.split(/[/?&=]/)];
-  const configured = [authorization?.credentials, basicAuth?.password, ...Object.values(headers).flat()];
-  const values = await Promise.all(configured.map((secret = '') => readSecret(secret).catch(() => '')));
-  return [url.pathname, ...parts, ...parts.map((part) => unescape(part)), ...values];
+  return [url.pathname, ...parts, ...parts.map((part) => unescape(part))];
+}
+
+/** A server may echo a secret in JSON or in a URL, and may escape or drop the padding of Base64. */
+function listSpellings(secret: string): string[] {
+  return [secret, secret.replace(/={1,2}$/, '')].flatMap((text) => {
+    const inJson = JSON.stringify(text).slice(1, -1);
+    return [text, inJson, inJson.replaceAll('/', '\\/'), escape(text)];
+  });
 }
 
 function unescapeBytes(text: string): Buffer {

@@ -10,6 +10,7 @@ import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
 import { Agent as HttpAgent, request as requestHttp, type IncomingMessage } from 'node:http';
 import { request as requestHttps, type RequestOptions } from 'node:https';
+import { unescape } from 'node:querystring';
 import type { SecureContextOptions, SecureVersion } from 'node:tls';
 import { urlToHttpOptions } from 'node:url';
 import { promisify } from 'node:util';
@@ -148,6 +149,17 @@ export async function readBody(response: IncomingMessage, bytesMax: number): Pro
 
 export async function readSecret(secret: Secret): Promise<string> {
   return typeof secret === 'string' ? secret : (await readFile(secret.file, 'utf8')).trim();
+}
+
+/** Returns the secrets that a request to `url` carries, both as configured and as sent in headers. */
+export async function listCredentials(url: URL, http: HttpSettings): Promise<string[]> {
+  const { authorization, basicAuth, headers = {} } = http;
+  const configured = [authorization?.credentials, basicAuth?.password, ...Object.values(headers).flat()];
+  const secrets = await Promise.all(configured.map((secret = '') => readSecret(secret)));
+  const proxy = http.proxy && selectProxy(url, http.proxy);
+  const sent = { ...(proxy && proxyLoginOf(proxy)), ...(await headersOf(http)) };
+  const withoutSchemes = Object.values(sent).map((value) => value.replace(/^\S+ /, ''));
+  return [...secrets, ...withoutSchemes, unescape(proxy?.password ?? '')];
 }
 
 export function requestFault(problem: string): Fault {
