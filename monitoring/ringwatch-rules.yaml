@@ -54,8 +54,8 @@ groups:
     rules:
       - alert: HostDiskNearlyFull
         expr: (1 / (1 + ((filesystem_size_bytes > 0) - (filesystem_free_bytes or filesystem_available_bytes)) /
-          filesystem_available_bytes) or on (instance) min without (__host__, replica, __replica__,
-          prometheus_replica) (label_replace(label_join(1 / (1 +
+          filesystem_available_bytes) unless ignoring (device) filesystem_readonly == 1 or on (instance) min
+          without (__host__, replica, __replica__, prometheus_replica) (label_replace(label_join(1 / (1 +
           ((node_filesystem_size_bytes{job!="ringwatch",
           fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
           > 0) - (node_filesystem_free_bytes{job!="ringwatch",
@@ -77,8 +77,9 @@ groups:
           description: Writes fail when the file system is full. Delete files or enlarge it.
       - alert: HostDiskFullWithinADay
         expr: (filesystem_available_bytes / clamp_min(0 - deriv(filesystem_available_bytes[10m]), 0) and
-          filesystem_available_bytes offset 9m or on (instance) min without (__host__, replica, __replica__,
-          prometheus_replica) (label_replace(label_join(node_filesystem_avail_bytes{job!="ringwatch",
+          filesystem_available_bytes offset 9m unless ignoring (device) filesystem_readonly == 1 or on
+          (instance) min without (__host__, replica, __replica__, prometheus_replica)
+          (label_replace(label_join(node_filesystem_avail_bytes{job!="ringwatch",
           fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}
           / clamp_min(0 - deriv(node_filesystem_avail_bytes{job!="ringwatch",
           fstype!~".*tmpfs|ramfs|rootfs|nsfs|autofs|efivarfs|overlay|squashfs|erofs|iso9660|udf|nfs4?|cifs|smb.*|ceph|9p|afs|lustre|gpfs|beegfs|fuse.*"}[10m]),
@@ -97,9 +98,12 @@ groups:
             humanizeDuration }}
           description: The estimate extrapolates the last 10 minutes. Find the growing files, or enlarge the file system.
       - alert: HostMemoryLow
-        expr: (memory_available_bytes / (memory_total_bytes > 0) or on (instance) min without (__host__, replica,
-          __replica__, prometheus_replica)
-          (label_replace(label_join(node_memory_MemAvailable_bytes{job!="ringwatch"} /
+        expr: ((memory_available_bytes + clamp_min((zfs_arc_size_bytes < memory_total_bytes) - zfs_arc_min_bytes, 0)
+          or memory_available_bytes) / (memory_total_bytes > 0) or on (instance) min without (__host__,
+          replica, __replica__, prometheus_replica)
+          (label_replace(label_join((node_memory_MemAvailable_bytes{job!="ringwatch"} +
+          clamp_min((node_zfs_arc_size{job!="ringwatch"} < node_memory_MemTotal_bytes{job!="ringwatch"}) -
+          node_zfs_arc_c_min{job!="ringwatch"}, 0) or node_memory_MemAvailable_bytes{job!="ringwatch"}) /
           (node_memory_MemTotal_bytes{job!="ringwatch"} > 0), "__host__", "\n", "host_name", "instance",
           "host"), "instance", "$1$2$3", "__host__",
           "(?s)\\n(?:\\[([^\\n]+)\\]|([^:\\r\\n]+))(?::\\d{1,5})?\\r?\\n.*|\\n*([^\\r\\n]*).*"))) < 0.1

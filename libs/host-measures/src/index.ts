@@ -28,6 +28,7 @@ export {
   type Measure,
   type MeasureId,
   type MeasureMetrics,
+  type Source,
   type SourceMetrics,
 } from './measures.ts';
 export { literalPattern, promqlName, promqlString, selectorOf } from './promql-text.ts';

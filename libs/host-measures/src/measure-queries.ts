@@ -107,11 +107,11 @@ export function availableExpr({ names }: SourceMetrics, select: Select): string 
  */
 export function alertExpr(
   measure: MeasureMetrics,
-  write: (metrics: SourceMetrics, select: Select) => string,
+  write: (metrics: SourceMetrics, select: Select, source: Source) => string,
 ): string {
   const expr = (source: Source): string => {
     const select = selectOf(measure, source, []);
-    return withoutSkipped(write(measure[source], select), measure[source], select);
+    return withoutSkipped(write(measure[source], select, source), measure[source], select);
   };
   return `(${expr('agent')} or on (instance) ${mergedByHost('min', expr('exporter'))})`;
 }

@@ -75,5 +75,7 @@ export const AGENT_HELP: ReadonlyMap<string, string> = new Map(
     up: '1 while a host reports or a scrape succeeds, otherwise 0.',
     uptime_seconds: 'Time since the last boot.',
     vmstat_total: 'Virtual memory counters from /proc/vmstat, by field.',
+    zfs_arc_min_bytes: 'Size below which the ZFS cache does not shrink.',
+    zfs_arc_size_bytes: 'Memory in the ZFS cache (ARC).',
   }),
 );

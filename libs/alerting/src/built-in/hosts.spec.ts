@@ -144,3 +144,40 @@ test.each<readonly [string, string, Metrics]>([
   const metrics = { node_filesystem_size_bytes: 100, node_filesystem_avail_bytes: 5, ...more };
   expect(await firings(HOST_RESOURCES, [{ ...TARGET, fstype }, () => metrics])).toEqual([]);
 });
+
+test("only an agent's writable file systems raise disk alerts", async () => {
+  const mount = (mountpoint: string, filesystem_readonly: number): Sender[] => [
+    [
+      { ...AGENT, mountpoint },
+      (minute) => ({ filesystem_size_bytes: 1_000, filesystem_available_bytes: 90 - minute }),
+    ],
+    [{ ...AGENT, mountpoint, device: 'sda' }, () => ({ filesystem_readonly })],
+  ];
+  const alerts = await firings(HOST_RESOURCES, ...mount('/archive', 1), ...mount('/data', 0));
+  expect(alerts.map(({ labels }) => labels['mountpoint'])).toEqual(['/data', '/data']);
+});
+
+test.each([
+  { available: 0.9, size: 10, min: 0.5, alerts: 0 },
+  { available: 0.9, size: 10, min: 10, alerts: 1 },
+  { available: 2, size: 1, min: 4, alerts: 0 },
+  { available: 0.9, size: 64, min: 4, alerts: 1 },
+])(
+  "only the reclaimable part of a machine's own ARC is available: %j",
+  async ({ available, size, min, alerts }) => {
+    const reported = {
+      memory_total_bytes: 16,
+      memory_available_bytes: available,
+      zfs_arc_size_bytes: size,
+      zfs_arc_min_bytes: min,
+    };
+    const scraped = {
+      node_memory_MemTotal_bytes: 16,
+      node_memory_MemAvailable_bytes: available,
+      node_zfs_arc_size: size,
+      node_zfs_arc_c_min: min,
+    };
+    expect(await firings(HOST_RESOURCES, [AGENT, () => reported])).toHaveLength(alerts);
+    expect(await firings(HOST_RESOURCES, [TARGET, () => scraped])).toHaveLength(alerts);
+  },
+);

@@ -1,6 +1,7 @@
 import {
   alertExpr,
   availableExpr,
+  availableShareExpr,
   HOST_KEY,
   IMPORTED,
   LAST_SCRAPE,
@@ -10,6 +11,7 @@ import {
   TARGET_UP,
   withHostId,
   type Select,
+  type Source,
   type SourceMetrics,
 } from '@ringwatch/host-measures';
 import { INSTANCE, MINUTE, PERCENT, SECOND, type Definition } from './definition.ts';
@@ -39,6 +41,31 @@ const TARGETS_OF_OFFLINE_HOSTS =
 function secondsUntilFull({ names: [, name = ''] }: SourceMetrics, select: Select): string {
   const available = select(name);
   return `${available} / clamp_min(0 - deriv(${available}[10m]), 0) and ${available} offset 9m`;
+}
+
+/** The measure itself omits only node exporter's read-only mounts. */
+function writableSpaceExpr(write: typeof availableExpr): string {
+  return alertExpr(MEASURE_BY_ID.space, (metrics, select, source) => {
+    const expr = write(metrics, select);
+    if (source === 'exporter') return expr;
+    return `${expr} unless ignoring (device) ${select('filesystem_readonly')} == 1`;
+  });
+}
+
+const ZFS_ARC = {
+  agent: { size: 'zfs_arc_size_bytes', min: 'zfs_arc_min_bytes' },
+  exporter: { size: 'node_zfs_arc_size', min: 'node_zfs_arc_c_min' },
+};
+
+/**
+ * Linux counts ZFS's cache (ARC) as used, although it shrinks to its minimum on demand. An ARC that exceeds
+ * the total memory belongs to the host of a container.
+ */
+function availableMemoryShare({ names }: SourceMetrics, select: Select, source: Source): string {
+  const [total = '', available = ''] = names.map((name) => select(name));
+  const { size, min } = ZFS_ARC[source];
+  const reclaimable = `clamp_min((${select(size)} < ${total}) - ${select(min)}, 0)`;
+  return availableShareExpr(total, `(${available} + ${reclaimable} or ${available})`);
 }
 
 export const HOSTS: readonly Definition[] = [
@@ -81,7 +108,7 @@ export const HOSTS: readonly Definition[] = [
 export const HOST_RESOURCES: readonly Definition[] = [
   {
     name: 'HostDiskNearlyFull',
-    expression: `${alertExpr(MEASURE_BY_ID.space, availableExpr)} < 0.1`,
+    expression: `${writableSpaceExpr(availableExpr)} < 0.1`,
     forMs: 2 * MINUTE,
     severity: 'critical',
     summary: `File system {{ $labels.mountpoint }} on ${INSTANCE} has ${PERCENT} of its space available`,
@@ -89,7 +116,7 @@ export const HOST_RESOURCES: readonly Definition[] = [
   },
   {
     name: 'HostDiskFullWithinADay',
-    expression: `${alertExpr(MEASURE_BY_ID.space, secondsUntilFull)} < 86400`,
+    expression: `${writableSpaceExpr(secondsUntilFull)} < 86400`,
     forMs: 30 * MINUTE,
     keepFiringForMs: 10 * MINUTE,
     severity: 'warning',
@@ -101,7 +128,7 @@ export const HOST_RESOURCES: readonly Definition[] = [
   },
   {
     name: 'HostMemoryLow',
-    expression: `${alertExpr(MEASURE_BY_ID.memory, availableExpr)} < 0.1`,
+    expression: `${alertExpr(MEASURE_BY_ID.memory, availableMemoryShare)} < 0.1`,
     forMs: 5 * MINUTE,
     severity: 'warning',
     summary: `Host ${INSTANCE} has ${PERCENT} of its memory available`,

@@ -1,5 +1,6 @@
 /** The sources of extra series that are read for every report. A kernel may lack any of their files. */
 import type { HostPaths } from '../host-paths.ts';
+import { addArcstats } from '../proc/arcstats.ts';
 import { addFileNr } from '../proc/file-nr.ts';
 import { addMemoryDetails, addNetstat, addSockstat, addVmstat } from '../proc/kernel-details.ts';
 import { addPressure, PRESSURE_RESOURCES } from '../proc/pressure.ts';
@@ -23,6 +24,7 @@ export function cheapSources(
     add(`pressure/${resource}`, `${proc}/pressure/${resource}`, (text, samples) =>
       addPressure(resource, text, samples),
     );
+  add('arcstats', `${proc}/spl/kstat/zfs/arcstats`, addArcstats);
   add('file-nr', `${proc}/sys/fs/file-nr`, addFileNr);
   add('snmp', `${net}/snmp`, addSnmp);
   add('nf_conntrack_count', `${proc}/sys/net/netfilter/nf_conntrack_count`, integerAs('conntrack_entries'));

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
+import { cheapSources } from '../extra/cheap-sources.ts';
 import { selectedValues, writeTree } from '../fixture-tree.suite.ts';
+import { hostPaths } from '../host-paths.ts';
 import { linkSource } from '../sys/links.ts';
 import { reportedByName } from '../sys/net-interfaces.ts';
 import { addMemoryDetails, addNetstat, addSockstat, addVmstat } from './kernel-details.ts';
@@ -32,6 +34,24 @@ test('only the option ro makes a file system read-only', () => {
     'filesystem_readonly{device="/dev/a",fstype="ext4",mountpoint="/"}': 0,
     'filesystem_readonly{device="/dev/b",fstype="ext4",mountpoint="/b"}': 1,
   });
+});
+
+test('a file system with a second, writable mount is not read-only', () => {
+  const text = '/dev/a /sysroot xfs ro 0 0\n/dev/a /var xfs rw 0 0\n/dev/b /b ext4 ro 0 0\n';
+  expect(withoutSandbox(parseMounts(text), () => text)).toMatchObject([
+    { mountpoint: '/sysroot', isReadOnly: false },
+    { mountpoint: '/b', isReadOnly: true },
+  ]);
+});
+
+test('a machine with ZFS reports the size and the minimum of its ARC', () => {
+  const root = writeTree({
+    'proc/spl/kstat/zfs/arcstats':
+      '9 1 0x01 3 144 1 2\nname  type data\nc_min  4  512\nsize  4  9000\nl2_size  4  7\n',
+  });
+  const samples = new Samples();
+  for (const source of cheapSources(hostPaths(root), {}).values()) source(samples);
+  expect(selectedValues(samples)).toEqual({ zfs_arc_size_bytes: 9_000, zfs_arc_min_bytes: 512 });
 });
 
 test('a link has its speed in bytes per second, unless the kernel does not know it', async () => {

@@ -68,7 +68,8 @@ export function parseMounts(text: string, withServed = false): readonly Mount[] 
 
 /**
  * A sandbox such as systemd's `ProtectSystem` makes the agent's own mounts read-only. A mount counts as
- * read-only only if it is so for process 1 too.
+ * read-only only if it is so for process 1 too, and if its device has no writable mount: a device is measured
+ * once, and the disk alerts skip read-only file systems.
  */
 export function withoutSandbox(mounts: readonly Mount[], readInitMounts: () => string): readonly Mount[] {
   if (!mounts.some(({ isReadOnly }) => isReadOnly)) return mounts;
@@ -79,7 +80,12 @@ export function withoutSandbox(mounts: readonly Mount[], readInitMounts: () => s
     // `hidepid` hides process 1. The mounts then count as writable, which suppresses no disk alert.
   }
   const ofInit = visibleMounts(text);
-  return mounts.map((mount) => ({ ...mount, isReadOnly: ofInit.get(mount.mountpoint)?.isReadOnly === true }));
+  const writable = [...ofInit.values()].filter(({ isReadOnly }) => !isReadOnly);
+  const writableDevices = new Set(writable.map(({ device }) => device));
+  return mounts.map((mount) => {
+    const device = ofInit.get(mount.mountpoint)?.device;
+    return { ...mount, isReadOnly: device !== undefined && !writableDevices.has(device) };
+  });
 }
 
 function visibleMounts(text: string): ReadonlyMap<string, Omit<Mount, 'served'>> {
