@@ -22,3 +22,19 @@ test('renewal keeps the host limit of each certificate, and adds none', async ()
   expect(hostLimitIn(read(limited).subjectAltName)).toEqual(['web-1', 'web-1-*']);
   expect(hostLimitIn(read(unlimited).subjectAltName)).toBeUndefined();
 }, 60_000);
+
+test('only a renewal by another CA keeps a copy of the replaced key', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-certs-'));
+  const certs = (ca: string, ...args: string[]) => ringwatch('certs', ...args, '-a', join(folder, ca));
+  const agent = join(folder, 'agent');
+  for (const ca of ['right', 'wrong']) await certs(ca, 'init', 'prod');
+  await certs('right', 'issue', 'agent', 'a', '--to', agent);
+  for (let step = 1; step <= 3; step++) {
+    await certs('right', 'replace-ca');
+    expect(await certs('right', 'renew', agent)).toEqual({ stdout: expect.any(String), stderr: '' });
+  }
+  const key = readFileSync(join(agent, 'key.pem'), 'utf8');
+  const { stderr } = await certs('wrong', 'renew', agent);
+  const copies = /kept in (.*)/.exec(stderr)![1]!;
+  expect(readFileSync(join(copies, 'key.pem'), 'utf8')).toBe(key);
+}, 60_000);

@@ -15,6 +15,7 @@ import {
 import type { CertificateSubject, RotationStep } from '@ringwatch/tls/authority';
 import { Option, type Command } from 'commander';
 import type { CommandContext } from './command-context.ts';
+import { keepForeignCertificates } from './foreign-certificates.ts';
 
 interface Flags {
   readonly authority: string;
@@ -148,7 +149,11 @@ async function issue(
     throw new Failure(`--days must be an integer from 1 to 9999, got "${days}"`, EXIT.usage);
   const { CertificateAuthority, writeCertificates } = await loadCaModule();
   const authority = await CertificateAuthority.open(folder);
-  await writeCertificates(to, await authority.issue(applicant, Number(days)));
+  const texts = await authority.issue(applicant, Number(days));
+  const copies = keepForeignCertificates(to, texts.ca);
+  if (copies !== undefined)
+    process.stderr.write(`warning: ${to} had the files of another CA; they are kept in ${copies}\n`);
+  await writeCertificates(to, texts);
   const validity = `valid for ${plural(Number(days), 'day')}${limitText(applicant)}`;
   return `issued ${to} for ${applicant.role} ${applicant.name} of ${authority.cluster}, ${validity}`;
 }

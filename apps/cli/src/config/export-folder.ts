@@ -1,8 +1,10 @@
 /**
  * `ringwatch config export`. Afterwards the folder describes exactly the stored documents. A file is deleted
  * without `--force` only if it looks like an earlier export, so drafts and commented YAML are never lost.
+ * The cluster may be the wrong one, or may have lost its documents, so each replaced file is copied first.
  */
 import {
+  copyFileSync,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -12,7 +14,7 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { ALL_FAMILIES, familySchema, type Family } from '@ringwatch/config-store';
 import { normalizeDocument } from '@ringwatch/config-store/internal';
 import { Fault } from '@ringwatch/kernel';
@@ -28,6 +30,9 @@ import {
   type DocumentFile,
 } from './document-folder.ts';
 import { listFamilies } from './list-families.ts';
+
+/** `config apply` ignores this subfolder, because it is hidden. */
+const PREVIOUS = '.previous';
 
 export interface ExportFlags {
   readonly access?: boolean;
@@ -69,6 +74,8 @@ export async function exportFolder(
     `${counts}, ${result.removed.length} removed${dryRun ? '; dry run: nothing was written' : ''}`,
   ];
   print({ dryRun, ...result, warnings }, asLines(lines));
+  if (!dryRun && result.removed.length > 0)
+    process.stderr.write(asLines([`the removed files are kept in ${join(folder, PREVIOUS)}`]));
 }
 
 /** Makes the folders of `families` hold `documents`. @throws {Failure} before any write for a conflict. */
@@ -87,6 +94,7 @@ export function writeFolder(
     mkdirSync(folder, { recursive: true });
     if (warnings.length > 0 && ignoresCase(folder))
       throw new Failure(`${warnings.join('; ')}; rename a document, or use a case-sensitive file system`);
+    for (const file of [...removed, ...written]) keepPrevious(folder, file);
     // Removal is first, because a stale name may differ from a new one only in case.
     for (const file of removed) rmSync(file);
     for (const document of pending) writeDocument(folder, document);
@@ -154,6 +162,17 @@ function isEarlierExport(found: DocumentFile, family: Family): boolean {
 
 function fileOf(folder: string, { family, key }: Omit<Document, 'value'>): string {
   return join(folder, family, `${key}.json`);
+}
+
+/** Keeps one earlier version per file, so a repeated export does not displace the copy of a removed file. */
+function keepPrevious(folder: string, file: string): void {
+  if (!existsSync(file)) return;
+  const copy = join(folder, PREVIOUS, relative(folder, file));
+  mkdirSync(dirname(copy), { recursive: true });
+  writeFileSync(join(folder, PREVIOUS, '.gitignore'), '*\n');
+  // The earlier copy may be read-only.
+  rmSync(copy, { force: true });
+  copyFileSync(file, copy);
 }
 
 /** Replaces the file atomically. Only the owner may read access rules, which hold token hashes. */

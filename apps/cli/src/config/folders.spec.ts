@@ -104,3 +104,19 @@ test('an export keeps a YAML file that gives the stored milliseconds as a durati
   const stored = { family: 'brokers', key: 'settings', value: { rawRetentionMs: 900_000 } };
   expect(writeFolder(folder, ['brokers'], [stored], {})).toMatchObject({ written: [], unchanged: 1 });
 });
+
+test('repeated exports of the wrong cluster keep the removed and overwritten files', () => {
+  const folder = folderWith({});
+  const original = ['a', 'b'].map(flag);
+  const foreign = [{ ...flag('a'), value: { enabled: false } }];
+  for (const documents of [original, foreign, foreign]) writeFolder(folder, FLAGS, documents, {});
+  expect(readFolder(folder)).toMatchObject({ documents: foreign, errors: [] });
+  expect(readFolder(join(folder, '.previous'))).toMatchObject({ documents: original, errors: [] });
+});
+
+test('only the owner can read the copy of replaced access rules', () => {
+  const folder = folderWith({});
+  for (const version of [1, 2])
+    writeFolder(folder, ['access'], [{ family: 'access', key: 'rules', value: { version } }], {});
+  expect(statSync(join(folder, '.previous/access/rules.json')).mode & 0o777).toBe(0o600);
+});

@@ -2,7 +2,6 @@
  * Exports and imports reports and samples through the brokers' gRPC API, which covers every kind of store.
  */
 import { createWriteStream } from 'node:fs';
-import { rename } from 'node:fs/promises';
 import process from 'node:process';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -20,6 +19,7 @@ import {
 import { ndjsonFormat } from '../report-files/ndjson-format.ts';
 import { formatOf, readReports } from '../report-files/report-format.ts';
 import type { ReadOptions } from '../report-files/text-file.ts';
+import { publishExport } from './publish-export.ts';
 import { importReports, type Imported } from './store-import.ts';
 import { findDuplicates } from './stored-duplicates.ts';
 import { StoredReports } from './stored-reports.ts';
@@ -82,16 +82,19 @@ export async function exportReports(
     const content = parts();
     if (file === '-')
       await pipeline(dataForOutput(content, process.stdout.isTTY), process.stdout, { end: false });
-    else {
-      await pipeline(content, createWriteStream(`${file}.part`, { flush: true }));
-      await rename(`${file}.part`, file);
-    }
+    else await pipeline(content, createWriteStream(`${file}.part`, { flush: true }));
   } finally {
     queries.close();
   }
   for (const sentence of omitted) log(sentence);
   const { samples } = series;
   const gaps = stored.gaps.count + series.gaps.count;
+  if (file !== '-') {
+    const isEmpty = stored.reports + samples === 0;
+    const previous = await publishExport(`${file}.part`, file, isEmpty || gaps > 0);
+    if (previous !== undefined)
+      log(`the export is empty or has gaps, so the earlier file is kept as ${previous}`);
+  }
   return {
     hosts: stored.hosts,
     reports: stored.reports,
