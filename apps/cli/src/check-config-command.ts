@@ -9,6 +9,7 @@ import {
 } from '@ringwatch/scrape/internal/prometheus';
 import type { Command } from 'commander';
 import type { CommandContext } from './command-context.ts';
+import { listRuleFiles } from './rules/listed-files.ts';
 import { listMatcherWarnings } from './rules/outdated-matchers.ts';
 import { readRuleFiles } from './rules/rule-file.ts';
 
@@ -44,9 +45,11 @@ async function checkConfig(
   const config = await loadPrometheusConfig(path, 'all', { skipsUnsupportedJobs }).catch((error: unknown) => {
     throw new Failure(toFault(error).detail);
   });
-  const { rules, errors } = await readRuleFiles(config.ruleFiles);
+  const { files, skipped } = await listRuleFiles(config);
+  const { rules, errors } = await readRuleFiles(files);
   const findings = [
     ...config.findings,
+    ...skipped,
     ...errors.map(({ file, line = 1, message }): Finding => ({
       file,
       line,

@@ -1,6 +1,7 @@
 /** Applies the rules of `--prometheus-config`. The apps read its jobs and Alertmanagers themselves. */
 import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
+import { quoteShell } from '@ringwatch/kernel/internal/text';
 import { asLines } from '@ringwatch/operator-client';
 import {
   checkAccepted,
@@ -9,6 +10,7 @@ import {
   loadPrometheusConfig,
 } from '@ringwatch/scrape/internal/prometheus';
 import { readValidFiles, syncRules } from '../rules/import-rules.ts';
+import { listRuleFiles } from '../rules/listed-files.ts';
 import { listMatcherWarnings } from '../rules/outdated-matchers.ts';
 import { readSkipVariable } from '../skip-variable.ts';
 import type { StartOptions } from './start-options.ts';
@@ -24,10 +26,11 @@ export async function withPrometheusConfig(
 ): Promise<StartOptions> {
   const config = await loadPrometheusConfig(file, 'all', { skipsUnsupportedJobs: readSkipVariable(env) });
   checkAccepted(config);
-  for (const missing of config.ruleFiles.filter((path) => !existsSync(path)))
+  const { files } = await listRuleFiles(config);
+  for (const missing of files.filter((path) => !existsSync(path)))
     process.stderr.write(asLines([`warning: the rule file ${missing} does not exist, and is skipped`]));
   const { rules } = await readValidFiles(
-    config.ruleFiles.filter(existsSync),
+    files.filter(existsSync),
     (_, text) => process.stderr.write(text),
     ' in the rule files',
   );
@@ -43,16 +46,18 @@ export async function withPrometheusConfig(
 
 /** @returns the warnings and the counts of the import, or its failure. */
 export async function applyRuleFiles(file: string, configSync: string): Promise<string> {
+  // A start is often unattended, and may precede the mount of a volume.
+  const flags = { broker: configSync, configSync, skipsMissing: true, keepMissing: true };
   let lines: string[] = [];
   for (let attempt = 1; ; attempt++) {
     try {
-      await syncRules(file, { broker: configSync, configSync, skipsMissing: true }, (_, text) => {
+      await syncRules(file, flags, (_, text) => {
         lines = text.trimEnd().split('\n');
       });
       return [lines.at(-1), ...lines.filter((line) => /^(warning:|kept) /.test(line))].join('\n');
     } catch (error) {
       if (attempt === SYNC.attempts)
-        return `NOT APPLIED: ${(error as Error).message}; run ringwatch rules sync ${file}`;
+        return `NOT APPLIED: ${(error as Error).message}; run ringwatch rules sync ${quoteShell(file)}`;
       await delay(SYNC.delayMs);
     }
   }

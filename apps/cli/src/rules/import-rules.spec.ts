@@ -1,11 +1,12 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import type { StoredRule } from '@ringwatch/alerting/internal';
 import { beforeEach, expect, test } from 'vitest';
 import { ringwatch, serve, type TestServer } from '../command-line.suite.ts';
+import { applyRuleFiles } from '../launcher/prometheus-setup.ts';
 
 let documents: Map<string, StoredRule>;
 let configSync: TestServer;
@@ -82,3 +83,90 @@ test('a rule of the same name in another group causes no warning', async () => {
   const output = await runRules('import', join(writeRelease('db', 'load1 > 8', 'db'), 'rules.yml'));
   expect(output).not.toContain('warning');
 });
+
+function write(name: string, content: string | Buffer): string {
+  const path = join(root, name);
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, content);
+  return path;
+}
+
+function remove(...names: string[]): void {
+  for (const name of names) rmSync(join(root, name), { recursive: true });
+}
+
+/** Stores one rule per file, and returns the path of the prometheus.yml. */
+async function syncFiles(patterns: string, ...files: string[]): Promise<string> {
+  for (const [i, file] of files.entries())
+    write(file, `groups: [{name: g, rules: [{alert: R${i}, expr: up}]}]`);
+  const config = write('prometheus.yml', `rule_files: [${patterns}]`);
+  await runRules('sync', config);
+  expect(documents.size).toBe(files.length);
+  return config;
+}
+
+test.each<[string, () => unknown]>([
+  ['a missing folder', () => remove('r')],
+  ['an empty mount point', () => remove('r/a.yml', 'r/b.yml')],
+  ['a mistyped pattern', () => write('prometheus.yml', 'rule_files: [r/*.yaml]')],
+  ['a truncated configuration', () => write('prometheus.yml', '')],
+])('sync deletes no rule after %s, until the configuration confirms it', async (_, accident) => {
+  const config = await syncFiles('r/*.yml', 'r/a.yml', 'r/b.yml');
+  accident();
+  expect(await runRules('sync', config)).toContain('warning: all stored rules are kept');
+  expect(documents.size).toBe(2);
+  await runRules('sync', write('prometheus.yml', 'rule_files: []'));
+  expect(documents.size).toBe(0);
+});
+
+test('sync deletes the rules of each deleted file, including the last', async () => {
+  const config = await syncFiles('r/*.yml, unused/*.yml', 'r/a.yml', 'r/b.yml');
+  remove('r/a.yml');
+  expect(await runRules('sync', config, '--keep-missing')).not.toContain('warning');
+  expect([...documents.keys()]).toEqual(['R1']);
+  remove('r/b.yml');
+  expect(await runRules('sync', config)).toContain('restore the file and sync again');
+  expect(documents.size).toBe(0);
+});
+
+test('the launcher and --keep-missing keep the rules of missing and empty files', async () => {
+  const config = await syncFiles('a.yml, b.yml, r/*.yml', 'a.yml', 'b.yml', 'r/c.yml');
+  remove('r');
+  write('b.yml', '');
+  const output = await runRules('sync', config, '--keep-missing', '--json');
+  expect(JSON.parse(output)).toMatchObject({ leftover: ['R1', 'R2'], pruned: [] });
+  remove('a.yml');
+  await expect(runRules('sync', config)).rejects.toThrow('nothing was imported');
+  expect(await applyRuleFiles(config, configSync.address)).toContain('a.yml are kept');
+  expect(documents.size).toBe(3);
+});
+
+test('import --prune refuses a folder without rule files', async () => {
+  const folder = writeRelease('r', 'up');
+  await runRules('import', join(folder, 'rules.yml'));
+  remove('r/rules.yml', 'r/prometheus.yml');
+  await expect(runRules('import', '--prune', folder)).rejects.toThrow('found no rule file');
+  expect(documents.size).toBe(1);
+});
+
+test('a hidden file that becomes invalid keeps its rules', async () => {
+  const config = await syncFiles('r/*.yml', 'r/a.yml', 'r/.b.yml');
+  write('r/.b.yml', 'groups: [');
+  expect(await runRules('sync', config)).toMatch(/warning: .*\.b\.yml.* is skipped/);
+  expect(documents.size).toBe(2);
+});
+
+test.each(['rule_files', 'scrape_config_files'])(
+  '%s skips an invalid hidden file, unless it names the file',
+  async (setting) => {
+    write('.etc/._a.yml', Buffer.from('\0\x05\x16\x07\0\x02\0\0Mac OS X\xb0', 'latin1'));
+    write('.etc/.lint.yml', 'extends: default');
+    const check = (pattern: string) => ringwatch('check-config', write('p.yml', `${setting}: [${pattern}]`));
+    const { error, stdout } = await check('.etc/*.yml');
+    expect(error).toBeUndefined();
+    expect(stdout).toContain('2 ignored, 0 refused');
+    expect((await check('.etc/*.yml, .etc/.lint.yml')).error?.message).toContain('cannot use');
+    write('.etc/b.yml', 'extends: default');
+    expect((await check('.etc/*.yml')).error?.message).toContain('cannot use');
+  },
+);

@@ -1,14 +1,16 @@
 /** `ringwatch rules check`, `import` and `sync`. */
 import { existsSync } from 'node:fs';
-import { dirname, relative } from 'node:path';
+import { dirname, relative, resolve } from 'node:path';
 import { builtInRule, planImport, type ImportPlan, type PlannedRule } from '@ringwatch/alerting/internal';
 import { asLines, Failure, plural, type ConfigSyncFlags } from '@ringwatch/operator-client';
 import { checkAccepted, loadPrometheusConfig } from '@ringwatch/scrape/internal/prometheus';
 import type { CommandContext } from '../command-context.ts';
 import { listCopyWarnings } from './copy-warnings.ts';
 import { findRuleFiles, findVanished, OwnerNames, SYNC_PREFIX } from './find-rule-files.ts';
+import { listRuleFiles } from './listed-files.ts';
 import { readRuleFiles, titleOf, type RuleFiles } from './rule-file.ts';
 import { StoredRules } from './stored-rules.ts';
+import { reviewDeletions, type DeletionReview } from './sync-guard.ts';
 
 type Print = CommandContext['print'];
 type Owners = Pick<OwnerNames, 'ofFile' | 'prefixes' | 'isNamedByPath'>;
@@ -18,6 +20,15 @@ interface ImportFlags extends ConfigSyncFlags {
   readonly prune?: boolean;
   readonly as?: string;
 }
+
+interface SyncFlags extends ImportFlags {
+  /** Whether a missing file without wildcards is skipped instead of failing the sync. */
+  readonly skipsMissing?: boolean;
+  readonly keepMissing?: boolean;
+}
+
+/** Reviews the deletion of rules. Files are identified by their owner names. */
+type Guard = (owners: readonly string[]) => DeletionReview;
 
 const NOT_FINALISED =
   'until "ringwatch finalise", rules belong to no file: a rule replaces its namesake in the same group, ' +
@@ -105,27 +116,37 @@ export async function importRules(args: readonly string[], flags: ImportFlags, p
 }
 
 /** The configuration owns the rules, so a file that it no longer lists loses its rules too. */
-export async function syncRules(
-  path: string,
-  flags: ImportFlags & { readonly skipsMissing?: boolean },
-  print: Print,
-): Promise<void> {
+export async function syncRules(path: string, flags: SyncFlags, print: Print): Promise<void> {
   // The rules do not depend on which jobs an agent can run.
   const config = await loadPrometheusConfig(path, 'all', { skipsUnsupportedJobs: true });
   checkAccepted(config);
   const prefix = `${SYNC_PREFIX}${await new OwnerNames([], undefined).ofFile(path)}:`;
+  const toOwner = (file: string): string => prefix + relative(dirname(path), file);
   const names: Owners = {
-    ofFile: async (file) => prefix + relative(dirname(path), file),
+    ofFile: async (file) => toOwner(file),
     prefixes: async () => [prefix],
     isNamedByPath: false,
   };
-  const files = flags.skipsMissing ? config.ruleFiles.filter(existsSync) : config.ruleFiles;
+  const listed = await listRuleFiles(config);
+  const files = flags.skipsMissing ? listed.files.filter(existsSync) : listed.files;
   const result = await readValidFiles(files, print, '; nothing was imported');
   const rules = result.rules.map((rule) => {
     const intervalMs = rule.document.intervalMs ?? config.evaluationIntervalMs;
     return { ...rule, document: { ...rule.document, intervalMs } };
   });
-  await storeRules({ ...result, rules }, names, { ...flags, prune: true }, print);
+  const guard: Guard = (owners) => {
+    const losing = owners
+      .filter((owner) => owner.startsWith(prefix))
+      .map((owner) => resolve(dirname(path), owner.slice(prefix.length)));
+    const { kept, warnings } = reviewDeletions(
+      losing,
+      config,
+      { ...listed, files },
+      flags.keepMissing ?? false,
+    );
+    return { kept: kept.map(toOwner), warnings };
+  };
+  await storeRules({ ...result, rules }, names, { ...flags, prune: true }, print, guard);
 }
 
 async function storeRules(
@@ -133,12 +154,18 @@ async function storeRules(
   names: Owners,
   flags: ImportFlags,
   print: Print,
+  guard?: Guard,
 ): Promise<void> {
   const { dryRun = false, prune = false } = flags;
   const stored = await StoredRules.read(flags);
   const plan = await planChecked(stored, result, names);
-  const pruned = prune ? plan.removed : [];
   const fileOf = new Map(stored.documents.map(({ key, value }) => [key, value.file]));
+  const losing = new Set(plan.removed.flatMap((key) => fileOf.get(key) ?? []));
+  const review = guard?.([...losing]);
+  const guardedFiles = new Set<string | undefined>(review?.kept);
+  const isGuarded = (key: string): boolean => guardedFiles.has(fileOf.get(key));
+  const warnings = [...plan.warnings, ...(review?.warnings ?? [])];
+  const pruned = prune ? plan.removed.filter((key) => !isGuarded(key)) : [];
   const kept = prune ? [] : plan.removed;
   if (!dryRun)
     await stored.apply(changesOf(plan), pruned, 'rules import').catch(({ message, exitCode }: Failure) => {
@@ -165,11 +192,9 @@ async function storeRules(
     ...plan.unowned.map(
       (key) => `kept ${key}, which is in an imported group but belongs to ${fileOf.get(key) ?? 'no file'}`,
     ),
-    ...plan.warnings.map((warning) => `warning: ${warning}`),
+    ...warnings.map((warning) => `warning: ${warning}`),
     `${counts.join(', ')}${dryRun ? '; dry run: nothing was written' : ''}`,
   ];
-  print(
-    { dryRun, rules, leftover: [...kept, ...plan.unowned], pruned, warnings: plan.warnings },
-    asLines(lines),
-  );
+  const leftover = [...kept, ...plan.removed.filter(isGuarded), ...plan.unowned];
+  print({ dryRun, rules, leftover, pruned, warnings }, asLines(lines));
 }

@@ -36,6 +36,7 @@ export function addRulesCommands(program: Command, context: CommandContext): voi
     'sync <file>',
     "store the rules of a prometheus.yml's rule_files, and delete those that it no longer has",
   )
+    .option('--keep-missing', 'keep the rules of an empty file, and of a pattern that matches no file')
     .option('--dry-run', 'list the changes and write nothing')
     .action((file: string, _: unknown, command: Command) => syncRules(file, flagsOf(command), print));
   add('preview [rule]', 'show when a stored rule, the rules of a file or an expression would have fired')

@@ -47,6 +47,21 @@ export async function expandPattern(pattern: string): Promise<string[]> {
   return paths.sort();
 }
 
+/** Whether {@link expandPattern} would list `path` if it existed. Both arguments are absolute. */
+export function matchesPattern(pattern: string, path: string): boolean {
+  if (pattern === path) return true;
+  if (!isPattern(pattern) || dirname(path) === path) return false;
+  if (basename(pattern) === '**')
+    return matchesPattern(dirname(pattern), path) || matchesPattern(pattern, dirname(path));
+  const matches = compileSegment(basename(pattern));
+  return matches(basename(path)) && matchesPattern(dirname(pattern), dirname(path));
+}
+
+/** Whether a wildcard of `pattern` has matched the leading dot of a file or folder in `path`. */
+export function isHiddenMatch(pattern: string, path: string): boolean {
+  return path.split('/.').length > pattern.split('/.').length;
+}
+
 /** Whether a link leads back to a folder of its own path. */
 async function isCycle(path: string): Promise<boolean> {
   const target = await realpath(path).catch(() => undefined);

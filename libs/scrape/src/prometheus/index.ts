@@ -1,3 +1,4 @@
+export { matchesPattern } from '../discovery/file-pattern.ts';
 export { discoverAlertmanagers, type FoundAlertmanagers } from './alertmanager-discovery.ts';
 export { ConfigReloader } from './config-reloader.ts';
 export {
@@ -7,6 +8,7 @@ export {
   loadAlertingConfig,
   loadPrometheusConfig,
   suggestSkipping,
+  toSkippedFile,
   type PrometheusConfig,
 } from './prometheus-config.ts';
 export { readHttp, readTls } from './read-http.ts';

@@ -4,7 +4,7 @@ import { readFile, stat } from 'node:fs/promises';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { decodeText } from '@ringwatch/kernel/internal/text';
 import type { Labels } from '@ringwatch/metrics';
-import { expandPattern, isMissingFile, isPattern } from '../discovery/file-pattern.ts';
+import { expandFiles } from './expand-files.ts';
 import { readAlerting, type AlertmanagerSet } from './read-alerting.ts';
 import { readJob, readJobDefaults, type JobDefaults, type ScrapeJob } from './read-job.ts';
 import { SECOND_DOCUMENT, Section, type Finding } from './section.ts';
@@ -17,6 +17,12 @@ export interface PrometheusConfig {
   readonly skippedJobs: readonly string[];
   /** Absolute paths. A path without wildcards is listed even if it does not exist. */
   readonly ruleFiles: readonly string[];
+  /** The hidden files among them that only wildcards name. An invalid one is skipped. */
+  readonly hiddenRuleFiles: readonly string[];
+  /** The entries of `rule_files` that name no existing file. */
+  readonly unmatchedRulePatterns: readonly string[];
+  /** Whether the file has no setting. */
+  readonly isEmpty: boolean;
   readonly evaluationIntervalMs: number;
   /** For alerts. As in Prometheus, stored series do not get them. */
   readonly externalLabels: Labels;
@@ -74,20 +80,28 @@ export async function loadPrometheusConfig(
   global.ignore(['query_log_file'], 'the brokers log slow queries');
   global.ignore(['rule_query_offset'], 'set query_offset in the rule groups');
   const roots = [root];
-  for (const included of await expand(root.paths('scrape_config_files'))) {
+  const defaults = readJobDefaults(global);
+  const jobFiles = await expandFiles(root.paths('scrape_config_files'));
+  const skipped = await findInvalidJobFiles(jobFiles.hidden, defaults, env);
+  for (const included of jobFiles.files) {
+    if (skipped.some((finding) => finding.file === included)) continue;
     if (existsSync(included)) roots.push(await readRoot(included, env));
     else root.ignore(['scrape_config_files'], `${included} does not exist; create it or correct the path`);
   }
   if (scope === 'scraping')
     root.ignore(['rule_files', 'alerting'], 'an agent only scrapes; "ringwatch start" applies it');
+  const rules = await expandFiles(scope === 'all' ? root.paths('rule_files') : []);
   const config = {
-    ...readJobs(roots, readJobDefaults(global), skipsUnsupportedJobs),
-    ruleFiles: scope === 'all' ? await expand(root.paths('rule_files')) : [],
+    ...readJobs(roots, defaults, skipsUnsupportedJobs),
+    ruleFiles: rules.files,
+    hiddenRuleFiles: rules.hidden,
+    unmatchedRulePatterns: rules.unmatched,
+    isEmpty: root.keys.length === 0,
     externalLabels: global.labels('external_labels'),
     evaluationIntervalMs: global.durationMs('evaluation_interval', 60_000),
     alertmanagers: scope === 'all' ? readAlerting(root.section('alerting')) : [],
   };
-  return { ...config, findings: roots.flatMap((section) => section.findings()) };
+  return { ...config, findings: [...roots.flatMap((section) => section.findings()), ...skipped] };
 }
 
 /** Returns the names of the ignored settings that cost data. */
@@ -149,21 +163,33 @@ async function readRoot(file: string, env: NodeJS.ProcessEnv): Promise<Section> 
   return Section.parse({ file, env }, decodeText(bytes, { source: file }));
 }
 
-/** A pattern may match nothing. A plain path is listed even if it is missing. */
-async function expand(patterns: readonly string[]): Promise<string[]> {
-  const files = new Set<string>();
-  for (const pattern of patterns) {
-    const paths = await expandPattern(pattern).catch((error: unknown) => {
-      if (isMissingFile(error)) return [];
-      throw new Fault('invalid_argument', `cannot list ${pattern}: ${toFault(error).detail}`);
-    });
-    for (const path of paths) {
-      const stats = await stat(path).catch(() => undefined);
-      const isFile = stats?.isFile() ?? false;
-      if (isFile || !isPattern(pattern)) files.add(path);
+/** Returns a finding for each file that would be refused on its own. */
+async function findInvalidJobFiles(
+  files: readonly string[],
+  defaults: JobDefaults,
+  env: NodeJS.ProcessEnv,
+): Promise<Finding[]> {
+  const findings: Finding[] = [];
+  for (const file of files) {
+    try {
+      const root = await readRoot(file, env);
+      readJobs([root], defaults, true);
+      const refusal = root.findings().find(({ verdict }) => verdict === 'refused');
+      if (refusal !== undefined) findings.push(toSkippedFile(refusal));
+    } catch (error) {
+      findings.push(toSkippedFile({ file, message: toFault(error).detail }));
     }
   }
-  return [...files];
+  return findings;
+}
+
+/** Returns the warning that replaces an error in a hidden file. */
+export function toSkippedFile(
+  error: Pick<Finding, 'file' | 'message'> & { readonly line?: number },
+): Finding {
+  const { file, line = 1 } = error;
+  const message = `this hidden file is invalid, and is skipped: ${error.message}`;
+  return { file, line, verdict: 'ignored', setting: '', message };
 }
 
 /** Replaces `$NAME` and `${NAME}` from the environment, and omits the labels that end up empty. */
