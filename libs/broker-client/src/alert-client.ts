@@ -32,8 +32,10 @@ export class AlertClient {
     return this.#pool.callAny(alertRpc('changeSilence', request), { deadlineMs: DEADLINE_MS, signal });
   }
 
-  testReceivers(name: string, signal: AbortSignal): Promise<TestReceiversReply> {
-    return this.#pool.callAny(alertRpc('testReceivers', { name, scope: 'cluster' }), {
+  /** @param isOnce whether only the broker that evaluates rules sends. */
+  testReceivers(name: string, signal: AbortSignal, isOnce = false): Promise<TestReceiversReply> {
+    const scope = isOnce ? undefined : 'cluster';
+    return this.#pool.callAny(alertRpc('testReceivers', { name, scope }), {
       deadlineMs: TEST_DEADLINE_MS,
       hasSideEffects: true,
       signal,

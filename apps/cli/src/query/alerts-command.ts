@@ -1,7 +1,7 @@
 /** `ringwatch alerts`: lists the pending and firing alerts through a gateway, and tests the receivers. */
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { asLines, EXIT, Failure, tableCell, type BrokerApi } from '@ringwatch/operator-client';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
 import { addAlertHistoryCommands } from './alert-history-commands.ts';
@@ -19,6 +19,11 @@ import {
 /** A gateway of release 0.2.0 returns only `results`. */
 type TestResponse = Pick<GatewayResponses['testReceivers'], 'results'> &
   Partial<GatewayResponses['testReceivers']>;
+
+interface TestFlags {
+  readonly strict?: boolean;
+  readonly once?: boolean;
+}
 
 interface Alert {
   readonly labels: Readonly<Record<string, string>>;
@@ -73,14 +78,15 @@ export function addAlertsCommand(program: Command, context: CommandContext): voi
     .command('test [receiver]')
     .description('send a test message from every broker and gateway, regardless of filters and silences')
     .option('--strict', 'also fail if any process cannot send, or has other receivers')
+    .addOption(new Option('--once', 'send only from the broker that evaluates rules').conflicts('strict'))
     .configureHelp({ showGlobalOptions: true })
-    .action(async (name: string | undefined, flags: { readonly strict?: boolean }, command: Command) => {
+    .action(async (name: string | undefined, flags: TestFlags, command: Command) => {
       const gateway = await gatewayOf(command.optsWithGlobals<GatewayFlags>(), api);
       const {
         results,
         processes = [],
         warnings = [],
-      } = await requestGateway<TestResponse>(gateway, 'POST', 'receivers/test', { name });
+      } = await requestGateway<TestResponse>(gateway, 'POST', 'receivers/test', { name, once: flags.once });
       const lines = results.map(
         (result) => `${result.name}: ${result.problem === undefined ? 'sent' : `failed: ${result.problem}`}`,
       );

@@ -124,6 +124,8 @@ describe.skipIf(programs.reason !== undefined)(`notifications (${programsNote})`
   test('a test message of each process reaches the named receiver', async () => {
     expect((await cli(['alerts', 'test', 'mail', '--strict'])).stdout).toBe('mail: sent\n');
     expect(mailbox.subjects().filter((subject) => subject.includes('RingwatchTest'))).toHaveLength(4);
+    await cli(['alerts', 'test', 'mail', '--once']);
+    expect(mailbox.subjects().filter((subject) => subject.includes('RingwatchTest'))).toHaveLength(5);
     await expect(cli(['alerts', 'test', 'chat'])).rejects.toThrow('no receiver is named "chat"');
   });
 

@@ -102,10 +102,10 @@ export class AlertsController {
     response: testResponse,
   })
   test(
-    @Body() { name }: z.output<typeof testBody>,
+    @Body() { name, once }: z.output<typeof testBody>,
     @Res({ passthrough: true }) reply: FastifyReply,
   ): Promise<object> {
-    return this.silences.testReceivers(name, disconnectSignal(reply.raw));
+    return this.silences.testReceivers(name, disconnectSignal(reply.raw), once);
   }
 
   #callerOf(reply: FastifyReply): NamedCaller {

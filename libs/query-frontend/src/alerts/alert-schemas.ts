@@ -113,6 +113,7 @@ export type DeliveriesResponse = z.output<typeof deliveriesResponse>;
 
 export const testBody = z.strictObject({
   name: z.string().max(256).default('').meta({ description: 'Default: all receivers' }),
+  once: z.boolean().optional().meta({ description: 'Send only from the broker that evaluates rules' }),
 });
 
 const testResults = z.array(z.object({ name: z.string(), problem: z.string().optional() }));

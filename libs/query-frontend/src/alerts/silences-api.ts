@@ -71,8 +71,8 @@ export class SilencesApi {
     return this.#change({ $case: 'expire', value: id }, caller);
   }
 
-  async testReceivers(name: string, signal: AbortSignal): Promise<TestResponse> {
-    const { results, tests } = await this.brokers.testReceivers(name, signal).catch(throwForClient);
+  async testReceivers(name: string, signal: AbortSignal, isOnce = false): Promise<TestResponse> {
+    const { results, tests } = await this.brokers.testReceivers(name, signal, isOnce).catch(throwForClient);
     const tested = tests?.processes ?? [];
     const warnings = listTestWarnings(tested);
     if (tested.length > 0 && !tested.some(({ process }) => process === this.process))
