@@ -16,7 +16,8 @@ import { parseTextfile } from './textfile/parse-textfile.ts';
 
 type Values = ReadonlyMap<string, number>;
 
-const AGENT_ONLY = /^(agent_|cgroup_|process_group_|temperature_|uptime_|textfile_|memory_available_est)/;
+const AGENT_ONLY =
+  /^(agent_|cgroup_|process_group_|temperature_|uptime_|textfile_|zfs_arc_|memory_available_est)/;
 const TCPSTAT_SUCCESS = 'node_scrape_collector_success{collector="tcpstat"}';
 /** Gauges of a few units, which the two programs change by running. */
 const SMALL_COUNTS = /^(processes_|tcp_sockets|tcp_connections|sockstat|disk_io_in_flight)/;

@@ -145,6 +145,14 @@ test('an alert that ends within group_wait sends nothing, also after a failover'
   expect(await after(30)).toEqual([]);
 });
 
+test('with a group_wait of 0, a short alert is sent and resolved', async () => {
+  const { fire, resolve, after } = setUp(true, { groupWaitMs: 0 });
+  fire('a');
+  expect(await after(0.25)).toEqual(['Down +a -']);
+  resolve('a');
+  expect(await after(30)).toEqual(['Down + -a']);
+});
+
 test('an alert that outlasts group_wait but not group_interval is sent, and then resolved', async () => {
   const { notifier, fire, resolve, after } = setUp();
   fire('a');

@@ -115,6 +115,7 @@ describe.each(LAYOUTS)('with $name', (layout) => {
         data: { result: [] },
         infos: [SUBQUERY_NOTICE],
       });
+    expect(await value('max_over_time(rate(level[5m])[6h:1h])')).toBeCloseTo(3 / 60, 2);
     expect(await instant('resets(crashes_total[6h])')).toMatchObject({
       data: { result: [] },
       infos: expect.arrayContaining([expect.stringContaining('several resets')]),
