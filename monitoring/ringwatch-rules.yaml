@@ -191,8 +191,8 @@ groups:
           severity: warning
         annotations:
           summary: The agent on {{ $labels.instance }} had reports or samples refused in the last 5 minutes
-          description: The refused data may be lost, although its targets are up. The agent's log names the reason. Raise
-            that limit, correct the clock, widen the agent's host scope, or give it a unique --host-id
+          description: The refused data may be lost, although its targets are up. The agent's log names the reason.
+            Raise that limit, correct the clock, widen the agent's host scope, or give it a unique --host-id
             (RINGWATCH_HOST_ID).
       - alert: RingwatchAgentSamplesUnsent
         expr: max by (job, instance) (agent_problem{kind="samples_unsent"}) > 0
@@ -606,6 +606,19 @@ groups:
           summary: A route change has left history behind in storage {{ $labels.storage }}; see ringwatch losses
           description: Queries stop reading that storage cluster after one retention, which loses its hourly rollups.
             Run `ringwatch store move`, or give them up with `ringwatch losses accept`.
+      - alert: RingwatchDeletionHeld
+        expr: last_over_time(ringwatch_clock_hold_remaining_seconds[1m]) and
+          (last_over_time(ringwatch_clock_jump_seconds[1m]) > 86400 or
+          last_over_time(ringwatch_clock_held_seconds[1m]) > last_over_time(ringwatch_retention_seconds[1m]) /
+          4)
+        labels:
+          severity: warning
+        annotations:
+          summary: Broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} has an unconfirmed date,
+            and deletes history by that date in {{ $value | humanizeDuration }}
+          description: The broker was down for a long time, or its clock has jumped ahead. Check the date that
+            `ringwatch clock` shows. If it is wrong, correct the clock before the deadline. Otherwise run
+            `ringwatch clock confirm` with the date.
       - alert: RingwatchStoreFillingUp
         expr: last_over_time(ringwatch_retention_effective_seconds[1m]) and (last_over_time(ringwatch_store_bytes[1m])
           / last_over_time(ringwatch_store_limit_bytes[1m]) > 0.9 or last_over_time(ringwatch_store_bytes[1m])

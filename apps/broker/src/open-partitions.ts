@@ -90,6 +90,7 @@ export interface OpenPartitionsOptions extends OpenStoresOptions {
  */
 export async function openPartitions(options: OpenPartitionsOptions): Promise<OpenedPartitions> {
   const { config, membership, legacyFolder, settings, clock, logger } = options;
+  const guardedClock = options.clockGuard.clock;
   const { logBytesMax, retainedMs, hostRetentionMs } = config;
   const memory = planMemory({
     memoryBytes: config.memoryBytes ?? readMemoryLimit(),
@@ -110,9 +111,9 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     if (sealed !== undefined)
       sealed.isAllowed = () =>
         control.state.clusterVersion >= HISTORY_BLOCKS_VERSION && clusterGap() === undefined;
-    const peering = { state: () => control.state, channels, credentials };
-    const { history, ...copying } = openHistory({ store, sealed, membership, ...peering, clock, logger });
-    const retention = await openRetentionHistory({ dataDir: config.dataDir, settings, clock, logger });
+    const peering = { state: () => control.state, channels, credentials, clock: guardedClock };
+    const { history, ...copying } = openHistory({ store, sealed, membership, ...peering, logger });
+    const retention = await openRetentionHistory({ ...config, settings, clock: guardedClock, logger });
     const partitions = await Partitions.open({
       raft,
       logBytesMax,
@@ -121,6 +122,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       peerUsages: () => others.conditions.map(({ seriesUsage }) => seriesUsage),
       retainedMs,
       hostRetentionMs,
+      guardedClock,
       clock,
       logger,
       founding,

@@ -1,6 +1,6 @@
 /** Opens the broker's embedded store or its Redis storage clusters, and makes the partitions' targets. */
 import { mkdir } from 'node:fs/promises';
-import { CorruptionLog, resolveBucket, type Membership } from '@ringwatch/cluster-node';
+import { CorruptionLog, resolveBucket, type ClockGuard, type Membership } from '@ringwatch/cluster-node';
 import { MAIN_STORAGE_KEY, type BucketDocument } from '@ringwatch/config-store';
 import { Semaphore, type Fault, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -27,6 +27,7 @@ export interface OpenStoresOptions {
   readonly membership: Membership;
   readonly settings: SettingsHolder;
   readonly storageMetrics: Pick<StorageMetrics, 'observe'>;
+  readonly clockGuard: ClockGuard;
   readonly logger: Logger;
   /** Called when the log or the embedded store can no longer be written. The process should exit. */
   readonly onBroken: (fault: Fault) => void;
@@ -77,6 +78,7 @@ export async function openStores(options: OpenStoresOptions): Promise<OpenedStor
           onCorrupt,
         })
       : undefined;
+  await options.clockGuard.checkStore(() => sealed?.findEndMs());
   const environment = {
     s3Variables: s3Variables(),
     ...config,
@@ -90,7 +92,7 @@ export async function openStores(options: OpenStoresOptions): Promise<OpenedStor
     clusterId,
     onCorrupt,
     partitionCount: partitions,
-    clock: systemClock,
+    clock: options.clockGuard.clock,
     logger: options.logger,
     windowSeconds: config.historyWindowSeconds,
     workerUrl: BLOCK_WORKER,
@@ -113,7 +115,12 @@ export async function openStores(options: OpenStoresOptions): Promise<OpenedStor
 }
 
 /** Returns undefined if the broker uses the embedded store. */
-function openClusters({ config, settings, logger }: OpenStoresOptions): StorageClusters | undefined {
+function openClusters({
+  config,
+  settings,
+  clockGuard,
+  logger,
+}: OpenStoresOptions): StorageClusters | undefined {
   const { redisUrl: url, redisCodec: codec, historyWindowSeconds: windowSeconds } = config;
   if (url === undefined) return undefined;
   return new StorageClusters({
@@ -122,13 +129,24 @@ function openClusters({ config, settings, logger }: OpenStoresOptions): StorageC
     codec,
     windowSeconds,
     settings,
+    clock: clockGuard.clock,
     logger,
   });
 }
 
-async function openEmbedded({ config, logger, onBroken }: OpenStoresOptions): Promise<EmbeddedStore> {
+async function openEmbedded(options: OpenStoresOptions): Promise<EmbeddedStore> {
+  const { config, logger, onBroken } = options;
+  const { clock } = options.clockGuard;
   const folder = foldersOf(config.dataDir).store;
   await mkdir(folder, { recursive: true });
   const { historyWindowSeconds: windowSeconds, storeBytesMax: bytesMax } = config;
-  return EmbeddedStore.open({ folder, logger, onBroken, windowSeconds, bytesMax, workerUrl: PACK_WORKER });
+  return EmbeddedStore.open({
+    folder,
+    clock,
+    logger,
+    onBroken,
+    windowSeconds,
+    bytesMax,
+    workerUrl: PACK_WORKER,
+  });
 }

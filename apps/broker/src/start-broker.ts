@@ -9,6 +9,7 @@ import {
   Recovery,
   recoverLocalPartitions,
   restoreSnapshot,
+  ClockGuard,
   ConsulDirectory,
   WriteAvailability,
   type ControlGroup,
@@ -58,6 +59,7 @@ import { releaseAfterDeletions } from './release-memory.ts';
 import { publishBlocks } from './status/block-metrics.ts';
 import { publishBackups } from './status/backup-metrics.ts';
 import { BrokerStatus } from './status/broker-status.ts';
+import { publishClockHold } from './status/clock-metrics.ts';
 import { publishLosses } from './status/loss-metrics.ts';
 import { publishRaft } from './status/raft-metrics.ts';
 import { StorageMetrics } from './status/storage-metrics.ts';
@@ -116,9 +118,10 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const membership = await joinCluster({ config, certificates, clock, logger, directory, legacyFolder });
   lifecycle.on('close', 'membership', membership.close);
   readiness.set(STARTING, 'failed', 'reading the log');
+  const clockGuard = await openClockGuard(service, membership);
   if (hasOthers(config)) exitOnRollback(membership, onBroken);
   const opening = { config, certificates, membership, legacyFolder, settings, clock, logger, onBroken };
-  const opened = await openStorage(service, opening);
+  const opened = await openStorage(service, { ...opening, clockGuard });
   const { partitions, control, history, losses, peers, migration } = opened;
   commitSettings(service, settings, control, consul);
   const { member, others, nodeId, before, clearFormerCluster } = membership;
@@ -166,6 +169,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
       ...alerting,
       seriesAdmin: openSeriesAdmin(service, opened, { readPath, nodeId }),
       losses,
+      clockGuard,
       settings,
       status,
       clock,
@@ -197,6 +201,16 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   reportSelf(service, running.app.get(SystemIngest), certificates);
   exitOnRemoval(service, others.forgotten);
   return running;
+}
+
+async function openClockGuard(
+  { config: { dataDir }, logger, lifecycle, metrics }: ServiceProcess<BrokerConfig>,
+  { others }: Membership,
+): Promise<ClockGuard> {
+  const guard = await ClockGuard.open({ dataDir, others, clock: systemClock, logger });
+  lifecycle.on('close', 'clock', () => guard.close());
+  publishClockHold(guard.clock, metrics);
+  return guard;
 }
 
 function watchFormation(

@@ -15,6 +15,7 @@ import { addAccessCommands } from './access-commands.ts';
 import { LOCAL_BROKERS, prependBrokers } from './broker-flag.ts';
 import { addCertificateCommands } from './certificate-commands.ts';
 import { addCheckConfigCommand } from './check-config-command.ts';
+import { addClockCommands } from './clock-commands.ts';
 import { addClusterCommands } from './cluster-commands.ts';
 import type { CommandContext } from './command-context.ts';
 import { addConfigCommands } from './config/config-commands.ts';
@@ -90,6 +91,7 @@ export function createProgram(): Command {
   addConfigCommands(program, context);
   addStatusCommands(program, context);
   addLossesCommands(program, context);
+  addClockCommands(program, context);
   addHaPairsCommands(program, context);
   addClusterCommands(program, context);
   addStoreCommands(program, context);

@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster, ClusterMember } from '@ringwatch/contracts';
 import { EXIT, plural, tableCell, type BrokerApi, type Status } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
+import { formatHolds, readClocks } from './broker-clocks.ts';
 import {
   describeFormation,
   memberRows,
@@ -40,9 +41,13 @@ function addListingCommands(program: Command, { api, print }: CommandContext): v
       for (;;) {
         const cluster = await api().cluster(true);
         const status = await api().status();
-        const findings = await collectFindings(api(), cluster, status);
+        const [findings, clocks] = await Promise.all([
+          collectFindings(api(), cluster, status),
+          readClocks(api(), cluster),
+        ]);
         const listing = table(memberRows(cluster, Date.now())) + movesText(cluster);
-        const text = `${listing}\n${formatRetention(status)}${formatFindings(findings)}`;
+        const retention = formatRetention(status) + formatHolds(clocks);
+        const text = `${listing}\n${retention}${formatFindings(findings)}`;
         if (watch && program.opts()['json'] !== true) process.stdout.write(CLEAR);
         print(cluster, text);
         if (!watch) return;

@@ -12,6 +12,7 @@ import {
   type MoveHostOptions,
 } from '@ringwatch/metrics-store';
 import { EXIT, Failure, plural, type BrokerApi, type HostStorage } from '@ringwatch/operator-client';
+import { checkOwnClock } from './broker-clocks.ts';
 
 export interface MoveOptions {
   /** The URLs of the source and destination Redis. */
@@ -62,6 +63,7 @@ export async function moveHosts(options: MoveOptions): Promise<Moved> {
     if (textOf(await from.identity()) === destination)
       throw new Failure('--from and --to are the same Redis', EXIT.usage);
     const { rawRetentionMs, historyRetentionMs } = await broker.settings();
+    await checkOwnClock(broker, 'move the hosts');
     const stores: readonly MovedStore[] = [
       { from: packed, to: packedTo, retentionMs: historyRetentionMs },
       { from, to, retentionMs: rawRetentionMs },

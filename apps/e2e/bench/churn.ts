@@ -15,6 +15,7 @@ import { anonymousMibOf, cpuMsOf, untilIdle } from '../src/process-usage.ts';
 import { QuerySystem } from '../src/prometheus/query-system.ts';
 import { required } from '../src/prometheus/reference-programs.ts';
 import { encodeWriteRequest, remoteWrite } from '../src/prometheus/remote-write.ts';
+import { confirmClock } from '../src/confirm-clock.ts';
 
 const SHIFT_MS = 20 * 86_400_000;
 const LIVE_HOSTS = 100;
@@ -109,6 +110,7 @@ try {
   writeFileSync(trigger, '');
   await delay(2_000);
   offsetMs = SHIFT_MS;
+  await confirmClock(system.broker.http);
   await settle();
   for (const [name, value] of await measure()) {
     const ratio = Number((value / (before.get(name) as number)).toPrecision(3));

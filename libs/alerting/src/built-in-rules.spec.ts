@@ -75,6 +75,11 @@ const dropping = (reason: string, length = 0): Scenario => ({
   [`ringwatch_sender_last_drop_timestamp_seconds{reason="${reason}",sender="web",metric="m"}`]: (t) =>
     t < FAULT ? undefined : Math.min(t, FAULT + length),
 });
+const clockHold = <T>(jump: T, held: T) => ({
+  ringwatch_clock_hold_remaining_seconds: flat(80_000),
+  ringwatch_clock_jump_seconds: jump,
+  ringwatch_clock_held_seconds: held,
+});
 const loss = (cause: string): Scenario => ({
   [`ringwatch_history_loss_timestamp_seconds{cause="${cause}",storage="main"}`]: (t) =>
     t < FAULT ? undefined : 1,
@@ -201,6 +206,8 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['RingwatchHistoryLost', loss('lost')],
   ['RingwatchHistoryCorrupt', loss('corrupt')],
   ['RingwatchHistoryStranded', loss('stranded')],
+  ['RingwatchDeletionHeld', clockHold(step(16 * 3_600, 2 * 86_400), step(16 * 3_600, 2 * 86_400))],
+  ['RingwatchDeletionHeld', clockHold(flat(3_600), step(86_400, 4 * 86_400))],
   ['RingwatchStoreFillingUp', { ringwatch_retention_effective_seconds: step(15 * 86_400, 9 * 86_400) }],
   ['RingwatchStoreFillingUp', { ringwatch_store_bytes: step(80, 95) }],
   ['RingwatchHistoryEvicted', { ringwatch_store_bytes: step(80, 100), ringwatch_store_evicting: step(0, 1) }],

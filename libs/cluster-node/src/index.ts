@@ -51,6 +51,7 @@ export {
 export { OtherBrokers } from './membership/other-brokers.ts';
 export { ROLLBACK_PROBLEM } from './membership/rollback-guard.ts';
 
+export { ClockGuard } from './clock/clock-guard.ts';
 export { numberOf } from './node-id.ts';
 
 export { Recovery } from './recovery/recovery.ts';

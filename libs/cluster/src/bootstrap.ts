@@ -30,6 +30,8 @@ export interface Greeting {
   readonly yourGeneration?: number | undefined;
   /** The responder's time, Unix milliseconds. */
   readonly timeMs?: number;
+  /** The time by which the sender deletes data. Absent while it starts, and up to release 0.3.0. */
+  readonly guardedMs?: number | undefined;
 }
 
 export interface BootstrapOptions {

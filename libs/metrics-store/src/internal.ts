@@ -18,7 +18,7 @@ export { StorageClusters } from './policy/storage-clusters.ts';
 export { adoptMarks, rollupStoreOf, targetOf, WRITES_MAX, type TargetScope } from './policy/store-target.ts';
 export { tablesOf, type EmbeddedTables } from './embedded/embedded-tables.ts';
 export { estimateRetention, type EffectiveRetention } from './policy/effective-retention.ts';
-export { recordEviction } from './embedded/eviction.ts';
+export { clampEviction, misdatedFromMs, recordEviction } from './embedded/eviction.ts';
 export { compact } from './embedded/store-compaction.ts';
 export { packReports } from './packed-reports.ts';
 export { KeyCheck, KEYED_TABLES, type KeyedTable } from './embedded/key-check.ts';

@@ -127,7 +127,9 @@ local begun = tonumber(seen[8] or '') or math.huge
 local known, width = tonumber(seen[11] or '') or 0, tonumber(ARGV[17])
 local lifetime = math.max(known, tonumber(ARGV[16]))
 if lifetime > known then set('packed_lifetime', string.format('%.0f', lifetime)) end
-local expired = math.floor((window - 2 * lifetime) / width) * width
+-- A window from the future must not hide the present. The remaining lifetime gives the writer's time.
+local now = window + ARGV[16] - ARGV[5] / 1000
+local expired = math.floor((math.min(window - lifetime, now) - lifetime) / width) * width
 local firstWindow = math.max(math.min(window, begun), expired)
 if firstWindow ~= begun then set('packed_first', string.format('%.0f', firstWindow)) end
 if not seen[10] then set('packed_window', ARGV[17]) end

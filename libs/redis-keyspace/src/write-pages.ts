@@ -118,9 +118,11 @@ for i = 3, lastSchema do
     end
   end
 end
+-- A window from the future must not hide the present. The remaining lifetime gives the writer's time.
+local now = ARGV[8] + ARGV[9] - ARGV[4] / 1000
 if isRollups then
   redis.call('ZADD', KEYS[#KEYS], ARGV[8], ARGV[8])
-  local oldest = ARGV[8] - ARGV[9] - ${DAYS_MARGIN_SECONDS}
+  local oldest = math.min(tonumber(ARGV[8]), now) - ARGV[9] - ${DAYS_MARGIN_SECONDS}
   redis.call('ZREMRANGEBYSCORE', KEYS[#KEYS], '-inf', string.format('(%.0f', oldest))
   if redis.call('PTTL', KEYS[#KEYS]) < schemaLeft then
     redis.call('PEXPIRE', KEYS[#KEYS], string.format('%.0f', schemaLeft))
@@ -129,7 +131,7 @@ if isRollups then
 end
 local window, width = tonumber(ARGV[8]), tonumber(ARGV[10])
 local lifetime = math.max(tonumber(seen[9] or '') or 0, tonumber(ARGV[9]))
-local expired = math.floor((window - 2 * lifetime) / width) * width
+local expired = math.floor((math.min(window - lifetime, now) - lifetime) / width) * width
 local firstWindow = math.max(math.min(window, tonumber(seen[6] or '') or math.huge), expired)
 redis.call('HSET', KEYS[2], 'packed_window', ARGV[10], 'packed_lifetime', string.format('%.0f', lifetime),
   'packed_first', string.format('%.0f', firstWindow),

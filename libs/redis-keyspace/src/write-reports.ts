@@ -43,6 +43,11 @@ export interface HostReports {
   readonly reports: readonly StoredReport[];
   /** The current time for computing lifetimes, in Unix milliseconds. */
   readonly nowMs: number;
+  /**
+   * A later time that is not certain. A report between the two times lives for one retention from now, and
+   * nothing expires by this time. Default: `nowMs`.
+   */
+  readonly unconfirmedMs?: number;
   /** Labels of the newest report as JSON. If absent, the stored labels are kept. */
   readonly labels?: string;
   /** Schema hash of the newest report. If absent, the stored hash is kept. */
@@ -73,12 +78,14 @@ const ARGS_OF_REPORT = 3;
 const LONG_MEMBER = '-'.repeat(65);
 
 // KEYS: index, host, report …
-// ARGV: retention, now, host ttl, labels, schema, log, index, then (timestamp, codec, data) …, masked index
+// ARGV: retention, now, host ttl, labels, schema, log, index, then (timestamp, codec, data) …,
+//       unconfirmed time, masked index
 export const WRITE_REPORTS: Script = {
   name: 'ringwatchWriteReports',
   lua: `
 -- This script defines no functions, because Lua would recreate them on every call.
 local rawMs, nowMs = tonumber(ARGV[1]), tonumber(ARGV[2])
+local unconfirmedMs = tonumber(ARGV[#ARGV - 1])
 local seen = redis.pcall('HMGET', KEYS[2], 'first_seen', 'last_seen', 'log', 'deleted', 'written',
   'retention_ms', 'retention_until', 'series_fence')
 local members = redis.pcall('ZCARD', KEYS[1])
@@ -102,7 +109,7 @@ for i = 3, #KEYS do
   local at = ${ARGS_BEFORE_REPORTS + 1} + (i - 3) * ${ARGS_OF_REPORT}
   local timestamp, codec, data = ARGV[at], ARGV[at + 1], ARGV[at + 2]
   local time = tonumber(timestamp)
-  local left = math.ceil(time * 1000 + rawMs - nowMs)
+  local left = math.ceil(time * 1000 + rawMs - math.max(nowMs, math.min(time * 1000, unconfirmedMs)))
   local outcome = -1
   if left <= 0 or isDeleted then
     outcome = -4
@@ -179,7 +186,7 @@ return outcomes
  * Keys and arguments of a {@link WRITE_REPORTS} call; under a tagged profile all keys share the host's slot.
  */
 export function writeReportsCall(keyspace: Keyspace, retention: Retention, write: HostReports): ScriptCall {
-  const { hostId, reports, nowMs, logged } = write;
+  const { hostId, reports, nowMs, unconfirmedMs = nowMs, logged } = write;
   assert(
     reports.length > 0 && reports.length <= REPORTS_PER_CALL_MAX,
     `expected 1 to ${REPORTS_PER_CALL_MAX} reports in one call: ${reports.length}`,
@@ -197,7 +204,7 @@ export function writeReportsCall(keyspace: Keyspace, retention: Retention, write
     keys.push(keyspace.report(hostId, timestamp));
     args.push(formatSeconds(timestamp), codec, data);
   }
-  args.push(seriesFenceArg(logged));
+  args.push(String(Math.floor(unconfirmedMs)), seriesFenceArg(logged));
   return { keys, args };
 }
 

@@ -5,7 +5,7 @@
  * 1. The log is trimmed by age up to the target's `believed` index. Beyond its share, it is trimmed by size
  * up to the target's `flushed` index.
  * 2. An irreversible change is proposed only when the age that justifies it is certain
- * (`LeaderClock.isOlder`).
+ * (`LeaderClock.isOlder`), and has been reached by the guarded time.
  * 3. An entry refers to a schema by hash only if the applied state has it and no trim in flight can drop it.
  * 4. Reports are rounded by the routes in effect at their log position, so they wait for a settings change
  * that is in flight.
@@ -42,6 +42,8 @@ export interface LeaderOptions {
   readonly log: ReplicaLog;
   readonly retained: RetainedLog;
   readonly clock: LeaderClock;
+  /** Limits a time to the guarded time, by which data may be deleted. */
+  readonly guard: (timeMs: number) => number;
   /** The flush progress that limits trimming. */
   readonly targets: Pick<Targets, 'trimMax' | 'watermarks' | 'storesSamples' | 'deletedIndex'>;
   /** The ID of the main target in the log, or undefined if the target is local. */
@@ -90,6 +92,8 @@ export class Leader {
   #watermarkAtMs = Number.NEGATIVE_INFINITY;
   #hostsAtMs = Number.NEGATIVE_INFINITY;
   #maintaining = false;
+  /** How far the leader's time is ahead of the guarded time, and the guarded time of its last change. */
+  #hold = { aheadMs: 0, sinceMs: 0 };
   /** The settings change in flight, if any. */
   #changing: Promise<unknown> | undefined;
 
@@ -230,7 +234,7 @@ export class Leader {
 
   async #logWatermarks(nowMs: number): Promise<void> {
     const { targets, state } = this.#options;
-    if (nowMs - this.#watermarkAtMs < WATERMARK_EVERY_MS) return;
+    if (Math.abs(nowMs - this.#watermarkAtMs) < WATERMARK_EVERY_MS) return;
     for (let i = 0; i < targets.watermarks.length; i++) {
       // Reread the list each time, because a watermark may advance while another is being logged.
       const mark = targets.watermarks[i] as Watermark;
@@ -241,11 +245,23 @@ export class Leader {
     }
   }
 
+  /** Returns the time before which entries have outlived the log's retention. */
+  #findTrimTime(nowMs: number): number {
+    const { guard, retainedMs } = this.#options;
+    const guardedMs = guard(nowMs);
+    const aheadMs = nowMs - guardedMs;
+    if (Math.abs(aheadMs - this.#hold.aheadMs) > CLOCK_JUMP_MS) this.#hold = { aheadMs, sinceMs: guardedMs };
+    // One retention after a jump, all entries from before it are old by either time.
+    const isJumpRecent = guardedMs - this.#hold.sinceMs < retainedMs;
+    return (isJumpRecent ? guardedMs : nowMs) - retainedMs;
+  }
+
   async #trim(nowMs: number, shareBytes: number): Promise<void> {
-    const { state, clock, retainedMs, targets, sharedTarget } = this.#options;
+    const { state, clock, guard, retainedMs, targets, sharedTarget } = this.#options;
     const { ledger } = this.#options.retained;
     const { trimMax } = targets;
-    const old = clock.isOlder(retainedMs) ? (ledger.since(nowMs - retainedMs) ?? Infinity) : 0;
+    const trimTimeMs = this.#findTrimTime(nowMs);
+    const old = clock.isOlder(retainedMs) ? (ledger.since(trimTimeMs) ?? Infinity) : 0;
     const surplus = ledger.bytes > shareBytes ? (ledger.newest(shareBytes) ?? Infinity) : 0;
     const byAge = Math.min(old, trimMax.byAge);
     const bySize = Math.min(surplus, trimMax.bySize);
@@ -255,7 +271,8 @@ export class Leader {
     this.#trimmingTo = before;
     const { historyMs = 0 } = state.settings.storage ?? {};
     // The clock may have gone back since the check in `#maintain`, and routes expire by the log's time.
-    const isTimeCertain = clock.isOlder(historyMs) && state.timeMs <= clock.nowMs() + CLOCK_JUMP_MS;
+    const entryMs = Math.max(state.timeMs, clock.nowMs());
+    const isTimeCertain = clock.isOlder(historyMs) && entryMs <= guard(clock.nowMs()) + CLOCK_JUMP_MS;
     await this.propose('trim', {
       before,
       ...(sharedTarget !== undefined && { target: sharedTarget }),
@@ -265,11 +282,12 @@ export class Leader {
 
   /** Proposes the deletion of a batch of hosts that have been silent for too long. */
   async #forgetSilentHosts(nowMs: number): Promise<void> {
-    const { state, clock, hostRetention, logger } = this.#options;
-    if (nowMs - this.#hostsAtMs < FORGET_EVERY_MS) return;
+    const { state, clock, guard, hostRetention, logger } = this.#options;
+    if (Math.abs(nowMs - this.#hostsAtMs) < FORGET_EVERY_MS) return;
     this.#hostsAtMs = nowMs;
+    const guardedMs = guard(nowMs);
     const isAgeCertain = clock.isOlder(hostRetention.keptMs);
-    const surplus = hostRetention.findSurplus(clock.certainMs()).slice(0, FORGET_HOSTS_MAX);
+    const surplus = hostRetention.findSurplus(guard(clock.certainMs())).slice(0, FORGET_HOSTS_MAX);
     if (surplus.length > 0)
       logger.warn(
         { count: surplus.length },
@@ -277,12 +295,12 @@ export class Leader {
       );
     const due = new Set(surplus.map(({ hostId }) => hostId));
     const silentBeforeMs = Math.max(
-      nowMs - hostRetention.keptMs,
+      guardedMs - hostRetention.keptMs,
       ...surplus.map((host) => host.lastSeenMs + 1),
     );
     for (const host of isAgeCertain ? state.hosts.values() : []) {
       if (due.size === FORGET_HOSTS_MAX) break;
-      if (hostRetention.isExpired(host, nowMs)) due.add(host.hostId);
+      if (hostRetention.isExpired(host, guardedMs)) due.add(host.hostId);
     }
     const hostIds = [...due];
     if (hostIds.length === FORGET_HOSTS_MAX) this.#hostsAtMs -= FORGET_EVERY_MS - FORGET_BACKLOG_EVERY_MS;

@@ -10,6 +10,8 @@ import type { ReplicaLog, StorageTarget } from './ports.ts';
 
 export interface ReplicaOptions {
   readonly clock: Clock;
+  /** Nothing is deleted by a later time than this clock's. It carries no compatibility promise. */
+  readonly guardedClock?: Pick<Clock, 'nowMs'> | undefined;
   readonly random: Random;
   readonly logger: Logger;
   /** Shared by the replicas of a process, so that they log a store's outage once. */

@@ -103,11 +103,13 @@ export class Replica {
       retained: this.#retained,
       refused: this.refused,
       nowMs: () => this.certainMs,
+      batchTimeMs: () => this.#agreedMs,
       onWritten: (...written) => this.#summaries.written(...written),
       onSamplesWritten: (...written) => this.#rollupMaker.written(...written),
       onSeriesDeleted: (...deleted) => this.#rebuildDerived(...deleted),
     });
-    this.#summaries = new SummaryMaker({ clock, logger, state, retained: this.#retained, nowMs });
+    const guardedMs = (): number => this.#guard(this.nowMs);
+    this.#summaries = new SummaryMaker({ clock, logger, state, retained: this.#retained, nowMs, guardedMs });
     const historiesOf = (hostId: string): readonly History[] => this.targets.historiesOf(hostId);
     this.#sources = { state, retained: this.#retained, late: this.#late, historiesOf };
     this.query = new RecentQuery(this.#sources);
@@ -162,8 +164,17 @@ export class Replica {
     return this.#leader?.nowMs ?? this.#options.clock.nowMs();
   }
 
-  /** The time by which stored reports expire. A single clock that is ahead cannot advance it. */
+  /** The time by which stored reports expire. A clock that has jumped ahead cannot advance it. */
   get certainMs(): number {
+    return this.#guard(this.#agreedMs);
+  }
+
+  #guard(timeMs: number): number {
+    return Math.min(timeMs, this.#options.guardedClock?.nowMs() ?? Infinity);
+  }
+
+  /** This broker's time, unless that is ahead of the senders or of the log. */
+  get #agreedMs(): number {
     return this.#leader?.certainMs ?? Math.min(this.#options.clock.nowMs(), this.state.timeMs);
   }
 
@@ -331,6 +342,7 @@ export class Replica {
       hostRetention: this.hostRetention,
       retained: this.#retained,
       clock: new LeaderClock(clock, state.timeMs),
+      guard: (timeMs) => this.#guard(timeMs),
       targets: this.targets,
       sharedTarget: this.targets.isShared ? target.id : undefined,
     });

@@ -1,5 +1,5 @@
 /** The data of `testdata/blocks-v1.tar.gz`, and the store that holds it. */
-import { Semaphore } from '@ringwatch/kernel';
+import { Semaphore, type Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
@@ -31,8 +31,8 @@ export async function openFixtureStore(
   folder: string,
   now: number,
   bytesMax = Infinity,
+  clock: Clock = { ...systemClock, nowMs: () => now * 1_000 },
 ): Promise<FixtureStore> {
-  const clock = { ...systemClock, nowMs: () => now * 1_000 };
   const store = await EmbeddedStore.open({ folder, clock, bytesMax });
   const sealed = await SealedStore.open({ store, partitionCount: 1 });
   sealed.isAllowed = () => true;

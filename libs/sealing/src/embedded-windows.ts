@@ -38,6 +38,22 @@ export class EmbeddedWindows {
     return Math.min(tables.summaries.oldestDay, tables.rollupPages.oldestWindow ?? Infinity);
   }
 
+  /** Returns the end of the newest raw window in Unix seconds, or 0. It visits every window. */
+  findEnd(): number {
+    let end = 0;
+    for (const kind of ['chunks', 'pages'] as const) {
+      let previous = -1;
+      let start = this.#firstFrom(kind, 0);
+      // A corrupt key may be out of order.
+      while (start > previous && Number.isFinite(start)) {
+        end = Math.max(end, start + this.tables.windowSeconds);
+        previous = start;
+        start = this.#firstFrom(kind, justAfter(start));
+      }
+    }
+    return end;
+  }
+
   secondsOf(resolution: Resolution): number {
     return resolution === 'raw' ? this.tables.windowSeconds : DAY_SECONDS;
   }

@@ -29,7 +29,7 @@ import { Maintenance } from './jobs/maintenance.ts';
 import { openCatalogues } from './open-catalogues.ts';
 import { SealedHistory } from './sealed-history.ts';
 import { BlockUploader } from './buckets/block-uploader.ts';
-import type { PackedTarget } from './target/host-blocks.ts';
+import { sealedEndMs, type PackedTarget } from './target/host-blocks.ts';
 import { withBlocks } from './target/sealed-target.ts';
 
 export const BLOCKS_FOLDER = 'blocks';
@@ -144,6 +144,12 @@ export class SealedStore {
   /** How much settled history is not sealed yet. */
   get backlogSeconds(): number {
     return this.isAllowed() ? Math.max(0, this.#maintenance.settledUntil - this.#windows.oldest('raw')) : 0;
+  }
+
+  /** Returns the end of the raw history, or undefined if there is none. */
+  findEndMs(): number | undefined {
+    const endMs = Math.max(this.#windows.findEnd() * 1_000, sealedEndMs(this.history.rawBlocks));
+    return endMs > 0 ? endMs : undefined;
   }
 
   /** As `targetOf` of the store, with the blocks. */

@@ -1,14 +1,17 @@
 /**
  * A real store against a map of all accepted data. At every write or deletion of an object, the process may
  * crash, the disk may fill, and a late write, a deletion of a host or of series, or a read may intervene.
+ * Some restarts have a wrong clock, under which a local sender writes and maintenance runs.
  */
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FolderBucket, type Bucket, type Tombstone } from '@ringwatch/history-blocks';
 import { Fault, Semaphore } from '@ringwatch/kernel';
+import { GuardedClock } from '@ringwatch/kernel/internal/guarded-clock';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { Report } from '@ringwatch/metrics';
+import { reportOf } from '@ringwatch/metrics/internal';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
 import type { HostSeries } from '@ringwatch/samples';
 import { afterEach, expect, test, vi } from 'vitest';
@@ -22,11 +25,15 @@ import { SealedStore } from './sealed-store.ts';
 // oxlint-disable-next-line typescript/unbound-method
 const deleteFromBlocks = SealedHistory.prototype.delete;
 
+const WRONG_CLOCK = 'under a wrong clock';
+
 vi.setConfig({ testTimeout: 600_000 });
 afterEach(() => void vi.restoreAllMocks());
 
 class Model extends HistoryModel {
   isDead = false;
+  clockErrorMs = 0;
+  clock: GuardedClock | undefined;
   store!: EmbeddedStore;
   sealed!: SealedStore;
   target!: ReturnType<SealedStore['targetOf']>;
@@ -39,7 +46,12 @@ class Model extends HistoryModel {
 
   async open() {
     const monotonicMs = () => systemClock.monotonicMs() + (this.now - ORIGIN) * 1_000;
-    const clock = { ...systemClock, nowMs: () => this.now * 1_000, monotonicMs };
+    const nowMs = () => this.now * 1_000 + this.clockErrorMs;
+    // The wall clock of the model stands still between its steps, so its running time must too.
+    const runningMs = () => (this.now - ORIGIN) * 1_000;
+    const guarded = new GuardedClock({ ...systemClock, nowMs, monotonicMs: runningMs }, this.clock?.save());
+    const clock = Object.assign(guarded, { monotonicMs });
+    this.clock = clock;
     this.isDead = false;
     this.store = await EmbeddedStore.open({ folder: this.folder, clock });
     this.sealed = await SealedStore.open({
@@ -88,6 +100,25 @@ class Model extends HistoryModel {
       await this.open();
     }
     for (const [hostId, deletion] of this.deleting) await this.attempt(hostId, deletion);
+  }
+
+  async restart(clockErrorMs: number) {
+    await this.store.close();
+    this.clockErrorMs = clockErrorMs;
+    await this.open();
+  }
+
+  /** The clock is corrected either by another restart or while the store runs. */
+  async runWithWrongClock() {
+    await this.restart(1_000 * RETENTION * 10 ** this.below(4));
+    const timestamp = this.now + this.clockErrorMs / 1_000;
+    const options = { retentionMs: () => RETENTION * 1_000, nowMs: this.now * 1_000 };
+    await this.target.write([reportOf('local', timestamp, { load: 1 })], options);
+    for (let pass = 0; pass < 3; pass++) await this.maintain();
+    if (this.below(2) === 0) await this.restart(0);
+    this.clockErrorMs = 0;
+    await this.check();
+    await this.attempt('local', () => this.forget('local'));
   }
 
   async checkFiles() {
@@ -142,6 +173,8 @@ async function runModel(seed: number) {
       // The first passes convert a backlog.
       for (let pass = 0; pass < (step < 4 ? 0 : 3); pass++) await model.maintain();
       await model.check();
+      if (step % 8 === 5)
+        await model.runWithWrongClock().catch((cause) => expect.fail(`${WRONG_CLOCK}: ${String(cause)}`));
     }
     model.isCalm = true;
     await model.maintain();
@@ -162,6 +195,11 @@ test.each(seedList('SEALING_SEEDS', { quick: 1, full: 100 }))(
     await expect(runModel(seed)).resolves.toBeUndefined();
   },
 );
+
+test('the model finds the planted bug: a restart trusts the clock', async () => {
+  vi.spyOn(GuardedClock.prototype, 'save').mockReturnValue({ wallMs: 0 });
+  await expect(runModel(1)).rejects.toThrow(`${WRONG_CLOCK}: AssertionError: expected [ [], [] ]`);
+});
 
 test.each(
   Object.entries({

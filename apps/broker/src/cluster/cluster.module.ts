@@ -1,5 +1,6 @@
 import { Module, type DynamicModule } from '@nestjs/common';
-import { ClusterLosses, Recovery } from '@ringwatch/cluster-node';
+import { ClockGuard, ClusterLosses, Recovery } from '@ringwatch/cluster-node';
+import { ClockController } from './clock.controller.ts';
 import { ClusterController } from './cluster.controller.ts';
 import { HistoryController } from './history.controller.ts';
 import { LoadController } from './load.controller.ts';
@@ -9,16 +10,18 @@ import { RecoveryController, RecoveryPeerController } from './recovery.controlle
 
 export interface ClusterModuleParts {
   readonly recovery: Recovery;
+  readonly clockGuard: ClockGuard;
   readonly losses: ClusterLosses;
 }
 
 /** Serves cluster administration, recovery from quorum loss, and requests that other brokers forward. */
 @Module({})
 export class ClusterModule {
-  static of({ recovery, losses }: ClusterModuleParts): DynamicModule {
+  static of({ recovery, losses, clockGuard }: ClusterModuleParts): DynamicModule {
     return {
       module: ClusterModule,
       controllers: [
+        ClockController,
         ClusterController,
         HistoryController,
         LoadController,
@@ -28,6 +31,7 @@ export class ClusterModule {
         PeerController,
       ],
       providers: [
+        { provide: ClockGuard, useValue: clockGuard },
         { provide: Recovery, useValue: recovery },
         { provide: ClusterLosses, useValue: losses },
       ],

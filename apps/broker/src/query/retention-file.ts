@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Clock, Logger } from '@ringwatch/kernel';
+import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { RetentionHistory } from '@ringwatch/query';
 import { z } from 'zod';
@@ -30,7 +31,7 @@ export async function openRetentionHistory(options: RetentionFileOptions): Promi
   const history = new RetentionHistory(existsSync(path) ? await read().catch(warn) : []);
   let saved = Promise.resolve();
   const observe = (): void => {
-    if (!history.observe(settings.retention, clock.nowMs())) return;
+    if (!history.observe(settings.retention, wallMsOf(clock), clock.nowMs())) return;
     saved = saved.then(() => replaceFile(path, JSON.stringify(history.epochs))).catch(warn);
   };
   settings.onChange(observe);

@@ -1,4 +1,6 @@
 /** Brokers that hold the history of a model fleet, for the specs of history blocks. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { ChildApp } from '@ringwatch/testing';
 import { onTestFinished, vi } from 'vitest';
 import { BrokerReader } from '../ageing/broker-reader.ts';
@@ -56,6 +58,16 @@ export class AgedCluster {
 
   async stop(how: 'stop' | 'kill' = 'stop'): Promise<void> {
     await Promise.all(this.cluster.brokers.map((broker) => broker[how]()));
+  }
+
+  /** Moves the stopped brokers' clock, so that they expire data from their start on, without a hold. */
+  setConfirmedClock(nowMs: number): void {
+    setClock(nowMs);
+    for (const i of this.cluster.brokers.keys())
+      writeFileSync(
+        join(this.cluster.folderOf(i), 'clock.json'),
+        JSON.stringify({ version: 1, wallMs: nowMs }),
+      );
   }
 
   /** Starts the stopped brokers, and does not wait until they are ready. */

@@ -6,7 +6,7 @@ import { DAY_MS, floorTo, HOUR_MS } from '../ageing/fleet-model.ts';
 import { measureSteadyStore, measureStore } from '../ageing/store-usage.ts';
 import { ready } from '../chaos/clusters.ts';
 import { request } from '../json-request.ts';
-import { AgedCluster, NOW_MS, setClock, SHORT_LOG } from './aged-cluster.ts';
+import { AgedCluster, NOW_MS, SHORT_LOG } from './aged-cluster.ts';
 
 const WAIT = { timeout: 180_000, interval: 500 };
 const LAST_HOUR_MS = floorTo(NOW_MS, HOUR_MS);
@@ -62,7 +62,7 @@ test('a lower --store-bytes-max frees disk space, and keeps the newest samples a
 test('expiry frees the disk space of the samples, and keeps their rollups', async () => {
   const { aged, measure } = await startLarge();
   const before = measure();
-  setClock(NOW_MS + 16 * DAY_MS);
+  aged.setConfirmedClock(NOW_MS + 16 * DAY_MS);
   await aged.resume();
   await expect.poll(() => measure().rawBlocks, WAIT).toEqual([]);
   // Expired window summaries go with the next summary, and their space with the next seal.
@@ -81,7 +81,7 @@ test.each([
   const folder = aged.cluster.folderOf(0);
   await aged.stop();
   const nowMs = NOW_MS + days * DAY_MS;
-  setClock(nowMs);
+  aged.setConfirmedClock(nowMs);
   await aged.resume();
   await expect.poll(() => measureStore(folder).hourlyBytes, WAIT).toBeGreaterThan(0);
   await aged.onEach((reader) => checkHours(reader, aged.model, SETTLED));
@@ -135,7 +135,7 @@ test.each([
   await aged.feed.sendUntil(aged.first, endMs);
   await aged.stop(how);
   // The next regular flush is ten minutes away.
-  setClock(LAST_HOUR_MS + 20 * DAY_MS);
+  aged.setConfirmedClock(LAST_HOUR_MS + 20 * DAY_MS);
   await aged.resume();
   // No response may be short without a warning, even before the rollups exist.
   const checked = aged.onEach((reader) => checkHours(reader, aged.model, history));

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { confirmClock } from '../confirm-clock.ts';
 import { startRedis } from '../../../../tools/services/index.mjs';
 import { QuerySystem } from '../prometheus/query-system.ts';
 import { required } from '../prometheus/reference-programs.ts';
@@ -127,6 +128,7 @@ test.each([
       // Half of these samples expire while the broker is down.
       setClock(Math.min(end + RUN_DAYS * DAY, END + 1_800));
       await system.restart();
+      await confirmClock(system.broker.http);
       // The embedded store rolls a day up once it is over.
       const start = Math.floor(Math.min(end - 1, END - DAY) / DAY) * DAY;
       const lastDay = { hostId: 'shop', source: 'imported', start };

@@ -45,6 +45,21 @@ export const HISTORY: readonly Definition[] = [
       '`ringwatch store move`, or give them up with `ringwatch losses accept`.',
   },
   {
+    // An overnight stop is held too, but puts little of the default retention at stake.
+    name: 'RingwatchDeletionHeld',
+    expression:
+      `${latest('ringwatch_clock_hold_remaining_seconds')} and ` +
+      `(${latest('ringwatch_clock_jump_seconds')} > 86400 or ` +
+      `${latest('ringwatch_clock_held_seconds')} > ${latest('ringwatch_retention_seconds')} / 4)`,
+    forMs: 0,
+    severity: 'warning',
+    summary: `Broker ${BROKER} has an unconfirmed date, and deletes history by that date in ${DURATION}`,
+    description:
+      'The broker was down for a long time, or its clock has jumped ahead. Check the date that `ringwatch ' +
+      'clock` shows. If it is wrong, correct the clock before the deadline. Otherwise run `ringwatch clock ' +
+      'confirm` with the date.',
+  },
+  {
     // The estimate is too high after the ingest rate has risen, so a nearly full store also fires.
     name: 'RingwatchStoreFillingUp',
     expression:

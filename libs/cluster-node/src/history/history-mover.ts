@@ -8,6 +8,7 @@
 import { PARTIAL_PLACEMENT_VERSION, type ControlState } from '@ringwatch/cluster';
 import type { HistoryPage, HistoryRequest } from '@ringwatch/contracts';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
+import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import type { EmbeddedPartitions } from '@ringwatch/metrics-store/internal';
 import type { SealedStore } from '@ringwatch/sealing';
 import type { PartitionHistory } from '../hosting/partition-history.ts';
@@ -231,7 +232,7 @@ export class HistoryMover implements PartitionHistory {
         clock,
         logger,
         failedAtMs: this.#failedAtMs,
-        isMove: () => this.#isMove(partition) && !isRebuild(state(), partition, self, clock.nowMs()),
+        isMove: () => this.#isMove(partition) && !isRebuild(state(), partition, self, wallMsOf(clock)),
         bytesPerSecond: () => state().copyBytesPerSecond,
       });
     this.#copies.set(partition, copy);

@@ -45,6 +45,7 @@ export interface PartitionsOptions {
   readonly cacheBytesMax: number;
   readonly retainedMs: number;
   readonly hostRetentionMs: number | undefined;
+  readonly guardedClock?: ReplicaOptions['guardedClock'];
   readonly pastRetentionsOf?: ReplicaOptions['pastRetentionsOf'];
   readonly allowsSampleRollups?: ReplicaOptions['allowsSampleRollups'];
   readonly target: (partition: number) => StorageTarget;
@@ -354,6 +355,7 @@ export class Partitions implements ReplicaHost {
           onSampleConflict: this.#options.onSampleConflict,
           retainedMs,
           hostRetentionMs,
+          guardedClock: this.#options.guardedClock,
           pastRetentionsOf: this.#options.pastRetentionsOf,
           allowsSampleRollups: this.#options.allowsSampleRollups,
         });

@@ -153,6 +153,7 @@ const greeting = z.looseObject({
   nodeId: count.optional(),
   yours: count.nullish(),
   yourGeneration: count.optional(),
+  guardedMs: z.number().optional(),
 });
 
 /** @throws {Fault} `invalid_argument` with the first validation error. */

@@ -51,6 +51,14 @@ export interface Proposal {
 /** A greeting with the offset of its sender's clock from ours, in milliseconds; NaN if unknown. */
 export type Answer = Greeting & { readonly offsetMs: number };
 
+export type PeerTime = Pick<Greeting, 'timeMs' | 'guardedMs'>;
+
+/** Supplies this broker's guarded time for its responses, and receives the times of its peers. */
+export interface TimeExchange {
+  readonly guardedMs: number | undefined;
+  compare(peers: readonly PeerTime[]): void;
+}
+
 /** Handles membership requests from other brokers. */
 export interface GreetingHandler {
   readonly greet: (asker: GreetingRequest) => Greeting;

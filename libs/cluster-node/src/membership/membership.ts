@@ -122,7 +122,8 @@ export async function openMembership(options: MembershipOptions): Promise<Member
     const yours = own.control?.numberOf(asker);
     if (asker.clusterId === own.founded.founding?.clusterId && yours !== 0) own.others?.asked(asker);
     const yourGeneration = own.others?.generationOf(asker.member.id);
-    return { ...own.founded, yours, yourGeneration, timeMs: clock.nowMs() };
+    const guardedMs = own.others?.timeExchange?.guardedMs;
+    return { ...own.founded, yours, yourGeneration, timeMs: clock.nowMs(), guardedMs };
   };
   const propose = async (proposal: Proposal): Promise<void> => {
     if (own.control === undefined) throw new Fault('unavailable', 'this broker is starting');

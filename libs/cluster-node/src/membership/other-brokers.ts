@@ -11,7 +11,13 @@ import type { LinkView } from '@ringwatch/cluster/internal';
 import type { Clock } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import { nameIn } from './cluster-file.ts';
-import type { Answer, BrokerCondition, GreetingClient, GreetingRequest } from './greeting-protocol.ts';
+import type {
+  Answer,
+  BrokerCondition,
+  GreetingClient,
+  GreetingRequest,
+  TimeExchange,
+} from './greeting-protocol.ts';
 import type { RollbackGuard } from './rollback-guard.ts';
 
 export interface OtherBrokersOptions {
@@ -44,6 +50,7 @@ const HEARTBEAT_EVERY_MS = 1_000;
 const CONDITION_VALID_MS = 15_000;
 
 export class OtherBrokers {
+  timeExchange: TimeExchange | undefined;
   readonly #others = new Map<NodeId, OtherBroker>();
   readonly #sights = new Map<string, LivenessReport>();
   /** The highest generation that each member has reported, by id. */
@@ -229,13 +236,16 @@ export class OtherBrokers {
 
   /** Records heartbeat responses. It ignores other clusters, which may have taken over an address. */
   answered(answers: Iterable<Answer | undefined>): void {
+    const peers: Answer[] = [];
     for (const answer of answers) {
       const { founding, nodeId, member, offsetMs, yours, yourGeneration } = answer ?? {};
       if (founding?.clusterId !== this.options.clusterId || nodeId === undefined) continue;
       if (yours === 0) this.#forgotten.abort();
       this.options.guard.checkGeneration(yourGeneration);
       this.#recordHeartbeat(nodeId, member as MemberProfile, { offsetMs });
+      if (nodeId !== this.options.self.nodeId) peers.push(answer as Answer);
     }
+    this.timeExchange?.compare(peers);
   }
 
   close(): void {

@@ -14,6 +14,7 @@ import { Fault } from '@ringwatch/kernel';
 import { importPartitions } from '@ringwatch/metrics-store/internal';
 import type { NodeId } from '@ringwatch/raft';
 import { BLOCKS_FOLDER } from '@ringwatch/sealing';
+import { writeClockFile } from '../clock/clock-file.ts';
 import { groupIdOf } from '../hosting/initial-replicas.ts';
 import { checkName, saveClusterFile } from '../membership/cluster-file.ts';
 import { CONTROL_GROUP_ID } from '../membership/control-group.ts';
@@ -57,6 +58,8 @@ export async function restoreSnapshot(folder: string, target: RestoreTarget, nam
     await clear(dataDir);
     throw error;
   }
+  // The copied files have this machine's time, which may be wrong.
+  await writeClockFile(dataDir, { wallMs: manifest.takenAtMs });
   const clusterId = randomBytes(16).toString('hex');
   const before = { clusterId: founding.clusterId, lastIndexes };
   await saveClusterFile(dataDir, { ...broker, founding: { ...founding, clusterId }, before });

@@ -127,6 +127,34 @@ export interface BrokerResponses {
     /** The snapshot has a gap up to this time, Unix seconds; also take a snapshot on another broker */
     readonly lostUntil?: number;
   };
+  readonly getClock: {
+    /** The broker's clock, in Unix milliseconds */
+    readonly timeMs: number;
+    /** The time by which the broker deletes data */
+    readonly guardedMs: number;
+    readonly hold: {
+      /** The sum of the unconfirmed jumps */
+      readonly aheadMs: number;
+      /** The largest of these jumps */
+      readonly jumpMs: number;
+      /** The running time until that jump is accepted */
+      readonly remainingMs: number;
+    } | null;
+  };
+  readonly confirmClock: {
+    /** The broker's clock, in Unix milliseconds */
+    readonly timeMs: number;
+    /** The time by which the broker deletes data */
+    readonly guardedMs: number;
+    readonly hold: {
+      /** The sum of the unconfirmed jumps */
+      readonly aheadMs: number;
+      /** The largest of these jumps */
+      readonly jumpMs: number;
+      /** The running time until that jump is accepted */
+      readonly remainingMs: number;
+    } | null;
+  };
   readonly getCluster: {
     readonly id: string;
     /** Cluster version, which gates new formats; an operator raises it */

@@ -12,6 +12,7 @@
  */
 import { crc32 } from 'node:zlib';
 import type { Clock } from '@ringwatch/kernel';
+import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import { openChunk, type Schema } from '@ringwatch/metrics';
 import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
 import { chunkWindowStart } from '@ringwatch/redis-keyspace';
@@ -297,7 +298,7 @@ export class ChunkTree {
   /** The exclusive upper bound of the windows that can be merged. */
   #mergeEnd(): HostKey {
     const { clock, windowSeconds } = this.options;
-    return [chunkWindowStart(clock.nowMs() / 1_000 - SETTLED_SECONDS, windowSeconds)] as unknown as HostKey;
+    return [chunkWindowStart(wallMsOf(clock) / 1_000 - SETTLED_SECONDS, windowSeconds)] as unknown as HostKey;
   }
 
   #sweepEnd(): ExpiryKey {
@@ -306,7 +307,7 @@ export class ChunkTree {
 
   /** Serials increase monotonically, including across restarts. */
   #nextSerial(hostId: string, window: number): number {
-    const least = Math.max(this.#serial + 1, Math.ceil(this.options.clock.nowMs()) * 1_000);
+    const least = Math.max(this.#serial + 1, Math.ceil(wallMsOf(this.options.clock)) * 1_000);
     const distance = checksumOf(hostId, window) - (least % SERIAL_MODULUS);
     this.#serial = least + ((distance + SERIAL_MODULUS) % SERIAL_MODULUS);
     return this.#serial;

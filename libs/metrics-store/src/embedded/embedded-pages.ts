@@ -1,5 +1,6 @@
 /** The samples of the embedded store: a `PageStore` on a {@link PageTree}, and its background work. */
 import type { Clock } from '@ringwatch/kernel';
+import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import { chunkWindowStart } from '@ringwatch/redis-keyspace';
 import {
   PageStore,
@@ -83,7 +84,7 @@ export class EmbeddedPages {
     const step = (isOver: () => boolean): void => {
       do {
         const change = changes[outcomes.length] as WindowChange;
-        outcomes.push(options.accepts?.(change) === false ? 'deleted' : tree.apply(change, clock.nowMs()));
+        outcomes.push(options.accepts?.(change) === false ? 'deleted' : tree.apply(change, wallMsOf(clock)));
       } while (outcomes.length < changes.length && !isOver());
     };
     while (outcomes.length < changes.length)
@@ -110,7 +111,7 @@ export class EmbeddedPages {
   /** Merges some windows that have ended. Returns false if there were none. */
   async merge(): Promise<boolean> {
     const { tree, transactions, clock, windowSeconds } = this.options;
-    const nowMs = clock.nowMs();
+    const nowMs = wallMsOf(clock);
     const due: MergeTask[] = [];
     for (const task of tree.mergeTasks(chunkWindowStart(nowMs / 1_000 - SETTLED_SECONDS, windowSeconds)))
       if (Math.abs(nowMs - task.writtenMs) >= QUIET_MS && due.push(task) === MERGED_TOGETHER) break;

@@ -1,7 +1,11 @@
 /** Frees space in the embedded store: expired pages, and above its size limit the oldest chunks and pages. */
+import type { Clock } from '@ringwatch/kernel';
+import { GuardedClock, isPlausibleDate, wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import type { EmbeddedTables } from './embedded-tables.ts';
 
 const HOLD_MS = 300_000;
+/** A sender's distance from the clock: the ceiling of `futureMaxMs`, and the default `pastMaxMs`. */
+const SENDER_SKEW_MS = 86_400_000;
 
 /** Delays the removal of samples that expired while the broker was down, so that they still get rollups. */
 export function holdExpiredSamples(tables: EmbeddedTables): void {
@@ -21,7 +25,7 @@ export async function evictOldest(tables: EmbeddedTables): Promise<boolean> {
   if (tables.historyBytes <= bytesMax) return false;
   const keptSince = await tables.transactions.run((isOver) => {
     const end = tables.oldestWindow + windowSeconds;
-    if (tables.historyBytes <= bytesMax || end * 1_000 > clock.nowMs()) return undefined;
+    if (tables.historyBytes <= bytesMax || end * 1_000 > wallMsOf(clock)) return undefined;
     chunks.dropBefore(end, isOver);
     pages.dropBefore(end, isOver);
     // A late write may have recreated a window that was already dropped.
@@ -42,6 +46,20 @@ export async function recordEviction(tables: EmbeddedTables, end: number): Promi
     await tables.sync();
   }
   announceEviction(tables, keptSince);
+}
+
+/** Ends the evicted range at the present, after history was evicted while the clock was ahead. */
+export async function clampEviction(tables: EmbeddedTables): Promise<void> {
+  const now = Math.floor(wallMsOf(tables.clock) / 1_000);
+  if (tables.keptSince * 1_000 <= misdatedFromMs(tables.clock)) return;
+  await tables.transactions.run(() => tables.putKeptSince(now));
+  tables.keptSince = now;
+}
+
+/** Returns the time after which stored data stems from a clock that has since been corrected, or Infinity. */
+export function misdatedFromMs(clock: Clock): number {
+  if (!(clock instanceof GuardedClock) || !isPlausibleDate(wallMsOf(clock))) return Infinity;
+  return Math.max(clock.futureFromMs - SENDER_SKEW_MS, wallMsOf(clock) + SENDER_SKEW_MS);
 }
 
 function announceEviction(tables: EmbeddedTables, keptSince: number): void {

@@ -3,7 +3,7 @@
  * address or switches to its standby, the underlying store is replaced. The new store has a different
  * identity, so the retained log is flushed to it again, and queries report older data as a gap.
  */
-import { Fault, toFault, type Logger } from '@ringwatch/kernel';
+import { Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, packedTierOf } from '@ringwatch/partition';
 import { formatRedisUrl, parseRedisUrl, withCredentials, type ServerInfo } from '@ringwatch/redis-client';
@@ -38,6 +38,8 @@ export interface ConfiguredStoreOptions {
   /** Codec of raw reports for hosts whose route sets none. */
   readonly codec: CodecName;
   readonly settings: ClusterSettings;
+  /** The time by which data expires. */
+  readonly clock?: Clock;
   readonly logger: Logger;
 }
 
@@ -210,7 +212,7 @@ export class ConfiguredStore implements MetricsStore {
    * @returns a fault instead of throwing it.
    */
   #openAt(configured: StorageCluster | undefined): RedisStore | RedisHistory | Fault {
-    const { cluster, isPacked, windowSeconds, codec, settings, logger } = this.#options;
+    const { cluster, isPacked, windowSeconds, codec, settings, clock, logger } = this.#options;
     if (configured === undefined && cluster !== MAIN_CLUSTER) {
       const detail = `storage cluster "${cluster}" is not configured: add its storage-clusters document`;
       return new Fault('unavailable', detail, { reason: 'storage_cluster_unknown' });
@@ -218,7 +220,8 @@ export class ConfiguredStore implements MetricsStore {
     const { prefix, reads } = configured ?? {};
     const codecOf = (hostId: string): CodecName => settings.codecOf(hostId) ?? codec;
     try {
-      const options = { url: storageClusterUrl(cluster, configured, this.#options), prefix, reads, logger };
+      const url = storageClusterUrl(cluster, configured, this.#options);
+      const options = { url, prefix, reads, logger, ...(clock && { clock }) };
       return isPacked
         ? RedisHistory.open({ ...options, windowSeconds })
         : new RedisStore({ ...options, codec: codecOf });

@@ -9,6 +9,7 @@
  * Tested by redis-pages.contract.spec.ts.
  */
 import { Fault } from '@ringwatch/kernel';
+import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import { redisFault, scriptCommand } from '@ringwatch/redis-client';
 import {
   DEFAULT_RETENTION,
@@ -191,13 +192,13 @@ export class RedisPages {
     const window = isFragmented ? written : written - this.windowSeconds;
     if (window < 0 || this.#unmerged.size >= UNMERGED_MAX) return;
     const settledMs = (window + this.windowSeconds + SETTLED_SECONDS) * 1_000;
-    const dueMs = Math.max(settledMs, this.link.clock.nowMs() + QUIET_MS);
+    const dueMs = Math.max(settledMs, wallMsOf(this.link.clock) + QUIET_MS);
     const key = this.link.keys.pages(hostId, window);
     if (isFragmented || !this.#unmerged.has(key)) this.#unmerged.set(key, { hostId, window, dueMs });
   }
 
   async #merge(options: WriteOptions, limit: number): Promise<void> {
-    const nowMs = this.link.clock.nowMs();
+    const nowMs = wallMsOf(this.link.clock);
     const due: WindowRef[] = [];
     for (const [key, window] of this.#unmerged) {
       if (window.dueMs > nowMs) continue;

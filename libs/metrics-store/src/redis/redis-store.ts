@@ -8,6 +8,7 @@
  * 2. A key that holds a value of the wrong type affects only that key.
  */
 import { Fault, SingleFlight } from '@ringwatch/kernel';
+import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import { sameReport, type Report } from '@ringwatch/metrics';
 import {
   redisFault,
@@ -247,6 +248,7 @@ export class RedisStore implements MetricsStore {
       hostId: newest.hostId,
       reports: reports.map((report) => this.#codec.encode(report)),
       nowMs: writtenAtMs(newest, options, this.#link.clock.nowMs()),
+      unconfirmedMs: writtenAtMs(newest, options, wallMsOf(this.#link.clock)),
       ...(newest.labels && { labels: JSON.stringify(newest.labels) }),
       schema: newest.schema.hash,
       logged: options.logged,

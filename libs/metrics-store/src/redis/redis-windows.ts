@@ -10,6 +10,7 @@
  */
 import { LRUCache } from 'lru-cache';
 import { Fault } from '@ringwatch/kernel';
+import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import { chunkSchemaHash, encodeColumns, splitChunks, type Report, type Schema } from '@ringwatch/metrics';
 import {
   isWrongType,
@@ -127,7 +128,7 @@ export class RedisWindows {
   /** Merges ended windows until the monotonic time `untilMs`. */
   async merge(options: WriteOptions, untilMs: number): Promise<void> {
     const { clock, client } = this.link;
-    const overSince = clock.nowMs() / 1_000 - SETTLED_SECONDS - this.windowSeconds;
+    const overSince = wallMsOf(clock) / 1_000 - SETTLED_SECONDS - this.windowSeconds;
     const due: (readonly [key: string, batch: Batch])[] = [];
     this.#unmerged.forEach((batch, key) => batch.window <= overSince && due.push([key, batch]));
     while (due.length > 0 && clock.monotonicMs() < untilMs) {

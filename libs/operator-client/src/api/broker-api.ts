@@ -191,6 +191,15 @@ export class BrokerApi {
     return view as Cluster;
   }
 
+  /** The clock of this very broker. Undefined up to release 0.3.0. */
+  async ownClock(): Promise<BrokerResponses['getClock'] | undefined> {
+    const url = new URL('/api/v1/cluster/clock', this.#addresses.current);
+    const response = await send(url, { method: 'GET' }, VIEW_TIMEOUT_MS, this.#credentials);
+    if (response.status === 404) return undefined;
+    this.#checkStatus(response);
+    return tryParseJson(response.text) as BrokerResponses['getClock'] | undefined;
+  }
+
   /** The members, for their names. Empty on a failure: a token that may operate need not be able to read. */
   async membersIfReadable(): Promise<Cluster['members']> {
     const cluster = await this.cluster().catch(() => undefined);

@@ -31,7 +31,8 @@ export class WriteBatcher {
 
   /** Returns how long the entries after `flushed` may still wait. Zero means that they are due. */
   leftMs(flushed: number): number {
-    const { clock, retained, target, random, nowMs } = this.options;
+    const { clock, retained, target, random } = this.options;
+    const nowMs = this.options.batchTimeMs ?? this.options.nowMs;
     const { gatherMs = 0, writeBytes = WRITE_BYTES } = target;
     if (gatherMs === 0 || retained.newestReports <= flushed) this.end();
     if (flushed + 1 < retained.firstIndex) this.end();

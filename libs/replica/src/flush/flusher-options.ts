@@ -31,6 +31,8 @@ export interface FlusherOptions {
   readonly refused: RefusedReports;
   /** The current time for retention, in Unix milliseconds. */
   readonly nowMs: () => number;
+  /** The time by which writes are scheduled, which a hold on deletion does not delay. Default: `nowMs`. */
+  readonly batchTimeMs?: () => number;
   /** The ID of the log. */
   readonly logId: string;
   /** Loads the persisted mark, from the log or from a local target. */

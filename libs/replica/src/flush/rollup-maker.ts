@@ -1,8 +1,8 @@
 /**
  * Schedules the hourly rollups of imported series in the storage targets that this replica writes.
  *
- * 1. The schedule is only a cache. After a start, a leader change or a history copy, every stored day is
- *    checked, which also covers the samples of earlier releases.
+ * 1. The schedule is only a cache. After a start, a leader change, a history copy or a clock correction,
+ *    every stored day is checked, which also covers the samples of earlier releases.
  * 2. A pass builds one day of each host, oldest first, so a backlog saves the samples that expire next.
  * 3. While nothing is due, a pass costs one comparison.
  *
@@ -59,6 +59,8 @@ export class RollupMaker {
   /** The time of the next pass, in Unix milliseconds. */
   #dueMs = 0;
   #isRunning = false;
+  /** The latest time at which the schedule was in use. */
+  #ranAtMs = 0;
 
   constructor(private readonly options: RollupMakerOptions) {}
 
@@ -83,6 +85,8 @@ export class RollupMaker {
     const { isActive, nowMs } = this.options;
     if (this.#isRunning) return;
     this.#isRunning = true;
+    if (nowMs() < this.#ranAtMs - RETRY_MS) this.reset();
+    this.#ranAtMs = nowMs();
     while (nowMs() >= this.#dueMs && isActive()) await this.#runPass();
     this.#isRunning = false;
   }

@@ -113,6 +113,16 @@ test('a window is summarised again after new reports or a failure', async () => 
   expect(await scene.look()).toEqual([0]);
 });
 
+test('windows are summarised again after the clock was a year ahead', async () => {
+  const scene = new Scene();
+  scene.clock.jumpWall(365 * DAY * 1_000);
+  await scene.look();
+  scene.clock.jumpWall(-365 * DAY * 1_000);
+  await scene.look();
+  await scene.clock.advance(WINDOW * 1_000);
+  expect(await scene.look()).toEqual([0]);
+});
+
 test('a stop ends a running pass before its next hour', async () => {
   const scene = new Scene();
   await scene.look();

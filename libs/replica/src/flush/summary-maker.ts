@@ -54,6 +54,8 @@ export interface SummaryMakerOptions {
   readonly retained: Pick<RetainedLog, 'ledger'>;
   /** Unix milliseconds. */
   readonly nowMs: () => number;
+  /** The time by which the stores expire reports. Default: `nowMs`. */
+  readonly guardedMs?: () => number;
 }
 
 /** The number of failed attempts, and the monotonic time of the next one. */
@@ -118,6 +120,8 @@ export class SummaryMaker {
     const { windowSeconds } = summaries;
     const windowAt = (timeMs: number): number => Math.floor(timeMs / 1_000 / windowSeconds) * windowSeconds;
     const next = windowAt(nowMs());
+    const hasClockGoneBack = next < (this.#schedules.get(tier.target.id)?.next ?? next);
+    if (hasClockGoneBack) this.#schedules.delete(tier.target.id);
     // The schedule exists before its scan begins, so it records the writes that the scan misses.
     const schedule = this.#schedules.get(tier.target.id) ?? { hours: new Map(), next, scan: AT_ONCE };
     this.#schedules.set(tier.target.id, schedule);
@@ -217,7 +221,7 @@ export class SummaryMaker {
 
   /** The hosts that may have reports in `target`. Hosts whose reports have all expired are not read. */
   #hostIds(target: StorageTarget): string[] {
-    const nowMs = this.options.nowMs();
+    const nowMs = this.options.guardedMs?.() ?? this.options.nowMs();
     return [...this.options.state.hosts.values()]
       .filter(
         ({ hostId, lastSeenMs }) => !(nowMs - lastSeenMs > target.retentionMs(hostId) + EXPIRY_MARGIN_MS),

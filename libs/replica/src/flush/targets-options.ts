@@ -23,6 +23,8 @@ export interface TargetsOptions {
   readonly refused: RefusedReports;
   /** The time by which stored reports expire, Unix milliseconds. */
   readonly nowMs: () => number;
+  /** The time by which writes are scheduled, which a hold on deletion does not delay. Default: `nowMs`. */
+  readonly batchTimeMs?: () => number;
   readonly onWritten: (target: StorageTarget, reports: readonly Report[]) => void;
   readonly onSamplesWritten?: (target: StorageTarget, host: HostRecord, firstMs: number) => void;
   readonly onSeriesDeleted?: (target: StorageTarget, tombstones: readonly Tombstone[]) => void;

@@ -23,6 +23,7 @@ import {
   type Tombstone,
 } from '@ringwatch/history-blocks';
 import { assert, Fault, type Clock } from '@ringwatch/kernel';
+import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import type { BucketFolder, FolderChange } from '@ringwatch/partition/internal';
 import { Compactor, type CompactedHistory } from '../jobs/compactor.ts';
 import { mayHaveHosts } from '../block-hosts.ts';
@@ -140,7 +141,7 @@ export class FolderWriter implements CompactedHistory {
 
   /** Rolls up, expires, merges and rewrites the blocks that are due. */
   async compact(): Promise<void> {
-    const nowMs = this.clock.nowMs();
+    const nowMs = wallMsOf(this.clock);
     for (const { name, corruption } of this.blocksOf()) {
       if (corruption !== undefined) this.context.onCorrupt(corruption);
       else if (this.#missing.includes(name))

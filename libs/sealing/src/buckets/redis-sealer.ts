@@ -8,6 +8,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { settledUntilMs, toLiveBlock, type Resolution } from '@ringwatch/history-blocks';
 import { Fault } from '@ringwatch/kernel';
+import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import type { SettledWindow, SettledWindows } from '@ringwatch/metrics-store/internal';
 import { clusterOf } from '@ringwatch/partition';
 import type { FlushMark } from '@ringwatch/replica';
@@ -64,7 +65,7 @@ export class RedisSealer implements HistorySupply {
     const { writer, replica, context } = pass;
     const { catalogue, routes } = replica.state;
     const { clock } = context.history;
-    const end = floorTo(settledUntilMs(clock.nowMs()) / 1_000, context.windowSeconds);
+    const end = floorTo(settledUntilMs(wallMsOf(clock)) / 1_000, context.windowSeconds);
     if (writer === undefined || routes.buckets.length === 0 || catalogue.unsealedFrom >= end) return Infinity;
     const last = this.#outcomes.get(writer);
     const isRepeat = last?.end === end && last.routesIndex === routes.since;

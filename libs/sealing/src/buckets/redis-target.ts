@@ -1,6 +1,7 @@
 /** Presents a packed tier of Redis and the partition's shared blocks as one storage target. */
 import type { BlockView, Tombstone } from '@ringwatch/history-blocks';
 import { Fault, sleep } from '@ringwatch/kernel';
+import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import { targetOf, type StorageClusters, type TargetScope } from '@ringwatch/metrics-store/internal';
 import { clusterOf } from '@ringwatch/partition';
 import type { Replica } from '@ringwatch/replica';
@@ -40,7 +41,7 @@ export function redisTargetOf(
   const windows = targetOf(opened, { ...scope, reports, deleteSealed }) as PackedTarget;
   const awaitCatalogue = async (hostId: string, start: number): Promise<void> => {
     const own = replica();
-    if (own === undefined || start * 1_000 > history.clock.nowMs() - UNSETTLED_MS) return;
+    if (own === undefined || start * 1_000 > wallMsOf(history.clock) - UNSETTLED_MS) return;
     const log = logNameOf(clusterId, own.targets.markOf(tier)?.ends ?? 0);
     await awaitIndex(history, partition, await store.settled.readListedIndex(hostId, log));
   };
@@ -121,14 +122,14 @@ function listSummarised(
   { partition, settings }: TargetScope,
   windowSeconds: number,
 ): number[] {
-  const nowMs = history.clock.nowMs();
+  const nowMs = wallMsOf(history.clock);
   const windowMs = windowSeconds * 1_000;
   const raw = history.readableOf(partition).filter(({ resolution }) => resolution === 'raw');
   const windows = new Set<number>();
   for (const { origin, hostIds = [], startMs = 0, endMs = nowMs } of tombstones) {
     if (origin === 'imported') continue;
     const retentionMs = Math.max(0, ...hostIds.map((hostId) => settings.historyRetentionMsOf(hostId)));
-    const oldestMs = Math.min(nowMs - retentionMs, ...raw.map((block) => block.startMs));
+    const oldestMs = Math.min(history.clock.nowMs() - retentionMs, ...raw.map((block) => block.startMs));
     const firstMs = Math.floor(Math.max(startMs, oldestMs) / windowMs) * windowMs;
     for (let timeMs = firstMs; timeMs <= Math.min(endMs, nowMs); timeMs += windowMs)
       windows.add(timeMs / 1_000);

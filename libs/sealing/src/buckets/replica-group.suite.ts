@@ -47,6 +47,9 @@ export class ReplicaGroup extends HistoryModel {
   };
   readonly corruptions = new Set<string>();
   storeBytesMax = 1e9;
+  storeClock = systemClock;
+  /** The part of `now` that is a jump of the wall clock, and no running time. */
+  clockErrorSeconds = 0;
   /** While it is pending, no store is written. */
   flushGate: Promise<void> | undefined;
   #clusterId = '';
@@ -68,7 +71,7 @@ export class ReplicaGroup extends HistoryModel {
     // Redis' stores take no other clock.
     Object.assign(systemClock, {
       nowMs: () => this.now * 1_000,
-      monotonicMs: () => REAL_CLOCK.monotonicMs() + (this.now - ORIGIN) * 1_000,
+      monotonicMs: () => REAL_CLOCK.monotonicMs() + (this.now - this.clockErrorSeconds - ORIGIN) * 1_000,
     });
     this.folder ||= await mkdtemp(join(tmpdir(), 'ringwatch-buckets-'));
     this.#clusterId = clusterId;
@@ -265,7 +268,7 @@ export class ReplicaGroup extends HistoryModel {
     }
     const folder = join(this.folder, randomUUID());
     await mkdir(folder);
-    const store = await EmbeddedStore.open({ folder, clock: systemClock, bytesMax: this.storeBytesMax });
+    const store = await EmbeddedStore.open({ folder, clock: this.storeClock, bytesMax: this.storeBytesMax });
     const sealed = await SealedStore.open({
       store,
       partitionCount: 1,

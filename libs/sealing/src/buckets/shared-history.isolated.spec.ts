@@ -1,6 +1,8 @@
 import { cp, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Fault } from '@ringwatch/kernel';
+import { GuardedClock } from '@ringwatch/kernel/internal/guarded-clock';
+import { systemClock } from '@ringwatch/kernel/system';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { HOSTS, HOUR } from '../history-model.suite.ts';
 import { ReplicaGroup } from './replica-group.suite.ts';
@@ -35,6 +37,22 @@ test('a route with a bucket moves the existing blocks of every replica', async (
   expect(group.follower.history.blocksOf(0)).not.toEqual([]);
   await group.setRoutes(routeAll('first'));
   await group.maintain();
+  expect(group.nodes.flatMap(({ history }) => history.blocksOf(0))).toEqual([]);
+  await group.check();
+});
+
+test('a leader whose clock and senders are years ahead expires no shared block', async () => {
+  const group = await startGroup((own) => {
+    const monotonicMs = () => (own.now - own.clockErrorSeconds) * 1_000;
+    own.storeClock = new GuardedClock({ ...systemClock, nowMs: () => own.now * 1_000, monotonicMs });
+  });
+  group.clockErrorSeconds = 20_000 * HOUR;
+  group.now += group.clockErrorSeconds;
+  await passHours(group);
+  await passHours(group);
+  group.now -= group.clockErrorSeconds;
+  group.clockErrorSeconds = 0;
+  await addHistory(group);
   expect(group.nodes.flatMap(({ history }) => history.blocksOf(0))).toEqual([]);
   await group.check();
 });

@@ -13,6 +13,7 @@ import {
 } from '@ringwatch/history-blocks';
 import { Fault, Semaphore, toFault } from '@ringwatch/kernel';
 import type { BucketFolder } from '@ringwatch/partition/internal';
+import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import type { Replica } from '@ringwatch/replica';
 import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
 import { JobThread } from '../jobs/job-thread.ts';
@@ -165,7 +166,7 @@ export class SharedHistory {
     }
     this.statuses = statuses;
     this.#warnOfVersioning();
-    this.backlogSeconds = Math.max(0, settledUntilMs(history.clock.nowMs()) / 1_000 - waitingFrom);
+    this.backlogSeconds = Math.max(0, settledUntilMs(wallMsOf(history.clock)) / 1_000 - waitingFrom);
     await this.#thread?.release();
   }
 

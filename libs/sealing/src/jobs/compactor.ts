@@ -11,6 +11,7 @@ import {
   type LiveBlock,
 } from '@ringwatch/history-blocks';
 import { toFault } from '@ringwatch/kernel';
+import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import type { SealedHistory } from '../sealed-history.ts';
 import type { JobContext } from './sealer.ts';
 
@@ -86,7 +87,7 @@ export class Compactor {
   /** Builds only the rollups of the blocks that are about to expire. */
   async rollUpExpiring(): Promise<void> {
     const { history } = this.context;
-    const state = { nowMs: history.clock.nowMs(), sealedUntilMs: 0, blockBytesMax: 0 };
+    const state = { nowMs: wallMsOf(history.clock), sealedUntilMs: 0, blockBytesMax: 0 };
     for (const partition of history.partitions) {
       const expiredUntilMs = history.expiredWrites.rangeOf(partition).end * 1_000;
       const plan = (): LiveBlock[] | undefined =>

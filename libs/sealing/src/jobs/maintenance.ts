@@ -6,6 +6,7 @@
  * 3. While sealing is not allowed, or fails, the store keeps its windows as it does without blocks.
  * 4. After a start, an expired block waits for the rest of its hours, which may still be in the log.
  * 5. A block that waits for a shared bucket is not evicted, and makes no other block go.
+ * 6. Expiry follows the guarded time. Sealing, rollups and the size limit follow the wall clock.
  */
 import {
   planEviction,
@@ -16,8 +17,16 @@ import {
   type LiveBlock,
 } from '@ringwatch/history-blocks';
 import { Fault, toFault } from '@ringwatch/kernel';
+import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import type { EmbeddedStore } from '@ringwatch/metrics-store';
-import { compact, recordEviction, tablesOf, type EmbeddedTables } from '@ringwatch/metrics-store/internal';
+import {
+  clampEviction,
+  compact,
+  misdatedFromMs,
+  recordEviction,
+  tablesOf,
+  type EmbeddedTables,
+} from '@ringwatch/metrics-store/internal';
 import { hourStartMs } from '@ringwatch/samples/internal';
 import type { EmbeddedWindows } from '../embedded-windows.ts';
 import { Compactor } from './compactor.ts';
@@ -83,7 +92,7 @@ export class Maintenance {
 
   /** The windows that end by this time are settled. Unix seconds. */
   get settledUntil(): number {
-    return settledUntilMs(this.#tables.clock.nowMs()) / 1_000;
+    return settledUntilMs(wallMsOf(this.#tables.clock)) / 1_000;
   }
 
   /** Whether settled windows wait for a pass that is expected to seal them. */
@@ -176,7 +185,7 @@ export class Maintenance {
   /** The time that holds about {@link BLOCK_MAX} of the size limit, because eviction removes whole blocks. */
   get #blockSecondsMax(): number {
     const { clock, oldestWindow, sealed, bytesMax, historyBytes } = this.#tables;
-    const storedSeconds = clock.nowMs() / 1_000 - Math.min(oldestWindow, sealed?.oldest ?? Infinity);
+    const storedSeconds = wallMsOf(clock) / 1_000 - Math.min(oldestWindow, sealed?.oldest ?? Infinity);
     return (BLOCK_MAX.part * storedSeconds * bytesMax) / historyBytes;
   }
 
@@ -228,7 +237,7 @@ export class Maintenance {
     const blockBytesMax = Math.min(BLOCK_MAX.bytes, shareBytes, (await spareBytes()) / 2);
     this.#compactedMs = clock.monotonicMs();
     await this.#compactor.compact({
-      nowMs: clock.nowMs(),
+      nowMs: wallMsOf(clock),
       sealedUntilMs: this.settledUntil * 1_000,
       blockBytesMax,
     });
@@ -237,6 +246,7 @@ export class Maintenance {
   /** Evicts the oldest raw blocks. Without any, windows are sealed early, so that they get rollups. */
   async #enforceLimit(): Promise<void> {
     const { history, store, awaitsUpload } = this.options;
+    await clampEviction(this.#tables);
     while (this.#isOverLimit && !this.#stop.signal.aborted) {
       const { bytesMax } = this.#tables;
       const waiting = new Set<LiveBlock>();
@@ -245,6 +255,7 @@ export class Maintenance {
       if (historyBytes <= bytesMax) return;
       const names = new Set(Array.from(waiting, ({ name }) => name));
       const evictable = history.rawBlocks.filter(({ name }) => !names.has(name));
+      if (await this.#evictMisdated(evictable)) continue;
       // The margin keeps a block from being rewritten for each new hour.
       const eviction = planEviction(evictable, historyBytes - (1 - BLOCK_MAX.part) * bytesMax);
       if (eviction !== undefined)
@@ -253,9 +264,24 @@ export class Maintenance {
     }
   }
 
+  /** Removes a block from the future, which would otherwise outlast all real history. */
+  async #evictMisdated(blocks: readonly LiveBlock[]): Promise<boolean> {
+    const { history, logger } = this.options;
+    const fromMs = misdatedFromMs(this.#tables.clock);
+    const block = blocks.find(({ startMs }) => startMs >= fromMs);
+    if (block === undefined) return false;
+    logger.warn(
+      { block: block.name },
+      'the embedded store is full; dropping data that is dated in the future',
+    );
+    await history.commit(block.partition, { kind: 'remove', names: [block.name] });
+    await history.deleteRetired();
+    return true;
+  }
+
   async #sealEarly(): Promise<boolean> {
     if (!this.options.isAllowed() || this.problem !== undefined) return false;
-    const spans = this.#sealer.seal('raw', this.#tables.clock.nowMs() / 1_000, this.#blockSecondsMax);
+    const spans = this.#sealer.seal('raw', wallMsOf(this.#tables.clock) / 1_000, this.#blockSecondsMax);
     const { done = false } = await spans.next();
     this.#hasFreePages = true;
     return !done;

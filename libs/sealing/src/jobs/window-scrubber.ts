@@ -7,6 +7,7 @@
  */
 import { createLostBlock, type RangeSeconds, type Resolution } from '@ringwatch/history-blocks';
 import { TimeSlices } from '@ringwatch/kernel';
+import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import {
   KeyCheck,
   KEYED_TABLES,
@@ -126,7 +127,7 @@ export class WindowScrubber {
     onCorrupt(detail);
     for (const [partition, retentionMs] of retentionsMs) {
       const startMs = Math.floor(start > 0 ? start * 1_000 : Math.max(0, nowMs - retentionMs));
-      const endMs = Math.ceil(Number.isFinite(end) ? end * 1_000 : nowMs);
+      const endMs = Math.ceil(Number.isFinite(end) ? end * 1_000 : wallMsOf(history.clock));
       const lifetimeSeconds = Math.ceil(retentionMs / 1_000);
       const block = createLostBlock({ partition, resolution, startMs, endMs, lifetimeSeconds }, detail);
       await history.commit(partition, { kind: 'add', blocks: [block] });

@@ -1,5 +1,6 @@
 /** Presents the windows and the blocks of a partition as one storage target. */
 import type { WithBlocks } from '@ringwatch/history-blocks';
+import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import type { TargetWrite } from '@ringwatch/replica';
 import { HOUR_MS } from '@ringwatch/samples/internal';
 import type { SealedHistory } from '../sealed-history.ts';
@@ -26,7 +27,7 @@ export function withBlocks(windows: PackedTarget, options: SealedTargetOptions):
   const reports = new SealedReports(history, windows);
   const samples = new SealedSamples(history, windows);
   const noteIfExpired = (hostId: string, timeMs: number, { retentionMs }: TargetWrite): void => {
-    const nowMs = history.clock.nowMs();
+    const nowMs = wallMsOf(history.clock);
     if (nowMs - timeMs <= SETTLED_AGE_MS_MIN || !isSealing(hostId)) return;
     const expired = { start: timeMs / 1_000, end: (nowMs - retentionMs(hostId)) / 1_000 };
     if (expired.start < expired.end) history.expiredWrites.add(partition, expired);

@@ -30,13 +30,17 @@ export class RetentionHistory {
     return this.#epochs;
   }
 
-  /** Records the rules that are in force. @returns true if they changed, so that the caller must save. */
-  observe(rules: readonly RetentionRule[], nowMs: number): boolean {
+  /**
+   * Records the rules that are in force, and drops the epochs whose data has expired at `guardedMs`.
+   * @returns true if the rules changed, so that the caller must save.
+   */
+  observe(rules: readonly RetentionRule[], nowMs: number, guardedMs = nowMs): boolean {
     const last = this.#epochs.at(-1);
     if (JSON.stringify(last?.rules) === JSON.stringify(rules)) return false;
     const epochs = [...this.#epochs, { sinceMs: last === undefined ? 0 : nowMs, rules }];
     const longestMs = Math.max(...epochs.flatMap((epoch) => epoch.rules.map(({ keptMs }) => keptMs)));
-    const matters = (_: unknown, i: number): boolean => (epochs[i + 1]?.sinceMs ?? nowMs) > nowMs - longestMs;
+    const matters = (_: unknown, i: number): boolean =>
+      (epochs[i + 1]?.sinceMs ?? nowMs) > guardedMs - longestMs;
     this.#epochs = epochs.filter(matters).slice(-EPOCHS_MAX);
     return true;
   }
