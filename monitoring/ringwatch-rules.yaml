@@ -23,8 +23,8 @@ groups:
         annotations:
           summary: Host {{ $labels.instance }} is offline
           description: The host has stopped reporting. Check the machine, its network, and its agent or its node
-            exporter and scraper. If the host is retired, remove its scrape target, and then run `ringwatch
-            hosts delete`.
+            exporter and scraper. If the host was removed on purpose, run `ringwatch hosts retire`, which
+            keeps its history.
       - alert: RingwatchTargetDown
         expr: up{job!="ringwatch", job!="ringwatch-system"} == 0 and up{job!="ringwatch", job!="ringwatch-system"}
           offset 30s == 0 unless ignoring (__host__) (label_replace(label_join(up{job!="ringwatch",

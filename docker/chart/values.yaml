@@ -77,6 +77,7 @@ agent:
     limits: { memory: 256Mi }
   nodeSelector: { kubernetes.io/os: linux }
   tolerations: [{ operator: Exists }]
+  # With an autoscaler, set RINGWATCH_RETIRE_ON_STOP: 'true', so that a removed node raises no HostOffline.
   env: {}
 
 # An agent that scrapes the pods and Services with the annotation prometheus.io/scrape, and the kubelets.

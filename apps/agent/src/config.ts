@@ -54,6 +54,10 @@ export const agentConfig = z.object({
     )
     .default([])
     .meta({ description: 'Label of this machine, name=value', fileForm: 'mapping' }),
+  retireOnStop: z
+    .boolean()
+    .default(false)
+    .describe('Retire this host on SIGTERM or SIGINT, so that an ephemeral machine raises no HostOffline'),
   interface: z
     .array(z.string().min(1).max(64))
     .max(64)

@@ -19,6 +19,7 @@ import { httpsOf, processCertificates } from '@ringwatch/tls';
 import { channelCredentials, tokenCredentials } from '@ringwatch/tls/grpc';
 import { Agent } from './agent.ts';
 import type { AgentConfig } from './config.ts';
+import { retireSelf, watchStopSignals } from './retire-self.ts';
 import { needsScraping, scrapesConsul } from './scraping/scrape-fields.ts';
 
 const NO_BROKERS = 'Consul is unreachable or lists no broker; using the fallback address meanwhile';
@@ -29,6 +30,7 @@ export async function startAgent(service: ServiceProcess<AgentConfig>): Promise<
   const { dataDir, listen, httpPort, access } = config;
   if (access === IN_CONFIGURATION)
     throw new Fault('invalid_argument', 'an agent does not support --access config: pass a rules file');
+  const shouldRetire = config.retireOnStop ? watchStopSignals() : () => false;
   await mkdir(dataDir, { recursive: true });
   lifecycle.on('close', 'lock', acquireFileLock(join(dataDir, 'lock')));
   const certificates = processCertificates(config.certificates, 'agent', service, systemClock);
@@ -71,7 +73,11 @@ export async function startAgent(service: ServiceProcess<AgentConfig>): Promise<
   const { allowedHosts } = config;
   const health = await HealthServer.listen({ ...service, https, allowedHosts }, listen, httpPort);
   lifecycle.on('close', 'health', () => health.close());
-  lifecycle.on('drain', 'agent', () => agent.close());
+  lifecycle.on('drain', 'agent', async () => {
+    await agent.close();
+    // An agent that stops because of a failure must raise an alert.
+    if (shouldRetire()) await retireSelf(options);
+  });
   logListening(logger, {
     http: `${https === undefined ? 'http' : 'https'}://${formatHostPort(listen, health.port)}`,
   });

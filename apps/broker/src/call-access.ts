@@ -41,6 +41,8 @@ const OWN_METHODS: Readonly<Record<string, CallAccess>> = {
   'MonitorService/GetRules': FLEET_READERS,
   'MonitorService/ListHosts': FLEET_READERS,
   'MonitorService/Query': FLEET_READERS,
+  'MonitorService/RetireHost': OPERATORS,
+  'MonitorService/RetireSelf': SENDERS,
   'MonitorService/StreamMetrics': FLEET_READERS,
   'MonitorService/Subscribe': FLEET_READERS,
   'MonitorService/TopHosts': FLEET_READERS,

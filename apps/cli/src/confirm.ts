@@ -1,13 +1,17 @@
-/** The prompt before a deletion. */
+/** The prompt before a deletion or another change. */
 import { createInterface } from 'node:readline';
 import { Failure } from '@ringwatch/operator-client';
 
 /** Asks on the terminal. @throws {Failure} unless the answer is yes. */
-export async function confirmDeletion(question: string): Promise<void> {
-  process.stderr.write(`${question} This cannot be undone. [y/N] `);
+export function confirmDeletion(question: string): Promise<void> {
+  return confirmChange(`${question} This cannot be undone.`, 'nothing was deleted');
+}
+
+/** Asks on the terminal. @throws {Failure} with the message `refusal`, unless the answer is yes. */
+export async function confirmChange(question: string, refusal: string): Promise<void> {
+  process.stderr.write(`${question} [y/N] `);
   const input = createInterface({ input: process.stdin });
   const answer = await input[Symbol.asyncIterator]().next();
   input.close();
-  if (answer.done === true || !/^y(es)?$/i.test(answer.value.trim()))
-    throw new Failure('nothing was deleted');
+  if (answer.done === true || !/^y(es)?$/i.test(answer.value.trim())) throw new Failure(refusal);
 }

@@ -52,6 +52,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   changes: 'web-1',
   'hosts list': '',
   'hosts delete': 'web-1',
+  'hosts retire': 'web-1',
   'series delete': 'up --yes',
   alerts: '',
   'alerts test': '',

@@ -10,7 +10,7 @@ import { ClientSignal } from './client-signal.ts';
 import { FairTurns } from './fair-turns.ts';
 import { Route } from './route.ts';
 
-/** Lists, returns and deletes hosts. */
+/** Lists, returns, retires and deletes hosts. */
 @UseInterceptors(FairTurns)
 @Controller('api/v1')
 export class HostsController {
@@ -69,6 +69,21 @@ export class HostsController {
     const by = this.clients.nameOf(raw.headers) ?? this.clients.keyOf(raw);
     const deleted = this.views.all.queries.deleteHost(path.hostId, by);
     return deleted.finally(() => this.cache.results?.clear());
+  }
+
+  @Route({
+    put: 'host/retirement',
+    right: 'operate',
+    id: 'retireHost',
+    summary: 'Retires a host: it keeps its history, and raises no built-in alert until it reports again',
+    query: hostQuery,
+  })
+  retire(
+    @Req() { raw }: Pick<FastifyRequest, 'raw'>,
+    @Query() query: z.output<typeof hostQuery>,
+  ): Promise<void> {
+    const by = this.clients.nameOf(raw.headers) ?? this.clients.keyOf(raw);
+    return this.views.all.queries.retireHost(query.id, by);
   }
 
   /** Like {@link get}, for ids that URL parsers and proxies rewrite in a path, such as `..` and `a/b`. */

@@ -20,6 +20,9 @@ import type {
   ListHostsReply,
   ListHostsRequest,
   QueryRequest,
+  RetireHostReply,
+  RetireHostRequest,
+  RetireSelfRequest,
   TopHostsReply,
   TopHostsRequest,
   StreamMetricsRequest,
@@ -220,6 +223,19 @@ export class BrokerQueries {
   /** Deletes a host with its reports and history. @throws {Fault} `not_found`, and as {@link getMetrics}. */
   deleteHost(request: DeleteHostRequest, options?: QueryOptions): Promise<DeleteHostReply> {
     return this.#pool.callAny(unary('deleteHost', request), limitsOf(options, this.#deadlineMs));
+  }
+
+  /**
+   * Retires a host: it keeps its history, and raises no built-in alert until it reports again.
+   * @throws {Fault} as {@link deleteHost}, and `failed_precondition` before `ringwatch finalise`.
+   */
+  retireHost(request: RetireHostRequest, options?: QueryOptions): Promise<RetireHostReply> {
+    return this.#pool.callAny(unary('retireHost', request), limitsOf(options, this.#deadlineMs));
+  }
+
+  /** As {@link retireHost}, for a sender that has stopped. It needs only the right to report for the host. */
+  retireSelf(request: RetireSelfRequest, options?: QueryOptions): Promise<RetireHostReply> {
+    return this.#pool.callAny(unary('retireSelf', request), limitsOf(options, this.#deadlineMs));
   }
 
   close(): void {

@@ -63,6 +63,15 @@ export interface DeleteHosts {
   readonly by?: string | undefined;
 }
 
+/** A host to retire. Since cluster version 10. */
+export interface RetireHost {
+  readonly hostId: string;
+  /** The client that requested it. */
+  readonly by: string;
+  /** Set if the host's agent requested it: when the agent stopped, in Unix milliseconds on its own clock. */
+  readonly stoppedMs?: number | undefined;
+}
+
 /**
  * Identifies a storage target. If `server` changes (a failover), the most recent acknowledged writes may be
  * lost. If `data` changes, all data is lost.
@@ -116,6 +125,7 @@ export interface EntryBodies extends ControlBodies {
   /** Makes the stores apply the series deletions of this many waiting hosts. */
   readonly 'deletion-step': { readonly hosts: number };
   readonly catalogue: CatalogueEntry;
+  readonly retire: RetireHost;
 }
 
 export type Entry =
@@ -150,6 +160,9 @@ const KINDS = [
   'delete-series',
   'deletion-step',
   'catalogue',
+  undefined,
+  undefined,
+  'retire',
 ] as const;
 /** A multiple of 8, so that offsets in a block keep their alignment in the entry. */
 export const ENTRY_HEADER_BYTES = 16;

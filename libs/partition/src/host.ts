@@ -24,7 +24,7 @@ const UNSTATED_INTERVAL_MS = 60_000;
 /** Tolerated clock skew. Within it, an out-of-order report counts as an older report, not a clock jump. */
 const CLOCK_SLACK_MS = 1_000;
 /** The `up` of an agent ends after this much silence, and so does the alert `HostOffline`. */
-const AGENT_RETIRED_MS = 86_400_000;
+export const AGENT_SILENCE_MS_MAX = 86_400_000;
 
 /** The times of a host's imported samples, in Unix milliseconds. */
 export interface HostSampleTimes {
@@ -48,6 +48,17 @@ export interface HostSampleTimes {
   deletedLastMs?: number;
 }
 
+/** All times are Unix milliseconds. retirement.ts has the rules. */
+interface Retirement {
+  readonly by: string;
+  /** The leader's time. */
+  readonly atMs: number;
+  /** The same moment on the sender's clock. */
+  readonly untilMs: number;
+  /** An arrival of data that is dated up to `untilMs`. */
+  readonly arrival?: { readonly seenMs: number; readonly datedMs: number };
+}
+
 export interface HostRecord {
   readonly hostId: string;
   /** Index of the entry that created this record. It distinguishes a deleted host from its successor. */
@@ -69,6 +80,8 @@ export interface HostRecord {
   timeline: Timeline;
   /** Undefined until the host has samples. */
   samples?: HostSampleTimes | undefined;
+  /** Undefined unless the host is retired. */
+  retirement?: Retirement | undefined;
 }
 
 export function newHost(hostId: string, seenMs: number, index: number): HostRecord {
@@ -87,6 +100,7 @@ export function newHost(hostId: string, seenMs: number, index: number): HostReco
     hourSchemas: [],
     timeline: new Timeline(),
     samples: undefined,
+    retirement: undefined,
   };
 }
 
@@ -192,7 +206,7 @@ export function statusOf(host: HostRecord, nowMs: number, unstatedMs = UNSTATED_
   const silentMs = nowMs - runningAtMs(host);
   const ofReports = silentMs / (host.intervalMs || unstatedMs);
   const ofSamples = (nowMs - (host.samples?.aliveMs ?? Number.NEGATIVE_INFINITY)) / unstatedMs;
-  const intervals = silentMs < AGENT_RETIRED_MS ? ofReports : Math.min(ofReports, ofSamples);
+  const intervals = silentMs < AGENT_SILENCE_MS_MAX ? ofReports : Math.min(ofReports, ofSamples);
   if (intervals >= OFFLINE_AFTER_INTERVALS) return 'offline';
   if (intervals <= LATE_AFTER_INTERVALS) return 'online';
   return hasOnlyFailedScrapes(host) ? 'offline' : 'late';

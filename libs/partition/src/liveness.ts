@@ -48,6 +48,12 @@ export function sampleAliveAtMs(datedMs: number, seenMs: number): number {
   return seenMs - datedMs <= DELIVERY_LAG_MS_MAX ? seenMs : datedMs;
 }
 
+/** A scraper keeps sending `up` = 0, its `scrape_` series and `ALERTS` for a target that is down. */
+export function showsRunning(key: string, value: number): boolean {
+  if (key.startsWith('scrape_') || key.startsWith('ALERTS')) return false;
+  return value !== 0 || !(key === 'up' || key.startsWith('up{'));
+}
+
 function advancesInRealTime(host: SeenHost, seenMs: number): boolean {
   const { last, previous } = oldArrivals.get(host) ?? {};
   if (last?.seenMs !== seenMs || previous === undefined) return false;

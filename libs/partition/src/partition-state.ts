@@ -28,6 +28,7 @@ import {
   type Entry,
   type DeleteHosts,
   type PartitionSettings,
+  type RetireHost,
   type StorageRouting,
   type TrimLog,
   type Watermark,
@@ -44,6 +45,7 @@ import {
 } from './host.ts';
 import { HostTable } from './host-table.ts';
 import { ReportStatus } from './report-status.ts';
+import { clampRetirement, retire, reviveByReport } from './retirement.ts';
 import { ActiveSeries } from './samples/active-series.ts';
 import { MetadataTable } from './samples/metadata-table.ts';
 import type { SampleBlock } from './samples/sample-block.ts';
@@ -156,6 +158,9 @@ export class PartitionState {
         return this.#applySamples(index, entry.block);
       case 'forget':
         return this.#deleteHosts(index, entry.body);
+      case 'retire':
+        this.#retireHost(entry.body);
+        return NO_STATUSES;
       case 'carried':
         return this.#applyCarried(index, entry.asOf, entry.block);
       case 'settings':
@@ -186,9 +191,10 @@ export class PartitionState {
   /** After the clock was set back, clamps the last-seen time of every host to the new time. */
   #clampLastSeen(): void {
     for (const host of this.hosts.values()) {
-      if (host.lastSeenMs <= this.timeMs) continue;
+      if (Math.max(host.lastSeenMs, host.retirement?.atMs ?? 0) <= this.timeMs) continue;
       this.beforeChange?.(host);
       clampTimes(host, this.timeMs);
+      clampRetirement(host, this.timeMs);
     }
   }
 
@@ -277,6 +283,13 @@ export class PartitionState {
       if (this.forgotten.size <= FORGOTTEN_MAX || index >= Math.min(this.firstIndex, unheard)) break;
       this.forgotten.delete(hostId);
     }
+  }
+
+  #retireHost(request: RetireHost): void {
+    const host = this.hosts.get(request.hostId);
+    if (host === undefined) return;
+    this.beforeChange?.(host);
+    retire(host, request, this.timeMs);
   }
 
   /** Checks the inactivity condition again: a host may have reported since its deletion was proposed. */
@@ -386,6 +399,7 @@ export class PartitionState {
     const isLate = this.#isLate(host, timestamp);
     if (observe(host, { block, at, schema }, this.timeMs, isLate)) this.#relabelled.set(host, index);
     if (host.samples !== undefined) this.hosts.reindex(host);
+    reviveByReport(host, timestamp, this.timeMs);
     this.lastReporters.push(host);
     if (isLate) return ReportStatus.late;
     host.timeline.insert(timestamp, index, at, fingerprint);

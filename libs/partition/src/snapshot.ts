@@ -77,6 +77,7 @@ interface SavedHost {
   readonly hourSchemas: readonly string[];
   /** The highest timestamp that was trimmed. */
   readonly forgotten?: number;
+  readonly retirement?: HostRecord['retirement'];
 }
 
 /**
@@ -194,6 +195,7 @@ function hostBody(host: HostRecord, firstIndex: number, appliedIndex: number): B
     ...(latestSchema && { latestSchema: latestSchema.hash, latestTimestamp }),
     ...(host.clockWentBackFrom !== undefined && { clockWentBackFrom: host.clockWentBackFrom }),
     ...(timeline.forgotten > Number.NEGATIVE_INFINITY && { forgotten: timeline.forgotten }),
+    ...(host.retirement && { retirement: host.retirement }),
   };
   const head = json(saved);
   const body = Buffer.allocUnsafe(4 + head.length + latestValues.length + timeline.length * SAVED_BYTES);
@@ -281,6 +283,7 @@ function readHost(state: PartitionState, body: Buffer): void {
     clockWentBackFrom,
     schemaHour,
     hourSchemas: [...saved.hourSchemas],
+    retirement: saved.retirement,
   });
   if (saved.labels !== undefined) host.labelBytes = Buffer.from(saved.labels, 'base64');
   if (saved.latestSchema !== undefined) {

@@ -124,7 +124,7 @@ export class HostRetention {
 
 function isListedSince({ hostId, lastSeenMs, latestSchema, samples }: HostRecord, sinceMs: number): boolean {
   if (latestSchema === undefined && isPseudoHost(hostId)) return false;
-  // An import of history does not bring retired hosts back.
+  // An import of history does not list former hosts again.
   if (latestSchema === undefined && samples !== undefined && samples.lastMs < sinceMs) return false;
   return lastSeenMs >= sinceMs && samples?.isDerived !== true && !isSystemHost(hostId);
 }

@@ -15,7 +15,9 @@ import { checkIntegers, Fault } from '@ringwatch/kernel';
 import { DEFAULT_LIMITS, type Report, type Selection } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, type AppliedEntry, type HostRecord, type PartitionState } from '@ringwatch/partition';
 import type { CatalogueEntry } from '@ringwatch/partition/internal';
+import type { RetireHost } from '@ringwatch/partition/internal';
 import type { DeleteSeries, Tombstone } from '@ringwatch/partition/internal/tombstones';
+import { checkRetirement } from './check-retirement.ts';
 import { checkDeletion } from './deletion/deletion-checks.ts';
 import { RollupMaker } from './flush/rollup-maker.ts';
 import { admit, admitSamples, FILL_MAX, logFull, paced } from './log/admission.ts';
@@ -418,6 +420,18 @@ export class Replica {
     if (this.#leader === undefined) throw this.#stopFault ?? notLeader();
     if (this.state.hosts.get(hostId) === undefined) throw hostNotFound(hostId);
     return this.#leader.propose('forget', { hostIds: [hostId], by });
+  }
+
+  /**
+   * Retires a host, and resolves with the log index. The cluster version must allow it. It is idempotent.
+   * @throws {Fault} `not_found` / `host_not_found`, or as {@link checkRetirement}.
+   */
+  async retireHost(request: RetireHost): Promise<number> {
+    if (this.#leader === undefined) throw this.#stopFault ?? notLeader();
+    const host = this.state.hosts.get(request.hostId);
+    if (host === undefined) throw hostNotFound(request.hostId);
+    checkRetirement(host, request);
+    return this.#leader.propose('retire', request);
   }
 
   /**

@@ -16,8 +16,10 @@ import type {
   GetRollupsRequest,
   Part,
   PartOutcome,
+  RetireHostReply,
 } from '@ringwatch/contracts';
 import { SchemaTable } from '@ringwatch/metrics';
+import type { RetireHost } from '@ringwatch/partition/internal';
 import { Lifecycle } from '@ringwatch/service';
 import { serveInOrder } from '../ingest/push-stream.ts';
 
@@ -50,6 +52,12 @@ export class PeerController {
   @GrpcMethod('PeerService', 'DeleteHost')
   deleteHost({ hostId, by = '' }: DeleteHostRequest): Promise<DeleteHostReply> {
     return this.partitions.writes.local.deleteHost(hostId, by);
+  }
+
+  @GrpcMethod('PeerService', 'ForwardRetirement')
+  async forwardRetirement(request: RetireHost): Promise<RetireHostReply> {
+    await this.partitions.writes.local.retireHost(request);
+    return {};
   }
 
   @GrpcMethod('PeerService', 'ForwardDeletion')

@@ -1,10 +1,16 @@
 /** Operations on one host that need its partition's leader or storage targets, and so are not queries. */
 import type { HostDescriptions, Partitions } from '@ringwatch/cluster-node';
-import type { DeleteHostReply, DeleteHostRequest } from '@ringwatch/contracts';
-import { toFault } from '@ringwatch/kernel';
+import type {
+  DeleteHostReply,
+  DeleteHostRequest,
+  RetireHostReply,
+  RetireSelfRequest,
+} from '@ringwatch/contracts';
+import type { Reporter } from '@ringwatch/ingest';
+import { Fault, toFault } from '@ringwatch/kernel';
 import { checkHostId, LIMITS_CEILING } from '@ringwatch/metrics';
 
-/** The log keeps this many characters of the name of the client that deletes a host. */
+/** The log keeps this many characters of the name of the client that deletes or retires a host. */
 const NAME_MAX = 200;
 
 export class HostAdmin {
@@ -19,6 +25,22 @@ export class HostAdmin {
       // A known host is deleted even if ingest refuses its id: release 529322a allowed more characters.
       throw toFault(error).code === 'not_found' ? (fault ?? error) : error;
     }
+  }
+
+  /** @throws {Fault} `not_found` for an unknown host, `failed_precondition` before `ringwatch finalise`. */
+  async retireHost(hostId: string, by: string, stoppedMs?: number): Promise<RetireHostReply> {
+    await this.partitions.writes.retireHost({ hostId, by: by.slice(0, NAME_MAX), stoppedMs });
+    return {};
+  }
+
+  /** @throws {Fault} as {@link retireHost}; `permission_denied` unless the sender may report for the host. */
+  async retireSelf({ hostId, stoppedMs }: RetireSelfRequest, sender: Reporter): Promise<RetireHostReply> {
+    if (!Number.isFinite(stoppedMs) || stoppedMs <= 0) {
+      const detail = `cannot retire the host: stopped_ms is ${stoppedMs}; send a time in Unix milliseconds`;
+      throw new Fault('invalid_argument', detail, { reason: 'time_invalid' });
+    }
+    sender.scope.check(hostId);
+    return this.retireHost(hostId, sender.name, stoppedMs);
   }
 
   /** The host's reports that the store refused. */

@@ -94,6 +94,24 @@ export class MonitorController {
     return this.hosts.deleteHost({ ...request, by: this.reporters.askerOf(call, request.by) });
   }
 
+  @GrpcMethod('MonitorService', 'RetireHost')
+  retireHost(
+    request: wire.RetireHostRequest,
+    _metadata: Metadata,
+    call: UnaryCall,
+  ): Promise<wire.RetireHostReply> {
+    return this.hosts.retireHost(request.hostId, this.reporters.askerOf(call, request.by));
+  }
+
+  @GrpcMethod('MonitorService', 'RetireSelf')
+  retireSelf(
+    request: wire.RetireSelfRequest,
+    _metadata: Metadata,
+    call: UnaryCall,
+  ): Promise<wire.RetireHostReply> {
+    return this.hosts.retireSelf(request, this.reporters.ofCall(call));
+  }
+
   @GrpcMethod('MonitorService', 'GetCluster')
   async getCluster({ consistent, withLoad }: wire.GetClusterRequest): Promise<wire.Cluster> {
     const load = withLoad === true ? await this.loads.read() : undefined;

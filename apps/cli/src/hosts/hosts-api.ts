@@ -1,10 +1,19 @@
-/** Lists and deletes hosts through a gateway. */
+/** Lists, retires and deletes hosts through a gateway. */
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { compileGlob } from '@ringwatch/kernel';
 import { Failure, plural, showProgress, type BrokerApi } from '@ringwatch/operator-client';
-import { gatewayFailure, RESPONSE_MS_MAX, throwUnreachable, UPGRADE_REMEDY } from '../query/gateway-flag.ts';
+import {
+  gatewayFailure,
+  requestGateway,
+  RESPONSE_MS_MAX,
+  throwUnreachable,
+  UPGRADE_REMEDY,
+} from '../query/gateway-flag.ts';
 
-export type Host = Pick<GatewayResponses['getHost'], 'hostId' | 'status' | 'lastSeen' | 'labels' | 'kind'>;
+export type Host = Pick<
+  GatewayResponses['getHost'],
+  'hostId' | 'status' | 'lastSeen' | 'labels' | 'kind' | 'retiredAt'
+>;
 
 /** A host must match one of `patterns`, if there are any, and every other field. */
 export interface HostFilter {
@@ -12,6 +21,7 @@ export interface HostFilter {
   readonly label?: readonly string[] | undefined;
   readonly status?: string | undefined;
   readonly kind?: string | undefined;
+  readonly retired?: boolean | undefined;
   /** Milliseconds. */
   readonly silentFor?: number | undefined;
 }
@@ -33,7 +43,8 @@ export async function listHosts(gateway: BrokerApi, filter: HostFilter): Promise
   const globs = filter.patterns.map((pattern) => compileGlob(pattern));
   const seenBefore = filter.silentFor === undefined ? Infinity : (Date.now() - filter.silentFor) / 1_000;
   // An older broker ignores `kind`.
-  const isWanted = ({ hostId, lastSeen, kind }: Host): boolean =>
+  const isWanted = ({ hostId, lastSeen, kind, retiredAt }: Host): boolean =>
+    (filter.retired !== true || retiredAt !== undefined) &&
     (filter.kind ?? kind) === kind &&
     lastSeen <= seenBefore &&
     (globs.length === 0 || globs.some((matches) => matches(hostId)));
@@ -59,6 +70,10 @@ export async function deleteHost(gateway: BrokerApi, id: string): Promise<void> 
   await gateway.request('DELETE', `host?id=${encodeURIComponent(id)}`).catch((error: Failure) => {
     if (error.reason !== 'host_not_found') throw error;
   });
+}
+
+export async function retireHost(gateway: BrokerApi, id: string): Promise<void> {
+  await requestGateway(gateway, 'PUT', `host/retirement?id=${encodeURIComponent(id)}`);
 }
 
 async function get<R>(gateway: BrokerApi, path: string, query: URLSearchParams, field: keyof R): Promise<R> {

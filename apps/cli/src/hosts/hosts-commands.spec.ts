@@ -100,3 +100,17 @@ test('a failed deletion reports the hosts that were deleted before it', async ()
   expect(JSON.parse(stdout)).toMatchObject({ deleted: ['web-1'] });
   expect(error?.message).toBe('cannot delete web-2: no leader; 1 of 3 hosts deleted');
 });
+
+test('hosts retire checks its selection first, deletes nothing, and warns of an online host', async () => {
+  const { state, requests, hosts } = await startGateway();
+  typeAnswer(() => 'y\n', false);
+  expect((await hosts('retire', 'a/b', 'db-7')).error?.message).toContain('no host "db-7"');
+  expect((await hosts('retire', 'web-*')).error?.message).toContain('pass --yes');
+  const { stdout, stderr } = await hosts('retire', 'a/b');
+  expect(stdout).toBe('retired a/b\n');
+  expect(stderr).toContain('a/b is online');
+  expect(requests.filter((request) => request.includes('retirement'))).toEqual([
+    expect.stringContaining('id=a%2Fb'),
+  ]);
+  expect(state.ids).toHaveLength(5);
+});

@@ -52,6 +52,8 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'MonitorService/GetRules': ALL,
     'MonitorService/ListHosts': ALL,
     'MonitorService/Query': ALL,
+    'MonitorService/RetireHost': ['gateway', 'operator'],
+    'MonitorService/RetireSelf': ALL,
     'MonitorService/StreamMetrics': ALL,
     'MonitorService/Subscribe': ALL,
     'MonitorService/TopHosts': ALL,
@@ -61,6 +63,7 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'PeerService/DescribeHost': ['broker'],
     'PeerService/Forward': ['broker'],
     'PeerService/ForwardDeletion': ['broker'],
+    'PeerService/ForwardRetirement': ['broker'],
     'PeerService/ForwardSamples': ['broker'],
     'PeerService/GetLeadership': ['broker'],
     'PeerService/GetLoad': ['broker'],
@@ -275,6 +278,23 @@ test("an agent's token allows reports only for its own hosts, until it is revoke
   await expect.poll(() => own.lines.join('\n'), { timeout: 10_000 }).toContain('the token was revoked');
 });
 
+test("an agent's token or certificate retires only its own host", async () => {
+  const brokers = [appOf('broker').grpc.replace('127.0.0.1', 'localhost')];
+  const open = (shown: ChannelCredentials): BrokerQueries => {
+    const queries = new BrokerQueries({ brokers, credentials: shown });
+    onTestFinished(() => queries.close());
+    return queries;
+  };
+  const web = open(guest('web'));
+  const edge = open(showing(await authority.issue({ role: 'agent', name: 'edge', hosts: ['edge-1'] })));
+  const request = { hostId: 'web-1', stoppedMs: Date.now() };
+  const refusal = { reason: 'host_not_permitted' };
+  await expect(edge.retireSelf(request)).rejects.toMatchObject(refusal);
+  await expect(web.retireSelf({ ...request, hostId: 'db-1' })).rejects.toMatchObject(refusal);
+  await web.retireSelf(request);
+  expect(await open(guest('read')).getHost({ hostId: 'web-1' })).toMatchObject({ retiredBy: 'web' });
+});
+
 test('a certificate with a host limit reports and reads only its own hosts', async () => {
   const limited = showing(await authority.issue({ role: 'agent', name: 'edge', hosts: ['edge-*'] }));
   const address = appOf('broker').grpc.replace('127.0.0.1', 'localhost');
@@ -283,7 +303,7 @@ test('a certificate with a host limit reports and reads only its own hosts', asy
   onTestFinished(() => client.close());
   onTestFinished(() => queries.close());
   for (const method of Object.keys(CALLERS.broker)) {
-    const isForSenders = /\b(Ingest|Routing|Metrics)Service\/|\/ReportTargets$/.test(method);
+    const isForSenders = /\b(Ingest|Routing|Metrics)Service\/|\/(ReportTargets|RetireSelf)$/.test(method);
     const wanted = isForSenders ? 'let in' : 'PERMISSION_DENIED';
     expect([method, await call(client, pathOf(method))]).toEqual([method, wanted]);
   }

@@ -77,8 +77,8 @@ export const HOSTS: readonly Definition[] = [
     summary: `Host ${INSTANCE} is offline`,
     description:
       'The host has stopped reporting. Check the machine, its network, and its agent or its node ' +
-      'exporter and scraper. If the host is retired, remove its scrape target, and then ' +
-      'run `ringwatch hosts delete`.',
+      'exporter and scraper. If the host was removed on purpose, run `ringwatch hosts retire`, ' +
+      'which keeps its history.',
   },
   {
     name: 'RingwatchTargetDown',

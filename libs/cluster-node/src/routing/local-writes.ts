@@ -17,6 +17,7 @@ import {
   type SchemaTable,
   type Selection,
 } from '@ringwatch/metrics';
+import type { RetireHost } from '@ringwatch/partition/internal';
 import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
 import type { NodeId } from '@ringwatch/raft';
 import type { HostStorage, Outcome, Replica, SampleOutcome, SampleWrite } from '@ringwatch/replica';
@@ -103,6 +104,12 @@ export class LocalWrites {
   async deleteHost(hostId: string, by: string): Promise<HostDeletion> {
     const partition = this.partitions.partitionOf(hostId);
     return { partition, index: await this.partitions.replica(partition).deleteHost(hostId, by) };
+  }
+
+  /** @throws {Fault} as {@link Replica.retireHost}. */
+  async retireHost(request: RetireHost): Promise<void> {
+    const partition = this.partitions.partitionOf(request.hostId);
+    await this.partitions.replica(partition).retireHost(request);
   }
 
   /** @returns the log index. @throws {Fault} as {@link Replica.deleteSeries}. */

@@ -26,6 +26,7 @@ import {
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
 import { StallDetector } from '@ringwatch/kernel/internal/stall-detector';
 import { gatherBlock, selectedBytes, type Selection } from '@ringwatch/metrics';
+import type { RetireHost } from '@ringwatch/partition/internal';
 import type { NodeId } from '@ringwatch/raft';
 import { Submissions, type Outcome } from '@ringwatch/replica';
 import { Redirect } from './leader-finder.ts';
@@ -83,6 +84,10 @@ export class Peers {
 
   async deleteHost(leader: NodeId, hostId: string, by: string): Promise<DeleteHostReply> {
     return this.#to(leader).call((client, ...rest) => client.deleteHost({ hostId, by }, ...rest));
+  }
+
+  async retireHost(leader: NodeId, request: RetireHost): Promise<void> {
+    await this.#to(leader).call<unknown>((client, ...rest) => client.forwardRetirement(request, ...rest));
   }
 
   async forwardDeletion(leader: NodeId, request: ForwardDeletionRequest): Promise<ForwardDeletionReply> {

@@ -7,6 +7,7 @@ import {
   type ServerDuplexStream,
 } from '@grpc/grpc-js';
 import { ControlState, PARTIAL_PLACEMENT_VERSION } from '@ringwatch/cluster';
+import { RETIRED_HOSTS_VERSION } from '@ringwatch/cluster/internal';
 import {
   PeerServiceService,
   type DeleteHostRequest,
@@ -21,6 +22,7 @@ import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Block, encodeBlock, packValues, schemaOf, SchemaTable, type Selection } from '@ringwatch/metrics';
 import { PartitionState } from '@ringwatch/partition';
+import type { RetireHost } from '@ringwatch/partition/internal';
 import { EntryCache, Replica } from '@ringwatch/replica';
 import { MemoryReplicaLog, MemoryTarget } from '@ringwatch/replica/fake';
 import { HostSamples } from '@ringwatch/samples';
@@ -97,7 +99,12 @@ class Cluster {
       throw new Fault('unavailable', reason, { reason });
     };
     const redirect = (): never => refuse('not_leader');
-    const follower = { submit: redirect, submitSamples: redirect, deleteHost: redirect };
+    const follower = {
+      submit: redirect,
+      submitSamples: redirect,
+      deleteHost: redirect,
+      retireHost: redirect,
+    };
     const replica = (): Replica => {
       if (!this.hosting.has(nodeId)) refuse('partition_not_hosted');
       return this.leader === nodeId ? this.replica : (follower as unknown as Replica);
@@ -150,6 +157,7 @@ class Cluster {
       deleteHost: unary(({ hostId }: DeleteHostRequest) => local.deleteHost(hostId, '')),
       ...(!isOld && {
         forwardSamples: unary((request: ForwardSamplesRequest) => local.storeForwardedSamples(request)),
+        forwardRetirement: unary((request: RetireHost) => local.retireHost(request).then(() => ({}))),
         getLeadership: unary(() => local.leadership()),
         describeHost: unary(({ hostId, topic }: DescribeHostRequest) => {
           return { json: JSON.stringify(local.describeHost(hostId, topic)) };
@@ -283,4 +291,28 @@ test('samples follow a redirect to the leader, which returns unknown hosts on re
   expect(await submit(0)).toMatchObject({ accepted: 1, refusals: [] });
   expect(cluster.node(1).directory.leaderOf(0)?.nodeId).toBe(3);
   expect(cluster.replica.state.hosts.get('a')).toBeDefined();
+});
+
+test('a retirement reaches the leader, and a sender cannot retire a scraped host', async () => {
+  const cluster = await Cluster.start(RETIRED_HOSTS_VERSION);
+  cluster.leader = 4;
+  await cluster.write('a');
+  const request = { hostId: 'a', by: 'agent', stoppedMs: Date.now() };
+  await cluster.node(1).writes.retireHost(request);
+  expect(cluster.replica.state.hosts.get('a')?.retirement).toMatchObject({ untilMs: request.stoppedMs });
+  const samples = new HostSamples('scraped');
+  samples.add('node_load1', Date.now(), 1);
+  await cluster.replica.submitSamples({ hosts: [samples], metadata: [] });
+  await expect(cluster.node(4).writes.retireHost({ ...request, hostId: 'scraped' })).rejects.toMatchObject({
+    code: 'permission_denied',
+  });
+});
+
+test('no retirement is logged before the cluster is finalised', async () => {
+  const cluster = await Cluster.start(RETIRED_HOSTS_VERSION - 1);
+  await cluster.write('a');
+  await expect(cluster.node(2).writes.retireHost({ hostId: 'a', by: 'ops' })).rejects.toThrow(
+    'ringwatch finalise',
+  );
+  expect(cluster.replica.state.hosts.get('a')?.retirement).toBeUndefined();
 });

@@ -1,9 +1,10 @@
 /** Sends writes and host administration to the leaders of their partitions: this broker, or any other. */
 import { PARTIAL_PLACEMENT_VERSION, SAMPLES_VERSION } from '@ringwatch/cluster';
-import { LONG_SERIES_VERSION } from '@ringwatch/cluster/internal';
+import { LONG_SERIES_VERSION, RETIRED_HOSTS_VERSION } from '@ringwatch/cluster/internal';
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { Selection } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
+import type { RetireHost } from '@ringwatch/partition/internal';
 import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
 import type { Outcome, SampleOutcome, SampleWrite } from '@ringwatch/replica';
 import type { HostDeletion } from '../hosting/partitions.ts';
@@ -16,7 +17,7 @@ export interface WriteRouterOptions extends Omit<LeaderFinderOptions, 'probe'> {
   readonly partitions: LocalPartitions;
   readonly peers: Pick<
     Peers,
-    'forward' | 'forwardSamples' | 'deleteHost' | 'forwardDeletion' | 'describeHost' | 'probe'
+    'forward' | 'forwardSamples' | 'deleteHost' | 'retireHost' | 'forwardDeletion' | 'describeHost' | 'probe'
   >;
 }
 
@@ -108,6 +109,20 @@ export class WriteRouter {
       // The unconfirmed attempt may have deleted the host, so "not found" could be false.
       throw toFault(error).code === 'not_found' ? (unconfirmed ?? error) : error;
     }
+  }
+
+  /** Retires a host through its partition's leader. @throws {Fault} as {@link LeaderFinder.run}. */
+  async retireHost(request: RetireHost): Promise<void> {
+    const { nodeId, partitions, peers, state } = this.options;
+    if (state().clusterVersion < RETIRED_HOSTS_VERSION) {
+      const detail =
+        `retiring a host needs cluster version ${RETIRED_HOSTS_VERSION}; ` +
+        'upgrade all brokers and run ringwatch finalise';
+      throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
+    }
+    await this.#finder.run(partitions.partitionOf(request.hostId), (node) =>
+      node === nodeId ? this.local.retireHost(request) : peers.retireHost(node, request),
+    );
   }
 
   /** Appends a series deletion through a partition's leader. @throws {Fault} as {@link LeaderFinder.run}. */

@@ -2200,12 +2200,16 @@ export interface GatewayResponses {
     readonly results: ReadonlyArray<{
       readonly name: string;
       readonly problem?: string;
+      /** A risk in the settings of the receiver */
+      readonly hint?: string;
     }>;
     readonly processes: ReadonlyArray<{
       readonly process: string;
       readonly results: ReadonlyArray<{
         readonly name: string;
         readonly problem?: string;
+        /** A risk in the settings of the receiver */
+        readonly hint?: string;
       }>;
     }>;
     /** The other processes that failed, or have other receivers */
@@ -2377,6 +2381,10 @@ export interface GatewayResponses {
       readonly source?: "samples" | "both";
       /** A machine has reports or series of node exporter. Pods and probes are other hosts */
       readonly kind?: "machine" | "other";
+      /** When it was retired, Unix seconds. The status does not depend on it */
+      readonly retiredAt?: number;
+      /** The client that retired it */
+      readonly retiredBy?: string;
     }>;
     readonly nextAfter?: string;
     readonly total: number;
@@ -2416,6 +2424,10 @@ export interface GatewayResponses {
     readonly source?: "samples" | "both";
     /** A machine has reports or series of node exporter. Pods and probes are other hosts */
     readonly kind?: "machine" | "other";
+    /** When it was retired, Unix seconds. The status does not depend on it */
+    readonly retiredAt?: number;
+    /** The client that retired it */
+    readonly retiredBy?: string;
   };
   readonly getHostByQuery: {
     /** Id of a host */
@@ -2437,6 +2449,10 @@ export interface GatewayResponses {
     readonly source?: "samples" | "both";
     /** A machine has reports or series of node exporter. Pods and probes are other hosts */
     readonly kind?: "machine" | "other";
+    /** When it was retired, Unix seconds. The status does not depend on it */
+    readonly retiredAt?: number;
+    /** The client that retired it */
+    readonly retiredBy?: string;
   };
   readonly getLimits: {
     /** Sorted by the used share of the limit, highest first */

@@ -178,6 +178,7 @@ export const APP_FLAGS: Readonly<Record<App, Readonly<Record<string, string | re
     "consul-ca-file": "text",
     "host-id": "text",
     "label": "list",
+    "retire-on-stop": "boolean",
     "interface": "list",
     "network-filesystems": "boolean",
     "host-root": "text",

@@ -10,6 +10,7 @@ import type { HostKind, HostRecord } from '../host.ts';
 import { sampleAliveAtMs } from '../liveness.ts';
 import type { PartitionState } from '../partition-state.ts';
 import { ReportStatus } from '../report-status.ts';
+import { reviveBySamples } from '../retirement.ts';
 import { readKeys } from './key-list.ts';
 import { isMachineKey } from './machine-metrics.ts';
 import { GroupFlag, type SampleBlock, type SampleGroup } from './sample-block.ts';
@@ -156,6 +157,7 @@ export class ActiveSeries {
     observeSamples(host, group, this.state.timeMs);
     if (table.hasHostName && host.samples !== undefined) host.samples.hasHostName = true;
     if (table.hasMachineKey && host.samples !== undefined) host.samples.isMachine = true;
+    reviveBySamples(host, group, table, this.state.timeMs);
     this.state.hosts.reindex(host);
     const until = Math.ceil(group.lastMs / 1_000);
     const [lastIndex, lastUntil] = this.steps.at(-1) ?? [0, Number.NEGATIVE_INFINITY];

@@ -2,6 +2,7 @@
 import { ByteWriter } from '@ringwatch/metrics/internal';
 import type { HostSamples, MetricMetadata } from '@ringwatch/samples';
 import { ENTRY_HEADER_BYTES, writeEntryHeader } from '../entry.ts';
+import { showsRunning } from '../liveness.ts';
 import { writeKeys } from './key-list.ts';
 import {
   BLOCK_HEADER_BYTES,
@@ -203,13 +204,11 @@ function writeValues({ samples: { values }, from, to }: SampleSlice): void {
   out.at = at;
 }
 
-/** A scraper keeps sending `up` = 0, its `scrape_` series and `ALERTS` for a target that is down. */
 function livenessFlagOf({ samples, from, to, isDerived }: SampleSlice): number {
   if (isDerived) return GroupFlag.derived;
   for (let i = from; i < to; i++) {
     const key = samples.keys[i] as string;
-    if (samples.isStaleAt(i) || key.startsWith('scrape_') || key.startsWith('ALERTS')) continue;
-    if (samples.values[i] !== 0 || !(key === 'up' || key.startsWith('up{'))) return 0;
+    if (!samples.isStaleAt(i) && showsRunning(key, samples.values[i] as number)) return 0;
   }
   return GroupFlag.down;
 }

@@ -74,6 +74,7 @@ export type QueryBrokers = Pick<
   | 'getHost'
   | 'getLatest'
   | 'deleteHost'
+  | 'retireHost'
   | 'getCluster'
   | 'getClientUses'
   | 'states'
@@ -118,15 +119,26 @@ export class Queries {
     query: z.output<typeof hostsQuery>,
     signal?: AbortSignal,
   ): Promise<z.output<typeof hostsResponse>> {
-    const { after, limit, status } = query;
+    const { after, limit, status, retired } = query;
     const labels = Object.fromEntries(query.label.map(splitLabel));
     const wanted = status === undefined ? HostStatus.UNSPECIFIED : WIRE_STATUS[status];
     const source = query.source && { source: WIRE_SOURCE[query.source] };
     const kind = query.kind && { kind: WIRE_KIND[query.kind] };
-    const request = { after, limit, labels, status: wanted, ...source, ...kind, ...this.#callerFields };
+    const request = {
+      after,
+      limit,
+      labels,
+      status: wanted,
+      retired,
+      ...source,
+      ...kind,
+      ...this.#callerFields,
+    };
     const reply = this.#checkNarrowed(await withPublicFault(this.#brokers.listHosts(request, { signal })));
-    // An older broker ignores the filter, and has no samples.
-    const isIgnored = source !== undefined && reply.hosts.some((one) => one.source === undefined);
+    // An older broker ignores the filters, and has neither samples nor retired hosts.
+    const isIgnored =
+      (source !== undefined && reply.hosts.some((one) => one.source === undefined)) ||
+      (retired === true && reply.hosts.some((one) => one.retiredAtMs === undefined));
     return hostsResponseOf(
       isIgnored ? { ...reply, hosts: [], nextAfter: '', total: 0 } : reply,
       this.#latest,
@@ -142,6 +154,11 @@ export class Queries {
   /** Deletes a host with its reports and history. @throws {Fault} `not_found`, reason `host_not_found`. */
   async deleteHost(hostId: string, by: string): Promise<void> {
     await withPublicFault(this.#brokers.deleteHost({ hostId, by }));
+  }
+
+  /** @throws {Fault} `host_not_found`, `old_cluster_version`. */
+  async retireHost(hostId: string, by: string): Promise<void> {
+    await withPublicFault(this.#brokers.retireHost({ hostId, by }));
   }
 
   /** The cluster state, as known to one broker. */
@@ -360,6 +377,7 @@ function toHostResponse(wire: Host, clocks: Clocks): HostResponse {
     ...(wire.source === HostSource.BOTH && { source: 'both' }),
     ...(wire.kind === HostKind.MACHINE && { kind: 'machine' }),
     ...(wire.kind === HostKind.OTHER && { kind: 'other' }),
+    ...(wire.retiredAtMs !== undefined && { retiredAt: wire.retiredAtMs / 1000, retiredBy: wire.retiredBy }),
   };
 }
 

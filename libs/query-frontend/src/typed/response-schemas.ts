@@ -50,6 +50,11 @@ export const host = z
     clockWentBackFrom,
     source: hostSource.optional(),
     kind: hostKind.optional(),
+    retiredAt: z
+      .number()
+      .optional()
+      .meta({ description: 'When it was retired, Unix seconds. The status does not depend on it' }),
+    retiredBy: z.string().optional().meta({ description: 'The client that retired it' }),
   })
   .meta({ id: 'Host' });
 

@@ -123,6 +123,12 @@ export const hostsQuery = z.strictObject({
   status: status.optional(),
   source: hostSource.optional(),
   kind: hostKind.optional(),
+  retired: z
+    .union([z.boolean(), z.enum(['true', 'false']).transform((text) => text === 'true')], {
+      error: 'expected true or false',
+    })
+    .optional()
+    .meta({ description: 'Selects only retired hosts, or only the others' }),
   label: labelFilter,
 });
 

@@ -15,6 +15,7 @@ export interface HostFilter {
   readonly status?: WireStatus | undefined;
   readonly source?: HostSource | undefined;
   readonly kind?: HostKind | undefined;
+  readonly retired?: boolean | undefined;
   /** Omits the machines that have only results of rules, such as the `ALERTS` of a deleted host. */
   readonly omitsDerived?: boolean;
   /** Omits the hosts that have been silent for too long to be listed. */

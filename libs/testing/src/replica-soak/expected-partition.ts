@@ -101,6 +101,7 @@ export class ExpectedPartition {
         for (const host of this.hosts.values()) host.lastSeenMs = Math.min(host.lastSeenMs, this.#timeMs);
         return [];
       case 'watermark':
+      case 'retire':
       case 'delete-series':
       case 'deletion-step':
       case 'catalogue':

@@ -92,6 +92,26 @@ test.each([
   },
 );
 
+test.each([0, 1, 2])('retired hosts leave every built-in rule about hosts (read path %i)', async (seed) => {
+  const scenario = new IsolationScenario(seed);
+  await scenario.fill();
+  const labels = { alertname: 'HostOffline', severity: 'critical', job: 'node', instance: 'db-2' };
+  await scenario.write([{ ...labels, __name__: 'ALERTS', alertstate: 'firing' }]);
+  const thread = openThread(scenario, seed);
+  const alertedHosts = async (): Promise<Set<string | undefined>> => {
+    const hosts = new Set<string | undefined>();
+    for (const rule of BUILT_IN_RULES.filter(({ isolation }) => isolation === 'hosts')) {
+      const { samples } = await run(thread, rule, scenario.time, { alertDigests: [digestAlert(labels)] });
+      for (const { hostId } of samples) hosts.add(hostId);
+    }
+    return hosts;
+  };
+  expect(await alertedHosts()).toEqual(new Set(['db-1', 'db-2', 'pod-7']));
+  for (const hostId of ['db-1', 'db-2'])
+    await scenario.bench.benchOf(hostId).replica.retireHost({ hostId, by: 'ops' });
+  expect(await alertedHosts()).toEqual(new Set(['pod-7']));
+});
+
 test('the ALERTS series of a real alert sustains it', async () => {
   const scenario = new IsolationScenario(1);
   const labels = { alertname: 'HostOffline', severity: 'critical', job: 'node', instance: 'db-3' };

@@ -14,6 +14,7 @@ import { QUERY_LIMIT } from '../../runtime/query-limits.ts';
 import { SeriesOwners } from '../../select/series-owners.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
 import { evaluateStored, LOOKBACK_MS } from '../promql/evaluate-stored.ts';
+import { omitRetiredHosts } from './retired-hosts.ts';
 
 type RuleExpression = Omit<RuleQuery, 'templates'>;
 type RuleSamples = Pick<RuleQueryResult, 'samples' | 'truncatedHosts'>;
@@ -59,7 +60,8 @@ async function evaluateInstant(
     ...toSample(series),
     hostId: owners.selectedHostOf(series.labels),
   }));
-  const { kept, truncatedHosts } = shareAmongHosts(all, samplesMax);
+  const active = await omitRetiredHosts(all, context);
+  const { kept, truncatedHosts } = shareAmongHosts(active, samplesMax);
   for (const hostId of owners.truncatedHosts) truncatedHosts.add(hostId);
   return { samples: kept, truncatedHosts: [...truncatedHosts] };
 }

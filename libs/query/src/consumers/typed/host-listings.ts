@@ -35,9 +35,9 @@ export interface HostPage {
 }
 
 export async function listHosts(request: ListHostsRequest, context: QueryContext): Promise<ListHostsReply> {
-  const { after, limit, labels, status, source, kind, onlyHosts } = request;
+  const { after, limit, labels, status, source, kind, retired, onlyHosts } = request;
   const onlyListed = request.includeUnlisted !== true;
-  const filter = { labels, status, source, kind, onlyListed, scope: scopeOf(onlyHosts) };
+  const filter = { labels, status, source, kind, retired, onlyListed, scope: scopeOf(onlyHosts) };
   const read = { after, limit, ...filter, needsTotal: true };
   const { hosts, nextAfter, total } = await readHostPage(context, read);
   return {

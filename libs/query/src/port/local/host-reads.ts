@@ -114,9 +114,11 @@ async function matchingHosts(filter: HostFilter, replica: Replica, read: LocalRe
 function matcherOf(filter: HostFilter, { nowMs, hostRetention }: Replica): (host: HostRecord) => boolean {
   const scope = filter.scope === undefined ? HostScope.ALL : new HostScope(filter.scope);
   const { status = WireStatus.UNSPECIFIED, source = HostSource.UNSPECIFIED, omitsDerived } = filter;
-  const { kind = HostKind.UNSPECIFIED } = filter;
+  const { kind = HostKind.UNSPECIFIED, retired } = filter;
   const wanted = Object.entries(filter.labels ?? {});
   return (host) => {
+    const isRetired = host.retirement !== undefined;
+    if (retired !== undefined && retired !== isRetired) return false;
     if (kind !== HostKind.UNSPECIFIED && WIRE_KIND[kindOf(host)] !== kind) return false;
     if (isSystemHost(host.hostId) || !scope.has(host.hostId)) return false;
     if (filter.onlyListed === true && !hostRetention.isListed(host)) return false;
@@ -150,5 +152,6 @@ function toWireHost(host: HostRecord, nowMs: number): Host {
     ...(source !== undefined && { source }),
     kind: WIRE_KIND[kindOf(host)],
     clockWentBackFrom: host.clockWentBackFrom,
+    ...(host.retirement && { retiredAtMs: host.retirement.atMs, retiredBy: host.retirement.by }),
   };
 }

@@ -235,7 +235,11 @@ export interface ReportReceiverTestReply {
 export interface ReceiverResult {
   readonly name: string;
   /** Absent if the receiver accepted the message. */
-  readonly problem?: string | undefined;
+  readonly problem?:
+    | string
+    | undefined;
+  /** A risk in the receiver's settings. It is not a failure. */
+  readonly hint?: string | undefined;
 }
 
 /** The fields mean the same as the parameters of the Prometheus HTTP API. */
@@ -635,7 +639,12 @@ export interface Host {
     | HostSource
     | undefined;
   /** Absent from older brokers. */
-  readonly kind?: HostKind | undefined;
+  readonly kind?:
+    | HostKind
+    | undefined;
+  /** When the host was retired, in Unix milliseconds, and by which client. The status does not depend on it. */
+  readonly retiredAtMs?: number | undefined;
+  readonly retiredBy?: string | undefined;
 }
 
 export interface Host_LabelsEntry {
@@ -677,6 +686,10 @@ export interface ListHostsRequest {
   /** Selects only hosts of this kind. Older brokers ignore it. */
   readonly kind?:
     | HostKind
+    | undefined;
+  /** Selects only retired hosts, or only the others. Older brokers ignore it. */
+  readonly retired?:
+    | boolean
     | undefined;
   /** As in QueryRequest. */
   readonly client?: string | undefined;
@@ -754,6 +767,21 @@ export interface DeleteHostReply {
   /** The partition and log index of the deletion. */
   readonly partition: number;
   readonly index: number;
+}
+
+export interface RetireHostRequest {
+  readonly hostId: string;
+  /** As in DeleteHostRequest. */
+  readonly by?: string | undefined;
+}
+
+export interface RetireSelfRequest {
+  readonly hostId: string;
+  /** When the sender stopped, in Unix milliseconds on its own clock. A host with a later report stays active. */
+  readonly stoppedMs: number;
+}
+
+export interface RetireHostReply {
 }
 
 export interface DeleteSeriesRequest {
@@ -2495,7 +2523,7 @@ export const ReportReceiverTestReply: MessageFns<ReportReceiverTestReply> = {
 };
 
 function createBaseReceiverResult(): ReceiverResult {
-  return { name: "", problem: undefined };
+  return { name: "", problem: undefined, hint: undefined };
 }
 
 export const ReceiverResult: MessageFns<ReceiverResult> = {
@@ -2505,6 +2533,9 @@ export const ReceiverResult: MessageFns<ReceiverResult> = {
     }
     if (message.problem !== undefined) {
       writer.uint32(18).string(message.problem);
+    }
+    if (message.hint !== undefined) {
+      writer.uint32(26).string(message.hint);
     }
     return writer;
   },
@@ -2536,6 +2567,14 @@ export const ReceiverResult: MessageFns<ReceiverResult> = {
             }
 
             message.problem = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.hint = reader.string();
             continue;
           }
         }
@@ -4653,6 +4692,8 @@ function createBaseHost(): Host {
     clockWentBackFrom: undefined,
     source: undefined,
     kind: undefined,
+    retiredAtMs: undefined,
+    retiredBy: undefined,
   };
 }
 
@@ -4687,6 +4728,12 @@ export const Host: MessageFns<Host> = {
     }
     if (message.kind !== undefined) {
       writer.uint32(80).int32(message.kind);
+    }
+    if (message.retiredAtMs !== undefined) {
+      writer.uint32(89).double(message.retiredAtMs);
+    }
+    if (message.retiredBy !== undefined) {
+      writer.uint32(98).string(message.retiredBy);
     }
     return writer;
   },
@@ -4785,6 +4832,22 @@ export const Host: MessageFns<Host> = {
             }
 
             message.kind = reader.int32() as any;
+            continue;
+          }
+          case 11: {
+            if (tag !== 89) {
+              break;
+            }
+
+            message.retiredAtMs = reader.double();
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.retiredBy = reader.string();
             continue;
           }
         }
@@ -4959,6 +5022,7 @@ function createBaseListHostsRequest(): ListHostsRequest {
     includeUnlisted: undefined,
     source: undefined,
     kind: undefined,
+    retired: undefined,
     client: undefined,
   };
 }
@@ -4988,6 +5052,9 @@ export const ListHostsRequest: MessageFns<ListHostsRequest> = {
     }
     if (message.kind !== undefined) {
       writer.uint32(64).int32(message.kind);
+    }
+    if (message.retired !== undefined) {
+      writer.uint32(72).bool(message.retired);
     }
     if (message.client !== undefined) {
       writer.uint32(130).string(message.client);
@@ -5073,6 +5140,14 @@ export const ListHostsRequest: MessageFns<ListHostsRequest> = {
             }
 
             message.kind = reader.int32() as any;
+            continue;
+          }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.retired = reader.bool();
             continue;
           }
           case 16: {
@@ -5589,6 +5664,155 @@ export const DeleteHostReply: MessageFns<DeleteHostReply> = {
             message.index = longToNumber(reader.uint64());
             continue;
           }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRetireHostRequest(): RetireHostRequest {
+  return { hostId: "", by: undefined };
+}
+
+export const RetireHostRequest: MessageFns<RetireHostRequest> = {
+  encode(message: RetireHostRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.hostId !== "") {
+      writer.uint32(10).string(message.hostId);
+    }
+    if (message.by !== undefined) {
+      writer.uint32(18).string(message.by);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RetireHostRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRetireHostRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hostId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.by = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRetireSelfRequest(): RetireSelfRequest {
+  return { hostId: "", stoppedMs: 0 };
+}
+
+export const RetireSelfRequest: MessageFns<RetireSelfRequest> = {
+  encode(message: RetireSelfRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.hostId !== "") {
+      writer.uint32(10).string(message.hostId);
+    }
+    if (message.stoppedMs !== 0) {
+      writer.uint32(17).double(message.stoppedMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RetireSelfRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRetireSelfRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hostId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.stoppedMs = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRetireHostReply(): RetireHostReply {
+  return {};
+}
+
+export const RetireHostReply: MessageFns<RetireHostReply> = {
+  encode(_: RetireHostReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RetireHostReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRetireHostReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -8737,6 +8961,26 @@ export const MonitorServiceService = {
     responseSerialize: (value: DeleteHostReply): Buffer => Buffer.from(DeleteHostReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): DeleteHostReply => DeleteHostReply.decode(value),
   },
+  /** Retires a host: it keeps its history, and raises no built-in alert until it reports again. Idempotent. */
+  retireHost: {
+    path: "/ringwatch.v1.MonitorService/RetireHost" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: RetireHostRequest): Buffer => Buffer.from(RetireHostRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): RetireHostRequest => RetireHostRequest.decode(value),
+    responseSerialize: (value: RetireHostReply): Buffer => Buffer.from(RetireHostReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): RetireHostReply => RetireHostReply.decode(value),
+  },
+  /** As RetireHost, for a sender that has stopped. It needs only the right to report for the host. */
+  retireSelf: {
+    path: "/ringwatch.v1.MonitorService/RetireSelf" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: RetireSelfRequest): Buffer => Buffer.from(RetireSelfRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): RetireSelfRequest => RetireSelfRequest.decode(value),
+    responseSerialize: (value: RetireHostReply): Buffer => Buffer.from(RetireHostReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): RetireHostReply => RetireHostReply.decode(value),
+  },
   /** Returns the brokers and the voters of each partition, as known to the responding broker. */
   getCluster: {
     path: "/ringwatch.v1.MonitorService/GetCluster" as const,
@@ -8832,6 +9076,10 @@ export interface MonitorServiceServer extends UntypedServiceImplementation {
   getLatest: handleUnaryCall<GetLatestRequest, GetLatestReply>;
   /** Deletes a host with its recent reports and its history. Its next report recreates it. */
   deleteHost: handleUnaryCall<DeleteHostRequest, DeleteHostReply>;
+  /** Retires a host: it keeps its history, and raises no built-in alert until it reports again. Idempotent. */
+  retireHost: handleUnaryCall<RetireHostRequest, RetireHostReply>;
+  /** As RetireHost, for a sender that has stopped. It needs only the right to report for the host. */
+  retireSelf: handleUnaryCall<RetireSelfRequest, RetireHostReply>;
   /** Returns the brokers and the voters of each partition, as known to the responding broker. */
   getCluster: handleUnaryCall<GetClusterRequest, Cluster>;
   /** Returns each limited client's usage of its limits on the responding broker. */
@@ -8965,6 +9213,38 @@ export interface MonitorServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: DeleteHostReply) => void,
+  ): ClientUnaryCall;
+  /** Retires a host: it keeps its history, and raises no built-in alert until it reports again. Idempotent. */
+  retireHost(
+    request: RetireHostRequest,
+    callback: (error: ServiceError | null, response: RetireHostReply) => void,
+  ): ClientUnaryCall;
+  retireHost(
+    request: RetireHostRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: RetireHostReply) => void,
+  ): ClientUnaryCall;
+  retireHost(
+    request: RetireHostRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: RetireHostReply) => void,
+  ): ClientUnaryCall;
+  /** As RetireHost, for a sender that has stopped. It needs only the right to report for the host. */
+  retireSelf(
+    request: RetireSelfRequest,
+    callback: (error: ServiceError | null, response: RetireHostReply) => void,
+  ): ClientUnaryCall;
+  retireSelf(
+    request: RetireSelfRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: RetireHostReply) => void,
+  ): ClientUnaryCall;
+  retireSelf(
+    request: RetireSelfRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: RetireHostReply) => void,
   ): ClientUnaryCall;
   /** Returns the brokers and the voters of each partition, as known to the responding broker. */
   getCluster(

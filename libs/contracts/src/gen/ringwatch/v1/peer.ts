@@ -26,6 +26,7 @@ import {
   Cursor,
   DeleteHostReply,
   DeleteHostRequest,
+  RetireHostReply,
   SampleFilter,
   SubscribeEvent,
 } from "./monitor.ts";
@@ -333,6 +334,13 @@ export interface RollupRecord {
   /** The keys of each schema, joined by newlines. */
   readonly schemas: readonly string[];
   readonly data: Buffer;
+}
+
+export interface ForwardRetirementRequest {
+  readonly hostId: string;
+  readonly by: string;
+  /** As in RetireSelfRequest. Absent for an operator's request. */
+  readonly stoppedMs?: number | undefined;
 }
 
 function createBaseForwardDeletionRequest(): ForwardDeletionRequest {
@@ -2831,6 +2839,74 @@ export const RollupRecord: MessageFns<RollupRecord> = {
   },
 };
 
+function createBaseForwardRetirementRequest(): ForwardRetirementRequest {
+  return { hostId: "", by: "", stoppedMs: undefined };
+}
+
+export const ForwardRetirementRequest: MessageFns<ForwardRetirementRequest> = {
+  encode(message: ForwardRetirementRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.hostId !== "") {
+      writer.uint32(10).string(message.hostId);
+    }
+    if (message.by !== "") {
+      writer.uint32(18).string(message.by);
+    }
+    if (message.stoppedMs !== undefined) {
+      writer.uint32(25).double(message.stoppedMs);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ForwardRetirementRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseForwardRetirementRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hostId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.by = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.stoppedMs = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 /** Internal requests from a broker to a partition's leader. The receiver never forwards a request again. */
 export type PeerServiceService = typeof PeerServiceService;
 export const PeerServiceService = {
@@ -2873,6 +2949,17 @@ export const PeerServiceService = {
     requestDeserialize: (value: Buffer): DeleteHostRequest => DeleteHostRequest.decode(value),
     responseSerialize: (value: DeleteHostReply): Buffer => Buffer.from(DeleteHostReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): DeleteHostReply => DeleteHostReply.decode(value),
+  },
+  /** Retires a host of a partition that the called broker leads. Since cluster version 10. */
+  forwardRetirement: {
+    path: "/ringwatch.v1.PeerService/ForwardRetirement" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ForwardRetirementRequest): Buffer =>
+      Buffer.from(ForwardRetirementRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ForwardRetirementRequest => ForwardRetirementRequest.decode(value),
+    responseSerialize: (value: RetireHostReply): Buffer => Buffer.from(RetireHostReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): RetireHostReply => RetireHostReply.decode(value),
   },
   /** Appends a series deletion to a partition that the called broker leads. Since cluster version 9. */
   forwardDeletion: {
@@ -3011,6 +3098,8 @@ export interface PeerServiceServer extends UntypedServiceImplementation {
   /** Forwards validated samples of one partition. Since cluster version 7. */
   forwardSamples: handleUnaryCall<ForwardSamplesRequest, ForwardSamplesReply>;
   deleteHost: handleUnaryCall<DeleteHostRequest, DeleteHostReply>;
+  /** Retires a host of a partition that the called broker leads. Since cluster version 10. */
+  forwardRetirement: handleUnaryCall<ForwardRetirementRequest, RetireHostReply>;
   /** Appends a series deletion to a partition that the called broker leads. Since cluster version 9. */
   forwardDeletion: handleUnaryCall<ForwardDeletionRequest, ForwardDeletionReply>;
   /** As in MonitorService, for the called broker only. */
@@ -3091,6 +3180,22 @@ export interface PeerServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: DeleteHostReply) => void,
+  ): ClientUnaryCall;
+  /** Retires a host of a partition that the called broker leads. Since cluster version 10. */
+  forwardRetirement(
+    request: ForwardRetirementRequest,
+    callback: (error: ServiceError | null, response: RetireHostReply) => void,
+  ): ClientUnaryCall;
+  forwardRetirement(
+    request: ForwardRetirementRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: RetireHostReply) => void,
+  ): ClientUnaryCall;
+  forwardRetirement(
+    request: ForwardRetirementRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: RetireHostReply) => void,
   ): ClientUnaryCall;
   /** Appends a series deletion to a partition that the called broker leads. Since cluster version 9. */
   forwardDeletion(
