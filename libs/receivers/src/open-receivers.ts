@@ -137,10 +137,11 @@ export class Receivers {
   }
 }
 
-/** @throws {Fault} as {@link Receivers.open}. */
-export async function checkReceiversFile(path: string): Promise<void> {
+/** @returns the risks in the file's settings. @throws {Fault} as {@link Receivers.open}. */
+export async function checkReceiversFile(path: string): Promise<string[]> {
   const { readReceiversFile } = await import('./receivers-file.ts');
-  await readReceiversFile(path);
+  const { receivers } = await readReceiversFile(path);
+  return receivers.flatMap(({ name, hint }) => (hint === undefined ? [] : `receiver ${name}: ${hint}`));
 }
 
 /** It follows links, which is how Kubernetes replaces the files of a Secret. */

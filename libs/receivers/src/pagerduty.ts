@@ -49,6 +49,21 @@ export function pagerDutySender(settings: PagerDutySettings): MessageReceiver['s
   };
 }
 
+/** PagerDuty notifies nobody of an event for an open incident, so each failed host needs its own group. */
+export function findGroupingRisk({
+  groupBy,
+  filter,
+}: Pick<MessageReceiver, 'groupBy' | 'filter'>): string | undefined {
+  if (groupBy === 'all' || groupBy.includes('instance')) return undefined;
+  const excludes = (label: string, value: string): boolean =>
+    filter?.tests.some(({ name, accepts }) => name === label && !accepts(value)) ?? false;
+  if (excludes('alertname', 'HostOffline') || excludes('severity', 'critical')) return undefined;
+  return (
+    'several hosts share an incident, so a second dead host pages nobody while it is open; ' +
+    `set group_by: [${[...groupBy, 'instance'].join(', ')}]`
+  );
+}
+
 function describeTrigger(message: GroupMessage, expansion: Expansion, templates: MessageTemplates): object {
   const { firing, externalUrl } = message;
   const severities = new Set(

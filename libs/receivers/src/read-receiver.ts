@@ -7,7 +7,7 @@ import { readHttp, readTls } from '@ringwatch/scrape/internal/prometheus';
 import { emailSender, TLS_MODES, type EmailSettings } from './email.ts';
 import { MARKUPS } from './markup.ts';
 import type { MessageTemplates } from './message-templates.ts';
-import { PAGERDUTY_URL, pagerDutySender } from './pagerduty.ts';
+import { findGroupingRisk, PAGERDUTY_URL, pagerDutySender } from './pagerduty.ts';
 import { toPost, type Endpoint } from './post-json.ts';
 import type { ReceiverFields } from './receiver-fields.ts';
 import { slackSender } from './slack.ts';
@@ -63,6 +63,7 @@ export async function readReceiver(
     destination: JSON.stringify([name, type, recipients, type === 'pagerduty' ? groupBy : undefined]),
     send,
     groupBy,
+    hint: type === 'pagerduty' ? findGroupingRisk({ groupBy, filter: shared.filter }) : undefined,
     groupWaitMs: fields.durationMs('group_wait', { usual: '30s', min: '0s', max: '1h' }),
     groupIntervalMs: fields.durationMs('group_interval', { usual: '5m', min: '0s', max: '1h' }),
     repeatIntervalMs: fields.durationMs('repeat_interval', { usual: '4h', min: '1m', max: '30d' }),

@@ -116,6 +116,7 @@ test.each(EXAMPLES)('example %# of the guide loads, and its requests fit their s
     .replace('proxy.example.com:3128', mock.address);
   const { receivers } = await readReceiversFile(save('receivers.yml', local));
   expect(receivers.length).toBeGreaterThan(0);
+  expect(receivers.flatMap(({ hint }) => hint ?? [])).toEqual([]);
   const checked = receivers.filter(({ name }) => name in SCHEMAS) as MessageReceiver[];
   for (const receiver of checked)
     for (const message of MESSAGES) expect((await receiver.send(message, NEVER)).problem).toBeUndefined();
@@ -139,6 +140,21 @@ test('PagerDuty has one incident per group, until no alert of it is open', async
   });
   expect(other?.['dedup_key']).not.toBe(trigger?.['dedup_key']);
   expect(resolve).toMatchObject({ event_action: 'resolve', dedup_key: trigger?.['dedup_key'] });
+});
+
+test.each([
+  [{}, 'set group_by: [alertname, instance]'],
+  [{ matchers: 'severity="critical", team="db"', group_by: ['team'] }, 'set group_by: [team, instance]'],
+  [{ group_by: ['alertname', 'instance'] }, undefined],
+  [{ group_by: ['...'] }, undefined],
+  [{ matchers: 'alertname!="HostOffline"' }, undefined],
+])('a PagerDuty receiver with %j has the hint %s', async (fields, remedy) => {
+  const { hint } = await openReceiver('http://127.0.0.1', {
+    type: 'pagerduty',
+    routing_key_file: 'key',
+    ...fields,
+  });
+  expect(hint?.split('; ')[1]).toBe(remedy);
 });
 
 test('a label stays inside its JSON string, and a failing string has the default text', async () => {

@@ -92,6 +92,8 @@ export function addAlertsCommand(program: Command, context: CommandContext): voi
       );
       print({ results, processes, warnings }, asLines(lines));
       const notes = warnings.map((warning) => `warning: ${warning}`);
+      for (const result of results)
+        if (result.hint !== undefined) notes.push(`hint: ${result.name}: ${result.hint}`);
       if (processes.length > 0) notes.unshift(`tested ${processes.map((test) => test.process).join(', ')}`);
       for (const note of notes) process.stderr.write(`${tableCell(note)}\n`);
       if (flags.strict === true && warnings.length > 0) process.exitCode = EXIT.failed;

@@ -56,6 +56,7 @@ export interface TestResult {
   readonly name: string;
   /** Undefined if the receiver accepted the message. */
   readonly problem: string | undefined;
+  readonly hint?: string | undefined;
 }
 
 const TEST_VALIDITY_MS = 120_000;
@@ -158,7 +159,10 @@ export class Notifier {
     const chosen = [...this.#queues.values()].filter(({ receiver }) => only === '' || receiver.name === only);
     if (chosen.length === 0) throw noReceiver(only, this.receivers);
     return Promise.all(
-      chosen.map(async (queue) => ({ name: queue.receiver.name, problem: await queue.test(alert, signal) })),
+      chosen.map(async (queue) => {
+        const { name, hint } = queue.receiver;
+        return { name, problem: await queue.test(alert, signal), ...(hint !== undefined && { hint }) };
+      }),
     );
   }
 

@@ -18,6 +18,8 @@ interface NamedReceiver {
   readonly filter?: LabelFilter | undefined;
   /** Default: true. */
   readonly sendsResolved?: boolean;
+  /** A risk in the receiver's settings, which a test points out. */
+  readonly hint?: string | undefined;
 }
 
 /** A program, which gets each change at once. */

@@ -84,3 +84,14 @@ test('an inventory has at most 1,000 machines and 1 MiB', async () => {
   await expect(read(ONE_MACHINE + agents.join(''))).rejects.toThrow('1001 machines exceed the limit of 1000');
   await expect(read(ONE_MACHINE.padEnd(2 ** 20 + 1))).rejects.toThrow('the limit is 1048576');
 });
+
+test('a pager whose hosts share an incident gets a warning, and keeps its grouping', async () => {
+  const station = new Workstation();
+  station.write('key', 'secret');
+  station.write('pager.yml', 'receivers: [{ name: pager, type: pagerduty, routing_key_file: key }]');
+  const { warnings, receivers } = await readInventory(
+    station.write('inventory.yaml', `${ONE_MACHINE}receivers: pager.yml`),
+  );
+  expect(warnings[0]).toMatch(/^receiver pager: .*group_by: \[alertname, instance\]$/);
+  expect(receivers?.get('receivers.yml')).not.toContain('group_by');
+});

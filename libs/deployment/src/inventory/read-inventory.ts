@@ -76,7 +76,7 @@ async function readReceiversKey(root: Mapping): Promise<ReceiverFiles | undefine
 }
 
 function listWarnings(machines: readonly Machine[], receivers: ReceiverFiles | undefined): string[] {
-  const warnings: string[] = [];
+  const warnings = [...(receivers?.hints ?? [])];
   if (receivers === undefined)
     warnings.push('the cluster notifies nobody; set "receivers" to the path of a receivers file');
   else if (!receivers.choosesInhibitions)

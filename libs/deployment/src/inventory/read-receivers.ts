@@ -15,6 +15,7 @@ export interface ReceiverFiles {
   readonly files: Files;
   /** Whether the file sets `built_in_inhibitions`, to either value. */
   readonly choosesInhibitions: boolean;
+  readonly hints: readonly string[];
 }
 
 /** The user chooses the keys below these keys, so a name that ends in `_file` has no meaning there. */
@@ -29,7 +30,7 @@ type Meaning = 'setting' | 'path' | 'free-form';
 /** @throws {Fault} `invalid_argument`, with the line of each error in the receivers file. */
 export async function readReceivers(path: string): Promise<ReceiverFiles> {
   const bytes = readInputFile(path);
-  await checkReceiversFile(path);
+  const hints = await checkReceiversFile(path);
   const tree = new YamlTree(decodeText(bytes, { source: path }));
   const root = tree.roots[0] as Entry;
   const choosesInhibitions = tree.fields(root, 'the file').has('built_in_inhibitions');
@@ -45,7 +46,7 @@ export async function readReceivers(path: string): Promise<ReceiverFiles> {
     throw new Fault('invalid_argument', `cannot copy ${path}: ${cause}; shorten its templates`);
   }
   files.set(RECEIVERS_FILE, text);
-  return { files, choosesInhibitions };
+  return { files, choosesInhibitions, hints };
 }
 
 /** The digest separates files of equal name in different folders. */

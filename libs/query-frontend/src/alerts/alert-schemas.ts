@@ -116,7 +116,13 @@ export const testBody = z.strictObject({
   once: z.boolean().optional().meta({ description: 'Send only from the broker that evaluates rules' }),
 });
 
-const testResults = z.array(z.object({ name: z.string(), problem: z.string().optional() }));
+const testResults = z.array(
+  z.object({
+    name: z.string(),
+    problem: z.string().optional(),
+    hint: z.string().optional().meta({ description: 'A risk in the settings of the receiver' }),
+  }),
+);
 
 export const testResponse = z.object({
   results: testResults.meta({ description: 'The results of the broker that evaluates rules' }),
