@@ -3,6 +3,7 @@ import { useMemo, useState } from 'preact/hooks';
 import { AlertChangesLink } from '../changes/changes-link.tsx';
 import { QueryChart } from '../chart/query-chart.tsx';
 import { formatTimeAmong } from '../format/instant.ts';
+import { presentSeconds } from '../live/server-clock.ts';
 import { secondsOfRange, type AlertsRoute } from '../route.ts';
 import { HostLink } from '../shell/host-link.tsx';
 import { shownName } from '../shell/shown-name.ts';
@@ -47,7 +48,7 @@ export function AlertCard({ alert, route, hasChart }: AlertCardProps): JSX.Eleme
         <p>
           <AlertSince alert={alert} />
           {state === 'pending' && (
-            <span class="muted">, fires at {formatTimeAmong(firesAt, firesAt, Date.now() / 1_000)}</span>
+            <span class="muted">, fires at {formatTimeAmong(firesAt, firesAt, presentSeconds())}</span>
           )}
         </p>
         <RoutingNote alert={alert} />

@@ -8,6 +8,7 @@ import { RefusedTime } from '../chart/refused-time.tsx';
 import { usePolled } from '../chart/use-polled.ts';
 import { formatInstant } from '../format/instant.ts';
 import { formatAge } from '../format/units.ts';
+import { hasEnded, presentSeconds } from '../live/server-clock.ts';
 import { formatRoute, navigate, type AlertsRoute } from '../route.ts';
 import { FindField } from '../shell/find-field.tsx';
 import { followLink } from '../shell/host-link.tsx';
@@ -34,7 +35,7 @@ export function AlertHistoryView({ route }: { readonly route: AlertsRoute }): JS
   const polled = usePolled(
     JSON.stringify([matchers, frozen ?? range]),
     (signal) => getHistory(shownSpan(route), matchers, signal),
-    frozen && frozen.end < Date.now() / 1_000 ? undefined : REFRESH_MS,
+    hasEnded(frozen) ? undefined : REFRESH_MS,
   );
   const { value: history } = polled;
   const periods = (history?.periods ?? []).filter(
@@ -115,7 +116,7 @@ function PeriodRow({ period, route }: { readonly period: Period; readonly route:
   const { alertname = '', ...others } = labels;
   const frozen = {
     start: start - MARGIN_SECONDS,
-    end: Math.min(end + MARGIN_SECONDS, Math.ceil(Date.now() / 1_000)),
+    end: Math.min(end + MARGIN_SECONDS, Math.ceil(presentSeconds())),
   };
   const chart = { ...route, find: toMatchers(labels).join(', '), frozen };
   return (

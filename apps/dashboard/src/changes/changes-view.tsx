@@ -9,6 +9,7 @@ import { RefusedTime } from '../chart/refused-time.tsx';
 import { TextField } from '../chart/text-field.tsx';
 import { usePolled } from '../chart/use-polled.ts';
 import { formatAge } from '../format/units.ts';
+import { hasEnded } from '../live/server-clock.ts';
 import { navigate, type ChangesRoute } from '../route.ts';
 import { ChangeChart } from './change-chart.tsx';
 import { getChanges, type Changes } from './changes-api.ts';
@@ -24,7 +25,7 @@ export function ChangesView({ route }: { readonly route: ChangesRoute }): JSX.El
   const polled = usePolled(
     JSON.stringify([host, matches, frozen ?? range]),
     async (signal) => (hasSubject ? getChanges(route, signal) : undefined),
-    frozen && frozen.end <= Date.now() / 1_000 ? undefined : REFRESH_MS,
+    hasEnded(frozen) ? undefined : REFRESH_MS,
   );
   const { value: changes, loading } = polled;
   const gaps = changes?.missing.map((gap) => PARTIAL + gap) ?? [];

@@ -2,6 +2,7 @@ import type { JSX } from 'preact';
 import { toMatchers } from '../alerts/active-alerts.ts';
 import type { AlertPeriod } from '../alerts/alert-periods.ts';
 import { formatTimeAmong } from '../format/instant.ts';
+import { presentSeconds } from '../live/server-clock.ts';
 import { ALERT_HISTORY, formatRoute, navigate, rangeOfSeconds, route, type TimeSpan } from '../route.ts';
 import { followLink } from '../shell/host-link.tsx';
 import { shownName } from '../shell/shown-name.ts';
@@ -30,7 +31,7 @@ export function ChartAlerts({ periods, span, namesHosts }: ChartAlertsProps): JS
               {shownName(name)}
               {namesHosts && ` on ${shownName(hostId)}`}{' '}
               {start > span.start
-                ? `from ${formatTimeAmong(start, span.start, Date.now() / 1_000)}`
+                ? `from ${formatTimeAmong(start, span.start, presentSeconds())}`
                 : 'from earlier'}
             </a>
           </li>

@@ -1,5 +1,6 @@
 /** The URL parameters that all pages with charts share. */
 import { timeUnitFault } from '@ringwatch/metrics';
+import { presentSeconds } from '../live/server-clock.ts';
 import { isRange, RANGE_FORM, secondsOfRange, type Range } from './ranges.ts';
 
 /** Unix seconds. */
@@ -51,7 +52,7 @@ function timeOf(query: URLSearchParams): AskedTime {
   if (ago !== undefined && (to ?? 'now') === 'now') return { ...time, range: ago };
   const error = timeErrorOf('from', from) ?? timeErrorOf('to', to);
   if (error !== undefined) return { ...time, refusedTime: error };
-  const now = Math.floor(Date.now() / 1_000);
+  const now = Math.floor(presentSeconds());
   const frozen = { start: secondsOfTime(from, now), end: secondsOfTime(to, now) };
   return frozen.start < frozen.end ? { ...time, frozen } : { ...time, refusedTime: 'from is not before to' };
 }

@@ -1,6 +1,7 @@
 /** The time state that all charts of a page share: the displayed range and the cursor position. */
 import { computed, effect, signal } from '@preact/signals';
 import { view } from '../live/live-state.ts';
+import { presentSeconds } from '../live/server-clock.ts';
 import { navigate, route, type TimeSpan } from '../route.ts';
 import { RANGE_MAX_SECONDS, rangeOfSeconds, secondsOfRange, type Range } from './ranges.ts';
 
@@ -37,7 +38,7 @@ export function showLast(range: Range): void {
 export function zoomOut({ start, end }: TimeSpan): void {
   const length = Math.min(RANGE_MAX_SECONDS, 2 * (end - start));
   if (frozen.peek() === undefined) return showLast(rangeOfSeconds(length));
-  const later = Math.max(end, Math.min(Math.floor(Date.now() / 1_000), end + (end - start) / 2));
+  const later = Math.max(end, Math.min(Math.floor(presentSeconds()), end + (end - start) / 2));
   freeze({ start: Math.max(0, later - length), end: later });
 }
 
@@ -46,7 +47,7 @@ export function stepTime({ start, end }: TimeSpan, direction: 'earlier' | 'later
   const half = (end - start) / 2;
   const seconds = direction === 'later' ? half : -Math.min(half, start);
   // Half a step of tolerance covers the time that has passed since the user left live data.
-  const reachesNow = direction === 'later' && end + 1.5 * half >= Date.now() / 1_000;
+  const reachesNow = direction === 'later' && end + 1.5 * half >= presentSeconds();
   if (reachesNow) showLast(rangeOfSeconds(end - start));
   else freeze({ start: start + seconds, end: end + seconds });
 }

@@ -1,5 +1,5 @@
 /** Queries the period that the charts are compared with. */
-import type { QueryResult, Steps } from './prometheus-api.ts';
+import { omitFuture, type QueryResult, type Steps } from './prometheus-api.ts';
 
 /** Runs `query` over steps that are `seconds` earlier, and moves its samples to `steps`. */
 export async function queryEarlier(
@@ -12,5 +12,5 @@ export async function queryEarlier(
     metric,
     values: values.map(([time, value]) => [time + seconds, value] as const),
   }));
-  return { ...result, series };
+  return omitFuture({ ...result, series });
 }

@@ -10,6 +10,7 @@ import { isTopLayer, stackOf, type DrawnData } from './drawn-data.ts';
 const LINE_PIXELS = 1.5;
 const EARLIER = { dash: [2, 3], alpha: 0.75 };
 const MARK = { pixels: 4, dash: [3, 3] };
+const FUTURE = { alpha: 0.1, fontPixels: 11, paddingPixels: 4 };
 /** More lines at the starts of alerts would hide the data. */
 const MARKED_STARTS_MAX = 20;
 
@@ -64,6 +65,26 @@ export function paintAlerts(chart: uPlot, periods: readonly AlertPeriod[], colou
     }
     ctx.stroke();
   }
+  ctx.restore();
+}
+
+/** Marks the present and shades the time after it, so that the end of the data does not look like a gap. */
+export function paintFuture(chart: uPlot, present: number, colours: Palette): void {
+  const { ctx, bbox } = chart;
+  const x = chart.valToPos(present, 'x', true);
+  const left = Math.max(bbox.left, x);
+  const width = bbox.left + bbox.width - left;
+  const padding = FUTURE.paddingPixels * devicePixelRatio;
+  const label = x < left ? 'future' : 'now';
+  ctx.save();
+  ctx.fillStyle = colours.muted;
+  ctx.font = `${FUTURE.fontPixels * devicePixelRatio}px system-ui, sans-serif`;
+  ctx.textAlign = 'left';
+  ctx.textBaseline = 'top';
+  if (x === left) ctx.fillRect(left, bbox.top, devicePixelRatio, bbox.height);
+  if (ctx.measureText(label).width + padding < width) ctx.fillText(label, left + padding, bbox.top + padding);
+  ctx.globalAlpha = FUTURE.alpha;
+  ctx.fillRect(left, bbox.top, width, bbox.height);
   ctx.restore();
 }
 

@@ -7,6 +7,7 @@ import { useSize } from '../fleet/use-size.ts';
 import { timeZone } from '../format/time-zone.ts';
 import { digitsAmong, formatValue } from '../format/units.ts';
 import { nowMs } from '../live/live-state.ts';
+import { presentSeconds } from '../live/server-clock.ts';
 import type { TimeSpan } from '../route.ts';
 import { palette } from '../theme.ts';
 import { chartHeight, chartOptions } from './chart-options.ts';
@@ -14,10 +15,12 @@ import type { ChartPoints, ChartShape } from './chart-shape.ts';
 import { cursorTime, follow, freeze } from './chart-time.ts';
 import type { Column } from './columns.ts';
 import { drawnData, type DrawnData } from './drawn-data.ts';
-import { paintAlerts, paintEarlier, paintZeros } from './plot-layers.ts';
+import { paintAlerts, paintEarlier, paintFuture, paintZeros } from './plot-layers.ts';
 import { selectByTouch } from './touch-selection.ts';
 
 const SUMMARY_EVERY_MS = 5_000;
+/** The error of the page's estimate of the present. It must not delay live reports. */
+const CLOCK_SLACK_SECONDS = 2;
 const SERIES_KEYS = ['label', 'colour', 'area', 'stroke', 'dashed', 'draw', 'stack', 'mirrored', 'axis'];
 
 export interface PlotProps {
@@ -64,6 +67,7 @@ export function Plot({ shape, points, span, alerts, height: fixed }: PlotProps):
         if (drawing.earlier) paintEarlier(chart, drawing.shape, colours, drawing.earlier);
         drawing.shape.paint?.(chart, (value) => chart.valToPos(value / drawing.magnitude, 'y', true));
         paintAlerts(chart, drawing.alerts ?? [], colours);
+        if (drawing.span.end > drawnUntil()) paintFuture(chart, presentSeconds(), colours);
       },
       onSelect: freeze,
       onDoubleClick: follow,
@@ -76,14 +80,23 @@ export function Plot({ shape, points, span, alerts, height: fixed }: PlotProps):
       cursorTime.value = undefined; // The next plot may have no point at that time.
     };
   }, options);
+  // A chart that reaches into the future is redrawn as the present advances.
+  const tick = span.end > drawnUntil() ? nowMs.value : 0;
   useLayoutEffect(() => {
-    const drawn = ({ times, columns, gapSeconds }: ChartPoints, magnitude?: number): DrawnData =>
-      drawnData(times, columns, shape.kind, gapSeconds, shape.series, magnitude);
+    const drawn = (all: ChartPoints, magnitude?: number): DrawnData =>
+      drawnData(
+        all.times,
+        blankAfter(all, drawnUntil()),
+        shape.kind,
+        all.gapSeconds,
+        shape.series,
+        magnitude,
+      );
     const { data, magnitude } = drawn(points);
     drawing.magnitude = magnitude;
     drawing.earlier = points.earlier && drawn(points.earlier, magnitude);
     drawing.chart?.setData(data);
-  }, [...options, points, alerts, span.start, span.end]);
+  }, [...options, points, alerts, span.start, span.end, tick]);
   // The summary for screen readers is throttled, so that it is not announced every second.
   const turn = Math.floor(nowMs.value / SUMMARY_EVERY_MS);
   const summary = useMemo(
@@ -93,6 +106,17 @@ export function Plot({ shape, points, span, alerts, height: fixed }: PlotProps):
   return (
     <div ref={element} class="plot" role="img" aria-label={summary} style={{ minHeight: `${height}px` }} />
   );
+}
+
+function drawnUntil(): number {
+  return presentSeconds() + CLOCK_SLACK_SECONDS;
+}
+
+/** Hides the reports of a host whose clock is ahead, and the rest of a compared period. */
+function blankAfter({ times, columns }: ChartPoints, until: number): readonly Column[] {
+  const last = times.findLastIndex((time) => time <= until);
+  if (last === times.length - 1) return columns;
+  return columns.map((column) => column.map((value, at) => (at <= last ? value : null)));
 }
 
 function summaryOf({ title, series, unit }: ChartShape, columns: readonly Column[]): string {

@@ -1,6 +1,7 @@
 /** The client for the gateway's Prometheus API. */
 import { seriesOfResult, type QueryData, type QuerySeries } from '@ringwatch/kernel/internal/text';
 import { request } from '../live/rest.ts';
+import { presentSeconds } from '../live/server-clock.ts';
 
 export const PROMETHEUS_API = '/prometheus/api/v1';
 
@@ -45,19 +46,31 @@ export function isInfo(warning: string): boolean {
   return warning.startsWith(INFO);
 }
 
-/** Evaluates `query` at each step, and returns at most `limit` series. @throws {Problem} */
-export function queryRange(
+/** Returns at most `limit` series of `query`, at each step up to the present. @throws {Problem} */
+export async function queryRange(
   query: string,
   { start, end, step }: Steps,
   limit: number,
   signal: AbortSignal,
 ): Promise<QueryResult> {
-  return run('query_range', { query, start, end, step, limit }, signal);
+  const startedMs = performance.now();
+  const result = await run('query_range', { query, start, end, step, limit }, signal);
+  // The response may have corrected the present, so the time of the request is computed afterwards.
+  const elapsedSeconds = Math.floor((performance.now() - startedMs) / 1_000);
+  return omitFuture(result, presentSeconds() - elapsedSeconds);
+}
+
+/** The API evaluates future steps too. A gauge then repeats its last sample, and a rate sinks to zero. */
+export function omitFuture(result: QueryResult, present = presentSeconds()): QueryResult {
+  const series = result.series
+    .map(({ metric, values }) => ({ metric, values: values.filter(([time]) => time <= present) }))
+    .filter(({ values }) => values.length > 0);
+  return { ...result, series };
 }
 
 /**
  * Evaluates `query`, and returns at most `limit` series.
- * @param time Unix seconds, or undefined for the present on the server's clock.
+ * @param time Unix seconds. Undefined, or a future time, means the present on the server's clock.
  * @throws {Problem}
  */
 export function queryInstant(
@@ -66,7 +79,8 @@ export function queryInstant(
   limit: number,
   signal: AbortSignal,
 ): Promise<QueryResult> {
-  return run('query', { query, ...(time !== undefined && { time }), limit }, signal);
+  const isPast = time !== undefined && time <= presentSeconds();
+  return run('query', { query, ...(isPast && { time }), limit }, signal);
 }
 
 async function run(

@@ -8,6 +8,7 @@
  */
 import type { ComponentChildren, JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
+import { hasEnded } from '../live/server-clock.ts';
 import type { TimeSpan } from '../route.ts';
 import { ChartCard } from './chart-card.tsx';
 import { SERIES_MAX, type ChartShape } from './chart-shape.ts';
@@ -73,7 +74,7 @@ export function QueryChart(props: QueryChartProps): JSX.Element {
       return { span, steps, queries, results, earlier };
     },
     // The link of a notification can reach into the future.
-    fixed && fixed.end <= Date.now() / 1_000 ? undefined : (refreshMs ?? refreshMsFor(step)),
+    hasEnded(fixed) ? undefined : (refreshMs ?? refreshMsFor(step)),
   );
   const { value, loading, problem } = polled;
   const { series, points, hosts, truncated } = useMemo(() => linesOf(value, SERIES_MAX), [value]);

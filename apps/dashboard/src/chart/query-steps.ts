@@ -1,4 +1,5 @@
 /** Chooses the evaluation times of range queries, and aligns their results with those times. */
+import { presentSeconds } from '../live/server-clock.ts';
 import type { TimeSpan } from '../route.ts';
 import type { Column } from './columns.ts';
 import type { Sample, Steps } from './prometheus-api.ts';
@@ -24,7 +25,7 @@ export function stepsWithin({ start, end }: TimeSpan, step: number): Steps {
 
 /** Returns the range that ends now. */
 export function lastSeconds(seconds: number): TimeSpan {
-  const end = Math.floor(Date.now() / 1_000);
+  const end = Math.floor(presentSeconds());
   return { start: end - seconds, end };
 }
 

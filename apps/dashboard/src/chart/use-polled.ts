@@ -1,5 +1,6 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { Problem } from '../live/rest.ts';
+import { clockCorrections } from '../live/server-clock.ts';
 
 export interface Polled<T> {
   /** The last successful response. While a new request loads, it is the previous request's response. */
@@ -63,7 +64,7 @@ export function usePolled<T>(
       clearTimeout(timer);
       left.abort();
     };
-  }, [key, refreshMs]);
+  }, [key, refreshMs, clockCorrections.value]);
   const loading = last.key !== key;
   return { value: last.value, problem: loading ? undefined : last.problem, atMs: last.atMs, loading };
 }

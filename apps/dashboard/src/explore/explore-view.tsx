@@ -8,6 +8,7 @@ import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
 import { warningsOf } from '../chart/settled-queries.ts';
 import { usePolled } from '../chart/use-polled.ts';
+import { hasEnded } from '../live/server-clock.ts';
 import { navigate, type ExploreRoute, type TimeSpan } from '../route.ts';
 import { Examples } from './examples.tsx';
 import { ExploreResult, ResultOptions } from './explore-result.tsx';
@@ -23,7 +24,7 @@ export function ExploreView({ route }: { readonly route: ExploreRoute }): JSX.El
   const polled = usePolled(
     JSON.stringify([queries, view, frozen ?? range, step, runs, route.compare]),
     async (signal) => (queries.length === 0 ? undefined : runQueries(route, span(), step, signal)),
-    frozen ? undefined : refreshMsFor(step),
+    hasEnded(frozen) ? undefined : refreshMsFor(step),
   );
   const { value: results, problem, loading } = polled;
   // A rejected refresh leaves an outdated result, which QueryNotes explains.

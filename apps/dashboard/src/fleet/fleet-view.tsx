@@ -1,6 +1,6 @@
 /** The fleet page: an overview of all hosts. */
 import type { JSX } from 'preact';
-import { useMemo } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import { isCutOff } from '@ringwatch/live-client';
 import { scaleEnds, type Ends } from '../format/axis.ts';
 import { PastNote } from '../host/past-note.tsx';
@@ -25,6 +25,7 @@ import { NoHistory, PastBar } from './past-bar.tsx';
 import { parseThresholds } from './thresholds.ts';
 import { TREND_SECONDS, TrendCharts } from './trend-charts.tsx';
 import { useFleet } from './use-fleet.ts';
+import { useRetiredHosts } from './use-retired-hosts.ts';
 import { onlyWithMetric, useShownHosts } from './use-shown-hosts.ts';
 
 const FleetTable = lazyPart(async () => (await import('./fleet-table.tsx')).FleetTable);
@@ -43,7 +44,10 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
   const search = useMemo(() => compileFind(route.find, metric), [route.find, metric]);
   const columns = FLEET_METRICS.filter(({ id }) => route.view === 'table' || id === route.sort);
   const { store, version, past, imported } = useFleet(metric, [...search.metrics, ...columns], frozen?.end);
-  const { root, named, statuses, lacking } = useShownHosts(store, route, search);
+  const retired = useRetiredHosts(store, frozen?.end);
+  const [showsRetired, setShowsRetired] = useState(false);
+  const hidden = showsRetired ? undefined : retired;
+  const { root, named, statuses, lacking } = useShownHosts(store, route, search, hidden);
   const given = useMemo(() => parseThresholds(route.thresholds, store.metric), [route.thresholds, store]);
   const thresholds = typeof given === 'string' ? undefined : given;
   const { hosts } = root;
@@ -78,11 +82,16 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
           <h1>Fleet</h1>
           <FleetCounts
             statuses={statuses}
-            total={all.length}
+            total={all.length - (hidden?.size ?? 0)}
             chosen={route.status}
             choose={(status) => change({ status })}
           />
           <MissingMetricToggle route={route} metric={store.metric} lacking={lacking} change={change} />
+          {retired.size > 0 && (
+            <button type="button" class="quiet lacking" onClick={() => setShowsRetired(!showsRetired)}>
+              {showsRetired ? 'Hide' : 'Show'} {retired.size} retired
+            </button>
+          )}
           {route.view === 'map' && <HeatLegend metric={store.metric} scale={scale} thresholds={thresholds} />}
         </div>
         <RangeControls range={range} />
@@ -97,7 +106,7 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
       )}
       {route.view === 'map' && !few && <CriticalHosts {...{ store, hosts, thresholds, frozen }} />}
       {frozen && all.length === 0 && <NoHistory past={past} />}
-      {all.length > 0 && hosts.length === 0 && !imported.loading && (
+      {all.length > (hidden?.size ?? 0) && hosts.length === 0 && !imported.loading && (
         <NoneFound route={route} metric={store.metric} />
       )}
       {route.view === 'map' && hosts.length > 0 && (

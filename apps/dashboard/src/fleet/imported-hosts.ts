@@ -10,6 +10,7 @@ import { ownerOfSeries } from '@ringwatch/samples/internal';
 import { isPartial, queryInstant, type Labels } from '../chart/prometheus-api.ts';
 import { instanceMatchers } from '../chart/promql-text.ts';
 import { knownHosts, type KnownHost } from '../live/rest.ts';
+import { presentSeconds } from '../live/server-clock.ts';
 import type { FleetMetric } from './fleet-metrics.ts';
 import { statusAfter, UNSTATED_INTERVAL_MS, type HostStatus } from './host-status.ts';
 
@@ -124,7 +125,7 @@ function highestByHost(rows: readonly Row[]): ReadonlyMap<string, Row> {
 function presentMachine({ status, lastSeen }: KnownHost, scrape: Row | undefined): ImportedMachine {
   if (scrape !== undefined) return withScrape(scrape.value === 0 ? 'offline' : status, scrape);
   // Failed scrapes advance `lastSeen` too.
-  const isFailing = status === 'offline' && Date.now() / 1_000 - lastSeen < SILENCE_MAX_SECONDS;
+  const isFailing = status === 'offline' && presentSeconds() - lastSeen < SILENCE_MAX_SECONDS;
   return withoutScrape(status, isFailing ? 0 : lastSeen * 1_000);
 }
 

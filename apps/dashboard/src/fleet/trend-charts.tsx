@@ -9,6 +9,7 @@ import { frozen } from '../chart/chart-time.ts';
 import { hostFilters, rateWindow } from '../chart/promql-text.ts';
 import { ColumnReader } from '../host/column-reader.ts';
 import { live, view, viewing } from '../live/live-state.ts';
+import { presentSeconds } from '../live/server-clock.ts';
 import type { TimeSpan } from '../route.ts';
 import { FleetTrend, TREND_NAMES, trendPanels } from './fleet-trend.ts';
 
@@ -99,7 +100,7 @@ class TrendPast {
 
   /** Called when the charts are paused at another range or return to live. */
   moved(stopped: TimeSpan | undefined): void {
-    const now = Date.now() / 1_000;
+    const now = presentSeconds();
     const wanted = stopped ?? until(now);
     const isFirst = stopped === undefined && this.#loaded === undefined;
     if (isFirst || this.#has(wanted)) return; // The first snapshot triggers the initial load.

@@ -5,6 +5,7 @@ import { usePolled, type Polled } from '../chart/use-polled.ts';
 import { problemOf, type PastState } from '../host/chart-data.ts';
 import { live } from '../live/live-state.ts';
 import { knownHosts, latestAt } from '../live/rest.ts';
+import { presentSeconds } from '../live/server-clock.ts';
 import type { FleetMetric } from './fleet-metrics.ts';
 import type { FleetStore } from './fleet-store.ts';
 import {
@@ -104,7 +105,7 @@ function usePastResult(
 
 async function queryPast({ metric, metrics, at }: PastQuery, signal: AbortSignal): Promise<PastResult> {
   // Clamp a future time to the present, or every host would appear offline.
-  const moment = Math.min(at, Date.now() / 1_000);
+  const moment = Math.min(at, presentSeconds());
   const [latest, known, imported] = await Promise.all([
     latestAt(moment, namesOf(metrics), signal),
     knownHosts(signal, { kind: 'machine' }),

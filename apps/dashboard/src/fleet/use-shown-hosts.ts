@@ -23,11 +23,19 @@ export interface ShownHosts {
   readonly root: HostGroup;
 }
 
-export function useShownHosts(store: FleetStore, route: FleetRoute, search: HostSearch): ShownHosts {
+export function useShownHosts(
+  store: FleetStore,
+  route: FleetRoute,
+  search: HostSearch,
+  hidden: ReadonlySet<FleetHost> | undefined,
+): ShownHosts {
   const { status, sort } = route;
   const all = store.hosts();
   const { nowMs } = store.time;
-  const named = useMemo(() => all.filter(search.matchesIdentity), [all, search]);
+  const matching = useMemo(() => all.filter(search.matchesIdentity), [all, search]);
+  const visible = useSame(matching.filter((host) => !hidden?.has(host)));
+  // A change of labels replaces `matching`, and must replace `named` too.
+  const named = useMemo(() => [...visible], [matching, visible]);
   const found = named.filter(search.matchesValues);
   const { metric } = store;
   const having = onlyWithMetric(route, metric) ? found.filter((host) => hasMetric(host, metric)) : found;

@@ -2,6 +2,7 @@
  * Formats Unix timestamps (such as `process_start_time_seconds`) in the chosen time zone. A metric named
  * `*_time_seconds` may also be a duration, so values before 1973 are treated as durations.
  */
+import { presentSeconds } from '../live/server-clock.ts';
 import { timeZone } from './time-zone.ts';
 
 export const INSTANT_MIN_SECONDS = 1e8;
@@ -41,7 +42,7 @@ export function formatTimeAmong(seconds: number, first: number, nowSeconds: numb
 export function formatSpan({ start, end }: { readonly start: number; readonly end: number }): string {
   const clock = (seconds: number): string => formatTime(seconds).slice(0, end - start < 600 ? undefined : 5);
   const isOneDay = dateOf(start) === dateOf(end);
-  const isToday = isOneDay && dateOf(start) === dateOf(Date.now() / 1000);
+  const isToday = isOneDay && dateOf(start) === dateOf(presentSeconds());
   const from = isToday ? clock(start) : `${dayOf(start)} ${clock(start)}`;
   return `${from} to ${isOneDay ? clock(end) : `${dayOf(end)} ${clock(end)}`}`;
 }

@@ -5,9 +5,11 @@ import { formatTime } from '../format/instant.ts';
 import { formatAge } from '../format/units.ts';
 import { live, nowMs } from '../live/live-state.ts';
 import type { HostRoute, TimeSpan } from '../route.ts';
+import { lazyPart } from '../shell/lazy-view.tsx';
 import { shownName } from '../shell/shown-name.ts';
-import { DeleteHost } from './delete-host.tsx';
 import type { HostWindow } from './host-window.ts';
+
+const HostActions = lazyPart(async () => (await import('./host-actions.tsx')).HostActions);
 
 export interface HostHeaderProps {
   readonly route: HostRoute;
@@ -29,7 +31,7 @@ export function HostHeader({ route, window, stepSeconds, span }: HostHeaderProps
           {isDemo(labels) && <span class="badge">demo</span>}
           <Freshness window={window} />
           {stepSeconds > 0 && <span class="muted">Each point covers {formatAge(stepSeconds * 1000)}.</span>}
-          <DeleteHost hostId={route.hostId} />
+          <HostActions hostId={route.hostId} />
         </div>
         <RangeControls range={route.range} span={span} />
       </div>

@@ -3,6 +3,7 @@ import { signal } from '@preact/signals';
 import type { ClientUse, Cluster } from '@ringwatch/contracts';
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { withBase } from './base-path.ts';
+import { observeServerDate } from './server-clock.ts';
 
 /** An error response from the gateway (RFC 9457). Status 0 means that there was no response. */
 export class Problem extends Error {
@@ -117,7 +118,7 @@ export type KnownHost = Omit<GatewayResponses['getHost'], 'latestTimestamp'>;
 /** Returns all listed hosts, including those that have only samples. @throws {Problem} */
 export async function knownHosts(
   signal: AbortSignal,
-  filter: Partial<Pick<KnownHost, 'source' | 'kind'>> = {},
+  filter: Partial<Pick<KnownHost, 'source' | 'kind'>> & { retired?: 'true' } = {},
 ): Promise<readonly KnownHost[]> {
   const hosts: KnownHost[] = [];
   const pages = pagesOf<GatewayResponses['listHosts']>('/api/v1/hosts', new URLSearchParams(filter), signal);
@@ -186,6 +187,11 @@ export async function deleteHost(hostId: string, signal: AbortSignal): Promise<v
   await request(hostPath(hostId), { method: 'DELETE', signal });
 }
 
+/** Retires a host, which keeps its history. @throws {Problem} */
+export async function retireHost(hostId: string, signal: AbortSignal): Promise<void> {
+  await request(`/api/v1/host/retirement?id=${encodeURIComponent(hostId)}`, { method: 'PUT', signal });
+}
+
 /** The id is a query parameter, because browsers and proxies rewrite segments such as `..` or `a%2Fb`. */
 function hostPath(hostId: string): string {
   return `/api/v1/host?id=${encodeURIComponent(hostId)}`;
@@ -217,6 +223,7 @@ const HEADERS = { accept: 'application/json', 'cache-control': 'max-age=1' };
 
 /** Sends a request to the gateway. @throws {Problem} unless the response is successful. */
 export async function request(path: string, init: RequestInit & { signal: AbortSignal }): Promise<Response> {
+  const startedMs = performance.now();
   let response: Response;
   try {
     response = await fetch(withBase(path), { headers: HEADERS, ...init });
@@ -224,6 +231,7 @@ export async function request(path: string, init: RequestInit & { signal: AbortS
     if (init.signal.aborted) throw error;
     throw new Problem(0, 'The gateway is not responding', String(error), undefined);
   }
+  observeServerDate(response.headers.get('date'), performance.now() - startedMs);
   if (response.ok) return response;
   if (response.status === UNAUTHENTICATED) isSignedOut.value = true;
   throw await problemOf(response);

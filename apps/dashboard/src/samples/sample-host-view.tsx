@@ -4,7 +4,7 @@ import { HostAlerts } from '../alerts/alert-marks.tsx';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
-import { DeleteHost } from '../host/delete-host.tsx';
+import { HostActions } from '../host/host-actions.tsx';
 import type { KnownHost } from '../live/rest.ts';
 import type { HostRoute } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
@@ -25,7 +25,7 @@ export function SampleHostView({ route, host }: SampleHostViewProps): JSX.Elemen
           <span class="muted">
             last samples received <SampleAge host={host} />
           </span>
-          <DeleteHost hostId={route.hostId} />
+          <HostActions hostId={route.hostId} />
         </div>
         <RangeControls range={route.range} />
       </div>

@@ -4,44 +4,9 @@ import { useEffect, useRef } from 'preact/hooks';
 import { CLUSTER, DASHBOARDS, EXPLORE, FLEET, navigate, TOP } from '../route.ts';
 import { withCarriedTime } from './carried-time.ts';
 import { isTyping } from './keys.ts';
+import { lazyPart } from './lazy-view.tsx';
 
-interface Shortcuts {
-  readonly where: string;
-  readonly keys: readonly (readonly [keys: string, does: string])[];
-}
-
-const SHORTCUTS: readonly Shortcuts[] = [
-  {
-    where: 'Everywhere',
-    keys: [
-      ['F', 'go to the fleet'],
-      ['T', 'go to the top hosts'],
-      ['E', 'go to Explore'],
-      ['D', 'go to the dashboards'],
-      ['B', 'go to the brokers'],
-      ['?', 'show this list'],
-    ],
-  },
-  {
-    where: 'On the fleet map',
-    keys: [
-      ['← ↑ ↓ →', 'move between hosts'],
-      ['Enter', 'open the marked host'],
-      ['Esc', 'unmark it'],
-    ],
-  },
-  {
-    where: 'On pages with charts',
-    keys: [
-      ['Space', 'pause or resume all charts'],
-      ['L', 'back to live'],
-      ['[ ]', 'move earlier or later'],
-      ['-', 'zoom out'],
-      ['Drag on a chart', 'zoom all charts to a time range'],
-      ['Double click', 'back to live'],
-    ],
-  },
-];
+const ShortcutList = lazyPart(async () => (await import('./shortcut-list.tsx')).ShortcutList);
 
 const shown = signal(false);
 
@@ -78,21 +43,7 @@ export function ShortcutsDialog(): JSX.Element {
       onClose={() => void (shown.value = false)}
     >
       <h2 id="shortcuts-title">Keyboard and mouse</h2>
-      {SHORTCUTS.map((group) => (
-        <section key={group.where}>
-          <h3>{group.where}</h3>
-          <dl>
-            {group.keys.map(([keys, does]) => (
-              <div key={keys}>
-                <dt>
-                  <kbd>{keys}</kbd>
-                </dt>
-                <dd>{does}</dd>
-              </div>
-            ))}
-          </dl>
-        </section>
-      ))}
+      {open && <ShortcutList />}
       <form method="dialog">
         <button type="submit" class="button">
           Close

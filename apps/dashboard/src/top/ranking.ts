@@ -3,6 +3,7 @@ import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { PARTIAL } from '../chart/prometheus-api.ts';
 import { stepFor } from '../chart/query-steps.ts';
 import { getJson } from '../live/rest.ts';
+import { untilPresent } from '../live/server-clock.ts';
 import type { TimeSpan } from '../route.ts';
 import type { TopQuery } from './top-query.ts';
 
@@ -34,9 +35,10 @@ const SHIFTS_PER_RANGE = 15;
 export async function loadRanking(
   query: TopQuery,
   k: number,
-  span: TimeSpan,
+  shown: TimeSpan,
   signal: AbortSignal,
 ): Promise<Ranking> {
+  const span = untilPresent(shown);
   const shiftSeconds = stepFor(span.end - span.start, SHIFTS_PER_RANGE);
   const get = (count: number, shift: number): Promise<TopResponse> => {
     const range = { k: `${count}`, start: `${Math.max(0, span.start - shift)}`, end: `${span.end - shift}` };

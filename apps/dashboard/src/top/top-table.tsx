@@ -3,6 +3,7 @@ import type { Column } from '../chart/columns.ts';
 import { axisEnds } from '../format/axis.ts';
 import { formatTimeAmong } from '../format/instant.ts';
 import { formatAge, formatValue, type Unit } from '../format/units.ts';
+import { presentSeconds } from '../live/server-clock.ts';
 import type { Range, TimeSpan } from '../route.ts';
 import { HostLink } from '../shell/host-link.tsx';
 import type { Histories } from './histories.ts';
@@ -118,7 +119,7 @@ interface SinceProps {
 
 function Since({ onset, times, unit }: SinceProps): JSX.Element {
   const time = 'at' in onset ? (times[onset.at] as number) : 0;
-  const clock = formatTimeAmong(time, time, Date.now() / 1_000);
+  const clock = formatTimeAmong(time, time, presentSeconds());
   const [from, to] = ['from' in onset ? onset.from : 0, 'to' in onset ? onset.to : 0];
   const change = `from ${formatValue(from, unit)} to ${formatValue(to, unit)}`;
   const [event, detail] = {

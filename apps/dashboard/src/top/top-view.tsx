@@ -12,6 +12,7 @@ import { RefusedTime } from '../chart/refused-time.tsx';
 import { usePolled } from '../chart/use-polled.ts';
 import { QueryError } from '../explore/query-error.tsx';
 import { formatTime } from '../format/instant.ts';
+import { hasEnded } from '../live/server-clock.ts';
 import { secondsOfRange, type TimeSpan, type TopRoute } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
 import { historyStep, loadHistories } from './histories.ts';
@@ -37,7 +38,7 @@ export function TopView({ route }: { readonly route: TopRoute }): JSX.Element {
       const ranking = await loadRanking(query, k, span(), signal);
       return { ranking, histories: await loadHistories(ranking, signal) };
     },
-    frozen ? undefined : refreshMsFor(stepFor(secondsOfRange(range))),
+    hasEnded(frozen) ? undefined : refreshMsFor(stepFor(secondsOfRange(range))),
   );
   const { value, problem, loading, atMs } = polled;
   useLayoutEffect(() => {

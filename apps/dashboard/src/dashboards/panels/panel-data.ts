@@ -28,6 +28,7 @@ import { measureQueries } from '../../chart/scrape-interval.ts';
 import { settleAll, warningsOf } from '../../chart/settled-queries.ts';
 import { usePolled, type Polled } from '../../chart/use-polled.ts';
 import { Problem } from '../../live/rest.ts';
+import { clockCorrections, hasEnded, untilPresent } from '../../live/server-clock.ts';
 import type { TimeSpan } from '../../route.ts';
 import { useBoard, type BoardState, type BoardTime } from '../board-state.ts';
 import { messageOf } from '../use-action.tsx';
@@ -129,6 +130,7 @@ export function usePanelData(panel: Panel, scope: Scope, cache: PanelCache): Pol
   const names = new Set(panel.queries?.flatMap(({ expr }) => referencesOf(expr)));
   const failed = variables.find(({ variable, error }) => error !== undefined && names.has(variable.name));
   const values = [...names].map((name) => scope.get(name));
+  const isOver = hasEnded(time.frozen);
   const key = JSON.stringify([
     panel.queries,
     panel.range,
@@ -139,6 +141,8 @@ export function usePanelData(panel: Panel, scope: Scope, cache: PanelCache): Pol
     { ...time, reloads: 0 },
     values,
     failed?.error,
+    clockCorrections.value,
+    isOver,
   ]);
   if (cache.key !== key) Object.assign(cache, { key, data: undefined, ranges: new Map() });
   const { reloads } = time;
@@ -149,7 +153,7 @@ export function usePanelData(panel: Panel, scope: Scope, cache: PanelCache): Pol
   const polled = usePolled(
     `${reloads} ${key}`,
     async (signal) => {
-      if (time.frozen && cache.data && cache.reloads === reloads) return cache.data;
+      if (isOver && cache.data && cache.reloads === reloads) return cache.data;
       const planFor = (interval?: number): PanelPlan => checkedPlan(panel, scope, time, failed, interval);
       const measured = await measureQueries(
         (interval) => planFor(interval).queries.map(({ expr }) => expr),
@@ -161,7 +165,7 @@ export function usePanelData(panel: Panel, scope: Scope, cache: PanelCache): Pol
         Object.assign(cache, { data, ranges, scrapeInterval, reloads, atMs: Date.now() });
       return data;
     },
-    time.frozen ? undefined : refreshMs,
+    isOver ? undefined : refreshMs,
   );
   // During an outage, a panel keeps its data after Refresh, and when it is scrolled into view again.
   const usesCache = cache.data !== undefined && (polled.loading || polled.value === undefined);
@@ -202,10 +206,12 @@ async function loadPanel(
   signal: AbortSignal,
 ): Promise<{ data: PanelData; ranges: Map<string, LoadedRange> }> {
   const ranges = new Map<string, LoadedRange>();
+  // A refresh extends the loaded range, which therefore must not reach into the future.
+  const elapsed = stepsWithin(untilPresent(span), steps.step);
   const instant = (expr: string): Promise<QueryResult> =>
     queryInstant(expr, span.end, QUERY_SERIES_MAX, signal);
   const range = async (expr: string): Promise<QueryResult> => {
-    const loaded = await refreshRange({ expr, ...steps }, cache.ranges?.get(expr), async (request) => {
+    const loaded = await refreshRange({ expr, ...elapsed }, cache.ranges?.get(expr), async (request) => {
       const result = await queryRange(expr, request, QUERY_SERIES_MAX, signal);
       return { ...result, isPartial: result.warnings.some(isPartial) };
     });
@@ -214,7 +220,7 @@ async function loadPanel(
   };
   const run = async (query: PanelQuery): Promise<QueryResult> => {
     if (query.instant) return instant(query.expr);
-    if (steps.end === span.end) return range(query.expr);
+    if (elapsed.end === span.end) return range(query.expr);
     if (needsLatest(panel)) return concatResults(await Promise.all([range(query.expr), instant(query.expr)]));
     const result = await range(query.expr);
     // A new host would have empty charts until the next step of a long range.

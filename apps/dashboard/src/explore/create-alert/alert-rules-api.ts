@@ -1,5 +1,6 @@
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { request } from '../../live/rest.ts';
+import { untilPresent } from '../../live/server-clock.ts';
 import type { TimeSpan } from '../../route.ts';
 import type { AlertCondition, AlertDraft } from './alert-draft.ts';
 
@@ -13,7 +14,7 @@ export async function previewAlert(
   span: TimeSpan,
   signal: AbortSignal,
 ): Promise<Preview> {
-  const response = await post('/api/v1/alerts/preview', { ...condition, ...span }, signal);
+  const response = await post('/api/v1/alerts/preview', { ...condition, ...untilPresent(span) }, signal);
   return (await response.json()) as Preview;
 }
 
