@@ -27,6 +27,12 @@ describe('a member that goes silent', () => {
     expect(dutiesOf(state, [], 2 * MINUTE_MS)).toEqual([]);
   });
 
+  test('in the future loses its partitions after the correction', () => {
+    const state = foundedState(['a', 'b', 'c', 'd']);
+    apply(state, { kind: 'state', id: 'd', state: 'down' }, 500_000 * MINUTE_MS);
+    expect(dutiesOf(state, ['d'], MINUTE_MS)).toMatchObject([{ kind: 'map' }]);
+  });
+
   test('gets no partition until it has been back for a minute', () => {
     const state = foundedState(['a', 'b', 'c', 'd']);
     apply(state, { kind: 'state', id: 'd', state: 'down' }, 0);

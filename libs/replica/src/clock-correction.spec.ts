@@ -48,3 +48,28 @@ test('a clock that was years behind does not make a silent host expire', async (
   expect(bench.replica.hostRetention.isExpired(host, future * 1_000 + YEAR_MS)).toBe(false);
   expect(bench.replica.hostRetention.isExpired(host, future * 1_000 + 2 * YEAR_MS)).toBe(true);
 });
+
+test('the gap of a shared store that is lost later ends in the present', async () => {
+  const { bench } = await correctClock(10);
+  bench.target.data = 'second';
+  await bench.submit(loadReport('a', bench.now));
+  await bench.clock.advance(400_000);
+  expect(bench.replica.flusher.mark?.lostUntil).toBeLessThan(bench.now);
+});
+
+test('a reader of the feed gets a new snapshot after a correction', async () => {
+  const { bench } = await correctClock(10);
+  const stop = new AbortController();
+  let resets = 0;
+  const read = async (): Promise<void> => {
+    for await (const { kind } of bench.replica.feed.read({ logId: '', fromIndex: 0 }, stop.signal))
+      if (kind === 'reset') resets++;
+  };
+  const reading = read();
+  await bench.clock.advance(1_000);
+  bench.clock.jumpWall(-YEAR_MS);
+  await bench.clock.advance(200_000);
+  stop.abort();
+  await reading;
+  expect(resets).toBe(2);
+});

@@ -33,8 +33,9 @@ test(
       return hosts.map(({ status, latestTimestamp }) => `${status} ${nameEra(latestTimestamp)}`).sort();
     };
     const listOffline = async (): Promise<string[]> => {
-      const alerts: { labels: Record<string, string>; activeAt: string }[] = (await get('prometheus/api/v1/alerts')).data
-        .alerts;
+      const alerts: { labels: Record<string, string>; activeAt: string }[] = (
+        await get('prometheus/api/v1/alerts')
+      ).data.alerts;
       return alerts
         .filter(
           ({ labels, activeAt }) =>

@@ -39,6 +39,8 @@ export class SilenceAdmin {
   constructor(
     private readonly log: SilenceLog,
     private readonly clock: Clock,
+    /** The time by which ended silences are removed. A clock that is ahead does not advance it. */
+    private readonly guardedClock: Pick<Clock, 'nowMs'> = clock,
   ) {}
 
   /** Returns the current silences by their end, and then the recently ended ones, latest first. */
@@ -59,7 +61,12 @@ export class SilenceAdmin {
     const stored = hasShares ? { ...silence, client } : silence;
     this.#proposed.add(stored);
     try {
-      await this.log.proposeHere({ kind: 'silence', silence: stored, atMs, by });
+      await this.log.proposeHere({
+        kind: 'silence',
+        silence: stored,
+        atMs: Math.min(atMs, this.guardedClock.nowMs()),
+        by,
+      });
     } finally {
       this.#proposed.delete(stored);
     }

@@ -37,7 +37,7 @@ function setUp(clusterVersion = CLUSTER_VERSION) {
     );
   const isSilenced = async (labels: object, more = {}) =>
     (await index.findSilenced([{ labels: { alertname: 'Down', ...labels }, ...more }])).size === 1;
-  return { clock, group, admin, index, add, isSilenced };
+  return { clock, log, group, admin, index, add, isSilenced };
 }
 
 test('a silence applies from its start to its end, and sees external labels', async () => {
@@ -121,4 +121,16 @@ test.each([
   onTestFinished(() => pause.mockRestore());
   await isSilenced({ p: 'a'.repeat(200) });
   expect(pause.mock.calls.length).toBeGreaterThanOrEqual(20);
+});
+
+test('a clock that is a year ahead removes no silence, even from a full table', async () => {
+  const { clock, log, group, add, isSilenced } = setUp();
+  const first = await add('first', 'team=a', { endsAtMs: clock.nowMs() + HOUR / 2 });
+  for (let i = 0; i < 1_000; i++) await add(`s${i}`, 'team=b', {}, `client${i}`);
+  const guarded = new SilenceAdmin(log, clock, { nowMs: () => first.startsAtMs });
+  clock.jumpWall(8_760 * HOUR);
+  await guarded.create({ ...first, id: 'future', endsAtMs: clock.nowMs() + HOUR }, 'ops');
+  clock.jumpWall(-8_760 * HOUR);
+  expect(group.state.silences).toHaveLength(1_002);
+  expect(await isSilenced({ team: 'a' })).toBe(true);
 });

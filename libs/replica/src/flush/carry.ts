@@ -95,7 +95,7 @@ export class Carrier {
         // The target had the trimmed entries, though a failover could now lose them. The exception is a
         // target that was replaced while a trim was in flight: it has lost them already.
         const { flushed, carried = 0, heard = flushed } = known;
-        const lost = Math.max(flushed, carried) < trimmed ? { ...lossOf(state), heard } : {};
+        const lost = Math.max(flushed, carried) < trimmed ? { ...lossOf(state, 'shared'), heard } : {};
         known = { ...known, ...lost, believed: trimmed, flushed: Math.max(flushed, trimmed) };
       }
       const covered = coveredBy(known);

@@ -221,7 +221,7 @@ export class Flusher {
       ...remembered,
       ...progress,
       identity,
-      ...(hasLost && lossOf(state)),
+      ...(hasLost && lossOf(state, target.scope)),
       ...(this.#ends > 0 && { ends: this.#ends }),
     };
     if (JSON.stringify(mark) !== JSON.stringify(known)) await remember(mark);

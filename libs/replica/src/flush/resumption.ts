@@ -6,8 +6,10 @@
  * 2. Reports that are in neither are lost, and the mark records the gap.
  * 3. The target receives every deletion after its position, including deletions that were trimmed.
  */
+import { SKEW_MS_MAX } from '@ringwatch/kernel/internal/future';
+import { LIMITS_CEILING } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
-import type { FlushMark } from '../ports.ts';
+import type { FlushMark, StorageTarget } from '../ports.ts';
 
 export interface Known {
   /** The persisted mark of the target, if any. */
@@ -41,9 +43,18 @@ export function resumptionOf({ mark, kept, trimmed }: Known): Resumption {
   };
 }
 
-/** Describes the gap of a target that lacks trimmed entries. */
-export function lossOf(state: Pick<PartitionState, 'forgottenUntil'>): Pick<FlushMark, 'lostUntil'> {
+/**
+ * Describes the gap of a target that lacks trimmed entries. The gap of a shared target is permanent, so it
+ * omits data from the future: every query would be partial until that date. Peers fill a local target.
+ */
+export function lossOf(
+  state: Pick<PartitionState, 'forgottenUntil'> & { readonly timeMs?: number },
+  scope: StorageTarget['scope'],
+): Pick<FlushMark, 'lostUntil'> {
+  const { timeMs = Infinity } = state;
   const until = state.forgottenUntil();
+  if (scope === 'shared' && until * 1_000 > timeMs + LIMITS_CEILING.futureMaxMs)
+    return { lostUntil: (timeMs + SKEW_MS_MAX) / 1_000 };
   return until > Number.NEGATIVE_INFINITY ? { lostUntil: until } : {};
 }
 

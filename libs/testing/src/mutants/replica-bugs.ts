@@ -145,7 +145,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'Responses lack the data but are marked complete.',
     {
       file: FLUSHER,
-      find: '...(hasLost && lossOf(state)),',
+      find: '...(hasLost && lossOf(state, target.scope)),',
       replace: '',
     },
   ),

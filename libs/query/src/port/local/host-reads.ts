@@ -65,7 +65,8 @@ export async function* readCohorts(request: CohortsRequest, read: LocalRead): As
   const hostLabels: [string, Labels][] = [];
   const sampleSpans: SampleSpan[] = [];
   let hasSamples = false;
-  const nowMs = request.nowMs ?? read.replicas[0]?.nowMs ?? read.clock.nowMs();
+  // An idle partition is the last to follow a clock correction, and must not date the others.
+  const nowMs = request.nowMs ?? Math.min(read.replicas[0]?.nowMs ?? Infinity, read.clock.nowMs());
   for (const replica of read.replicas) {
     for (const [i, host] of (await matchingHosts(request, replica, read)).entries()) {
       if (i % HOSTS_PER_STEP === 0) await read.pause();
