@@ -504,8 +504,8 @@ groups:
         annotations:
           summary: Redis of storage cluster {{ $labels.storage_cluster }} uses {{ $value | humanizePercentage }} of its
             maxmemory
-          description: Redis rejects writes when it is full. Raise maxmemory, shorten the retention, or add a storage
-            cluster.
+          description: Redis rejects writes when it is full. Raise maxmemory, add a storage cluster, or shorten the
+            retention and run ringwatch retention apply.
       - alert: RingwatchRedisEvictionEnabled
         expr: max by (job, storage_cluster) (last_over_time(ringwatch_storage_cluster_eviction_enabled[1m])) > 0
         for: 1m
@@ -527,7 +527,8 @@ groups:
             $value | humanizePercentage }} of its space available
           description: A broker with a full disk cannot append reports. Enlarge the disk, delete other files, or lower
             --log-bytes-max (RINGWATCH_LOG_BYTES_MAX). A lower --store-bytes-max (RINGWATCH_STORE_BYTES_MAX)
-            frees space by dropping the oldest history.
+            frees space by dropping the oldest history, and so does ringwatch retention apply after you lower
+            historyRetentionMs.
       - alert: RingwatchLogUnflushed
         expr: last_over_time(ringwatch_log_unflushed_bytes[1m]) / last_over_time(ringwatch_log_limit_bytes[1m]) > 0.24
         for: 1m
@@ -633,7 +634,8 @@ groups:
           summary: The store of broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} approaches
             its size limit, and will hold about {{ $value | humanizeDuration }}
           description: At the limit, the store drops its oldest history. Raise --store-bytes-max
-            (RINGWATCH_STORE_BYTES_MAX), send fewer samples, or lower historyRetentionMs to fit.
+            (RINGWATCH_STORE_BYTES_MAX), send fewer samples, or lower historyRetentionMs to fit and run
+            ringwatch retention apply.
       - alert: RingwatchHistoryEvicted
         expr: last_over_time(ringwatch_retention_effective_seconds[1m]) and
           last_over_time(ringwatch_store_evicting[1m]) > 0
@@ -643,7 +645,7 @@ groups:
           summary: The store of broker {{ $labels.instance | reReplaceAll "^ringwatch-system/broker/" "" }} is full, and
             keeps only about {{ $value | humanizeDuration }} of history
           description: Older data remains only as hourly rollups. Raise --store-bytes-max (RINGWATCH_STORE_BYTES_MAX),
-            send fewer samples, or lower historyRetentionMs to fit.
+            send fewer samples, or lower historyRetentionMs to fit and run ringwatch retention apply.
       - alert: RingwatchBackupOverdue
         expr: max by (job, destination) (last_over_time(ringwatch_backup_age_seconds[1m])) > 1.5 * max by (job,
           destination) (last_over_time(ringwatch_backup_interval_seconds[1m]))

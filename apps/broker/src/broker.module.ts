@@ -12,9 +12,18 @@ import { SettingsHolder } from './settings.ts';
 import { SignOutsModule, type SignOutParts } from './sign-outs.module.ts';
 import { StatusModule, type StatusParts } from './status/status.module.ts';
 import { TargetsModule } from './targets.module.ts';
+import { RetentionModule, type RetentionParts } from './retention/retention.module.ts';
 
 export interface BrokerParts
-  extends IngestParts, QueryParts, ClusterModuleParts, StatusParts, BackupParts, AlertingParts, SignOutParts {
+  extends
+    IngestParts,
+    QueryParts,
+    ClusterModuleParts,
+    StatusParts,
+    BackupParts,
+    RetentionParts,
+    AlertingParts,
+    SignOutParts {
   readonly process: Pick<ServiceProcess, 'lifecycle' | 'metrics' | 'readiness' | 'logger'>;
   readonly history: HistoryMover;
   readonly view: ClusterView;
@@ -49,6 +58,7 @@ export class BrokerModule {
         ClusterModule.of(parts),
         StatusModule.of(parts),
         BackupModule.of(parts),
+        RetentionModule.of(parts),
         AlertingModule.of(parts),
         SignOutsModule.of(parts),
         TargetsModule.of(parts),

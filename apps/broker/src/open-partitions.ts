@@ -15,6 +15,7 @@ import {
   PeerChannels,
   Peers,
   planMemory,
+  RetentionAdmin,
   startReconciliation,
   takeOverControlGroup,
   withRestartGap,
@@ -50,6 +51,7 @@ import { openStores, type OpenStoresOptions } from './open-stores.ts';
 import { openRetentionHistory } from './query/retention-file.ts';
 import type { SettingsHolder } from './settings.ts';
 import { startMigration } from './start-migration.ts';
+import { startRetentionApplier } from './retention/open-retention.ts';
 
 /** A bundled broker has its worker files beside it. Otherwise the library uses its own worker. */
 const WORKER = new URL('./raft-worker.js', import.meta.url);
@@ -64,6 +66,7 @@ export interface OpenedPartitions {
   readonly shared: SharedHistory;
   readonly history: HistoryMover;
   readonly retention: RetentionHistory;
+  readonly retentionAdmin: RetentionAdmin;
   /** Undefined if the broker uses the embedded store. */
   readonly clusters: StorageClusters | undefined;
   readonly corruption: CorruptionLog;
@@ -164,6 +167,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       fullStores: listFullStores(partitions),
     }));
     copying.start(partitions);
+    const applier = startRetentionApplier({ store, clusters, blocks, partitions, control }, options);
     const hasCaughtUp = (partition: number): boolean => partitions.local.get(partition)?.hasCaughtUp ?? false;
     if (sealed !== undefined) {
       sealed.unflushedFrom = (partition) => partitions.local.get(partition)?.unflushedFrom ?? Infinity;
@@ -179,7 +183,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     const close = async (): Promise<void> => {
       links.stop();
       // Stopping the history interrupts a drop, for which the reconciliation would wait.
-      await Promise.all([reconciliation.stop(), copying.stop(), shared.stop()]);
+      await Promise.all([reconciliation.stop(), copying.stop(), shared.stop(), applier.stop()]);
       partitions.poller.stop();
       await migration?.stop();
       await finder.stop();
@@ -198,6 +202,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       shared,
       history,
       retention,
+      retentionAdmin: new RetentionAdmin({ partitions, control, settings, applier, nodeId }),
       clusters,
       corruption,
       losses,

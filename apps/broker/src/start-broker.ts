@@ -167,6 +167,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
       ...shared,
       ...identity,
       ...alerting,
+      retentionAdmin: opened.retentionAdmin,
       seriesAdmin: openSeriesAdmin(service, opened, { readPath, nodeId }),
       losses,
       clockGuard,

@@ -39,6 +39,7 @@ import { addRulesCommands } from './rules/rules-commands.ts';
 import { readSkipVariable } from './skip-variable.ts';
 import { addStatusCommands } from './status-commands.ts';
 import { addStoreCommands } from './store-commands.ts';
+import { addRetentionCommands } from './retention-commands.ts';
 
 export function createProgram(): Command {
   const program = new ListAwareCommand('ringwatch')
@@ -92,6 +93,7 @@ export function createProgram(): Command {
   addStatusCommands(program, context);
   addLossesCommands(program, context);
   addClockCommands(program, context);
+  addRetentionCommands(program, context);
   addHaPairsCommands(program, context);
   addClusterCommands(program, context);
   addStoreCommands(program, context);

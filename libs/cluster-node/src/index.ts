@@ -79,3 +79,4 @@ export { CorruptionLog } from './losses/corruption-log.ts';
 export { SeriesAdmin } from './routing/series-admin.ts';
 export { LinkMonitor } from './membership/link-monitor.ts';
 export { listFullStores, WriteAvailability } from './routing/write-availability.ts';
+export { proposeRetention, RetentionAdmin } from './routing/retention-admin.ts';

@@ -130,6 +130,8 @@ export type {
   CopyReplicasRequest,
   ForwardDeletionReply,
   ForwardDeletionRequest,
+  ForwardRetentionReply,
+  ForwardRetentionRequest,
   ForwardSamplesReply,
   ForwardSamplesRequest,
   GroupReplica,

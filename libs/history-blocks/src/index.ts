@@ -15,6 +15,7 @@ export { blockViewOf, settledUntilMs, type BlockView, type WithBlocks } from './
 export {
   addTombstones,
   toLiveBlock,
+  withLifetime,
   type Catalogue,
   type CatalogueChange,
   type LiveBlock,

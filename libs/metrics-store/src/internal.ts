@@ -25,3 +25,5 @@ export { KeyCheck, KEYED_TABLES, type KeyedTable } from './embedded/key-check.ts
 export { dropUnreadable } from './embedded/drop-unreadable.ts';
 export { deleteEmbeddedSeries } from './deletion/embedded-step.ts';
 export { SettledWindows, type SettledWindow } from './redis/settled-windows.ts';
+export { EmbeddedLifetimes } from './retention/embedded-lifetimes.ts';
+export { isStoreFull, type RetainedSpan, type StoredLifetimes } from './retention/stored-lifetimes.ts';

@@ -32,3 +32,4 @@ export {
 } from './exporter-aliases.ts';
 export { shortestDecimal } from './summary/shortest-decimal.ts';
 export { isReset } from './counter.ts';
+export { declaredLifetime, LIFETIME_HEADER_BYTES, withChunkLifetime } from './chunk/chunk-lifetime.ts';

@@ -12,6 +12,7 @@ import { Block, gatherBlock, type GatherOptions, type Selection } from '@ringwat
 import type { DeleteSeries } from './deletion/series-deletions.ts';
 import { SampleBlock } from './samples/sample-block.ts';
 import type { CatalogueEntry } from './shared-catalogue.ts';
+import type { RetentionEntry } from './applied-retention.ts';
 
 /** How a storage cluster stores reports: one key per report (`raw`), 10-minute chunks (`packed`), or both. */
 export type Layout = 'raw' | 'packed' | 'raw+packed';
@@ -125,6 +126,8 @@ export interface EntryBodies extends ControlBodies {
   /** Makes the stores apply the series deletions of this many waiting hosts. */
   readonly 'deletion-step': { readonly hosts: number };
   readonly catalogue: CatalogueEntry;
+  /** Since cluster version 10. */
+  readonly retention: RetentionEntry;
   readonly retire: RetireHost;
 }
 
@@ -161,7 +164,7 @@ const KINDS = [
   'deletion-step',
   'catalogue',
   undefined,
-  undefined,
+  'retention',
   'retire',
 ] as const;
 /** A multiple of 8, so that offsets in a block keep their alignment in the entry. */

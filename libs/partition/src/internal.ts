@@ -17,3 +17,17 @@ export type {
   WriterChange,
 } from './shared-catalogue.ts';
 export { SharedCatalogue } from './shared-catalogue.ts';
+export {
+  appliedRetentionsOf,
+  clampLifetime,
+  findBounds,
+  findRule,
+  LATER_RULES_MAX,
+  type AppliedRetention,
+  type RetentionBounds,
+  type RetentionEntry,
+  type RetentionField,
+  type RetentionRequest,
+  type RetentionRule,
+  type RetentionRules,
+} from './applied-retention.ts';

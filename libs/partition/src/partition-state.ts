@@ -53,6 +53,7 @@ import { LoggedSchemas, type KnownSchema } from './schema-table.ts';
 import { SharedCatalogue } from './shared-catalogue.ts';
 import { MAIN_CLUSTER, StorageRoutes } from './storage-routes.ts';
 import type { ReportLocation } from './timeline.ts';
+import { applyRetentionEntry } from './applied-retention.ts';
 
 export { ReportStatus };
 
@@ -181,6 +182,9 @@ export class PartitionState {
         return NO_STATUSES;
       case 'deletion-step':
         this.seriesDeletions.startStep(index, entry.body.hosts);
+        return NO_STATUSES;
+      case 'retention':
+        applyRetentionEntry(this, index, entry.body);
         return NO_STATUSES;
       case 'catalogue':
         this.catalogue.apply(index, entry.body);

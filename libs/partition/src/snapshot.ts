@@ -27,6 +27,7 @@ import type { SavedCatalogue } from './shared-catalogue.ts';
 import { StorageRoutes, type RoutePeriod } from './storage-routes.ts';
 import type { KnownSchema } from './schema-table.ts';
 import { SAVED_BYTES, Timeline } from './timeline.ts';
+import { appliedRetentionsOf, restoreAppliedRetentions, type AppliedRetention } from './applied-retention.ts';
 
 const VERSION = 2;
 /** Written only once the partition has had samples or metadata, so that older builds can read all others. */
@@ -59,6 +60,8 @@ interface Header {
   readonly seriesDeletions?: SavedSeriesDeletions;
   /** Omitted if the partition has never used a shared bucket. */
   readonly catalogue?: SavedCatalogue;
+  /** Omitted if no retention was ever applied. */
+  readonly retentions?: readonly AppliedRetention[];
 }
 
 interface SavedHost {
@@ -147,6 +150,7 @@ function headerOf(state: PartitionState): Header {
   const { steps } = state.series;
   const seriesDeletions = state.seriesDeletions.save();
   const catalogue = state.catalogue.save();
+  const retentions = appliedRetentionsOf(state);
   const version = steps.length > 0 || state.metadata.size > 0 ? VERSION_WITH_SAMPLES : VERSION;
   return {
     version: seriesDeletions === undefined && catalogue === undefined ? version : VERSION_WITH_DELETIONS,
@@ -165,6 +169,7 @@ function headerOf(state: PartitionState): Header {
     ...(steps.length > 0 && { sampleSteps: steps }),
     ...(seriesDeletions && { seriesDeletions }),
     ...(catalogue && { catalogue }),
+    ...(retentions.length > 0 && { retentions }),
   };
 }
 
@@ -269,6 +274,7 @@ function stateOf(header: Header): PartitionState {
   state.series.steps = [...(header.sampleSteps ?? [])];
   if (header.seriesDeletions !== undefined) state.seriesDeletions.restore(header.seriesDeletions);
   Object.assign(state.catalogue, header.catalogue);
+  restoreAppliedRetentions(state, header.retentions);
   return state;
 }
 

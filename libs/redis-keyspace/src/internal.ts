@@ -27,3 +27,11 @@ export {
   skipEmptyWindowsCall,
   type SealedValue,
 } from './remove-sealed.ts';
+export {
+  EXPIRE_PAGES,
+  expirePagesCall,
+  RETAIN_CHUNKS,
+  RETAIN_REPORTS,
+  retainChunksCall,
+  retainReportsCall,
+} from './apply-retention.ts';

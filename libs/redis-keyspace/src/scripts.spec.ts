@@ -20,7 +20,15 @@ import {
   WRITE_REPORTS,
   writeReportsCall,
 } from './index.ts';
-import { APPEND_BLOCK_PIECE, FENCE_SERIES, MOVE_BLOCK_ENTRY, REPLACE_VALUE } from './internal.ts';
+import {
+  APPEND_BLOCK_PIECE,
+  FENCE_SERIES,
+  MOVE_BLOCK_ENTRY,
+  REPLACE_VALUE,
+  EXPIRE_PAGES,
+  RETAIN_CHUNKS,
+  RETAIN_REPORTS,
+} from './internal.ts';
 
 const keys = new Keyspace({ profile: 'tagged' });
 const report = { timestamp: 1.5, data: '{}', codec: 'json' };
@@ -110,6 +118,9 @@ test.each([
   MOVE_BLOCK_ENTRY,
   FENCE_SERIES,
   REPLACE_VALUE,
+  EXPIRE_PAGES,
+  RETAIN_CHUNKS,
+  RETAIN_REPORTS,
 ])('$name touches only keys that it declares', ({ lua }) => {
   const touched = [...lua.matchAll(/redis\.p?call\('(?!PUBLISH)\w+', (\w+)/g)].map(
     ([, argument]) => argument,

@@ -9,7 +9,7 @@ export {
 } from './series-host.ts';
 export { isShortenedHost } from './shorten-host.ts';
 export { labelLookupOf, withoutLabel } from './key-label.ts';
-export { decodePage, encodePage, firstAfter, VerifiedPage } from './pages/page.ts';
+export { decodePage, encodePage, firstAfter, VerifiedPage, withPageLifetime } from './pages/page.ts';
 export { firstMsFrom, inTimeOrder, samplesWithin } from './sample-series.ts';
 export {
   appendSamples,

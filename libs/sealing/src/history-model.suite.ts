@@ -174,7 +174,7 @@ function samplesOf(reports: readonly Report[]) {
   };
 }
 
-async function readPages(source: Pick<PackedTarget['sampleRollups'], 'pages'>, hostId: string) {
+export async function readPages(source: Pick<PackedTarget['sampleRollups'], 'pages'>, hostId: string) {
   const pages: StoredPage[] = [];
   for (let start: number | undefined = 0; start !== undefined;) {
     const part = await source.pages(hostId, { start, end: Infinity });

@@ -24,6 +24,7 @@ import type { BlockHint, BlockMark } from '@ringwatch/metrics/internal';
 import type { Replica } from '@ringwatch/replica';
 import { mayHaveHosts } from './block-hosts.ts';
 import { ExpiredWrites } from './expired-writes.ts';
+import { NO_POLICIES, type RetentionPolicies } from './retention/retention-policy.ts';
 
 /** For the reads on the main thread. The query thread has a cache of its own. */
 const INDEX_CACHE_BYTES = 32 * 1024 * 1024;
@@ -43,6 +44,7 @@ export class SealedHistory {
   /** The names of the blocks that are being copied from another broker. */
   readonly arriving = new Set<string>();
   readonly expiredWrites = new ExpiredWrites();
+  retention: RetentionPolicies = NO_POLICIES;
   /** Lets another thread open the blocks. */
   addresses: BucketMap = { folders: {} };
   /** By partition. The memory of a replica must return when its partition is dropped. */

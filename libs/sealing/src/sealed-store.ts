@@ -183,7 +183,8 @@ export class SealedStore {
       if (!this.isBucketFailing() || this.#tables.historyBytes <= bytesMax) return write();
       const detail =
         `cannot write history: the store has reached its limit of ${bytesMax} bytes while a bucket is ` +
-        'failing; repair the bucket, or raise --store-bytes-max (RINGWATCH_STORE_BYTES_MAX)';
+        'failing; repair the bucket, raise --store-bytes-max (RINGWATCH_STORE_BYTES_MAX), or shorten the ' +
+        'retention and run ringwatch retention apply';
       throw new Fault('resource_exhausted', detail);
     };
     return {

@@ -56,12 +56,16 @@ export class ClusterView {
     );
     checkReachable(gaps);
     const hosts = statuses.flatMap(({ deletions = [] }) => deletions);
+    const applied = new Map(
+      statuses.flatMap(({ retentions = [] }) => retentions).map((one) => [one.id, one]),
+    );
     const series = new Map(
       statuses.flatMap(({ seriesDeletions = [] }) => seriesDeletions).map((one) => [one.id, one]),
     );
     return [
       ...hosts.map((one) => ({ kind: 'delete-host', ...one })),
       ...Array.from(series.values(), (one) => ({ kind: 'delete-series', ...one })),
+      ...Array.from(applied.values(), (one) => ({ kind: 'apply-retention', ...one })),
     ];
   }
 

@@ -1,17 +1,9 @@
 /** `ringwatch series delete`: previews and deletes series through a gateway's Prometheus API. */
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
-import {
-  asLines,
-  EXIT,
-  Failure,
-  plural,
-  tableCell,
-  unixSeconds,
-  type BrokerApi,
-} from '@ringwatch/operator-client';
+import { asLines, Failure, plural, tableCell, unixSeconds, type BrokerApi } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
 import type { CommandContext } from '../command-context.ts';
-import { confirmDeletion } from '../confirm.ts';
+import { confirmPreview } from '../confirm.ts';
 import {
   gatewayFailure,
   gatewayOf,
@@ -53,7 +45,7 @@ export function addSeriesCommands(program: Command, { api, print }: CommandConte
       const { data: preview } = (await post(gateway, 'preview_delete_series', form)) as PreviewResponse;
       const text = describePreview(preview);
       if (dryRun || preview.hosts === 0) return print({ dryRun, deleted: false, ...preview }, text);
-      if (!yes) await confirm(text);
+      if (!yes) await confirmPreview('deleting series', text, 'Delete these series?');
       await post(gateway, 'delete_series', form);
       const done = `deleted ${preview.series} series of ${plural(preview.hosts, 'host')}\n`;
       print({ dryRun, deleted: true, ...preview }, yes ? text + done : done);
@@ -110,13 +102,4 @@ function describePreview(preview: Preview): string {
 function listExamples(examples: readonly string[], count: number): string[] {
   const rest = count > examples.length ? [`and ${count - examples.length} more`] : [];
   return [...examples.map(tableCell), ...rest].map((line) => `  ${line}`);
-}
-
-async function confirm(preview: string): Promise<void> {
-  if (!process.stdin.isTTY) {
-    const detail = 'deleting series needs confirmation, and standard input is not a terminal';
-    throw new Failure(`${detail}; check the preview with --dry-run, then pass --yes`, EXIT.usage);
-  }
-  process.stderr.write(preview);
-  await confirmDeletion('Delete these series?');
 }

@@ -63,6 +63,7 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'PeerService/DescribeHost': ['broker'],
     'PeerService/Forward': ['broker'],
     'PeerService/ForwardDeletion': ['broker'],
+    'PeerService/ForwardRetention': ['broker'],
     'PeerService/ForwardRetirement': ['broker'],
     'PeerService/ForwardSamples': ['broker'],
     'PeerService/GetLeadership': ['broker'],

@@ -11,7 +11,7 @@ const STORE_USED = `${latest('ringwatch_store_bytes')} / ${latest('ringwatch_sto
 const EVICTING = `${latest('ringwatch_store_evicting')} > 0`;
 const SIZE_REMEDY =
   'Raise --store-bytes-max (RINGWATCH_STORE_BYTES_MAX), send fewer samples, or lower ' +
-  'historyRetentionMs to fit.';
+  'historyRetentionMs to fit and run ringwatch retention apply.';
 
 export const HISTORY: readonly Definition[] = [
   {

@@ -11,8 +11,8 @@ export const STORAGE: readonly Definition[] = [
     severity: 'critical',
     summary: `Redis of ${STORAGE_CLUSTER} uses ${PERCENT} of its maxmemory`,
     description:
-      'Redis rejects writes when it is full. Raise maxmemory, shorten the retention, or add a storage ' +
-      'cluster.',
+      'Redis rejects writes when it is full. Raise maxmemory, add a storage cluster, or shorten the ' +
+      'retention and run ringwatch retention apply.',
   },
   {
     name: 'RingwatchRedisEvictionEnabled',
@@ -31,7 +31,8 @@ export const STORAGE: readonly Definition[] = [
     description:
       'A broker with a full disk cannot append reports. Enlarge the disk, delete other files, or lower ' +
       '--log-bytes-max (RINGWATCH_LOG_BYTES_MAX). A lower --store-bytes-max (RINGWATCH_STORE_BYTES_MAX) ' +
-      'frees space by dropping the oldest history.',
+      'frees space by dropping the oldest history, and so does ringwatch retention apply after you lower ' +
+      'historyRetentionMs.',
   },
   {
     name: 'RingwatchLogUnflushed',

@@ -125,6 +125,11 @@ export class WriteRouter {
     );
   }
 
+  /** Sends a request to a partition's leader. @throws {Fault} as {@link LeaderFinder.run}. */
+  atLeader<T>(partition: number, send: (node: number) => Promise<T>): Promise<T> {
+    return this.#finder.run(partition, send);
+  }
+
   /** Appends a series deletion through a partition's leader. @throws {Fault} as {@link LeaderFinder.run}. */
   async deleteSeries(partition: number, deletion: DeleteSeries): Promise<void> {
     const { nodeId, peers } = this.options;

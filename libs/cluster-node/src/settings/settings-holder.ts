@@ -20,6 +20,7 @@ import { compileGlob } from '@ringwatch/kernel';
 import { DEFAULT_LIMITS, LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, type StorageRouting } from '@ringwatch/partition';
 import { DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
+import type { RetentionRules } from '@ringwatch/partition/internal';
 import { SettingsDocuments } from './settings-documents.ts';
 
 export interface Settings {
@@ -57,6 +58,7 @@ export class SettingsHolder {
   #keptMsMin = DEFAULT_RETENTION.historyMs;
   /** Sorted by priority. The first route that matches a host applies. */
   #routes: readonly (Route & { readonly matches: (hostId: string) => boolean })[] = [];
+  #retentionRules: RetentionRules = [];
   #areLimitsLifted = false;
   #hasAliases: boolean | undefined;
   #haPairs: BrokerSettings['haPairs'];
@@ -165,6 +167,11 @@ export class SettingsHolder {
     return routes.map((route) => ({ hosts: route?.hosts ?? '*', keptMs: this.#keptMsBy(route) }));
   }
 
+  /** The retentions with which the stores write. The array is replaced when any setting changes. */
+  get retentionRules(): RetentionRules {
+    return this.#retentionRules;
+  }
+
   /** True when settings come from Consul, config-sync or a Redis copy. */
   get hasSource(): boolean {
     return this.reader.sources.length > 0;
@@ -253,6 +260,12 @@ export class SettingsHolder {
       .sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0) || (a.key < b.key ? -1 : 1));
     this.#current = this.#areLimitsLifted ? { ...settings, limits: lifted(settings.limits) } : settings;
     this.#keptMsMin = Math.min(...[undefined, ...this.#routes].map((route) => this.#keptMsBy(route)));
+    this.#retentionRules = [...this.#routes, undefined].map((route) => ({
+      hosts: route?.hosts ?? '*',
+      historyMs: route?.historyRetentionMs ?? settings.historyRetentionMs,
+      rawMs: route?.rawRetentionMs ?? settings.rawRetentionMs,
+      ...(this.isShared && route?.layout === 'raw' && { isRawOnly: true }),
+    }));
     for (const listener of this.#listeners) listener();
   }
 }

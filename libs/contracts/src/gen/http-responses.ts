@@ -545,6 +545,34 @@ export interface BrokerResponses {
       };
     }>;
   };
+  readonly previewRetention: {
+    readonly digest: string;
+    readonly rules: ReadonlyArray<{
+      /** A glob of host ids. The first matching rule applies */
+      readonly hosts: string;
+      readonly historyMs: number;
+      readonly rawMs: number;
+      readonly isRawOnly?: boolean;
+    }>;
+    /** The settings have no `historyRetentionMs` */
+    readonly usesDefault: boolean;
+    /** The store is Redis, so `rawMs` applies */
+    readonly hasRawReports: boolean;
+    readonly effects: ReadonlyArray<{
+      /** A position in `rules` */
+      readonly rule: number;
+      readonly data: "history" | "raw-reports";
+      readonly outcome: "deleted" | "shortened" | "lengthened";
+      readonly hosts: number;
+      readonly startMs: number;
+      readonly endMs: number;
+      /** An estimate for one replica; 0 for raw reports */
+      readonly bytes: number;
+    }>;
+  };
+  readonly applyRetention: {
+    readonly partitions: number;
+  };
   readonly getStatus: {
     readonly store: "redis" | "embedded" | "memory";
     /** Process name of the broker */

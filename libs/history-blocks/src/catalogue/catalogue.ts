@@ -28,6 +28,8 @@ export type CatalogueChange =
   | { readonly kind: 'remove'; readonly names: readonly string[] }
   /** It covers all listed blocks, except for those that are known to have none of its rows. */
   | { readonly kind: 'delete'; readonly tombstone: Tombstone; readonly unaffected: readonly string[] }
+  /** New retentions in seconds, by name. */
+  | { readonly kind: 'retain'; readonly lifetimes: ReadonlyMap<string, number> }
   | { readonly kind: 'corrupt'; readonly name: string; readonly corruption: string };
 
 export function toLiveBlock(info: BlockInfo): LiveBlock {
@@ -44,12 +46,24 @@ export function applyChange(blocks: readonly LiveBlock[], change: CatalogueChang
       return blocks.map((block) =>
         block.name === change.name ? { ...block, corruption: change.corruption } : block,
       );
+    case 'retain':
+      return blocks.map((block) => withLifetime(block, change.lifetimes.get(block.name)));
     case 'delete':
       return applyDeletion(blocks, change.tombstone, new Set(change.unaffected));
     case 'merge':
     case 'roll-up':
       return applyJob(blocks, change);
   }
+}
+
+/**
+ * The block's object still states its former retention. A tombstone that covers no host makes the compactor
+ * and a restore rewrite the object.
+ */
+export function withLifetime<B extends LiveBlock>(block: B, lifetimeSeconds: number | undefined): B {
+  if (lifetimeSeconds === undefined) return block;
+  const tombstones = block.tombstones.length > 0 ? block.tombstones : [{ hostIds: [] }];
+  return { ...block, lifetimeSeconds, tombstones };
 }
 
 /** Attaches each tombstone to the blocks whose range it touches. */

@@ -100,14 +100,16 @@ export async function readCatalogue(
   }
 }
 
-/** @param known the blocks whose tombstones are known; the last entry of a name counts. */
+/** @param known the blocks whose tombstones and retention are known; the last entry of a name counts. */
 export async function rebuildCatalogue(
   bucket: Bucket,
   objects: readonly StoredObject[],
   known: readonly LiveBlock[],
 ): Promise<LiveBlock[]> {
   const reader = new BlockReader(bucket, 1);
-  const deletions = new Map(known.map(({ name, tombstones }) => [name, tombstones]));
+  const listed = new Map(
+    known.map(({ name, tombstones, lifetimeSeconds }) => [name, { tombstones, lifetimeSeconds }]),
+  );
   const blocks: LiveBlock[] = [];
   const replaced = new Set<string>();
   for (const object of objects) {
@@ -116,7 +118,7 @@ export async function rebuildCatalogue(
     try {
       const { replaces, ...info } = await reader.describe(object);
       for (const name of replaces) replaced.add(name);
-      blocks.push({ ...toLiveBlock(info), tombstones: deletions.get(info.name) ?? [] });
+      blocks.push({ ...toLiveBlock(info), ...listed.get(info.name) });
     } catch (error) {
       if (!isCorruption(error)) throw error;
       blocks.push(createLostBlock(plan, error.detail, object));

@@ -23,6 +23,7 @@ import {
 } from '../index.ts';
 import type { SettledWindows } from '../redis/settled-windows.ts';
 import type { ClusterSettings, StorageCluster } from './ports.ts';
+import { lifetimesOf, type StoredLifetimes } from '../retention/stored-lifetimes.ts';
 
 export interface ConfiguredStoreOptions {
   /** Key of the cluster's document in the family `storage-clusters`. */
@@ -114,6 +115,10 @@ export class ConfiguredStore implements MetricsStore {
   /** For ringwatch's own packages: it carries no compatibility promise. */
   get settled(): SettledWindows {
     return this.#packed('windows').settled;
+  }
+
+  get lifetimes(): StoredLifetimes {
+    return lifetimesOf(this.#open);
   }
 
   async pageHostIds(offset: number, limit: number): Promise<string[]> {

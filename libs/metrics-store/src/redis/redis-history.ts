@@ -24,7 +24,7 @@ import {
 import type { HostSeries, PageRange, SampleCounts, StoredPages } from '@ringwatch/samples';
 import type { RollupStore } from '@ringwatch/samples/internal';
 import { RedisRewriter } from '../deletion/redis-rewriter.ts';
-import { deletePackedSeries } from '../deletion/redis-step.ts';
+import { deletePackedSeries, type PackedTier } from '../deletion/redis-step.ts';
 import type { SeriesStep } from '../deletion/series-step.ts';
 import { expiryClock } from '../expiry-clock.ts';
 import type {
@@ -45,6 +45,8 @@ import { ReportCodec } from './report-codec.ts';
 import type { SettledWindows } from './settled-windows.ts';
 import { Summaries } from '../summaries/summaries.ts';
 import type { SummaryValues } from '../summaries/summary-values.ts';
+import { PackedLifetimes } from '../retention/redis-lifetimes.ts';
+import { registerLifetimes } from '../retention/stored-lifetimes.ts';
 
 export interface RedisHistoryOptions extends RedisLinkOptions {
   /** The window width in seconds. All writers must use the same value. Default 600. */
@@ -82,6 +84,7 @@ export class RedisHistory implements MetricsStore {
   readonly #windows: RedisWindows;
   readonly #pages: RedisPages;
   readonly #codec: ReportCodec;
+  readonly #tier: PackedTier;
   /** Replaced after a series deletion, so that no later caller joins an earlier read. */
   #ranges = new SingleFlight<StoredRange>();
 
@@ -99,6 +102,13 @@ export class RedisHistory implements MetricsStore {
     this.#windows = new RedisWindows(link, windowSeconds);
     this.#pages = new RedisPages(link, windowSeconds, (...range) => this.#windowsOf(...range));
     this.summaryValues = new RedisSummaries(link);
+    this.#tier = {
+      windows: this.#windows,
+      pages: this.#pages,
+      summaries: this.summaryValues,
+      windowsOf: (hostId: string, start: number, end: number) => this.#windowsOf(hostId, start, end),
+    };
+    registerLifetimes(this, new PackedLifetimes(link, this.#tier, windowSeconds));
   }
 
   /** Connects automatically. @throws {Fault} `invalid_argument` for an invalid URL. */
@@ -232,13 +242,11 @@ export class RedisHistory implements MetricsStore {
 
   /** For ringwatch's own packages: it carries no compatibility promise. */
   async deleteSeries(step: SeriesStep): Promise<void> {
-    const tier = {
-      windows: this.#windows,
-      pages: this.#pages,
-      summaries: this.summaryValues,
-      windowsOf: (hostId: string, start: number, end: number) => this.#windowsOf(hostId, start, end),
-    };
-    await deletePackedSeries(new RedisRewriter(this.#link, 'packed', this.#codec, step.options), tier, step);
+    await deletePackedSeries(
+      new RedisRewriter(this.#link, 'packed', this.#codec, step.options),
+      this.#tier,
+      step,
+    );
     this.#ranges = new SingleFlight();
   }
 

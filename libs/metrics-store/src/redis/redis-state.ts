@@ -149,7 +149,10 @@ function caveatOf(infos: readonly ServerInfo[]): string | undefined {
   const fullness = Math.max(...infos.map((info) => info.fullness ?? 0));
   if (fullness < FULLNESS_MAX) return undefined;
   const percent = Math.round(fullness * 100);
-  return `redis has ${percent} % of its maxmemory in use, and will reject reports when it is full`;
+  return (
+    `redis has ${percent} % of its maxmemory in use, and will reject reports when it is full; ` +
+    'raise maxmemory, or shorten the retention and run ringwatch retention apply'
+  );
 }
 
 function indexOf([error, text]: RedisReply): number {

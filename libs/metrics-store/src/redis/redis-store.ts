@@ -45,6 +45,8 @@ import { ignoreWrongType, RedisHosts } from './redis-hosts.ts';
 import { RedisLink, type RedisLinkOptions } from './redis-link.ts';
 import { ReportCodec, type CodecName } from './report-codec.ts';
 import { ReportReader } from './report-reader.ts';
+import { RawLifetimes } from '../retention/redis-lifetimes.ts';
+import { registerLifetimes } from '../retention/stored-lifetimes.ts';
 
 export interface RedisStoreOptions extends RedisLinkOptions {
   /** The codec for writes. Reads accept both codecs. Default `json`. */
@@ -84,6 +86,7 @@ export class RedisStore implements MetricsStore {
     this.#codec = new ReportCodec(typeof codec === 'string' ? () => codec : codec, schemas);
     this.#hosts = new RedisHosts(this.#link, this.#codec);
     this.#reader = new ReportReader(client, this.#codec);
+    registerLifetimes(this, new RawLifetimes(this.#link));
   }
 
   /** Resolves once connected. @throws {Fault} as `RedisClient.ready`. */

@@ -4,7 +4,7 @@
  * A report keeps the retention that was in force when it was written, and a broker rejects reports that are
  * older than the retention. So a retention `r` that was in force from `a` to `b` has expired the timestamps
  * from `a - r` to the earlier of `b` and `now - r`. An import under that retention has stored still older
- * history only as rollups.
+ * history only as rollups. A retention that an operator applies replaces `r` from then on.
  */
 import type { Missing } from '@ringwatch/replica';
 import { ceilHour, floorHour, ROLLUP_SECONDS } from './hours.ts';
@@ -14,6 +14,13 @@ export interface PastRetention {
   readonly sinceMs: number;
   readonly untilMs: number;
   readonly retentionMs: number;
+  /** Present if an operator has applied `retentionMs` to data that was written with another retention. */
+  readonly replaced?: {
+    readonly writtenMs: number;
+    /** The data before this time had expired by then, under the retention `expiredByMs`. */
+    readonly expiredUntilMs: number;
+    readonly expiredByMs: number;
+  };
 }
 
 /** Unix seconds: start <= timestamp < end. */
@@ -58,18 +65,39 @@ export function expiryOf(host: HostRetention, nowMs: number): Expiry {
   periods.push({ sinceMs: periods.at(-1)?.untilMs ?? 0, untilMs: Infinity, retentionMs });
   const longestMs = Math.max(...periods.map((period) => period.retentionMs));
   const shorter = periods
-    .filter((period) => period.retentionMs < longestMs)
-    .map((period) => ({
-      start: (Math.max(period.sinceMs, firstSeenMs) - period.retentionMs) / 1_000,
-      end: Math.min(period.untilMs, nowMs - period.retentionMs) / 1_000,
-      retentionMs: period.retentionMs,
-    }));
+    .map((period) => findExpiredRange(period, firstSeenMs, nowMs))
+    .filter((range) => range.retentionMs < longestMs);
   const imported = shorter
     .filter(
       (range) => range.retentionMs < retentionMs && oldestMs < Math.min(firstSeenMs, range.start * 1_000),
     )
     .map((range) => ({ ...range, start: oldestMs / 1_000, end: range.start, prefersSamples: true as const }));
   return [{ start: 0, end: (nowMs - longestMs) / 1_000, retentionMs: longestMs }, ...imported, ...shorter];
+}
+
+function findExpiredRange(period: PastRetention, firstSeenMs: number, nowMs: number): ExpiredRange {
+  const { sinceMs, untilMs, retentionMs, replaced } = period;
+  const start = (Math.max(sinceMs, firstSeenMs) - (replaced?.writtenMs ?? retentionMs)) / 1_000;
+  if (replaced !== undefined && replaced.expiredUntilMs > nowMs - retentionMs)
+    return {
+      start,
+      end: Math.min(untilMs, replaced.expiredUntilMs) / 1_000,
+      retentionMs: replaced.expiredByMs,
+    };
+  return { start, end: Math.min(untilMs, nowMs - retentionMs) / 1_000, retentionMs };
+}
+
+/** Returns a period after an operator has applied `retentionMs` to its data at `atMs`. */
+export function replaceRetention(period: PastRetention, retentionMs: number, atMs: number): PastRetention {
+  if (retentionMs === period.retentionMs) return period;
+  const { replaced: earlier } = period;
+  const latest = {
+    writtenMs: earlier?.writtenMs ?? period.retentionMs,
+    expiredUntilMs: atMs - period.retentionMs,
+    expiredByMs: period.retentionMs,
+  };
+  const replaced = earlier !== undefined && earlier.expiredUntilMs > latest.expiredUntilMs ? earlier : latest;
+  return { ...period, retentionMs, replaced };
 }
 
 /** No report has expired from this time on, in Unix seconds. */

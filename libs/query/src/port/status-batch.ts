@@ -37,6 +37,8 @@ export interface PartitionStatus extends ReplicaHosting {
   /** Oldest first. Undefined unless requested. */
   readonly deletions: readonly DeletedHost[] | undefined;
   readonly seriesDeletions?: readonly SeriesDeletionRecord[];
+  /** The audit records of applied retentions. */
+  readonly retentions?: readonly SeriesDeletionRecord[];
 }
 
 export interface StatusBatch extends BatchCompleteness {

@@ -14,6 +14,7 @@ import {
   declaredRows,
   OWN_COLUMNS,
   SAMPLES_MAX,
+  withChunkLifetime,
 } from '@ringwatch/metrics/internal';
 import type { SampleSeries } from '../sample-series.ts';
 import type { StoredPage } from '../sample-store.ts';
@@ -88,6 +89,16 @@ export function encodePage({ schema, timestamps, series }: PageTable, lifetimeSe
   bytes.writeUInt32LE(crc32(bytes.subarray(1 + chunk.length - CHECKSUM_BYTES, end)), end);
   const [firstMs, lastMs] = [timestamps[0] as number, timestamps[rows - 1] as number];
   return { schema, firstMs, lastMs, lifetimeSeconds, bytes };
+}
+
+/** Returns a copy of a page with another retention. @throws {Fault} as {@link readPage}. */
+export function withPageLifetime(page: EncodedPage, lifetimeSeconds: number): EncodedPage {
+  const chunk = withChunkLifetime(openPage(page.bytes).chunk, lifetimeSeconds);
+  const bytes = Buffer.from(page.bytes);
+  const end = bytes.length - CHECKSUM_BYTES;
+  bytes.set(chunk, 1);
+  bytes.writeUInt32LE(crc32(bytes.subarray(1 + chunk.length - CHECKSUM_BYTES, end)), end);
+  return { ...page, lifetimeSeconds, bytes };
 }
 
 function writeRuns(to: ByteWriter, kinds: Uint8Array): void {

@@ -15,6 +15,7 @@ import {
   expiresAtMs,
   settledUntilMs,
   toLiveBlock,
+  withLifetime,
   type BlockJob,
   type BlockReader,
   type CatalogueChange,
@@ -32,6 +33,7 @@ import type { Claim } from './claim.ts';
 import { liveBlocksOf, toSharedBlock, unsettledDeletions, type SharedBlock } from './folder-blocks.ts';
 import { copyName, listFolder, markerName, type FolderListing } from './folder-objects.ts';
 import type { SharedContext } from './shared-context.ts';
+import { BlockRetention } from '../retention/block-retention.ts';
 
 /** Twenty times the default timeout of a query. A read that takes longer may report a gap. */
 const RETIRED_MS = 600_000;
@@ -49,6 +51,7 @@ export class FolderWriter implements CompactedHistory {
   /** Stays empty: expired rows arrive in local blocks, together with their rollups. */
   readonly expiredWrites = new ExpiredWrites();
   readonly compactor: Compactor;
+  readonly #retention: BlockRetention;
   /** By name: the monotonic time and the generation at which this writer first saw the retirement. */
   readonly #retirements = new Map<string, { readonly atMs: number; readonly generation: number }>();
   #auditedMs = -Infinity;
@@ -64,6 +67,11 @@ export class FolderWriter implements CompactedHistory {
     this.clock = context.history.clock;
     this.reader = context.history.reader;
     const jobs = { history: this, run: (job: BlockJob) => this.run(job), isPaused: () => false };
+    this.#retention = new BlockRetention({
+      ...jobs,
+      folderId: id,
+      policyOf: () => context.history.retention.policyOf(partition),
+    });
     this.compactor = new Compactor({ ...jobs, onCorrupt: context.onCorrupt }, context.windowSeconds);
   }
 
@@ -147,9 +155,14 @@ export class FolderWriter implements CompactedHistory {
       else if (this.#missing.includes(name))
         this.context.onCorrupt(`history block ${name} is missing in the bucket "${this.folder.bucket}"`);
     }
+    await this.#retention.apply(this.partition);
     await this.compactor.rollUpExpiring();
     // The bucket has the only copy, so one clock that is ahead must not expire it.
-    await this.compactor.expire((block) => expiresAtMs(block) > this.claim.replica.certainMs, false);
+    await this.compactor.expire(
+      (block) => expiresAtMs(block) > this.claim.replica.certainMs || this.#retention.isPending(block),
+      false,
+    );
+    await this.#retention.split(this.partition);
     await this.compactor.compact({
       nowMs,
       sealedUntilMs: settledUntilMs(nowMs),
@@ -271,6 +284,10 @@ function translateChange(blocks: readonly SharedBlock[], change: CatalogueChange
   assert(change.kind !== 'delete', 'deletions reach a shared catalogue through the log');
   if (change.kind === 'add') return { listed: change.blocks.map(toSharedBlock) };
   if (change.kind === 'remove') return { retired: change.names };
+  if (change.kind === 'retain') {
+    const changed = blocks.filter(({ name }) => change.lifetimes.has(name));
+    return { listed: changed.map((block) => withLifetime(block, change.lifetimes.get(block.name))) };
+  }
   if (change.kind === 'corrupt') {
     const { name, corruption } = change;
     return {

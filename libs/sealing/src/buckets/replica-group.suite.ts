@@ -23,7 +23,6 @@ import { OwnerChallenges } from './owner-challenges.ts';
 import { redisTargetOf } from './redis-target.ts';
 
 const QUOTAS = { newHostsPerHourMax: 1_000, newSchemasPerHostHourMax: 1_000 };
-const RETENTIONS = { rawRetentionMsOf: () => 1, historyRetentionMsOf: () => RETENTION * 1_000 };
 const REAL_CLOCK = { ...systemClock };
 
 export interface Node extends OpenedHistory {
@@ -46,6 +45,7 @@ export class ReplicaGroup extends HistoryModel {
     second: { path: 'second' },
   };
   readonly corruptions = new Set<string>();
+  retentions = { rawRetentionMsOf: () => 1, historyRetentionMsOf: (_hostId: string) => RETENTION * 1_000 };
   storeBytesMax = 1e9;
   storeClock = systemClock;
   /** The part of `now` that is a jump of the wall clock, and no running time. */
@@ -296,7 +296,7 @@ export class ReplicaGroup extends HistoryModel {
       openBucket: (address) => this.disturbBucket(openBucket(address)),
       onCorrupt: (detail) => this.corruptions.add(detail),
     });
-    const scope = { partition: 0, partitions: 1, clusterId, logBytesMax: 1e6, settings: RETENTIONS };
+    const scope = { partition: 0, partitions: 1, clusterId, logBytesMax: 1e6, settings: this.retentions };
     const targetOf = (tier: string): StorageTarget => ({
       ...(sealed === undefined
         ? redisTargetOf(opened.history, store, tier, scope)

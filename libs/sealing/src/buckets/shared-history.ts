@@ -107,6 +107,7 @@ export class SharedHistory {
       if (entry.kind === 'settings') this.#schedule();
       const current = replica.state.catalogue.folders;
       if (current === folders) return;
+      if (hasNewLifetimes(folders, current)) replica.revisions.adopted();
       const released = folders
         .filter(({ id }) => !current.some((one) => one.id === id))
         .flatMap(liveBlocksOf);
@@ -298,6 +299,14 @@ export class SharedHistory {
     const delayMs = this.statuses.size === 0 ? FIRST_PASS_MS : PASS_EVERY_MS;
     this.#cancelTimer = history.clock.after(delayMs, () => void pass());
   }
+}
+
+/** Whether a block has got another retention, which cached results do not reflect. */
+function hasNewLifetimes(before: readonly BucketFolder[], after: readonly BucketFolder[]): boolean {
+  const known = new Map(before.flatMap(liveBlocksOf).map((block) => [block.name, block.lifetimeSeconds]));
+  return after
+    .flatMap(liveBlocksOf)
+    .some(({ name, lifetimeSeconds }) => (known.get(name) ?? lifetimeSeconds) !== lifetimeSeconds);
 }
 
 /** Returns the starts of the hours of raw blocks, in Unix seconds. */

@@ -34,6 +34,7 @@ import type { JobRunner } from './job-thread.ts';
 import { Scrubber } from './scrubber.ts';
 import { Sealer, type JobContext } from './sealer.ts';
 import { WindowScrubber } from './window-scrubber.ts';
+import { BlockRetention } from '../retention/block-retention.ts';
 
 const PASS_EVERY_MS = 10_000;
 /** While every pass finds windows, as during a backfill, blocks are compacted only this often. */
@@ -68,6 +69,7 @@ export class Maintenance {
   readonly #tables: EmbeddedTables;
   readonly #sealer: Sealer;
   readonly #compactor: Compactor;
+  readonly #retention: BlockRetention;
   /** Monotonic times. */
   readonly #startedMs: number;
   #passedMs = -Infinity;
@@ -86,6 +88,10 @@ export class Maintenance {
       this.#windowScrubber.quarantine(...corrupt),
     );
     this.#compactor = new Compactor(context, options.store.windowSeconds);
+    this.#retention = new BlockRetention({
+      ...context,
+      policyOf: (partition) => options.history.retention.policyOf(partition),
+    });
     this.#startedMs = this.#tables.clock.monotonicMs();
     this.#compactedMs = this.#startedMs;
   }
@@ -128,17 +134,23 @@ export class Maintenance {
     const forgetExpiredWrites = history.expiredWrites.watch();
     const hasSealed = await attempt(() => this.#sealSettled());
     this.#canSeal = hasSealed !== undefined;
+    await attempt(() => this.#retainBlocks('apply'));
     await attempt(async () => {
       await this.#compactor.rollUpExpiring();
       if (this.#canSeal) forgetExpiredWrites();
     });
     // The rollups of late rows need the other blocks of their hours, so expiry comes after them.
-    await attempt(() => this.#compactor.expire((block) => this.#awaitsLog(block)));
+    await attempt(() =>
+      this.#compactor.expire((block) => this.#awaitsLog(block) || this.#retention.isPending(block)),
+    );
     await attempt(() => this.#enforceLimit());
+    await attempt(() => this.#retainBlocks('split'));
     await attempt(() => this.#scrubber.scrub());
-    if (hasSealed !== true) {
+    if (hasSealed !== true && !this.#mayKeepWindowsLonger) {
       await attempt(() => store.sweep(this.#stop.signal));
       await attempt(() => store.merge(this.#stop.signal));
+    }
+    if (hasSealed !== true) {
       await attempt(() => this.#compact());
       await attempt(() => this.#shrinkDatabase());
       await runner.release();
@@ -195,6 +207,22 @@ export class Maintenance {
     const { history, unflushedFrom } = this.options;
     const awaitedFrom = Math.min(unflushedFrom(partition), history.expiredWrites.rangeOf(partition).start);
     return hourStartMs(awaitedFrom * 1_000) < endMs;
+  }
+
+  /** The part of a log that a starting replica lacks may apply a longer retention. */
+  get #mayKeepWindowsLonger(): boolean {
+    const { history, unflushedFrom } = this.options;
+    const isStarting = this.#tables.clock.monotonicMs() - this.#startedMs < AWAIT_LOG_MS_MAX;
+    const lacksLog = history.partitions.some((partition) => unflushedFrom(partition) === 0);
+    return (isStarting && lacksLog) || history.retention.hasPendingWindows;
+  }
+
+  async #retainBlocks(step: 'apply' | 'split'): Promise<void> {
+    const { history } = this.options;
+    for (const partition of history.partitions) {
+      const hasChanged = await this.#retention[step](partition);
+      if (hasChanged) history.replicaOf(partition)?.revisions.adopted();
+    }
   }
 
   async #deleteLeftovers(): Promise<void> {

@@ -103,6 +103,7 @@ export class ExpectedPartition {
       case 'watermark':
       case 'retire':
       case 'delete-series':
+      case 'retention':
       case 'deletion-step':
       case 'catalogue':
       case 'samples': // The soak test sends only reports.

@@ -120,6 +120,8 @@ export class RedisFolder {
 
 function toBucketFault(error: Error): Error {
   if (/\bOOM\b/.test(error.message))
-    return bucketFull('Redis is out of memory; raise maxmemory or shorten the retention');
+    return bucketFull(
+      'Redis is out of memory; raise maxmemory, or shorten the retention and run ringwatch retention apply',
+    );
   return bucketUnavailable(`${redisFault(error).detail}; check the server and the ACL of its user`, error);
 }

@@ -58,7 +58,10 @@ export function responseFault(response: S3Response): Fault {
   const code = errorCodeOf(response);
   const problem = `the server returned HTTP ${status} ${code ?? 'without an S3 result'}`;
   if (status === 507 || FULL.test(code ?? ''))
-    return bucketFull(`${problem}; free some space or raise the quota`);
+    return bucketFull(
+      `${problem}; free some space or raise the quota, or shorten the retention and run ` +
+        'ringwatch retention apply',
+    );
   const detail = `${problem}; ${REMEDIES.get(code ?? '') ?? remedyOf(withErrorStatus(response))}`;
   return GATEWAY_STATUSES.includes(status) ? bucketUnreachable(detail) : bucketUnavailable(detail);
 }

@@ -204,7 +204,7 @@ export class LocalReader implements PartitionReader, ReplicaSource {
       replicaAt: (partition) => this.partitions.replica(partition),
       expiryOf: (replica, { hostId, firstSeenMs, samples }, nowMs) => {
         const retentionMs = replica.retentionMsOf(hostId);
-        const past = this.retention.pastOf(hostId);
+        const past = this.retention.storedOf(replica, hostId);
         return expiryOf({ firstSeenMs, retentionMs, past, oldestMs: samples?.firstMs }, nowMs);
       },
     });

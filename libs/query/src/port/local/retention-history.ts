@@ -1,6 +1,8 @@
 /** The retention settings that a broker has had, so that queries know what expired under earlier settings. */
 import { compileGlob } from '@ringwatch/kernel';
-import type { PastRetention } from '../../model/expiry.ts';
+import { appliedRetentionsOf, findRule } from '@ringwatch/partition/internal';
+import type { Replica } from '@ringwatch/replica';
+import { replaceRetention, type PastRetention } from '../../model/expiry.ts';
 
 /** The retention of the hosts that match a glob. The first matching rule applies. */
 export interface RetentionRule {
@@ -53,6 +55,24 @@ export class RetentionHistory {
       const rule = next && rules.find((candidate) => this.#matches(candidate, hostId));
       return rule === undefined ? [] : { sinceMs, untilMs: next?.sinceMs ?? 0, retentionMs: rule.keptMs };
     });
+  }
+
+  /** As {@link pastOf}, after the retentions that operators have applied to the host's partition. */
+  storedOf({ state, targets }: Replica, hostId: string): PastRetention[] {
+    let past = this.pastOf(hostId);
+    for (const { rules, timeMs, done } of past.length === 0 ? [] : appliedRetentionsOf(state)) {
+      const { isRawOnly = false, rawMs, historyMs } = findRule(rules, hostId);
+      const retentionMs = isRawOnly ? rawMs : historyMs;
+      // Redis expires a key until the key has its longer retention.
+      const lengthenedMs = targets.isShared ? done?.timeMs : timeMs;
+      past = past.map((period) => {
+        const atMs = retentionMs > period.retentionMs ? lengthenedMs : timeMs;
+        return atMs === undefined || period.sinceMs > timeMs
+          ? period
+          : replaceRetention(period, retentionMs, atMs);
+      });
+    }
+    return past;
   }
 
   #matches(rule: RetentionRule, hostId: string): boolean {

@@ -1,5 +1,7 @@
 /** The read `partitions`, which returns the status of one replica of each partition. */
 import type { MetricMetadata } from '@ringwatch/samples';
+import { appliedRetentionsOf, type AppliedRetention } from '@ringwatch/partition/internal';
+import type { SeriesDeletionRecord } from '@ringwatch/partition/internal/tombstones';
 import type { PartitionStatus, StatusBatch, StatusRequest } from '../status-batch.ts';
 import type { LocalRead } from './local-reader.ts';
 
@@ -17,11 +19,17 @@ export async function* readStatuses(request: StatusRequest, read: LocalRead): As
       lostUntil,
       deletions: request.needsDeletions === true ? state.deletions : undefined,
       ...(request.needsDeletions === true && { seriesDeletions: state.seriesDeletions.records }),
+      ...(request.needsDeletions === true && { retentions: appliedRetentionsOf(state).map(toAuditRecord) }),
     });
   }
   const { metadataOf } = request;
   const metadata = metadataOf === undefined ? undefined : await distinctMetadata(metadataOf, read);
   yield { statuses, ...(metadata && { metadata }), gaps: read.gaps, stalenessMs: 0 };
+}
+
+function toAuditRecord({ id, by, timeMs, rules }: AppliedRetention): SeriesDeletionRecord {
+  const description = rules.map(({ hosts, historyMs }) => `${hosts}: ${historyMs} ms`).join(', ');
+  return { id, by, timeMs, description };
 }
 
 async function distinctMetadata(name: string, { replicas, pause }: LocalRead): Promise<MetricMetadata[]> {

@@ -54,7 +54,8 @@ export class HostOrigin extends Origin {
     this.oldestMs = oldestMs;
     this.retention = retention;
     this.future = future && new FutureSamples(future);
-    this.shortestRetentionMs = Math.min(...[retention, ...retention.past].map((one) => one.retentionMs));
+    const pastMs = retention.past.flatMap((one) => [one.retentionMs, one.replaced?.expiredByMs ?? Infinity]);
+    this.shortestRetentionMs = Math.min(retention.retentionMs, ...pastMs);
     head.addOrigin(this);
     head.resetBounds();
     if (this.target === undefined) return;

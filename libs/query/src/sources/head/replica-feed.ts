@@ -197,7 +197,7 @@ export class ReplicaFeed {
     const storedUntilMs = isRecent ? Math.min(firstMs - 1, firstSeenMs) : firstSeenMs;
     const fromMs = Math.floor(Math.max(missedMs, storedUntilMs)) + 1;
     const retentionMs = this.replica.retentionMsOf(hostId);
-    const retention = { firstSeenMs, retentionMs, past: this.retention.pastOf(hostId) };
+    const retention = { firstSeenMs, retentionMs, past: this.retention.storedOf(this.replica, hostId) };
     this.writer.event({
       type: 'origin',
       origin,

@@ -46,6 +46,21 @@ export interface ForwardDeletionReply {
   readonly index: number;
 }
 
+export interface ForwardRetentionRequest {
+  readonly partition: number;
+  /** Identifies the retention. The leader refuses the request if it has another one in force. */
+  readonly digest: string;
+  readonly isPreview: boolean;
+  /** As in the entry `retention` (docs/internals/formats/entry.md). */
+  readonly id: string;
+  readonly by: string;
+}
+
+export interface ForwardRetentionReply {
+  /** The partition's `effects`, as in the response of GET /api/v1/retention/preview. */
+  readonly json: string;
+}
+
 export interface ForwardSamplesRequest {
   readonly partition: number;
   /** Encoded as docs/internals/formats/sample-batch.md describes. */
@@ -431,6 +446,142 @@ export const ForwardDeletionReply: MessageFns<ForwardDeletionReply> = {
             }
 
             message.index = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseForwardRetentionRequest(): ForwardRetentionRequest {
+  return { partition: 0, digest: "", isPreview: false, id: "", by: "" };
+}
+
+export const ForwardRetentionRequest: MessageFns<ForwardRetentionRequest> = {
+  encode(message: ForwardRetentionRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partition !== 0) {
+      writer.uint32(8).uint32(message.partition);
+    }
+    if (message.digest !== "") {
+      writer.uint32(18).string(message.digest);
+    }
+    if (message.isPreview !== false) {
+      writer.uint32(24).bool(message.isPreview);
+    }
+    if (message.id !== "") {
+      writer.uint32(34).string(message.id);
+    }
+    if (message.by !== "") {
+      writer.uint32(42).string(message.by);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ForwardRetentionRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseForwardRetentionRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.partition = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.digest = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.isPreview = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.by = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseForwardRetentionReply(): ForwardRetentionReply {
+  return { json: "" };
+}
+
+export const ForwardRetentionReply: MessageFns<ForwardRetentionReply> = {
+  encode(message: ForwardRetentionReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.json !== "") {
+      writer.uint32(10).string(message.json);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ForwardRetentionReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseForwardRetentionReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.json = reader.string();
             continue;
           }
         }
@@ -2973,6 +3124,18 @@ export const PeerServiceService = {
       Buffer.from(ForwardDeletionReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): ForwardDeletionReply => ForwardDeletionReply.decode(value),
   },
+  /** Previews or applies the retention in a partition that the called broker leads. Since cluster version 10. */
+  forwardRetention: {
+    path: "/ringwatch.v1.PeerService/ForwardRetention" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ForwardRetentionRequest): Buffer =>
+      Buffer.from(ForwardRetentionRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ForwardRetentionRequest => ForwardRetentionRequest.decode(value),
+    responseSerialize: (value: ForwardRetentionReply): Buffer =>
+      Buffer.from(ForwardRetentionReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ForwardRetentionReply => ForwardRetentionReply.decode(value),
+  },
   /** As in MonitorService, for the called broker only. */
   cleanTombstones: {
     path: "/ringwatch.v1.PeerService/CleanTombstones" as const,
@@ -3102,6 +3265,8 @@ export interface PeerServiceServer extends UntypedServiceImplementation {
   forwardRetirement: handleUnaryCall<ForwardRetirementRequest, RetireHostReply>;
   /** Appends a series deletion to a partition that the called broker leads. Since cluster version 9. */
   forwardDeletion: handleUnaryCall<ForwardDeletionRequest, ForwardDeletionReply>;
+  /** Previews or applies the retention in a partition that the called broker leads. Since cluster version 10. */
+  forwardRetention: handleUnaryCall<ForwardRetentionRequest, ForwardRetentionReply>;
   /** As in MonitorService, for the called broker only. */
   cleanTombstones: handleUnaryCall<CleanTombstonesRequest, CleanTombstonesReply>;
   /** Streams a consistent copy of the called broker's log and embedded store, for a cluster snapshot. */
@@ -3212,6 +3377,22 @@ export interface PeerServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ForwardDeletionReply) => void,
+  ): ClientUnaryCall;
+  /** Previews or applies the retention in a partition that the called broker leads. Since cluster version 10. */
+  forwardRetention(
+    request: ForwardRetentionRequest,
+    callback: (error: ServiceError | null, response: ForwardRetentionReply) => void,
+  ): ClientUnaryCall;
+  forwardRetention(
+    request: ForwardRetentionRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ForwardRetentionReply) => void,
+  ): ClientUnaryCall;
+  forwardRetention(
+    request: ForwardRetentionRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ForwardRetentionReply) => void,
   ): ClientUnaryCall;
   /** As in MonitorService, for the called broker only. */
   cleanTombstones(

@@ -1,0 +1,72 @@
+/** `ringwatch retention apply`: previews the retention in force, and applies it to stored history. */
+import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
+import { asLines, formatBytes, plural, tableCell } from '@ringwatch/operator-client';
+import type { Command } from 'commander';
+import type { CommandContext } from './command-context.ts';
+import { confirmPreview } from './confirm.ts';
+
+type Preview = BrokerResponses['previewRetention'];
+type Effect = Preview['effects'][number];
+
+interface Flags {
+  readonly yes?: boolean;
+  readonly dryRun?: boolean;
+}
+
+/** A preview reads the header of every window in Redis. */
+const RESPONSE_MS_MAX = 900_000;
+const OUTCOMES = { deleted: 'Deleted now', shortened: 'Expires earlier', lengthened: 'Kept longer' };
+const UNITS = [
+  ['day', 86_400_000],
+  ['hour', 3_600_000],
+  ['minute', 60_000],
+  ['second', 1_000],
+] as const;
+const DONE = 'applied the retention; the stores follow in the background, and --dry-run shows what remains\n';
+
+export function addRetentionCommands(program: Command, { api, print }: CommandContext): void {
+  program
+    .command('retention')
+    .description('apply a changed retention to stored history')
+    .command('apply')
+    .description('give stored history the retention now in force, after a preview and a confirmation')
+    .option('-y, --yes', 'apply without confirmation')
+    .option('--dry-run', 'print the preview and change nothing')
+    .action(async ({ dryRun = false, yes = false }: Flags) => {
+      const broker = api();
+      const preview = (await broker.request(
+        'GET',
+        'retention/preview',
+        undefined,
+        RESPONSE_MS_MAX,
+      )) as Preview;
+      const text = describePreview(preview);
+      if (dryRun) return print({ dryRun, applied: false, ...preview }, text);
+      if (!yes) await confirmPreview('applying a retention', text, 'Apply this retention to stored history?');
+      await broker.request('POST', `retention/apply?digest=${preview.digest}`, undefined, RESPONSE_MS_MAX);
+      print({ dryRun, applied: true, ...preview }, yes ? text + DONE : DONE);
+    });
+}
+
+function describePreview({ rules, effects, usesDefault, hasRawReports }: Preview): string {
+  const lines = rules.flatMap(({ hosts, historyMs, rawMs }, position) => {
+    const others = position === 0 ? 'All hosts' : 'Other hosts';
+    const subject = position === rules.length - 1 ? others : `Hosts ${tableCell(hosts)}`;
+    const raw = hasRawReports ? `, raw reports ${formatRetention(rawMs)}` : '';
+    const own = effects.filter(({ rule }) => rule === position).map(describeEffect);
+    return [`${subject}: ${formatRetention(historyMs)}${raw}`, ...(own.length > 0 ? own : ['  No change'])];
+  });
+  if (usesDefault) lines.push('brokers/settings has no historyRetentionMs, so its default applies.');
+  return asLines([...lines, 'Hourly rollups stay for 400 days. Expired history does not return.']);
+}
+
+function describeEffect({ outcome, data, hosts, startMs, endMs, bytes }: Effect): string {
+  const amount = data === 'history' ? `about ${formatBytes(bytes)}` : 'raw reports';
+  const range = `from ${new Date(startMs).toISOString()} until ${new Date(endMs).toISOString()}`;
+  return `  ${OUTCOMES[outcome]}: ${amount} of ${plural(hosts, 'host')}, ${range}`;
+}
+
+function formatRetention(retentionMs: number): string {
+  const [unit, unitMs] = UNITS.find(([, lengthMs]) => retentionMs >= lengthMs) ?? UNITS[3];
+  return plural(Number((retentionMs / unitMs).toFixed(2)), unit);
+}

@@ -1,0 +1,136 @@
+/**
+ * The retentions that operators have applied to a partition's stored history (decision 0066).
+ *
+ * 1. Stores converge on the latest application, for the data that is dated up to its `untilMs`.
+ * 2. No store shortens a retention below one that has been in force since the application. So a store that
+ *    applies it late, or again, spares the history that was restored under a longer retention.
+ *
+ * Tested by applied-retention.spec.ts, and with stores by libs/sealing/src/retention.
+ */
+import { compileGlob } from '@ringwatch/kernel';
+import type { HostTable } from './host-table.ts';
+import type { SharedCatalogue } from './shared-catalogue.ts';
+
+/** The retention of the hosts that match a glob. The first matching rule applies, and the last is `*`. */
+export interface RetentionRule {
+  readonly hosts: string;
+  readonly historyMs: number;
+  /** The retention of raw reports in Redis. */
+  readonly rawMs: number;
+  /** The hosts get no packed history, so their queries end at `rawMs`. */
+  readonly isRawOnly?: boolean;
+}
+
+export type RetentionRules = readonly RetentionRule[];
+export type RetentionField = 'historyMs' | 'rawMs';
+
+export interface RetentionRequest {
+  /** Names the request in all partitions. An entry with a known id has no effect. */
+  readonly id: string;
+  readonly by: string;
+  readonly rules: RetentionRules;
+}
+
+/** The body of the entry `retention`. `index` names the application, which must be the latest. */
+export type RetentionEntry =
+  | ({ readonly kind: 'apply' } & RetentionRequest)
+  /** Other rules have come into force. */
+  | { readonly kind: 'changed'; readonly index: number; readonly rules: RetentionRules }
+  /** The shared stores with this fingerprint have applied it. */
+  | { readonly kind: 'done'; readonly index: number; readonly stores: string };
+
+export interface AppliedRetention extends RetentionRequest {
+  readonly index: number;
+  readonly timeMs: number;
+  /** The time of the partition's newest data at `index`. */
+  readonly untilMs: number;
+  /** The shared folders at `index`. The preview has not shown a folder that is adopted later. */
+  readonly folderIds: readonly string[];
+  readonly laterRules: readonly RetentionRules[];
+  /** `timeMs` is that of the first completion. */
+  readonly done?: { readonly stores: string; readonly timeMs: number };
+}
+
+/** A stored retention is raised to `minMs`, or lowered to `maxMs`. */
+export interface RetentionBounds {
+  readonly minMs: number;
+  readonly maxMs: number;
+}
+
+interface RetainingState {
+  readonly hosts: HostTable;
+  readonly catalogue: SharedCatalogue;
+  readonly timeMs: number;
+}
+
+/** Earlier applications serve only the audit log, and the expired ranges of queries. */
+const APPLICATIONS_MAX = 50;
+/** With this many later rules, an application shortens nothing any more. */
+export const LATER_RULES_MAX = 16;
+const NONE: readonly AppliedRetention[] = [];
+
+const applications = new WeakMap<RetainingState, readonly AppliedRetention[]>();
+const globs = new WeakMap<RetentionRule, (hostId: string) => boolean>();
+
+/** Oldest first. The array is replaced and never modified. */
+export function appliedRetentionsOf(state: RetainingState): readonly AppliedRetention[] {
+  return applications.get(state) ?? NONE;
+}
+
+export function restoreAppliedRetentions(state: RetainingState, saved = NONE): void {
+  applications.set(state, saved);
+}
+
+export function applyRetentionEntry(state: RetainingState, index: number, entry: RetentionEntry): void {
+  const all = appliedRetentionsOf(state);
+  const latest = all.at(-1);
+  const { timeMs } = state;
+  if (entry.kind === 'apply') {
+    const { id, by, rules } = entry;
+    if (all.some((known) => known.id === id)) return;
+    const folderIds = state.catalogue.folders.map((folder) => folder.id);
+    const added = { id, by, rules, index, timeMs, untilMs: findNewestMs(state), folderIds, laterRules: [] };
+    applications.set(state, [...all.slice(1 - APPLICATIONS_MAX), added]);
+    return;
+  }
+  if (latest?.index !== entry.index) return;
+  const change =
+    entry.kind === 'done'
+      ? { done: { stores: entry.stores, timeMs: latest.done?.timeMs ?? timeMs } }
+      : { laterRules: [...latest.laterRules, entry.rules].slice(0, LATER_RULES_MAX) };
+  applications.set(state, [...all.slice(0, -1), { ...latest, ...change }]);
+}
+
+function findNewestMs({ hosts, timeMs }: RetainingState): number {
+  let newestMs = timeMs;
+  for (const { latestTimestamp, samples } of hosts.values())
+    newestMs = Math.max(newestMs, latestTimestamp * 1_000, samples?.lastMs ?? 0);
+  return newestMs;
+}
+
+export function findRule(rules: RetentionRules, hostId: string): RetentionRule {
+  const matching = rules.find((rule) => {
+    const matches = globs.get(rule) ?? compileGlob(rule.hosts);
+    globs.set(rule, matches);
+    return matches(hostId);
+  });
+  return matching ?? (rules.at(-1) as RetentionRule);
+}
+
+/** Invariant 2. @param inForce the rules of this broker, which the log may not have yet. */
+export function findBounds(
+  { rules, laterRules }: AppliedRetention,
+  inForce: RetentionRules,
+  hostId: string,
+  field: RetentionField,
+): RetentionBounds {
+  const minMs = findRule(rules, hostId)[field];
+  if (laterRules.length === LATER_RULES_MAX) return { minMs, maxMs: Infinity };
+  const laterMs = [inForce, ...laterRules].map((later) => findRule(later, hostId)[field]);
+  return { minMs, maxMs: Math.max(minMs, ...laterMs) };
+}
+
+/** Returns the retention that replaces a stored one. Both are seconds. */
+export function clampLifetime(seconds: number, { minMs, maxMs }: RetentionBounds): number {
+  return Math.min(Math.max(seconds, Math.ceil(minMs / 1_000)), Math.ceil(maxMs / 1_000));
+}
