@@ -117,11 +117,13 @@ function backupText({ reports, samples, files, parts, lacks }: Backup): string {
 
 function restoredText(restored: Restored & Partial<RestoredIncremental>): string {
   const { expired, expiredSamples = 0, rollupHosts = 0, silences = 0, configuration, lacks } = restored;
+  const { refilled = 0, warnings = [] } = restored;
   const fate = rollupHosts > 0 ? 'kept only as hourly rollups' : 'skipped';
   const outcomes = Object.entries(restored.blocks ?? {}).filter(([, count]) => count > 0);
   const blocks = outcomes.map(([outcome, count]) => `${plural(count, 'block')} ${outcome}`);
   const lines = [
     ...(restored.id === undefined ? [] : [`backup ${restored.id}: ${blocks.join(', ') || 'no blocks'}`]),
+    ...(refilled > 0 ? [`${plural(refilled, 'deleted value')} restored into existing reports`] : []),
     ...(expired > 0 ? [`${plural(expired, 'expired report')} kept only as hourly rollups`] : []),
     ...(expiredSamples > 0 ? [`${plural(expiredSamples, 'expired sample')} ${fate}`] : []),
     ...(rollupHosts > 0
@@ -130,6 +132,7 @@ function restoredText(restored: Restored & Partial<RestoredIncremental>): string
     `${plural(configuration.restored.length, 'configuration document')} restored`,
     ...(silences > 0 ? [`${plural(silences, 'silence')} restored`] : []),
     ...configuration.kept.map((id) => `${id} exists with another value, which was kept`),
+    ...warnings.map((warning) => `warning: ${warning}`),
     ...lacks,
   ];
   return `${importedText(restored)}${lines.join('\n')}\n`;

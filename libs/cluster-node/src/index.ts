@@ -6,6 +6,7 @@ export { openHistory } from './history/open-history.ts';
 export { BlockExport } from './backup/block-export.ts';
 export { BlockRestore } from './backup/block-restore.ts';
 export { BlockUploads } from './backup/block-uploads.ts';
+export { ReportRefills } from './backup/report-refills.ts';
 export { settleRestore } from './backup/settle-restore.ts';
 export { adoptBlocks } from './hosting/adopt-blocks.ts';
 export { HostFinder } from './hosting/host-finder.ts';

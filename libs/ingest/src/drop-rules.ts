@@ -57,8 +57,7 @@ export class DropRules {
       const position = request.positions?.[i] ?? i;
       if (outcomes[position] !== undefined) continue;
       const report = block.reportAt(at, request.schemas as readonly Schema[]);
-      const mask = this.#maskOf(report);
-      const masked = mask === undefined ? report : mask.report(report);
+      const masked = this.filterReport(report);
       hasChanged ||= masked !== report;
       dropped += report.schema.keys.length - (masked?.schema.keys.length ?? 0);
       if (masked === undefined) continue;
@@ -69,6 +68,12 @@ export class DropRules {
     this.options.onDropped('reported', dropped);
     const schemas = [...new Map(reports.map(({ schema }) => [schema.hash, schema])).values()];
     return { ...request, block: new Block(encodeBlock(reports, () => true)), schemas, positions };
+  }
+
+  /** Returns the part of a report to store, or undefined if it is dropped whole. It counts nothing. */
+  filterReport(report: Report): Report | undefined {
+    const mask = this.#hasRules() ? this.#maskOf(report) : undefined;
+    return mask === undefined ? report : mask.report(report);
   }
 
   #hasRules(): boolean {

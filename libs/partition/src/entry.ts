@@ -1,7 +1,7 @@
 /**
  * The entries of a partition's log (docs/internals/formats/entry.md). All numbers are little-endian.
  *
- *     entry    u8 version = 2 | u8 kind | u16 0 | u32 0 | f64 leader's time, Unix ms | body
+ *     entry    u8 version = 2 | u8 kind | u48 claim of a refill, or 0 | f64 leader's time, Unix ms | body
  *     reports  a block (docs/internals/formats/block.md)
  *     carried  f64 index | a block
  *     samples  a block of samples (samples/sample-block.ts)
@@ -9,7 +9,7 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import { Block, gatherBlock, type GatherOptions, type Selection } from '@ringwatch/metrics';
-import type { DeleteSeries } from './deletion/series-deletions.ts';
+import type { DeleteSeries, RefillRange } from './deletion/series-deletions.ts';
 import { SampleBlock } from './samples/sample-block.ts';
 import type { CatalogueEntry } from './shared-catalogue.ts';
 import type { RetentionEntry } from './applied-retention.ts';
@@ -129,10 +129,17 @@ export interface EntryBodies extends ControlBodies {
   /** Since cluster version 10. */
   readonly retention: RetentionEntry;
   readonly retire: RetireHost;
+  readonly 'refill-claim': RefillRange;
 }
 
 export type Entry =
-  | { readonly kind: 'reports'; readonly timeMs: number; readonly block: Block }
+  | {
+      readonly kind: 'reports';
+      readonly timeMs: number;
+      readonly block: Block;
+      /** Set in a refill: the index of the `refill-claim` whose range the reports replace. */
+      readonly claim?: number;
+    }
   | { readonly kind: 'samples'; readonly timeMs: number; readonly block: SampleBlock }
   | {
       /** Re-logs reports that a storage target still needs, so that their original entries can be trimmed. */
@@ -163,13 +170,14 @@ const KINDS = [
   'delete-series',
   'deletion-step',
   'catalogue',
-  undefined,
+  'refill-claim',
   'retention',
   'retire',
 ] as const;
 /** A multiple of 8, so that offsets in a block keep their alignment in the entry. */
 export const ENTRY_HEADER_BYTES = 16;
 const AS_OF_BYTES = 8;
+const CLAIM = { offset: 2, bytes: 6 };
 
 /** Encodes an entry that holds a block of reports. `timeMs` is the leader's time. */
 export function reportsEntry(block: Buffer, timeMs: number): Buffer {
@@ -186,6 +194,13 @@ export function gatheredEntry(
 ): Buffer {
   const entry = blockAfterHeader(ENTRY_HEADER_BYTES, selections, { ...(knows && { knows }), allocate });
   writeEntryHeader(entry, 'reports', timeMs);
+  return entry;
+}
+
+/** Encodes reports that replace those in the range of the `refill-claim` at index `claim`. */
+export function refillEntry(block: Buffer, claim: number, timeMs: number): Buffer {
+  const entry = reportsEntry(block, timeMs);
+  entry.writeUIntLE(claim, CLAIM.offset, CLAIM.bytes);
   return entry;
 }
 
@@ -260,8 +275,10 @@ export function readEntry(bytes: Buffer): Entry {
     );
   }
   const timeMs = bytes.readDoubleLE(8);
+  const claim = bytes.readUIntLE(CLAIM.offset, CLAIM.bytes);
   const body = bytes.subarray(ENTRY_HEADER_BYTES);
   try {
+    if (kind === 'reports' && claim > 0) return { kind, timeMs, block: new Block(body), claim };
     if (kind === 'reports') return { kind, timeMs, block: new Block(body) };
     if (kind === 'samples') return { kind, timeMs, block: new SampleBlock(body) };
     if (kind === 'carried')

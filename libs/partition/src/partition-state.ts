@@ -22,6 +22,7 @@ import { assert } from '@ringwatch/kernel';
 import type { Block } from '@ringwatch/metrics';
 import { applySeriesDeletion } from './deletion/delete-series.ts';
 import { Mask, toInstant } from './deletion/mask.ts';
+import { applyRefill } from './deletion/refill.ts';
 import { SeriesDeletions } from './deletion/series-deletions.ts';
 import {
   readEntry,
@@ -154,7 +155,11 @@ export class PartitionState {
   #applyEntry(index: number, entry: Entry): Uint8Array {
     switch (entry.kind) {
       case 'reports':
+        if (entry.claim !== undefined) return this.#applyRefill(index, entry.claim, entry.block);
         return this.#applyReports(index, entry.block);
+      case 'refill-claim':
+        this.seriesDeletions.claim = { ...entry.body, index };
+        return NO_STATUSES;
       case 'samples':
         return this.#applySamples(index, entry.block);
       case 'forget':
@@ -332,6 +337,18 @@ export class PartitionState {
     return statuses;
   }
 
+  /** If the claim has ended, every report is a conflict, and the leader reads the range again. */
+  #applyRefill(index: number, claim: number, block: Block): Uint8Array {
+    this.lastReporters.length = 0;
+    const range = this.seriesDeletions.claim;
+    const host = range && this.hosts.get(range.hostId);
+    if (range?.index !== claim || host === undefined)
+      return new Uint8Array(block.count).fill(ReportStatus.conflict);
+    this.#beforeUse(host);
+    const schemas = this.#schemasOf(index, block).map((named) => named?.schema);
+    return applyRefill(this, host, { range, block, schemas });
+  }
+
   #applySamples(index: number, block: SampleBlock): Uint8Array {
     const hour = Math.floor(this.timeMs / HOUR_MS);
     this.metadata.apply(block.metadata());
@@ -399,6 +416,7 @@ export class PartitionState {
     const host = known ?? this.#addHost(hostId, index);
     if (!this.#admitsSchema(host, schema, hour)) return ReportStatus.schemaQuota;
     if (this.seriesDeletions.hasWaiting) this.seriesDeletions.beforeData(index, hostId, toInstant(timestamp));
+    if (this.seriesDeletions.claim) this.seriesDeletions.endClaimAt(hostId, toInstant(timestamp));
     this.catalogue.unseal(timestamp);
     const isLate = this.#isLate(host, timestamp);
     if (observe(host, { block, at, schema }, this.timeMs, isLate)) this.#relabelled.set(host, index);

@@ -22,4 +22,4 @@ export {
   type SpanMs,
   type Tombstone,
 } from './deletion/tombstone.ts';
-export { dataIndexOf } from './entry.ts';
+export { dataIndexOf, refillEntry } from './entry.ts';

@@ -132,7 +132,9 @@ export class Replica {
       allowsSampleRollups,
       awaitStores: () => this.awaitStores(),
       isDeletingSeries: (hostId) =>
-        state.seriesDeletions.pendingTombstones(this.targets.deletedIndex, hostId).length > 0,
+        state.seriesDeletions
+          .pendingTombstones(this.targets.deletedIndex, hostId)
+          .some((one) => !one.isRefill),
     });
     const isActive = (): boolean => this.isFlushing && !this.#stopFault && allowsSampleRollups();
     this.#rollupMaker = new RollupMaker({ ...options, logId: log.logId, historiesOf, isActive, nowMs });
@@ -296,6 +298,8 @@ export class Replica {
     const { state, log } = this.#options;
     const applied = state.apply(index, data);
     const entry = this.#retained.add(applied, data.length);
+    if (state.seriesDeletions.lastIndex === index)
+      this.#late.delete(state.seriesDeletions.tombstonesAfter(index - 1));
     this.#late.add(entry);
     this.#logged.add(entry);
     this.revisions.add(entry);
@@ -303,8 +307,6 @@ export class Replica {
       this.#late.forget(hostId);
       this.refused.forget(hostId);
     }
-    if (applied.entry.kind === 'delete-series')
-      this.#late.delete(state.seriesDeletions.tombstonesAfter(index - 1));
     if (applied.entry.kind === 'trim') {
       this.#late.trim(state.firstIndex, index);
       this.#logged.trim(state.firstIndex);

@@ -46,6 +46,7 @@ export const backupAnswer = z.strictObject({
     description: 'True if rollups posted to this broker reach every store; otherwise post them to each',
   }),
   hasImportedRollups: z.boolean().meta({ description: 'True if imported series have rollups' }),
+  refillsReports: z.boolean().meta({ description: 'True if a restore may add values to stored reports' }),
   servesBlocks: z
     .boolean()
     .meta({ description: 'True if this broker has the routes for blocks and silences' }),

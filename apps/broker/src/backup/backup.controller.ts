@@ -1,5 +1,5 @@
 import { Body, Controller, Inject, Query } from '@nestjs/common';
-import { ClusterRollups, partOf, Partitions } from '@ringwatch/cluster-node';
+import { ClusterRollups, partOf, Partitions, ReportRefills } from '@ringwatch/cluster-node';
 import { Fault } from '@ringwatch/kernel';
 import { checkHostId, LIMITS_CEILING } from '@ringwatch/metrics';
 import { rollupRecordFromJson, rollupRecordToJson } from '@ringwatch/metrics/internal';
@@ -30,6 +30,7 @@ export class BackupController {
   constructor(
     @Inject(Partitions) private readonly partitions: Partitions,
     @Inject(ClusterRollups) private readonly rollups: ClusterRollups,
+    @Inject(ReportRefills) private readonly refills: ReportRefills,
     @Inject(SettingsHolder) private readonly settings: SettingsHolder,
     @Inject(RestoreMode) private readonly restoreMode: RestoreMode,
     @Inject(CONFIG_SYNC_FINDER) private readonly findConfigSync: ConfigSyncFinder,
@@ -52,6 +53,7 @@ export class BackupController {
       configSync,
       forwardsRollups: this.rollups.reachesAllStores,
       servesBlocks: true,
+      refillsReports: this.refills.isAllowed,
       hasImportedRollups: this.rollups.hasImported,
     };
   }

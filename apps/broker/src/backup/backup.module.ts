@@ -5,6 +5,7 @@ import {
   BlockRestore,
   BlockUploads,
   ClusterRollups,
+  ReportRefills,
   Snapshots,
   type ControlGroup,
 } from '@ringwatch/cluster-node';
@@ -16,6 +17,7 @@ import { BackupController, CONFIG_SYNC_FINDER, type ConfigSyncFinder } from './b
 import { BlocksController } from './blocks.controller.ts';
 import { BucketsController } from './buckets.controller.ts';
 import type { BackupServices } from './open-backup.ts';
+import { RefillsController } from './refills.controller.ts';
 import { RestoreMode } from './restore-mode.ts';
 import { SchedulesController } from './schedules.controller.ts';
 import { SilencesController } from './silences.controller.ts';
@@ -46,6 +48,7 @@ export class BackupModule {
         BackupPeerController,
         BlocksController,
         BucketsController,
+        RefillsController,
         SchedulesController,
         SilencesController,
       ],
@@ -54,6 +57,7 @@ export class BackupModule {
         { provide: ClusterRollups, useValue: rollups },
         { provide: BlockExport, useValue: parts.blockExport },
         { provide: BlockRestore, useValue: parts.blockRestore },
+        { provide: ReportRefills, useValue: parts.refills },
         { provide: BlockUploads, useValue: uploads },
         { provide: SilenceBackup, useValue: new SilenceBackup(parts.control, parts.leader, clock) },
         { provide: RestoreMode, useValue: restoreMode },

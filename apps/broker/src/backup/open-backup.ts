@@ -5,9 +5,13 @@ import {
   BlockUploads,
   ClusterRollups,
   peerSources,
+  ReportRefills,
   settleRestore,
   Snapshots,
 } from '@ringwatch/cluster-node';
+import { DropRules } from '@ringwatch/ingest';
+import { silentLogger } from '@ringwatch/kernel';
+import { targetLabels } from '@ringwatch/query';
 import type { OpenedPartitions, OpenPartitionsOptions } from '../open-partitions.ts';
 
 export interface BackupServices {
@@ -15,6 +19,7 @@ export interface BackupServices {
   readonly rollups: ClusterRollups;
   readonly blockExport: BlockExport;
   readonly blockRestore: BlockRestore;
+  readonly refills: ReportRefills;
   readonly uploads: BlockUploads;
   /** Makes the queries of restored history complete. Redis needs no such step. */
   readonly settleRestore: () => Promise<void>;
@@ -37,11 +42,19 @@ export async function openBackup(
   const state = (): typeof control.state => control.state;
   const uploads = new BlockUploads(join(dataDir, 'block-uploads'), clock);
   await uploads.clear();
+  // The rules of the ingest path log invalid selectors.
+  const dropRules = new DropRules({
+    selectors: () => settings.dropSeries,
+    targetLabels,
+    onDropped: () => undefined,
+    logger: silentLogger,
+  });
   return {
     snapshots: await Snapshots.open({ dataDir, clusterId, partitions, raft, store, sources }),
     rollups: new ClusterRollups({ self: membership.member.id, partitions, isShared, state }),
     blockExport: new BlockExport({ partitions, history, clock }),
     blockRestore: new BlockRestore({ partitions, control, settings, history, sealed, shared, uploads }),
+    refills: new ReportRefills({ partitions, control, settings, dropRules }),
     uploads,
     settleRestore: async () => sealed && settleRestore(partitions, sealed),
   };

@@ -10,6 +10,7 @@ import { BrokerReader } from '../ageing/broker-reader.ts';
 import { checkHours, checkPods, checkReports, checkSamples } from '../ageing/fleet-checks.ts';
 import type { FleetFeed } from '../ageing/fleet-feed.ts';
 import type { FleetModel, RangeMs } from '../ageing/fleet-model.ts';
+import { configure } from '../chaos/configuration.ts';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { request } from '../json-request.ts';
 import { required } from '../prometheus/reference-programs.ts';
@@ -111,6 +112,10 @@ export class BackupSystem {
     return this.cluster.brokers[0] as ChildApp;
   }
 
+  get gateway(): ChildApp {
+    return this.#parts.gateway;
+  }
+
   /** Runs a command of the CLI with `--json`. */
   async attempt<T>(...words: readonly string[]): Promise<CommandOutcome<T>> {
     const env = {
@@ -146,6 +151,17 @@ export class BackupSystem {
       });
     }
     await request(url, 'DELETE');
+  }
+
+  /** Routes the sealed history of all hosts to a bucket in the system's Redis. */
+  async useRedisBucket(): Promise<void> {
+    const { sync } = this.#parts;
+    await configure(sync, 'buckets/history', { kind: 'redis', storageCluster: 'main' });
+    await configure(sync, 'routes/all', { hosts: '*', storageCluster: 'main', bucket: 'history' });
+    await until('the bucket', async () => {
+      const { buckets } = (await request(`${this.first.http}/api/v1/backup/partitions`)) as { buckets: string[] };
+      return buckets.length > 0;
+    });
   }
 
   /** A stop flushes the logs. */

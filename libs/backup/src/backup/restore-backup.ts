@@ -24,8 +24,11 @@ import {
   type ConfigurationFlags,
   type RestoredConfiguration,
 } from './configuration-copy.ts';
+import { warnOfEarlierDeletion } from './earlier-deletions.ts';
 import { restoreMetadata } from './metadata-copy.ts';
 import { readPart, type PartStore } from './part-files.ts';
+import { openRefillTarget } from './refill-target.ts';
+import { ReportRefill } from './report-refill.ts';
 import { ReportReplay } from './report-replay.ts';
 import { RollupAnchors } from './rollup-anchors.ts';
 import { SampleReplay } from './sample-replay.ts';
@@ -59,6 +62,10 @@ export interface Restored extends Imported {
   readonly silences?: number;
   /** One sentence for each part of the backup that was not restored. */
   readonly lacks: readonly string[];
+  /** The deleted values that were added to existing reports. Absent if there is none. */
+  readonly refilled?: number;
+  /** One sentence for each reason why deleted data may still be missing. Absent if there is none. */
+  readonly warnings?: readonly string[];
 }
 
 /** A backup whose files are verified. */
@@ -66,7 +73,9 @@ export interface RestoreSource {
   readonly backup: Backup;
   readonly store: PartStore;
   /** Restores the blocks of an incremental backup, and yields the rows that the brokers must ingest. */
-  readonly restoreBlocks?: (session: RestoreSession, anchors: RollupAnchors) => Pages;
+  readonly restoreBlocks?: (session: RestoreSession, anchors: RollupAnchors, refill: ReportRefill) => Pages;
+  /** Returns the other backups of the cluster in the same destination, oldest first. */
+  readonly listOthers?: Parameters<typeof warnOfEarlierDeletion>[2];
 }
 
 const NO_CONFIGURATION: RestoredConfiguration = { restored: [], kept: [] };
@@ -95,7 +104,34 @@ export async function restoreParts(
     if (!(error instanceof Failure) || error.exitCode === EXIT.unavailable) throw error;
     return error;
   });
-  if (system instanceof Failure) return restoreWithinLimits(store, backup, system, options);
+  const target = await openRefillTarget(broker, system instanceof Failure ? {} : system);
+  const refill = new ReportRefill(target);
+  const refilling = { ...options, refill, send: (pages: Pages) => options.send(refill.pages(pages)) };
+  const restoring =
+    system instanceof Failure
+      ? restoreWithinLimits(store, backup, system, refilling)
+      : restoreAll(broker, system, source, refilling);
+  const restored = await restoring.finally(target.close);
+  const warnings = [
+    ...refill.warnings,
+    ...(await warnOfEarlierDeletion(broker, backup.time, source.listOthers)),
+  ];
+  return {
+    ...restored,
+    duplicates: restored.duplicates + refill.matched,
+    lacks: [...restored.lacks, ...refill.gaps],
+    ...(refill.values > 0 && { refilled: refill.values }),
+    ...(warnings.length > 0 && { warnings }),
+  };
+}
+
+async function restoreAll(
+  broker: BrokerApi,
+  system: SystemDescription,
+  source: RestoreSource,
+  options: RestoreOptions & { readonly refill: ReportRefill },
+): Promise<Restored> {
+  const { backup, store } = source;
   const silences = await restoreSilences(broker, await readAll(store, backup.parts?.silences));
   const documents = options.configuration
     ? await readAll<ConfigDocument>(store, backup.parts?.configuration)
@@ -120,7 +156,7 @@ export async function restoreParts(
     const samples = new SampleReplay(ages);
     const sampleFiles = backup.parts?.samples;
     const anchors = new RollupAnchors();
-    const sealed = source.restoreBlocks?.(session, anchors);
+    const sealed = source.restoreBlocks?.(session, anchors, options.refill);
     const imported = await options.send(
       concat(
         sealed,

@@ -12,6 +12,7 @@ import {
   type Retention,
   type SystemDescription,
 } from '@ringwatch/operator-client';
+import { hasAllRollups } from './stored-rollups.ts';
 import { callReplicas, changeBucket, locateReplicas } from '../transfer/replica-client.ts';
 
 /** A broker's lease lasts 60 s; a restarted broker is back in the mode after this time. */
@@ -26,6 +27,8 @@ export class RestoreSession {
   readonly #brokers: readonly BackupRoutes[];
   /** The brokers that must receive the rollups. */
   readonly #stores: readonly BackupRoutes[];
+  /** A broker of release 0.3.0 adds no series to an hour that it has, and reports success. */
+  #checksRollups = false;
   readonly #timer: NodeJS.Timeout;
   #renewal: Promise<unknown> = Promise.resolve();
 
@@ -51,6 +54,7 @@ export class RestoreSession {
       brokers.map((one) => new BackupRoutes(one)),
       forwardsRollups,
     );
+    session.#checksRollups = system.refillsReports !== true;
     for (const member of isShared ? [] : members) {
       if (member.state !== 'down' || isReplaced(member, members)) continue;
       const remedy = 'restore again when it is back, or remove it with ringwatch leave';
@@ -85,6 +89,10 @@ export class RestoreSession {
   async mergeRollups(rollups: HostRollups): Promise<void> {
     try {
       await Promise.all(this.#stores.map((store) => store.mergeRollups(rollups)));
+      if (this.#checksRollups && !(await hasAllRollups(new BackupRoutes(this.#broker), rollups)))
+        this.gaps.add(
+          'cannot restore deleted series into hourly rollups; upgrade all brokers, and restore again',
+        );
     } catch (error) {
       if (!(error instanceof Failure) || error.reason !== 'no_packed_history') throw error;
       this.gaps.add('hosts whose route has the layout "raw" get no hourly rollups');

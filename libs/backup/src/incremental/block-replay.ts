@@ -37,6 +37,14 @@ export class BlockReplay {
 
   /** Yields the rows of a raw block. @param keptSince returns the oldest time to yield, in Unix seconds. */
   async *rows(keptSince: () => number): Pages {
+    yield* this.reports(keptSince);
+    for await (const found of this.#findByHost('imported'))
+      for await (const all of this.#openScan(keptSince()).read(found))
+        yield all.flatMap((series) => [...toSampleLines(toSampleSeries(series))]);
+  }
+
+  /** As {@link rows}, without the imported series. */
+  async *reports(keptSince: () => number): Pages {
     const { startMs, endMs } = this.block;
     for await (const found of this.#findByHost('reported')) {
       const segments = found.flatMap((series) => series.segments);
@@ -47,9 +55,6 @@ export class BlockReplay {
         yield Array.from(toReports(all), (report) => toPlain({ ...report, late: false }));
       }
     }
-    for await (const found of this.#findByHost('imported'))
-      for await (const all of this.#openScan(keptSince()).read(found))
-        yield all.flatMap((series) => [...toSampleLines(toSampleSeries(series))]);
   }
 
   /** Yields the rollups of an hourly block. */

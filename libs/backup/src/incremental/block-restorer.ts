@@ -13,6 +13,7 @@ import {
 } from '@ringwatch/history-blocks';
 import { Fault, isSystemHost } from '@ringwatch/kernel';
 import type { Pages } from '../backup/restore-backup.ts';
+import type { ReportRefill } from '../backup/report-refill.ts';
 import type { RestoreSession } from '../backup/restore-session.ts';
 import type { RollupAnchors } from '../backup/rollup-anchors.ts';
 import { BlockReplay } from './block-replay.ts';
@@ -32,6 +33,7 @@ export interface BlockRestorerOptions {
   readonly target: Pick<BlockTarget, 'group' | 'import'>;
   readonly session: Pick<RestoreSession, 'mergeRollups' | 'gaps'>;
   readonly anchors: RollupAnchors;
+  readonly refill?: Pick<ReportRefill, 'loggedFrom' | 'compare'>;
   /** A local folder, which has the block that is being restored. */
   readonly scratch: Bucket;
   readonly counts: BlockCounts;
@@ -64,6 +66,18 @@ export class BlockRestorer {
       else if (!acceptsBlocks) yield* this.#replay(narrowed, group);
       else if (isWhole && fits) await this.#import(block, 'copied');
       else await this.#rewrite(narrowed);
+      if (acceptsBlocks && block.resolution === 'raw') await this.#refillLogged(narrowed, group);
+    }
+  }
+
+  /** Blocks unite their series, but a report in the log hides its copy in a block, so it needs a refill. */
+  async #refillLogged(block: LiveBlock, { hostIds, keptMs }: HostGroup): Promise<void> {
+    const { refill, nowMs } = this.options;
+    for (const hostId of hostIds) {
+      const keptSince = (nowMs() + EXPIRING_MS.ingest - keptMs) / 1_000;
+      const from = Math.max(keptSince, refill?.loggedFrom(hostId) ?? Infinity);
+      if (from * 1_000 < block.endMs)
+        await refill?.compare(new BlockReplay(this.#reader, block, [hostId]).reports(() => from));
     }
   }
 

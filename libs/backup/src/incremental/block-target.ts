@@ -1,9 +1,10 @@
 /** The cluster that a restore copies blocks into. */
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
 import { readWholeBlock, type Bucket, type ByteRange, type LiveBlock } from '@ringwatch/history-blocks';
-import { EXIT, Failure, type BrokerApi } from '@ringwatch/operator-client';
+import type { BrokerApi } from '@ringwatch/operator-client';
 import {
   locateReplicas,
+  onLeader,
   PIECE_BYTES,
   retryTransient,
   type ClusterReplicas,
@@ -72,25 +73,4 @@ export class BlockTarget {
       return current.some(({ name }) => !known.has(name));
     });
   }
-}
-
-async function onLeader<T>(
-  partition: number,
-  replicas: readonly ReplicaClient[],
-  use: (replica: ReplicaClient) => Promise<T>,
-): Promise<T> {
-  const problems: string[] = [];
-  for (const replica of replicas) {
-    try {
-      return await use(replica);
-    } catch (error) {
-      if (!(error instanceof Failure)) throw error;
-      if (error.exitCode !== EXIT.unavailable || error.reason === 'deletion_pending') throw error;
-      problems.push(`${replica.name}: ${error.message}`);
-    }
-  }
-  throw new Failure(
-    `cannot restore a block of partition ${partition}: ${problems.join('; ')}`,
-    EXIT.unavailable,
-  );
 }

@@ -33,6 +33,7 @@ const tombstone = z.strictObject({
   selectors: z.array(z.array(matcher)).optional(),
   startMs: z.number().optional(),
   endMs: z.number().optional(),
+  isRefill: z.boolean().optional(),
 });
 
 const backupBlock = z.object({

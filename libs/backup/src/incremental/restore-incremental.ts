@@ -43,7 +43,7 @@ export async function restoreIncremental(
   const { log } = options;
   const id = options.id ?? (await chooseBackup(repository));
   const [stored] = await repository.findBackups(id);
-  const { index, blocks } = await repository.readManifest(stored as StoredBackup);
+  const { index, blocks, clusterId } = await repository.readManifest(stored as StoredBackup);
   const store = repository.partsOf(id);
   for (const file of filesOf(index)) await verifyFile(store, file);
   const { servesBlocks = false, isShared } = await new BackupRoutes(broker).describe();
@@ -53,8 +53,10 @@ export async function restoreIncremental(
   const source: RestoreSource = {
     backup: index,
     store,
-    restoreBlocks: (session, anchors) =>
-      restoreBlocks(repository, blocks, { target, session, anchors, counts }, log),
+    listOthers: async () =>
+      (await listBackups(repository)).backups.filter((other) => other.clusterId === clusterId),
+    restoreBlocks: (session, anchors, refill) =>
+      restoreBlocks(repository, blocks, { target, session, anchors, counts, refill }, log),
   };
   const restored = await restoreParts(broker, source, options);
   const moved = (await target.hasMoved()) ? ['a partition has moved during the restore; restore again'] : [];

@@ -74,6 +74,14 @@ export class ReplicaClient {
     return true;
   }
 
+  async prepare(): Promise<BrokerResponses['prepareRestore']> {
+    return (await this.#request('POST', 'prepare')) as BrokerResponses['prepareRestore'];
+  }
+
+  async refill(block: Buffer): Promise<BrokerResponses['refillReports']> {
+    return (await this.#request('POST', 'refills', block)) as BrokerResponses['refillReports'];
+  }
+
   async adopt(): Promise<BrokerResponses['adoptBlocks']> {
     return (await this.#request('POST', 'adopt')) as BrokerResponses['adoptBlocks'];
   }
@@ -146,4 +154,26 @@ export async function retryTransient<T>(work: () => Promise<T>): Promise<T> {
       await delay(RETRY_MS);
     }
   }
+}
+
+/** Tries the replicas of a partition until its leader accepts the request. */
+export async function onLeader<T>(
+  partition: number,
+  replicas: readonly ReplicaClient[],
+  use: (replica: ReplicaClient) => Promise<T>,
+): Promise<T> {
+  const problems: string[] = [];
+  for (const replica of replicas) {
+    try {
+      return await use(replica);
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      if (error.exitCode !== EXIT.unavailable || error.reason === 'deletion_pending') throw error;
+      problems.push(`${replica.name}: ${error.message}`);
+    }
+  }
+  throw new Failure(
+    `cannot restore history of partition ${partition}: ${problems.join('; ')}`,
+    EXIT.unavailable,
+  );
 }

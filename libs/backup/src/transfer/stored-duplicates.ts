@@ -27,7 +27,7 @@ export async function findDuplicates(queries: Queries, conflicts: readonly Repor
 }
 
 /** Returns the stored reports of a host at the timestamps of `reports`. */
-async function readStored(
+export async function readStored(
   queries: Queries,
   hostId: string,
   reports: readonly Report[],

@@ -136,7 +136,8 @@ class Adoption {
   #isWanted(hostId: string): boolean {
     const { state, targets } = this.replica;
     if (isSystemHost(hostId)) return false;
-    if (state.seriesDeletions.pendingTombstones(targets.deletedIndex, hostId).length > 0) return false;
+    const pending = state.seriesDeletions.pendingTombstones(targets.deletedIndex, hostId);
+    if (pending.some(({ isRefill }) => !isRefill)) return false;
     return targets.historiesOf(hostId).every((history) => isReadable(hostId, history, state));
   }
 

@@ -79,6 +79,10 @@ export class HostedPartition {
     return this.#replica;
   }
 
+  get log(): GroupReplicaLog {
+    return this.#log;
+  }
+
   /** The last known leader, or 0 if there is none. */
   get leader(): NodeId {
     return this.#group?.lead ?? 0;

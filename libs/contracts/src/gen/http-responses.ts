@@ -16,6 +16,8 @@ export interface BrokerResponses {
     readonly forwardsRollups: boolean;
     /** True if imported series have rollups */
     readonly hasImportedRollups: boolean;
+    /** True if a restore may add values to stored reports */
+    readonly refillsReports: boolean;
     /** True if this broker has the routes for blocks and silences */
     readonly servesBlocks: boolean;
     /** The likely `host:port` of config-sync */
@@ -90,6 +92,22 @@ export interface BrokerResponses {
   readonly changeBucket: {
     readonly isLeader: boolean;
     readonly blocks: number;
+  };
+  readonly prepareRestore: {
+    readonly isLeader: boolean;
+    readonly hosts: ReadonlyArray<{
+      readonly hostId: string;
+      /** The time of the latest report, Unix seconds */
+      readonly latest: number;
+      /** The time of the oldest report in the log, or `latest` */
+      readonly loggedFrom: number;
+    }>;
+  };
+  readonly refillReports: {
+    /** The number of added values */
+    readonly values: number;
+    /** True if `dropSeries` matches some values of the request */
+    readonly hasDropped: boolean;
   };
   readonly backUpSilences: {
     readonly silences: ReadonlyArray<{

@@ -1,6 +1,7 @@
 /** Copies hourly rollups between stores: they outlive the reports that they were computed from. */
 import { Fault } from '@ringwatch/kernel';
 import { decodeDay, encodeDay, hoursOf, type Hours, type Schema } from '@ringwatch/metrics';
+import { uniteHours } from '@ringwatch/metrics/internal';
 import { DEFAULT_RETENTION, lifetimeMsOf, rollupPeriodStart } from '@ringwatch/redis-keyspace';
 import type { SummaryValues } from './summary-values.ts';
 
@@ -60,8 +61,8 @@ export async function readHourSchemas(
 }
 
 /**
- * Adds rollups to a day of a host. Of two for the same hour, the one that covers more reports stays, and the
- * stored one on a tie. A corrupt day is replaced.
+ * Adds rollups to a day of a host. Each series of an hour keeps the statistics that cover more values, and
+ * the stored ones on a tie. A corrupt day is replaced.
  * @throws {Fault} `aborted` / `write_contended`.
  */
 export async function mergeRollups(
@@ -75,9 +76,10 @@ export async function mergeRollups(
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
     const [stored] = await values.read([{ place }]);
     const known: Hours = (stored && (await readableHoursIn(stored, values))) ?? new Map();
-    const fuller = [...hours].filter(([hour, { reports }]) => reports > (known.get(hour)?.reports ?? 0));
-    if (fuller.length === 0) return;
-    const bytes = encodeDay(new Map([...known, ...fuller]));
+    const united = uniteHours(known, hours);
+    if (united === known) return;
+    await values.keepSchemas(new Set(Array.from(united.values(), ({ schema }) => schema)), ROLLUP_MS);
+    const bytes = encodeDay(united);
     const [isWritten] = await values.write([{ place, bytes, leftMs, known: { value: stored } }]);
     if (isWritten === true) return;
   }

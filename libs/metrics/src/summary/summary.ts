@@ -14,7 +14,7 @@ import { schemaOf, type Schema } from '../schema.ts';
 import { isCounter } from '../series-key.ts';
 import { Sum } from '../sum.ts';
 import { addCounterValue, joinCounter, roundCounter } from './counter-stats.ts';
-import { addGaugeValue, joinGauge, roundGaugeSum, setGaugeSum } from './gauge-stats.ts';
+import { addGaugeValue, joinGauge, roundGaugeSum, setGaugeSum, unscaledCount } from './gauge-stats.ts';
 
 /** Number of statistics per series. */
 export const STATS = 5;
@@ -123,6 +123,37 @@ export function joinSummaries(one: Summary, next: Summary): Summary {
   }
   const schema = schemaOf([...new Set([...one.schema.keys, ...next.schema.keys])].sort());
   return joinSummaries({ ...widen(one, schema), reports: one.reports }, widen(next, schema));
+}
+
+/**
+ * Unites two summaries of the same span. Each series gets the statistics that cover more values, and those of
+ * `kept` on a tie. @returns `kept` itself if `other` adds nothing.
+ */
+function uniteSummaries<T extends Summary>(kept: T | undefined, other: T): T {
+  if (kept === undefined) return other;
+  const isSameSchema = kept.schema.hash === other.schema.hash;
+  const schema = isSameSchema
+    ? kept.schema
+    : schemaOf([...new Set([...kept.schema.keys, ...other.schema.keys])]);
+  const { stats } = widen(kept, schema);
+  const offered = widen(other, schema).stats;
+  let hasChanged = other.reports > kept.reports;
+  for (let at = 0; at < stats.length; at += STATS) {
+    if (unscaledCount(offered[at] as number) <= unscaledCount(stats[at] as number)) continue;
+    stats.set(offered.subarray(at, at + STATS), at);
+    hasChanged = true;
+  }
+  return hasChanged ? { ...kept, schema, stats, reports: Math.max(kept.reports, other.reports) } : kept;
+}
+
+/** Unites the summaries of each hour. @returns `kept` itself if `others` add nothing. */
+export function uniteHours<T extends Summary>(
+  kept: ReadonlyMap<number, T>,
+  others: Iterable<readonly [hour: number, T]>,
+): ReadonlyMap<number, T> {
+  const united = new Map(kept);
+  for (const [hour, other] of others) united.set(hour, uniteSummaries(united.get(hour), other));
+  return [...united].every(([hour, summary]) => summary === kept.get(hour)) ? kept : united;
 }
 
 /** Widens a summary to a schema with more keys. */

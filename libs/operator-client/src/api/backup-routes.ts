@@ -12,7 +12,7 @@ export type Retention = SystemDescription['retention'];
 
 export type SystemDescription = AddedLater<
   BrokerResponses['describeBackup'],
-  'forwardsRollups' | 'hasImportedRollups' | 'servesBlocks'
+  'forwardsRollups' | 'hasImportedRollups' | 'servesBlocks' | 'refillsReports'
 >;
 
 export type RestoreModeState = BrokerResponses['renewRestoreMode'];
@@ -27,8 +27,8 @@ export type BackupSilence = BrokerResponses['backUpSilences']['silences'][number
 
 type RollupPage = BrokerResponses['getRollups'];
 
-/** A restarting broker is waited for this long. */
-const ATTEMPTS_MAX = 30;
+/** A restarting broker is awaited for a minute, and the steps of a deletion for 20 minutes. */
+const ATTEMPTS_MAX = { outage: 30, deletion: 600 };
 const RETRY_MS = 2_000;
 
 export class BackupRoutes {
@@ -93,7 +93,8 @@ async function withRetries(request: () => Promise<unknown>): Promise<unknown> {
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       const isTransient = error.exitCode === EXIT.unavailable || error.reason === 'write_contended';
-      if (!isTransient || attempt === ATTEMPTS_MAX) throw error;
+      const attemptsMax = ATTEMPTS_MAX[error.reason === 'deletion_pending' ? 'deletion' : 'outage'];
+      if (!isTransient || attempt >= attemptsMax) throw error;
       await delay(RETRY_MS);
     }
   }

@@ -129,7 +129,9 @@ export class Mask {
   }
 
   #project(schema: Schema, span: SpanMs): Projection {
-    const positions = this.tombstones.flatMap((tombstone, i) => (coversSpan(tombstone, span) ? i : []));
+    const positions = this.tombstones.flatMap((tombstone, i) =>
+      !tombstone.isRefill && coversSpan(tombstone, span) ? i : [],
+    );
     const id = `${schema.hash} ${positions.join()}`;
     const known = this.#projections.get(id);
     if (known !== undefined) return known;

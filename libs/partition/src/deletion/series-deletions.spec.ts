@@ -4,7 +4,7 @@ import { reportOf } from '@ringwatch/metrics/internal';
 import { parseSelector } from '@ringwatch/promql';
 import { HostSamples } from '@ringwatch/samples';
 import { expect, test } from 'vitest';
-import { controlEntry, reportsEntry } from '../entry.ts';
+import { controlEntry, refillEntry, reportsEntry } from '../entry.ts';
 import { latestOf, type HostRecord } from '../host.ts';
 import { PartitionState, ReportStatus } from '../partition-state.ts';
 import { SampleEntryWriter } from '../samples/sample-entry-writer.ts';
@@ -42,6 +42,15 @@ class Log {
   delete(series: DeletedSeries, id = String(this.state.appliedIndex)) {
     const body = { id, by: 'ops', description: 'x', startMs: 0, endMs: NOW_MS + HOUR_MS, series: [series] };
     this.append(controlEntry('delete-series', body, NOW_MS));
+  }
+
+  claim() {
+    this.append(controlEntry('refill-claim', { hostId: 'a', startMs: NOW_MS, endMs: NOW_MS }, NOW_MS));
+    return this.state.appliedIndex;
+  }
+
+  refill(claim: number, metrics: Record<string, number>) {
+    return this.append(refillEntry(encodeBlock([reportOf('a', NOW_MS / 1_000, metrics)]), claim, NOW_MS + 1));
   }
 
   step(hosts: number) {
@@ -141,6 +150,41 @@ test('the stored entries and snapshot of cluster version 9 give the same state',
     expect(state.seriesDeletions.records).toMatchObject([{ by: 'ops', timeMs: NOW_MS }, { id: '4' }]);
     expect(state.series.size).toBe(2);
     expect(latestOf(state.hosts.get('a') as HostRecord)?.schema.keys).toEqual(['y']);
+  }
+});
+
+test('a refill replaces the latest values, and is no sign of life', () => {
+  const log = new Log();
+  log.report({ y: 2 });
+  expect(log.report({ x: 1, y: 2 })).toEqual([ReportStatus.conflict]);
+  expect(log.refill(log.claim(), { x: 1, y: 2 })).toEqual([ReportStatus.accepted]);
+  expect(log.report({ x: 1, y: 2 })).toEqual([ReportStatus.duplicate]);
+  expect(log.state.hosts.get('a')).toMatchObject({ lastSeenMs: NOW_MS, latestSchema: { keys: ['x', 'y'] } });
+});
+
+test('a refill has no effect after a later claim, or after the deletion of its host', () => {
+  const log = new Log();
+  log.report({ y: 2 });
+  const first = log.claim();
+  const second = log.claim();
+  expect(log.refill(first, { x: 1, y: 2 })).toEqual([ReportStatus.conflict]);
+  log.append(controlEntry('forget', { hostIds: ['a'] }, NOW_MS));
+  log.samples('a', NOW_MS, 'z');
+  expect(log.refill(second, { x: 1, y: 2 })).toEqual([ReportStatus.conflict]);
+  expect(log.steps).toEqual([]);
+});
+
+test('the stored entries and snapshot of cluster version 10 have a refill and an open claim', () => {
+  const path = new URL('testdata/version-10.json', import.meta.url);
+  const stored = JSON.parse(readFileSync(path, 'utf8')) as { entries: string[]; snapshot: string };
+  const log = new Log();
+  for (const entry of stored.entries) log.append(Buffer.from(entry, 'base64'));
+  for (const state of [log.state, restore(Buffer.from(stored.snapshot, 'base64'))]) {
+    log.state = state;
+    expect(log.steps).toEqual([[3, ['a'], 0, 0]]);
+    expect(state.seriesDeletions.tombstonesAfter(0)).toMatchObject([{ isRefill: true }]);
+    expect(latestOf(state.hosts.get('a') as HostRecord)?.schema.keys).toEqual(['x', 'y']);
+    expect(log.refill(4, { x: 1, y: 2, z: 3 })).toEqual([ReportStatus.accepted]);
   }
 });
 

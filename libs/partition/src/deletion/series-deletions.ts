@@ -8,9 +8,11 @@
  *    covers data that was logged after the deletion.
  * 4. A deletion is kept while the log or a shared store needs it. Older ones are kept up to a limit, because
  *    a store may come back with an older copy of its data.
+ * 5. A claim ends with any entry that may change the reports in its range (refill.ts).
  */
 import {
   coversHost,
+  touchesSpan,
   type KeySelectors,
   type SeriesOrigin,
   type SpanMs,
@@ -23,6 +25,19 @@ export interface DeletedSeries {
   readonly origin: SeriesOrigin;
   /** See {@link Tombstone.selectors}. */
   readonly selectors?: KeySelectors;
+  /** See {@link Tombstone.isRefill}. */
+  readonly isRefill?: boolean;
+}
+
+/** The body of the entry `refill-claim`. Times are Unix milliseconds, both inclusive. */
+export interface RefillRange {
+  readonly hostId: string;
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+interface RefillClaim extends RefillRange {
+  readonly index: number;
 }
 
 /** The body of the entry `delete-series`. Times are Unix milliseconds, both inclusive. */
@@ -73,6 +88,7 @@ export interface SavedSeriesDeletions {
   readonly lastIndex: number;
   readonly lastStepIndex: number;
   readonly droppedIndex: number;
+  readonly claim?: RefillClaim;
 }
 
 /** The limits of the deletions that a partition keeps, and of one deletion. Bytes are those of their JSON. */
@@ -89,6 +105,8 @@ export class SeriesDeletions {
   lastStepIndex = 0;
   /** A store that has not applied the steps up to this index can no longer receive all of them. */
   droppedIndex = 0;
+  /** The latest claim, while the reports in its range are unchanged. */
+  claim: RefillClaim | undefined;
   /** In log order. */
   #all: LoadedDeletion[] = [];
   /** The deletions that have waiting hosts. */
@@ -121,6 +139,7 @@ export class SeriesDeletions {
     const { startMs, endMs, series } = deleted;
     const waiting = new Map(series.flatMap(({ hostIds }) => hostIds.map((id) => [id, endMs] as const)));
     this.lastIndex = index;
+    this.claim = undefined;
     return this.#load({ index, startMs, endMs, series, steps: [], waiting, neededIndex: index }).tombstones;
   }
 
@@ -149,6 +168,11 @@ export class SeriesDeletions {
     this.#dropFinished();
   }
 
+  /** Invariant 5. */
+  endClaimAt(hostId: string, instant: SpanMs): void {
+    if (this.claim?.hostId === hostId && touchesSpan(this.claim, instant)) this.claim = undefined;
+  }
+
   /** Records that entry `index` has copies of data that was logged at or before `dataIndex`. */
   copied(index: number, dataIndex: number): void {
     for (const deletion of this.#after(dataIndex)) deletion.neededIndex = index;
@@ -156,6 +180,7 @@ export class SeriesDeletions {
 
   /** The deletion of a host removes all its data, so the host needs no further step. */
   removeHost(hostId: string): void {
+    if (this.claim?.hostId === hostId) this.claim = undefined;
     for (const { waiting } of this.#unfinished) waiting.delete(hostId);
     this.#dropFinished();
   }
@@ -163,7 +188,9 @@ export class SeriesDeletions {
   /** Invariant 4. The log and all shared stores are past the entries before `neededFrom`. */
   trim(neededFrom: number): void {
     while (!isWithinLimits(this.#all)) {
-      const oldest = this.#all.find((deletion) => !isNeeded(deletion, neededFrom));
+      const unneeded = this.#all.filter((deletion) => !isNeeded(deletion, neededFrom));
+      // A restore has many refills, which must not displace the deletions of clients.
+      const oldest = unneeded.find(({ series }) => series[0]?.isRefill) ?? unneeded[0];
       if (oldest === undefined) return;
       this.#all = this.#all.filter((deletion) => deletion !== oldest);
       this.droppedIndex = Math.max(this.droppedIndex, oldest.steps.at(-1)?.index ?? 0);
@@ -227,8 +254,8 @@ export class SeriesDeletions {
 
   /** Returns undefined if the partition has never had a deletion. The result must be serialized at once. */
   save(): SavedSeriesDeletions | undefined {
-    if (this.records.length === 0) return undefined;
-    const { records, lastIndex, lastStepIndex, droppedIndex } = this;
+    const { records, lastIndex, lastStepIndex, droppedIndex, claim } = this;
+    if (records.length === 0 && lastIndex === 0 && claim === undefined) return undefined;
     const deletions = this.#all.map(({ index, startMs, endMs, series, steps, neededIndex, waiting }) => ({
       index,
       startMs,
@@ -238,7 +265,7 @@ export class SeriesDeletions {
       neededIndex,
       waiting: [...waiting],
     }));
-    return { deletions, records, lastIndex, lastStepIndex, droppedIndex };
+    return { deletions, records, lastIndex, lastStepIndex, droppedIndex, ...(claim && { claim }) };
   }
 
   restore({ deletions, ...fields }: SavedSeriesDeletions): void {

@@ -19,6 +19,8 @@ export interface Tombstone {
   /** Unix milliseconds, both inclusive. Undefined: no bound. */
   readonly startMs?: number;
   readonly endMs?: number;
+  /** A refill has logged the reports again, so their rollups and the host's latest values stay. */
+  readonly isRefill?: boolean;
 }
 
 /** Unix milliseconds, both inclusive. */
@@ -71,6 +73,7 @@ export function widenToHours(tombstone: Tombstone): Tombstone {
   const { startMs, endMs } = tombstone;
   return {
     ...tombstone,
+    ...(tombstone.isRefill && { selectors: [] }),
     ...(startMs !== undefined && { startMs: hourStartMs(startMs) }),
     ...(endMs !== undefined && { endMs: hourStartMs(endMs) + HOUR_MS - 1 }),
   };

@@ -6,7 +6,12 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import type { Hours } from '@ringwatch/metrics';
-import { decodeRollupRecord, encodeRollupRecord, type RollupRecord } from '@ringwatch/metrics/internal';
+import {
+  decodeRollupRecord,
+  encodeRollupRecord,
+  uniteHours,
+  type RollupRecord,
+} from '@ringwatch/metrics/internal';
 import { isPageRecord, pageOfRecord, pagesByDay } from '@ringwatch/samples/internal';
 import { HOUR_SECONDS, type History } from '../ports.ts';
 import { exportRollupPages } from './rollup-export.ts';
@@ -101,8 +106,8 @@ export class HostRollups {
   }
 
   /**
-   * Merges `records` into the host's current target. Of two rollups of an hour, the one that covers more
-   * reports stays, so the call is idempotent. Expired days are skipped.
+   * Merges `records` into the host's current target. Of two rollups of a series, the one that covers more
+   * values stays, so the call is idempotent. Expired days are skipped.
    * @throws {Fault} `invalid_argument` / `rollup_invalid`, before any write; `failed_precondition` /
    *   `no_packed_history`; `unavailable` / `deletion_pending`.
    */
@@ -155,11 +160,8 @@ export class HostRollups {
       if (this.#isDeletionPending(hostId, history)) continue;
       for (const [day, stored] of (await history.target.summaries?.readRollups?.(hostId, days)) ?? []) {
         const { hours = new Map(), isCorrupt = false } = found.get(day) ?? {};
-        const fuller = [...(stored ?? [])].filter(([hour, { reports }]) => {
-          return reports > (hours.get(hour)?.reports ?? 0);
-        });
         found.set(day, {
-          hours: new Map([...hours, ...fuller]),
+          hours: uniteHours(hours, stored ?? []),
           isCorrupt: isCorrupt || stored === undefined,
         });
       }

@@ -75,6 +75,7 @@ export class HostScanner<Host, T extends Tail, S extends Segment, Part> {
 
   async *parts(): AsyncGenerator<Part | ScanEnd, void, undefined> {
     const { hosts, start, pause } = this.scan;
+    const { appliedIndex } = this.state;
     for (let next = 0; next < hosts.length;) {
       const tails = await this.#readTails(next);
       next += tails.length;
@@ -94,7 +95,21 @@ export class HostScanner<Host, T extends Tail, S extends Segment, Part> {
       this.#gaps.add(check.gaps);
       stalenessMs = Math.max(stalenessMs, check.stalenessMs);
     }
+    this.#reportRefills(appliedIndex);
     yield { kind: 'end', gaps: this.#gaps.all, stalenessMs };
+  }
+
+  /** A refill after `index` may have hidden the previous reports from a scan that lacks their new copies. */
+  #reportRefills(index: number): void {
+    const { start, end } = this.scan;
+    const tombstones = this.state.seriesDeletions.tombstonesAfter(index);
+    for (const { isRefill, startMs = 0, endMs = Infinity } of tombstones) {
+      const from = (startMs - 1) / 1_000;
+      const to = (endMs + 1) / 1_000;
+      const why = 'a restore has rewritten reports during the query; retry';
+      if (isRefill && from < end && start < to)
+        this.#gaps.add([{ what: 'recent', from, to, why, cause: 'behind' }]);
+    }
   }
 
   /** Reads the log for as many hosts from `from` on as fit in memory; at least for one. */

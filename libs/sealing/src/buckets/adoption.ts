@@ -132,5 +132,5 @@ async function readBlocks(
 /** The data of another log precedes every deletion of this log. */
 function listDeletions({ forgotten, seriesDeletions }: PartitionState): Tombstone[] {
   const ofHosts = Array.from(forgotten.keys(), (hostId) => ({ hostIds: [hostId] }));
-  return [...ofHosts, ...seriesDeletions.tombstonesAfter(0)];
+  return [...ofHosts, ...seriesDeletions.tombstonesAfter(0).filter(({ isRefill }) => !isRefill)];
 }

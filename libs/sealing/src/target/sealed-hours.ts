@@ -1,7 +1,7 @@
-/** The hourly rollups of reports, over the store's days and the blocks. The hour with more reports wins. */
+/** The hourly rollups of reports, over the store's days and the blocks. They are united series by series. */
 import { alignRows, toSummaries, unitedSchemas, type BlockSeries } from '@ringwatch/history-blocks';
-import { MetricSelection, STATS, type SummarisedHour, type Summary } from '@ringwatch/metrics';
-import type { BlockHint } from '@ringwatch/metrics/internal';
+import { MetricSelection, STATS, type SummarisedHour } from '@ringwatch/metrics';
+import { uniteHours, type BlockHint } from '@ringwatch/metrics/internal';
 import type { WindowSummaries } from '@ringwatch/replica';
 import type { SealedHistory } from '../sealed-history.ts';
 import { HostBlocks } from './host-blocks.ts';
@@ -22,7 +22,10 @@ export function withSealedHours(history: SealedHistory, stored: WindowSummaries)
         select,
       );
       if (sealed.length === 0) return unsealed;
-      const hours = keepFuller([...unsealed, ...sealed].map((hour) => [hour.start, hour]));
+      const hours = uniteHours<SummarisedHour>(
+        new Map(),
+        [...unsealed, ...sealed].map((hour) => [hour.start, hour]),
+      );
       return [...hours.values()].sort((a, b) => a.start - b.start);
     },
     async hourSchemas(hostId, start, end, blocks) {
@@ -40,18 +43,11 @@ export function withSealedHours(history: SealedHistory, stored: WindowSummaries)
         const hours = sealed.map(({ start, ...summary }) => [(start - day) / HOUR_SECONDS, summary] as const);
         const isCorrupt = unreadable.size > 0 || (found.has(day) && found.get(day) === undefined);
         if (isCorrupt) found.set(day, undefined);
-        else if (hours.length > 0) found.set(day, keepFuller([...(found.get(day) ?? []), ...hours]));
+        else if (hours.length > 0) found.set(day, uniteHours(found.get(day) ?? new Map(), hours));
       }
       return found;
     },
   };
-}
-
-function keepFuller<T extends Summary>(all: readonly (readonly [hour: number, T])[]): Map<number, T> {
-  const kept = new Map<number, T>();
-  for (const [hour, summary] of all)
-    if (summary.reports > (kept.get(hour)?.reports ?? 0)) kept.set(hour, summary);
-  return kept;
 }
 
 async function readHours(blocks: HostBlocks, select: MetricSelection): Promise<SummarisedHour[]> {

@@ -17,6 +17,7 @@ await simulateSeeds({
     'conflicts',
     'deletions',
     'seriesDeletions',
+    'refilledReports',
     'deletedSamples',
     'clockLeaps',
     'unreadableLogs',

@@ -11,6 +11,7 @@ export interface ReplicaCounters {
   conflicts: number;
   deletions: number;
   seriesDeletions: number;
+  refilledReports: number;
   deletedSamples: number;
   clockLeaps: number;
   unreadableLogs: number;
@@ -40,6 +41,7 @@ export function newCounters(): ReplicaCounters {
     conflicts: 0,
     deletions: 0,
     seriesDeletions: 0,
+    refilledReports: 0,
     deletedSamples: 0,
     clockLeaps: 0,
     unreadableLogs: 0,

@@ -5,6 +5,7 @@
 import { Fault, randomBelow, type Random } from '@ringwatch/kernel';
 import { Block, encodeBlock, packValues, sameReport, type Report } from '@ringwatch/metrics';
 import { ReportStatus, type PartitionState } from '@ringwatch/partition';
+import { refillReports } from '@ringwatch/replica/internal';
 import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
 import { asKept, newReport } from './random-report.ts';
 import type { ReplicaCounters } from './replica-counters.ts';
@@ -63,6 +64,21 @@ export class ReportingHosts {
     );
     const logged = deleted[deleted.length - 1 - randomBelow(random, 100)]?.forms[0];
     if (logged !== undefined) void this.submit({ ...logged, late: false });
+  }
+
+  /** Restores the values that series deletions have removed from the reports of `hostId`. */
+  async refill(hostId: string): Promise<void> {
+    const leader = this.options.leader();
+    if (leader === undefined || leader.isOver) return;
+    const { replica, log } = leader;
+    // The expected reports include those that a store has lost.
+    if (replica.targets.historiesOf(hostId).some(({ mark }) => mark()?.lostUntil !== undefined)) return;
+    const all = [...(this.options.truth.hosts.get(hostId)?.values() ?? [])];
+    const backup = all.filter(({ forms }) => forms.length > 1).map(({ forms }) => forms[0] as Report);
+    backup.sort((a, b) => a.timestamp - b.timestamp);
+    await refillReports({ replica, log, keptMs: Infinity }, backup).catch((error: unknown) => {
+      if (!(error instanceof Fault)) throw error;
+    });
   }
 
   /** Resends a report, in its original or stored form, after it got the status `outcome`. */

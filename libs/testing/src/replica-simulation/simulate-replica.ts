@@ -279,6 +279,7 @@ class Simulation {
     this.#time.after(randomBelow(this.#random, 2_000), () => {
       if (this.#happens(0.5)) this.#hosts.backfill(randomBelow(this.#random, HOSTS));
       if (this.#happens(0.5)) this.#scraped.backfill();
+      void this.#hosts.refill(`web-${deletion.startMs % HOSTS}`);
       void this.#query(`web-${randomBelow(this.#random, HOSTS)}`);
     });
   }

@@ -41,6 +41,7 @@ export class SimulatedReplica implements NodeLink {
   isOver = false;
   isLogFailing = false;
   readonly replica: Replica;
+  readonly log: ReturnType<SimulatedGroup['logOf']>;
   readonly clock: Clock;
   #snapshotting = false;
 
@@ -57,6 +58,7 @@ export class SimulatedReplica implements NodeLink {
       after: (delayMs, fire) => this.#after(delayMs, fire),
     };
     const life = { clock: this.clock, shareBytes: context.shareBytes, isOver: () => this.isOver };
+    this.log = group.logOf(this, (index) => this.#hold(index));
     this.replica = new Replica({
       clock: this.clock,
       random,
@@ -64,7 +66,7 @@ export class SimulatedReplica implements NodeLink {
       state,
       retainedMs,
       hostRetentionMs,
-      log: group.logOf(this, (index) => this.#hold(index)),
+      log: this.log,
       target: context.targetOf(MAIN_CLUSTER, life),
       otherTarget: (tier) => context.targetOf(tier, life),
       cache: new EntryCache(cacheBytes),

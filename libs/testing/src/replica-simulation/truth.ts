@@ -2,7 +2,7 @@
  * The expected state, built from the outcomes of the first replica to apply each entry. The other replicas
  * must produce the same outcomes.
  */
-import { sameReport, type Report } from '@ringwatch/metrics';
+import { sameReport, toPlain, type Report } from '@ringwatch/metrics';
 import { ReportStatus, type AppliedEntry } from '@ringwatch/partition';
 import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
 import { deletedHosts, type FlushMark } from '@ringwatch/replica';
@@ -50,6 +50,7 @@ export class Truth {
     lateReports: 0,
     deletions: 0,
     seriesDeletions: 0,
+    refilledReports: 0,
     carriedReports: 0,
   };
 
@@ -76,6 +77,10 @@ export class Truth {
       this.#forgottenAt.set(hostId, index);
     }
     if (entry.kind === 'delete-series') this.#deleteSeries(index, entry.body);
+    if (entry.kind === 'reports' && entry.claim !== undefined) {
+      const violation = this.#refill(index, reportsOf());
+      if (violation !== undefined) return violation;
+    }
     for (const report of reportsOf()) {
       const held = { index, tiers: tiersOf(report.hostId) };
       if (entry.kind !== 'carried') this.#keep(held, report);
@@ -99,6 +104,24 @@ export class Truth {
       kept.deletedAt = index;
       this.hosts.get(kept.report.hostId)?.delete(kept.report.timestamp);
     }
+  }
+
+  /** Removes the reports that a refill logs again. @returns a violation if it overwrites or omits a value. */
+  #refill(index: number, reports: readonly Report[]): string | undefined {
+    for (const report of reports) {
+      const { hostId, timestamp } = report;
+      const before = this.hosts.get(hostId)?.get(timestamp)?.report ?? report;
+      const { metrics } = toPlain(report);
+      if (Object.entries(toPlain(before).metrics).some(([key, value]) => metrics[key] !== value))
+        return `entry ${index} overwrites a value of ${hostId} at ${timestamp}`;
+      this.hosts.get(hostId)?.delete(timestamp);
+    }
+    const timestamps = new Set(reports.map(({ timestamp }) => timestamp));
+    for (const kept of this.stream)
+      if (kept.report.hostId === reports[0]?.hostId && timestamps.has(kept.report.timestamp))
+        kept.deletedAt ??= index;
+    this.counts.refilledReports += reports.length;
+    return undefined;
   }
 
   #carry(held: KeptReport['held'], report: Report, asOf: number): void {

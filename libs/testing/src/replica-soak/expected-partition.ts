@@ -105,6 +105,7 @@ export class ExpectedPartition {
       case 'delete-series':
       case 'retention':
       case 'deletion-step':
+      case 'refill-claim':
       case 'catalogue':
       case 'samples': // The soak test sends only reports.
       case 'carried': // There is one storage cluster.

@@ -1,6 +1,7 @@
 /** The oracle of a deletion is a cluster that has never received the deleted data. */
 import { randomUUID } from 'node:crypto';
 import { DeleteSeriesRequest, type QueryRequest } from '@ringwatch/contracts';
+import { refillReports } from '@ringwatch/replica/internal';
 import { describe, expect, test, vi } from 'vitest';
 import { ask, reportOf } from '../../query-bench.suite.ts';
 import { submitSamples, type Sample } from '../../sample-bench.suite.ts';
@@ -91,7 +92,12 @@ async function open({ url, isSealed }: (typeof TIERS)[number], isOracle = false)
     if (isSealed) await bench.seal();
   };
   const isDeleting = () => bench.benches.some(({ replica }) => replica.isDeletingSeries);
-  return { bench, at, samplesAt, readAll, listInside, plan, deleteSeries, expire, isDeleting };
+  const refill = () => {
+    const { replica, log } = bench.benchOf('r');
+    const backup = times.map((time) => reportOf('r', origin + time, { load: time, free: -1 }));
+    return refillReports({ replica, log, keptMs: bench.retentionSeconds * 1_000 }, backup);
+  };
+  return { refill, bench, at, samplesAt, readAll, listInside, plan, deleteSeries, expire, isDeleting };
 }
 
 describe.each(TIERS)('with $name', (tier) => {
@@ -120,6 +126,45 @@ describe.each(TIERS)('with $name', (tier) => {
     }
     const hourly = async ({ readAll }: typeof own) => (await readAll()).prometheus.slice(1, 3);
     expect(await hourly(own)).toEqual(await hourly(oracle));
+  });
+
+  test('a refill undoes a deletion in every read, also after the expiry', async () => {
+    const own = await open(tier);
+    const oracle = await open(tier);
+    const expected = await oracle.readAll();
+    await own.deleteSeries(['load{instance="r"}'], RANGE);
+    await own.bench.settle();
+    expect(await own.readAll()).not.toEqual(expected);
+    expect(await own.refill()).toBe((RANGE[1] - RANGE[0]) / STEP + 1);
+    expect(await own.readAll()).toEqual(expected);
+    await own.bench.settle();
+    expect(await own.readAll()).toEqual(expected);
+    expect(await own.refill()).toBe(0);
+    for (const { bench, expire } of [own, oracle]) {
+      if (tier.isSealed) await bench.seal();
+      await expire();
+    }
+    const hourly = await own.readAll();
+    const { reports, prometheus } = await oracle.readAll();
+    expect(hourly.reports).toEqual(reports);
+    expect(hourly.prometheus[2]).toEqual(prometheus[2]);
+  });
+
+  test("a backup's rollups return a deleted series to the hours that exist only as rollups", async () => {
+    const { bench, readAll, deleteSeries, expire, refill } = await open(tier);
+    await expire();
+    const { rollups } = bench.benchOf('r').replica;
+    const { records } = await rollups.read('r', 0);
+    const expected = await readAll();
+    await deleteSeries(['load{instance="r"}'], [HOUR, 3 * HOUR - 1]);
+    await bench.settle();
+    expect((await readAll()).reports).not.toEqual(expected.reports);
+    await rollups.merge('r', records);
+    expect(await refill()).toBe(0);
+    const restored = await readAll();
+    expect(restored.reports).toEqual(expected.reports);
+    expect(restored.fleet).toEqual(expected.fleet);
+    expect(restored.prometheus[2]).toEqual(expected.prometheus[2]);
   });
 
   test('an import into the range is kept, although the store has not applied the deletion', async () => {

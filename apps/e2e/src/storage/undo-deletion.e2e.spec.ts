@@ -1,0 +1,72 @@
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { stopAll } from '@ringwatch/testing';
+import { afterEach, expect, test } from 'vitest';
+import { HOUR_MS } from '../ageing/fleet-model.ts';
+import { exchange, request } from '../json-request.ts';
+import { setClock } from './aged-cluster.ts';
+import { HISTORY, MODEL, TAKEN_MS, unpackFixture } from './backup-fixture.ts';
+import { BackupSystem, type BackupResult, type BackupSystemOptions } from './backup-system.ts';
+
+const FULL = { tags: ['full', 'redis', 'consul'], timeout: 600_000 };
+const RANGE = [`--start=${(HISTORY.startMs + 1.5 * HOUR_MS) / 1_000}`, `--end=${(HISTORY.endMs - 0.5 * HOUR_MS) / 1_000}`];
+
+interface Scenario extends Pick<BackupSystemOptions, 'store' | 'brokers'> {
+  readonly kind: 'plain' | 'incremental';
+  readonly hasBucket?: boolean;
+  readonly cleans?: boolean;
+}
+
+afterEach(async () => {
+  await BackupSystem.destroyAll();
+  await stopAll();
+});
+
+async function undoDeletions({ kind, hasBucket = false, cleans = false, ...options }: Scenario): Promise<void> {
+  setClock(TAKEN_MS + 600_000);
+  const system = await BackupSystem.start({ ...options, partitions: 2 });
+  if (hasBucket) await system.useRedisBucket();
+  await system.run('store', 'restore', unpackFixture());
+  const readLatest = async () => {
+    const { metrics } = (await request(`${system.gateway.http}/api/v1/hosts/aged-0/latest`)) as { metrics: object };
+    return metrics;
+  };
+  const latest = await readLatest();
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-undo-'));
+  const backUp = () => system.run<BackupResult>('store', 'backup', folder, ...(kind === 'plain' ? [] : ['--incremental']));
+  const { id } = await backUp();
+
+  await system.run('series', 'delete', `${Object.keys(latest)[0]}`, '--yes');
+  await system.run('series', 'delete', '{instance=~"aged-1.*"}', ...RANGE, '--yes');
+  await request(`${system.first.http}/api/v1/hosts/aged-2`, 'DELETE');
+  const clean = () => exchange(`${system.gateway.http}/prometheus/api/v1/admin/tsdb/clean_tombstones`, 'POST');
+  if (cleans) await expect.poll(clean, { timeout: 120_000 }).toMatchObject({ status: 204 });
+  expect(await readLatest()).not.toEqual(latest);
+  await expect(system.check(MODEL, HISTORY)).rejects.toThrow('aged-');
+  if (kind === 'incremental') {
+    await backUp();
+    expect(await system.run('store', 'restore', folder)).toMatchObject({ warnings: [expect.stringContaining(`--id ${id}`)] });
+  }
+
+  const restore = () => system.run('store', 'restore', folder, ...(kind === 'plain' ? [] : ['--id', id]));
+  expect(await restore()).toHaveProperty('refilled');
+  await system.check(MODEL, HISTORY);
+  expect(await restore()).not.toHaveProperty('refilled');
+  await system.restartBrokers();
+  await system.check(MODEL, HISTORY);
+  await expect.poll(readLatest, { timeout: 60_000 }).toEqual(latest);
+}
+
+test('a restore undoes the deletion of a metric, a range and a host', { timeout: 300_000 }, () =>
+  undoDeletions({ store: 'embedded', kind: 'plain' }),
+);
+
+test.for<Scenario>([
+  { store: 'embedded', kind: 'incremental' },
+  { store: 'embedded', kind: 'plain', brokers: 3, cleans: true },
+  { store: 'redis', kind: 'plain', cleans: true },
+  { store: 'redis', kind: 'incremental' },
+  { store: 'redis', kind: 'plain', hasBucket: true },
+  { store: 'redis', kind: 'incremental', hasBucket: true, cleans: true },
+])('a restore undoes deletions: %j', FULL, undoDeletions);

@@ -1,0 +1,58 @@
+import { Fault } from '@ringwatch/kernel';
+import { summaryOf, type Summary } from '@ringwatch/metrics';
+import { encodeRollupRecord, reportOf, rollupRecordToJson } from '@ringwatch/metrics/internal';
+import { Failure } from '@ringwatch/operator-client';
+import { expect, test } from 'vitest';
+import type { RefillTarget } from './refill-target.ts';
+import { ReportRefill } from './report-refill.ts';
+import { hasAllRollups } from './stored-rollups.ts';
+
+type Metrics = Record<string, number>;
+
+/** Restores the report `{a: 1, b: 2}` into a cluster that has `stored` at its time. */
+async function restore(stored: Metrics, target: Partial<RefillTarget> = {}) {
+  const read = async () => new Map([[1, reportOf('h', 1, stored)]]);
+  const refill = new ReportRefill({ hosts: undefined, refill: undefined, read, ...target });
+  async function* backup() {
+    yield [{ hostId: 'h', timestamp: 1, metrics: { a: 1, b: 2 } }];
+  }
+  let sent = 0;
+  for await (const page of refill.pages(backup())) sent += page.length;
+  return { sent, gaps: refill.gaps, warnings: [...refill.warnings] };
+}
+
+test('a cluster that cannot refill fails a restore only if it lacks values', async () => {
+  expect((await restore({ a: 1 })).gaps).toEqual([expect.stringMatching(/1 deleted value.*finalise/)]);
+  expect(await restore({ a: 1, b: 2 })).toMatchObject({ sent: 1, gaps: [] });
+});
+
+test('a stored report with more values is no conflict, and one with other values remains one', async () => {
+  expect(await restore({ a: 1, b: 2, c: 3 })).toMatchObject({ sent: 0, gaps: [] });
+  expect(await restore({ a: 9, b: 2, c: 3 })).toMatchObject({ sent: 1, gaps: [] });
+});
+
+test('an unreadable store is a gap, and the reports are still sent', async () => {
+  const read = () => Promise.reject(new Fault('unavailable', 'Redis is down'));
+  expect(await restore({}, { read })).toMatchObject({ sent: 1, gaps: [expect.stringContaining('Redis is down')] });
+});
+
+test('a range that the leader cannot read whole is a gap', async () => {
+  const refill = () => Promise.reject(new Failure('a block is corrupt', 1, 'refill_incomplete'));
+  expect((await restore({ a: 1 }, { refill })).gaps).toEqual(['a block is corrupt']);
+});
+
+test('a drop rule that keeps deleted values out is named', async () => {
+  const refill = async () => ({ values: 0, hasDropped: true });
+  expect((await restore({ a: 1 }, { refill })).warnings).toEqual([expect.stringContaining('dropSeries')]);
+});
+
+test('an hour that still lacks a series after its merge is detected', async () => {
+  const toRecords = (metrics: Metrics) => {
+    const hours = new Map([[0, summaryOf([reportOf('h', 1, metrics)]) as Summary]]);
+    const record = rollupRecordToJson(encodeRollupRecord(0, hours));
+    return [{ ...record, schemas: [...record.schemas] }];
+  };
+  const routes = { readRollups: async () => ({ records: toRecords({ a: 1 }), corruptDays: [] }) };
+  expect(await hasAllRollups(routes, { hostId: 'h', records: toRecords({ a: 1 }) })).toBe(true);
+  expect(await hasAllRollups(routes, { hostId: 'h', records: toRecords({ a: 1, b: 2 }) })).toBe(false);
+});
