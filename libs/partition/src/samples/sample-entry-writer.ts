@@ -26,7 +26,7 @@ export interface SeriesNaming {
   /** The series in this table are written as numbers, and all others as keys. */
   readonly table: SeriesTable | undefined;
   /** Called for a series that must be written as a key. If it returns false, the sample is omitted. */
-  readonly admits: (key: string) => boolean;
+  readonly admits: (key: string, position: number) => boolean;
 }
 
 export interface SampleEntryOptions {
@@ -151,7 +151,7 @@ function resolveReferences(
     }
     keys ??= new Map();
     let position = keys.get(key);
-    if (position === undefined && admits(key)) keys.set(key, (position = keys.size));
+    if (position === undefined && admits(key, i)) keys.set(key, (position = keys.size));
     references[i - from] = position === undefined ? OMITTED : ~position;
   }
   return { keys: keys ?? NO_KEYS, isNumbered: previous >= 0 };

@@ -5,12 +5,14 @@
  *    numbers of its own, so an entry that is lost in a leader change leaves nothing to undo.
  * 2. A group that a trim, a deletion or a route change has outdated is proposed again, with keys only.
  * 3. New series beyond a limit, and hosts without packed history, are refused. The other samples are stored.
+ * 4. The staleness marker of a deleted series counts as accepted, and is not stored.
  */
 import { Fault } from '@ringwatch/kernel';
 import { UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
 import { QUOTA_RETRY_MS, ReportStatus, statusFault, type PartitionState } from '@ringwatch/partition';
 import { SampleEntryWriter, type SampleGroup } from '@ringwatch/partition/internal';
 import type { MetricMetadata } from '@ringwatch/samples';
+import { isLoneMarker } from '../deletion/lone-marker.ts';
 import type { ReplicaLog } from '../ports.ts';
 import type { SeriesBudget } from '../quota/series-budget.ts';
 import { ConflictDetector, type OnConflict } from './conflict-detector.ts';
@@ -38,6 +40,8 @@ export interface SampleProposerOptions {
 interface EncodedSlice {
   readonly slice: TalliedSlice;
   readonly count: number;
+  /** The omitted staleness markers of deleted series. */
+  readonly markers: number;
   /** The series that were written as keys. */
   readonly keys: readonly string[];
   /** The reason for the first omitted sample. */
@@ -112,10 +116,15 @@ export class SampleProposer {
     const { hostId } = slice.samples;
     const origin = { hostId, sender: slice.sender ?? UNKNOWN_CLIENT, isDerived: slice.isDerived };
     if (!this.#quota.admitsHost(slice, origin.sender))
-      return { slice, count: 0, keys: [], fault: hostQuotaFault(slice) };
+      return { slice, count: 0, markers: 0, keys: [], fault: hostQuotaFault(slice) };
     const keys: string[] = [];
     let fault: Fault | undefined;
-    const admits = (key: string): boolean => {
+    let markers = 0;
+    const admits = (key: string, position: number): boolean => {
+      if (this.#isLoneMarker(slice, key, position)) {
+        markers++;
+        return false;
+      }
       const excess = this.#quota.reserve(origin, key);
       if (excess === undefined) keys.push(key);
       else fault ??= this.#quota.faultOf(excess, origin, key);
@@ -127,8 +136,15 @@ export class SampleProposer {
     if (keys.length > 0) this.#quota.chargeHost(slice, origin.sender);
     // A slice with new series is observed once they have numbers.
     if (table !== undefined && keys.length === 0)
-      this.#conflicts.observe(table, slice, fault === undefined ? writer.numbers : undefined);
-    return { slice, count, keys, fault };
+      this.#conflicts.observe(table, slice, fault === undefined && markers === 0 ? writer.numbers : undefined);
+    return { slice, count, markers, keys, fault };
+  }
+
+  #isLoneMarker({ samples }: TalliedSlice, key: string, position: number): boolean {
+    if (!samples.isStaleAt(position)) return false;
+    const { hostId, timesMs } = samples;
+    if (this.#quota.isCounted(hostId, key)) return false;
+    return isLoneMarker(this.options.state, hostId, key, timesMs[position] as number);
   }
 
   /** Records the outcomes of an applied entry. @returns the slices that must be proposed again. */
@@ -136,7 +152,7 @@ export class SampleProposer {
     const { series, hosts } = this.options.state;
     const outdated: TalliedSlice[] = [];
     let group = 0;
-    for (const { slice, count, keys, fault } of encoded) {
+    for (const { slice, count, markers, keys, fault } of encoded) {
       const { samples, from, to, tally } = slice;
       const status = (count > 0 ? statuses?.[group++] : undefined) ?? ReportStatus.accepted;
       if (status === ReportStatus.schemaLost) outdated.push(slice);
@@ -145,8 +161,8 @@ export class SampleProposer {
       else if (status !== ReportStatus.accepted)
         tally.refuse(samples.hostId, to - from, statusFault(status) as Fault);
       else {
-        tally.accepted += count;
-        if (fault !== undefined) tally.refuse(samples.hostId, to - from - count, fault);
+        tally.accepted += count + markers;
+        if (fault !== undefined) tally.refuse(samples.hostId, to - from - count - markers, fault);
         const table = keys.length > 0 ? series.tableOf(hosts.get(samples.hostId)) : undefined;
         for (const key of keys) table?.share(key);
         if (table !== undefined) this.#conflicts.observe(table, slice);

@@ -71,12 +71,17 @@ export class SeriesQuota {
     this.#shares?.budget?.charge(sender, growth);
   }
 
+  /** Whether the series is active, or a proposed entry has it. */
+  isCounted(hostId: string, key: string): boolean {
+    const isActive = this.owners.tableOf(hostId)?.numberOf(key) !== undefined;
+    const isProposed = this.owners.pendingOf(hostId)?.has(key) ?? false;
+    return isActive || isProposed;
+  }
+
   /** Counts a series until {@link owners} settles it. Returns the limit that it would exceed, if any. */
   reserve(origin: SeriesOrigin, key: string): Excess | undefined {
     const { hostId, sender } = origin;
-    const isActive = this.owners.tableOf(hostId)?.numberOf(key) !== undefined;
-    const isProposed = this.owners.pendingOf(hostId)?.has(key) ?? false;
-    if (isActive || isProposed) return undefined;
+    if (this.isCounted(hostId, key)) return undefined;
     this.#shares ??= this.#openShares();
     const excess = this.#findExcess(this.#shares, origin, key);
     if (excess !== undefined) return excess;
