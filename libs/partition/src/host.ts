@@ -46,6 +46,8 @@ export interface HostSampleTimes {
   /** The values of `firstMs` and `lastMs` when a series deletion covered them. Those samples may be gone. */
   deletedFirstMs?: number;
   deletedLastMs?: number;
+  /** When a restore or an import last sent the oldest sample again. */
+  firstResentMs?: number;
 }
 
 /** All times are Unix milliseconds. retirement.ts has the rules. */

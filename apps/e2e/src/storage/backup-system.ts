@@ -164,6 +164,14 @@ export class BackupSystem {
     });
   }
 
+  async keepHistory(historyRetentionMs: number): Promise<void> {
+    await configure(this.#parts.sync, 'brokers/settings', { historyRetentionMs });
+    await until('the retention', async () => {
+      const { retention } = (await request(`${this.first.http}/api/v1/backup`)) as { retention: { keptMs: number }[] };
+      return retention[0]?.keptMs === historyRetentionMs;
+    });
+  }
+
   /** A stop flushes the logs. */
   async restartBrokers(): Promise<void> {
     await Promise.all(this.cluster.brokers.map((broker) => broker.stop()));

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stopAll } from '@ringwatch/testing';
 import { afterEach, expect, test } from 'vitest';
-import { HOUR_MS } from '../ageing/fleet-model.ts';
+import { DAY_MS, HOUR_MS } from '../ageing/fleet-model.ts';
 import { exchange, request } from '../json-request.ts';
 import { setClock } from './aged-cluster.ts';
 import { HISTORY, MODEL, TAKEN_MS, unpackFixture } from './backup-fixture.ts';
@@ -29,8 +29,8 @@ async function undoDeletions({ kind, hasBucket = false, cleans = false, ...optio
   if (hasBucket) await system.useRedisBucket();
   await system.run('store', 'restore', unpackFixture());
   const readLatest = async () => {
-    const { metrics } = (await request(`${system.gateway.http}/api/v1/hosts/aged-0/latest`)) as { metrics: object };
-    return metrics;
+    const { reports } = (await request(`${system.gateway.http}/api/v1/latest?host=aged-0`)) as { reports: { metrics: object }[] };
+    return reports[0]?.metrics ?? {};
   };
   const latest = await readLatest();
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-undo-'));
@@ -70,3 +70,17 @@ test.for<Scenario>([
   { store: 'redis', kind: 'plain', hasBucket: true },
   { store: 'redis', kind: 'incremental', hasBucket: true, cleans: true },
 ])('a restore undoes deletions: %j', FULL, undoDeletions);
+
+test('a second restore under a longer retention leaves no warning', { tags: ['full'], timeout: 300_000 }, async () => {
+  setClock(TAKEN_MS + 30 * DAY_MS);
+  const system = await BackupSystem.start({ store: 'embedded', partitions: 2 });
+  const folder = unpackFixture();
+  const query = () => request(`${system.gateway.http}/prometheus/api/v1/query?query=kept[40d]`);
+  await system.run('store', 'restore', folder);
+  await system.keepHistory(60 * DAY_MS);
+  expect(await query()).toHaveProperty('warnings');
+  await system.run('store', 'restore', folder);
+  expect(await query()).toEqual({ status: 'success', data: { resultType: 'matrix', result: [expect.anything()] } });
+  await system.restartBrokers();
+  await expect.poll(query, { timeout: 60_000 }).not.toHaveProperty('warnings');
+});

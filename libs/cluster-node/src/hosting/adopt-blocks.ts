@@ -90,7 +90,8 @@ class Adoption {
     const isKnown = (hostId: string, { firstMs, lastMs }: SpanMs): boolean => {
       const known = replica.state.hosts.get(hostId)?.samples;
       if (known === undefined || (hostNames.has(hostId) && known.hasHostName === undefined)) return false;
-      return known.firstMs <= firstMs && lastMs <= known.lastMs;
+      // The oldest sample is always logged again, which records the restore: see `firstResentMs`.
+      return known.firstMs < firstMs && lastMs <= known.lastMs;
     };
     const hostIds = new Set<string>();
     for (const [hostId, span] of imported) if (!isKnown(hostId, span)) hostIds.add(hostId);

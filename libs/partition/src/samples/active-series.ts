@@ -16,6 +16,9 @@ import { isMachineKey } from './machine-metrics.ts';
 import { GroupFlag, type SampleBlock, type SampleGroup } from './sample-block.ts';
 import { SeriesTable } from './series-table.ts';
 
+/** A sample that precedes its host's record by less than this comes from a live sender. */
+const BACKFILL_AGE_MS_MIN = 3_600_000;
+
 /** From entry `index` on, the log has samples dated up to `until` (whole Unix seconds). */
 export type SampleStep = readonly [index: number, until: number];
 
@@ -178,6 +181,8 @@ export class ActiveSeries {
  */
 function observeSamples(host: HostRecord, group: SampleGroup, seenMs: number): void {
   const { firstMs, lastMs } = group;
+  const isBackfill = firstMs < host.firstSeenMs - BACKFILL_AGE_MS_MIN;
+  if (isBackfill && host.samples?.firstMs === firstMs) host.samples.firstResentMs = seenMs;
   const samples = (host.samples ??= {
     firstMs,
     lastMs,

@@ -11,6 +11,19 @@ import { expiredGaps, expiryOf } from './expiry.ts';
 
 const DAY_MS = DAY * 1_000;
 
+test('history that was imported again under a longer retention is no gap', () => {
+  const past = [{ sinceMs: 0, untilMs: 91 * DAY_MS, retentionMs: 14 * DAY_MS }];
+  const host = { firstSeenMs: 90 * DAY_MS, retentionMs: 60 * DAY_MS, past, oldestMs: 60 * DAY_MS };
+  const findGaps = (resentDay: number, newestDay: number) => {
+    const expiry = expiryOf({ ...host, resentMs: resentDay * DAY_MS, newestMs: newestDay * DAY_MS }, 93 * DAY_MS);
+    return expiredGaps(expiry, { start: 50 * DAY, end: 93 * DAY });
+  };
+  expect(findGaps(90, 61)).toMatchObject([{ from: 60 * DAY, to: 76 * DAY }]);
+  expect(findGaps(92, 61)).toEqual([]);
+  // The samples of the first import have kept the shorter retention.
+  expect(findGaps(92, 90)).toMatchObject([{ from: 76 * DAY, to: 79 * DAY }]);
+});
+
 describe('the expired days on day 100, after a change of the retention on day 90', () => {
   function expiredDays(before: number, after: number, firstSeen = 0): number[] {
     const past = [{ sinceMs: 0, untilMs: 90 * DAY_MS, retentionMs: before * DAY_MS }];

@@ -37,6 +37,8 @@ export interface RolledRange extends TimeRange {
 
 export interface ExpiredRange extends RolledRange {
   readonly retentionMs: number;
+  /** The range is no gap: it was imported again under a longer retention, or it follows the host's data. */
+  readonly isComplete?: true;
 }
 
 /** The ranges in which reports may have expired. No report is left in the first range, which starts at 0. */
@@ -49,6 +51,10 @@ export interface HostRetention {
   readonly past: readonly PastRetention[];
   /** The time of the host's oldest imported sample or rollup. */
   readonly oldestMs?: number | undefined;
+  /** When that sample was last imported again. */
+  readonly resentMs?: number | undefined;
+  /** The time of the host's newest report or sample. */
+  readonly newestMs?: number | undefined;
 }
 
 const UNITS = [
@@ -59,19 +65,22 @@ const UNITS = [
 ] as const;
 
 export function expiryOf(host: HostRetention, nowMs: number): Expiry {
-  const { firstSeenMs, retentionMs, past, oldestMs = Infinity } = host;
+  const { firstSeenMs, retentionMs, past, oldestMs = Infinity, resentMs = 0, newestMs = Infinity } = host;
   if (past.length === 0) return [{ start: 0, end: (nowMs - retentionMs) / 1_000, retentionMs }];
   const periods = past.filter(({ untilMs }) => untilMs > firstSeenMs);
   periods.push({ sinceMs: periods.at(-1)?.untilMs ?? 0, untilMs: Infinity, retentionMs });
   const longestMs = Math.max(...periods.map((period) => period.retentionMs));
-  const shorter = periods
-    .map((period) => findExpiredRange(period, firstSeenMs, nowMs))
-    .filter((range) => range.retentionMs < longestMs);
-  const imported = shorter
-    .filter(
-      (range) => range.retentionMs < retentionMs && oldestMs < Math.min(firstSeenMs, range.start * 1_000),
-    )
-    .map((range) => ({ ...range, start: oldestMs / 1_000, end: range.start, prefersSamples: true as const }));
+  const imported: ExpiredRange[] = [];
+  const shorter: ExpiredRange[] = [];
+  for (const period of periods) {
+    const range = findExpiredRange(period, firstSeenMs, nowMs);
+    if (range.retentionMs >= longestMs) continue;
+    const startMs = range.start * 1_000;
+    shorter.push(newestMs < startMs ? { ...range, isComplete: true } : range);
+    if (range.retentionMs >= retentionMs || oldestMs >= Math.min(firstSeenMs, startMs)) continue;
+    const older = { ...range, start: oldestMs / 1_000, end: range.start, prefersSamples: true } as const;
+    imported.push(resentMs >= period.untilMs ? { ...older, isComplete: true } : older);
+  }
   return [{ start: 0, end: (nowMs - longestMs) / 1_000, retentionMs: longestMs }, ...imported, ...shorter];
 }
 
@@ -127,6 +136,7 @@ export function intersect(a: TimeRange, b: TimeRange): TimeRange {
 /** The gaps of a query that needs the reports of `range`. */
 export function expiredGaps(expiry: Expiry, range: TimeRange): Missing[] {
   return expiry
+    .filter(({ isComplete }) => !isComplete)
     .filter(({ start, end }) => Math.max(start, range.start) < Math.min(end, range.end))
     .map(({ start, end, retentionMs }): Missing => {
       const duration = durationText(retentionMs);

@@ -20,6 +20,7 @@ import { readRevisions } from './revision-reads.ts';
 import { readRollups } from './rollup-reads.ts';
 import { readStatuses } from './status-reads.ts';
 import { readSummaries } from './summary-reads.ts';
+import { newestOf } from './scan-batcher.ts';
 
 /** The arguments of each kind of local read. */
 export interface LocalRead {
@@ -202,10 +203,13 @@ export class LocalReader implements PartitionReader, ReplicaSource {
       chunkCache: this.chunkCache,
       runFragment: this.runFragment,
       replicaAt: (partition) => this.partitions.replica(partition),
-      expiryOf: (replica, { hostId, firstSeenMs, samples }, nowMs) => {
+      expiryOf: (replica, host, nowMs) => {
+        const { hostId, firstSeenMs, samples } = host;
+        const newestMs = Math.max(newestOf(host) * 1_000, samples?.lastMs ?? 0);
         const retentionMs = replica.retentionMsOf(hostId);
         const past = this.retention.storedOf(replica, hostId);
-        return expiryOf({ firstSeenMs, retentionMs, past, oldestMs: samples?.firstMs }, nowMs);
+        const { firstMs: oldestMs, firstResentMs: resentMs } = samples ?? {};
+        return expiryOf({ firstSeenMs, retentionMs, past, oldestMs, resentMs, newestMs }, nowMs);
       },
     });
     // The history of a dropped replica is deleted, which a store read cannot tell from a host without data.
