@@ -18,9 +18,8 @@ export function isLoneMarker(state: PartitionState, hostId: string, key: string,
   // After a deletion that the log no longer has, the series may have had samples that were trimmed too.
   const mayFollowTrimmed = timeMs - LOOKBACK_MS <= trimmedMs;
   const tombstones = state.seriesDeletions.tombstonesAfter(mayFollowTrimmed ? state.firstIndex - 1 : 0);
-  return tombstones.some((tombstone) => {
-    const { startMs = 0, endMs = Infinity } = tombstone;
-    const coversLookback = startMs <= hiddenFromMs && Math.min(trimmedMs, deletedLastMs) <= endMs;
-    return coversLookback && coversHost(tombstone, hostId, 'imported') && coversKey(tombstone, key);
-  });
+  const own = tombstones.filter((one) => coversHost(one, hostId, 'imported') && coversKey(one, key));
+  // A deletion of only the newest samples also makes a series inactive.
+  if (own.some(({ startMs = 0 }) => startMs > hiddenFromMs)) return false;
+  return own.some(({ endMs = Infinity }) => endMs >= Math.min(trimmedMs, deletedLastMs));
 }

@@ -22,6 +22,8 @@ interface LoggedSample extends TextSample {
   readonly hostId: string;
 }
 
+const LOOKBACK_MS = 300_000;
+
 export class SampleTruth {
   /** By host and {@link idOf}. */
   readonly hosts = new Map<string, Map<string, KeptSample>>();
@@ -86,6 +88,15 @@ export class SampleTruth {
   /** Whether a series deletion after `index` covers the sample. */
   isDeletedSince(index: number, sample: Omit<LoggedSample, 'value'>): boolean {
     return [...this.#seriesDeletions].some(([at, deletion]) => at > index && covers(deletion, sample));
+  }
+
+  /** Whether a marker follows a deletion, and ends no sample that was logged up to `index`. */
+  isLoneMarker(index: number, marker: Omit<LoggedSample, 'value'>): boolean {
+    const { hostId, key, timeMs } = marker;
+    const isDeleted = [...this.#seriesDeletions.values()].some((one) => covers(one, { ...marker, timeMs: one.startMs }));
+    const isEnded = (kept: KeptSample): boolean =>
+      kept.key === key && kept.index <= index && kept.timeMs < timeMs && kept.timeMs >= timeMs - LOOKBACK_MS;
+    return (isDeleted || this.deletedAt.has(hostId)) && ![...(this.hosts.get(hostId)?.values() ?? [])].some(isEnded);
   }
 
   #deleteSeries(index: number, deletion: DeleteSeries): void {

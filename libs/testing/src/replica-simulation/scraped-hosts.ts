@@ -156,17 +156,19 @@ export class ScrapedHosts {
 
   /** An acknowledged sample must be in the log, unless it was deleted since the request began. */
   #checkAcknowledged(
-    { hostId, keys, timesMs }: HostSamples,
+    samples: HostSamples,
     outcome: SampleOutcome,
     sentAfter: number,
   ): true {
     const { fail } = this.options;
+    const { hostId, keys, timesMs } = samples;
     const refused = outcome.refusals.reduce((sum, { count }) => sum + count, 0);
     const logged = keys.filter((key, i) => {
       const sample = { hostId, key, timeMs: timesMs[i] as number };
       return (
         this.truth.hosts.get(hostId)?.has(idOf(sample)) === true ||
-        this.truth.isDeletedSince(sentAfter, sample)
+        this.truth.isDeletedSince(sentAfter, sample) ||
+(samples.isStaleAt(i) && this.truth.isLoneMarker(sentAfter, sample))
       );
     }).length;
     if (outcome.accepted + refused !== keys.length)
