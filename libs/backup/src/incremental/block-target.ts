@@ -69,8 +69,8 @@ export class BlockTarget {
     if (this.isShared) return false;
     const { replicas } = await locateReplicas(this.broker);
     return replicas.some((current, partition) => {
-      const known = new Set(this.cluster.replicas[partition]?.map(({ name }) => name));
-      return current.some(({ name }) => !known.has(name));
+      const known = new Set(this.cluster.replicas[partition]?.map(({ memberId }) => memberId));
+      return current.some(({ memberId }) => !known.has(memberId));
     });
   }
 }

@@ -45,6 +45,8 @@ export class ReplicaClient {
     partition: number,
     readonly name: string,
     readonly isDown: boolean,
+    /** Unlike the name, it is known from the member's first start on. */
+    readonly memberId: string,
   ) {
     this.#path = `backup/partitions/${partition}`;
   }
@@ -106,7 +108,7 @@ export async function locateReplicas(broker: BrokerApi): Promise<ClusterReplicas
     return holders.map((member) => {
       // A single broker may be reachable only at the address that the operator gave.
       const api = members.length === 1 ? broker : broker.member(member);
-      return new ReplicaClient(api, partition, member.name ?? shortId(member.id), member.state === 'down');
+      return new ReplicaClient(api, partition, member.name ?? shortId(member.id), member.state === 'down', member.id);
     });
   });
   return { ...located, replicas };
