@@ -159,7 +159,9 @@ export class BackupSystem {
     await configure(sync, 'buckets/history', { kind: 'redis', storageCluster: 'main' });
     await configure(sync, 'routes/all', { hosts: '*', storageCluster: 'main', bucket: 'history' });
     await until('the bucket', async () => {
-      const { buckets } = (await request(`${this.first.http}/api/v1/backup/partitions`)) as { buckets: string[] };
+      const { buckets } = (await request(`${this.first.http}/api/v1/backup/partitions`)) as {
+        buckets: string[];
+      };
       return buckets.length > 0;
     });
   }
@@ -167,7 +169,9 @@ export class BackupSystem {
   async keepHistory(historyRetentionMs: number): Promise<void> {
     await configure(this.#parts.sync, 'brokers/settings', { historyRetentionMs });
     await until('the retention', async () => {
-      const { retention } = (await request(`${this.first.http}/api/v1/backup`)) as { retention: { keptMs: number }[] };
+      const { retention } = (await request(`${this.first.http}/api/v1/backup`)) as {
+        retention: { keptMs: number }[];
+      };
       return retention[0]?.keptMs === historyRetentionMs;
     });
   }

@@ -10,7 +10,10 @@ import { HISTORY, MODEL, TAKEN_MS, unpackFixture } from './backup-fixture.ts';
 import { BackupSystem, type BackupResult, type BackupSystemOptions } from './backup-system.ts';
 
 const FULL = { tags: ['full', 'redis', 'consul'], timeout: 600_000 };
-const RANGE = [`--start=${(HISTORY.startMs + 1.5 * HOUR_MS) / 1_000}`, `--end=${(HISTORY.endMs - 0.5 * HOUR_MS) / 1_000}`];
+const RANGE = [
+  `--start=${(HISTORY.startMs + 1.5 * HOUR_MS) / 1_000}`,
+  `--end=${(HISTORY.endMs - 0.5 * HOUR_MS) / 1_000}`,
+];
 
 interface Scenario extends Pick<BackupSystemOptions, 'store' | 'brokers'> {
   readonly kind: 'plain' | 'incremental';
@@ -23,30 +26,41 @@ afterEach(async () => {
   await stopAll();
 });
 
-async function undoDeletions({ kind, hasBucket = false, cleans = false, ...options }: Scenario): Promise<void> {
+async function expectUndone({
+  kind,
+  hasBucket = false,
+  cleans = false,
+  ...options
+}: Scenario): Promise<void> {
   setClock(TAKEN_MS + 600_000);
   const system = await BackupSystem.start({ ...options, partitions: 2 });
   if (hasBucket) await system.useRedisBucket();
   await system.run('store', 'restore', unpackFixture());
   const readLatest = async () => {
-    const { reports } = (await request(`${system.gateway.http}/api/v1/latest?host=aged-0`)) as { reports: { metrics: object }[] };
+    const { reports } = (await request(`${system.gateway.http}/api/v1/latest?host=aged-0`)) as {
+      reports: { metrics: object }[];
+    };
     return reports[0]?.metrics ?? {};
   };
   const latest = await readLatest();
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-undo-'));
-  const backUp = () => system.run<BackupResult>('store', 'backup', folder, ...(kind === 'plain' ? [] : ['--incremental']));
+  const backUp = () =>
+    system.run<BackupResult>('store', 'backup', folder, ...(kind === 'plain' ? [] : ['--incremental']));
   const { id } = await backUp();
 
   await system.run('series', 'delete', `${Object.keys(latest)[0]}`, '--yes');
   await system.run('series', 'delete', '{instance=~"aged-1.*"}', ...RANGE, '--yes');
   await request(`${system.first.http}/api/v1/hosts/aged-2`, 'DELETE');
-  const clean = () => exchange(`${system.gateway.http}/prometheus/api/v1/admin/tsdb/clean_tombstones`, 'POST');
+  const clean = () =>
+    exchange(`${system.gateway.http}/prometheus/api/v1/admin/tsdb/clean_tombstones`, 'POST');
   if (cleans) await expect.poll(clean, { timeout: 120_000 }).toMatchObject({ status: 204 });
   expect(await readLatest()).not.toEqual(latest);
   await expect(system.check(MODEL, HISTORY)).rejects.toThrow('aged-');
   if (kind === 'incremental') {
     await backUp();
-    expect(await system.run('store', 'restore', folder)).toMatchObject({ warnings: [expect.stringContaining(`--id ${id}`)] });
+    expect(await system.run('store', 'restore', folder)).toMatchObject({
+      warnings: [expect.stringContaining(`--id ${id}`)],
+    });
   }
 
   const restore = () => system.run('store', 'restore', folder, ...(kind === 'plain' ? [] : ['--id', id]));
@@ -59,7 +73,7 @@ async function undoDeletions({ kind, hasBucket = false, cleans = false, ...optio
 }
 
 test('a restore undoes the deletion of a metric, a range and a host', { timeout: 300_000 }, () =>
-  undoDeletions({ store: 'embedded', kind: 'plain' }),
+  expectUndone({ store: 'embedded', kind: 'plain' }),
 );
 
 test.for<Scenario>([
@@ -69,18 +83,25 @@ test.for<Scenario>([
   { store: 'redis', kind: 'incremental' },
   { store: 'redis', kind: 'plain', hasBucket: true },
   { store: 'redis', kind: 'incremental', hasBucket: true, cleans: true },
-])('a restore undoes deletions: %j', FULL, undoDeletions);
+])('a restore undoes deletions: %j', FULL, expectUndone);
 
-test('a second restore under a longer retention leaves no warning', { tags: ['full'], timeout: 300_000 }, async () => {
-  setClock(TAKEN_MS + 30 * DAY_MS);
-  const system = await BackupSystem.start({ store: 'embedded', partitions: 2 });
-  const folder = unpackFixture();
-  const query = () => request(`${system.gateway.http}/prometheus/api/v1/query?query=kept[40d]`);
-  await system.run('store', 'restore', folder);
-  await system.keepHistory(60 * DAY_MS);
-  expect(await query()).toHaveProperty('warnings');
-  await system.run('store', 'restore', folder);
-  expect(await query()).toEqual({ status: 'success', data: { resultType: 'matrix', result: [expect.anything()] } });
-  await system.restartBrokers();
-  await expect.poll(query, { timeout: 60_000 }).not.toHaveProperty('warnings');
-});
+test(
+  'a second restore under a longer retention leaves no warning',
+  { tags: ['full'], timeout: 300_000 },
+  async () => {
+    setClock(TAKEN_MS + 30 * DAY_MS);
+    const system = await BackupSystem.start({ store: 'embedded', partitions: 2 });
+    const folder = unpackFixture();
+    const query = () => request(`${system.gateway.http}/prometheus/api/v1/query?query=kept[40d]`);
+    await system.run('store', 'restore', folder);
+    await system.keepHistory(60 * DAY_MS);
+    expect(await query()).toHaveProperty('warnings');
+    await system.run('store', 'restore', folder);
+    expect(await query()).toEqual({
+      status: 'success',
+      data: { resultType: 'matrix', result: [expect.anything()] },
+    });
+    await system.restartBrokers();
+    await expect.poll(query, { timeout: 60_000 }).not.toHaveProperty('warnings');
+  },
+);

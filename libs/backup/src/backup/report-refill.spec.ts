@@ -33,7 +33,10 @@ test('a stored report with more values is no conflict, and one with other values
 
 test('an unreadable store is a gap, and the reports are still sent', async () => {
   const read = () => Promise.reject(new Fault('unavailable', 'Redis is down'));
-  expect(await restore({}, { read })).toMatchObject({ sent: 1, gaps: [expect.stringContaining('Redis is down')] });
+  expect(await restore({}, { read })).toMatchObject({
+    sent: 1,
+    gaps: [expect.stringContaining('Redis is down')],
+  });
 });
 
 test('a range that the leader cannot read whole is a gap', async () => {

@@ -108,7 +108,13 @@ export async function locateReplicas(broker: BrokerApi): Promise<ClusterReplicas
     return holders.map((member) => {
       // A single broker may be reachable only at the address that the operator gave.
       const api = members.length === 1 ? broker : broker.member(member);
-      return new ReplicaClient(api, partition, member.name ?? shortId(member.id), member.state === 'down', member.id);
+      return new ReplicaClient(
+        api,
+        partition,
+        member.name ?? shortId(member.id),
+        member.state === 'down',
+        member.id,
+      );
     });
   });
   return { ...located, replicas };

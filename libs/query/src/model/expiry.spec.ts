@@ -15,7 +15,10 @@ test('history that was imported again under a longer retention is no gap', () =>
   const past = [{ sinceMs: 0, untilMs: 91 * DAY_MS, retentionMs: 14 * DAY_MS }];
   const host = { firstSeenMs: 90 * DAY_MS, retentionMs: 60 * DAY_MS, past, oldestMs: 60 * DAY_MS };
   const findGaps = (resentDay: number, newestDay: number) => {
-    const expiry = expiryOf({ ...host, resentMs: resentDay * DAY_MS, newestMs: newestDay * DAY_MS }, 93 * DAY_MS);
+    const expiry = expiryOf(
+      { ...host, resentMs: resentDay * DAY_MS, newestMs: newestDay * DAY_MS },
+      93 * DAY_MS,
+    );
     return expiredGaps(expiry, { start: 50 * DAY, end: 93 * DAY });
   };
   expect(findGaps(90, 61)).toMatchObject([{ from: 60 * DAY, to: 76 * DAY }]);

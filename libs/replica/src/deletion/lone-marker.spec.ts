@@ -1,13 +1,12 @@
 import { HostSamples } from '@ringwatch/samples';
 import { expect, onTestFinished, test } from 'vitest';
 import { MemoryTarget, ReplicaBench } from '../fake.ts';
-import type { StorageTarget } from '../ports.ts';
 
 /** The series `x` of the host `h` has had a sample every minute. */
 async function open() {
   const counts = { written: 0, duplicates: 0, conflicts: 0, expired: 0, refused: 0 };
   const methods = { scope: 'local', deleteSeries: async () => undefined, writeSamples: async () => counts };
-  const bench = new ReplicaBench({ target: Object.assign(new MemoryTarget(), methods) as StorageTarget });
+  const bench = new ReplicaBench({ target: Object.assign(new MemoryTarget(), methods) });
   onTestFinished(() => bench.close());
   const { replica, clock } = bench;
   const send = async (kind: 'sample' | 'marker', agoMs = 0) => {
@@ -18,7 +17,8 @@ async function open() {
     expect(await sent).toMatchObject({ accepted: 1, refusals: [] });
   };
   const series = [{ hostIds: ['h'], origin: 'imported' }] as const;
-  const deleteFrom = (startMs: number) => replica.deleteSeries({ id: 'a', by: '', description: '', startMs, endMs: clock.nowMs(), series });
+  const deleteFrom = (startMs: number) =>
+    replica.deleteSeries({ id: 'a', by: '', description: '', startMs, endMs: clock.nowMs(), series });
   await send('sample', 60_000);
   await send('sample');
   return { replica, clock, send, deleteFrom };

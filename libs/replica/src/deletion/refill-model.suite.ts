@@ -64,17 +64,25 @@ export class RefillModel {
     if (this.#random.next() < 0.3) return this.#delete();
     const report = this.#newReport(this.#pickTime());
     await this.#bench.submit(report);
-    if (!this.#expected.has(report.timestamp)) this.#expected.set(report.timestamp, { ...toPlain(report).metrics });
+    if (!this.#expected.has(report.timestamp))
+      this.#expected.set(report.timestamp, { ...toPlain(report).metrics });
   }
 
   async #delete(): Promise<void> {
     const start = this.#pickTime();
     const end = Math.max(start, this.#pickTime());
     const key = KEYS[randomBelow(this.#random, KEYS.length + 1)];
-    const selectors = key === undefined ? undefined : [[{ name: '__name__', type: '=', value: key } as const]];
+    const selectors =
+      key === undefined ? undefined : [[{ name: '__name__', type: '=', value: key } as const]];
     const series = [{ hostIds: ['h'], origin: 'reported', selectors }] as const;
     const range = { startMs: start * 1_000, endMs: end * 1_000 };
-    await this.#bench.replica.deleteSeries({ id: String(this.#random.next()), by: '', description: '', ...range, series });
+    await this.#bench.replica.deleteSeries({
+      id: String(this.#random.next()),
+      by: '',
+      description: '',
+      ...range,
+      series,
+    });
     for (let time = start; time <= end; time++) {
       if (key === undefined) this.#expected.delete(time);
       else Reflect.deleteProperty(this.#expected.get(time) ?? {}, key);

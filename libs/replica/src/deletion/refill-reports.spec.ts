@@ -10,11 +10,25 @@ test.each(SEEDS)('a refill adds the missing values and changes nothing else, see
 
 test.each([
   ['ignores a failed read', 'checkComplete(target, hostId, read.missing);', '', 'is missing'],
-  ['omits the reports between those of the backup', 'firstMs < startMs || firstMs > endMs', '!sources.has(stored.timestamp)', 'is missing'],
+  [
+    'omits the reports between those of the backup',
+    'firstMs < startMs || firstMs > endMs',
+    '!sources.has(stored.timestamp)',
+    'is missing',
+  ],
   ['ignores the end of its claim', '.previous === index', '.previous >= 0', 'is missing'],
-  ['prefers the backup', '({ ...report, late: false })', 'backup.find((one) => one.timestamp === report.timestamp) ?? report', 'is overwritten'],
+  [
+    'prefers the backup',
+    '({ ...report, late: false })',
+    'backup.find((one) => one.timestamp === report.timestamp) ?? report',
+    'is overwritten',
+  ],
 ])('the model finds a refill that %s', { timeout: 60_000 }, async (_, from, to, violation) => {
-  const planted = await importWithBug<{ RefillModel: typeof RefillModel }>(new URL('../', import.meta.url), ['deletion/refill-reports.ts', from, to], 'deletion/refill-model.suite.ts');
+  const planted = await importWithBug<{ RefillModel: typeof RefillModel }>(
+    new URL('../', import.meta.url),
+    ['deletion/refill-reports.ts', from, to],
+    'deletion/refill-model.suite.ts',
+  );
   const runAll = async () => {
     for (const seed of SEEDS) await new planted.RefillModel(seed).run();
   };

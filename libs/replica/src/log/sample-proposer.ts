@@ -136,7 +136,11 @@ export class SampleProposer {
     if (keys.length > 0) this.#quota.chargeHost(slice, origin.sender);
     // A slice with new series is observed once they have numbers.
     if (table !== undefined && keys.length === 0)
-      this.#conflicts.observe(table, slice, fault === undefined && markers === 0 ? writer.numbers : undefined);
+      this.#conflicts.observe(
+        table,
+        slice,
+        fault === undefined && markers === 0 ? writer.numbers : undefined,
+      );
     return { slice, count, markers, keys, fault };
   }
 

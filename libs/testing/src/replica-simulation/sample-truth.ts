@@ -93,10 +93,15 @@ export class SampleTruth {
   /** Whether a marker follows a deletion, and ends no sample that was logged up to `index`. */
   isLoneMarker(index: number, marker: Omit<LoggedSample, 'value'>): boolean {
     const { hostId, key, timeMs } = marker;
-    const isDeleted = [...this.#seriesDeletions.values()].some((one) => covers(one, { ...marker, timeMs: one.startMs }));
+    const isDeleted = [...this.#seriesDeletions.values()].some((one) =>
+      covers(one, { ...marker, timeMs: one.startMs }),
+    );
     const isEnded = (kept: KeptSample): boolean =>
       kept.key === key && kept.index <= index && kept.timeMs < timeMs && kept.timeMs >= timeMs - LOOKBACK_MS;
-    return (isDeleted || this.deletedAt.has(hostId)) && ![...(this.hosts.get(hostId)?.values() ?? [])].some(isEnded);
+    return (
+      (isDeleted || this.deletedAt.has(hostId)) &&
+      ![...(this.hosts.get(hostId)?.values() ?? [])].some(isEnded)
+    );
   }
 
   #deleteSeries(index: number, deletion: DeleteSeries): void {

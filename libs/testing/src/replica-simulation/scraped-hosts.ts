@@ -155,11 +155,7 @@ export class ScrapedHosts {
   }
 
   /** An acknowledged sample must be in the log, unless it was deleted since the request began. */
-  #checkAcknowledged(
-    samples: HostSamples,
-    outcome: SampleOutcome,
-    sentAfter: number,
-  ): true {
+  #checkAcknowledged(samples: HostSamples, outcome: SampleOutcome, sentAfter: number): true {
     const { fail } = this.options;
     const { hostId, keys, timesMs } = samples;
     const refused = outcome.refusals.reduce((sum, { count }) => sum + count, 0);
@@ -168,7 +164,7 @@ export class ScrapedHosts {
       return (
         this.truth.hosts.get(hostId)?.has(idOf(sample)) === true ||
         this.truth.isDeletedSince(sentAfter, sample) ||
-(samples.isStaleAt(i) && this.truth.isLoneMarker(sentAfter, sample))
+        (samples.isStaleAt(i) && this.truth.isLoneMarker(sentAfter, sample))
       );
     }).length;
     if (outcome.accepted + refused !== keys.length)
