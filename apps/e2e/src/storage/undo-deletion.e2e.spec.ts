@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { stopAll } from '@ringwatch/testing';
 import { afterEach, expect, test } from 'vitest';
 import { DAY_MS, HOUR_MS } from '../ageing/fleet-model.ts';
-import { exchange, request } from '../json-request.ts';
+import { request } from '../json-request.ts';
 import { setClock } from './aged-cluster.ts';
 import { HISTORY, MODEL, TAKEN_MS, unpackFixture } from './backup-fixture.ts';
 import { BackupSystem, type BackupResult, type BackupSystemOptions } from './backup-system.ts';
@@ -52,8 +52,8 @@ async function expectUndone({
   await system.run('series', 'delete', '{instance=~"aged-1.*"}', ...RANGE, '--yes');
   await request(`${system.first.http}/api/v1/hosts/aged-2`, 'DELETE');
   const clean = () =>
-    exchange(`${system.gateway.http}/prometheus/api/v1/admin/tsdb/clean_tombstones`, 'POST');
-  if (cleans) await expect.poll(clean, { timeout: 120_000 }).toMatchObject({ status: 204 });
+    fetch(`${system.gateway.http}/prometheus/api/v1/admin/tsdb/clean_tombstones`, { method: 'POST' });
+  if (cleans) await expect.poll(clean, { timeout: 120_000 }).toHaveProperty('status', 204);
   expect(await readLatest()).not.toEqual(latest);
   await expect(system.check(MODEL, HISTORY)).rejects.toThrow('aged-');
   if (kind === 'incremental') {
