@@ -158,6 +158,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     ...shared,
     ...identity,
     availability,
+    guardedClock: clockGuard.clock,
     reader,
     receivers,
   });

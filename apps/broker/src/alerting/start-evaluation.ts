@@ -24,6 +24,7 @@ import type { ControlGroup, Partitions, WriteAvailability } from '@ringwatch/clu
 import { DELIVERIES_VERSION, RULE_FILES_VERSION } from '@ringwatch/cluster/internal';
 import type { ConfigReader } from '@ringwatch/config-store';
 import type { FairIngest } from '@ringwatch/ingest';
+import type { Clock } from '@ringwatch/kernel';
 import { systemRandom as random } from '@ringwatch/kernel/system';
 import type { Receivers } from '@ringwatch/receivers';
 import type { ServiceProcess } from '@ringwatch/service';
@@ -40,6 +41,7 @@ export interface EvaluationParts {
   readonly partitions: Pick<Partitions, 'channels'>;
   readonly control: ControlGroup;
   readonly availability: WriteAvailability;
+  readonly guardedClock: Clock;
   readonly reader: ConfigReader;
   readonly readPath: ReadPath;
   readonly receivers: Receivers;
@@ -110,7 +112,7 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
       peerQueries,
       notifier,
       ...tests,
-      silenceAdmin: new SilenceAdmin(control, clock),
+      silenceAdmin: new SilenceAdmin(control, clock, parts.guardedClock),
     },
     start,
   };
