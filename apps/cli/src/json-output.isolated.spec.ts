@@ -93,6 +93,8 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   losses: '',
   'losses accept': '',
   'retention apply': '--yes',
+  clock: '',
+  'clock confirm': '2027-01-15',
   debug: '',
   plan: 'bb leave',
   weight: 'bb 2',
@@ -178,6 +180,8 @@ function anyResponse({ pathname }: URL, address: string): object {
     periods: [],
     deliveries: [],
     losses: [],
+    timeMs: 0,
+    guardedMs: 0,
     rules: [],
     effects: [],
     settings: { historyRetentionMs: 86_400_000 },
@@ -202,9 +206,9 @@ function leavesOf(command: Command): string[] {
 }
 
 test('every command of the tree has a case here', () => {
-  // `alerts` and `losses` are both commands and groups.
+  // `alerts`, `clock` and `losses` are both commands and groups.
   expect([...Object.keys(ARGUMENTS), ...STREAMING].sort()).toEqual(
-    ['alerts', 'losses', ...leavesOf(createProgram())].sort(),
+    ['alerts', 'clock', 'losses', ...leavesOf(createProgram())].sort(),
   );
 });
 

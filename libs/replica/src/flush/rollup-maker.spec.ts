@@ -64,6 +64,20 @@ test('the current hour costs one build, after it has settled', async () => {
   expect(await counts()).toEqual([1, 1, 2]);
 });
 
+test('a build that failed while the clock was ahead is repeated after the correction', async () => {
+  const { clock, replica, cluster, send, counts, build } = open();
+  cluster.isFinalised = false;
+  await send(-3.5);
+  const nowMs = vi.spyOn(replica, 'nowMs', 'get').mockReturnValue(clock.nowMs() + 365 * DAY_MS);
+  build.mockRejectedValueOnce(new Error('the store has failed'));
+  cluster.isFinalised = true;
+  await clock.advance(2_000);
+  expect(await counts()).toEqual([]);
+  nowMs.mockRestore();
+  await clock.advance(2_000);
+  expect(await counts()).toEqual([1]);
+});
+
 test('a short retention builds rollups after each window', async () => {
   const { clock, hourMs, send, counts } = open(HOUR_MS / 2);
   await send(-2, (clock.nowMs() - hourMs) / HOUR_MS);
