@@ -202,7 +202,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       shared,
       history,
       retention,
-      retentionAdmin: new RetentionAdmin({ partitions, control, settings, applier, nodeId }),
+      retentionAdmin: new RetentionAdmin({ partitions, control, settings, applier, guardedClock, nodeId }),
       clusters,
       corruption,
       losses,

@@ -67,6 +67,8 @@ interface RetainingState {
 const APPLICATIONS_MAX = 50;
 /** With this many later rules, an application shortens nothing any more. */
 export const LATER_RULES_MAX = 16;
+/** Data from a clock that was further ahead must not extend an application to the data that follows it. */
+const AHEAD_MS_MAX = 3_600_000;
 const NONE: readonly AppliedRetention[] = [];
 
 const applications = new WeakMap<RetainingState, readonly AppliedRetention[]>();
@@ -105,7 +107,7 @@ function findNewestMs({ hosts, timeMs }: RetainingState): number {
   let newestMs = timeMs;
   for (const { latestTimestamp, samples } of hosts.values())
     newestMs = Math.max(newestMs, latestTimestamp * 1_000, samples?.lastMs ?? 0);
-  return newestMs;
+  return Math.min(newestMs, timeMs + AHEAD_MS_MAX);
 }
 
 export function findRule(rules: RetentionRules, hostId: string): RetentionRule {

@@ -3,7 +3,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { APPLIED_RETENTION_VERSION } from '@ringwatch/cluster/internal';
 import { SETTINGS_KEY } from '@ringwatch/config-store';
 import type { ForwardRetentionReply, ForwardRetentionRequest } from '@ringwatch/contracts';
-import { Fault, Semaphore, toFault } from '@ringwatch/kernel';
+import { Fault, Semaphore, toFault, type Clock } from '@ringwatch/kernel';
 import { controlEntry } from '@ringwatch/partition';
 import type { RetentionEntry, RetentionRule, RetentionRules } from '@ringwatch/partition/internal';
 import type { NodeId } from '@ringwatch/raft';
@@ -11,7 +11,7 @@ import { RetentionEffects, type RetentionApplier, type RetentionEffect } from '@
 import type { HostedPartition } from '../hosting/hosted-partition.ts';
 import type { Partitions } from '../hosting/partitions.ts';
 import type { ControlGroup } from '../membership/control-group.ts';
-import { checkRetentionSettings } from '../settings/retention-checks.ts';
+import { checkRetentionDate, checkRetentionSettings } from '../settings/retention-checks.ts';
 import type { SettingsHolder } from '../settings/settings-holder.ts';
 import { callPeer } from './call-peer.ts';
 
@@ -20,6 +20,7 @@ export interface RetentionAdminOptions {
   readonly control: Pick<ControlGroup, 'state' | 'group'>;
   readonly settings: SettingsHolder;
   readonly applier: Pick<RetentionApplier, 'preview'>;
+  readonly guardedClock: Clock;
   readonly nodeId: NodeId;
 }
 
@@ -86,9 +87,10 @@ export class RetentionAdmin {
     id,
     by,
   }: ForwardRetentionRequest): Promise<ForwardRetentionReply> {
-    const { partitions, applier } = this.options;
+    const { partitions, applier, guardedClock } = this.options;
     const { replica } = findLed(partitions, partition);
     const rules = await this.#confirmRules(digest);
+    checkRetentionDate(replica.nowMs, guardedClock.nowMs());
     if (isPreview) return { json: JSON.stringify(await applier.preview(partition, replica, rules)) };
     await proposeRetention(partitions, partition, { kind: 'apply', id, by, rules });
     return { json: '[]' };
@@ -122,7 +124,7 @@ export class RetentionAdmin {
       const detail =
         `applying a retention needs cluster version ${APPLIED_RETENTION_VERSION}; ` +
         'upgrade all brokers and run ringwatch finalise';
-      throw new Fault('unavailable', detail, { reason: 'old_cluster_version' });
+      throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
     }
     checkRetentionSettings(settings.inForce);
     const rules = settings.retentionRules;

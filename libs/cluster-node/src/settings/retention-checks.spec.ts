@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { checkRetentionSettings } from './retention-checks.ts';
+import { checkRetentionDate, checkRetentionSettings } from './retention-checks.ts';
 import type { SettingsDocuments } from './settings-documents.ts';
 
 const WORKING = { fault: undefined, held: [] };
@@ -27,4 +27,9 @@ test.each([
 
 test('a failing copy in Redis and an unreadable alert rule do not prevent it', () => {
   expect(() => check({ sources: [{ fault: 'OOM' }, { unreadableIds: ['alert-rules/a'] }] })).not.toThrow();
+});
+
+test('a retention is refused while the clock is a year ahead of the guarded time', () => {
+  expect(() => checkRetentionDate(365 * 86_400_000, 0)).toThrow('ringwatch clock confirm');
+  expect(() => checkRetentionDate(5_000, 0)).not.toThrow();
 });

@@ -1,10 +1,12 @@
-/** Confirms that the retention in force is the configured one, before it is applied to stored history. */
+/** Confirms the settings and the date, before a retention is applied to stored history. */
 import { abbreviateList, SETTINGS_KEY } from '@ringwatch/config-store';
 import { familyOfId } from '@ringwatch/config-store/internal';
 import { Fault } from '@ringwatch/kernel';
 import type { SettingsDocuments } from './settings-documents.ts';
 
 const RETENTION_FAMILIES: ReadonlySet<string> = new Set(['brokers', 'routes']);
+/** A leader's time may be this far ahead of the time by which data expires. */
+const UNCONFIRMED_MS_MAX = 600_000;
 
 /** @throws {Fault} if a default or an outdated document may stand in for the configured retention. */
 export function checkRetentionSettings(documents: SettingsDocuments): void {
@@ -13,6 +15,15 @@ export function checkRetentionSettings(documents: SettingsDocuments): void {
   throw new Fault('failed_precondition', `cannot apply the retention: ${problem}`, {
     reason: 'settings_unconfirmed',
   });
+}
+
+/** @throws {Fault} during a hold on deletion, because a preview by a wrong date would hide deletions. */
+export function checkRetentionDate(leaderMs: number, guardedMs: number): void {
+  if (leaderMs - guardedMs <= UNCONFIRMED_MS_MAX) return;
+  const detail =
+    `cannot apply the retention: a broker's time of ${new Date(leaderMs).toISOString()} is not confirmed; ` +
+    'correct its clock, or run ringwatch clock confirm';
+  throw new Fault('failed_precondition', detail, { reason: 'date_unconfirmed' });
 }
 
 function findProblem({ reader, uncommitted, position }: SettingsDocuments): string | undefined {

@@ -1,4 +1,5 @@
 /** The retention of a host's pages of samples, in either store. */
+import { isDeepStrictEqual } from 'node:util';
 import { clampLifetime } from '@ringwatch/partition/internal';
 import {
   decodePageDirectory,
@@ -39,6 +40,8 @@ export async function retainPages(
     if (entries.length === 0) return undefined;
     const unreadable: string[] = [];
     const stored = await reader.fetch(await reader.list(window.ref, entries, unreadable), unreadable);
+    // A window without pages would expire at once, and its loss would no longer be reported.
+    if (stored.length === 0 && (await isUnchanged(store, window.ref, entries))) return undefined;
     const pages = stored.map((page) =>
       unlessCorrupt(page, () => withPageLifetime(page, clampLifetime(page.lifetimeSeconds, change))),
     );
@@ -47,6 +50,15 @@ export async function retainPages(
   for await (const { ref, entries } of listWindows(store, hostId, change.end))
     if (entries.some(({ lifetimeSeconds }) => clampLifetime(lifetimeSeconds, change) !== lifetimeSeconds))
       await store.change(ref, plan, commit);
+}
+
+async function isUnchanged(
+  { backend }: PageStore,
+  ref: WindowRef,
+  entries: readonly PageEntry[],
+): Promise<boolean> {
+  const [directory] = await backend.directories([ref]);
+  return isDeepStrictEqual(decodePageDirectory(directory).entries, entries);
 }
 
 async function* listWindows(

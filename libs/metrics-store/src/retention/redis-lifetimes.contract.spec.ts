@@ -38,7 +38,7 @@ async function open() {
   await packed.write([REPORT], options);
   await packed.writeSamples([scrapesOf('a', 1, 0, 1)], options);
   const apply = async (days: number) => {
-    const change = { minMs: days * DAY_MS, maxMs: days * DAY_MS, end: nowMs / 1_000, nowMs: () => nowMs };
+    const change = { minMs: days * DAY_MS, maxMs: days * DAY_MS, end: nowMs / 1_000 };
     for (const store of [raw, packed]) await lifetimesOf(store).change('a', change);
   };
   /** By the kind of key. */
@@ -48,7 +48,7 @@ async function open() {
       days[String(keyspace.parse(key)?.kind)] = Math.max(0, Math.round((await redis.pttl(key)) / DAY_MS));
     return days;
   };
-  return { clock, redis, raw, apply, daysLeft };
+  return { redis, raw, apply, daysLeft };
 }
 
 describe.runIf(testServer('redis').available)('an applied retention in Redis', { timeout: 120_000 }, () => {
@@ -60,9 +60,8 @@ describe.runIf(testServer('redis').available)('an applied retention in Redis', {
     expect(await daysLeft()).toMatchObject({ report: 95, chunk: 95, pages: 95, ...indexes });
   });
 
-  test("a store's clock that is a year ahead ends no TTL early", async () => {
-    const { clock, apply, daysLeft } = await open();
-    clock.timeMs += 365 * DAY_MS;
+  test('a shorter one shortens the TTLs', async () => {
+    const { apply, daysLeft } = await open();
     await apply(7);
     expect(await daysLeft()).toMatchObject({ report: 2, chunk: 2, pages: 2 });
   });

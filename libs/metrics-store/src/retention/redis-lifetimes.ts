@@ -82,21 +82,15 @@ export class PackedLifetimes implements StoredLifetimes {
   #changePages(hostId: string, change: LifetimeChange): Promise<void> {
     const { link, tier } = this;
     const { store, commit } = tier.pages.openRewrite({ retentionMs: change.minMs }, false);
-    const commitWithTtl: CommitChanges = async (changes) => {
-      const nowMs = ttlOriginMs(link, change);
+    const commitOrExpire: CommitChanges = async (changes) => {
+      const nowMs = link.clock.nowMs();
+      if (changes.some(({ expiryMs }) => expiryMs > nowMs)) return commit(changes);
       // A full Redis refuses the rewrite, but accepts a TTL, which frees its memory.
-      const expired = changes.filter(({ expiryMs, pages }) => pages.length > 0 && expiryMs <= nowMs);
-      if (expired.length === changes.length) {
-        const replies = await send(
-          link,
-          expired.map((one) => scriptCommand(EXPIRE_PAGES, expirePagesCall(link.keys, one))),
-        );
-        return replies.map((reply) => (reply === 0 ? 'outdated' : 'written'));
-      }
-      const aheadMs = link.clock.nowMs() - nowMs;
-      return commit(changes.map((one) => ({ ...one, expiryMs: one.expiryMs + aheadMs })));
+      const commands = changes.map((one) => scriptCommand(EXPIRE_PAGES, expirePagesCall(link.keys, one)));
+      const replies = await send(link, commands);
+      return replies.map((reply) => (reply === 0 ? 'outdated' : 'written'));
     };
-    return retainPages(store, commitWithTtl, hostId, change);
+    return retainPages(store, commitOrExpire, hostId, change);
   }
 
   /** @returns the windows that another writer has changed meanwhile. */
@@ -112,7 +106,7 @@ export class PackedLifetimes implements StoredLifetimes {
       if (retained === undefined) continue;
       if (stored.some((bytes) => declaredLifetime(bytes) * 1_000 < change.minMs))
         await this.tier.summaries.keepSchemas(await this.tier.windows.schemasOf(stored), change.minMs);
-      const leftMs = Math.max(...retained.map((bytes) => lifeOf(bytes).expiryMs)) - ttlOriginMs(link, change);
+      const leftMs = Math.max(...retained.map((bytes) => lifeOf(bytes).expiryMs)) - link.clock.nowMs();
       const rewrite = {
         hostId,
         window,
@@ -161,7 +155,7 @@ export class RawLifetimes implements StoredLifetimes {
         ...change,
         hostId,
         reports,
-        nowMs: ttlOriginMs(link, change),
+        nowMs: link.clock.nowMs(),
       });
       await send(link, [scriptCommand(RETAIN_REPORTS, call)]);
     }
@@ -191,11 +185,6 @@ export class RawLifetimes implements StoredLifetimes {
 interface IndexedReport {
   readonly key: string;
   readonly timeMs: number;
-}
-
-/** One clock that is ahead must not end a TTL early. */
-function ttlOriginMs({ clock }: HistoryLink, change: LifetimeChange): number {
-  return Math.min(clock.nowMs(), change.nowMs());
 }
 
 /** Sends to the primaries. A key of the wrong type gives null. */

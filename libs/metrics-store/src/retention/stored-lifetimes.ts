@@ -18,8 +18,6 @@ export interface RetainedSpan {
 export interface LifetimeChange extends RetentionBounds {
   /** Windows that begin from this time on are left out. Unix seconds. */
   readonly end: number;
-  /** The time from which TTLs count, unless the store's clock is earlier. */
-  readonly nowMs: () => number;
 }
 
 export interface StoredLifetimes {

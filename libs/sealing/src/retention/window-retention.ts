@@ -72,12 +72,7 @@ export class WindowRetention {
   }
 
   #change(host: HostRecord): Promise<void> {
-    const { lifetimes, replica } = this.options;
-    return lifetimes.change(host.hostId, {
-      ...this.#boundsOf(host),
-      end: this.#end,
-      nowMs: () => replica.certainMs,
-    });
+    return this.options.lifetimes.change(host.hostId, { ...this.#boundsOf(host), end: this.#end });
   }
 
   /** The rollups of rewritten pages count as outdated, so queries would read the samples instead. */
