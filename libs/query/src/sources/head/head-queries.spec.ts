@@ -402,3 +402,23 @@ describe.each(['local', 'shared'] as const)('after a clock correction, with a %s
     expect(data.result[0].value[1]).toBe('21');
   });
 });
+
+test('future data that another broker accepted hides no dead host, and causes no scans', async () => {
+  const { bench, values, write, warmUp, scans } = open();
+  const yearSeconds = 365 * 86_400;
+  const sendCurrent = async (): Promise<void> => {
+    await bench.submit(reportOf('web', bench.now, { load: 1 }));
+    await write(pods(1));
+  };
+  await warmUp();
+  await bench.submit(...['web', 'dead'].map((id) => reportOf(id, bench.now + yearSeconds, { load: 9 })));
+  for (let i = 0; i < 300; i++) await write(pods(1), -yearSeconds - i);
+  await warmUp();
+  await sendCurrent();
+  await bench.advance(400);
+  expect(await values('up{instance="dead"}')).toEqual([0]);
+  await warmUp();
+  await sendCurrent();
+  expect(await values('sum(load) + sum(m)')).toEqual([2]);
+  expect(scans()).toEqual([]);
+});

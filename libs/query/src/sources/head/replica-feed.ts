@@ -26,6 +26,7 @@ interface FedReports {
 
 interface FedSamples {
   readonly origin: number;
+  readonly omitsFuture: boolean;
   oldestMs: number;
   /** By series number: 1 if the query thread has its current key. */
   hasKey: Uint8Array;
@@ -101,7 +102,7 @@ export class ReplicaFeed {
       writer.cells[cell + 3] = block.intervalMsAt(at);
       block.bytes.copy(writer.bytes, 8 * (cell + 4), block.valuesAt(at), block.next(at));
       if (isNewest) fed.newestMs = timeMs;
-      else this.#writeLatest(fed.origin, host);
+      if (!isNewest || findEarlyArrival(host) !== undefined) this.#writeLatest(fed.origin, host);
     }
   }
 
@@ -109,7 +110,7 @@ export class ReplicaFeed {
     const { state } = this.replica;
     const { count } = group;
     const host = state.hosts.get(group.hostId) as HostRecord;
-    const fed = this.#samplesOf(host);
+    const fed = this.#samplesOf(host, group.lastMs);
     if (group.firstMs < fed.oldestMs) {
       fed.oldestMs = group.firstMs;
       this.writer.event({ type: 'older', origin: fed.origin, oldestMs: fed.oldestMs });
@@ -153,7 +154,7 @@ export class ReplicaFeed {
   #reportsOf(host: HostRecord, timeMs = -Infinity): FedReports {
     const known = this.#reports.get(host.hostId);
     const labelledIndex = this.replica.state.labelledIndexOf(host);
-    if (known?.labelledIndex === labelledIndex) return known;
+    if (known?.labelledIndex === labelledIndex && !this.#hasReturned(known.newestMs, timeMs)) return known;
     this.#remove(this.#reports, host.hostId);
     const isNew = known === undefined && this.#remaining === undefined;
     const newestMs = isNew ? -Infinity : Math.round(newestOf(host) * 1_000);
@@ -166,15 +167,16 @@ export class ReplicaFeed {
     return fed;
   }
 
-  #samplesOf(host: HostRecord): FedSamples {
+  #samplesOf(host: HostRecord, timeMs = -Infinity): FedSamples {
     const known = this.#samples.get(host.hostId);
-    if (known !== undefined) return known;
     const { firstMs: oldestMs, lastMs } = host.samples as NonNullable<HostRecord['samples']>;
-    const isNew = this.#remaining === undefined;
+    if (known !== undefined && (known.omitsFuture || !this.#hasReturned(lastMs, timeMs))) return known;
+    this.#remove(this.#samples, host.hostId);
+    const isNew = known === undefined && this.#remaining === undefined;
     const missedMs = isNew ? -Infinity : lastMs;
     const future = this.#findFuture(missedMs);
     const origin = this.#introduce(host, missedMs, { labels: undefined, oldestMs, future });
-    const fed = { origin, oldestMs, hasKey: new Uint8Array(0) };
+    const fed = { origin, oldestMs, omitsFuture: future !== undefined, hasKey: new Uint8Array(0) };
     this.#samples.set(host.hostId, fed);
     return fed;
   }
@@ -208,6 +210,11 @@ export class ReplicaFeed {
       ...fields,
     });
     return origin;
+  }
+
+  /** Whether data at `timeMs` follows data from the future. It then begins an origin that omits that data. */
+  #hasReturned(newestMs: number, timeMs: number): boolean {
+    return isFromFuture(newestMs, timeMs) && isFromFuture(newestMs, this.writer.clock.nowMs());
   }
 
   #findFuture(newestMs: number): OriginEvent['future'] {
