@@ -72,8 +72,10 @@ async function expectUndone({
   await expect.poll(readLatest, { timeout: 60_000 }).toEqual(latest);
 }
 
-test('a restore undoes the deletion of a metric, a range and a host', { timeout: 300_000 }, () =>
-  expectUndone({ store: 'embedded', kind: 'plain' }),
+test.for<Scenario>([{ store: 'embedded', kind: 'plain' }])(
+  'a restore undoes the deletion of a metric, a range and a host',
+  { timeout: 300_000 },
+  expectUndone,
 );
 
 test.for<Scenario>([
