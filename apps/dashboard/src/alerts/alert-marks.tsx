@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { formatTimeAmong } from '../format/instant.ts';
 import { formatAge } from '../format/units.ts';
-import { nowMs } from '../live/live-state.ts';
+import { serverNowMs } from '../live/live-state.ts';
 import { ALERTS, formatRoute, navigate } from '../route.ts';
 import { withCarriedTime } from '../shell/carried-time.ts';
 import { followLink } from '../shell/host-link.tsx';
@@ -57,7 +57,7 @@ export function AlertBadge({ hostId }: { readonly hostId: string }): JSX.Element
 /** An alert's state, and when its condition became true. */
 export function AlertSince({ alert }: { readonly alert: ActiveAlert }): JSX.Element {
   const { state, activeAtMs, resolvedAt } = alert;
-  const now = nowMs.value;
+  const now = serverNowMs();
   const timeOf = (ms: number): string => formatTimeAmong(ms / 1_000, ms / 1_000, now / 1_000);
   if (resolvedAt !== undefined)
     return <span class="muted">Resolved at {timeOf(Date.parse(resolvedAt))}</span>;

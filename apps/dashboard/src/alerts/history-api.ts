@@ -1,15 +1,17 @@
 /** The client for the periods in which alerts fired. */
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { getJson } from '../live/rest.ts';
-import { untilPresent } from '../live/server-clock.ts';
 import type { TimeSpan } from '../route.ts';
 
 export type History = GatewayResponses['getAlertHistory'];
 export type Period = History['periods'][number];
 
 /** @param matchers empty for all alerts. @throws {Problem} */
-export function getHistory(span: TimeSpan, matchers: string, signal: AbortSignal): Promise<History> {
-  const { start, end } = untilPresent(span);
+export function getHistory(
+  { start, end }: TimeSpan,
+  matchers: string,
+  signal: AbortSignal,
+): Promise<History> {
   const query = new URLSearchParams({ start: String(start), end: String(end), matchers });
   return getJson(`/api/v1/alerts/history?${query.toString()}`, signal);
 }

@@ -2,7 +2,6 @@
 import type { GatewayResponses } from '@ringwatch/contracts/internal/http';
 import { shownSpan } from '../chart/query-steps.ts';
 import { getJson } from '../live/rest.ts';
-import { untilPresent } from '../live/server-clock.ts';
 import type { ChangesRoute } from '../route.ts';
 
 export type Changes = GatewayResponses['rankChanges'];
@@ -12,7 +11,7 @@ const LOADED_SERIES_MAX = 48;
 
 /** @throws {Problem} */
 export function getChanges(route: ChangesRoute, signal: AbortSignal): Promise<Changes> {
-  const { start, end } = untilPresent(shownSpan(route));
+  const { start, end } = shownSpan(route);
   const query = new URLSearchParams({ start: String(start), end: String(end), k: String(LOADED_SERIES_MAX) });
   if (route.host !== '') query.set('host', route.host);
   for (const match of route.matches) query.append('match', match);

@@ -1,5 +1,5 @@
 /** Chooses the evaluation times of range queries, and aligns their results with those times. */
-import { presentSeconds } from '../live/server-clock.ts';
+import { presentSeconds, untilPresent } from '../live/server-clock.ts';
 import type { TimeSpan } from '../route.ts';
 import type { Column } from './columns.ts';
 import type { Sample, Steps } from './prometheus-api.ts';
@@ -17,8 +17,9 @@ export function stepFor(rangeSeconds: number, points = POINTS_MAX): number {
   return ROUND_STEPS.find((step) => step >= least) ?? Math.ceil(least / DAY) * DAY;
 }
 
-/** Returns the multiples of `step` within a span, so that a refresh does not change the earlier points. */
-export function stepsWithin({ start, end }: TimeSpan, step: number): Steps {
+/** Returns the multiples of `step` within a span and up to the present. A refresh keeps earlier points. */
+export function stepsWithin(span: TimeSpan, step: number): Steps {
+  const { start, end } = untilPresent(span);
   const last = Math.floor(end / step) * step;
   return { start: Math.min(last, Math.ceil(start / step) * step), end: last, step };
 }

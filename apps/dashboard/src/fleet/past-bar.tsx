@@ -4,7 +4,7 @@ import { follow } from '../chart/chart-time.ts';
 import { formatInstant } from '../format/instant.ts';
 import { formatAge } from '../format/units.ts';
 import type { PastState } from '../host/chart-data.ts';
-import { nowMs } from '../live/live-state.ts';
+import { serverNowMs } from '../live/live-state.ts';
 import type { TimeSpan } from '../route.ts';
 
 export function PastBar({ frozen: { end } }: { readonly frozen: TimeSpan }): JSX.Element {
@@ -13,7 +13,7 @@ export function PastBar({ frozen: { end } }: { readonly frozen: TimeSpan }): JSX
       <p>
         <b role="status">Historical view</b>{' '}
         <span class="muted">
-          of {formatInstant(end)}, {formatAge(nowMs.value - end * 1_000)} ago
+          of {formatInstant(end)}, {formatAge(serverNowMs() - end * 1_000)} ago
         </span>
       </p>
       <button type="button" class="button primary" aria-keyshortcuts="L" onClick={follow}>

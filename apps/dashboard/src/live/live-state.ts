@@ -5,6 +5,7 @@ import { LiveClient, type TransportChoice } from '@ringwatch/live-client';
 import { readChoice, storeChoice } from '../stored-choice.ts';
 import { withBase } from './base-path.ts';
 import { PageFeed } from './page-feed.ts';
+import { presentSeconds } from './server-clock.ts';
 
 const TRANSPORT_KEY = 'ringwatch-transport';
 
@@ -40,6 +41,12 @@ export function view(event: ViewingEvent): void {
 
 /** The page's wall time, updated every second, for ages and countdowns. */
 export const nowMs = signal(Date.now());
+
+/** As {@link nowMs}, on the gateway's clock, for the age of a time that a server has stated. */
+export function serverNowMs(): number {
+  void nowMs.value; // Read so that the caller renders every second.
+  return presentSeconds() * 1_000;
+}
 
 const NOW_EVERY_MS = 1_000;
 

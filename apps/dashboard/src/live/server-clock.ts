@@ -18,7 +18,10 @@ export const clockCorrections = signal(0);
 export function observeServerDate(header: string | null, latencyMs: number): void {
   const leastMs = Date.parse(header ?? '') - Date.now();
   if (Number.isNaN(leastMs)) return;
-  if (offsetMs >= leastMs && offsetMs <= leastMs + RESOLUTION_MS + latencyMs) return;
+  const fits = (ms: number): boolean => ms >= leastMs && ms <= leastMs + RESOLUTION_MS + latencyMs;
+  // A busy server may send an outdated header. A correct clock is more precise than the resulting estimate.
+  if (fits(0) && Math.abs(offsetMs) <= RELOAD_ABOVE_MS) offsetMs = 0;
+  if (fits(offsetMs)) return;
   const isLarge = Math.abs(leastMs - offsetMs) > RELOAD_ABOVE_MS;
   offsetMs = leastMs;
   if (!isLarge || performance.now() - reloadedAtMs < RELOAD_INTERVAL_MS_MIN) return;

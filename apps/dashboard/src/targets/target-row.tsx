@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { labelPairs } from '../alerts/active-alerts.ts';
 import { formatAge, formatValue } from '../format/units.ts';
-import { nowMs } from '../live/live-state.ts';
+import { serverNowMs } from '../live/live-state.ts';
 import { shownName } from '../shell/shown-name.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -54,7 +54,7 @@ function Timing({
 }: {
   readonly target: Target;
 }): JSX.Element {
-  const age = formatAge(Math.max(0, nowMs.value - Date.parse(lastScrape)));
+  const age = formatAge(Math.max(0, serverNowMs() - Date.parse(lastScrape)));
   return <>{`scraped ${age} ago in ${formatValue(lastScrapeDuration, 'seconds')}`}</>;
 }
 

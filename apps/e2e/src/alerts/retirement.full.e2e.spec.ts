@@ -1,5 +1,5 @@
 /**
- * Retired hosts, their pages, and the chart of a notification, on three brokers with the default settings. If
+ * Retired hosts, their pages, and the chart of a notification, on three brokers with the default rules. If
  * `RINGWATCH_SCREENSHOTS` names a folder, screenshots of the views are saved there.
  */
 // @module-tag chromium

@@ -28,7 +28,7 @@ import { measureQueries } from '../../chart/scrape-interval.ts';
 import { settleAll, warningsOf } from '../../chart/settled-queries.ts';
 import { usePolled, type Polled } from '../../chart/use-polled.ts';
 import { Problem } from '../../live/rest.ts';
-import { clockCorrections, hasEnded, untilPresent } from '../../live/server-clock.ts';
+import { clockCorrections, hasEnded } from '../../live/server-clock.ts';
 import type { TimeSpan } from '../../route.ts';
 import { useBoard, type BoardState, type BoardTime } from '../board-state.ts';
 import { messageOf } from '../use-action.tsx';
@@ -206,12 +206,10 @@ async function loadPanel(
   signal: AbortSignal,
 ): Promise<{ data: PanelData; ranges: Map<string, LoadedRange> }> {
   const ranges = new Map<string, LoadedRange>();
-  // A refresh extends the loaded range, which therefore must not reach into the future.
-  const elapsed = stepsWithin(untilPresent(span), steps.step);
   const instant = (expr: string): Promise<QueryResult> =>
     queryInstant(expr, span.end, QUERY_SERIES_MAX, signal);
   const range = async (expr: string): Promise<QueryResult> => {
-    const loaded = await refreshRange({ expr, ...elapsed }, cache.ranges?.get(expr), async (request) => {
+    const loaded = await refreshRange({ expr, ...steps }, cache.ranges?.get(expr), async (request) => {
       const result = await queryRange(expr, request, QUERY_SERIES_MAX, signal);
       return { ...result, isPartial: result.warnings.some(isPartial) };
     });
@@ -220,7 +218,7 @@ async function loadPanel(
   };
   const run = async (query: PanelQuery): Promise<QueryResult> => {
     if (query.instant) return instant(query.expr);
-    if (elapsed.end === span.end) return range(query.expr);
+    if (steps.end === span.end) return range(query.expr);
     if (needsLatest(panel)) return concatResults(await Promise.all([range(query.expr), instant(query.expr)]));
     const result = await range(query.expr);
     // A new host would have empty charts until the next step of a long range.
