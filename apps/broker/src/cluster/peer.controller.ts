@@ -18,6 +18,7 @@ import type {
   PartOutcome,
   RetireHostReply,
 } from '@ringwatch/contracts';
+import { Fault } from '@ringwatch/kernel';
 import { SchemaTable } from '@ringwatch/metrics';
 import type { RetireHost } from '@ringwatch/partition/internal';
 import { Lifecycle } from '@ringwatch/service';
@@ -62,6 +63,7 @@ export class PeerController {
 
   @GrpcMethod('PeerService', 'ForwardDeletion')
   async forwardDeletion({ partition, json }: ForwardDeletionRequest): Promise<ForwardDeletionReply> {
+    if (json === '') throw new Fault('invalid_argument', 'cannot delete series: the request is empty');
     return { index: await this.partitions.writes.local.deleteSeries(partition, JSON.parse(json)) };
   }
 
