@@ -1,6 +1,7 @@
 /** The parts of a plot that uPlot does not draw. */
 import type uPlot from 'uplot';
 import type { AlertPeriod } from '../alerts/alert-periods.ts';
+import { presentSeconds } from '../live/server-clock.ts';
 import type { Palette } from '../theme.ts';
 import { isSolid, scaleOf, strokeOf } from './chart-options.ts';
 import type { ChartShape } from './chart-shape.ts';
@@ -58,7 +59,8 @@ export function paintAlerts(chart: uPlot, periods: readonly AlertPeriod[], colou
     for (const [index, period] of periods.entries()) {
       if (period.level !== level) continue;
       const left = xOf(period.start);
-      ctx.fillRect(left, bbox.top - 1.5 * height, Math.max(height, xOf(period.end) - left), height);
+      const width = xOf(Math.min(period.end, presentSeconds())) - left;
+      ctx.fillRect(left, bbox.top - 1.5 * height, Math.max(height, width), height);
       if (left === bbox.left || index >= MARKED_STARTS_MAX) continue;
       ctx.moveTo(left, bbox.top - height);
       ctx.lineTo(left, bbox.top + bbox.height);

@@ -13,6 +13,7 @@ import { useMemo, useState } from 'preact/hooks';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import { RangeControls } from '../chart/range-controls.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
+import { skipSharedResults } from '../live/rest.ts';
 import { navigate, rangeOfSeconds, type DashboardsRoute } from '../route.ts';
 import { shownText } from '../shell/shown-name.ts';
 import { BoardNotices } from './board-notices.tsx';
@@ -41,6 +42,10 @@ export const GRID_ROW_PIXELS = 38;
 
 export function Board({ dashboard, route, children, note, editor }: BoardProps): JSX.Element {
   const [reloads, setReloads] = useState(0);
+  const reload = (): void => {
+    skipSharedResults();
+    setReloads(reloads + 1);
+  };
   const time = boardTimeOf(dashboard, route, reloads);
   const { state, loading } = useBoardState(dashboard, route.variables, time);
   // In the editor, a value in the URL would hide a change of the variable's default.
@@ -56,7 +61,7 @@ export function Board({ dashboard, route, children, note, editor }: BoardProps):
             </BoardContext.Provider>
           )}
         </div>
-        <button type="button" class="button" onClick={() => setReloads(reloads + 1)}>
+        <button type="button" class="button" onClick={reload}>
           Refresh
         </button>
         {children}

@@ -219,14 +219,23 @@ export async function getJson<T>(path: string, signal: AbortSignal): Promise<T> 
 }
 
 /** The maximum age lets the viewers of a page share one execution of each query. */
-const HEADERS = { accept: 'application/json', 'cache-control': 'max-age=1' };
+const MAX_AGE_SECONDS = 1;
+
+let unsharedUntilMs = 0;
+
+/** Keeps the next requests from getting a result that is older than this call. */
+export function skipSharedResults(): void {
+  unsharedUntilMs = performance.now() + MAX_AGE_SECONDS * 1_000;
+}
 
 /** Sends a request to the gateway. @throws {Problem} unless the response is successful. */
 export async function request(path: string, init: RequestInit & { signal: AbortSignal }): Promise<Response> {
   const startedMs = performance.now();
+  const maxAge = startedMs < unsharedUntilMs ? 0 : MAX_AGE_SECONDS;
+  const headers = { accept: 'application/json', 'cache-control': `max-age=${maxAge}` };
   let response: Response;
   try {
-    response = await fetch(withBase(path), { headers: HEADERS, ...init });
+    response = await fetch(withBase(path), { headers, ...init });
   } catch (error) {
     if (init.signal.aborted) throw error;
     throw new Problem(0, 'The gateway is not responding', String(error), undefined);
