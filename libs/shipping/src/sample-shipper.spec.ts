@@ -168,3 +168,37 @@ test('samples that a broker refused by its wrong clock arrive after the correcti
   expect(broker.stored.flatMap(({ timesMs }) => timesMs)).toEqual([3, 1, 2]);
   expect(buffer.waiting).toBe(0);
 });
+
+test.each([
+  { outcome: 'arrives after the correction', waitMs: 0, ages: [0, 0, 0, 1] },
+  { outcome: 'expires by running time', waitMs: AGE_MAX_MS + 1, ages: [0, 0, 0] },
+])('a backlog that is refused while both clocks are ahead $outcome', async ({ waitMs, ages }) => {
+  const yearMs = 365 * 86_400_000;
+  const folder = freshFolder();
+  const earlier = setUp(folder);
+  earlier.buffer.append(scrapeAt(earlier.clock.nowMs() - 1));
+  earlier.buffer.close();
+
+  const { clock, buffer, broker, shipper, add } = setUp(folder);
+  const storedAges: number[] = [];
+  const firstFault = new Fault('out_of_range', 'too old', { reason: 'timestamp_too_old' });
+  broker.send = async (bytes) => {
+    const ageMs = clock.nowMs() - decodeSampleBatch(bytes).batch.hosts[0]!.timesMs[0]!;
+    if (ageMs > yearMs) return { written: 0, refused: 1, firstFault };
+    storedAges.push(ageMs);
+    return { written: 1, refused: 0, firstFault: undefined };
+  };
+  const scrape = async (): Promise<void> => {
+    add(scrapeAt(clock.nowMs()));
+    await clock.advance(0);
+  };
+  clock.jumpWall(yearMs);
+  await scrape();
+  await scrape();
+  expect([shipper.counts.refused, buffer.waiting]).toEqual([2, 1]);
+  await clock.advance(waitMs);
+  clock.jumpWall(-yearMs);
+  await scrape();
+  expect(storedAges).toEqual(ages);
+  expect(buffer.waiting).toBe(0);
+});

@@ -91,7 +91,7 @@ export class SampleShipper {
         const pushed = await this.client.send(request, signal);
         const { written, firstFault } = pushed;
         if (written > 0) this.buffer.release();
-        else if (!taken.wasHeld && firstFault !== undefined && isRepairable(firstFault))
+        else if (!taken.isLastAttempt && firstFault !== undefined && isRepairable(firstFault))
           batch.mustHold = true;
         this.#count(pushed, batch);
       } catch (error) {

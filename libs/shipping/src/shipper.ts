@@ -45,7 +45,7 @@ interface Batch {
   readonly reports: readonly Report[];
   readonly attempt: number;
   readonly done: () => void;
-  /** Undefined if the batch cannot be held, or was held before. */
+  /** Undefined if the batch cannot be held, or if this is its last attempt. */
   readonly hold?: (() => void) | undefined;
 }
 
@@ -115,8 +115,8 @@ export class Shipper {
   #take(): Batch | undefined {
     const taken = this.#buffer.take(BATCH_REPORTS);
     if (taken !== undefined) {
-      const { reports, done, hold, wasHeld } = taken;
-      return { reports, attempt: 1, done, hold: wasHeld ? undefined : hold };
+      const { reports, done, hold, isLastAttempt } = taken;
+      return { reports, attempt: 1, done, hold: isLastAttempt ? undefined : hold };
     }
     const unbuffered = this.#unbuffered;
     this.#unbuffered = undefined;

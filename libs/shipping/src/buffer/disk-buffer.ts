@@ -11,7 +11,7 @@ import {
 export type DiskBufferOptions = SegmentQueueOptions;
 
 /** Reports handed out for sending. Call `done` when their outcome is known, so that they can be deleted. */
-export interface BufferedBatch extends Pick<TakenRecords<unknown>, 'done' | 'hold' | 'wasHeld'> {
+export interface BufferedBatch extends Pick<TakenRecords<unknown>, 'done' | 'hold' | 'isLastAttempt'> {
   readonly reports: readonly Report[];
 }
 
@@ -56,7 +56,12 @@ export class DiskBuffer extends SegmentQueue<readonly Report[]> {
   take(reportsMax: number, bytesMax = TAKE_BYTES_MAX): BufferedBatch | undefined {
     const taken = this.takeRecords(reportsMax, bytesMax);
     return (
-      taken && { reports: taken.contents.flat(), done: taken.done, hold: taken.hold, wasHeld: taken.wasHeld }
+      taken && {
+        reports: taken.contents.flat(),
+        done: taken.done,
+        hold: taken.hold,
+        isLastAttempt: taken.isLastAttempt,
+      }
     );
   }
 }

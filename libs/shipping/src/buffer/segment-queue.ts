@@ -9,6 +9,8 @@
  * 3. Writes are not fsynced, so a power failure can lose the last few seconds.
  * 4. A torn tail is ignored at startup. Segments of an earlier process are never appended to.
  * 5. A held record blocks no later record. It is read once more after a release or a restart.
+ * 6. A sender and its brokers may share a clock that is ahead. So a record that is too old by the wall clock
+ *    can be held again, and is then released only after that clock has gone back.
  *
  * I/O is deliberately synchronous: it is a few kilobytes per second, and no state can change between a check
  * and a write.
@@ -62,8 +64,8 @@ export interface TakenRecords<T> {
   readonly items: number;
   /** True once the size or age limit has deleted the records. */
   isDropped(): boolean;
-  /** True if the records were held before. */
-  readonly wasHeld: boolean;
+  /** True if the records must not be held again. */
+  readonly isLastAttempt: boolean;
   /** Replaces `done`: keeps the records until {@link SegmentQueue.release}. */
   hold(): void;
   done(): void;
@@ -71,7 +73,7 @@ export interface TakenRecords<T> {
 
 interface Entry {
   readonly record: SegmentRecord;
-  state: 'waiting' | 'taken' | 'held' | 'released' | 'done';
+  state: 'waiting' | 'taken' | 'held' | 'released' | 'deferred' | 'done';
 }
 
 interface Segment<T> {
@@ -178,13 +180,14 @@ export class SegmentQueue<T> {
       }
       if (entries.length === 0) continue;
       const wasHeld = entries[0]?.state === 'released';
+      const isLastAttempt = wasHeld && !entries.some((entry) => this.#isOldByWallClock(entry));
       for (const entry of entries) entry.state = 'taken';
       return {
         contents: this.#readOrDrop(segment, entries),
         items: itemsLeft(entries),
         isDropped: () => !this.#segments.includes(segment),
-        wasHeld,
-        hold: () => this.#hold(entries),
+        isLastAttempt,
+        hold: () => this.#hold(entries, wasHeld ? 'deferred' : 'held'),
         done: () => this.#done(segment, entries),
       };
     }
@@ -195,8 +198,13 @@ export class SegmentQueue<T> {
   release(): void {
     if (!this.#hasHeld) return;
     this.#hasHeld = false;
-    for (const { entries } of this.#segments)
-      for (const entry of entries) if (entry.state === 'held') entry.state = 'released';
+    const nowMs = this.#options.clock.nowMs();
+    for (const { entries } of this.#segments) {
+      for (const entry of entries) {
+        if (entry.state === 'deferred' && this.#isOldByWallClock(entry, nowMs)) this.#hasHeld = true;
+        else if (entry.state === 'held' || entry.state === 'deferred') entry.state = 'released';
+      }
+    }
   }
 
   /** Closes the files, and deletes segments that are fully acknowledged. */
@@ -219,8 +227,12 @@ export class SegmentQueue<T> {
     }
   }
 
-  #hold(entries: readonly Entry[]): void {
-    for (const entry of entries) entry.state = 'held';
+  #isOldByWallClock({ record }: Entry, nowMs = this.#options.clock.nowMs()): boolean {
+    return nowMs - record.timeMs > this.#options.ageMaxMs;
+  }
+
+  #hold(entries: readonly Entry[], state: 'held' | 'deferred'): void {
+    for (const entry of entries) entry.state = state;
     this.#hasHeld = true;
   }
 
