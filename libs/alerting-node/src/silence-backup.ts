@@ -15,6 +15,8 @@ export class SilenceBackup {
     private readonly control: Pick<ControlGroup, 'state' | 'propose'>,
     private readonly leader: Pick<LeaderClient, 'forward'>,
     private readonly clock: Clock,
+    /** A clock that is ahead does not advance it. */
+    private readonly guardedClock: Pick<Clock, 'nowMs'>,
   ) {}
 
   /** Returns the silences that have not ended. @throws {Fault} if the leader does not respond. */
@@ -22,8 +24,10 @@ export class SilenceBackup {
     const request = { hosts: ['*'], isLocal: false };
     const limits = { timeoutMs: LIST_TIMEOUT_MS, signal: new AbortController().signal };
     const forwarded = await this.leader.forward<SilencesReply>('ListSilences', request, limits);
-    const all: readonly Silence[] = forwarded?.silences ?? this.control.state.silences;
-    const open = all.filter(({ endsAtMs }) => endsAtMs > this.clock.nowMs());
+    // The leader's copy is newer, but it omits the silences that have long ended by its wall clock.
+    const copies: readonly Silence[] = [...this.control.state.silences, ...(forwarded?.silences ?? [])];
+    const byId = new Map(copies.map((silence) => [silence.id, silence]));
+    const open = [...byId.values()].filter(({ endsAtMs }) => endsAtMs > this.guardedClock.nowMs());
     return open.map(({ client: _client, ...silence }) => silence);
   }
 
@@ -36,7 +40,8 @@ export class SilenceBackup {
     if (silence.endsAtMs <= atMs) return false;
     checkSilence(silence, atMs);
     const stored = clusterVersion >= SILENCE_SHARES_VERSION ? { ...silence, client: CLIENT } : silence;
-    await this.control.propose({ kind: 'silence', silence: stored, atMs, by });
+    const guardedMs = Math.min(atMs, this.guardedClock.nowMs());
+    await this.control.propose({ kind: 'silence', silence: stored, atMs: guardedMs, by });
     return true;
   }
 }

@@ -7,6 +7,7 @@ import {
   ClusterRollups,
   ReportRefills,
   Snapshots,
+  type ClockGuard,
   type ControlGroup,
 } from '@ringwatch/cluster-node';
 import type { Clock } from '@ringwatch/kernel';
@@ -30,6 +31,7 @@ export interface BackupParts extends BackupServices {
   readonly settings: SettingsHolder;
   readonly findConfigSync: ConfigSyncFinder;
   readonly clock: Clock;
+  readonly clockGuard: ClockGuard;
 }
 
 /** Serves cluster snapshots and the routes of `ringwatch store backup` and `store restore`. */
@@ -38,6 +40,7 @@ export class BackupModule {
   static of(parts: BackupParts): DynamicModule {
     const { process, snapshots, rollups, uploads, settings, findConfigSync, clock } = parts;
     const restoreMode = new RestoreMode(settings, clock, process.logger, parts.settleRestore);
+    const silences = new SilenceBackup(parts.control, parts.leader, clock, parts.clockGuard.clock);
     process.lifecycle.on('close', 'restore mode', () => restoreMode.close());
     process.lifecycle.on('close', 'block uploads', () => uploads.clear());
     return {
@@ -59,7 +62,7 @@ export class BackupModule {
         { provide: BlockRestore, useValue: parts.blockRestore },
         { provide: ReportRefills, useValue: parts.refills },
         { provide: BlockUploads, useValue: uploads },
-        { provide: SilenceBackup, useValue: new SilenceBackup(parts.control, parts.leader, clock) },
+        { provide: SilenceBackup, useValue: silences },
         { provide: RestoreMode, useValue: restoreMode },
         { provide: CONFIG_SYNC_FINDER, useValue: findConfigSync },
       ],
