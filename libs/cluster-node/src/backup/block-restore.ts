@@ -19,6 +19,8 @@ import type { BlockUploads } from './block-uploads.ts';
 
 /** A piece is hashed on the thread that acknowledges writes. */
 const PIECE_BYTES = 256 * 1024;
+/** A client repeats the same request after these failures, so they must not consume the upload. */
+const ELECTION_REASONS = new Set(['no_leader', 'not_leader', 'proposal_dropped']);
 
 export interface BlockRestoreOptions {
   readonly partitions: Pick<Partitions, 'count' | 'partitionOf' | 'replica' | 'catchUp'>;
@@ -96,9 +98,12 @@ export class BlockRestore {
       if (parseBlockName(createBlockName(info))?.partition !== partition)
         throw invalidBlock(`it does not belong to partition ${partition}`);
       if (!(await this.has(partition, info))) await this.#store({ ...info, tombstones: [], isRolledUp });
-    } finally {
-      await uploads.remove(upload);
+    } catch (error) {
+      const willBeRepeated = error instanceof Fault && ELECTION_REASONS.has(error.reason);
+      if (!willBeRepeated) await uploads.remove(upload);
+      throw error;
     }
+    await uploads.remove(upload);
   }
 
   /** See {@link adoptBlocks}. @returns whether this broker leads the partition, and has added the hosts. */
