@@ -11,6 +11,9 @@ const ENTRIES = [
     "activity":{"newestMs":98,"upMs":97,"hashes":[8]}}`,
   '{"v":1,"timeMs":102,"kind":"failover","pair":"p","replica":"b","marginMs":10}',
 ];
+const RESTART = `{"v":1,"timeMs":10,"kind":"elect","pair":"p","replica":"a","afterIndex":3,
+  "lease":{"afterMs":0,"untilMs":20,"oldestMs":9,"failoverMs":30,"client":"c",
+    "activity":{"newestMs":9,"upMs":0,"hashes":[7]}},"restarts":true}`;
 const SNAPSHOT = `[{"pair":"p","replica":"b","index":3,"first":{"replica":"a","timeMs":90},
   "lease":{"afterMs":120,"untilMs":120,"client":"c","renewedMs":102},
   "replicas":[{"name":"b","seenMs":101,"newestMs":98,"upMs":97,"series":[[8,101]]},
@@ -24,4 +27,15 @@ test('the stored entries need version 9, and give the stored snapshot', () => {
     expect(table.apply(i + 1, entry as HaChange, entry.timeMs)).toBeUndefined();
   }
   expect(table.byPair).toEqual(new HaTable(JSON.parse(SNAPSHOT)).byPair);
+});
+
+test('the stored restart needs version 10, and discards only the election that it names', () => {
+  const entry = readControl(Buffer.from(RESTART));
+  expect(versionFor(entry)).toBe(10);
+  const table = new HaTable(JSON.parse(SNAPSHOT));
+  expect(table.apply(4, entry as HaChange, entry.timeMs)).toBeUndefined();
+  expect(table.byPair.get('p')).toMatchObject({ replica: 'a', lease: { afterMs: 0, untilMs: 20 } });
+  expect(table.apply(5, { ...(entry as HaChange), replica: 'b' }, entry.timeMs)?.reason).toBe(
+    'other_replica',
+  );
 });
