@@ -53,6 +53,18 @@ export const backupAnswer = z.strictObject({
   configSync: z.string().optional().meta({ description: 'The likely `host:port` of config-sync' }),
 });
 
+/** A century. A timestamp in milliseconds instead of seconds is still refused. */
+const FUTURE_MS_MAX = 100 * 365 * 86_400_000;
+
+export const restoreModeQuery = z.object({
+  futureMs: z.coerce
+    .number()
+    .min(0)
+    .max(FUTURE_MS_MAX)
+    .optional()
+    .meta({ description: 'Also accepts timestamps this far ahead' }),
+});
+
 export const restoreModeAnswer = z.strictObject({
   ...storage,
   isReady: z

@@ -8,6 +8,7 @@ import type { z } from 'zod';
 import {
   backupAnswer,
   restoreModeAnswer,
+  restoreModeQuery,
   rollupsAnswer,
   rollupsBody,
   rollupsQuery,
@@ -92,10 +93,11 @@ export class BackupController {
     right: 'operate',
     id: 'renewRestoreMode',
     summary: "Lifts this broker's ingest limits for 60 s",
+    query: restoreModeQuery,
     response: restoreModeAnswer,
   })
-  renewRestoreMode(): RestoreModeAnswer {
-    this.restoreMode.renew();
+  renewRestoreMode(@Query() { futureMs }: z.output<typeof restoreModeQuery>): RestoreModeAnswer {
+    this.restoreMode.renew(futureMs);
     const { isShared, retention, documents, current } = this.settings;
     const wanted = partOf(current.limits, this.partitions.count);
     // The client polls every broker, so each checks only the replicas that it serves.

@@ -42,3 +42,13 @@ test('a restore is settled once when it ends or its lease expires, but not at a 
   mode.close();
   expect(settled).toBe(2);
 });
+
+test('a restore raises the limit on future timestamps only for its own duration', () => {
+  const settings = new SettingsHolder(new ConfigReader({}));
+  const mode = new RestoreMode(settings, new FakeClock(), silentLogger, async () => undefined);
+  for (const futureMs of [0, 1e10, 0]) mode.renew(futureMs);
+  expect(settings.current.limits.futureMaxMs).toBe(1e10);
+  mode.end();
+  mode.renew();
+  expect(settings.current.limits.futureMaxMs).toBe(DEFAULT_LIMITS.futureMaxMs);
+});

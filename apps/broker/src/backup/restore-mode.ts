@@ -11,6 +11,7 @@ export const RESTORE_LEASE_MS = 60_000;
 
 export class RestoreMode {
   #cancelExpiry: (() => void) | undefined;
+  #futureMs = 0;
 
   /** @param settle runs in the background each time the mode ends. */
   constructor(
@@ -21,10 +22,11 @@ export class RestoreMode {
   ) {}
 
   /** Begins the mode, or extends it by {@link RESTORE_LEASE_MS}. */
-  renew(): void {
-    if (this.#cancelExpiry === undefined) {
-      this.logger.warn({}, 'restore mode began: limits on report age, size and quotas are lifted');
-      this.settings.liftLimits(true);
+  renew(futureMs = 0): void {
+    if (this.#cancelExpiry === undefined || futureMs > this.#futureMs) {
+      this.#futureMs = futureMs;
+      this.logger.warn({ futureMs }, 'restore mode began: limits on report age, size and quotas are lifted');
+      this.settings.liftLimits(true, futureMs);
     }
     this.#cancelExpiry?.();
     this.#cancelExpiry = this.clock.after(RESTORE_LEASE_MS, () => this.end());

@@ -29,6 +29,7 @@ import { restoreMetadata } from './metadata-copy.ts';
 import { readPart, type PartStore } from './part-files.ts';
 import { openRefillTarget } from './refill-target.ts';
 import { ReportRefill } from './report-refill.ts';
+import { admitFutureRows } from './future-rows.ts';
 import { ReportReplay } from './report-replay.ts';
 import { RollupAnchors } from './rollup-anchors.ts';
 import { SampleReplay } from './sample-replay.ts';
@@ -157,12 +158,14 @@ async function restoreAll(
     const sampleFiles = backup.parts?.samples;
     const anchors = new RollupAnchors();
     const sealed = source.restoreBlocks?.(session, anchors, options.refill);
+    const rows = concat(
+      sealed,
+      replay.pages(readPart(store, backup.files)),
+      samples.pages(readPart(store, sampleFiles)),
+    );
+    // Before `finalise`, a report from the future would make its host's current reports late.
     const imported = await options.send(
-      concat(
-        sealed,
-        replay.pages(readPart(store, backup.files)),
-        samples.pages(readPart(store, sampleFiles)),
-      ),
+      system.refillsReports ? admitFutureRows(rows, session, options.log) : rows,
     );
     const rollupFiles = backup.parts?.sampleRollups;
     const rollupHosts = await restoreSampleRollups(readPart(store, rollupFiles), session, anchors, options);

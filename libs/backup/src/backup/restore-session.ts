@@ -30,6 +30,7 @@ export class RestoreSession {
   /** A broker of release 0.3.0 adds no series to an hour that it has, and reports success. */
   #checksRollups = false;
   readonly #timer: NodeJS.Timeout;
+  #futureMs = 0;
   #renewal: Promise<unknown> = Promise.resolve();
 
   private constructor(broker: BrokerApi, brokers: readonly BackupRoutes[], isOneEnough: boolean) {
@@ -37,7 +38,7 @@ export class RestoreSession {
     this.#brokers = brokers;
     this.#stores = isOneEnough ? brokers.slice(0, 1) : brokers;
     this.#timer = setInterval(() => {
-      const renewals = brokers.map((broker) => broker.renewRestoreMode());
+      const renewals = brokers.map((broker) => broker.renewRestoreMode(this.#futureMs));
       this.#renewal = Promise.allSettled([this.#renewal, ...renewals]).then(() => undefined);
     }, RENEW_EVERY_MS);
   }
@@ -84,6 +85,13 @@ export class RestoreSession {
       }
       await delay(READY_POLL_MS);
     }
+  }
+
+  /** Makes all brokers accept timestamps that are `futureMs` ahead, until the session ends. */
+  async acceptFuture(futureMs: number): Promise<void> {
+    if (futureMs <= this.#futureMs) return;
+    this.#futureMs = futureMs;
+    await Promise.all(this.#brokers.map((broker) => broker.renewRestoreMode(futureMs)));
   }
 
   async mergeRollups(rollups: HostRollups): Promise<void> {

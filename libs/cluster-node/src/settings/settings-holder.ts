@@ -60,6 +60,7 @@ export class SettingsHolder {
   #routes: readonly (Route & { readonly matches: (hostId: string) => boolean })[] = [];
   #retentionRules: RetentionRules = [];
   #areLimitsLifted = false;
+  #liftedFutureMs = 0;
   #hasAliases: boolean | undefined;
   #haPairs: BrokerSettings['haPairs'];
   #dropSeries: readonly string[] | undefined;
@@ -183,8 +184,12 @@ export class SettingsHolder {
     return families.flatMap((family) => this.inForce.list(family).map(({ key }) => `${family}/${key}`));
   }
 
-  /** While lifted, ingest accepts any report that a broker may once have stored, however old. */
-  liftLimits(areLifted: boolean): void {
+  /**
+   * While lifted, ingest accepts any report that a broker may once have stored, however old.
+   * @param futureMs how far a wrong clock has dated the restored data ahead.
+   */
+  liftLimits(areLifted: boolean, futureMs = 0): void {
+    this.#liftedFutureMs = futureMs;
     this.#areLimitsLifted = areLifted;
     this.#read();
   }
@@ -258,7 +263,9 @@ export class SettingsHolder {
       .list('routes')
       .map(({ key, value }) => ({ key, ...value, matches: compileGlob(value.hosts) }))
       .sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0) || (a.key < b.key ? -1 : 1));
-    this.#current = this.#areLimitsLifted ? { ...settings, limits: lifted(settings.limits) } : settings;
+    this.#current = this.#areLimitsLifted
+      ? { ...settings, limits: lifted(settings.limits, this.#liftedFutureMs) }
+      : settings;
     this.#keptMsMin = Math.min(...[undefined, ...this.#routes].map((route) => this.#keptMsBy(route)));
     this.#retentionRules = [...this.#routes, undefined].map((route) => ({
       hosts: route?.hosts ?? '*',
@@ -278,13 +285,13 @@ function withDefaults(document: BrokerSettings): Settings {
   return { rawRetentionMs, historyRetentionMs, intervalMs, limits };
 }
 
-/** The limits on parsing and on future timestamps stay: no restore needs more of them. */
-function lifted({ jsonDepthMax, inflatedBytesMax, futureMaxMs }: Limits): Required<Limits> {
+/** The limits on parsing stay: no restore needs more of them. */
+function lifted({ jsonDepthMax, inflatedBytesMax, futureMaxMs }: Limits, futureMs: number): Required<Limits> {
   return {
     ...LIMITS_CEILING,
     pastMaxMs: Number.MAX_SAFE_INTEGER,
     jsonDepthMax,
     inflatedBytesMax,
-    futureMaxMs,
+    futureMaxMs: Math.max(futureMaxMs, futureMs),
   };
 }

@@ -71,8 +71,9 @@ export class BackupRoutes {
     await this.broker.request('POST', 'backup/schedules', { headers: {}, value });
   }
 
-  async renewRestoreMode(): Promise<RestoreModeState> {
-    return (await this.broker.request('PUT', 'backup/restore-mode')) as RestoreModeState;
+  async renewRestoreMode(futureMs = 0): Promise<RestoreModeState> {
+    const query = futureMs > 0 ? `?futureMs=${futureMs}` : '';
+    return (await this.broker.request('PUT', `backup/restore-mode${query}`)) as RestoreModeState;
   }
 
   async endRestoreMode(): Promise<void> {
