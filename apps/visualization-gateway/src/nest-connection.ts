@@ -10,7 +10,7 @@ const SERVICE = 'MonitorService';
 type Method = (request: object, metadata: Metadata, options: CallOptions) => Observable<unknown>;
 
 export const connectNest: Connect = (address, credentials) =>
-  connectServices(clientGrpc(address, credentials), [SERVICE]);
+  connectServices(clientGrpc(address, credentials), [SERVICE, 'RetirementService']);
 
 /** The pool of an `AlertClient` probes its brokers through `MonitorService`. */
 export const connectAlerts: Connect = (address, credentials) =>

@@ -6,11 +6,15 @@ import {
   type ChannelCredentials,
   type MethodDefinition,
 } from '@grpc/grpc-js';
-import { MonitorServiceService } from '@ringwatch/contracts';
+import { MonitorServiceService, RetirementServiceService } from '@ringwatch/contracts';
 import { CHANNEL_OPTIONS } from './channel.ts';
 
-/** An rpc of `MonitorService`, named as in the generated client. */
-export type MonitorMethod = Exclude<keyof typeof MonitorServiceService, 'subscribe' | 'streamMetrics'>;
+const METHODS = { ...MonitorServiceService, ...RetirementServiceService };
+
+/** An rpc of `MonitorService` or `RetirementService`, named as in the generated client. */
+export type MonitorMethod =
+  | Exclude<keyof typeof MonitorServiceService, 'subscribe' | 'streamMetrics'>
+  | keyof typeof RetirementServiceService;
 
 /** Receives the messages of a call, and then its end. An RxJS observer has the same shape. */
 export interface CallObserver {
@@ -33,7 +37,7 @@ export const connectGrpc: Connect = (address, credentials) => {
   const client = new Client(address, credentials, CHANNEL_OPTIONS);
   return {
     call: (method, request, options, { next, error, complete }) => {
-      const definition = MonitorServiceService[method] as unknown as MethodDefinition<object, unknown>;
+      const definition = METHODS[method] as unknown as MethodDefinition<object, unknown>;
       const { path, requestSerialize, responseDeserialize } = definition;
       const args = [path, requestSerialize, responseDeserialize, request, new Metadata(), options] as const;
       const call = definition.responseStream

@@ -55,6 +55,7 @@ export {
   GetRulesRequest,
   RetireHostReply,
   RetireHostRequest,
+  RetirementServiceService,
   RetireSelfRequest,
   type ChangeSilenceRequest,
   type ListSilencesRequest,

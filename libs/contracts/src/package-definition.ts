@@ -14,6 +14,7 @@ import {
   DeletionServiceService,
   MonitorServiceService,
   protobufPackage,
+  RetirementServiceService,
 } from './gen/ringwatch/v1/monitor.ts';
 import { PeerServiceService, RuleServiceService } from './gen/ringwatch/v1/peer.ts';
 import { SignOutServiceService } from './gen/ringwatch/v1/sign_out.ts';
@@ -36,6 +37,7 @@ export const packageDefinition: Record<string, Record<string, AnyMethod>> = {
   [`${PACKAGE}.MonitorService`]: definitionOf({ ...MonitorServiceService, query: QUERY_METHOD }),
   [`${PACKAGE}.AlertService`]: definitionOf(AlertServiceService),
   [`${PACKAGE}.DeletionService`]: definitionOf(DeletionServiceService),
+  [`${PACKAGE}.RetirementService`]: definitionOf(RetirementServiceService),
   [`${PACKAGE}.ConfigService`]: definitionOf(ConfigServiceService),
   [`${PACKAGE}.ConsumerService`]: definitionOf(ConsumerServiceService),
   [`${PACKAGE}.DashboardService`]: definitionOf(DashboardServiceService),

@@ -126,7 +126,10 @@ export interface EntryBodies extends ControlBodies {
   /** Makes the stores apply the series deletions of this many waiting hosts. */
   readonly 'deletion-step': { readonly hosts: number };
   readonly catalogue: CatalogueEntry;
-  /** Since cluster version 10. */
+}
+
+/** Adds the kinds since cluster version 10. It is internal, so it may gain members. */
+export interface AllEntryBodies extends EntryBodies {
   readonly retention: RetentionEntry;
   readonly retire: RetireHost;
   readonly 'refill-claim': RefillRange;
@@ -150,12 +153,12 @@ export type Entry =
       readonly block: Block;
     }
   | {
-      readonly [K in keyof EntryBodies]: {
+      readonly [K in keyof AllEntryBodies]: {
         readonly kind: K;
         readonly timeMs: number;
-        readonly body: EntryBodies[K];
+        readonly body: AllEntryBodies[K];
       };
-    }[keyof EntryBodies];
+    }[keyof AllEntryBodies];
 
 const VERSION = 2;
 const KINDS = [
@@ -236,12 +239,12 @@ function blockAfterHeader(
 
 /** Encodes a control entry. `timeMs` is the leader's time. */
 export function controlEntry<K extends ControlKind>(kind: K, body: ControlBodies[K], timeMs: number): Buffer;
-export function controlEntry<K extends keyof EntryBodies>(
+export function controlEntry<K extends keyof AllEntryBodies>(
   kind: K,
-  body: EntryBodies[K],
+  body: AllEntryBodies[K],
   timeMs: number,
 ): Buffer;
-export function controlEntry(kind: keyof EntryBodies, body: object, timeMs: number): Buffer {
+export function controlEntry(kind: keyof AllEntryBodies, body: object, timeMs: number): Buffer {
   return entryOf(kind, Buffer.from(JSON.stringify(body)), timeMs);
 }
 

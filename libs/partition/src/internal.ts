@@ -1,5 +1,5 @@
 /** For ringwatch's own packages. This entry point carries no compatibility promise. */
-export { OTHER_HOSTS_FACTOR, type RetireHost } from './entry.ts';
+export { OTHER_HOSTS_FACTOR, type AllEntryBodies, type RetireHost } from './entry.ts';
 export { fingerprintOf } from './fingerprint.ts';
 export { hasReports, kindOf, type HostKind } from './host.ts';
 export { gatherSeries } from './samples/gather-series.ts';

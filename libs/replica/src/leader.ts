@@ -18,12 +18,11 @@ import {
   gatheredEntry,
   PERIODS_MAX,
   roundReports,
-  type EntryBodies,
   type PartitionSettings,
   type PartitionState,
   type Watermark,
 } from '@ringwatch/partition';
-import type { SampleGroup } from '@ringwatch/partition/internal';
+import type { AllEntryBodies, SampleGroup } from '@ringwatch/partition/internal';
 import type { HostRetention } from './host-retention.ts';
 import { CLOCK_JUMP_MS, type LeaderClock } from './log/leader-clock.ts';
 import type { ReplicaLog } from './ports.ts';
@@ -142,7 +141,7 @@ export class Leader {
     return this.submissions.submit(selection);
   }
 
-  propose<K extends keyof EntryBodies>(kind: K, body: EntryBodies[K]): Promise<number> {
+  propose<K extends keyof AllEntryBodies>(kind: K, body: AllEntryBodies[K]): Promise<number> {
     const { log, clock } = this.#options;
     return log.propose(controlEntry(kind, body, clock.nowMs()), true);
   }

@@ -94,7 +94,7 @@ export class MonitorController {
     return this.hosts.deleteHost({ ...request, by: this.reporters.askerOf(call, request.by) });
   }
 
-  @GrpcMethod('MonitorService', 'RetireHost')
+  @GrpcMethod('RetirementService', 'RetireHost')
   retireHost(
     request: wire.RetireHostRequest,
     _metadata: Metadata,
@@ -103,7 +103,7 @@ export class MonitorController {
     return this.hosts.retireHost(request.hostId, this.reporters.askerOf(call, request.by));
   }
 
-  @GrpcMethod('MonitorService', 'RetireSelf')
+  @GrpcMethod('RetirementService', 'RetireSelf')
   retireSelf(
     request: wire.RetireSelfRequest,
     _metadata: Metadata,

@@ -8961,26 +8961,6 @@ export const MonitorServiceService = {
     responseSerialize: (value: DeleteHostReply): Buffer => Buffer.from(DeleteHostReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): DeleteHostReply => DeleteHostReply.decode(value),
   },
-  /** Retires a host: it keeps its history, and raises no built-in alert until it reports again. Idempotent. */
-  retireHost: {
-    path: "/ringwatch.v1.MonitorService/RetireHost" as const,
-    requestStream: false as const,
-    responseStream: false as const,
-    requestSerialize: (value: RetireHostRequest): Buffer => Buffer.from(RetireHostRequest.encode(value).finish()),
-    requestDeserialize: (value: Buffer): RetireHostRequest => RetireHostRequest.decode(value),
-    responseSerialize: (value: RetireHostReply): Buffer => Buffer.from(RetireHostReply.encode(value).finish()),
-    responseDeserialize: (value: Buffer): RetireHostReply => RetireHostReply.decode(value),
-  },
-  /** As RetireHost, for a sender that has stopped. It needs only the right to report for the host. */
-  retireSelf: {
-    path: "/ringwatch.v1.MonitorService/RetireSelf" as const,
-    requestStream: false as const,
-    responseStream: false as const,
-    requestSerialize: (value: RetireSelfRequest): Buffer => Buffer.from(RetireSelfRequest.encode(value).finish()),
-    requestDeserialize: (value: Buffer): RetireSelfRequest => RetireSelfRequest.decode(value),
-    responseSerialize: (value: RetireHostReply): Buffer => Buffer.from(RetireHostReply.encode(value).finish()),
-    responseDeserialize: (value: Buffer): RetireHostReply => RetireHostReply.decode(value),
-  },
   /** Returns the brokers and the voters of each partition, as known to the responding broker. */
   getCluster: {
     path: "/ringwatch.v1.MonitorService/GetCluster" as const,
@@ -9076,10 +9056,6 @@ export interface MonitorServiceServer extends UntypedServiceImplementation {
   getLatest: handleUnaryCall<GetLatestRequest, GetLatestReply>;
   /** Deletes a host with its recent reports and its history. Its next report recreates it. */
   deleteHost: handleUnaryCall<DeleteHostRequest, DeleteHostReply>;
-  /** Retires a host: it keeps its history, and raises no built-in alert until it reports again. Idempotent. */
-  retireHost: handleUnaryCall<RetireHostRequest, RetireHostReply>;
-  /** As RetireHost, for a sender that has stopped. It needs only the right to report for the host. */
-  retireSelf: handleUnaryCall<RetireSelfRequest, RetireHostReply>;
   /** Returns the brokers and the voters of each partition, as known to the responding broker. */
   getCluster: handleUnaryCall<GetClusterRequest, Cluster>;
   /** Returns each limited client's usage of its limits on the responding broker. */
@@ -9214,38 +9190,6 @@ export interface MonitorServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: DeleteHostReply) => void,
   ): ClientUnaryCall;
-  /** Retires a host: it keeps its history, and raises no built-in alert until it reports again. Idempotent. */
-  retireHost(
-    request: RetireHostRequest,
-    callback: (error: ServiceError | null, response: RetireHostReply) => void,
-  ): ClientUnaryCall;
-  retireHost(
-    request: RetireHostRequest,
-    metadata: Metadata,
-    callback: (error: ServiceError | null, response: RetireHostReply) => void,
-  ): ClientUnaryCall;
-  retireHost(
-    request: RetireHostRequest,
-    metadata: Metadata,
-    options: Partial<CallOptions>,
-    callback: (error: ServiceError | null, response: RetireHostReply) => void,
-  ): ClientUnaryCall;
-  /** As RetireHost, for a sender that has stopped. It needs only the right to report for the host. */
-  retireSelf(
-    request: RetireSelfRequest,
-    callback: (error: ServiceError | null, response: RetireHostReply) => void,
-  ): ClientUnaryCall;
-  retireSelf(
-    request: RetireSelfRequest,
-    metadata: Metadata,
-    callback: (error: ServiceError | null, response: RetireHostReply) => void,
-  ): ClientUnaryCall;
-  retireSelf(
-    request: RetireSelfRequest,
-    metadata: Metadata,
-    options: Partial<CallOptions>,
-    callback: (error: ServiceError | null, response: RetireHostReply) => void,
-  ): ClientUnaryCall;
   /** Returns the brokers and the voters of each partition, as known to the responding broker. */
   getCluster(
     request: GetClusterRequest,
@@ -9336,6 +9280,82 @@ export const MonitorServiceClient = makeGenericClientConstructor(
 ) as unknown as {
   new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): MonitorServiceClient;
   service: typeof MonitorServiceService;
+  serviceName: string;
+};
+
+/** Since cluster version 10. */
+export type RetirementServiceService = typeof RetirementServiceService;
+export const RetirementServiceService = {
+  /** Retires a host: it keeps its history, and raises no built-in alert until it reports again. Idempotent. */
+  retireHost: {
+    path: "/ringwatch.v1.RetirementService/RetireHost" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: RetireHostRequest): Buffer => Buffer.from(RetireHostRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): RetireHostRequest => RetireHostRequest.decode(value),
+    responseSerialize: (value: RetireHostReply): Buffer => Buffer.from(RetireHostReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): RetireHostReply => RetireHostReply.decode(value),
+  },
+  /** As RetireHost, for a sender that has stopped. It needs only the right to report for the host. */
+  retireSelf: {
+    path: "/ringwatch.v1.RetirementService/RetireSelf" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: RetireSelfRequest): Buffer => Buffer.from(RetireSelfRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): RetireSelfRequest => RetireSelfRequest.decode(value),
+    responseSerialize: (value: RetireHostReply): Buffer => Buffer.from(RetireHostReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): RetireHostReply => RetireHostReply.decode(value),
+  },
+} as const;
+
+export interface RetirementServiceServer extends UntypedServiceImplementation {
+  /** Retires a host: it keeps its history, and raises no built-in alert until it reports again. Idempotent. */
+  retireHost: handleUnaryCall<RetireHostRequest, RetireHostReply>;
+  /** As RetireHost, for a sender that has stopped. It needs only the right to report for the host. */
+  retireSelf: handleUnaryCall<RetireSelfRequest, RetireHostReply>;
+}
+
+export interface RetirementServiceClient extends Client {
+  /** Retires a host: it keeps its history, and raises no built-in alert until it reports again. Idempotent. */
+  retireHost(
+    request: RetireHostRequest,
+    callback: (error: ServiceError | null, response: RetireHostReply) => void,
+  ): ClientUnaryCall;
+  retireHost(
+    request: RetireHostRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: RetireHostReply) => void,
+  ): ClientUnaryCall;
+  retireHost(
+    request: RetireHostRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: RetireHostReply) => void,
+  ): ClientUnaryCall;
+  /** As RetireHost, for a sender that has stopped. It needs only the right to report for the host. */
+  retireSelf(
+    request: RetireSelfRequest,
+    callback: (error: ServiceError | null, response: RetireHostReply) => void,
+  ): ClientUnaryCall;
+  retireSelf(
+    request: RetireSelfRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: RetireHostReply) => void,
+  ): ClientUnaryCall;
+  retireSelf(
+    request: RetireSelfRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: RetireHostReply) => void,
+  ): ClientUnaryCall;
+}
+
+export const RetirementServiceClient = makeGenericClientConstructor(
+  RetirementServiceService,
+  "ringwatch.v1.RetirementService",
+) as unknown as {
+  new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): RetirementServiceClient;
+  service: typeof RetirementServiceService;
   serviceName: string;
 };
 
