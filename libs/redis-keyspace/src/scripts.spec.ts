@@ -48,6 +48,13 @@ describe('write-reports', () => {
     expect(call.args).toEqual(['900000', '1500', '1382400000', '', '', '', '0', ...reports, '0']);
   });
 
+  test('passes an unconfirmed time only if it is later, before the masked index', () => {
+    const lastArgs = (unconfirmedMs: number) =>
+      writeReportsCall(keys, DEFAULT_RETENTION, { ...write, unconfirmedMs }).args.slice(-2);
+    expect(lastArgs(1_500)).toEqual(['{}', '0']);
+    expect(lastArgs(9_000)).toEqual(['9000', '0']);
+  });
+
   test('reads one outcome per report', () => {
     expect(readWriteReports([1, 0, -1, -4])).toEqual(['written', 'duplicate', 'conflict', 'expired']);
   });

@@ -79,13 +79,14 @@ const LONG_MEMBER = '-'.repeat(65);
 
 // KEYS: index, host, report …
 // ARGV: retention, now, host ttl, labels, schema, log, index, then (timestamp, codec, data) …,
-//       unconfirmed time, masked index
+//       unconfirmed time (optional), masked index
 export const WRITE_REPORTS: Script = {
   name: 'ringwatchWriteReports',
   lua: `
 -- This script defines no functions, because Lua would recreate them on every call.
 local rawMs, nowMs = tonumber(ARGV[1]), tonumber(ARGV[2])
-local unconfirmedMs = tonumber(ARGV[#ARGV - 1])
+local afterReports = ${ARGS_BEFORE_REPORTS + 1} + (#KEYS - 2) * ${ARGS_OF_REPORT}
+local unconfirmedMs = #ARGV > afterReports and tonumber(ARGV[afterReports]) or nowMs
 local seen = redis.pcall('HMGET', KEYS[2], 'first_seen', 'last_seen', 'log', 'deleted', 'written',
   'retention_ms', 'retention_until', 'series_fence')
 local members = redis.pcall('ZCARD', KEYS[1])
@@ -204,7 +205,8 @@ export function writeReportsCall(keyspace: Keyspace, retention: Retention, write
     keys.push(keyspace.report(hostId, timestamp));
     args.push(formatSeconds(timestamp), codec, data);
   }
-  args.push(String(Math.floor(unconfirmedMs)), seriesFenceArg(logged));
+  if (unconfirmedMs > nowMs) args.push(String(Math.floor(unconfirmedMs)));
+  args.push(seriesFenceArg(logged));
   return { keys, args };
 }
 
