@@ -37,8 +37,20 @@ test("a route's shorter retention applies to its own hosts only", async () => {
   await expect.poll(() => settings.keptMsMin).toBe(900_000);
   expect([settings.keptMsOf('db-1'), settings.keptMsOf('web-1')]).toEqual([900_000, 7_200_000]);
   expect(settings.current.limits.pastMaxMs).toBe(86_400_000);
-  // The embedded store ignores layouts and has one retention for all hosts.
+  // The embedded store ignores layouts.
   expect(new SettingsHolder(reader, false).keptMsOf('db-1')).toBe(7_200_000);
+});
+
+test("the embedded store accepts the history that a route's longer retention keeps", async () => {
+  const embedded = new SettingsHolder(reader, false);
+  const writer = new ConfigWriter({ authority: new SourceOfTruth(kv), copy: new MemoryCopy() });
+  const keptMs = 90 * 86_400_000;
+  await writer.put('routes', 'long', { hosts: 'db-*', storageCluster: 'main', historyRetentionMs: keptMs });
+  await expect.poll(() => embedded.keptMsOf('db-1')).toBe(keptMs);
+  expect(embedded.retention).toEqual([
+    { hosts: 'db-*', keptMs },
+    { hosts: '*', keptMs: embedded.current.historyRetentionMs },
+  ]);
 });
 
 test('routes set the rounding of values, for the embedded store too', async () => {

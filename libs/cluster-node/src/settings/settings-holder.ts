@@ -66,7 +66,7 @@ export class SettingsHolder {
   #dropSeries: readonly string[] | undefined;
   readonly #listeners: (() => void)[] = [];
 
-  /** @param isShared whether reports go to Redis. The embedded store has one retention for all hosts. */
+  /** @param isShared whether reports go to Redis. The embedded store ignores the layouts of routes. */
   constructor(
     private readonly reader: ConfigReader,
     readonly isShared = true,
@@ -248,7 +248,8 @@ export class SettingsHolder {
 
   #keptMsBy(route: Route | undefined): number {
     const { rawRetentionMs, historyRetentionMs } = this.#current;
-    if (!this.isShared) return historyRetentionMs;
+    // The embedded store accepts the reports that only a route's shorter retention would exclude.
+    if (!this.isShared) return Math.max(historyRetentionMs, route?.historyRetentionMs ?? 0);
     if (route?.layout === 'raw') return route.rawRetentionMs ?? rawRetentionMs;
     return route?.historyRetentionMs ?? historyRetentionMs;
   }
