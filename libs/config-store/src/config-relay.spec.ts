@@ -93,11 +93,20 @@ test('a tombstone is purged from both stores after 24 h', async () => {
   expect(await kv.get('ringwatch/config/feature-flags/a')).toBeUndefined();
 });
 
+test('a clock that jumps a year ahead purges no tombstone', async () => {
+  await writer.put('feature-flags', 'a', flag);
+  await writer.delete('feature-flags', 'a');
+  await eventually(async () => (await copy.read('feature-flags')).length === 1);
+  clock.jumpWall(365 * 24 * 3_600_000);
+  await clock.advance(31_000);
+  expect(await kv.get('ringwatch/config/feature-flags/a')).toBeDefined();
+});
+
 test('a tombstone that the copy does not have yet is not purged', async () => {
   copy.down(down);
   await writer.put('feature-flags', 'a', flag);
   await writer.delete('feature-flags', 'a');
-  clock.jumpWall(48 * 3_600_000);
+  clock.jumpWall(25 * 3_600_000);
   await clock.advance(10_100);
   expect(await kv.get('ringwatch/config/feature-flags/a')).toBeDefined();
 });

@@ -14,7 +14,7 @@ import { shrinksTooMuch } from './shrink-guard.ts';
 import { compareVersions } from './version.ts';
 
 /** How long a tombstone is kept. */
-const TOMBSTONE_KEPT_MS = 24 * 3_600_000;
+export const TOMBSTONE_KEPT_MS = 24 * 3_600_000;
 
 /** The origin of a document. `authority` is the source of truth: Consul or the embedded store. */
 export type Source = 'authority' | 'redis' | 'snapshot';

@@ -1,5 +1,5 @@
 import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import { isExpired } from '../document-table.ts';
+import { PurgeGuard } from '../purge-guard.ts';
 import type { SourceOfTruth } from '../source-of-truth.ts';
 
 const PURGE_INTERVAL_MS = 3_600_000;
@@ -11,13 +11,14 @@ export async function purgeDashboards(
   logger: Logger,
   signal: AbortSignal,
 ): Promise<void> {
+  const guard = new PurgeGuard(clock);
   for (;;) {
     await sleep(clock, PURGE_INTERVAL_MS, signal);
     if (signal.aborted) return;
     try {
       const { documents } = await authority.list('dashboards');
-      for (const document of documents) {
-        if (!signal.aborted && isExpired(document, clock.nowMs())) await authority.forget(document);
+      for (const document of guard.selectDue(documents)) {
+        if (!signal.aborted) await authority.forget(document);
       }
     } catch (error) {
       logger.warn({ detail: toFault(error).detail }, 'cannot purge deleted dashboards');

@@ -15,6 +15,7 @@ import { idOf, type ConfigDocument } from '../document.ts';
 import { isExpired } from '../document-table.ts';
 import { driftOf } from '../drift.ts';
 import type { Family } from '../families.ts';
+import { PurgeGuard } from '../purge-guard.ts';
 import { FamilyMirror } from '../read/family-mirror.ts';
 import { shrinksTooMuch } from '../shrink-guard.ts';
 import { compareVersions, isNoVersion, NO_VERSION, type ConfigVersion } from '../version.ts';
@@ -33,12 +34,14 @@ export class FamilySync {
   fault: string | undefined;
   /** The version of each document that the copy is known to have had. */
   readonly #settled = new Map<string, ConfigVersion>();
+  readonly #purgeGuard: PurgeGuard;
 
   constructor(
     readonly family: Family,
     private readonly context: RelayContext,
   ) {
     this.mirror = new FamilyMirror(family);
+    this.#purgeGuard = new PurgeGuard(context.clock);
   }
 
   /** Reads the family from the copy, or records why that failed. @throws {Fault} `unavailable`. */
@@ -111,9 +114,8 @@ export class FamilySync {
 
   /** Invariant 3. */
   async #purgeTombstones(copied: readonly ConfigDocument[]): Promise<void> {
-    const { copy, authority, clock } = this.context;
-    const nowMs = clock.nowMs();
-    const expired = copied.filter((one) => isExpired(one, nowMs) && !isNoVersion(one.version));
+    const { copy, authority } = this.context;
+    const expired = this.#purgeGuard.selectDue(copied).filter((one) => !isNoVersion(one.version));
     let purges = 0;
     for (const document of expired) {
       const known = this.mirror.documents.get(document.key);
