@@ -6,30 +6,23 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { basename, dirname } from 'node:path';
+import { dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { stopAll } from '@ringwatch/testing';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { freePort, startSeaweedFs, type SeaweedFs } from '../../../../tools/services/index.mjs';
+import { freePort, type SeaweedFs } from '../../../../tools/services/index.mjs';
 import { FleetFeed } from '../ageing/fleet-feed.ts';
 import { DAY_MS, FleetModel, floorTo, HOUR_MS } from '../ageing/fleet-model.ts';
 import { request } from '../json-request.ts';
-import { encodeWriteRequest, remoteWrite } from '../prometheus/remote-write.ts';
 import { scrape } from '../scrape.ts';
 import { SHORT_LOG } from './aged-cluster.ts';
 import { BackupSystem, type BackupResult } from './backup-system.ts';
+import { PARTITIONS, routeToBucket, sealHistory, startS3, WAIT } from './drill-steps.ts';
 
 const MANUAL = readFileSync(
   new URL('../../../../docs/operations/backup-and-restore.md', import.meta.url),
   'utf8',
 );
-const WAIT = { timeout: 120_000, interval: 2_000 };
-const PARTITIONS = 2;
-
-interface Listing {
-  readonly blocks: readonly { readonly resolution: string; readonly isRolledUp: boolean }[];
-  readonly unsealed: readonly { readonly ranges: readonly Record<'start' | 'end', number>[] }[];
-}
 
 afterEach(async () => {
   await BackupSystem.destroyAll();
@@ -39,13 +32,6 @@ afterEach(async () => {
 function runFromManual<T>(system: BackupSystem, command: string): Promise<T> {
   expect(MANUAL).toContain(`\nnpx ringwatch ${command}\n`);
   return system.run<T>(...command.split(' '));
-}
-
-async function startS3(port?: number): Promise<SeaweedFs> {
-  const server = await startSeaweedFs({ port });
-  if (server.reason !== undefined) throw new Error(server.reason);
-  onTestFinished(() => server.stop());
-  return server;
 }
 
 /** Starts brokers that evaluate rules. `notified` returns all notifications so far. */
@@ -68,36 +54,6 @@ async function startSystem(history: SeaweedFs) {
   return { system, notified: () => bodies.join('\n') };
 }
 
-/** Redis is written at the end of a window, or at once for a deletion. So each partition gets one. */
-async function sealHistory(system: BackupSystem): Promise<void> {
-  const markers = Array.from({ length: 8 }, (_, i) => {
-    return {
-      labels: { __name__: 'marker', job: 'drill', instance: `marker-${i}` },
-      timesMs: [Date.now()],
-      values: [1],
-    };
-  });
-  await remoteWrite(system.first.http, encodeWriteRequest(markers));
-  await system.run('series', 'delete', 'marker', '--start=now-5m', '--yes');
-  for (let partition = 0; partition < PARTITIONS; partition++) {
-    const listWaiting = async () => {
-      const urls = system.cluster.brokers.map(
-        ({ http }) => `${http}/api/v1/backup/partitions/${partition}/blocks`,
-      );
-      const { blocks, unsealed } = (await Promise.any(urls.map((url) => request(url)))) as Listing;
-      const unrolled = blocks.filter(({ resolution, isRolledUp }) => resolution === 'raw' && !isRolledUp);
-      // The raw tier of a new cluster keeps a few of the old reports for some minutes.
-      return {
-        unsealed: unsealed.filter(
-          ({ ranges }) => ranges.reduce((sum, { start, end }) => sum + end - start, 0) > 4 * 3_600,
-        ),
-        unrolled,
-      };
-    };
-    await expect.poll(listWaiting, WAIT).toEqual({ unsealed: [], unrolled: [] });
-  }
-}
-
 test(
   'a deleted cluster is restored with its history bucket, and without it',
   { timeout: 1_500_000 },
@@ -114,18 +70,7 @@ test(
     const feed = new FleetFeed(model);
 
     const { system: original } = await startSystem(history);
-    const bucket = {
-      kind: 's3',
-      endpoint: history.url,
-      bucket: history.bucket,
-      credentials: basename(history.credentialsFile),
-    };
-    const route = { hosts: '*', storageCluster: 'main', bucket: 'history' };
-    // config-sync first has to learn the cluster version from a broker.
-    const addBucket = () =>
-      original.attempt('config', 'put', 'buckets/history', `--value=${JSON.stringify(bucket)}`);
-    await expect.poll(addBucket, WAIT).toMatchObject({ code: 0 });
-    await original.run('config', 'put', 'routes/all', `--value=${JSON.stringify(route)}`);
+    await routeToBucket(original, history);
     await original.addSetup();
     const backUp = () =>
       runFromManual<BackupResult>(original, 'store backup --incremental s3://backups/production');
