@@ -88,6 +88,7 @@ export class RetentionAdmin {
     by,
   }: ForwardRetentionRequest): Promise<ForwardRetentionReply> {
     const { partitions, applier, guardedClock } = this.options;
+    if (digest === '') throw new Fault('invalid_argument', 'cannot apply a retention: the digest is empty');
     const { replica } = findLed(partitions, partition);
     const rules = await this.#confirmRules(digest);
     checkRetentionDate(replica.nowMs, guardedClock.nowMs());
