@@ -387,9 +387,10 @@ test('the page requires sign-in, and ending a session closes all its sockets', a
     expect(await call('GET', '/api/v1/hosts/guarded')).toBe(200);
     expect(await page.evaluate(() => document.cookie)).toBe('');
     await exploreWithSession(page, http);
-    await page.getByText('Sign out').click();
+    // A refused request may show the form before the reload, which would then empty it.
+    await Promise.all([page.waitForEvent('load'), page.getByText('Sign out').click()]);
     await signIn(page, tokens.get('admin'));
-    expect(await deleteButtons(page)).toBe(1);
+    await expect.poll(() => deleteButtons(page)).toBe(1);
     // This session may delete the host; a page of another origin in the same browser may not.
     const refused = { read: 'blocked', write: 'blocked', live: 'blocked', form: 'other_site' };
     expect(await attackFromOtherOrigin(browser, http, 'guarded')).toEqual(refused);
