@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { defineConfig, type TestProjectConfiguration, type ViteUserConfig } from 'vitest/config';
 import type { Reporter, Vitest } from 'vitest/node';
 import { programTags } from './tools/services/program-tags.mjs';
+import { LIBRARY_FOLDER } from './tools/services/projects.mjs';
 import {
   discardPassed,
   PROGRESS_VARIABLE,
@@ -36,7 +37,9 @@ const CONSOLE_REPORTERS = 'groupBy' in Map ? ['default'] : [];
  * Node loads the libraries' sources itself, because Vitest turns each use of an import into a call of a
  * getter, which slows hot loops. Vitest still loads the folders `nest`, whose decorators Node cannot parse.
  */
-const LIBRARY_SOURCE = /\/libs\/[^/]+\/src\/(?!nest\/).*(?<!\.spec|\.suite)\.ts$/;
+const LIBRARY_SOURCE = new RegExp(
+  String.raw`/${LIBRARY_FOLDER.source}/src/(?!nest/).*(?<!\.spec|\.suite)\.ts$`,
+);
 const TRANSFORM_FLAG = '--experimental-transform-types';
 /** As in a broker: TurboFan's code for a function that one spec uses rarely repays its compilation. */
 const LATE_TURBOFAN_FLAG = '--invocation-count-for-turbofan=30000';

@@ -3,11 +3,12 @@
 //
 // usage: npm run bench -- [--no-build] NAME [ARG ...]
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { listProjects } from './services/projects.mjs';
 
 const EXIT_USAGE = 64;
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -17,13 +18,9 @@ const [name, ...args] = process.argv.slice(isBuilt ? 3 : 2);
 /** Maps each benchmark name in the workspace to its project. */
 function benches() {
   const found = new Map();
-  for (const group of ['libs', 'apps']) {
-    for (const folder of readdirSync(join(root, group))) {
-      const manifest = join(root, group, folder, 'package.json');
-      if (!existsSync(manifest)) continue;
-      const { nx } = JSON.parse(readFileSync(manifest, 'utf8'));
-      for (const bench of Object.keys(nx.targets?.bench?.configurations ?? {})) found.set(bench, nx.name);
-    }
+  for (const folder of listProjects(root)) {
+    const { nx } = JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'));
+    for (const bench of Object.keys(nx.targets?.bench?.configurations ?? {})) found.set(bench, nx.name);
   }
   return found;
 }

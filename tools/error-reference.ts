@@ -1,12 +1,15 @@
 /** Generates docs/reference/error-reasons.md. */
 import { globSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { findReasons } from './fault-reasons.ts';
 import { importSources } from './import-sources.ts';
+import { listLibraries } from './services/projects.mjs';
 
 const root = dirname(import.meta.dirname);
-const SOURCES = ['libs/*/src/**/*.ts', 'apps/{agent,broker,config-sync,visualization-gateway}/src/**/*.ts'];
-const NOT_PRODUCT = /\.(spec|suite|bench)\.ts$|\/fake[^/]*$|\/gen\/|^libs\/testing\//;
+const LIBRARIES = listLibraries(root).filter((folder) => basename(folder) !== 'testing');
+const SERVERS = 'apps/{agent,broker,config-sync,visualization-gateway}';
+const SOURCES = [...LIBRARIES, SERVERS].map((folder) => `${folder}/src/**/*.ts`);
+const NOT_PRODUCT = /\.(spec|suite|bench)\.ts$|\/fake[^/]*$|\/gen\//;
 
 interface StatusMapping {
   readonly FAULT_CODES: readonly string[];

@@ -16,7 +16,6 @@ beforeAll(() => {
       filter: (source) => !source.includes('node_modules'),
     });
   }
-  mkdirSync(join(clone, 'libs'));
   // A stub npm that reveals any attempt to install.
   mkdirSync(join(clone, 'bin'));
   writeFileSync(join(clone, 'bin', 'npm'), '#!/bin/sh\necho installed >&2\nexit 1\n', { mode: 0o755 });

@@ -20,12 +20,13 @@ import { basename, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { addCommonJsBuild } from './commonjs-build.ts';
 import { APPS } from './launch/bundles.mjs';
+import { listLibraries } from './services/projects.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const destination = resolve(process.argv[2] ?? join(root, 'dist', 'packages'));
 
-const libraries = readdirSync(join(root, 'libs'))
-  .map((name) => join(root, 'libs', name))
+const libraries = listLibraries(root)
+  .map((folder) => join(root, folder))
   .filter((folder) => readManifest(folder).private !== true);
 const manifests = new Map(libraries.map(readManifest).map((manifest) => [manifest.name, manifest]));
 const publicLibraries = [...manifests.values()].filter(({ nx }) => nx.tags.includes('scope:public'));

@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { startServices } from './services/index.mjs';
+import { projectOf } from './services/projects.mjs';
 
 /** The conda-forge package of each server. Each package contains `redis-server` and `redis-cli`. */
 const PACKAGES = { 'redis-6.2': 'redis-server=6.2', redis: 'redis-server', valkey: 'valkey-server' };
@@ -23,7 +24,7 @@ function redisSpecs() {
   const options = { cwd: root, encoding: 'utf8' };
   const specs = execFileSync('git', ['ls-files', 'libs/*.contract.spec.ts'], options).trim().split('\n');
   const selected = specs.filter((path) => USES_REDIS.test(readFileSync(join(root, path), 'utf8')));
-  return Map.groupBy([...selected, ACL_SPEC], (path) => path.split('/').slice(0, 2).join('/'));
+  return Map.groupBy([...selected, ACL_SPEC], projectOf);
 }
 
 /** Installs a package into `prefix`, and returns its version. */

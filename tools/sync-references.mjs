@@ -1,8 +1,9 @@
 // Writes each project's tsconfig files from its package.json, so that TypeScript's project references always
 // equal the declared dependencies. `--check` writes nothing and fails when a file differs (run by lint).
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { listProjects } from './services/projects.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const SCOPE = '@ringwatch/';
@@ -25,13 +26,9 @@ const PROGRAM_FOLDERS = ['cluster', 'conformance', 'mutants', 'testdata'];
 /** Every project folder by its package name. */
 function projects() {
   const found = new Map();
-  for (const group of ['libs', 'apps']) {
-    for (const name of readdirSync(join(root, group))) {
-      const manifest = join(root, group, name, 'package.json');
-      if (!existsSync(manifest)) continue;
-      const pkg = JSON.parse(readFileSync(manifest, 'utf8'));
-      found.set(pkg.name, { folder: join(group, name), pkg });
-    }
+  for (const folder of listProjects(root)) {
+    const pkg = JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'));
+    found.set(pkg.name, { folder, pkg });
   }
   return found;
 }
@@ -41,7 +38,7 @@ function filesOf({ folder, pkg }, all) {
   const references = Object.keys({ ...pkg.dependencies, ...pkg.devDependencies })
     .filter((name) => name.startsWith(SCOPE) && all.has(name))
     .map((name) => ({ path: `${relative(folder, all.get(name).folder)}/tsconfig.build.json` }));
-  const extendsBase = '../../tsconfig.base.json';
+  const extendsBase = relative(folder, 'tsconfig.base.json');
   const dom = pkg.name === `${SCOPE}dashboard`;
   const extra = BROWSER_OPTIONS[pkg.name] ?? {};
   const specs = ['src/**/*.spec.ts', dom ? 'src/**/*.spec.tsx' : 'src/**/*.suite.ts'];

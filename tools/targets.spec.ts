@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { APPS } from './launch/bundles.mjs';
+import { findLibrary, listLibraries, listProjects } from './services/projects.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 // Drop the settings of the Nx that runs this spec, and avoid the cache that other tasks write concurrently.
@@ -28,12 +29,8 @@ interface Manifest {
   };
 }
 
-const projects = ['libs', 'apps'].flatMap((group) =>
-  readdirSync(join(root, group)).map((folder) => {
-    const path = join(group, folder);
-    return { path, ...(JSON.parse(readFileSync(join(root, path, 'package.json'), 'utf8')) as Manifest) };
-  }),
-);
+const projects = listProjects(root).map((path) => ({
+ path, ...(JSON.parse(readFileSync(join(root, path, 'package.json'), 'utf8')) as Manifest) }));
 
 /** Returns the projects that Nx considers affected by a change of `file`. */
 async function affectedBy(file: string): Promise<string[]> {
@@ -84,7 +81,7 @@ describe('affected', { tags: ['full'] }, () => {
   test.each(['hash-ring', 'live', 'redis-keyspace'])(
     'by a change of %s is that library and its dependents',
     async (library) => {
-      const affected = await affectedBy(`libs/${library}/src/index.ts`);
+      const affected = await affectedBy(`${findLibrary(root, library)}/src/index.ts`);
       expect(new Set(affected)).toEqual(new Set([...withDependents(library), ...ALWAYS_AFFECTED]));
     },
   );
@@ -113,6 +110,13 @@ describe('the task graph', { tags: ['full'] }, () => {
     }
   });
 
+  test('of the system tests has the build of every library', async () => {
+    const graph = await readTaskGraph('typecheck', 'e2e');
+    const builds = listLibraries(root).map((folder) => `${basename(folder)}:build`);
+    for (const task of ['e2e:e2e', 'e2e:typecheck', 'compatibility:typecheck'])
+      expect(graph[task]).toEqual(expect.arrayContaining(builds));
+  });
+
   test('of type checks, unit tests and system tests without an app has no bundle', async () => {
     const tasks = Object.keys(await readTaskGraph('typecheck', 'test', 'e2e-raft'));
     expect(tasks.filter((task) => task.endsWith(':bundle'))).toEqual([]);
@@ -139,6 +143,12 @@ test('packages.md lists every library under its domain, with its layer and scope
     const domain = section.split('\n')[0]?.toLowerCase();
     expect(nx.tags, `tags of ${path}`).toEqual([`layer:${layer}`, `scope:${scope}`, `domain:${domain}`]);
   }
+});
+
+test('the tools list the same libraries and apps as the lockfile', () => {
+  const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')) as { packages: object };
+  const folders = Object.keys(packages).filter((path) => /^(apps|libs)\/(?!.*node_modules)/.test(path));
+  expect(listProjects(root).toSorted()).toEqual(folders.toSorted());
 });
 
 test('every project has the name of its directory, by which `npm test -- --affected` selects it', () => {

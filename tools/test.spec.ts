@@ -24,6 +24,7 @@ beforeEach(() => {
 function addSpec(project: string, ...lines: string[]): void {
   const folder = join(workspace, 'libs', project);
   mkdirSync(folder);
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: 'module' }));
   writeFileSync(
     join(folder, 'one.contract.spec.ts'),
     ["import { test } from 'vitest';", ...lines].join('\n'),

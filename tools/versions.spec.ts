@@ -1,6 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { listProjects } from './services/projects.mjs';
 
 interface Manifest {
   readonly version: string;
@@ -14,7 +15,8 @@ const root = join(import.meta.dirname, '..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 const readManifest = (folder: string): Manifest => JSON.parse(read(join(folder, 'package.json'))) as Manifest;
 const { version, workspaces = [] } = readManifest('');
-const folders = ['', ...globSync(workspaces, { cwd: root })];
+const manifestGlobs = workspaces.map((glob) => `${glob}/package.json`);
+const folders = ['', ...globSync(manifestGlobs, { cwd: root }).map((path) => dirname(path))];
 
 /** Lists the version of a package and the versions that it requires of other workspace packages. */
 function listVersions(manifest: Manifest): string[] {
@@ -36,7 +38,8 @@ test('the changelog starts with the version of the workspace', () => {
 });
 
 test('no page names a tarball, image or package by a version that a release would outdate', () => {
-  const pages = globSync(['README.md', 'docs/**/*.md', '{apps,libs}/*/README.md'], { cwd: root });
+  const readmes = listProjects(root).map((folder) => `${folder}/README.md`);
+  const pages = globSync(['README.md', 'docs/**/*.md', ...readmes], { cwd: root });
   const versioned = /\d\.\d+\.\d+\.tgz|newTag: \d|"@ringwatch\/[\w-]+": "\d/;
   expect(pages.filter((page) => versioned.test(read(page)))).toEqual([]);
 });

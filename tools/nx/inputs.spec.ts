@@ -1,8 +1,9 @@
 /** A file or variable that a spec reads must be an input of its target, or Nx hides the spec's failure. */
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import { dirname, join, matchesGlob, relative } from 'node:path';
+import { basename, dirname, join, matchesGlob, relative } from 'node:path';
 import { expect, test } from 'vitest';
-import { isSpec, projectOf, Workspace } from '../tidy/workspace.ts';
+import { listLibraries, projectOf } from '../services/projects.mjs';
+import { isSpec, Workspace } from '../tidy/workspace.ts';
 import { inferTargets } from './targets.mjs';
 
 type Input = string | { readonly env?: string; readonly runtime?: string };
@@ -22,6 +23,7 @@ const PREFIX = '{workspaceRoot}/';
 
 const root = join(import.meta.dirname, '../..');
 const workspace = Workspace.ofCheckout(root);
+const libraries = new Map(listLibraries(root).map((folder) => [`@ringwatch/${basename(folder)}`, folder]));
 const readText = (path: string): string => readFileSync(join(root, path), 'utf8');
 const readManifest = (project: string): Manifest => JSON.parse(readText(`${project}/package.json`));
 const { namedInputs } = JSON.parse(readText('nx.json')) as { namedInputs: NamedInputs };
@@ -53,8 +55,8 @@ function isDependencySource(project: string, path: string): boolean {
   for (const dependent of projects) {
     const { dependencies, devDependencies } = readManifest(dependent);
     for (const name of Object.keys({ ...dependencies, ...devDependencies })) {
-      const library = name.replace('@ringwatch/', 'libs/');
-      if (workspace.files.has(`${library}/package.json`)) projects.add(library);
+      const library = libraries.get(name);
+      if (library !== undefined) projects.add(library);
     }
   }
   return !isSpec(path) && projects.has(projectOf(path) ?? '');
@@ -80,7 +82,8 @@ test('every file that a spec reads outside its project is an input', () => {
 test.each(['docs/concepts.md', 'docker', 'libs/raft/src/index.ts', 'libs/kernel/src/readme.spec.ts'])(
   'a spec that reads %s without declaring it is found',
   (path) => {
-    expect(findUndeclaredPaths('libs/samples/src/a.spec.ts', `read('../../../${path}')`)).toEqual([path]);
+    const spec = 'libs/samples/src/a.spec.ts';
+    expect(findUndeclaredPaths(spec, `read('${relative(dirname(spec), path)}')`)).toEqual([path]);
   },
 );
 

@@ -7,7 +7,7 @@ import { inferTargets } from './targets.mjs';
 
 /** @type {import('nx/src/devkit-exports.js').CreateNodesV2} */
 export const createNodes = [
-  '{apps/*,libs/*,tools,tools/services,docs}/package.json',
+  '{apps/*,libs/*,libs/internal/testing,libs/internal/*/*,tools,tools/services,docs}/package.json',
   async (manifests, _options, { workspaceRoot }) => {
     const paths = await globWithWorkspaceContext(workspaceRoot, ['**/*']);
     return manifests.map((manifest) => {

@@ -10,7 +10,7 @@ import { APPS } from '../launch/bundles.mjs';
 const SPEC = /(?:\.(contract|simulation|servers|e2e))?\.spec\.tsx?$/;
 const TEST_INPUTS = ['default', '^production', 'testRunner', 'testedFiles'];
 /** `^build` would also bundle the apps that a project depends on. */
-const BUILD_LIBRARIES = { projects: ['libs/*'], target: 'build' };
+const BUILD_LIBRARIES = { projects: ['libs/**'], target: 'build' };
 
 /**
  * @param {string} root The project's folder, relative to the workspace.

@@ -1,8 +1,8 @@
 // Selects the projects that a run tests. Paths are relative to the workspace, which is the working directory.
 import { execFileSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
 import { basename } from 'node:path';
 import { affectedSubjects, e2eSubjects } from '../e2e-subjects.mjs';
+import { listProjects } from '../services/projects.mjs';
 
 /** Returns all projects, or the projects that differ from the commit `base` and their dependents. */
 export function selectScope(base) {
@@ -36,8 +36,7 @@ export function selectSubjects(subjects) {
 }
 
 function listProjectFolders() {
-  const projects = ['libs', 'apps'].flatMap((group) => readdirSync(group).map((name) => `${group}/${name}`));
-  return [...projects, 'tools'];
+  return [...listProjects('.'), 'tools'];
 }
 
 function read(program, ...args) {

@@ -37,7 +37,7 @@ export function* docPaths(workspace: Workspace): Generator<Finding> {
     }
   }
   for (const path of known) {
-    if (!/^libs\/[^/]+\/package\.json$/.test(path)) continue;
+    if (!path.startsWith('libs/') || path !== `${projectOf(path)}/package.json`) continue;
     const readme = `${projectOf(path)}/README.md`;
     if (!known.has(readme))
       yield { rule: 'readme', path: readme, line: 0, message: 'every library has a README' };

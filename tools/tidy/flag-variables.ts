@@ -3,16 +3,21 @@
  * names another flag must therefore name its variable too.
  */
 import ts from 'typescript';
-import type { Finding, Workspace } from './workspace.ts';
+import { projectNameOf, projectOf, type Finding, type Workspace } from './workspace.ts';
 
 const VARIABLES_FILE = 'libs/service/src/config/app-variables.ts';
-const SOURCE = /^(?:libs|apps)\/[^/]+\/src\//;
-/** Tests, the CLI with its own flags, and the descriptions of flags and fields. */
-const WITHOUT_MESSAGES = [
-  /\.(?:spec|suite)\.tsx?$/,
-  /^(?:apps\/(?:cli|compatibility|e2e)|libs\/(?:backup|operator-client|prometheus-import|testing))\//,
-  /[/-](?:config|fields|schemas?)\.ts$/,
-];
+/** Test projects, and the CLI and its libraries, which have their own flags. */
+const EXEMPT_PROJECTS = new Set([
+  'backup',
+  'cli',
+  'compatibility',
+  'e2e',
+  'operator-client',
+  'prometheus-import',
+  'testing',
+]);
+/** Tests, and the descriptions of flags and fields. */
+const WITHOUT_MESSAGES = [/\.(?:spec|suite)\.tsx?$/, /[/-](?:config|fields|schemas?)\.ts$/];
 const EXEMPT_FLAGS = [
   // The launcher has these flags.
   /^--(?:alertmanager-url|prometheus-config|receivers|scrape|webhook-url)$/,
@@ -29,7 +34,8 @@ const EXEMPT_FLAGS = [
 export function* flagVariables(workspace: Workspace): Generator<Finding> {
   const variables = workspace.files.get(VARIABLES_FILE) ?? '';
   for (const path of workspace.code) {
-    if (!SOURCE.test(path) || WITHOUT_MESSAGES.some((pattern) => pattern.test(path))) continue;
+    if (!path.startsWith(`${projectOf(path)}/src/`) || EXEMPT_PROJECTS.has(projectNameOf(path))) continue;
+    if (WITHOUT_MESSAGES.some((pattern) => pattern.test(path))) continue;
     const tree = workspace.tree(path);
     for (const literal of listLiterals(tree)) {
       const text = literal.getText(tree);

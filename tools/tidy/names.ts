@@ -3,7 +3,7 @@
  * has a single entry.
  */
 import { posix } from 'node:path';
-import type { Finding, Workspace } from './workspace.ts';
+import { projectOf, type Finding, type Workspace } from './workspace.ts';
 
 const KIND_NAMES = new Set([
   'utils',
@@ -20,6 +20,7 @@ const KIND_NAMES = new Set([
 const KEBAB = /^[a-z0-9]+(-[a-z0-9]+)*(\.[a-z0-9]+(-[a-z0-9]+)*)*$/;
 /** Directories whose name or content is dictated by a tool. */
 const FOREIGN = /^(\.github|\.ci|\.nx)(\/|$)|\/(gen|testdata|proto|releases)(\/|$)/;
+const DOMAIN_FOLDER = /^libs\/internal\/[^/]+$/;
 
 export function* names(workspace: Workspace): Generator<Finding> {
   const children = new Map<string, Set<string>>();
@@ -34,7 +35,7 @@ export function* names(workspace: Workspace): Generator<Finding> {
     if (KIND_NAMES.has(posix.basename(folder))) {
       yield { rule: 'folder-by-kind', path: folder, line: 0, message: 'name the folder after its subject' };
     }
-    if (entries.size === 1 && !isProjectFolder(folder)) {
+    if (entries.size === 1 && !isProjectFolder(folder) && !DOMAIN_FOLDER.test(folder)) {
       yield { rule: 'single-file-folder', path: folder, line: 0, message: 'a folder with one entry' };
     }
   }
@@ -48,5 +49,5 @@ export function* names(workspace: Workspace): Generator<Finding> {
 
 /** A project's own directories, `src` and `bench`, may hold a single file. */
 function isProjectFolder(folder: string): boolean {
-  return /^(libs|apps)\/[^/]+(\/(src|bench))?$/.test(folder);
+  return folder.replace(/\/(src|bench)$/, '') === projectOf(folder);
 }

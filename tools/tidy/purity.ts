@@ -3,13 +3,13 @@
  * the environment, and `export *`, default exports and disabled tests are forbidden.
  */
 import ts from 'typescript';
-import { isSpec, lineOf, projectOf, walk, type Finding, type Workspace } from './workspace.ts';
+import { isSpec, lineOf, projectNameOf, walk, type Finding, type Workspace } from './workspace.ts';
 
 const CORES =
   'kernel metrics hash-ring redis-keyspace raft partition cluster live access promql top-k alerting'.split(
     ' ',
   );
-export const CORE_PACKAGES: ReadonlySet<string> = new Set(CORES.map((name) => `libs/${name}`));
+const PROJECTS_WITH_ENVIRONMENT = ['service', 'testing', 'e2e'];
 
 /** Modules without side effects. */
 const PURE_MODULES = new Set(['node:crypto', 'node:zlib', 'node:buffer', 'node:util', 're2js']);
@@ -41,7 +41,7 @@ export function* purity(workspace: Workspace): Generator<Finding> {
 }
 
 function isCore(path: string): boolean {
-  return CORE_PACKAGES.has(projectOf(path) ?? '') && path.includes('/src/') && !KERNEL_SYSTEM.has(path);
+  return CORES.includes(projectNameOf(path)) && path.includes('/src/') && !KERNEL_SYSTEM.has(path);
 }
 
 function impure(workspace: Workspace, path: string): Finding[] {
@@ -82,7 +82,8 @@ function isFree(node: ts.Identifier): boolean {
 function readsEnvironment(path: string): boolean {
   return (
     /^(libs|apps)\//.test(path) &&
-    !/^libs\/(service|testing)\/|^apps\/e2e\/|\/(bench|conformance)\/|\.config\.ts$/.test(path) &&
+    !PROJECTS_WITH_ENVIRONMENT.includes(projectNameOf(path)) &&
+    !/\/(bench|conformance)\/|\.config\.ts$/.test(path) &&
     !isSpec(path)
   );
 }

@@ -4,6 +4,8 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
 
+export { projectNameOf, projectOf } from '../services/projects.mjs';
+
 /** A violation of a rule. */
 export interface Finding {
   readonly rule: string;
@@ -71,11 +73,6 @@ export function isGenerated(path: string): boolean {
 /** True for a spec, and for a `.suite.ts` file, which holds test code that several specs share. */
 export function isSpec(path: string): boolean {
   return /\.(spec|suite)\.tsx?$/.test(path);
-}
-
-/** Returns the `libs/x` or `apps/x` directory that contains a path. */
-export function projectOf(path: string): string | undefined {
-  return /^(libs|apps)\/[^/]+/.exec(path)?.[0];
 }
 
 /** 1-based line of a node. */

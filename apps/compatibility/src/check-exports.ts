@@ -11,19 +11,19 @@ export type ExportReports = ReadonlyMap<string, string>;
 
 /** The breaks of each release, in the order of `releases`. All releases share one compiler run. */
 export function checkExports(checkout: string, releases: readonly ExportReports[]): Break[][] {
+  const entryPoints = findEntryPoints(checkout, '@ringwatch/source');
   const modules = releases.map((reports, release) =>
     Array.from(reports, ([specifier, report], i) => {
+      const entryPoint = entryPoints.find((one) => one.specifier === specifier);
       // The module exists only in memory. Its folder decides which third-party versions it imports.
-      const path = join(checkout, 'libs', specifier.split('/')[1] ?? '', `recorded-${release}-${i}.d.mts`);
-      return { specifier, path, ...buildProbes(specifier, report) };
+      const path = join(entryPoint?.folder ?? checkout, `recorded-${release}-${i}.d.mts`);
+      return { specifier, entryPoint, path, ...buildProbes(specifier, report) };
     }),
   );
   const overlay = new Map(modules.flat().map(({ path, source }) => [path, source]));
   const program = loadProgram(checkout, '@ringwatch/source', overlay);
-  const entryPoints = findEntryPoints(checkout, '@ringwatch/source');
   return modules.map((release) =>
-    release.flatMap(({ specifier, path, probes }) => {
-      const entryPoint = entryPoints.find((one) => one.specifier === specifier);
+    release.flatMap(({ specifier, entryPoint, path, probes }) => {
       if (entryPoint === undefined) return [{ item: specifier, problem: 'entry point removed' }];
       const exported = new Map(exportsOf(program, entryPoint).map((symbol) => [symbol.name, symbol]));
       const functions = program.getSourceFile(path)?.statements.filter(ts.isFunctionDeclaration) ?? [];

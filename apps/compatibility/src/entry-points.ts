@@ -1,13 +1,16 @@
 /** Finds the public entry points of a checkout's libraries and loads them into the TypeScript compiler. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
+import { listLibraries } from '../../../tools/services/projects.mjs';
 
 export interface EntryPoint {
   /** The import specifier, for example `@ringwatch/kernel/fake`. */
   readonly specifier: string;
   /** Absolute path of the source or declaration file. */
   readonly file: string;
+  /** Absolute path of the library. */
+  readonly folder: string;
 }
 
 interface Manifest {
@@ -21,15 +24,14 @@ export type Condition = '@ringwatch/source' | 'types';
 
 /** Lists every subpath of every library, except private packages and `/internal` subpaths. */
 export function findEntryPoints(checkout: string, condition: Condition): EntryPoint[] {
-  return readdirSync(join(checkout, 'libs')).flatMap((name) => {
-    const folder = join(checkout, 'libs', name);
-    if (!existsSync(join(folder, 'package.json'))) return [];
+  return listLibraries(checkout).flatMap((library) => {
+    const folder = join(checkout, library);
     const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest;
     if (manifest.private === true) return [];
     return Object.entries(manifest.exports ?? {}).flatMap(([subpath, target]) => {
       const file = typeof target === 'string' ? undefined : target[condition];
       if (file === undefined || subpath.split('/').includes('internal')) return [];
-      return [{ specifier: manifest.name + subpath.slice(1), file: join(folder, file) }];
+      return [{ specifier: manifest.name + subpath.slice(1), file: join(folder, file), folder }];
     });
   });
 }

@@ -1,8 +1,10 @@
 /** Reads metric names, types and labels from a scrape and from the declarations in the sources. */
 import { globSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import ts from 'typescript';
+import { listProjects } from '../../../tools/services/projects.mjs';
 
+const TEST_PROJECTS = ['compatibility', 'e2e', 'testing'];
 const DECLARATION = /\.(counter|gauge|histogram)s?$/;
 /** The samples of these metrics depend on what the runtime has done so far, so their labels are skipped. */
 const RUNTIME_METRIC = /^(nodejs|process)_/;
@@ -39,8 +41,10 @@ export function declaredMetricFacts(checkout: string): string[] {
     const names = [...elements].filter(ts.isStringLiteral).map(({ text }) => text);
     facts.push(...factsOf(name.text, type, names));
   };
-  for (const path of globSync('{apps,libs}/*/src/**/*.ts', { cwd: checkout })) {
-    if (/\.(spec|suite)\.ts$|^(apps\/(e2e|compatibility)|libs\/testing)\//.test(path)) continue;
+  const products = listProjects(checkout).filter((folder) => !TEST_PROJECTS.includes(basename(folder)));
+  const sources = products.map((folder) => `${folder}/src/**/*.ts`);
+  for (const path of globSync(sources, { cwd: checkout })) {
+    if (/\.(spec|suite)\.ts$/.test(path)) continue;
     const text = readFileSync(join(checkout, path), 'utf8');
     if (/\.(counter|gauge|histogram)/.test(text))
       visit(ts.createSourceFile(path, text, ts.ScriptTarget.ESNext, true));

@@ -13,6 +13,7 @@ import {
   type ServerGroup,
   type Server,
 } from '../../../../tools/services/index.mjs';
+import { findLibrary } from '../../../../tools/services/projects.mjs';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { ROOT } from '../system.ts';
 import { SMALL_LOG } from './clusters.ts';
@@ -222,7 +223,7 @@ export const redisServers: Scenario = {
   rounds: 1,
   stores: ['embedded'],
   async run() {
-    const cwd = join(ROOT, 'libs', 'metrics-store');
+    const cwd = join(ROOT, findLibrary(ROOT, 'metrics-store'));
     const vitest = join(ROOT, 'node_modules', '.bin', 'vitest');
     const run = spawn(vitest, ['run', '--mode', 'servers', '--passWithNoTests=false'], {
       cwd,

@@ -17,6 +17,7 @@ import {
   type Missing,
   type Server,
 } from '../../../../tools/services/index.mjs';
+import { findLibrary } from '../../../../tools/services/projects.mjs';
 import { launch, stopLaunchers } from '../launcher.ts';
 import { ensureProgram, ROOT } from '../system.ts';
 import { ConsumerProject } from './consumer-project.ts';
@@ -92,7 +93,7 @@ const registry = createServer((request, response) => {
   response.writeHead(404).end();
 });
 
-const readmePath = (library: string): string => join(ROOT, 'libs', library, 'README.md');
+const readmePath = (library: string): string => join(ROOT, findLibrary(ROOT, library), 'README.md');
 
 function readInstallCommand(library: string): string {
   const command = /^npm install .*/m.exec(readFileSync(readmePath(library), 'utf8'))?.[0];

@@ -1,19 +1,12 @@
 import { execFile } from 'node:child_process';
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/core';
 import { publint } from 'publint';
 import { beforeAll, describe, expect, test } from 'vitest';
+import { listLibraries } from '../../../../tools/services/projects.mjs';
 import { ROOT } from '../system.ts';
 
 const run = promisify(execFile);
@@ -33,8 +26,8 @@ const manifestOf = (folder: string): Manifest =>
   JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest;
 
 /** Every library that others may install. */
-const LIBRARIES = readdirSync(join(ROOT, 'libs'))
-  .map((room) => ({ room, folder: join(ROOT, 'libs', room), ...manifestOf(join(ROOT, 'libs', room)) }))
+const LIBRARIES = listLibraries(ROOT)
+  .map((path) => ({ folder: join(ROOT, path), ...manifestOf(join(ROOT, path)) }))
   .filter((library) => library.private !== true);
 
 /**

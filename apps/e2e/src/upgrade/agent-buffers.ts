@@ -3,6 +3,7 @@ import { appendFileSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { packValues, schemaOf, type PlainReport, type Report } from '@ringwatch/metrics';
+import { findLibrary } from '../../../../tools/services/projects.mjs';
 import type { WrittenSeries } from '../prometheus/remote-write.ts';
 import type { FixtureId } from './fixture.ts';
 
@@ -37,7 +38,8 @@ export async function writeSampleBuffer(
     'apps/agent/src/scraping/sample-buffer.ts',
     'SampleBuffer',
   );
-  const HostSamples = await load<HostSamplesClass>(options, 'libs/samples/dist/index.js', 'HostSamples');
+  const samplesModule = findMainModule(options.checkout, 'samples');
+  const HostSamples = await load<HostSamplesClass>(options, samplesModule, 'HostSamples');
   const records = (series[0]?.timesMs ?? []).map((timeMs, i) => {
     const samples = new HostSamples(hostId);
     for (const one of series) samples.add(keyOf(one), timeMs, one.values[i] as number);
@@ -47,9 +49,13 @@ export async function writeSampleBuffer(
   writeRecords(options, SampleBuffer, 'sample-buffer', records);
 }
 
+function findMainModule(checkout: string, library: string): string {
+  return join(findLibrary(checkout, library), 'dist/index.js');
+}
+
 async function load<T>({ checkout }: BufferOptions, path: string, name: string): Promise<T> {
   // Up to release 0eb16cb, the buffers were a part of the agent.
-  const found = existsSync(join(checkout, path)) ? path : 'libs/shipping/dist/index.js';
+  const found = existsSync(join(checkout, path)) ? path : findMainModule(checkout, 'shipping');
   const exports = (await import(pathToFileURL(join(checkout, found)).href)) as Record<string, T>;
   return exports[name] as T;
 }

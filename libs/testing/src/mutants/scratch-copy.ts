@@ -14,6 +14,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
 import { applyEdit } from '../../../../tools/services/planted-bug.mjs';
+import { findLibrary } from '../../../../tools/services/projects.mjs';
 import type { PlantedBug } from './planted-bug.ts';
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
@@ -30,7 +31,7 @@ export class ScratchCopy {
   readonly #others = new Set<string>();
 
   /**
-   * @param packages directories under `libs`.
+   * @param packages the names of libraries.
    * @throws if an edit of `bug` does not apply.
    */
   constructor(packages: readonly string[], bug?: PlantedBug) {
@@ -62,10 +63,11 @@ export class ScratchCopy {
   }
 
   #copy(name: string): void {
-    const to = join(this.folder, 'libs', name);
+    const library = findLibrary(root, name);
+    const to = join(this.folder, library);
     mkdirSync(to, { recursive: true });
     for (const part of PARTS) {
-      const from = join(root, 'libs', name, part);
+      const from = join(root, library, part);
       if (existsSync(from)) cpSync(from, join(to, part), { recursive: true });
     }
     // Imports between the packages resolve to the copies.
@@ -90,7 +92,8 @@ export function workspaceText(file: string): string {
 export function withDependencies(packages: readonly string[]): readonly string[] {
   const all = new Set(packages);
   for (const name of all) {
-    const { dependencies = {} } = JSON.parse(workspaceText(`libs/${name}/package.json`)) as Manifest;
+    const manifest = workspaceText(`${findLibrary(root, name)}/package.json`);
+    const { dependencies = {} } = JSON.parse(manifest) as Manifest;
     for (const other of Object.keys(dependencies))
       if (other.startsWith('@ringwatch/')) all.add(other.slice('@ringwatch/'.length));
   }

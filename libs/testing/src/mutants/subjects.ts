@@ -13,7 +13,7 @@ import { SAMPLE_BUGS } from './sample-bugs.ts';
 import { SOAK_BUGS } from './soak-bugs.ts';
 
 export interface Subject {
-  /** The simulator's packages, as directories under `libs`. */
+  /** The names of the simulator's libraries. */
   readonly packages: readonly string[];
   readonly bugs: readonly PlantedBug[];
   /** A module, relative to the root of the workspace, and its function that runs a seed. */
