@@ -1,8 +1,9 @@
 /**
- * Checks the layer rules for imports between packages. It uses the Nx graph, so an import in a source file
- * counts like a dependency in package.json.
+ * Checks the layer and domain rules for imports between packages. It uses the Nx graph, so an import in a
+ * source file counts like a dependency in package.json.
  */
 import { createProjectGraphAsync, type ProjectGraph } from 'nx/src/devkit-exports.js';
+import { checkDomains } from './domains.ts';
 import { checkFolders, FOLDER_RULES, readSources } from './folder-layers.ts';
 
 export const LAYERS = [
@@ -70,7 +71,9 @@ function layerOf(tags: readonly string[]): Layer | undefined {
 }
 
 if (import.meta.main) {
-  const violations = violationsOf(await createProjectGraphAsync({ exitOnError: true }));
+  const graph = await createProjectGraphAsync({ exitOnError: true });
+  const violations = violationsOf(graph);
+  for (const message of checkDomains(graph)) violations.push({ from: 'libs', to: 'libs', message });
   for (const [root, rules] of Object.entries(FOLDER_RULES))
     for (const message of checkFolders(readSources(root), rules))
       violations.push({ from: root, to: root, message });

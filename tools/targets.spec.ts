@@ -1,10 +1,11 @@
 import { execFile } from 'node:child_process';
 import { existsSync, globSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
+import { DOMAINS } from './domains.ts';
 import { APPS } from './launch/bundles.mjs';
 import { findLibrary, listLibraries, listProjects } from './services/projects.mjs';
 
@@ -30,7 +31,9 @@ interface Manifest {
 }
 
 const projects = listProjects(root).map((path) => ({
- path, ...(JSON.parse(readFileSync(join(root, path, 'package.json'), 'utf8')) as Manifest) }));
+  path,
+  ...(JSON.parse(readFileSync(join(root, path, 'package.json'), 'utf8')) as Manifest),
+}));
 
 /** Returns the projects that Nx considers affected by a change of `file`. */
 async function affectedBy(file: string): Promise<string[]> {
@@ -134,10 +137,15 @@ test('the README lists the public libraries, and every other library is labelled
   }
 });
 
-test('packages.md lists every library under its domain, with its layer and scope', () => {
-  const sections = readFileSync(join(root, 'docs/internals/packages.md'), 'utf8').split(/^#+ /m);
+test('libs/README.md lists the domains in the enforced order', () => {
+  const map = readFileSync(join(root, 'libs/README.md'), 'utf8');
+  expect(map.match(/(?<=\]\(#)\w+/g)).toEqual(DOMAINS);
+});
+
+test('libs/README.md lists every library under its domain, with its layer and scope', () => {
+  const sections = readFileSync(join(root, 'libs/README.md'), 'utf8').split(/^#+ /m);
   for (const { path, nx } of projects.filter((project) => project.path.startsWith('libs/'))) {
-    const row = new RegExp(`${path}/README.md\\) \\| (\\w+) \\| (\\w+) `);
+    const row = new RegExp(`\\(${relative('libs', path)}/README.md\\) \\| (\\w+) \\| (\\w+) `);
     const section = sections.find((text) => row.test(text)) ?? '';
     const [, layer, scope] = row.exec(section) ?? [];
     const domain = section.split('\n')[0]?.toLowerCase();
@@ -146,7 +154,9 @@ test('packages.md lists every library under its domain, with its layer and scope
 });
 
 test('the tools list the same libraries and apps as the lockfile', () => {
-  const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')) as { packages: object };
+  const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')) as {
+    packages: object;
+  };
   const folders = Object.keys(packages).filter((path) => /^(apps|libs)\/(?!.*node_modules)/.test(path));
   expect(listProjects(root).toSorted()).toEqual(folders.toSorted());
 });
