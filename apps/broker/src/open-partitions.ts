@@ -52,6 +52,7 @@ import { openRetentionHistory } from './query/retention-file.ts';
 import type { SettingsHolder } from './settings.ts';
 import { startMigration } from './start-migration.ts';
 import { startRetentionApplier } from './retention/open-retention.ts';
+import { logShortHostRetention } from './retention/host-retention-warning.ts';
 
 /** A bundled broker has its worker files beside it. Otherwise the library uses its own worker. */
 const WORKER = new URL('./raft-worker.js', import.meta.url);
@@ -95,6 +96,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
   const { config, membership, legacyFolder, settings, clock, logger } = options;
   const guardedClock = options.clockGuard.clock;
   const { logBytesMax, retainedMs, hostRetentionMs } = config;
+  logShortHostRetention(settings, hostRetentionMs, logger);
   const memory = planMemory({
     memoryBytes: config.memoryBytes ?? readMemoryLimit(),
     heapBytes: getHeapStatistics().heap_size_limit,

@@ -160,6 +160,9 @@ export const statusAnswer = z
     effectiveRetentionMs: z.number().optional().meta({
       description: 'The history retention, or the estimated part of it that fits --store-bytes-max',
     }),
+    hostRetentionWarning: z.string().optional().meta({
+      description: 'Present if --host-retention-ms is shorter than the history retention',
+    }),
     storeState: z.enum(['ok', 'failing']),
     hosts: count,
     log: z.object({

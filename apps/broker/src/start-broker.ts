@@ -168,6 +168,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
       ...shared,
       ...identity,
       ...alerting,
+      retention: opened.retention,
       retentionAdmin: opened.retentionAdmin,
       seriesAdmin: openSeriesAdmin(service, opened, { readPath, nodeId }),
       losses,
@@ -236,7 +237,7 @@ function publishStatus(
   // Without evaluation, the committed alerts never resolve.
   const readAlerts = (): ControlGroup['state']['alerts'] =>
     config.evaluateRules ? control.state.alerts : new Map();
-  const status = new BrokerStatus(name, partitions, store, settings, readAlerts);
+  const status = new BrokerStatus(name, partitions, store, settings, readAlerts, config.hostRetentionMs);
   status.publish(metrics, readiness, availability);
   return status;
 }

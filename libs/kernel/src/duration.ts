@@ -17,3 +17,17 @@ export function parseDuration(text: string): number | undefined {
   const counts = text === '' ? undefined : DURATION.exec(text)?.slice(1);
   return counts && Object.values(UNITS).reduce((sum, unitMs, i) => sum + unitMs * Number(counts[i] ?? 0), 0);
 }
+
+const UNIT_NAMES = [
+  ['day', UNITS.d],
+  ['hour', UNITS.h],
+  ['minute', UNITS.m],
+  ['second', UNITS.s],
+] as const;
+
+/** Returns a rounded duration for a message, such as `1.44 minutes`. */
+export function describeDuration(durationMs: number): string {
+  const [unit, unitMs] = UNIT_NAMES.find(([, lengthMs]) => durationMs >= lengthMs) ?? UNIT_NAMES[3];
+  const count = Number((durationMs / unitMs).toFixed(2));
+  return `${count} ${unit}${count === 1 ? '' : 's'}`;
+}

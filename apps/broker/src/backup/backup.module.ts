@@ -11,6 +11,7 @@ import {
   type ControlGroup,
 } from '@ringwatch/cluster-node';
 import type { Clock } from '@ringwatch/kernel';
+import { RetentionHistory } from '@ringwatch/query';
 import type { ServiceProcess } from '@ringwatch/service';
 import type { SettingsHolder } from '../settings.ts';
 import { BackupPeerController } from './backup-peer.controller.ts';
@@ -30,6 +31,7 @@ export interface BackupParts extends BackupServices {
   readonly leader: LeaderClient;
   readonly settings: SettingsHolder;
   readonly findConfigSync: ConfigSyncFinder;
+  readonly retention: RetentionHistory;
   readonly clock: Clock;
   readonly clockGuard: ClockGuard;
 }
@@ -61,6 +63,7 @@ export class BackupModule {
         { provide: BlockExport, useValue: parts.blockExport },
         { provide: BlockRestore, useValue: parts.blockRestore },
         { provide: ReportRefills, useValue: parts.refills },
+        { provide: RetentionHistory, useValue: parts.retention },
         { provide: BlockUploads, useValue: uploads },
         { provide: SilenceBackup, useValue: silences },
         { provide: RestoreMode, useValue: restoreMode },

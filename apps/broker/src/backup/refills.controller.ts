@@ -1,6 +1,8 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { Body, Controller, Headers, Param } from '@nestjs/common';
+import { Body, Controller, Headers, Param, Query } from '@nestjs/common';
 import { ReportRefills } from '@ringwatch/cluster-node';
+import { systemClock } from '@ringwatch/kernel/system';
+import { RetentionHistory } from '@ringwatch/query';
 import { Clients } from '@ringwatch/service';
 import { Route } from '@ringwatch/service/internal/nest';
 import { z } from 'zod';
@@ -19,6 +21,14 @@ const refillResponse = z.strictObject({
   values: z.number().meta({ description: 'The number of added values' }),
   hasDropped: z.boolean().meta({ description: 'True if `dropSeries` matches some values of the request' }),
 });
+const restoreQuery = z.strictObject({
+  backupMs: z.coerce
+    .number()
+    .int()
+    .min(0)
+    .meta({ description: 'The start of the backup, Unix milliseconds' }),
+  elapsedMs: z.coerce.number().int().min(0).meta({ description: 'The duration of the restore' }),
+});
 
 /** Lets a restore undo a deletion. */
 @Controller('api/v1/backup')
@@ -26,7 +36,20 @@ export class RefillsController {
   constructor(
     private readonly refills: ReportRefills,
     private readonly clients: Clients,
+    private readonly retention: RetentionHistory,
   ) {}
+
+  @Route({
+    post: 'restores',
+    right: 'operate',
+    id: 'recordRestore',
+    summary:
+      "Records a complete restore, so that this broker's queries no longer report its range as expired",
+    query: restoreQuery,
+  })
+  record(@Query() { backupMs, elapsedMs }: z.output<typeof restoreQuery>): Promise<void> {
+    return this.retention.recordRestore({ backupMs, startedMs: systemClock.nowMs() - elapsedMs });
+  }
 
   @Route({
     post: 'partitions/:partition/prepare',

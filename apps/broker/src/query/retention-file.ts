@@ -10,7 +10,8 @@ import { z } from 'zod';
 import type { SettingsHolder } from '../settings.ts';
 
 const rule = z.object({ hosts: z.string(), keptMs: z.number() });
-const epochs = z.array(z.object({ sinceMs: z.number(), rules: z.array(rule) }));
+const restore = z.object({ backupMs: z.number(), startedMs: z.number() }).optional();
+const epochs = z.array(z.object({ sinceMs: z.number(), rules: z.array(rule), restore }));
 
 export interface RetentionFileOptions {
   readonly dataDir: string;
@@ -28,11 +29,14 @@ export async function openRetentionHistory(options: RetentionFileOptions): Promi
     logger.warn({ path, error: String(error) }, message);
   };
   const read = async () => epochs.parse(JSON.parse(await readFile(path, 'utf8')));
-  const history = new RetentionHistory(existsSync(path) ? await read().catch(warn) : []);
   let saved = Promise.resolve();
-  const observe = (): void => {
-    if (!history.observe(settings.retention, wallMsOf(clock), clock.nowMs())) return;
+  const save = (): Promise<void> => {
     saved = saved.then(() => replaceFile(path, JSON.stringify(history.epochs))).catch(warn);
+    return saved;
+  };
+  const history = new RetentionHistory(existsSync(path) ? await read().catch(warn) : [], save);
+  const observe = (): void => {
+    if (history.observe(settings.retention, wallMsOf(clock), clock.nowMs())) void save();
   };
   settings.onChange(observe);
   observe();

@@ -10,6 +10,7 @@ import type { Check, Metrics, Readiness } from '@ringwatch/service';
 import { BUILD } from '@ringwatch/service/internal';
 import type { StatusAnswer } from '../rest-schemas.ts';
 import type { SettingsHolder } from '../settings.ts';
+import { describeShortHostRetention } from '../retention/host-retention-warning.ts';
 
 const PACKED = packedTierOf(MAIN_CLUSTER);
 
@@ -21,6 +22,7 @@ export class BrokerStatus {
     private readonly store: MetricsStore,
     private readonly settings: SettingsHolder,
     private readonly readAlerts: () => ControlState['alerts'],
+    private readonly hostRetentionMs?: number,
   ) {}
 
   read(): StatusAnswer {
@@ -49,6 +51,7 @@ export class BrokerStatus {
       warnings: listSystemWarnings(this.readAlerts()),
       store: this.store.kind,
       effectiveRetentionMs: this.#retention.effectiveMs,
+      hostRetentionWarning: describeShortHostRetention(this.settings, this.hostRetentionMs),
       storeState: this.#failing.size === 0 ? 'ok' : 'failing',
       hosts: this.#sum(({ hostRetention }) => hostRetention.listedCount),
       log: {

@@ -107,3 +107,34 @@ test(
     await expect.poll(query, { timeout: 60_000 }).not.toHaveProperty('warnings');
   },
 );
+
+async function expectRetentionUndone({ kind, ...options }: Scenario): Promise<void> {
+  const patience = { timeout: 120_000, interval: 250 };
+  setClock(TAKEN_MS + 600_000);
+  const system = await BackupSystem.start({ ...options, partitions: 2 });
+  await system.run('store', 'restore', unpackFixture());
+  await system.restartBrokers();
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-undo-'));
+  await system.run('store', 'backup', folder, ...(kind === 'plain' ? [] : ['--incremental']));
+  const preview = async () => (await fetch(`${system.first.http}/api/v1/retention/preview`)).json();
+  for (const retentionMs of [2_592, 15 * DAY_MS]) {
+    await system.keepHistory(retentionMs);
+    await expect
+      .poll(() => system.attempt('retention', 'apply', '--yes'), patience)
+      .toMatchObject({ code: 0 });
+    await expect.poll(preview, patience).toMatchObject({ effects: [] });
+  }
+  const restored = await system.run('store', 'restore', folder);
+  expect(restored).toMatchObject(kind === 'plain' ? { refilled: expect.any(Number) } : { lacks: [] });
+  await system.restartBrokers();
+  await system.check(MODEL, HISTORY);
+  const query = `query={instance="aged-0"}[10m]&time=${HISTORY.endMs / 1_000 - 600}`;
+  const read = () => request(`${system.gateway.http}/prometheus/api/v1/query?${query}`);
+  await expect.poll(read, patience).not.toHaveProperty('warnings');
+}
+
+test.for<Scenario>([
+  { store: 'embedded', kind: 'plain' },
+  { store: 'embedded', kind: 'incremental', brokers: 3 },
+  { store: 'redis', kind: 'plain' },
+])('a restore undoes a short retention, also for the reports in the log: %j', FULL, expectRetentionUndone);

@@ -59,3 +59,9 @@ test('an hour that still lacks a series after its merge is detected', async () =
   expect(await hasAllRollups(routes, { hostId: 'h', records: toRecords({ a: 1 }) })).toBe(true);
   expect(await hasAllRollups(routes, { hostId: 'h', records: toRecords({ a: 1, b: 2 }) })).toBe(false);
 });
+
+test('an absent report that the log may have is named if the cluster cannot refill it', async () => {
+  const hosts = new Map([['h', { hostId: 'h', partition: 0, loggedFrom: 1, latest: 2 }]]);
+  const { warnings } = await restore({}, { hosts, read: async () => new Map() });
+  expect(warnings).toEqual([expect.stringContaining('finalise')]);
+});

@@ -2,7 +2,7 @@
  * Returns deleted values to the reports that the cluster still has. The ingest path would drop the backup's
  * copy of such a report, so a restore compares each report with the stored one first.
  */
-import { Fault } from '@ringwatch/kernel';
+import { Fault, isSystemHost } from '@ringwatch/kernel';
 import {
   JsonReportDecoder,
   LIMITS_CEILING,
@@ -18,6 +18,10 @@ import type { RefillTarget } from './refill-target.ts';
 
 /** A refill has about this much, which is 1 MiB of values, or of the keys of changing schemas. */
 const BATCH_MAX = { reports: 2_048, bytes: 1024 * 1024 };
+
+const LOGGED_WARNING =
+  'reports that expired while the log still has them count as duplicates, and stay missing; ' +
+  'run ringwatch finalise, and restore again';
 
 type Page = readonly (PlainReport | SampleLine)[];
 
@@ -43,6 +47,15 @@ export class ReportRefill {
       `cannot restore ${plural(this.#missing, 'deleted value')} into existing reports; ` +
       'upgrade all brokers, run ringwatch finalise, and restore again with the rights "operate" and "read"';
     return [gap, ...this.#problems];
+  }
+
+  /** Whether all values have returned. A backup that has none of the cluster's hosts undoes nothing. */
+  hasUndone(backedUp: readonly PlainReport[]): boolean {
+    const { hosts, refill } = this.target;
+    if (hosts === undefined || refill === undefined || this.gaps.length + this.warnings.size > 0)
+      return false;
+    const own = new Set([...hosts.keys()].filter((hostId) => !isSystemHost(hostId)));
+    return own.size === 0 || backedUp.some(({ hostId }) => own.has(hostId));
   }
 
   /** From this time on (Unix seconds), the log may have reports that hide those of a restored block. */
@@ -92,20 +105,24 @@ export class ReportRefill {
   async #flush({ hostId, reports }: Batch): Promise<PlainReport[]> {
     if (reports.size === 0) return [];
     const all = await this.#read(hostId, [...reports.keys()]);
-    const latest = this.target.hosts?.get(hostId)?.latest;
+    const { loggedFrom = Infinity, latest = 0 } = this.target.hosts?.get(hostId) ?? {};
     const lacking: Report[] = [];
     const rest: PlainReport[] = [];
     let missing = 0;
+    let hasAbsent = false;
     for (const [report, plain] of reports) {
       const stored = all.get(report.timestamp);
       const added = stored === undefined ? 0 : fillReport(stored, report).added;
       missing += added;
-      // Only the leader knows whether the host's latest values are complete.
-      if (added > 0 || report.timestamp === latest) lacking.push(report);
+      // Only the leader knows whether the host's latest values are complete, and whether the store still has
+      // the reports of the log.
+      const mayBeLogged = report.timestamp >= loggedFrom && report.timestamp <= latest;
+      if (added > 0 || mayBeLogged) lacking.push(report);
+      if (mayBeLogged && stored === undefined) hasAbsent = true;
       if (stored !== undefined && differsOnlyInKeys(stored, report)) this.matched++;
       else rest.push(plain);
     }
-    if (lacking.length > 0) await this.#refill(hostId, lacking, missing);
+    if (lacking.length > 0) await this.#refill(hostId, lacking, missing, hasAbsent);
     return rest;
   }
 
@@ -122,10 +139,16 @@ export class ReportRefill {
     }
   }
 
-  async #refill(hostId: string, reports: readonly Report[], missing: number): Promise<void> {
+  async #refill(
+    hostId: string,
+    reports: readonly Report[],
+    missing: number,
+    hasAbsent: boolean,
+  ): Promise<void> {
     const { refill } = this.target;
     if (refill === undefined) {
       this.#missing += missing;
+      if (hasAbsent) this.warnings.add(LOGGED_WARNING);
       return;
     }
     try {
@@ -135,7 +158,7 @@ export class ReportRefill {
         this.warnings.add('the setting dropSeries keeps some values out; to restore them, remove its rule');
     } catch (error) {
       if (!(error instanceof Failure) || error.reason !== 'refill_incomplete') throw error;
-      if (missing > 0) this.#problems.add(error.message);
+      if (missing > 0 || hasAbsent) this.#problems.add(error.message);
     }
   }
 }

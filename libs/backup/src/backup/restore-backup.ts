@@ -180,6 +180,8 @@ async function restoreAll(
     const ofRollups = rollupFiles && { rollupHosts };
     const ofSilences = backup.parts?.silences && { silences: silences.count };
     const lacks = [...silences.gaps, ...session.gaps];
+    const isWhole = backup.hosts === '*' && backup.lacks.length + lacks.length + imported.refused === 0;
+    if (isWhole && options.refill.hasUndone(hosts)) await session.recordCompletion(Date.parse(backup.time));
     return { ...imported, expired, ...ofSamples, ...ofRollups, ...ofSilences, configuration, lacks };
   } finally {
     await session.close();

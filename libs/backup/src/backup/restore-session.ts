@@ -30,6 +30,7 @@ export class RestoreSession {
   /** A broker of release 0.3.0 adds no series to an hour that it has, and reports success. */
   #checksRollups = false;
   readonly #timer: NodeJS.Timeout;
+  readonly #openedMs = performance.now();
   #futureMs = 0;
   #renewal: Promise<unknown> = Promise.resolve();
 
@@ -120,6 +121,12 @@ export class RestoreSession {
       const blocks = await changeBucket(this.#broker, bucket, { kind: 'adopt', isForced });
       log(`adopted ${plural(blocks, 'block')} of the bucket "${bucket}"`);
     }
+  }
+
+  /** Never rejects: a broker that misses the record only keeps reporting the restored range as expired. */
+  async recordCompletion(backupMs: number): Promise<void> {
+    const elapsedMs = Math.round(performance.now() - this.#openedMs);
+    await Promise.allSettled(this.#brokers.map((broker) => broker.recordRestore(backupMs, elapsedMs)));
   }
 
   /** Never rejects: a lease that cannot be ended expires. */

@@ -606,6 +606,8 @@ export interface BrokerResponses {
     readonly warnings?: ReadonlyArray<string>;
     /** The history retention, or the estimated part of it that fits --store-bytes-max */
     readonly effectiveRetentionMs?: number;
+    /** Present if --host-retention-ms is shorter than the history retention */
+    readonly hostRetentionWarning?: string;
     readonly storeState: "ok" | "failing";
     readonly hosts: number;
     readonly log: {

@@ -76,6 +76,10 @@ export class BackupRoutes {
     return (await this.broker.request('PUT', `backup/restore-mode${query}`)) as RestoreModeState;
   }
 
+  async recordRestore(backupMs: number, elapsedMs: number): Promise<void> {
+    await this.broker.request('POST', `backup/restores?backupMs=${backupMs}&elapsedMs=${elapsedMs}`);
+  }
+
   async endRestoreMode(): Promise<void> {
     await this.broker.request('DELETE', 'backup/restore-mode');
   }

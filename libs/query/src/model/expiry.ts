@@ -7,6 +7,7 @@
  * history only as rollups. A retention that an operator applies replaces `r` from then on.
  */
 import type { Missing } from '@ringwatch/replica';
+import { describeDuration } from '@ringwatch/kernel/internal/duration';
 import { ceilHour, floorHour, ROLLUP_SECONDS } from './hours.ts';
 
 /** A retention that is no longer in force. All fields are milliseconds. */
@@ -21,6 +22,8 @@ export interface PastRetention {
     readonly expiredUntilMs: number;
     readonly expiredByMs: number;
   };
+  /** The range that a restore has returned, and the retention that it got. */
+  readonly restored?: { readonly startMs: number; readonly endMs: number; readonly keptMs: number };
 }
 
 /** Unix seconds: start <= timestamp < end. */
@@ -57,13 +60,6 @@ export interface HostRetention {
   readonly newestMs?: number | undefined;
 }
 
-const UNITS = [
-  ['day', 86_400_000],
-  ['hour', 3_600_000],
-  ['minute', 60_000],
-  ['second', 1_000],
-] as const;
-
 export function expiryOf(host: HostRetention, nowMs: number): Expiry {
   const { firstSeenMs, retentionMs, past, oldestMs = Infinity, resentMs = 0, newestMs = Infinity } = host;
   if (past.length === 0) return [{ start: 0, end: (nowMs - retentionMs) / 1_000, retentionMs }];
@@ -76,7 +72,8 @@ export function expiryOf(host: HostRetention, nowMs: number): Expiry {
     const range = findExpiredRange(period, firstSeenMs, nowMs);
     if (range.retentionMs >= longestMs) continue;
     const startMs = range.start * 1_000;
-    shorter.push(newestMs < startMs ? { ...range, isComplete: true } : range);
+    for (const part of splitAtRestore(range, period, nowMs))
+      shorter.push(newestMs < part.start * 1_000 ? { ...part, isComplete: true } : part);
     if (range.retentionMs >= retentionMs || oldestMs >= Math.min(firstSeenMs, startMs)) continue;
     const older = { ...range, start: oldestMs / 1_000, end: range.start, prefersSamples: true } as const;
     imported.push(resentMs >= period.untilMs ? { ...older, isComplete: true } : older);
@@ -84,7 +81,21 @@ export function expiryOf(host: HostRetention, nowMs: number): Expiry {
   return [{ start: 0, end: (nowMs - longestMs) / 1_000, retentionMs: longestMs }, ...imported, ...shorter];
 }
 
-function findExpiredRange(period: PastRetention, firstSeenMs: number, nowMs: number): ExpiredRange {
+/** The restored part of an expired range is no gap. */
+function splitAtRestore(range: ExpiredRange, { restored }: PastRetention, nowMs: number): ExpiredRange[] {
+  if (restored === undefined) return [range];
+  const startMs = Math.max(restored.startMs, nowMs - restored.keptMs);
+  const { start, end } = intersect(range, { start: startMs / 1_000, end: restored.endMs / 1_000 });
+  if (start >= end) return [range];
+  const parts: ExpiredRange[] = [
+    { ...range, end: start },
+    { ...range, start, end, prefersSamples: true, isComplete: true },
+    { ...range, start: end },
+  ];
+  return parts.filter((part) => part.start < part.end);
+}
+
+export function findExpiredRange(period: PastRetention, firstSeenMs: number, nowMs: number): ExpiredRange {
   const { sinceMs, untilMs, retentionMs, replaced } = period;
   const start = (Math.max(sinceMs, firstSeenMs) - (replaced?.writtenMs ?? retentionMs)) / 1_000;
   if (replaced !== undefined && replaced.expiredUntilMs > nowMs - retentionMs)
@@ -139,18 +150,12 @@ export function expiredGaps(expiry: Expiry, range: TimeRange): Missing[] {
     .filter(({ isComplete }) => !isComplete)
     .filter(({ start, end }) => Math.max(start, range.start) < Math.min(end, range.end))
     .map(({ start, end, retentionMs }): Missing => {
-      const duration = durationText(retentionMs);
+      const duration = describeDuration(retentionMs);
       if (start === 0)
         return { what: 'history', to: end, why: `reports are kept for ${duration}`, cause: 'expired' };
       const why = `reports have expired under a retention of ${duration}`;
       return { what: 'history', from: start, to: end, why, cause: 'expired' };
     });
-}
-
-function durationText(durationMs: number): string {
-  const [unit, unitMs] = UNITS.find(([, length]) => durationMs >= length) ?? UNITS[3];
-  const count = Number((durationMs / unitMs).toFixed(2));
-  return `${count} ${unit}${count === 1 ? '' : 's'}`;
 }
 
 /** The end of the last hour in which reports may have expired. Only rollups cover the earlier hours. */

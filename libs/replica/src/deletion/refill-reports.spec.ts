@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
+import { loadReport, ReplicaBench } from '../fake.ts';
 import { RefillModel } from './refill-model.suite.ts';
+import { refillReports } from './refill-reports.ts';
 
 const SEEDS = [1, 2, 3, 4];
 
@@ -33,4 +35,21 @@ test.each([
     for (const seed of SEEDS) await new planted.RefillModel(seed).run();
   };
   await expect(runAll()).rejects.toThrow(violation);
+});
+
+test('reports that the store has dropped return although the log still has them', async () => {
+  const bench = new ReplicaBench();
+  const { replica, log, target, clock } = bench;
+  Object.assign(target, { deleteSeries: async () => undefined });
+  const backup = [loadReport('h', bench.now - 1), loadReport('h', bench.now)];
+  const refill = () => refillReports({ replica, log, keptMs: Infinity }, backup);
+  await bench.submit(...backup);
+  await clock.advance(5_000);
+  expect(await refill()).toBe(0);
+  target.written.length = 0;
+  expect(await refill()).toBe(2);
+  expect(await refill()).toBe(0);
+  await clock.advance(200_000);
+  expect(target.written).toHaveLength(2);
+  await bench.close();
 });

@@ -5,11 +5,12 @@
  * 1. The entry has every stored report and value of the range, so an incomplete read refills nothing.
  * 2. The entry has no effect if the range has changed since the claim.
  * 3. A report beyond the retention is not replaced, because the store would drop its new copy.
+ * 4. A report that the log has and the store has dropped is logged again, because ingest would skip it.
  *
  * Tested by refill-reports.spec.ts and the simulation in libs/testing/src/replica-simulation.
  */
 import { Fault } from '@ringwatch/kernel';
-import { encodeBlock, type Report } from '@ringwatch/metrics';
+import { encodeBlock, toPlain, type Report } from '@ringwatch/metrics';
 import { fillReport, isRetentionGap } from '@ringwatch/metrics/internal';
 import { controlEntry, latestOf } from '@ringwatch/partition';
 import { refillEntry, toInstant, touchesSpan, type SpanMs } from '@ringwatch/partition/internal/tombstones';
@@ -17,6 +18,7 @@ import { FILL_MAX } from '../log/admission.ts';
 import type { ReplicaLog } from '../ports.ts';
 import type { Missing } from '../read/missing.ts';
 import type { Replica } from '../replica.ts';
+import { findDropped } from './dropped-reports.ts';
 
 /** A larger range is split. */
 const ENTRY_REPORTS_MAX = 4_096;
@@ -36,7 +38,7 @@ interface Filled {
 
 /**
  * Idempotent. The replica must lead, and the cluster version must allow refills.
- * @param backup reports of one host, oldest first. A report without a stored one is ignored.
+ * @param backup reports of one host, oldest first. A report that ingest would accept is ignored.
  * @returns the number of added values.
  * @throws {Fault} `unavailable` if a retry may succeed; `failed_precondition` / `refill_incomplete`.
  */
@@ -92,6 +94,10 @@ async function readFilled(target: RefillTarget, backup: readonly Report[]): Prom
     const { firstMs } = toInstant(stored.timestamp);
     if (firstMs < startMs || firstMs > endMs) continue;
     filled.set(stored.timestamp, fillReport(stored, sources.get(stored.timestamp) ?? stored));
+  }
+  for (const dropped of await findDropped(target.replica, hostId, backup, ENTRY_REPORTS_MAX)) {
+    const report = filled.get(dropped.timestamp)?.report ?? dropped;
+    filled.set(report.timestamp, { report, added: Object.keys(toPlain(report).metrics).length });
   }
   // The host's record has a copy of its latest report, which no block and no ordinary report replaces.
   const host = state.hosts.get(hostId);

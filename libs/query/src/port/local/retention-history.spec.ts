@@ -2,7 +2,7 @@ import { controlEntry, PartitionState } from '@ringwatch/partition';
 import type { RetentionEntry } from '@ringwatch/partition/internal';
 import type { Replica } from '@ringwatch/replica';
 import { expect, test } from 'vitest';
-import { expiryOf } from '../../model/expiry.ts';
+import { expiredGaps, expiryOf } from '../../model/expiry.ts';
 import { RetentionHistory } from './retention-history.ts';
 
 const DAY_MS = 86_400_000;
@@ -30,8 +30,15 @@ function open(initial: number, isShared = false) {
     const days = Array.from({ length: day }, (_, i) => i);
     return days.find((one) => !ranges.some(({ start, end }) => start <= one * 86_400 && one * 86_400 < end));
   };
+  const restore = (backupDay: number, day: number) =>
+    history.recordRestore({ backupMs: backupDay * DAY_MS, startedMs: day * DAY_MS });
+  const isGap = (queried: number, day: number) => {
+    const past = history.storedOf({ state, targets: { isShared } } as Replica, 'a');
+    const ranges = expiryOf({ firstSeenMs: 10 * DAY_MS, retentionMs, past }, day * DAY_MS);
+    return expiredGaps(ranges, { start: queried * 86_400, end: queried * 86_400 + 1 }).length > 0;
+  };
   set(initial, 0);
-  return { set, log, apply, servedFrom };
+  return { set, log, apply, servedFrom, restore, isGap };
 }
 
 test('a shortened range is expired, and stays so after a longer retention', () => {
@@ -61,4 +68,22 @@ test('in Redis, history expires until the keys have the longer retention', () =>
   expect(servedFrom(103)).toBe(88);
   log({ kind: 'done', index: 1, stores: '' }, 103);
   expect(servedFrom(120)).toBe(88);
+});
+
+test('a restore ends the gap only where its backup had data, until the next shortening', async () => {
+  const { set, apply, restore, isGap } = open(60);
+  const shortenAndUndo = (day: number) => {
+    set(1, day);
+    apply(day);
+    set(60, day + 1);
+    apply(day + 1);
+  };
+  shortenAndUndo(100);
+  await restore(102, 103);
+  expect(isGap(80, 103)).toBe(true);
+  await restore(95, 104);
+  expect(isGap(80, 104)).toBe(false);
+  expect(isGap(96, 104)).toBe(true);
+  shortenAndUndo(105);
+  expect(isGap(80, 107)).toBe(true);
 });

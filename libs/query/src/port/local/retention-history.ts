@@ -1,8 +1,8 @@
 /** The retention settings that a broker has had, so that queries know what expired under earlier settings. */
 import { compileGlob } from '@ringwatch/kernel';
-import { appliedRetentionsOf, findRule } from '@ringwatch/partition/internal';
+import { appliedRetentionsOf, findRule, type RetentionRules } from '@ringwatch/partition/internal';
 import type { Replica } from '@ringwatch/replica';
-import { replaceRetention, type PastRetention } from '../../model/expiry.ts';
+import { findExpiredRange, replaceRetention, type PastRetention } from '../../model/expiry.ts';
 
 /** The retention of the hosts that match a glob. The first matching rule applies. */
 export interface RetentionRule {
@@ -14,6 +14,15 @@ export interface RetentionRule {
 export interface RetentionEpoch {
   readonly sinceMs: number;
   readonly rules: readonly RetentionRule[];
+  /** The last complete restore under these rules. */
+  readonly restore?: CompletedRestore | undefined;
+}
+
+/** Times are Unix milliseconds. */
+interface CompletedRestore {
+  /** The backup has all data that was stored at this time. */
+  readonly backupMs: number;
+  readonly startedMs: number;
 }
 
 /** Beyond this number of changes, the oldest epoch is dropped. */
@@ -23,8 +32,14 @@ export class RetentionHistory {
   #epochs: readonly RetentionEpoch[];
   readonly #globs = new WeakMap<RetentionRule, (hostId: string) => boolean>();
 
-  /** @param epochs oldest first, as saved from {@link epochs}. */
-  constructor(epochs: readonly RetentionEpoch[] = []) {
+  /**
+   * @param epochs oldest first, as saved from {@link epochs}.
+   * @param save stores the epochs after a restore.
+   */
+  constructor(
+    epochs: readonly RetentionEpoch[] = [],
+    private readonly save?: () => Promise<void>,
+  ) {
     this.#epochs = epochs;
   }
 
@@ -47,6 +62,14 @@ export class RetentionHistory {
     return true;
   }
 
+  /** Ignores a restore during which the rules have changed, because its data may have either retention. */
+  async recordRestore(restore: CompletedRestore): Promise<void> {
+    const last = this.#epochs.at(-1);
+    if (last === undefined || this.#epochs.length === 1 || last.sinceMs > restore.startedMs) return;
+    this.#epochs = [...this.#epochs.slice(0, -1), { ...last, restore }];
+    await this.save?.();
+  }
+
   /** The earlier retentions of a host, oldest first. */
   pastOf(hostId: string): PastRetention[] {
     if (this.#epochs.length < 2) return [];
@@ -58,11 +81,32 @@ export class RetentionHistory {
   }
 
   /** As {@link pastOf}, after the retentions that operators have applied to the host's partition. */
-  storedOf({ state, targets }: Replica, hostId: string): PastRetention[] {
+  storedOf(replica: Replica, hostId: string): PastRetention[] {
+    const past = this.#storedAt(replica, hostId, Infinity);
+    const epoch = this.#epochs.findLast(({ restore }) => restore !== undefined);
+    if (epoch?.restore === undefined) return past;
+    const { backupMs, startedMs } = epoch.restore;
+    const keptMs = epoch.rules.find((rule) => this.#matches(rule, hostId))?.keptMs ?? 0;
+    const isShortenedAgain = appliedRetentionsOf(replica.state).some(
+      ({ rules, timeMs }) => timeMs >= startedMs && findAppliedMs(rules, hostId) < keptMs,
+    );
+    if (isShortenedAgain) return past;
+    const atBackup = this.#storedAt(replica, hostId, backupMs);
+    const atRestore = this.#storedAt(replica, hostId, startedMs);
+    return past.map((period, i) => {
+      // A restore skips the data that is still stored, which then expires under its shorter retention.
+      if ((atRestore[i] ?? period).retentionMs < keptMs) return period;
+      const startMs = findExpiredRange(atBackup[i] ?? period, 0, backupMs).end * 1_000;
+      return { ...period, restored: { startMs, endMs: backupMs, keptMs } };
+    });
+  }
+
+  /** Considers only the applications up to `asOfMs`. */
+  #storedAt({ state, targets }: Replica, hostId: string, asOfMs: number): PastRetention[] {
     let past = this.pastOf(hostId);
     for (const { rules, timeMs, done } of past.length === 0 ? [] : appliedRetentionsOf(state)) {
-      const { isRawOnly = false, rawMs, historyMs } = findRule(rules, hostId);
-      const retentionMs = isRawOnly ? rawMs : historyMs;
+      if (timeMs > asOfMs) break;
+      const retentionMs = findAppliedMs(rules, hostId);
       // Redis expires a key until the key has its longer retention.
       const lengthenedMs = targets.isShared ? done?.timeMs : timeMs;
       past = past.map((period) => {
@@ -80,4 +124,9 @@ export class RetentionHistory {
     if (matches === undefined) this.#globs.set(rule, (matches = compileGlob(rule.hosts)));
     return matches(hostId);
   }
+}
+
+function findAppliedMs(rules: RetentionRules, hostId: string): number {
+  const { isRawOnly = false, rawMs, historyMs } = findRule(rules, hostId);
+  return isRawOnly ? rawMs : historyMs;
 }
