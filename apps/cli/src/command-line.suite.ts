@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { Readable } from 'node:stream';
 import { onTestFinished, vi } from 'vitest';
 import { createProgram } from './program.ts';
 
@@ -28,6 +29,18 @@ export async function ringwatch(...words: string[]): Promise<Outcome> {
     for (const spy of spies) spy.mockRestore();
     process.exitCode = undefined;
   }
+}
+
+/** Supplies one answer on standard input. With `isTTY`, the command sees a terminal until the test ends. */
+export function typeAnswer(answer: () => string, isTTY = true): void {
+  const input = new Readable({ read: () => void (input.push(answer()), input.push(null)) });
+  const spy = vi.spyOn(process, 'stdin', 'get').mockReturnValue(Object.assign(input, { isTTY }) as never);
+  const wasTTY = process.stderr.isTTY;
+  process.stderr.isTTY = isTTY;
+  onTestFinished(() => {
+    spy.mockRestore();
+    process.stderr.isTTY = wasTTY;
+  });
 }
 
 export interface TestServer {

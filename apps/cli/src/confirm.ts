@@ -1,6 +1,6 @@
 /** The prompt before a deletion or another change. */
 import { createInterface } from 'node:readline';
-import { EXIT, Failure } from '@ringwatch/operator-client';
+import { asLines, EXIT, Failure, pauseProgress } from '@ringwatch/operator-client';
 
 /** Asks on the terminal. @throws {Failure} unless the answer is yes. */
 export function confirmDeletion(question: string): Promise<void> {
@@ -24,4 +24,24 @@ export async function confirmPreview(operation: string, preview: string, questio
   }
   process.stderr.write(preview);
   await confirmDeletion(question);
+}
+
+export function printWarnings(warnings: readonly string[]): void {
+  if (warnings.length === 0) return;
+  pauseProgress();
+  process.stderr.write(asLines(warnings.map((warning) => `warning: ${warning}`)));
+}
+
+/**
+ * Warns of a deletion that scripts may run without `--yes`, and asks only if a user can see the question.
+ * @throws {Failure} if the user declines.
+ */
+export async function warnBeforeDeletion(
+  warnings: readonly string[],
+  question: string,
+  { yes = false }: { readonly yes?: boolean },
+): Promise<void> {
+  printWarnings(warnings);
+  const isInteractive = process.stdin.isTTY && process.stderr.isTTY;
+  if (isInteractive && !yes) await confirmChange(question, 'nothing was changed');
 }

@@ -2,6 +2,7 @@
 import type { BrokerResponses } from '@ringwatch/contracts/internal/http';
 import { asLines, formatBytes, plural, tableCell } from '@ringwatch/operator-client';
 import type { Command } from 'commander';
+import { describeDuration } from '@ringwatch/kernel/internal/duration';
 import type { CommandContext } from './command-context.ts';
 import { confirmPreview } from './confirm.ts';
 
@@ -16,12 +17,9 @@ interface Flags {
 /** A preview reads the header of every window in Redis. */
 const RESPONSE_MS_MAX = 900_000;
 const OUTCOMES = { deleted: 'Deleted now', shortened: 'Expires earlier', lengthened: 'Kept longer' };
-const UNITS = [
-  ['day', 86_400_000],
-  ['hour', 3_600_000],
-  ['minute', 60_000],
-  ['second', 1_000],
-] as const;
+const SHORTENED_NOTE =
+  'History that expires earlier still gets this whole retention. ' +
+  'An earlier setting, a restore, an import or a wrong clock gave it a longer one.';
 const DONE = 'applied the retention; the stores follow in the background, and --dry-run shows what remains\n';
 
 export function addRetentionCommands(program: Command, { api, print }: CommandContext): void {
@@ -52,10 +50,11 @@ function describePreview({ rules, effects, usesDefault, hasRawReports }: Preview
   const lines = rules.flatMap(({ hosts, historyMs, rawMs }, position) => {
     const others = position === 0 ? 'All hosts' : 'Other hosts';
     const subject = position === rules.length - 1 ? others : `Hosts ${tableCell(hosts)}`;
-    const raw = hasRawReports ? `, raw reports ${formatRetention(rawMs)}` : '';
+    const raw = hasRawReports ? `, raw reports ${describeDuration(rawMs)}` : '';
     const own = effects.filter(({ rule }) => rule === position).map(describeEffect);
-    return [`${subject}: ${formatRetention(historyMs)}${raw}`, ...(own.length > 0 ? own : ['  No change'])];
+    return [`${subject}: ${describeDuration(historyMs)}${raw}`, ...(own.length > 0 ? own : ['  No change'])];
   });
+  if (effects.some(({ outcome }) => outcome === 'shortened')) lines.push(SHORTENED_NOTE);
   if (usesDefault) lines.push('brokers/settings has no historyRetentionMs, so its default applies.');
   return asLines([...lines, 'Hourly rollups stay for 400 days. Expired history does not return.']);
 }
@@ -64,9 +63,4 @@ function describeEffect({ outcome, data, hosts, startMs, endMs, bytes }: Effect)
   const amount = data === 'history' ? `about ${formatBytes(bytes)}` : 'raw reports';
   const range = `from ${new Date(startMs).toISOString()} until ${new Date(endMs).toISOString()}`;
   return `  ${OUTCOMES[outcome]}: ${amount} of ${plural(hosts, 'host')}, ${range}`;
-}
-
-function formatRetention(retentionMs: number): string {
-  const [unit, unitMs] = UNITS.find(([, lengthMs]) => retentionMs >= lengthMs) ?? UNITS[3];
-  return plural(Number((retentionMs / unitMs).toFixed(2)), unit);
 }

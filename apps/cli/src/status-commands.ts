@@ -16,6 +16,7 @@ import {
 import type { CommandContext } from './command-context.ts';
 import { compareViews } from './compare-views.ts';
 import { findZoneOrMember } from './find-member.ts';
+import { printWarnings } from './confirm.ts';
 
 const DAY_MS = 86_400_000;
 const WATCH_EVERY_MS = 1_000;
@@ -50,6 +51,7 @@ function addListingCommands(program: Command, { api, print }: CommandContext): v
         const text = `${listing}\n${retention}${formatFindings(findings)}`;
         if (watch && program.opts()['json'] !== true) process.stdout.write(CLEAR);
         print(cluster, text);
+        if (status.hostRetentionWarning !== undefined) printWarnings([status.hostRetentionWarning]);
         if (!watch) return;
         await delay(WATCH_EVERY_MS);
       }

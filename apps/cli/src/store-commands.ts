@@ -9,6 +9,7 @@ import { addBucketCommands } from './bucket-commands.ts';
 import { credentialsDirOption, loginUrl } from './redis-login.ts';
 import { addReportCommands } from './report-commands.ts';
 import type { MoveOptions } from './store-move.ts';
+import { confirmHostDeletion } from './hosts/host-actions.ts';
 
 type MoveFlags = Omit<MoveOptions, 'broker' | 'onProgress' | 'rate' | 'windowSeconds'> & {
   readonly rate: string;
@@ -42,7 +43,9 @@ export function addStoreCommands(program: Command, context: CommandContext): voi
   program
     .command('forget-host <host>')
     .description('delete a host and all its reports')
-    .action(async (host: string) => {
+    .option('-y, --yes', 'delete without confirmation')
+    .action(async (host: string, flags: { readonly yes?: boolean }) => {
+      await confirmHostDeletion([host], flags);
       await api().deleteHost(host);
       print({ deleted: [host] }, '');
     });

@@ -1,3 +1,4 @@
+import { MemoryLogger } from '@ringwatch/kernel/fake';
 import type { HostRecord } from '@ringwatch/partition';
 import { kindOf } from '@ringwatch/partition/internal';
 import { HostSamples, MemoryPages } from '@ringwatch/samples';
@@ -174,4 +175,12 @@ test('pods have their own quota, whose refusal names the series and the setting'
   await importSample('scraped', 'node_load1');
   await bench.submit(loadReport('reporting', bench.now), loadReport('fifth', bench.now));
   expect(hostIds((host) => kindOf(host) === 'machine')).toEqual(['silent', 'loud', 'scraped', 'reporting']);
+});
+
+test('the deletion of a silent host is logged with its id and the retention', async () => {
+  const logger = new MemoryLogger();
+  await start({ hostRetentionMs: 86_400, logger });
+  await pass(0);
+  expect(hostIds()).toEqual(['loud']);
+  expect(JSON.stringify(logger.lines)).toContain('"hosts":"silent","retention":"1.44 minutes"');
 });

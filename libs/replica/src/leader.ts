@@ -23,6 +23,7 @@ import {
   type Watermark,
 } from '@ringwatch/partition';
 import type { AllEntryBodies, SampleGroup } from '@ringwatch/partition/internal';
+import { describeDuration } from '@ringwatch/kernel/internal/duration';
 import type { HostRetention } from './host-retention.ts';
 import { CLOCK_JUMP_MS, type LeaderClock } from './log/leader-clock.ts';
 import type { ReplicaLog } from './ports.ts';
@@ -56,7 +57,7 @@ export interface LeaderOptions {
   readonly onSampleConflict?: OnConflict | undefined;
   /** The retention of the log, in milliseconds. */
   readonly retainedMs: number;
-  readonly hostRetention: Pick<HostRetention, 'keptMs' | 'isExpired' | 'findSurplus'>;
+  readonly hostRetention: Pick<HostRetention, 'keptMs' | 'listedMs' | 'isExpired' | 'findSurplus'>;
 }
 
 /** The minimum intervals between watermark entries, and between scans for silent hosts. */
@@ -77,6 +78,8 @@ const LEADER_CHANGE_REASONS = new Set<unknown>([
 const HEARD_EVERY = 8;
 /** The maximum number of hosts that one entry deletes. */
 const FORGET_HOSTS_MAX = 1_000;
+/** The maximum number of deleted hosts that one log line names. */
+const LOGGED_HOSTS_MAX = 100;
 /** The hosts of one step of a series deletion. A local store rewrites only its unsealed history. */
 const STEP_HOSTS = { shared: 8, local: 32 };
 
@@ -283,7 +286,11 @@ export class Leader {
   async #forgetSilentHosts(nowMs: number): Promise<void> {
     const { state, clock, guard, hostRetention, logger } = this.#options;
     if (Math.abs(nowMs - this.#hostsAtMs) < FORGET_EVERY_MS) return;
+    const isFirstScan = this.#hostsAtMs === Number.NEGATIVE_INFINITY;
     this.#hostsAtMs = nowMs;
+    // An explicit retention may be a mistake, so the warning at the start must precede its first deletion.
+    const isExplicit = hostRetention.listedMs === Infinity;
+    if (isFirstScan && isExplicit) return;
     const guardedMs = guard(nowMs);
     const isAgeCertain = clock.isOlder(hostRetention.keptMs);
     const surplus = hostRetention.findSurplus(guard(clock.certainMs())).slice(0, FORGET_HOSTS_MAX);
@@ -303,6 +310,14 @@ export class Leader {
     }
     const hostIds = [...due];
     if (hostIds.length === FORGET_HOSTS_MAX) this.#hostsAtMs -= FORGET_EVERY_MS - FORGET_BACKLOG_EVERY_MS;
-    if (hostIds.length > 0) await this.propose('forget', { hostIds, silentBeforeMs });
+    if (hostIds.length === 0) return;
+    await this.propose('forget', { hostIds, silentBeforeMs });
+    const deleted = hostIds.filter((hostId) => state.hosts.get(hostId) === undefined);
+    if (deleted.length === 0) return;
+    const retention = isExplicit ? describeDuration(hostRetention.keptMs) : 'default';
+    logger[isExplicit ? 'warn' : 'info'](
+      { count: deleted.length, hosts: deleted.slice(0, LOGGED_HOSTS_MAX).join(', '), retention },
+      'deleted silent hosts with all their history; see --host-retention-ms (RINGWATCH_HOST_RETENTION_MS)',
+    );
   }
 }

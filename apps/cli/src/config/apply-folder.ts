@@ -12,6 +12,7 @@ import {
 import type { CommandContext } from '../command-context.ts';
 import { diffLines, type Outcome } from './config-output.ts';
 import { readFolder, type FileError } from './document-folder.ts';
+import { prepareRetentionWarnings } from './retention-warnings.ts';
 
 export interface ApplyFlags {
   readonly dryRun?: boolean;
@@ -52,6 +53,8 @@ export async function applyFolder(
 ): Promise<Outcome> {
   const { dryRun = false } = flags;
   const { changes, unchanged, warnings: planned } = await planFolder(api, folder, flags, print);
+  const warnOfRetentions = await prepareRetentionWarnings(api, changes);
+  warnOfRetentions(changes);
   const { applied, history }: ApplyResponse =
     dryRun || changes.length === 0
       ? { applied: [] }

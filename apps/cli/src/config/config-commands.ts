@@ -16,12 +16,12 @@ import type { CommandContext } from '../command-context.ts';
 import { applyFolder, type ApplyFlags } from './apply-folder.ts';
 import { formatStatus, type Outcome } from './config-output.ts';
 import {
-  describeWrite,
   diffVersions,
   getDocument,
   listDocuments,
   readValue,
   rollBack,
+  runWrite,
   showHistory,
 } from './document-commands.ts';
 import { isFolder } from './document-folder.ts';
@@ -93,11 +93,11 @@ function addDocumentCommands(add: AddCommand, print: Print): void {
     'create or replace a document from a JSON or YAML file; "-" is standard input',
     async (api, [id, file], flags) => {
       const document = { ...parseId(id), value: await readValue(file, flags.value) };
-      return describeWrite(api, await api.put(document, flags), flags);
+      return runWrite(api, id, flags, () => api.put(document, flags));
     },
   ).option('--value <text>', 'the value as JSON or YAML, instead of a file');
   addWrite('delete <family/key>', 'delete a document', async (api, [id], flags) =>
-    describeWrite(api, await api.delete(parseId(id), flags), flags),
+    runWrite(api, id, flags, (parsed) => api.delete(parsed, flags)),
   );
   add('history <family/key>', 'list the versions of a document, newest first', (api, [id]) =>
     showHistory(api, parseId(id), print),
@@ -106,7 +106,7 @@ function addDocumentCommands(add: AddCommand, print: Print): void {
     'rollback <family/key> [version]',
     'write an earlier version as a new version; default: undo the last change',
     async (api, [id, version], flags) =>
-      describeWrite(api, await rollBack(api, parseId(id), version, flags), flags),
+      runWrite(api, id, flags, (parsed) => rollBack(api, parsed, version, flags)),
   );
 }
 

@@ -9,6 +9,7 @@ import {
   Failure,
   idOf,
   isFamily,
+  parseId,
   type ConfigApi,
   type DocumentId,
   type HistoryRecord,
@@ -20,6 +21,7 @@ import { diffLines, formatTable, formatTime, type Outcome } from './config-outpu
 import { FILE_BYTES_MAX, formatDocument, formatOf, parseDocument } from './document-file.ts';
 import { listFamilies } from './list-families.ts';
 import { describeFileError } from './document-folder.ts';
+import { prepareRetentionWarnings } from './retention-warnings.ts';
 
 type Print = CommandContext['print'];
 
@@ -69,8 +71,22 @@ async function* limitSize(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer>
   }
 }
 
+/** Runs a put, a deletion or a rollback of the document `id`. */
+export async function runWrite(
+  api: ConfigApi,
+  id: string,
+  flags: WriteFlags,
+  write: (id: DocumentId) => Promise<WriteResponse>,
+): Promise<Outcome> {
+  const parsed = parseId(id);
+  const warnOfRetentions = await prepareRetentionWarnings(api, [parsed]);
+  const response = await write(parsed);
+  if (response.changed) warnOfRetentions([response]);
+  return describeWrite(api, response, flags);
+}
+
 /** A dry run also shows the changed fields. */
-export async function describeWrite(
+async function describeWrite(
   api: ConfigApi,
   response: WriteResponse,
   { dryRun = false }: WriteFlags,

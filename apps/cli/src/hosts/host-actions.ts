@@ -8,7 +8,7 @@ import {
   showProgress,
   type BrokerApi,
 } from '@ringwatch/operator-client';
-import { confirmChange, confirmDeletion } from '../confirm.ts';
+import { confirmChange, confirmDeletion, warnBeforeDeletion } from '../confirm.ts';
 import { deleteHost, getHost, listHosts, retireHost, type Host, type HostFilter } from './hosts-api.ts';
 
 export interface Selection extends HostFilter {
@@ -23,6 +23,8 @@ export interface HostAction {
   readonly done: string;
   /** @param count such as `2 hosts`. */
   readonly confirm: (count: string) => Promise<void>;
+  /** Precedes the change of hosts that are named by id. */
+  readonly confirmNamed?: typeof confirmHostDeletion;
   readonly apply: (gateway: BrokerApi, id: string) => Promise<void>;
   readonly listWarnings?: (hosts: readonly Host[]) => string[];
 }
@@ -32,6 +34,7 @@ export const DELETE: HostAction = {
   doing: 'deleting',
   done: 'deleted',
   confirm: (count) => confirmDeletion(`Delete ${count} with all reports?`),
+  confirmNamed: confirmHostDeletion,
   apply: deleteHost,
 };
 
@@ -48,6 +51,16 @@ export const RETIRE: HostAction = {
 };
 
 const PROMPT_HOSTS_MAX = 20;
+
+/** @throws {Failure} if the user declines. */
+export function confirmHostDeletion(ids: readonly string[], flags: Pick<Selection, 'yes'>): Promise<void> {
+  const count = plural(ids.length, 'host');
+  const warning =
+    `this deletes all history of ${ids.length > PROMPT_HOSTS_MAX ? count : ids.join(', ')}; ` +
+    'only "ringwatch store restore" of an earlier backup undoes that; ' +
+    '"ringwatch hosts retire" ends the alerts of a host and keeps its history';
+  return warnBeforeDeletion([warning], `Delete ${count}?`, flags);
+}
 
 /** @throws {Failure} if the selection is incomplete or not confirmed. */
 export async function selectHosts(
@@ -66,6 +79,7 @@ export async function selectHosts(
     // Every id is checked first, so that a typing error changes nothing.
     const named: Host[] = [];
     for (const id of new Set(patterns)) named.push(await getHost(gateway, id));
+    if (flags.dryRun !== true) await action.confirmNamed?.([...new Set(patterns)], flags);
     return named;
   }
   const hosts = await listCompletely(gateway, flags, action);

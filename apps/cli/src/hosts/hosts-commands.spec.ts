@@ -1,8 +1,5 @@
-import { Readable } from 'node:stream';
-import { afterEach, expect, test, vi } from 'vitest';
-import { ringwatch, serve } from '../command-line.suite.ts';
-
-afterEach(() => vi.restoreAllMocks());
+import { expect, test } from 'vitest';
+import { ringwatch, serve, typeAnswer } from '../command-line.suite.ts';
 
 /** A gateway that returns two hosts per page. `web-2` has been silent for two hours. */
 async function startGateway() {
@@ -28,11 +25,6 @@ async function startGateway() {
     requests,
     hosts: (...words: string[]) => ringwatch('hosts', ...words, '--gateway', address),
   };
-}
-
-function typeAnswer(answer: () => string, isTTY = true): void {
-  const input = new Readable({ read: () => void (input.push(answer()), input.push(null)) });
-  vi.spyOn(process, 'stdin', 'get').mockReturnValue(Object.assign(input, { isTTY }) as never);
 }
 
 test('hosts lists every page, with one line per host', async () => {
@@ -113,4 +105,19 @@ test('hosts retire checks its selection first, deletes nothing, and warns of an 
     expect.stringContaining('id=a%2Fb'),
   ]);
   expect(state.ids).toHaveLength(5);
+});
+
+test.each([
+  { answer: 'n', isTTY: true, flags: [], deletions: 0 },
+  { answer: 'y', isTTY: true, flags: [], deletions: 2 },
+  { answer: 'n', isTTY: true, flags: ['--yes'], deletions: 2 },
+  { answer: 'n', isTTY: false, flags: [], deletions: 2 },
+])('deleting a named host warns, and asks on a terminal: %j', async ({ answer, isTTY, flags, deletions }) => {
+  const { address, requests } = await serve(() => ({ hostId: 'db-1' }));
+  for (const command of ['hosts delete db-1 --gateway', 'forget-host db-1 --broker']) {
+    typeAnswer(() => answer, isTTY);
+    const { stderr } = await ringwatch(...command.split(' '), address, ...flags);
+    expect(stderr).toMatch(/all history of db-1.*store restore.*hosts retire/);
+  }
+  expect(requests.filter((request) => request.startsWith('DELETE'))).toHaveLength(deletions);
 });

@@ -16,6 +16,7 @@ import { awaitLeaders } from './await-leaders.ts';
 import { consulSecretsOf } from './consul-probe.ts';
 import { folderRefusal, migrationRefusal } from './data-folder.ts';
 import { finaliseHint } from './finalise-hint.ts';
+import { readHostRetentionWarning } from './host-retention-warning.ts';
 import { choosePorts } from './ports.ts';
 import { describeQuic } from './quic-summary.ts';
 import { serverRefusal } from './server-probe.ts';
@@ -95,7 +96,13 @@ export async function launch(invocation: Invocation): Promise<void> {
     };
     console.log(describeSystem(options, ports, pidOf, state));
   }
-  const hint = await finaliseHint(`http://127.0.0.1:${ports['broker']}`);
+  await printNotices(`http://127.0.0.1:${ports['broker']}`, options);
+}
+
+async function printNotices(brokerUrl: string, options: StartOptions): Promise<void> {
+  const warning = await readHostRetentionWarning(brokerUrl, process.env);
+  if (warning !== undefined) console.error(`ringwatch: warning: ${warning}`);
+  const hint = await finaliseHint(brokerUrl);
   if (hint !== undefined) console[options.json === true ? 'error' : 'log'](hint);
 }
 

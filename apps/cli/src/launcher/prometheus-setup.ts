@@ -47,7 +47,7 @@ export async function withPrometheusConfig(
 /** @returns the warnings and the counts of the import, or its failure. */
 export async function applyRuleFiles(file: string, configSync: string): Promise<string> {
   // A start is often unattended, and may precede the mount of a volume.
-  const flags = { broker: configSync, configSync, skipsMissing: true, keepMissing: true };
+  const flags = { broker: configSync, configSync, skipsMissing: true, keepMissing: true, yes: true };
   let lines: string[] = [];
   for (let attempt = 1; ; attempt++) {
     try {

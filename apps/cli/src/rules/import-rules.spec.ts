@@ -5,7 +5,7 @@ import { basename, dirname, join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import type { StoredRule } from '@ringwatch/alerting/internal';
 import { beforeEach, expect, test } from 'vitest';
-import { ringwatch, serve, type TestServer } from '../command-line.suite.ts';
+import { ringwatch, serve, typeAnswer, type TestServer } from '../command-line.suite.ts';
 import { applyRuleFiles } from '../launcher/prometheus-setup.ts';
 
 let documents: Map<string, StoredRule>;
@@ -168,5 +168,28 @@ test.each(['rule_files', 'scrape_config_files'])(
     expect((await check('.etc/*.yml, .etc/.lint.yml')).error?.message).toContain('cannot use');
     write('.etc/b.yml', 'extends: default');
     expect((await check('.etc/*.yml')).error?.message).toContain('cannot use');
+  },
+);
+
+test.each([
+  ['import', 'r', ['--prune'], ''],
+  ['sync', 'prometheus.yml', [], ''],
+  ['sync', 'prometheus.yml', [], '# truncated'],
+])(
+  '%s asks on a terminal before it deletes the rules of an emptied file',
+  async (command, path, flags, text) => {
+    writeRelease('r', 'up');
+    remove('r/prometheus.yml');
+    write('prometheus.yml', 'rule_files: [r/rules.yml]');
+    const run = () =>
+      ringwatch('rules', command, join(root, path), ...flags, '--config-sync', configSync.address);
+    expect((await run()).stderr).toBe('');
+    write('r/rules.yml', text);
+    typeAnswer(() => 'n');
+    expect((await run()).stderr).toContain('Delete 1 rule?');
+    expect(documents.size).toBe(1);
+    typeAnswer(() => 'n', false);
+    expect((await run()).stderr).toMatch(/deletes all rules of .*rules.yml.*restore the file/);
+    expect(documents.size).toBe(0);
   },
 );

@@ -5,12 +5,13 @@ import { builtInRule, planImport, type ImportPlan, type PlannedRule } from '@rin
 import { asLines, Failure, plural, type ConfigSyncFlags } from '@ringwatch/operator-client';
 import { checkAccepted, loadPrometheusConfig } from '@ringwatch/scrape/internal/prometheus';
 import type { CommandContext } from '../command-context.ts';
+import { warnBeforeDeletion } from '../confirm.ts';
 import { listCopyWarnings } from './copy-warnings.ts';
 import { findRuleFiles, findVanished, OwnerNames, SYNC_PREFIX } from './find-rule-files.ts';
 import { listRuleFiles } from './listed-files.ts';
 import { readRuleFiles, titleOf, type RuleFiles } from './rule-file.ts';
 import { StoredRules } from './stored-rules.ts';
-import { reviewDeletions, type DeletionReview } from './sync-guard.ts';
+import { describeEmptied, reviewDeletions, type DeletionReview } from './sync-guard.ts';
 
 type Print = CommandContext['print'];
 type Owners = Pick<OwnerNames, 'ofFile' | 'prefixes' | 'isNamedByPath'>;
@@ -18,6 +19,7 @@ type Owners = Pick<OwnerNames, 'ofFile' | 'prefixes' | 'isNamedByPath'>;
 interface ImportFlags extends ConfigSyncFlags {
   readonly dryRun?: boolean;
   readonly prune?: boolean;
+  readonly yes?: boolean;
   readonly as?: string;
 }
 
@@ -149,6 +151,17 @@ export async function syncRules(path: string, flags: SyncFlags, print: Print): P
   await storeRules({ ...result, rules }, names, { ...flags, prune: true }, print, guard);
 }
 
+/** Returns the owner names of the files that lose all their rules. */
+function listEmptied(
+  { rules }: ImportPlan,
+  pruned: readonly string[],
+  fileOf: ReadonlyMap<string, string | undefined>,
+): string[] {
+  const remaining = new Set(rules.map(({ value }) => value.file));
+  const losing = new Set(pruned.flatMap((key) => fileOf.get(key) ?? []));
+  return [...losing].filter((owner) => !remaining.has(owner));
+}
+
 async function storeRules(
   result: RuleFiles & { files: string[] },
   names: Owners,
@@ -167,6 +180,9 @@ async function storeRules(
   const warnings = [...plan.warnings, ...(review?.warnings ?? [])];
   const pruned = prune ? plan.removed.filter((key) => !isGuarded(key)) : [];
   const kept = prune ? [] : plan.removed;
+  const doubts = listEmptied(plan, pruned, fileOf).map(describeEmptied);
+  if (!dryRun && doubts.length > 0)
+    await warnBeforeDeletion(doubts, `Delete ${plural(pruned.length, 'rule')}?`, flags);
   if (!dryRun)
     await stored.apply(changesOf(plan), pruned, 'rules import').catch(({ message, exitCode }: Failure) => {
       throw new Failure(`${message}; repeat the import`, exitCode);

@@ -29,6 +29,7 @@ export function addRulesCommands(program: Command, context: CommandContext): voi
     .action((files: string[]) => checkRules(files, print));
   add('import <files...>', 'store the rules of Prometheus rule files, directories or globs')
     .option('--prune', 'delete the stored rules that these files and directories no longer have')
+    .option('-y, --yes', 'delete all rules of a file without confirmation')
     .option('--as <name>', 'the name that owns the rules; default: the Git origin and path, or the full path')
     .option('--dry-run', 'list the changes and write nothing')
     .action((files: string[], _: unknown, command: Command) => importRules(files, flagsOf(command), print));
@@ -36,6 +37,7 @@ export function addRulesCommands(program: Command, context: CommandContext): voi
     'sync <file>',
     "store the rules of a prometheus.yml's rule_files, and delete those that it no longer has",
   )
+    .option('-y, --yes', 'delete all rules of a file without confirmation')
     .option('--keep-missing', 'keep the rules of an empty file, and of a pattern that matches no file')
     .option('--dry-run', 'list the changes and write nothing')
     .action((file: string, _: unknown, command: Command) => syncRules(file, flagsOf(command), print));

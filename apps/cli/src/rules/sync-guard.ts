@@ -63,3 +63,9 @@ function explainMissing(
     return { cause: 'the file is empty', remedy: 'write "groups: []"' };
   return undefined;
 }
+
+/** Returns the warning that precedes the deletion of a file's last rules. */
+export function describeEmptied(owner: string): string {
+  const undo = 'to undo that, restore the file and repeat the command';
+  return `this deletes all rules of ${owner}, which is empty, missing or no longer listed; ${undo}`;
+}

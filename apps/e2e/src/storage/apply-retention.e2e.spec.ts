@@ -69,6 +69,7 @@ test('the command shortens the stored history, also on a broker that was down', 
   await expect(cli(...command)).rejects.toThrow('check the preview with --dry-run, then pass --yes');
   const out = await cli(...command, '--yes');
   expect(out).toMatch(/^All hosts: 1 day\n {2}Deleted now: about .* of 1 host, /);
+  expect(out.includes('still gets this whole retention')).toBe(out.includes('Expires earlier'));
   await expect.poll(preview, PATIENCE).toMatchObject({ effects: [] });
   expect(await get(`${broker.http}/api/v1/cluster/changes`)).toContainEqual(
     expect.objectContaining({ kind: 'apply-retention' }),

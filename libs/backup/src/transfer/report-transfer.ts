@@ -90,10 +90,9 @@ export async function exportReports(
   const { samples } = series;
   const gaps = stored.gaps.count + series.gaps.count;
   if (file !== '-') {
-    const isEmpty = stored.reports + samples === 0;
-    const previous = await publishExport(`${file}.part`, file, isEmpty || gaps > 0);
+    const previous = await publishExport(`${file}.part`, file);
     if (previous !== undefined)
-      log(`the export is empty or has gaps, so the earlier file is kept as ${previous}`);
+      log(`the export is smaller than the earlier file, which is kept as ${previous}`);
   }
   return {
     hosts: stored.hosts,
