@@ -35,7 +35,7 @@ export function* names(workspace: Workspace): Generator<Finding> {
     if (KIND_NAMES.has(posix.basename(folder))) {
       yield { rule: 'folder-by-kind', path: folder, line: 0, message: 'name the folder after its subject' };
     }
-    if (entries.size === 1 && !isProjectFolder(folder) && !DOMAIN_FOLDER.test(folder)) {
+    if (entries.size === 1 && !isProjectFolder(folder) && !isLegacyFolder(folder) && !DOMAIN_FOLDER.test(folder)) {
       yield { rule: 'single-file-folder', path: folder, line: 0, message: 'a folder with one entry' };
     }
   }
@@ -50,4 +50,9 @@ export function* names(workspace: Workspace): Generator<Finding> {
 /** A project's own directories, `src` and `bench`, may hold a single file. */
 function isProjectFolder(folder: string): boolean {
   return folder.replace(/\/(src|bench)$/, '') === projectOf(folder);
+}
+
+/** Code for older releases belongs in `legacy`, even if it is a single file. */
+function isLegacyFolder(folder: string): boolean {
+  return posix.basename(folder) === 'legacy';
 }

@@ -50,7 +50,7 @@ import { hasOthers } from './config.ts';
 import { openStores, type OpenStoresOptions } from './open-stores.ts';
 import { openRetentionHistory } from './query/retention-file.ts';
 import type { SettingsHolder } from './settings.ts';
-import { startMigration } from './start-migration.ts';
+import { startMigration } from './legacy/start-migration.ts';
 import { startRetentionApplier } from './retention/open-retention.ts';
 import { logShortHostRetention } from './retention/host-retention-warning.ts';
 

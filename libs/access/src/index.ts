@@ -21,4 +21,4 @@ export {
   TOKEN_BYTES,
   type TokenParts,
 } from './token.ts';
-export { hashOf, isSigned, Meter, partsOf, sessionKeysText, tokenIn, tokenOf } from './deprecated.ts';
+export { hashOf, isSigned, Meter, partsOf, sessionKeysText, tokenIn, tokenOf } from './legacy/deprecated.ts';

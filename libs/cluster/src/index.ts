@@ -53,4 +53,4 @@ export {
   type PartitionPlace,
   membersAtFirst,
   leadBy,
-} from './deprecated.ts';
+} from './legacy/deprecated.ts';

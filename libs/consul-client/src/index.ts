@@ -57,4 +57,4 @@ export {
   type EmbeddedKvOptions,
   type KvRequest,
   type KvResponse,
-} from './deprecated.ts';
+} from './legacy/deprecated.ts';

@@ -10,6 +10,6 @@ export { SingleFlight } from './single-flight.ts';
 export { Semaphore } from './semaphore.ts';
 export { isSystemHost, SYSTEM_HOST_PREFIX } from './system-host.ts';
 export { TimeSlices } from './time-slices.ts';
-export { Slots, SharedReads } from './deprecated.ts';
+export { Slots, SharedReads } from './legacy/deprecated.ts';
 export { startWatchdog } from './watchdog.ts';
 export { TokenBucket } from './token-bucket.ts';

@@ -69,4 +69,4 @@ export {
   SUBSCRIPTIONS_MAX,
   VALUES_PER_FRAME_MAX,
 } from './limits.ts';
-export { compileGlob } from './deprecated.ts';
+export { compileGlob } from './legacy/deprecated.ts';

@@ -39,4 +39,4 @@ export {
   type AskedValue,
   type PlacedValue,
   type SummaryPlace,
-} from './deprecated.ts';
+} from './legacy/deprecated.ts';

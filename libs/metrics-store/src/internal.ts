@@ -10,7 +10,7 @@ export {
 } from './embedded/history-pieces.ts';
 export { importPartitions } from './embedded/import-partitions.ts';
 export { checkLmdbFile } from './embedded/lmdb-file.ts';
-export { hasRawReports } from './embedded/raw-reports.ts';
+export { hasRawReports } from './embedded/legacy/raw-reports.ts';
 export { storageClusterUrl } from './policy/configured-store.ts';
 export type { FormerCluster } from './policy/ports.ts';
 export { ReadFailureLog } from './policy/read-failure-log.ts';

@@ -61,7 +61,7 @@ export {
   ReportAggregator,
   type AggregateOptions,
   type StepSamples,
-} from './aggregations/aggregate-reports.ts';
+} from './legacy/aggregate-reports.ts';
 export { isAggregation, type AggregationName } from './aggregations/aggregation.ts';
 export { Chunk, chunkSchemaHash, splitChunks } from './chunk/chunk.ts';
 export { openChunk, unpackReports, type UnpackOptions } from './chunk/unpack-chunk.ts';
@@ -96,15 +96,13 @@ export {
 } from './summary/summary-values.ts';
 export {
   mergeTotals,
-  SeriesTotals,
   summarisedAs,
   COMBINERS,
   combineSeries,
-  type SeriesSpan,
-  type SeriesTotalsOptions,
   type StepTotal,
   type Combiner,
 } from './aggregations/series-totals.ts';
+export { SeriesTotals, type SeriesSpan, type SeriesTotalsOptions } from './legacy/series-totals.ts';
 export { packResponse, unpackResponse, type PackedResponse } from './chunk/packed-response.ts';
 export {
   askedSeriesKey,
@@ -119,4 +117,4 @@ export {
   countedOf,
   countedFrom,
   type SeriesPlace,
-} from './deprecated.ts';
+} from './legacy/deprecated.ts';

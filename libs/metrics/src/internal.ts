@@ -8,7 +8,7 @@ export {
   type JsonRollupRecord,
   type RollupRecord,
 } from './summary/rollup-record.ts';
-export { isCanonicalSchema, upgradeMetrics, upgradeReport, upgradeSeriesKey } from './legacy-keys.ts';
+export { isCanonicalSchema, upgradeMetrics, upgradeReport, upgradeSeriesKey } from './legacy/legacy-keys.ts';
 export type { BlockHint, BlockMark, ChunkRange, StoredChunks, WindowCache } from './chunk/stored-chunks.ts';
 export { ByteReader } from './chunk/byte-reader.ts';
 export { ByteWriter } from './chunk/byte-writer.ts';

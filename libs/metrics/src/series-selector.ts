@@ -1,4 +1,4 @@
-import { upgradeSeriesKey } from './legacy-keys.ts';
+import { upgradeSeriesKey } from './legacy/legacy-keys.ts';
 import { parseSeriesKey, queriedSeriesKey, type SeriesKey } from './series-key.ts';
 
 /**

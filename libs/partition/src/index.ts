@@ -49,4 +49,4 @@ export {
   encodeReports,
   encodeSnapshot,
   recordBytes,
-} from './deprecated.ts';
+} from './legacy/deprecated.ts';

@@ -81,7 +81,7 @@ export {
   ttlMsOf,
   type Watermark,
   type WriteOutcome,
-} from './deprecated.ts';
+} from './legacy/deprecated.ts';
 export {
   readWritePages,
   WRITE_PAGES,

@@ -35,4 +35,4 @@ export type {
   TargetWrite,
   WindowSummaries,
 } from './ports.ts';
-export { type MadeWindow, type MadeHour, type HostPlaces, LEAP_MS } from './deprecated.ts';
+export { type MadeWindow, type MadeHour, type HostPlaces, LEAP_MS } from './legacy/deprecated.ts';

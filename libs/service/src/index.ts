@@ -73,4 +73,4 @@ export {
   type Problem,
   type ProblemAnswer,
 } from './fault-mapping.ts';
-export { urlField, authorityOf, nearestFirst } from './deprecated.ts';
+export { urlField, authorityOf, nearestFirst } from './legacy/deprecated.ts';

@@ -19,4 +19,4 @@ export {
   type HttpsOptions,
 } from './process-certificates.ts';
 export { addressesIn, memberIn, ROLES, uriOf, type Role, type TlsMember } from './tls-member.ts';
-export { strangerAt, strangerIn, type Expected } from './deprecated.ts';
+export { strangerAt, strangerIn, type Expected } from './legacy/deprecated.ts';

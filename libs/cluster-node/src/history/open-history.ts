@@ -9,7 +9,7 @@ import type { SealedStore } from '@ringwatch/sealing';
 import type { Partitions } from '../hosting/partitions.ts';
 import type { Membership } from '../membership/membership.ts';
 import type { PeerChannels } from '../routing/peer-channels.ts';
-import { HistoryCopy } from './history-copy.ts';
+import { HistoryCopy } from './legacy/history-copy.ts';
 import { HistoryMover } from './history-mover.ts';
 import { historyCallOver } from './history-rpc.ts';
 

@@ -55,7 +55,7 @@ import {
   type Batch,
   type WriteCall,
 } from '../packed-reports.ts';
-import { packRawReports } from './raw-reports.ts';
+import { packRawReports } from './legacy/raw-reports.ts';
 import type { EmbeddedStoreOptions } from './embedded-store-options.ts';
 import type { StoredSchemas } from './stored-schemas.ts';
 import { Summaries } from '../summaries/summaries.ts';

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
+import { SeriesTotals } from '../legacy/series-totals.ts';
 import { packValues, type Report } from '../report.ts';
 import { schemaOf } from '../schema.ts';
 import { summaryOf, type Summary } from '../summary/summary.ts';
 import type { AggregationName } from './aggregation.ts';
-import { mergeTotals, SeriesTotals, combineSeries, type StepTotal } from './series-totals.ts';
+import { mergeTotals, combineSeries, type StepTotal } from './series-totals.ts';
 
 const WINDOW = 600;
 

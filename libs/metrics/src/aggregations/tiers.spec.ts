@@ -2,13 +2,14 @@
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { describe, expect, test } from 'vitest';
 import { increaseBetween } from '../counter.ts';
+import { SeriesTotals } from '../legacy/series-totals.ts';
 import { packValues, type Report } from '../report.ts';
 import { schemaOf } from '../schema.ts';
 import { decodeDay, encodeDay, hoursOf } from '../summary/summary-values.ts';
 import { joinSummaries, summaryOf, type Summary } from '../summary/summary.ts';
-import { ReportAggregator } from './aggregate-reports.ts';
+import { ReportAggregator } from '../legacy/aggregate-reports.ts';
 import type { AggregationName } from './aggregation.ts';
-import { combineSeries, mergeTotals, SeriesTotals, type StepTotal } from './series-totals.ts';
+import { combineSeries, mergeTotals, type StepTotal } from './series-totals.ts';
 
 const HOUR = 3_600;
 const MAX = Number.MAX_VALUE;

@@ -1,7 +1,7 @@
 import { FakeClock, settle } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
 import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
-import { FROM_RESET, readPartitionFeed, type FeedSource } from './partition-feed.ts';
+import { FROM_RESET, readPartitionFeed, type FeedSource } from './feed/partition-feed.ts';
 
 /** Returns the number of silent replicas, out of five, that the feed tries before it names the partition. */
 async function countRelaysUntilNamed(read: typeof readPartitionFeed) {
@@ -30,7 +30,7 @@ test('a partition is named after two silent relays, although more replicas remai
 });
 
 test('that check finds a planted bug', async () => {
-  const file = 'subscription/partition-feed.ts';
+  const file = 'subscription/feed/partition-feed.ts';
   const planted = await importWithBug<{ readPartitionFeed: typeof readPartitionFeed }>(
     new URL('..', import.meta.url),
     [file, '>= RELAY_GRACE_MS', '< 0'],

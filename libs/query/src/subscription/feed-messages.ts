@@ -10,7 +10,7 @@ import {
   type Schema,
 } from '@ringwatch/metrics';
 import { blockOf, reportsOf, type RetainedEntry } from '@ringwatch/replica';
-import type { PartitionEvent } from './partition-feed.ts';
+import type { PartitionEvent } from './feed/partition-feed.ts';
 import { samplePages } from './sample-pages.ts';
 
 export const IDLE: SubscribeEvent = { event: { $case: 'idle', value: {} } };

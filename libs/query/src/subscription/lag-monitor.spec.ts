@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
 import { soleSource } from './feed-source.suite.ts';
 import { LagMonitor } from './lag-monitor.ts';
-import { FROM_RESET, readPartitionFeed, type FeedSource } from './partition-feed.ts';
+import { FROM_RESET, readPartitionFeed, type FeedSource } from './feed/partition-feed.ts';
 
 const READ_TIMEOUT_MS = 2_000;
 

@@ -2,8 +2,8 @@
 import type { Cursor, SampleFilter, SubscribeEvent } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { idleAt, messagesOf, SentSchemas, STREAMS_SAMPLES } from './feed-messages.ts';
-import { cursorAfter, readLocalFeed, type FeedSource } from './partition-feed.ts';
-import { compileSelection } from './sample-selection.ts';
+import { cursorAfter, readLocalFeed, type FeedSource } from './feed/partition-feed.ts';
+import { compileSelection } from './feed/sample-selection.ts';
 
 /**
  * Yields messages until `signal` aborts.

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
 import { IDLE } from './feed-messages.ts';
 import { soleSource } from './feed-source.suite.ts';
-import { FROM_RESET, readPartitionFeed, type FeedSource } from './partition-feed.ts';
+import { FROM_RESET, readPartitionFeed, type FeedSource } from './feed/partition-feed.ts';
 import { RelayPool, type RelayConnection } from './relay-pool.ts';
 
 interface Scenario {

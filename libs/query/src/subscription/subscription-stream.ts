@@ -8,14 +8,14 @@ import { Fault } from '@ringwatch/kernel';
 import { SharedSlots } from '@ringwatch/kernel/internal/shares';
 import { IDLE_MS, type FeedCursor } from '@ringwatch/replica';
 import { IDLE, idleAt, messagesOf, SentSchemas, STREAMS_SAMPLES, unreachableAt } from './feed-messages.ts';
-import { readMergedFeed } from './merged-feed.ts';
+import { readMergedFeed } from './legacy/merged-feed.ts';
 import {
   cursorAfter,
   FROM_RESET,
   readPartitionFeed,
   sampleSource,
   type FeedSource,
-} from './partition-feed.ts';
+} from './feed/partition-feed.ts';
 
 /** Limits on concurrent subscriptions. Each may buffer one or two unread messages. */
 const SUBSCRIPTIONS_MAX = { reports: 64, samples: 128 };
