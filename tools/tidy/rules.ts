@@ -3,6 +3,7 @@ import { docAnchors } from './doc-anchors.ts';
 import { docPaths } from './doc-paths.ts';
 import { flagVariables } from './flag-variables.ts';
 import { leftovers } from './leftovers.ts';
+import { legacyImports } from './legacy-imports.ts';
 import { length } from './length.ts';
 import { names } from './names.ts';
 import { ownFolder } from './own-folder.ts';
@@ -17,6 +18,7 @@ export const RULES: readonly ((workspace: Workspace) => Iterable<Finding>)[] = [
   purity,
   ownFolder,
   deadFiles,
+  legacyImports,
   docPaths,
   docAnchors,
   packedLinks,

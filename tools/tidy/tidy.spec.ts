@@ -41,6 +41,10 @@ const FIXTURES: readonly { rule: string; files: Record<string, string> }[] = [
     rule: 'own-folder',
     files: { 'libs/raft-node/src/index.ts': "export { start } from '../../../tools/run.mjs';\n" },
   },
+  {
+    rule: 'legacy-import',
+    files: { [core]: "import './legacy/rows.ts';\n", 'libs/partition/src/legacy/rows.ts': '' },
+  },
   { rule: 'dead-file', files: { 'libs/partition/src/orphan.ts': 'export const orphan = 1;\n' } },
   { rule: 'doc-path', files: { 'libs/raft-node/README.md': 'See `libs/raft-node/src/gone.ts`.' } },
   { rule: 'doc-path', files: { 'libs/raft-node/README.md': 'See [this](./gone.md).' } },
