@@ -8,7 +8,7 @@ export { isIncremental, nameDestination, withRepository, type S3Flags } from './
 export { pruneBackups, resolveCluster, type Pruned } from './incremental/prune-backups.ts';
 export { restoreIncremental, type RestoredIncremental } from './incremental/restore-incremental.ts';
 export { takeIncremental } from './incremental/take-incremental.ts';
-export { formatOf } from './report-files/report-format.ts';
+export { formatOf } from './report-files/select-format.ts';
 export type { ReadOptions } from './report-files/text-file.ts';
 export { exportReports, importFile, log, send, type ExportOptions } from './transfer/report-transfer.ts';
 export type { Imported } from './transfer/store-import.ts';

@@ -16,22 +16,13 @@
  */
 import type { Clock } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
-import { MEMBER_NAMES_VERSION, versionFor, type ControlEntry, type MemberProfile } from './control-entry.ts';
+import { MEMBER_NAMES_VERSION, versionFor, type MemberProfile } from './control-entry.ts';
+import type { ControlPort } from './control-port.ts';
 import type { ControlState } from './control-state.ts';
 import { controlVotersOf, dutiesOf, HOLD_DOWN_MS, type DutyOptions } from './duties.ts';
 import { FailureDetector, type DetectorOptions, type LivenessReport } from './failure-detector.ts';
 import { isSame, membersBehind, moveGroup, type MovedGroup, type MoveOptions } from './group-moves.ts';
 import { idsOf, PartitionMover, votersOf } from './partition-mover.ts';
-
-/** This broker's access to the control group. */
-export interface ControlPort {
-  readonly state: ControlState;
-  readonly group: MovedGroup;
-  /** Returns the timestamp for entries that this broker proposes, Unix milliseconds. */
-  readonly timeMs: () => number;
-  /** Proposes an entry through the leader. Rejects if the entry had no effect or its outcome is unknown. */
-  readonly propose: (entry: ControlEntry) => Promise<void>;
-}
 
 export interface ReconcilerOptions extends DetectorOptions, DutyOptions, MoveOptions {
   /** This broker's current profile. */

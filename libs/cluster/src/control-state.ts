@@ -14,9 +14,10 @@
  * Tested by control-state.spec.ts and by the simulation in libs/testing/src/cluster-simulation.
  */
 import { Fault } from '@ringwatch/kernel';
-import { emptyMap, type PartitionMap, type RingMember } from '@ringwatch/hash-ring';
+import { emptyMap, type PartitionMap } from '@ringwatch/hash-ring';
 import { AlertTable, type RuleAlerts, type RuleAlertsSnapshot } from './alert-table.ts';
 import { changeSchedules, type BackupSchedule } from './backup-schedules.ts';
+import type { ClusterMember, PartitionPlacement } from './cluster-topology.ts';
 import { DeliveryTable, type DeliveriesSnapshot } from './delivery-table.ts';
 import { HaTable, type HaElection } from './ha-table.ts';
 import { mergeLosses, type Loss } from './loss-table.ts';
@@ -37,29 +38,6 @@ import {
   recoveryRefusal,
 } from './member-refusals.ts';
 import { SilenceTable, type Silence } from './silence-table.ts';
-
-export interface ClusterMember extends MemberProfile {
-  /** The Raft node id, starting at 1. */
-  readonly nodeId: number;
-  readonly state: NonNullable<RingMember['state']>;
-  /** The time of the entry that set `state`, Unix milliseconds. */
-  readonly sinceMs: number;
-  /** If true, the member should not lead any group. */
-  readonly inMaintenance?: boolean;
-  /** The member was made to leave by force, so nothing waits for its copies. */
-  readonly isForcedOut?: boolean;
-}
-
-/** The actual replicas of a partition, as reported by its leader. */
-export interface PartitionPlacement {
-  readonly replicas: readonly string[];
-  /** The members about to be promoted to voters. */
-  readonly rising?: readonly string[] | undefined;
-  /** The learners, including those about to be added. Absent until a leader of version 7 reports them. */
-  readonly learners?: readonly string[] | undefined;
-  /** The reporting leader's term. Reports from earlier terms are refused. */
-  readonly term: number;
-}
 
 /** The complete state, in snapshot form. */
 export interface ControlSnapshot {

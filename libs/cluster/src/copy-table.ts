@@ -11,8 +11,8 @@
  * Tested by copy-table.spec.ts and by the simulation in libs/testing/src/cluster-simulation.
  */
 import { Fault } from '@ringwatch/kernel';
+import type { ClusterTopology } from './cluster-topology.ts';
 import type { ControlEntry, CopyState } from './control-entry.ts';
-import type { ControlState } from './control-state.ts';
 
 /** Up to this many members, each holds every partition. */
 export const FULL_COPY_MEMBERS_MAX = 3;
@@ -26,8 +26,6 @@ export interface CopiesSnapshot {
   readonly restarts?: readonly (readonly [partition: number, timeMs: number])[];
 }
 
-type Cluster = Pick<ControlState, 'members' | 'map' | 'placements' | 'appliedIndex'>;
-
 const NONE: ReadonlyMap<string, CopyState> = new Map();
 
 export class CopyTable {
@@ -36,7 +34,7 @@ export class CopyTable {
   #fenceIndex: number;
 
   constructor(
-    private readonly cluster: Cluster,
+    private readonly cluster: ClusterTopology,
     snapshot: CopiesSnapshot,
   ) {
     this.#copies = snapshot.partitions.map((copies) => new Map(copies));

@@ -13,8 +13,9 @@ import { changesBetween, nextMap, type MapLimit, type PartitionChange } from '@r
 import type { PartitionMap, RingMember } from '@ringwatch/hash-ring';
 import { Fault } from '@ringwatch/kernel';
 import { isFromFuture } from '@ringwatch/kernel/internal/future';
+import type { ClusterMember } from './cluster-topology.ts';
 import { encodeControl, type ControlEntry } from './control-entry.ts';
-import { ControlState, type ClusterMember } from './control-state.ts';
+import { ControlState } from './control-state.ts';
 import { memberNameOf } from './member-names.ts';
 import { lastCopyRefusal } from './member-refusals.ts';
 

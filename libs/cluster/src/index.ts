@@ -13,16 +13,16 @@ export {
   type MemberAddresses,
   type MemberProfile,
 } from './control-entry.ts';
-export { ClusterReconciler, type ControlPort, type ReconcilerOptions } from './cluster-reconciler.ts';
+export { ClusterReconciler, type ReconcilerOptions } from './cluster-reconciler.ts';
+export type { ControlPort } from './control-port.ts';
 export { ControlMachine } from './control-machine.ts';
 export {
   ControlState,
-  type ClusterMember,
   type NamedChange,
   type ControlSnapshot,
   type InitialCluster,
-  type PartitionPlacement,
 } from './control-state.ts';
+export type { ClusterMember, PartitionPlacement } from './cluster-topology.ts';
 export {
   controlVotersOf,
   dutiesOf,

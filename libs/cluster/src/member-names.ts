@@ -1,5 +1,5 @@
 /** The names under which commands, pages, logs and alerts show brokers. */
-import type { ClusterMember } from './control-state.ts';
+import type { ClusterMember } from './cluster-topology.ts';
 
 type Members = ReadonlyMap<string, Pick<ClusterMember, 'id' | 'name' | 'nodeId' | 'state'>>;
 

@@ -2,15 +2,20 @@
  * The preconditions of membership changes. Each function returns the refusal, or undefined if there is none.
  */
 import type { Fault } from '@ringwatch/kernel';
+import type { ClusterMember, ClusterTopology } from './cluster-topology.ts';
 import type { ControlEntry, MemberProfile } from './control-entry.ts';
-import type { ClusterMember, ControlState } from './control-state.ts';
-import { refusal } from './copy-table.ts';
+import { refusal, type CopyTable } from './copy-table.ts';
 import { memberNameOf } from './member-names.ts';
 
 /** The maximum number of members, from cluster version 7. */
 export const BROKERS_MAX = 50;
 
-export function joinRefusal(state: ControlState, { id, version }: MemberProfile): Fault | undefined {
+interface MembershipState extends ClusterTopology {
+  readonly clusterVersion: number;
+  readonly copies: CopyTable | undefined;
+}
+
+export function joinRefusal(state: MembershipState, { id, version }: MemberProfile): Fault | undefined {
   const { clusterVersion, members, copies } = state;
   if (version < clusterVersion)
     return refusal('old_release', `the cluster has version ${clusterVersion}: upgrade the broker`);
@@ -20,7 +25,7 @@ export function joinRefusal(state: ControlState, { id, version }: MemberProfile)
   return refusal('too_many_members', detail);
 }
 
-export function leaveRefusal(state: ControlState, id: string, isForced: boolean): Fault | undefined {
+export function leaveRefusal(state: MembershipState, id: string, isForced: boolean): Fault | undefined {
   const remaining = othersOf(state, id).filter((member) => member.state !== 'leaving');
   if (remaining.length === 0) return refusal('last_member', 'the last broker cannot leave');
   const down = remaining.filter((member) => member.state === 'down').length;
@@ -33,7 +38,7 @@ export function leaveRefusal(state: ControlState, id: string, isForced: boolean)
   return isForced ? undefined : lastCopyRefusal(state, id);
 }
 
-export function lastCopyRefusal({ copies, members }: ControlState, id: string): Fault | undefined {
+export function lastCopyRefusal({ copies, members }: MembershipState, id: string): Fault | undefined {
   const last = members.get(id)?.isForcedOut === true ? [] : (copies?.lastCopiesOn(id) ?? []);
   if (last.length === 0) return undefined;
   const name = memberNameOf(members, id) ?? id;
@@ -44,7 +49,7 @@ export function lastCopyRefusal({ copies, members }: ControlState, id: string): 
 }
 
 export function recoveryRefusal(
-  { members, placements, copies: table }: ControlState,
+  { members, placements, copies: table }: MembershipState,
   { lost, copies }: ControlEntry & { kind: 'recover' },
 ): Fault | undefined {
   if (table === undefined)
@@ -58,7 +63,7 @@ export function recoveryRefusal(
 }
 
 export function maintenanceRefusal(
-  state: ControlState,
+  state: MembershipState,
   { id, isOn }: ControlEntry & { kind: 'maintenance' },
 ): Fault | undefined {
   const canLead = (member: ClusterMember): boolean =>
@@ -67,6 +72,6 @@ export function maintenanceRefusal(
   return refusal('last_member', 'no other broker could lead');
 }
 
-function othersOf({ members }: ControlState, id: string): readonly ClusterMember[] {
+function othersOf({ members }: MembershipState, id: string): readonly ClusterMember[] {
   return Array.from(members.values()).filter((member) => member.id !== id);
 }

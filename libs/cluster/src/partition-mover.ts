@@ -11,7 +11,7 @@
  * Tested by the simulation in libs/testing/src/cluster-simulation.
  */
 import type { NodeId } from '@ringwatch/raft';
-import type { ControlPort } from './cluster-reconciler.ts';
+import type { ControlPort } from './control-port.ts';
 import type { ControlState } from './control-state.ts';
 import type { CopyTable } from './copy-table.ts';
 import { readiestFirst } from './duties.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ClusterMember } from './control-state.ts';
+import type { ClusterMember } from './cluster-topology.ts';
 import { foundedState } from './fake.ts';
 import { rulePeersOf } from './rule-peers.ts';
 

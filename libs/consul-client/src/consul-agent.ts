@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { PassThrough } from 'node:stream';
 import { createInterface } from 'node:readline';
 import { Fault, toFault } from '@ringwatch/kernel';
-import { linkOf, type ConsulLink, type LinkOptions, type Send } from './link/consul-link.ts';
-import { byPath } from './link/npm-consul.ts';
+import { linkOf, type ConsulLink, type LinkOptions } from './link/consul-link.ts';
+import { byPath, type Send } from './link/npm-consul.ts';
 import { endable } from './watch/endable.ts';
 import { eventOf, type UserEvent } from './watch/user-events.ts';
 

@@ -8,7 +8,8 @@ export {
   type StyledField,
   type StyledFrame,
 } from './data/field-style.ts';
-export { findField, groupBy, rowsOf, sortedRows, type Cell, type Frame } from './data/frame.ts';
+export { findField, groupBy, rowsOf, sortedRows, type Frame } from './data/frame.ts';
+export type { Cell } from './data/reduce.ts';
 export { defaultQueryId, framesOf, seriesText, type QueryData } from './data/query-frames.ts';
 export { concatSeries, refreshRange, type LoadedRange } from './data/range-refresh.ts';
 export { readingsOf, type Reading } from './data/readings.ts';
@@ -31,7 +32,8 @@ export {
   REPEATS_MAX,
 } from './limits.ts';
 export { compileAlertFilter } from './alert-filter.ts';
-export { expandLink, isSafeUrl, type ExpandedLink, type LinkContext } from './links.ts';
+export { expandLink, type ExpandedLink, type LinkContext } from './links.ts';
+export { isSafeUrl } from './link-template.ts';
 export type { Dashboard, Link, Panel, PanelQuery, Row, Style, TagLink, Variable } from './schema.ts';
 export { findByGrafanaPath, rankTags, searchDashboards, type ListedDashboard } from './search.ts';
 export {

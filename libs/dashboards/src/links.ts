@@ -5,7 +5,9 @@
  *    expansion, because labels and variables are not trusted.
  * 2. An inserted value is URL-encoded, unless it is the whole URL or its format is `raw`.
  */
-import { findField, labelOf, type Cell, type Field, type Frame } from './data/frame.ts';
+import { findField, labelOf, type Field, type Frame } from './data/frame.ts';
+import type { Cell } from './data/reduce.ts';
+import { REFERENCE, isSafeUrl } from './link-template.ts';
 import type { Link } from './schema.ts';
 import { interpolateText, type Scope, type Selection } from './variables/interpolate.ts';
 import { ALL } from './vocabulary.ts';
@@ -33,25 +35,10 @@ export interface ExpandedLink {
   readonly newTab: boolean;
 }
 
-const BASE = 'https://base.invalid/';
 const URL_CHARACTERS_MAX = 16_000;
-/** `$name`, `[[name]]` or `${name.path:format}`. A path may contain `["any text"]`. */
-const REFERENCE = /\$(\w+)|\[\[(\w+)\]\]|\$\{((?:[^{}:"]|"[^"{}]*")+)(?::([^{}]*))?\}/g;
 const PATH_SEGMENT = /\["([^"]*)"\]|\['([^']*)'\]|\[(\d+)\]|([^.[]+)/g;
 const VARIABLE_PARAMETER = /[?&](var-\w+)=$/;
 const CELL_FORMS: readonly unknown[] = [undefined, 'raw', 'text', 'numeric'];
-
-/** Returns whether a browser would read `url` as an http, https or relative URL. */
-export function isSafeUrl(url: string): boolean {
-  // The parser ignores the same spaces and control characters as a browser.
-  if (!URL.canParse(url, BASE)) return false;
-  return ['http:', 'https:'].includes(new URL(url, BASE).protocol);
-}
-
-/** Returns whether the text around the references of `template` allows a safe URL. */
-export function isSafeTemplate(template: string): boolean {
-  return isSafeUrl(template.replaceAll(REFERENCE, '1')) || /^(https?|\$\{?\w+\}?):\/\//i.test(template);
-}
 
 /** Returns undefined if the result is not an http, https or relative URL, or is too long. */
 export function expandLink(link: Link, context: LinkContext): ExpandedLink | undefined {

@@ -13,7 +13,7 @@ import {
   ROWS_MAX,
   VARIABLES_MAX,
 } from './limits.ts';
-import { isSafeTemplate } from './links.ts';
+import { isSafeTemplate } from './link-template.ts';
 import { patternBudgetError, patternError } from './pattern.ts';
 import { COLOURS, PANEL_TYPES, REDUCERS } from './vocabulary.ts';
 

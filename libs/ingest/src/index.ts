@@ -1,7 +1,8 @@
 export { createIngest, type CreateIngestOptions, type WritePath } from './create-ingest.ts';
 export { bytesOf, FairIngest } from './fair-ingest.ts';
 export { renameForeignHosts } from './foreign-hosts.ts';
-export { SURPLUS_FACTOR, surplusFault, type IngestResult } from './ingest.ts';
+export { SURPLUS_FACTOR, surplusFault } from './ingest.ts';
+export type { IngestResult } from './ingest-result.ts';
 export { toItemFault } from './item-fault.ts';
 export { LeaderCheck, submitChecked, submitSamplesChecked } from './leader-checks.ts';
 export type { SampleResult } from './sample-writer.ts';

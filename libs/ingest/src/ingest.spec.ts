@@ -6,7 +6,8 @@ import { SCHEMAS_BYTES_MAX } from '@ringwatch/partition/internal';
 import type { Replica } from '@ringwatch/replica';
 import type { MemoryReplicaLog } from '@ringwatch/replica/fake';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { Ingest, type IngestResult } from './ingest.ts';
+import type { IngestResult } from './ingest-result.ts';
+import { Ingest } from './ingest.ts';
 import { batchOf, MemoryIngest, schema, SETTINGS } from './memory-ingest.suite.ts';
 
 const HOUR_MS = 3_600_000;

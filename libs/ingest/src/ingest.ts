@@ -30,6 +30,7 @@ import {
 import { CLOCK_JUMP_MS, LeaderClock } from '@ringwatch/replica';
 import type { SampleRequest } from '@ringwatch/samples';
 import type { DropRules } from './drop-rules.ts';
+import type { IngestResult } from './ingest-result.ts';
 import { toItemFault, type ItemRefusal } from './item-fault.ts';
 import type { IngestPartitions, IngestSettings } from './ports.ts';
 import type { RecentDrops } from './recent-drops.ts';
@@ -42,21 +43,6 @@ import {
 } from './request-writer.ts';
 import type { SampleCheckOptions } from './sample-checks.ts';
 import { SampleWriter, type SampleResult } from './sample-writer.ts';
-
-export interface IngestResult {
-  /** Reports stored for the first time. */
-  readonly accepted: number;
-  /** Reports that were stored already with equal content. */
-  readonly duplicates: number;
-  /** Reports older than the retained log. They go to the store only, which keeps the first per timestamp. */
-  readonly late: number;
-  /** Rejected reports, in request order. */
-  readonly refusals: readonly ItemRefusal[];
-  /** The log positions at which the reports were applied. */
-  readonly applied: readonly LogPosition[];
-  /** For the deprecated fields: the sum of all partitions' applied indexes; 0 if `applied` is empty. */
-  readonly logIndex: number;
-}
 
 export interface IngestOptions {
   readonly partitions: IngestPartitions;

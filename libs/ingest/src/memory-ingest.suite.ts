@@ -7,7 +7,8 @@ import { PartitionState, type PartitionSettings } from '@ringwatch/partition';
 import { EntryCache, Replica } from '@ringwatch/replica';
 import { MemoryReplicaLog, MemoryTarget } from '@ringwatch/replica/fake';
 import { SeriesBudget } from '@ringwatch/replica/internal';
-import { Ingest, type IngestResult } from './ingest.ts';
+import type { IngestResult } from './ingest-result.ts';
+import { Ingest } from './ingest.ts';
 import { submitSamplesChecked } from './leader-checks.ts';
 import type { IngestPartitions, IngestSettings } from './ports.ts';
 

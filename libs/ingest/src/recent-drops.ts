@@ -1,7 +1,7 @@
 /** Remembers which senders lost data recently, and why, so that a metric and an alert can name them. */
 import type { Clock, Fault, Logger } from '@ringwatch/kernel';
 import type { SampleRequest } from '@ringwatch/samples';
-import type { IngestResult } from './ingest.ts';
+import type { IngestResult } from './ingest-result.ts';
 import type { SampleResult } from './sample-writer.ts';
 
 /** Longer than the built-in alerts last after a drop. */

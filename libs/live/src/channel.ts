@@ -16,8 +16,8 @@
 import type { HostLimit, Position, WireHost, WireReport, WireSchema } from './frame.ts';
 import { encodeUpdateBody } from './frame.ts';
 import type { LiveFilter } from './filter.ts';
-import type { Labels, LiveReport } from './latest-table.ts';
 import { CHANNEL_HOSTS_MAX, CHANNEL_SCHEMAS_MAX } from './limits.ts';
+import type { Labels, LiveReport } from './live-report.ts';
 
 const NO_HOSTS: ReadonlySet<string> = new Set();
 

@@ -36,14 +36,8 @@ export {
 export { LiveSession, type FrameGuard, type SessionEffect, type SessionMoment } from './session.ts';
 export { LiveChannel, type ChannelSnapshot, type ChannelUpdate } from './channel.ts';
 export { compileFilter, type LiveFilter } from './filter.ts';
-export {
-  LATEST_HOSTS_MAX,
-  LatestTable,
-  type IncomingReport,
-  type Labels,
-  type LiveReport,
-  type LiveSchema,
-} from './latest-table.ts';
+export { LATEST_HOSTS_MAX, LatestTable, type IncomingReport } from './latest-table.ts';
+export type { Labels, LiveReport, LiveSchema } from './live-report.ts';
 export type { LabelInUse, MetricInUse, NamePage, NamePageQuery } from './name-index.ts';
 export {
   CHANNEL_HOSTS_MAX,

@@ -14,28 +14,8 @@
  */
 import { checkInteger } from '@ringwatch/kernel';
 import type { HostLimit } from './frame.ts';
+import type { Labels, LiveReport } from './live-report.ts';
 import { NameIndex } from './name-index.ts';
-
-export type Labels = Readonly<Record<string, string>>;
-
-/** The fields of a report that the live protocol needs. */
-export interface LiveReport {
-  readonly hostId: string;
-  /** Unix seconds. */
-  readonly timestamp: number;
-  readonly intervalMs: number;
-  readonly labels: Labels;
-  readonly schema: LiveSchema;
-  /** One per key of the schema; NaN when absent. */
-  readonly values: ArrayLike<number>;
-  /** True if the report arrived out of order: the host already has a newer report. */
-  readonly older?: true;
-  /**
-   * The highest timestamp (Unix seconds) seen before the host's clock went back. Absent once reports pass it
-   * again.
-   */
-  readonly clockWentBackFrom?: number;
-}
 
 /** An incoming report. If `labels` is undefined, the host keeps its current labels. */
 export type IncomingReport = Omit<LiveReport, 'labels' | 'older' | 'clockWentBackFrom'> & {
@@ -43,12 +23,6 @@ export type IncomingReport = Omit<LiveReport, 'labels' | 'older' | 'clockWentBac
   /** True if the report arrived long after its timestamp, so it is no evidence about the host's clock. */
   readonly late?: boolean;
 };
-
-export interface LiveSchema {
-  /** Equal exactly when the keys are. */
-  readonly hash: string;
-  readonly keys: readonly string[];
-}
 
 /** Default capacity of a table, in hosts. */
 export const LATEST_HOSTS_MAX = 100_000;

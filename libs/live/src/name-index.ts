@@ -10,7 +10,7 @@
  * Hot path: counts are mutated in place.
  */
 import { metricName } from '@ringwatch/metrics';
-import type { LiveReport } from './latest-table.ts';
+import type { LiveReport } from './live-report.ts';
 
 /** A metric and how many hosts report a series of it. */
 export interface MetricInUse {

@@ -1,4 +1,5 @@
-export { moveHost, type MovedHost, type MovedStore, type MoveHostOptions } from './redis/move-host.ts';
+export { moveHost, type MovedHost } from './redis/move-host.ts';
+export type { MovedStore, MoveHostOptions } from './redis/move-options.ts';
 export type {
   Conflict,
   MetricsStore,

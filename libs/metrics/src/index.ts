@@ -57,12 +57,8 @@ export {
 } from './block/gather-block.ts';
 export { decodeBlock } from './block/decode-block.ts';
 export { encodeBlock, type KnowsSchema } from './block/write-block.ts';
-export {
-  ReportAggregator,
-  type AggregateOptions,
-  type StepSamples,
-} from './legacy/aggregate-reports.ts';
-export { isAggregation, type AggregationName } from './aggregations/aggregation.ts';
+export { ReportAggregator, type AggregateOptions, type StepSamples } from './legacy/aggregate-reports.ts';
+export { isAggregation, type AggregationName } from './aggregations/aggregation-names.ts';
 export { Chunk, chunkSchemaHash, splitChunks } from './chunk/chunk.ts';
 export { openChunk, unpackReports, type UnpackOptions } from './chunk/unpack-chunk.ts';
 export { encodeChunk, encodeChunkTable } from './chunk/write-chunk.ts';

@@ -16,7 +16,8 @@ export { chunkSchemaHashes, chunkBytes, declaredRows, haveSameSchema, OWN_COLUMN
 export { SAMPLES_MAX } from './chunk/chunk-table.ts';
 export { ROWS_MAX } from './chunk/column-format.ts';
 export { SeriesSelector } from './series-selector.ts';
-export { AGGREGATIONS, type Aggregation } from './aggregations/aggregation.ts';
+export type { Aggregation } from './aggregations/aggregation.ts';
+export { AGGREGATIONS } from './aggregations/aggregation-names.ts';
 export { Sum } from './sum.ts';
 export { hasControls, preview, removeControls } from './plain-text.ts';
 export { fillReport } from './fill-report.ts';

@@ -1,12 +1,16 @@
 /** Scrape targets, and the rules that derive a target's URL, labels and host from what discovery found. */
 import { Fault } from '@ringwatch/kernel';
-import { canonicalSeriesKey, checkHostId, LIMITS_CEILING, formatSeriesKey } from '@ringwatch/metrics';
-import type { Labels } from '@ringwatch/metrics';
+import {
+  canonicalSeriesKey,
+  checkHostId,
+  LIMITS_CEILING,
+  formatSeriesKey,
+  type Labels,
+} from '@ringwatch/metrics';
 import { parseDuration } from '@ringwatch/promql';
 import { hostOfSeries } from '@ringwatch/samples';
 import type { ExpositionFormat } from './exposition.ts';
 import type { HttpSettings } from './http-client.ts';
-import type { DroppedTargets } from './listing/target-report.ts';
 
 /** Returns undefined to drop the label set. @throws {Fault} `out_of_range`. */
 export type Relabel = (labels: Labels) => Labels | undefined;
@@ -32,6 +36,16 @@ export interface ScrapePolicy {
   /** Infinity for no limit. */
   readonly limits: Readonly<Record<(typeof COUNT_LIMITS)[number] | 'body_size_limit', number>>;
   readonly relabel?: Relabel | undefined;
+}
+
+export const DROPPED_LISTED_MAX = 100;
+
+/** The targets of a job that relabelling has dropped. */
+export interface DroppedTargets {
+  readonly scrapePool: string;
+  readonly count: number;
+  /** The discovered labels of the first {@link DROPPED_LISTED_MAX}. */
+  readonly listed: readonly Labels[];
 }
 
 export interface Target {

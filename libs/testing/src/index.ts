@@ -13,12 +13,8 @@ export {
 } from './linearizability/check-linearizability.ts';
 export { History, type Operation, type PendingOperation } from './linearizability/history.ts';
 export { type Model } from './linearizability/model.ts';
-export {
-  keyValueModel,
-  type KeyValueInput,
-  type KeyValueOutput,
-  type KeyValueState,
-} from './linearizability/key-value-model.ts';
+export { keyValueModel, type KeyValueState } from './linearizability/key-value-model.ts';
+export type { KeyValueInput, KeyValueOutput } from './linearizability/key-value-operation.ts';
 export {
   casRegister,
   type RegisterInput,

@@ -18,28 +18,13 @@ import { TIMER_MAX_MS, type Clock, type Logger } from '@ringwatch/kernel';
 import { parseHostPort, stripBrackets } from '@ringwatch/kernel/internal/address';
 import { FollowedFiles } from '@ringwatch/kernel/system';
 import type { Certificates } from './certificates.ts';
+import type { GrpcCallers } from './grpc-callers.ts';
 import { authorizeMemberCall } from './member-calls.ts';
 import { certifiedUntil, clientOptions, serverOptions, watchHandshakes } from './mutual-tls.ts';
 import type { Role } from './tls-member.ts';
 import { PendingConnections } from './pending-connections.ts';
 
-/** Returns the roles that may call a method, such as `/ringwatch.v1.PeerService/Forward`. */
-export type RolesOf = (path: string) => readonly Role[];
-
 type Connector = ReturnType<ChannelCredentials['_createSecureConnector']>;
-
-export interface GrpcCallers {
-  /** The roles allowed for each method. Default: every member may call every method. */
-  readonly rolesOf?: RolesOf;
-  /** True for a method that enforces a certificate's host limit. Others refuse limited certificates. */
-  readonly enforcesHostLimit?: (path: string) => boolean;
-  /** Authorizes calls from clients without a certificate. Default: such clients are refused. */
-  readonly guests?: ServerInterceptor | undefined;
-  /** Notified, by peer address, when a token client's call is accepted or refused. */
-  readonly observer?: Pick<PendingConnections, 'accept' | 'refuse'>;
-  /** @deprecated Use `observer`, in which `letIn` is named `accept`. */
-  readonly waiting?: { letIn(peer: string): void; refuse(peer: string): void };
-}
 
 /** Returns server credentials that authorize members by role, or plaintext ones without `certificates`. */
 export function serverCredentials(

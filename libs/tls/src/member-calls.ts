@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { TLSSocket, type PeerCertificate } from 'node:tls';
 import { status, type StatusObject } from '@grpc/grpc-js';
 import type { Certificates } from './certificates.ts';
-import type { GrpcCallers } from './grpc.ts';
+import type { GrpcCallers } from './grpc-callers.ts';
 import { hostLimitIn } from './host-limit.ts';
 import { certificateRefusal } from './mutual-tls.ts';
 import { memberIn, ROLES } from './tls-member.ts';

@@ -7,9 +7,10 @@ import {
   type ChannelCredentials,
   type ServiceError,
 } from '@grpc/grpc-js';
+import type { GrpcCallers } from './grpc-callers.ts';
 import type { Certificates } from './index.ts';
 import { writeCertificates, type CertificateAuthority } from './authority.ts';
-import { channelCredentials, serverCredentials, type GrpcCallers } from './grpc.ts';
+import { channelCredentials, serverCredentials } from './grpc.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { closeMembers, memberOf, newAuthority } from './certified-members.ts';
 

@@ -21,7 +21,8 @@ import { choosePorts } from './ports.ts';
 import { describeQuic } from './quic-summary.ts';
 import { serverRefusal } from './server-probe.ts';
 import { withoutSecrets } from './server-urls.ts';
-import { recordSingle, shareProcess } from './single-plan.ts';
+import { recordSingle } from './single-marker.ts';
+import { shareProcess } from './single-plan.ts';
 import { parseStartOptions, type StartOptions } from './start-options.ts';
 import { Supervisor } from './supervisor.ts';
 import {

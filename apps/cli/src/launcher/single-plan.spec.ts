@@ -2,7 +2,8 @@ import { mkdirSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { recordSingle, shareProcess } from './single-plan.ts';
+import { recordSingle } from './single-marker.ts';
+import { shareProcess } from './single-plan.ts';
 import { parseStartOptions, type StartOptions } from './start-options.ts';
 import { planSystem } from './system-plan.ts';
 

@@ -1,25 +1,10 @@
-/** `start --single`: which apps share a process, and the file with which a data folder remembers it. */
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+/** `start --single`: which apps share a process. */
 import { HOSTED_APPS_VARIABLE, type HostedApp } from '@ringwatch/service/internal';
 import { FIRST_LOG_FD } from './app-process.ts';
 import type { PlannedApp } from './system-plan.ts';
 
-const MARKER = 'single';
-const MARKER_TEXT = 'ringwatch start runs this folder in one process, until it is given --brokers.\n';
 /** An agent has targets if one of these variables is set. */
 const TARGET_VARIABLES = /^RINGWATCH_(PROMETHEUS_CONFIG|SCRAPE(_FILE|_CONSUL_(SERVICE|TAG|NODE))?)$/;
-
-export function isSingleFolder(data: string): boolean {
-  return existsSync(join(data, MARKER));
-}
-
-/** Call it only while the apps hold their locks, so that a refused start changes nothing. */
-export function recordSingle(data: string, isSingle: boolean): void {
-  if (isSingle === isSingleFolder(data)) return;
-  if (isSingle) writeFileSync(join(data, MARKER), MARKER_TEXT);
-  else rmSync(join(data, MARKER));
-}
 
 /** Puts the apps into one process. A scraping agent stays separate, or it would delay acknowledgements. */
 export function shareProcess(plan: readonly PlannedApp[], env: NodeJS.ProcessEnv): PlannedApp[] {

@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util';
 import { brokersIn, hasCluster } from './data-folder.ts';
 import { BROKERS_MAX } from './ports.ts';
 import { urlRefusal, type ServerKind } from './server-urls.ts';
-import { isSingleFolder } from './single-plan.ts';
+import { isSingleFolder } from './single-marker.ts';
 
 export interface StartOptions {
   readonly brokers: number;

@@ -13,7 +13,7 @@ import {
 } from '@ringwatch/metrics';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { formatOf } from './report-format.ts';
+import { formatOf } from './select-format.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'report-files-'));
 

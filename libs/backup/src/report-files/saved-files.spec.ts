@@ -6,7 +6,7 @@ import { text as readAll } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { reportOf, type PlainReport } from '@ringwatch/metrics';
 import { afterAll, expect, test } from 'vitest';
-import { formatOf, readReports } from './report-format.ts';
+import { formatOf, readReports } from './select-format.ts';
 import type { ReadOptions } from './text-file.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'saved-files-'));

@@ -17,7 +17,7 @@ import {
   type BrokerApi,
 } from '@ringwatch/operator-client';
 import { ndjsonFormat } from '../report-files/ndjson-format.ts';
-import { formatOf, readReports } from '../report-files/report-format.ts';
+import { formatOf, readReports } from '../report-files/select-format.ts';
 import type { ReadOptions } from '../report-files/text-file.ts';
 import { publishExport } from './publish-export.ts';
 import { importReports, type Imported } from './store-import.ts';

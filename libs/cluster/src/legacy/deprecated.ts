@@ -1,7 +1,8 @@
 /** Previous names of renamed exports. */
 import { Bootstrapper, proposeInitialCluster, type BootstrapOptions } from '../bootstrap.ts';
 import { ClusterReconciler, type ReconcilerOptions } from '../cluster-reconciler.ts';
-import type { InitialCluster, PartitionPlacement } from '../control-state.ts';
+import type { PartitionPlacement } from '../cluster-topology.ts';
+import type { InitialCluster } from '../control-state.ts';
 import type { LivenessReport } from '../failure-detector.ts';
 import { initialGroupMembers } from '../group-moves.ts';
 import { withPreferredLeader } from '../duties.ts';

@@ -7,8 +7,8 @@
  * Tested by acl-filter.contract.spec.ts and consul-responses.spec.ts.
  */
 import { Fault, toFault } from '@ringwatch/kernel';
-import type { CallOptions, ConsulLink, Send } from './consul-link.ts';
-import { byPath, type ConsulHeaders } from './npm-consul.ts';
+import type { CallOptions, ConsulLink } from './consul-link.ts';
+import { byPath, type ConsulHeaders, type Send } from './npm-consul.ts';
 
 /** The list of nodes can be long, so a confirmed `node:read` is remembered for this time. */
 const NODES_CONFIRMED_MS = 60_000;

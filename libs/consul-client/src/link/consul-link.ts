@@ -34,6 +34,7 @@ import {
   type ConsulAnswer,
   type ConsulHeaders,
   type NpmConsul,
+  type Send,
 } from './npm-consul.ts';
 import { TokenFile } from './token-file.ts';
 
@@ -53,18 +54,6 @@ const WAIT_JITTER = 1 / 16;
 const RETRY_FRACTION_MIN = 0.1;
 const BACKOFF_BASE_MS = 50;
 const BACKOFF_MAX_MS = 500;
-
-/** Options of every request: context, timeout, token and blocking-query parameters. */
-export interface CommonOptions {
-  readonly ctx: EventEmitter;
-  readonly timeout: number;
-  readonly token?: string;
-  readonly index?: number | string;
-  readonly wait?: string;
-}
-
-/** Sends a request. It must include `common` in the request options. */
-export type Send = (client: NpmConsul, common: CommonOptions) => Promise<ConsulAnswer>;
 
 export interface CallOptions {
   readonly signal?: AbortSignal | undefined;

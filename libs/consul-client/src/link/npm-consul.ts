@@ -1,4 +1,5 @@
 /** Types for the part of npm `consul` 2.0.1 that this package uses. Its own types omit these options. */
+import type { EventEmitter } from 'node:events';
 import { Agent, type ClientRequest } from 'node:http';
 import { Agent as TlsAgent, type AgentOptions } from 'node:https';
 import type { Writable } from 'node:stream';
@@ -7,7 +8,6 @@ import { stripBrackets } from '@ringwatch/kernel/internal/address';
 import { closeIdleSockets } from '@ringwatch/kernel/internal/socket-pool';
 import Consul from 'consul';
 import type { ConsulOptions } from './consul-options.ts';
-import type { Send } from './consul-link.ts';
 import { checkConsulUrl } from './consul-url.ts';
 
 export type ConsulHeaders = Readonly<Record<string, string | undefined>>;
@@ -32,6 +32,18 @@ export interface NpmConsul {
   _request(options: object, ...steps: Respond[]): Promise<ConsulAnswer>;
   destroy(): void;
 }
+
+/** Options of every request: context, timeout, token and blocking-query parameters. */
+export interface CommonOptions {
+  readonly ctx: EventEmitter;
+  readonly timeout: number;
+  readonly token?: string;
+  readonly index?: number | string;
+  readonly wait?: string;
+}
+
+/** Sends a request. It must include `common` in the request options. */
+export type Send = (client: NpmConsul, common: CommonOptions) => Promise<ConsulAnswer>;
 
 /** The private options of a client. */
 interface Internals {

@@ -1,7 +1,6 @@
 /** The requests that keep a service or a node check registered with an agent. */
 import { Fault } from '@ringwatch/kernel';
-import type { Send } from '../link/consul-link.ts';
-import { byPath } from '../link/npm-consul.ts';
+import { byPath, type Send } from '../link/npm-consul.ts';
 import {
   checkOf,
   checksWithIds,

@@ -11,8 +11,8 @@
  */
 import { backoffMs, checkIntegers, Fault, sleep, TIMER_MAX_MS, toFault } from '@ringwatch/kernel';
 import { hadNoEffect } from '../link/consul-fault.ts';
-import { CLOSED, linkOf, type ConsulLink, type LinkOptions, type Send } from '../link/consul-link.ts';
-import { byPath } from '../link/npm-consul.ts';
+import { CLOSED, linkOf, type ConsulLink, type LinkOptions } from '../link/consul-link.ts';
+import { byPath, type Send } from '../link/npm-consul.ts';
 import { notify } from '../watch/follow.ts';
 import { agentEntryOf, type AgentEntry } from './agent-entry.ts';
 import {

@@ -5,9 +5,9 @@
 import { handleConsulRequest } from '../embedded/consul-http.ts';
 import { EmbeddedConsul } from '../embedded/embedded-consul.ts';
 import { consulFault } from '../link/consul-fault.ts';
-import { ConsulLink, type Send } from '../link/consul-link.ts';
+import { ConsulLink } from '../link/consul-link.ts';
 import type { ConsulOptions } from '../link/consul-options.ts';
-import { byPath } from '../link/npm-consul.ts';
+import { byPath, type Send } from '../link/npm-consul.ts';
 import { checksWithIds, registrationOf, type Health, type ServiceDefinition } from './definition.ts';
 
 /** A service that the agent has. */

@@ -12,7 +12,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { KvEntry } from '../kv/kv-store.ts';
 import { sameEntries, sameEntry } from '../kv/watch-prefix.ts';
 import { readServiceListing, type ServiceQuery } from '../link/acl-filter.ts';
-import { linkOf, type ConsulLink, type LinkOptions, type Send } from '../link/consul-link.ts';
+import { linkOf, type ConsulLink, type LinkOptions } from '../link/consul-link.ts';
+import type { Send } from '../link/npm-consul.ts';
 import {
   instancesOf,
   instancesQuery,

@@ -8,10 +8,10 @@ import {
   sortedRows,
   TIME,
   VALUE,
-  type Cell,
   type Field,
   type Frame,
 } from './frame.ts';
+import type { Cell } from './reduce.ts';
 
 /** Merges rows that agree in the columns that all frames have, unless one would overwrite a value. */
 export function mergeFrames(frames: readonly Frame[]): Frame {

@@ -3,8 +3,9 @@ import { patternReplacer } from '../pattern.ts';
 import type { Mapping, Panel, Style } from '../schema.ts';
 import type { Scope } from '../variables/interpolate.ts';
 import { COLOURS } from '../vocabulary.ts';
-import { fieldTest, renamed, type Cell, type Field, type Frame } from './frame.ts';
+import { fieldTest, renamed, type Field, type Frame } from './frame.ts';
 import { fillName } from './query-frames.ts';
+import type { Cell } from './reduce.ts';
 
 export interface StyledField extends Field {
   readonly style: Style;

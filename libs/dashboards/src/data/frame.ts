@@ -3,10 +3,8 @@ import { Fault } from '@ringwatch/kernel';
 import { CELLS_MAX } from '../limits.ts';
 import { patternTest } from '../pattern.ts';
 import type { FieldMatch } from '../schema.ts';
-import { reduceCells } from './reduce.ts';
+import { reduceCells, type Cell } from './reduce.ts';
 
-/** A time is in Unix milliseconds. */
-export type Cell = number | string | null;
 export type Labels = Readonly<Record<string, string>>;
 
 export interface Field {

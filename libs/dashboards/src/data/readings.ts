@@ -1,8 +1,8 @@
 /** The single values that stat, gauge, bar gauge and pie panels show. */
 import type { Panel } from '../schema.ts';
 import type { StyledField, StyledFrame } from './field-style.ts';
-import { fieldTest, type Cell } from './frame.ts';
-import { reduceCells } from './reduce.ts';
+import { fieldTest } from './frame.ts';
+import { reduceCells, type Cell } from './reduce.ts';
 
 export interface Reading {
   readonly name: string;

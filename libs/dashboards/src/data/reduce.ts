@@ -1,5 +1,7 @@
 import type { Reducer } from '../vocabulary.ts';
-import type { Cell } from './frame.ts';
+
+/** A time is in Unix milliseconds. */
+export type Cell = number | string | null;
 
 /** Reduces a column to one value. A column without values gives null, except for the counts. */
 export function reduceCells(cells: readonly Cell[], reducer: Reducer): Cell {

@@ -13,11 +13,10 @@ import {
   rowsOf,
   sortedRows,
   TIME,
-  type Cell,
   type Field,
   type Frame,
 } from './frame.ts';
-import { reduceCells } from './reduce.ts';
+import { reduceCells, type Cell } from './reduce.ts';
 
 const NAME_CHARACTERS_MAX = 2_000;
 

@@ -3,7 +3,6 @@ import { randomUUID } from 'node:crypto';
 import { Fault } from '@ringwatch/kernel';
 import { metricName, parseSeriesKey, type SeriesKey } from '@ringwatch/metrics';
 import { METRIC_NAME } from '@ringwatch/promql';
-import { SEGMENT_CHUNKS } from './chunks.ts';
 import { check, decodeDocument, encodeDocument, type ByteRange } from './part.ts';
 import { VALUE_TYPES, type BlockOrigin, type SeriesId, type ValueType } from './series.ts';
 
@@ -71,6 +70,9 @@ export type Postings = readonly (readonly [value: string, pages: readonly number
 export interface ClockRef extends ByteRange, SpanMs {
   readonly rows: number;
 }
+
+/** A longer series has several segments, so that a short range reads few bytes. */
+export const SEGMENT_CHUNKS = 16;
 
 /** Consecutive rows of a series, and the part with their values. */
 export interface Segment extends SeriesId, ByteRange {

@@ -7,6 +7,7 @@ import {
   encodeIndexPage,
   FOOTER_BYTES,
   labelPairsOf,
+  SEGMENT_CHUNKS,
   type BlockInfo,
   type BlockPlan,
   type ClockRef,
@@ -15,7 +16,7 @@ import {
   type PageBounds,
   type Segment,
 } from './block-index.ts';
-import { encodeClock, encodeValues, SEGMENT_CHUNKS } from './chunks.ts';
+import { encodeClock, encodeValues } from './chunks.ts';
 import { encodeDocument, type ByteRange } from './part.ts';
 import {
   columnOf,

@@ -16,8 +16,6 @@ import {
   type ValueType,
 } from './series.ts';
 
-/** A longer series has several segments, so that a short range reads few bytes. */
-export const SEGMENT_CHUNKS = 16;
 /** The first byte of a column that equals an earlier column. */
 const SAME_COLUMN = 7;
 const VARINT_BYTES = 8;

@@ -12,8 +12,9 @@
 import type { Clock } from '@ringwatch/kernel';
 import type { ChannelSnapshot, ChannelUpdate, LiveChannel } from '../channel.ts';
 import { encodeFrame, updateHead, type Position, type ResetReason } from '../frame.ts';
-import type { LatestTable, LiveReport } from '../latest-table.ts';
+import type { LatestTable } from '../latest-table.ts';
 import { CONFLATE_FROM_BYTES } from '../limits.ts';
+import type { LiveReport } from '../live-report.ts';
 import type { LiveSession, SessionEffect, SessionMoment } from '../session.ts';
 import { AHEAD_MS_MAX, Replay, type ReplaySource } from './replay.ts';
 

@@ -2,7 +2,7 @@
  * The channel groups of a hub. Groups whose filter lists host ids are indexed by those ids, so a batch costs
  * nothing for the groups of other hosts.
  */
-import type { LiveReport } from '../latest-table.ts';
+import type { LiveReport } from '../live-report.ts';
 import type { Batch, ChannelGroup } from './channel-group.ts';
 
 export class GroupIndex {

@@ -23,8 +23,9 @@ import {
   type SourceStatus,
   type SubscribeFrame,
 } from '../frame.ts';
-import type { LatestTable, LiveReport } from '../latest-table.ts';
+import type { LatestTable } from '../latest-table.ts';
 import { CLOSE_GOING_AWAY, CONFLATE_FROM_BYTES } from '../limits.ts';
+import type { LiveReport } from '../live-report.ts';
 import type { SampleLink } from '../samples/sample-stream.ts';
 import { ViewerSamples, type SampleSource } from '../samples/viewer-samples.ts';
 import { LiveSession, type FrameGuard, type SessionEffect, type SessionMoment } from '../session.ts';

@@ -11,7 +11,7 @@
  */
 import type { Clock } from '@ringwatch/kernel';
 import type { Position } from '../frame.ts';
-import type { LiveReport } from '../latest-table.ts';
+import type { LiveReport } from '../live-report.ts';
 
 /** How long an entry is kept. */
 export const REPLAY_WINDOW_MS = 60_000;

@@ -10,8 +10,8 @@
  */
 import { sameMetadata, wireHost, type ChannelUpdate, type LiveChannel } from '../channel.ts';
 import { encodeUpdateBody, type Position, type WireHost, type WireReport } from '../frame.ts';
-import type { LiveReport } from '../latest-table.ts';
 import { REPORTS_PER_FRAME_MAX, VALUES_PER_FRAME_MAX } from '../limits.ts';
+import type { LiveReport } from '../live-report.ts';
 import type { LogEntry, ReplayBuffer } from './replay-buffer.ts';
 
 /** How long a gateway may skip entries for a viewer before the viewer's position counts as invalid. */

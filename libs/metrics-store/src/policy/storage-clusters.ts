@@ -4,7 +4,9 @@ import { clusterOf, MAIN_CLUSTER } from '@ringwatch/partition';
 import type { ServerInfo } from '@ringwatch/redis-client';
 import type { MetricsStore } from '../index.ts';
 import { ConfiguredStore, type ConfiguredStoreOptions } from './configured-store.ts';
-import { REDIS_WRITES_MAX } from './store-target.ts';
+
+/** Limit on concurrent writes to a Redis tier. With fewer, the broker and Redis wait for each other. */
+export const REDIS_WRITES_MAX = 8;
 
 export interface OpenTier<Store extends MetricsStore = MetricsStore> {
   readonly store: Store;

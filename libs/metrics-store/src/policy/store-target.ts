@@ -15,8 +15,6 @@ import type { OpenTier } from './storage-clusters.ts';
 
 /** Limit on concurrent writes to the embedded store, across partitions. More would take CPU from ingest. */
 export const WRITES_MAX = 2;
-/** Limit on concurrent writes to a Redis tier. With fewer, the broker and Redis wait for each other. */
-export const REDIS_WRITES_MAX = 8;
 
 /**
  * Packed reports are flushed when their window ends, or when the unflushed bytes reach this fraction of the

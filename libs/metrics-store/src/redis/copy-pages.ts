@@ -2,7 +2,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { mergeSeries, readPage, type SampleSeries, type StoredPages } from '@ringwatch/samples';
 import { hourStartMs, pagesByDay } from '@ringwatch/samples/internal';
-import type { MovedStore, MoveHostOptions } from './move-host.ts';
+import type { MovedStore, MoveHostOptions } from './move-options.ts';
 import type { RedisHistory } from './redis-history.ts';
 
 /** Samples that expire within this time are not copied, because they may expire during the copy. */

@@ -10,29 +10,10 @@
  */
 import { createHash } from 'node:crypto';
 import type { Report } from '@ringwatch/metrics';
-import type { LogPosition } from '@ringwatch/redis-keyspace';
 import { copyRollups } from '../summaries/copy-rollups.ts';
 import type { StoredRange } from '../metrics-store.ts';
 import { copyPages, copyRollupPages } from './copy-pages.ts';
-import type { RedisHistory } from './redis-history.ts';
-import type { RedisStore } from './redis-store.ts';
-
-/** The source and destination of one storage tier: raw reports or packed history. */
-export interface MovedStore<Store extends RedisStore | RedisHistory = RedisStore | RedisHistory> {
-  readonly from: Store;
-  readonly to: Store;
-  /** The retention of this tier, in milliseconds. */
-  readonly retentionMs: number;
-}
-
-export interface MoveHostOptions {
-  readonly stores: readonly MovedStore[];
-  /** Every store has applied the log up to `index`, including deletions, and none beyond `appliedIndex`. */
-  readonly settled: LogPosition & { readonly appliedIndex: number };
-  readonly nowMs: () => number;
-  /** A rate limiter. It is called before `reports` reports are copied, and resolves when they may be. */
-  readonly pace: (reports: number) => Promise<void>;
-}
+import type { MovedStore, MoveHostOptions } from './move-options.ts';
 
 export interface MovedHost {
   /** The number of reports that the destination did not have yet. */

@@ -2,11 +2,6 @@
  * Aggregations reduce the values of a metric to one value per step. Values must arrive in time order, and the
  * caller takes the result of a step when the next step starts.
  */
-import { Average } from './average.ts';
-import { Greatest } from './greatest.ts';
-import { Increase } from './increase.ts';
-import { Last } from './last.ts';
-import { Least } from './least.ts';
 
 /** The aggregation state of one metric. */
 export interface Aggregation {
@@ -18,17 +13,4 @@ export interface Aggregation {
   join(stats: Float64Array, at: number): void;
   /** Returns the result of the step, or NaN if it had no values, and starts the next step. */
   take(): number;
-}
-
-export const AGGREGATIONS = {
-  avg: Average,
-  min: Least,
-  max: Greatest,
-  last: Last,
-  increase: Increase,
-} as const satisfies Readonly<Record<string, new () => Aggregation>>;
-export type AggregationName = keyof typeof AGGREGATIONS;
-
-export function isAggregation(name: string): name is AggregationName {
-  return Object.hasOwn(AGGREGATIONS, name);
 }

@@ -3,7 +3,7 @@ import { SeriesTotals } from '../legacy/series-totals.ts';
 import { packValues, type Report } from '../report.ts';
 import { schemaOf } from '../schema.ts';
 import { summaryOf, type Summary } from '../summary/summary.ts';
-import type { AggregationName } from './aggregation.ts';
+import type { AggregationName } from './aggregation-names.ts';
 import { mergeTotals, combineSeries, type StepTotal } from './series-totals.ts';
 
 const WINDOW = 600;

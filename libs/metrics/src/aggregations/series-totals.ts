@@ -3,7 +3,7 @@
  * the series of each step are combined.
  */
 import { Sum, type SumParts } from '../sum.ts';
-import type { AggregationName } from './aggregation.ts';
+import type { AggregationName } from './aggregation-names.ts';
 
 /** The functions that combine several series into one value (the `together` parameter of a query). */
 export const COMBINERS = ['avg', 'sum', 'min', 'max'] as const;

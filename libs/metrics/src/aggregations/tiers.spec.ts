@@ -8,7 +8,7 @@ import { schemaOf } from '../schema.ts';
 import { decodeDay, encodeDay, hoursOf } from '../summary/summary-values.ts';
 import { joinSummaries, summaryOf, type Summary } from '../summary/summary.ts';
 import { ReportAggregator } from '../legacy/aggregate-reports.ts';
-import type { AggregationName } from './aggregation.ts';
+import type { AggregationName } from './aggregation-names.ts';
 import { combineSeries, mergeTotals, type StepTotal } from './series-totals.ts';
 
 const HOUR = 3_600;

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import type { AggregationName } from '../aggregations/aggregation-names.ts';
 import { packValues, toPlain, type PlainReport, type Report } from '../report.ts';
 import { schemaOf } from '../schema.ts';
 import { summaryOf, type Summary } from '../summary/summary.ts';
 import { ReportAggregator, type AggregateOptions } from './aggregate-reports.ts';
-import type { AggregationName } from '../aggregations/aggregation.ts';
 
 function report(timestamp: number, metrics: Readonly<Record<string, number>>): Report {
   const schema = schemaOf(Object.keys(metrics));

@@ -5,11 +5,12 @@
  *    is the start of its step.
  * 2. Each metric is reduced by its own aggregation. A metric without a value in a step is absent from it.
  */
+import { AGGREGATIONS, type AggregationName } from '../aggregations/aggregation-names.ts';
 import { isCounter } from '../series-key.ts';
 import { packValues, type Report } from '../report.ts';
 import { schemaOf, type Schema } from '../schema.ts';
 import { STATS, type Summary } from '../summary/summary.ts';
-import { AGGREGATIONS, type Aggregation, type AggregationName } from '../aggregations/aggregation.ts';
+import type { Aggregation } from '../aggregations/aggregation.ts';
 import { summarisedAs } from '../aggregations/series-totals.ts';
 
 /** A report's interval is a 32-bit field. */

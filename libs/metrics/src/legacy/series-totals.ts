@@ -1,4 +1,5 @@
-import { AGGREGATIONS, type Aggregation, type AggregationName } from '../aggregations/aggregation.ts';
+import { AGGREGATIONS, type AggregationName } from '../aggregations/aggregation-names.ts';
+import type { Aggregation } from '../aggregations/aggregation.ts';
 import { sumFields, type StepTotal } from '../aggregations/series-totals.ts';
 import { Sum } from '../sum.ts';
 

@@ -1,12 +1,28 @@
 /** Applies the entry `delete-series` to the hosts of a partition. */
+import type { HostTable } from '../host-table.ts';
 import { setLatestSchema, type HostRecord } from '../host.ts';
-import type { PartitionState } from '../partition-state.ts';
+import type { ActiveSeries } from '../samples/active-series.ts';
+import type { LoggedSchemas } from '../schema-table.ts';
+import type { SharedCatalogue } from '../shared-catalogue.ts';
 import { Mask, toInstant } from './mask.ts';
-import type { DeletedSeries, DeleteSeries } from './series-deletions.ts';
+import type { DeletedSeries, DeleteSeries, SeriesDeletions } from './series-deletions.ts';
 import { coversKey, coversSpan, type Tombstone } from './tombstone.ts';
 
+/** The part of the partition's state that a deletion reads or changes. */
+interface DeletionState {
+  readonly hosts: HostTable;
+  readonly schemas: LoggedSchemas;
+  readonly series: ActiveSeries;
+  readonly seriesDeletions: SeriesDeletions;
+  readonly catalogue: SharedCatalogue;
+  readonly firstIndex: number;
+  readonly appliedIndex: number;
+  readonly timeMs: number;
+  readonly beforeChange: ((host: HostRecord) => void) | undefined;
+}
+
 /** The range ends with the newest data of its hosts, so that their later data starts no step. */
-export function applySeriesDeletion(state: PartitionState, index: number, body: DeleteSeries): void {
+export function applySeriesDeletion(state: DeletionState, index: number, body: DeleteSeries): void {
   const { seriesDeletions, hosts, timeMs } = state;
   const { id, by, description, startMs } = body;
   if (seriesDeletions.has(id)) return;
@@ -48,7 +64,7 @@ function newestMsOf(host: HostRecord, { origin }: DeletedSeries): number {
 }
 
 /** A report that is deleted as a whole frees its timestamp, so that it can be imported again. */
-function deleteReports(state: PartitionState, host: HostRecord, mask: Mask): void {
+function deleteReports(state: DeletionState, host: HostRecord, mask: Mask): void {
   // A report that a trim has passed must still count as trimmed.
   host.timeline.forgetBefore(state.firstIndex, state.appliedIndex);
   host.timeline.remove((timestamp) => mask.deletesReport(timestamp));
@@ -65,7 +81,7 @@ function deleteReports(state: PartitionState, host: HostRecord, mask: Mask): voi
 }
 
 /** A series stays active if it may have samples after the range. */
-function deleteSamples(state: PartitionState, host: HostRecord, tombstone: Tombstone): void {
+function deleteSamples(state: DeletionState, host: HostRecord, tombstone: Tombstone): void {
   const { samples } = host;
   if (samples === undefined) return;
   const covers = (timeMs: number): boolean => coversSpan(tombstone, { firstMs: timeMs, lastMs: timeMs });

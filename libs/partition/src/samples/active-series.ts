@@ -6,11 +6,13 @@
  * 2. A copied group is accepted only while its original is retained, which keeps its numbers valid.
  * 3. No state is kept per sample: readers and stores drop repeats.
  */
+import type { SeriesDeletions } from '../deletion/series-deletions.ts';
+import type { HostTable } from '../host-table.ts';
 import type { HostKind, HostRecord } from '../host.ts';
 import { sampleAliveAtMs } from '../liveness.ts';
-import type { PartitionState } from '../partition-state.ts';
 import { ReportStatus } from '../report-status.ts';
 import { reviveBySamples } from '../retirement.ts';
+import type { StorageRoutes } from '../storage-routes.ts';
 import { readKeys } from './key-list.ts';
 import { isMachineKey } from './machine-metrics.ts';
 import { GroupFlag, type SampleBlock, type SampleGroup } from './sample-block.ts';
@@ -22,10 +24,15 @@ const BACKFILL_AGE_MS_MIN = 3_600_000;
 /** From entry `index` on, the log has samples dated up to `until` (whole Unix seconds). */
 export type SampleStep = readonly [index: number, until: number];
 
-type State = Pick<
-  PartitionState,
-  'hosts' | 'routes' | 'firstIndex' | 'timeMs' | 'beforeChange' | 'seriesDeletions'
->;
+/** The part of the partition's state that the active series depend on. */
+interface State {
+  readonly hosts: HostTable;
+  readonly routes: StorageRoutes;
+  readonly seriesDeletions: SeriesDeletions;
+  readonly firstIndex: number;
+  readonly timeMs: number;
+  readonly beforeChange: ((host: HostRecord) => void) | undefined;
+}
 
 export class ActiveSeries {
   /** Ascending in both fields. Only the first step can be before the retained log. */

@@ -1,15 +1,13 @@
 /** Evaluates an expression whose fragments run at other brokers. The result equals that of `evaluate`. */
 import { selectExtremes } from '../engine/aggregate.ts';
-import { evaluateWith, settingsOf, type EvaluateOptions, type QueryResult } from '../engine/evaluate.ts';
+import { evaluateWith, settingsOf, type QueryResult } from '../engine/evaluate.ts';
 import { SERIES_WORK, type Grid, type VectorStream } from '../engine/evaluation.ts';
 import { Evaluator } from '../engine/evaluator.ts';
 import type { Matcher } from '../matcher.ts';
 import { childrenOf, selectorsOf, type Expression, type Selector } from '../syntax/ast.ts';
-import type { Fragment } from './evaluate-fragment.ts';
+import type { Fragment, DistributedOptions } from './evaluate-fragment.ts';
 import { planFragments, type NodePath } from './fragment-plan.ts';
 import { isMergeable, PartialGroups, type FragmentRow, type MergeableAggregation } from './partial-groups.ts';
-
-export type DistributedOptions = Omit<EvaluateOptions, 'delaysNameRemoval'>;
 
 /** The results of a fragment over disjoint sets of series, in any order. The evaluator owns the rows. */
 export interface FragmentResults extends Omit<QueryResult, 'value'> {

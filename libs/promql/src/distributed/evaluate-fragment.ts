@@ -1,12 +1,13 @@
 /** Evaluates a fragment over the series of one broker. */
 import { Fault } from '@ringwatch/kernel';
-import { settingsOf, type QueryResult } from '../engine/evaluate.ts';
+import { settingsOf, type QueryResult, type EvaluateOptions } from '../engine/evaluate.ts';
 import { SERIES_BYTES, type Grid } from '../engine/evaluation.ts';
 import { Evaluator } from '../engine/evaluator.ts';
 import type { Expression } from '../syntax/ast.ts';
-import type { DistributedOptions } from './evaluate-distributed.ts';
 import { fragmentAt, type NodePath } from './fragment-plan.ts';
 import { isMergeable, PartialGroups, type FragmentRow } from './partial-groups.ts';
+
+export type DistributedOptions = Omit<EvaluateOptions, 'delaysNameRemoval'>;
 
 /** A node of an expression, and its evaluation times. They differ from the query's inside a subquery. */
 export interface Fragment {

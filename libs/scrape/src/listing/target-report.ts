@@ -1,7 +1,7 @@
 /** The state of an agent's targets, with the fields of Prometheus' `/targets`, and without secrets. */
 import type { Labels } from '@ringwatch/metrics';
 import { formatDuration } from '@ringwatch/promql/internal';
-import { PARAM_PREFIX, redactUrl, type Target } from '../target.ts';
+import { PARAM_PREFIX, redactUrl, type Target, type DroppedTargets } from '../target.ts';
 
 export type TargetHealth = 'unknown' | 'up' | 'down';
 
@@ -26,21 +26,12 @@ export interface ActiveTarget {
   readonly scrapeTimeout: string;
 }
 
-/** The targets of a job that relabelling has dropped. */
-export interface DroppedTargets {
-  readonly scrapePool: string;
-  readonly count: number;
-  /** The discovered labels of the first {@link DROPPED_LISTED_MAX}. */
-  readonly listed: readonly Labels[];
-}
-
 export interface TargetReport {
   readonly active: readonly ActiveTarget[];
   readonly dropped: readonly DroppedTargets[];
   readonly problems: readonly string[];
 }
 
-export const DROPPED_LISTED_MAX = 100;
 /** The limits on a report as JSON, and after compression. */
 export const REPORT_BYTES_MAX = 16 * 1024 * 1024;
 export const REPORT_GZIP_BYTES_MAX = 2 * 1024 * 1024;

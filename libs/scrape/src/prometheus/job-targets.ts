@@ -3,8 +3,15 @@ import { hash } from 'node:crypto';
 import { Fault } from '@ringwatch/kernel';
 import type { Labels } from '@ringwatch/metrics';
 import { formatDuration } from '@ringwatch/promql/internal';
-import { DROPPED_LISTED_MAX, withoutSecrets } from '../listing/target-report.ts';
-import { identifyTarget, PARAM_PREFIX, parseDurationMs, storedLabelsOf, urlOf } from '../target.ts';
+import { withoutSecrets } from '../listing/target-report.ts';
+import {
+  identifyTarget,
+  PARAM_PREFIX,
+  parseDurationMs,
+  storedLabelsOf,
+  urlOf,
+  DROPPED_LISTED_MAX,
+} from '../target.ts';
 import type { Discovery, Relabel, ScrapePolicy, Target } from '../target.ts';
 import type { ScrapeJob } from './read-job.ts';
 import { compileRelabel } from './relabel.ts';

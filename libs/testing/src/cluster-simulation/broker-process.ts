@@ -40,7 +40,7 @@ export class BrokerProcess {
   #control!: ControlGroup;
 
   constructor(
-    private readonly broker: SimulatedBroker,
+    private readonly broker: SimulatedBroker<BrokerProcess>,
     readonly life: ProcessLife,
   ) {
     const { node, member, world } = broker;

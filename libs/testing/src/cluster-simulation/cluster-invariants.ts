@@ -5,23 +5,31 @@ import {
   type ControlState,
   type MemberChange,
   type ReconcilerOptions,
+  type MemberProfile,
 } from '@ringwatch/cluster';
 import { xxh32, type PartitionMap } from '@ringwatch/hash-ring';
 import type { NodeId } from '@ringwatch/raft';
 import type { GroupId, RaftGroup } from '@ringwatch/raft-node';
+import type { SimulatedNode } from '../raft-simulation/simulated-node.ts';
 import type { CopyInvariants } from './copy-invariants.ts';
 import { Violation, type RaftInvariants } from '../raft-simulation/raft-invariants.ts';
-import type { SimulatedBroker } from './simulated-broker.ts';
 
 export type ClusterSettings = Required<
   Pick<ReconcilerOptions, 'offlineMs' | 'holdDownMs' | 'forgetMs' | 'lagMax'>
 >;
 
+interface ObservedBroker {
+  readonly member: MemberProfile;
+  readonly node: SimulatedNode;
+  /** The virtual times of the latest heartbeats from each other broker, by id. */
+  readonly contacts: ReadonlyMap<string, readonly number[]>;
+}
+
 export interface InvariantsWorld {
   readonly settings: ClusterSettings;
   readonly control: GroupId;
   readonly partitions: readonly GroupId[];
-  readonly brokers: ReadonlyMap<NodeId, SimulatedBroker>;
+  readonly brokers: ReadonlyMap<NodeId, ObservedBroker>;
   readonly controlInvariants: RaftInvariants;
   readonly copies: CopyInvariants;
   /** The newest cluster state that any broker has. */

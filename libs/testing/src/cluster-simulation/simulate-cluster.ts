@@ -23,11 +23,8 @@ import type { NodeId } from '@ringwatch/raft';
 import type { GroupId } from '@ringwatch/raft-node';
 import { checkLinearizability } from '../linearizability/check-linearizability.ts';
 import { History } from '../linearizability/history.ts';
-import {
-  keyValueModel,
-  type KeyValueInput,
-  type KeyValueOutput,
-} from '../linearizability/key-value-model.ts';
+import { keyValueModel } from '../linearizability/key-value-model.ts';
+import type { KeyValueInput, KeyValueOutput } from '../linearizability/key-value-operation.ts';
 import { Nemesis, type FaultKind } from '../raft-simulation/nemesis.ts';
 import { RaftInvariants, Violation } from '../raft-simulation/raft-invariants.ts';
 import { SimulatedClient } from '../raft-simulation/simulated-client.ts';
@@ -89,9 +86,9 @@ export async function simulateCluster(options: ClusterOptions) {
 
 class Simulation {
   readonly #scenario: Scenario;
-  readonly #world: BrokerWorld;
+  readonly #world: BrokerWorld<BrokerProcess>;
   readonly #nodeWorld: NodeWorld;
-  readonly #brokers = new Map<NodeId, SimulatedBroker>();
+  readonly #brokers = new Map<NodeId, SimulatedBroker<BrokerProcess>>();
   readonly #nodes: SimulatedNode[] = [];
   readonly #histories = new Map<GroupId, History<KeyValueInput, KeyValueOutput>>();
   readonly #clients: SimulatedClient[] = [];
@@ -172,7 +169,7 @@ class Simulation {
     };
   }
 
-  #newWorld(random: SeededRandom): BrokerWorld {
+  #newWorld(random: SeededRandom): BrokerWorld<BrokerProcess> {
     const time = new VirtualTime();
     const conditions = {
       lossRatio: random.next() * 0.05,
@@ -269,8 +266,8 @@ class Simulation {
     for (const { member } of waiting) throw new Violation(`${member.id} serves no complete read at the end`);
   }
 
-  #brokerOf({ id }: SimulatedNode): SimulatedBroker {
-    return this.#brokers.get(id) as SimulatedBroker;
+  #brokerOf({ id }: SimulatedNode): SimulatedBroker<BrokerProcess> {
+    return this.#brokers.get(id) as SimulatedBroker<BrokerProcess>;
   }
 
   #add(id: NodeId, member: MemberProfile): void {

@@ -2,26 +2,32 @@
  * One broker of a simulated cluster: its machine, which outlives processes, and its calls to other brokers.
  */
 import type { ControlState, InitialCluster, MemberProfile } from '@ringwatch/cluster';
-import { Fault, type Random } from '@ringwatch/kernel';
+import { Fault, type Random, type Clock } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import type { GroupId } from '@ringwatch/raft-node';
 import type { RaftInvariants } from '../raft-simulation/raft-invariants.ts';
 import type { SimulatedNetwork } from '../raft-simulation/simulated-network.ts';
 import type { SimulatedNode } from '../raft-simulation/simulated-node.ts';
+import type { ProcessLife } from '../raft-simulation/simulated-process.ts';
 import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
-import type { BrokerProcess } from './broker-process.ts';
 import type { ClusterInvariants, ClusterSettings } from './cluster-invariants.ts';
 import type { CopyInvariants } from './copy-invariants.ts';
 import type { HistoryCopy } from './simulated-history.ts';
 
+/** The members of a process that deliver its calls. Each caller adds the members that it uses on a peer. */
+export interface RunningProcess {
+  readonly life: ProcessLife;
+  readonly clock: Clock;
+}
+
 /** State shared by all brokers of a run. */
-export interface BrokerWorld {
+export interface BrokerWorld<Process extends RunningProcess> {
   readonly founding: InitialCluster;
   readonly settings: ClusterSettings;
   readonly time: VirtualTime;
   readonly random: Random;
   readonly network: SimulatedNetwork;
-  readonly brokers: ReadonlyMap<NodeId, SimulatedBroker>;
+  readonly brokers: ReadonlyMap<NodeId, SimulatedBroker<Process>>;
   readonly raftInvariants: ReadonlyMap<GroupId, RaftInvariants>;
   readonly rules: ClusterInvariants;
   readonly copies: CopyInvariants;
@@ -33,7 +39,7 @@ const CONTACTS_MAX = 10;
 const CALL_DELAY_MS_MAX = 20;
 const CALL_TIMEOUT_MS = 3_000;
 
-export class SimulatedBroker {
+export class SimulatedBroker<Process extends RunningProcess> {
   /** The embedded store, by partition. */
   readonly copies = new Map<number, HistoryCopy>();
   /** Returns the control state of the current or the last process. */
@@ -41,12 +47,12 @@ export class SimulatedBroker {
   /** The virtual times of the latest heartbeats from each other broker, by id. */
   readonly contacts = new Map<string, number[]>();
   /** Undefined until a process has opened its replicas, and after it has exited. */
-  process: BrokerProcess | undefined;
+  process: Process | undefined;
 
   constructor(
     readonly node: SimulatedNode,
     readonly member: MemberProfile,
-    readonly world: BrokerWorld,
+    readonly world: BrokerWorld<Process>,
   ) {}
 
   recordContact(id: string): void {
@@ -56,7 +62,7 @@ export class SimulatedBroker {
   }
 
   /** Whether a request to `other` would get a response now. */
-  reaches({ node }: SimulatedBroker): boolean {
+  reaches({ node }: SimulatedBroker<Process>): boolean {
     const { network } = this.world;
     if (!node.isUp || node.isPaused || !this.node.isUp || this.node.isPaused) return false;
     return (
@@ -65,7 +71,7 @@ export class SimulatedBroker {
   }
 
   /** Returns the broker that has a `host:port`. The host is its id. */
-  at(address: string): SimulatedBroker | undefined {
+  at(address: string): SimulatedBroker<Process> | undefined {
     const id = address.slice(0, address.indexOf(':'));
     return [...this.world.brokers.values()].find(({ member }) => member.id === id);
   }
@@ -75,12 +81,12 @@ export class SimulatedBroker {
    * may be lost.
    * @throws {Fault} the handler's fault, `unavailable` if no process listens, or `deadline_exceeded`.
    */
-  call<T>(to: SimulatedBroker | undefined, handle: (process: BrokerProcess) => Promise<T>): Promise<T> {
+  call<T>(to: SimulatedBroker<Process> | undefined, handle: (process: Process) => Promise<T>): Promise<T> {
     const { time, random } = this.world;
     const [own, target] = [this.process, to?.process];
     if (to === undefined || target === undefined)
       return Promise.reject(new Fault('unavailable', 'the connection was refused'));
-    const send = (receiver: BrokerProcess | undefined, arrive: () => void): void => {
+    const send = (receiver: Process | undefined, arrive: () => void): void => {
       const isLost = !this.reaches(to) || to.process !== target;
       if (!isLost) time.after(random.next() * CALL_DELAY_MS_MAX, () => receiver?.life.enter(arrive));
     };

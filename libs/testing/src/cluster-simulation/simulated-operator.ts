@@ -10,6 +10,7 @@ import type { NodeId } from '@ringwatch/raft';
 import type { SimulatedNetwork } from '../raft-simulation/simulated-network.ts';
 import type { SimulatedNode } from '../raft-simulation/simulated-node.ts';
 import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
+import type { BrokerProcess } from './broker-process.ts';
 import type { ClusterInvariants, ClusterSettings } from './cluster-invariants.ts';
 import { profileFor, type Scenario } from './scenario.ts';
 import { ignoreFault, type SimulatedBroker } from './simulated-broker.ts';
@@ -35,7 +36,7 @@ export interface OperatorWorld {
   readonly time: VirtualTime;
   readonly random: Random;
   readonly network: SimulatedNetwork;
-  readonly brokers: ReadonlyMap<NodeId, SimulatedBroker>;
+  readonly brokers: ReadonlyMap<NodeId, SimulatedBroker<BrokerProcess>>;
   readonly rules: ClusterInvariants;
   /** The newest state that any broker has. */
   readonly state: () => ControlState;

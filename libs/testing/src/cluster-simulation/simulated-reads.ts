@@ -8,12 +8,16 @@ import { Fault, sleep, type Clock } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import { LocalReader, RoutedReader, servePeerRead, type RoutedReaderOptions } from '@ringwatch/query';
 import type { Missing, RangeAnswer, Replica } from '@ringwatch/replica';
-import type { SimulatedBroker } from './simulated-broker.ts';
+import type { SimulatedBroker, RunningProcess } from './simulated-broker.ts';
 import type { HistoryCopy } from './simulated-history.ts';
 import type { SimulatedReplicas } from './simulated-replicas.ts';
 
+interface PeerProcess extends RunningProcess {
+  readonly reads: SimulatedReads;
+}
+
 export interface ReadsOptions {
-  readonly broker: SimulatedBroker;
+  readonly broker: SimulatedBroker<PeerProcess>;
   readonly replicas: SimulatedReplicas;
   readonly directory: PartitionDirectory;
   readonly state: () => ControlState;

@@ -11,7 +11,7 @@ import { Fault, sleep, type Clock } from '@ringwatch/kernel';
 import type { ThreadGroup } from '@ringwatch/raft-node';
 import { KeyValueMachine } from '../raft-simulation/key-value-machine.ts';
 import type { RaftInvariants } from '../raft-simulation/raft-invariants.ts';
-import type { SimulatedBroker } from './simulated-broker.ts';
+import type { SimulatedBroker, RunningProcess } from './simulated-broker.ts';
 import { copyPage, HistoryCopy } from './simulated-history.ts';
 import type { SimulatedThread } from './simulated-thread.ts';
 
@@ -23,8 +23,12 @@ export interface SimulatedReplica {
   hasCaughtUp: boolean;
 }
 
+interface PeerProcess extends RunningProcess {
+  readonly replicas: SimulatedReplicas;
+}
+
 export interface ReplicasOptions {
-  readonly broker: SimulatedBroker;
+  readonly broker: SimulatedBroker<PeerProcess>;
   readonly founding: InitialCluster;
   readonly thread: SimulatedThread;
   readonly state: () => ControlState;

@@ -13,7 +13,7 @@ export class SimulatedWorkload {
   #isStopped = false;
 
   constructor(
-    private readonly world: BrokerWorld,
+    private readonly world: BrokerWorld<BrokerProcess>,
     writeEveryMs: number,
   ) {
     this.#repeat(writeEveryMs, (process) => this.#write(process));

@@ -10,7 +10,7 @@
  *    are in flight, linearizing them now is as good as later.
  */
 import type { Operation } from './history.ts';
-import type { KeyValueInput, KeyValueOutput } from './key-value-model.ts';
+import type { KeyValueInput, KeyValueOutput } from './key-value-operation.ts';
 import type { Model } from './model.ts';
 
 /** A value and its known position among the values of its key. */

@@ -4,7 +4,8 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { expect, test } from 'vitest';
 import { checkLinearizability, describeResult } from './check-linearizability.ts';
 import type { Operation } from './history.ts';
-import { keyValueModel, type KeyValueInput, type KeyValueOutput } from './key-value-model.ts';
+import { keyValueModel } from './key-value-model.ts';
+import type { KeyValueInput, KeyValueOutput } from './key-value-operation.ts';
 import { executeAtRandom } from './random-history.ts';
 
 const SEEDS = [1, 2];

@@ -8,16 +8,8 @@
  */
 import type { Operation } from './history.ts';
 import { lineageModel } from './key-value-lineage.ts';
+import type { KeyValueInput, KeyValueOutput } from './key-value-operation.ts';
 import type { Model } from './model.ts';
-
-export type KeyValueInput =
-  | { readonly kind: 'get'; readonly key: string }
-  | { readonly kind: 'put'; readonly key: string; readonly value: string }
-  /** An append to an absent key acts as a put. */
-  | { readonly kind: 'append'; readonly key: string; readonly value: string };
-
-/** A get returns the value, or null if the key is absent. Put and append return null. */
-export type KeyValueOutput = string | null;
 
 /** Stands for any value that no get can read. Only a put leaves this state. */
 const UNSEEN = Symbol('unseen');

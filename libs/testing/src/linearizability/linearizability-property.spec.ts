@@ -5,7 +5,8 @@ import { expect, test } from 'vitest';
 import { casRegister, type RegisterInput, type RegisterOutput, type RegisterValue } from './cas-register.ts';
 import { checkLinearizability, describeResult } from './check-linearizability.ts';
 import type { Operation } from './history.ts';
-import { keyValueModel, type KeyValueInput, type KeyValueOutput } from './key-value-model.ts';
+import { keyValueModel } from './key-value-model.ts';
+import type { KeyValueInput, KeyValueOutput } from './key-value-operation.ts';
 import type { Model } from './model.ts';
 import { executeAtRandom } from './random-history.ts';
 

@@ -9,11 +9,8 @@ import { confStateOf } from '@ringwatch/raft';
 import type { GroupId } from '@ringwatch/raft-node';
 import { checkLinearizability } from '../linearizability/check-linearizability.ts';
 import { History } from '../linearizability/history.ts';
-import {
-  keyValueModel,
-  type KeyValueInput,
-  type KeyValueOutput,
-} from '../linearizability/key-value-model.ts';
+import { keyValueModel } from '../linearizability/key-value-model.ts';
+import type { KeyValueInput, KeyValueOutput } from '../linearizability/key-value-operation.ts';
 import { FAULTS, Nemesis, type FaultKind } from './nemesis.ts';
 import { RaftInvariants, Violation } from './raft-invariants.ts';
 import { SimulatedClient } from './simulated-client.ts';

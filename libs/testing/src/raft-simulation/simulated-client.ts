@@ -5,7 +5,7 @@
 import { randomBelow, type Fault, type Random } from '@ringwatch/kernel';
 import type { GroupId } from '@ringwatch/raft-node';
 import type { History, PendingOperation } from '../linearizability/history.ts';
-import type { KeyValueInput, KeyValueOutput } from '../linearizability/key-value-model.ts';
+import type { KeyValueInput, KeyValueOutput } from '../linearizability/key-value-operation.ts';
 import { encodeCommand } from './key-value-machine.ts';
 import type { RaftInvariants } from './raft-invariants.ts';
 import type { SimulatedNode } from './simulated-node.ts';

@@ -2,7 +2,9 @@
 import { Fault } from '@ringwatch/kernel';
 import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
 import type { LogPosition } from '@ringwatch/replica';
-import type { Put } from './simulated-pages.ts';
+
+/** Changes a map in a way that a failover can undo. */
+export type Put = <T>(map: Map<string, T>, key: string, value: T | undefined) => void;
 
 export class SeriesFences {
   /** By host, the index of its last step. */

@@ -3,7 +3,7 @@ import { Mask, type Tombstone } from '@ringwatch/partition/internal/tombstones';
 import type { LogPosition } from '@ringwatch/replica';
 import type { HostSeries, PageRange, SampleCounts, SampleSeries, StoredPages } from '@ringwatch/samples';
 import { encodePage, layOutPages } from '@ringwatch/samples/internal';
-import { SeriesFences } from './series-fences.ts';
+import { SeriesFences, type Put } from './series-fences.ts';
 
 /** A sample with its value as text, so that NaN, -0 and staleness markers compare exactly. */
 export interface TextSample {
@@ -11,9 +11,6 @@ export interface TextSample {
   readonly timeMs: number;
   readonly value: string;
 }
-
-/** Changes a map in a way that a failover can undo. */
-export type Put = <T>(map: Map<string, T>, key: string, value: T | undefined) => void;
 
 /** The time that one response covers, short enough that queries need several. */
 const RESPONSE_SECONDS = 400;

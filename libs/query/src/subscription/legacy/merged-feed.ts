@@ -9,7 +9,12 @@
  *    resets again when one of them returns.
  */
 import { Fault } from '@ringwatch/kernel';
-import { FROM_RESET, readPartitionFeed, type FeedSource, type PartitionEvent } from '../feed/partition-feed.ts';
+import {
+  FROM_RESET,
+  readPartitionFeed,
+  type FeedSource,
+  type PartitionEvent,
+} from '../feed/partition-feed.ts';
 
 const STOPPED_RETRY_MS = 1_000;
 
