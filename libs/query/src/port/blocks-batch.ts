@@ -2,7 +2,7 @@
 import type { BlockOrigin, BucketMap, LiveBlock } from '@ringwatch/history-blocks';
 import type { BlockMark } from '@ringwatch/metrics/internal';
 import type { Expiry } from '../model/expiry.ts';
-import type { BatchCompleteness } from './partition-reader.ts';
+import type { BatchCompleteness } from './batch-completeness.ts';
 import type { ScannedHost, ScanRequest } from './scan-batch.ts';
 
 export interface BlocksRequest extends Pick<

@@ -3,7 +3,7 @@ import type { InputPolicy } from '@ringwatch/alerting/internal';
 import type { EvaluateOptions } from '@ringwatch/promql';
 import type { Fragment } from '@ringwatch/promql/internal';
 import type { HostIds } from '../model/selector-hosts.ts';
-import type { BatchCompleteness } from './partition-reader.ts';
+import type { BatchCompleteness } from './batch-completeness.ts';
 
 /** A PromQL query over the stored series. */
 export interface StoredQuery extends Pick<EvaluateOptions, 'time'> {

@@ -2,8 +2,8 @@
 import type { Host, HostKind, HostSource, HostStatus as WireStatus } from '@ringwatch/contracts';
 import type { Labels } from '@ringwatch/promql';
 import type { Expiry } from '../model/expiry.ts';
+import type { BatchCompleteness } from './batch-completeness.ts';
 import type { PackedReports } from './packed-reports.ts';
-import type { BatchCompleteness } from './partition-reader.ts';
 
 export interface HostFilter {
   /** The host id patterns that the caller may read. Undefined: all hosts. */

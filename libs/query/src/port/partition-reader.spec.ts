@@ -8,8 +8,8 @@ import { StoredSeries } from '../consumers/promql/select-series.ts';
 import { QueryBench, reportOf, RETENTION_SECONDS, type StoreKind } from '../query-bench.suite.ts';
 import { scanTables } from '../sources/windows/scan-tables.ts';
 import type { PartitionReader } from './partition-reader.ts';
+import { readPartitionStatus } from './partition-statuses.ts';
 import type { ScanBatch } from './scan-batch.ts';
-import { readPartitionStatus } from './status-batch.ts';
 
 /** Two hosts in each partition. */
 const HOSTS = ['web-1', 'web-4', 'db-1', 'db-4'];

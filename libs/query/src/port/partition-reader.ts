@@ -7,7 +7,6 @@
  * 3. A read reflects every report that was acknowledged before it began, or its batches report gaps.
  * 4. Reads are pulled: a reader works only while its consumer waits, and stops when the signal aborts.
  */
-import type { Missing } from '@ringwatch/replica';
 import type { BlocksBatch, BlocksRequest } from './blocks-batch.ts';
 import type { FragmentBatch, FragmentRequest } from './fragment-batch.ts';
 import type { CohortsBatch, CohortsRequest, HostsBatch, HostsRequest } from './host-batch.ts';
@@ -17,13 +16,6 @@ import type { RevisionsBatch, RevisionsRequest } from './revision-batch.ts';
 import type { ScanBatch, ScanRequest } from './scan-batch.ts';
 import type { StatusBatch, StatusRequest } from './status-batch.ts';
 import type { SummaryBatch, SummaryRequest } from './summary-batch.ts';
-
-/** The fields of every batch. */
-export interface BatchCompleteness {
-  readonly gaps: readonly Missing[];
-  /** Writes of the last `stalenessMs` may be missing, because a Redis replica served the read. */
-  readonly stalenessMs: number;
-}
 
 /** The kinds of read. A new kind adds a line here, a function to `LocalReader` and a `RoutedKind`. */
 export interface Reads {

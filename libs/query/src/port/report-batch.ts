@@ -1,7 +1,7 @@
 /** The request and the batches of the read `reports`. */
 import type { Expiry, TimeRange } from '../model/expiry.ts';
+import type { BatchCompleteness } from './batch-completeness.ts';
 import type { PackedReports } from './packed-reports.ts';
-import type { BatchCompleteness } from './partition-reader.ts';
 
 export interface HostRange extends TimeRange {
   readonly hostId: string;

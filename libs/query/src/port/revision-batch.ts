@@ -1,7 +1,7 @@
 /** The request and the batches of the read `revisions`. */
 import type { Matcher } from '@ringwatch/promql';
 import { reportHostsOf, sampleHostsOf, unionOf } from '../model/selector-hosts.ts';
-import type { BatchCompleteness } from './partition-reader.ts';
+import type { BatchCompleteness } from './batch-completeness.ts';
 
 export interface RevisionsRequest {
   /** The number of the first window: its start in Unix seconds, divided by `REVISION_SECONDS`. */

@@ -5,8 +5,8 @@ import type { Matcher } from '@ringwatch/promql';
 import type { RowRank } from '@ringwatch/replica/internal';
 import type { TimeSpan } from '@ringwatch/series-index';
 import type { RollupPart, RollupRequest } from '../model/rollup-request.ts';
+import type { BatchCompleteness } from './batch-completeness.ts';
 import type { ImportedPart } from './imported-part.ts';
-import type { BatchCompleteness } from './partition-reader.ts';
 
 export interface ScanRequest {
   /** Unix seconds: start <= timestamp < end. */

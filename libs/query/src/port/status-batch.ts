@@ -1,9 +1,8 @@
 /** The request and the batches of the read `partitions`. */
 import type { DeletedHost } from '@ringwatch/partition';
 import type { SeriesDeletionRecord } from '@ringwatch/partition/internal/tombstones';
-import { MissingParts, type Missing } from '@ringwatch/replica';
 import type { MetricMetadata } from '@ringwatch/samples';
-import type { BatchCompleteness, PartitionReader } from './partition-reader.ts';
+import type { BatchCompleteness } from './batch-completeness.ts';
 
 export interface StatusRequest {
   /** Also returns the audit records of deleted hosts and series. */
@@ -45,25 +44,4 @@ export interface StatusBatch extends BatchCompleteness {
   readonly statuses: readonly PartitionStatus[];
   /** Without repeats. Partitions may describe a family differently. */
   readonly metadata?: readonly MetricMetadata[];
-}
-
-export interface PartitionStatuses {
-  /** In ascending order of partitions. A partition without a reachable replica is absent, and has a gap. */
-  readonly statuses: readonly PartitionStatus[];
-  /** Empty if every partition has a status that reflects all entries committed before the call. */
-  readonly gaps: readonly Missing[];
-}
-
-export async function readPartitionStatus(
-  reader: PartitionReader,
-  partitions: readonly number[],
-  signal: AbortSignal,
-  request: StatusRequest = {},
-): Promise<PartitionStatuses> {
-  const [statuses, gaps] = [[] as PartitionStatus[], new MissingParts()];
-  for await (const batch of reader.read({ kind: 'partitions', partitions, request }, { signal })) {
-    statuses.push(...batch.statuses);
-    gaps.add(batch.gaps);
-  }
-  return { statuses: statuses.sort((a, b) => a.partition - b.partition), gaps: gaps.all };
 }

@@ -1,7 +1,7 @@
 /** The request and the batches of the reads `summaries` and `rollups`. */
 import type { SummarisedHosts } from '@ringwatch/metrics';
 import type { Expiry, TimeRange } from '../model/expiry.ts';
-import type { BatchCompleteness } from './partition-reader.ts';
+import type { BatchCompleteness } from './batch-completeness.ts';
 
 export interface SummaryRequest extends TimeRange {
   readonly hostIds: readonly string[];

@@ -1,11 +1,11 @@
 /** The listings that collect distinct series, label names and label values. */
 import { formatLabels } from '@ringwatch/promql';
-import type { QueryContext } from './query-context.ts';
+import type { SourceContext } from './source-context.ts';
 import type { ListedSeries, Listing } from './source.ts';
 
 /** Stops after `limit` + 1 series, which tells the caller that the list is truncated. */
 export function collectSeries(
-  context: QueryContext,
+  context: SourceContext,
   limit = Infinity,
 ): Listing & { readonly series: ReadonlyMap<string, ListedSeries> } {
   const series = new Map<string, ListedSeries>();

@@ -1,81 +1,23 @@
-/**
- * Everything that a running query uses: its sources, the read port, its limits, its gaps and its
- * cancellation.
- */
-import { xxh32 } from '@ringwatch/hash-ring';
-import type { EvaluateOptions } from '@ringwatch/promql';
-import { MissingParts, type Missing } from '@ringwatch/replica';
-import type { Steps } from '@ringwatch/series-index';
-import type { PartitionReader, ReadKind, Reads } from '../port/partition-reader.ts';
-import { limitFault, type QueryLimits } from '../runtime/query-limits.ts';
-import { SMALL_WORK_MAX, type QueryTicket } from '../runtime/query-scheduler.ts';
-import type { QueryProfile } from './query-profile.ts';
+/** The context of a running query, with the sources that it selects from. */
+import { SourceContext, type SourceContextOptions } from './source-context.ts';
 import type { Sources } from './source.ts';
 
-/** The work that one batch counts as, besides its content: two messages and a time slice. */
-const BATCH_WORK = 50_000;
-/** A routed scan has a batch per partition, which must not make a small query count as large. */
-const PARTITION_WORK = 2_000;
-
-/** The most series that a query has selected at once, and all samples that it has read. */
-export interface QueryCost {
-  series: number;
-  samples: number;
+export interface QueryContextOptions extends SourceContextOptions {
+  readonly sources: Sources;
 }
 
-export interface QueryContextOptions {
-  /** Is updated while the query runs, also by its nested contexts. */
-  readonly cost?: QueryCost;
-  readonly reader: PartitionReader;
-  readonly partitionCount: number;
-  readonly limits: QueryLimits;
-  readonly signal: AbortSignal;
-  readonly ticket: Pick<QueryTicket, 'work' | 'checkpoint'>;
+export class QueryContext extends SourceContext {
   readonly sources: Sources;
-  readonly profile?: QueryProfile | undefined;
-  /** The broker's time in Unix milliseconds. Default: the system's time. */
-  readonly nowMs?: () => number;
-  readonly hasAliases?: boolean | undefined;
-  readonly remotePartitions?: readonly number[] | undefined;
-  /** Called with the description of each gap that corrupt data causes. */
-  readonly onCorrupt?: ((detail: string) => void) | undefined;
-  /** Restricts all reads to these partitions. */
-  readonly partitions?: readonly number[] | undefined;
-}
+  readonly #options: QueryContextOptions;
 
-export class QueryContext {
-  readonly limits: QueryLimits;
-  /** Aborts when the caller leaves or the query times out. */
-  readonly signal: AbortSignal;
-  readonly sources: Sources;
-  /** Undefined unless the request has `explain`. */
-  readonly profile: QueryProfile | undefined;
-  readonly nowMs: () => number;
-  /** Whether the agent's series also have node exporter's names. */
-  readonly hasAliases: boolean;
-  /** The partitions that other brokers evaluate. Empty if push-down is off. */
-  readonly remotePartitions: readonly number[];
-  /** The highest staleness of any batch. */
-  stalenessMs = 0;
-  readonly #gaps = new MissingParts();
-  readonly #cost: QueryCost;
-  #series = 0;
-  #samples = 0;
-
-  constructor(private readonly options: QueryContextOptions) {
-    this.#cost = options.cost ?? { series: 0, samples: 0 };
-    this.limits = options.limits;
-    this.signal = options.signal;
+  constructor(options: QueryContextOptions) {
+    super(options);
+    this.#options = options;
     this.sources = options.sources;
-    this.profile = options.profile;
-    this.nowMs = options.nowMs ?? Date.now;
-    this.hasAliases = options.hasAliases ?? false;
-    this.remotePartitions = options.remotePartitions ?? [];
   }
 
-  /** A context with other options, and with its own counts and gaps. */
-  with(changes: Partial<QueryContextOptions>): QueryContext {
-    return new QueryContext({ ...this.options, ...changes });
+  override with(changes: Partial<QueryContextOptions>): QueryContext {
+    return new QueryContext({ ...this.#options, ...changes });
   }
 
   /** A context for a nested query, with its own limits and gaps. It also stops when `deadline` aborts. */
@@ -85,147 +27,6 @@ export class QueryContext {
       signal.throwIfAborted();
       return this.checkpoint(work);
     };
-    return this.with({ signal, ticket: { work: this.options.ticket.work, checkpoint } });
-  }
-
-  /** The gaps of all reads so far, merged by cause. */
-  get gaps(): readonly Missing[] {
-    return this.#gaps.all;
-  }
-
-  /** The samples read so far. */
-  get samplesRead(): number {
-    return this.#samples;
-  }
-
-  /** The series selected so far. */
-  get seriesRead(): number {
-    return this.#series;
-  }
-
-  /** The work so far, as the scheduler counts it. */
-  get work(): number {
-    return this.options.ticket.work;
-  }
-
-  /** Whether the query has the slot of a large query. */
-  get isLarge(): boolean {
-    return this.work > SMALL_WORK_MAX;
-  }
-
-  /** Subjects a PromQL evaluation to the query's limits, scheduling and cancellation. */
-  get evaluationOptions(): Pick<EvaluateOptions, 'limits' | 'signal' | 'checkpoint'> {
-    return { limits: this.limits, signal: this.signal, checkpoint: (work) => this.checkpoint(work) };
-  }
-
-  addGaps(gaps: readonly Missing[]): void {
-    this.#gaps.add(gaps);
-    for (const { cause, why } of gaps) if (cause === 'corrupt') this.options.onCorrupt?.(why);
-  }
-
-  partitionOf(hostId: string): number {
-    return xxh32(hostId) % this.options.partitionCount;
-  }
-
-  /** The partitions of `hostIds`, or all partitions, in ascending order. */
-  partitionsOf(hostIds: readonly string[] | undefined): number[] {
-    const { partitions } = this.options;
-    const all = this.#allPartitionsOf(hostIds);
-    return partitions === undefined ? all : all.filter((partition) => partitions.includes(partition));
-  }
-
-  #allPartitionsOf(hostIds: readonly string[] | undefined): number[] {
-    if (hostIds !== undefined)
-      return [...new Set(hostIds.map((hostId) => this.partitionOf(hostId)))].sort((a, b) => a - b);
-    const all: number[] = [];
-    for (let partition = 0; partition < this.options.partitionCount; partition++) all.push(partition);
-    return all;
-  }
-
-  /** Reads the {@link partitionsOf} the hosts, or those of them in `within`, and records their gaps. */
-  async *read<K extends ReadKind>(
-    kind: K,
-    request: Reads[K]['request'],
-    hostIds?: readonly string[],
-    within?: readonly number[],
-  ): AsyncGenerator<Reads[K]['batch']> {
-    for await (const batch of this.probe(kind, request, hostIds, within)) {
-      this.#gaps.add(batch.gaps);
-      this.stalenessMs = Math.max(this.stalenessMs, batch.stalenessMs);
-      await this.checkpoint('completes' in batch ? PARTITION_WORK : BATCH_WORK);
-      yield batch;
-    }
-  }
-
-  /** As {@link read}, for a read whose gaps are not gaps of the result. */
-  probe<K extends ReadKind>(
-    kind: K,
-    request: Reads[K]['request'],
-    hostIds?: readonly string[],
-    within?: readonly number[],
-  ): AsyncIterable<Reads[K]['batch']> {
-    const { reader, ticket } = this.options;
-    const partitions = this.partitionsOf(hostIds).filter(
-      (partition) => within?.includes(partition) !== false,
-    );
-    const context = { signal: this.signal, work: () => ticket.work };
-    const batches = reader.read({ kind, partitions, request }, context);
-    return this.profile?.watch(kind, batches) ?? batches;
-  }
-
-  /**
-   * Call this at least every millisecond, with the samples processed since the last call, and await the
-   * result.
-   * @throws the signal's reason after an abort.
-   */
-  checkpoint(work: number): Promise<void> | undefined {
-    const pause = this.options.ticket.checkpoint(work);
-    return pause && (this.profile?.queued(pause) ?? pause);
-  }
-
-  /** Runs a computation with a checkpoint after each step. @returns a promise only if it had to pause. */
-  run(steps: Steps<void>): Promise<void> | undefined {
-    for (let step = steps.next(); step.done !== true; step = steps.next()) {
-      const pause = this.checkpoint(step.value);
-      if (pause !== undefined) return pause.then(() => this.run(steps));
-    }
-    return undefined;
-  }
-
-  /** Counts samples that were read from the head. @throws {Fault} at a limit. */
-  countHeadSamples(samples: number): void {
-    this.countSamples(samples);
-    this.profile?.addHeadSamples(samples);
-  }
-
-  /** @throws {Fault} when the query has now selected too many series. */
-  countSeries(count: number): void {
-    this.#series += count;
-    this.#cost.series = Math.max(this.#cost.series, this.#series);
-    if (this.profile !== undefined) this.profile.series = Math.max(this.profile.series, this.#series);
-    if (this.#series > this.limits.seriesMax) throw limitFault(this.limits, 'seriesMax');
-  }
-
-  /** @throws {Fault} when the query has now decoded too many samples. */
-  countSamples(count: number): void {
-    this.#samples += count;
-    this.#cost.samples += count;
-    if (this.profile !== undefined) this.profile.samples += count;
-    if (this.#samples > this.limits.samplesMax) throw limitFault(this.limits, 'samplesMax');
-  }
-
-  /** Call it before the same series are selected again for other steps. */
-  resetSeries(count = 0): void {
-    this.#series = count;
-  }
-
-  /** Call it before the evaluation starts over. */
-  resetSamples(count = 0): void {
-    this.#samples = count;
-  }
-
-  /** @throws {Fault} when `bytes` is more than a query may hold. */
-  checkMemory(bytes: number): void {
-    if (bytes > this.limits.memoryBytesMax) throw limitFault(this.limits, 'memoryBytesMax');
+    return this.with({ signal, ticket: { work: this.#options.ticket.work, checkpoint } });
   }
 }

@@ -4,7 +4,7 @@
  */
 import { compileMatcher, type Labels, type Matcher } from '@ringwatch/promql';
 import { excludingMatcher, needsRegex } from '@ringwatch/promql/internal';
-import type { QueryContext } from './query-context.ts';
+import type { SourceContext } from './source-context.ts';
 
 const MATCH_WORK = 2_000;
 /** The characters of all values that one selector's exclusions may list. */
@@ -23,7 +23,7 @@ export class RegexMatchers {
   readonly #tests: readonly RegexTest[];
 
   constructor(
-    private readonly context: QueryContext,
+    private readonly context: SourceContext,
     matchers: readonly Matcher[],
   ) {
     this.plain = matchers.filter((matcher) => !needsRegex(matcher));

@@ -14,7 +14,7 @@ import type { Cohort, CohortsBatch, CohortsRequest } from '../port/host-batch.ts
 import type { RevisionsBatch, RevisionsRequest } from '../port/revision-batch.ts';
 import { scanRangeOf, type ScannedSchema, type ScanRequest, type ScanTarget } from '../port/scan-batch.ts';
 import type { Batch, SeriesOrigin } from './batch.ts';
-import type { QueryContext } from './query-context.ts';
+import type { SourceContext } from './source-context.ts';
 
 export interface Source {
   /** Its streams must serve the claimed slices even if the data moves meanwhile, or report a gap. */
@@ -22,15 +22,15 @@ export interface Source {
   /** Adds the matching series to the listing. @returns the remaining slices. */
   list?(read: SourceRead<ListRequest>, listing: Listing): Promise<readonly Slice[]>;
   /** Yields the hosts that no other source names. */
-  hosts?(context: QueryContext, request: CohortsRequest): AsyncIterable<CohortsBatch>;
+  hosts?(context: SourceContext, request: CohortsRequest): AsyncIterable<CohortsBatch>;
   /** Yields the revisions that validate cached results. A copy of another source's data needs none. */
-  revisions?(context: QueryContext, request: RevisionsRequest): AsyncIterable<RevisionsBatch>;
+  revisions?(context: SourceContext, request: RevisionsRequest): AsyncIterable<RevisionsBatch>;
 }
 
 /** Computes its series from those of the stored sources. It returns one stream, in any fixed order. */
 export interface DerivedSource extends Source {
   /** Returns undefined if the selector matches none of its series. The source is then not selected from. */
-  reachOf(context: QueryContext, matchers: readonly Matcher[]): Reach | undefined;
+  reachOf(context: SourceContext, matchers: readonly Matcher[]): Reach | undefined;
 }
 
 /** How far before a sample its inputs lie, in milliseconds, or the reason why no cache can validate it. */
@@ -67,7 +67,7 @@ export interface Claim {
 }
 
 export interface SourceRead<R extends Selector> {
-  readonly context: QueryContext;
+  readonly context: SourceContext;
   readonly request: R;
   readonly slices: readonly Slice[];
   /**

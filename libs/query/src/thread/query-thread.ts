@@ -14,7 +14,7 @@ import { limitFault } from '../runtime/query-limits.ts';
 import type { FeedBatch } from '../sources/head/feed-protocol.ts';
 import { HeadFeed, type HeadSources } from '../sources/head/head-feed.ts';
 import type { HeadUsage } from '../sources/head/head.ts';
-import type { QueryCost } from '../sources/query-context.ts';
+import type { QueryCost } from '../sources/source-context.ts';
 import type { Queries, QueryKind } from './query-kinds.ts';
 import { ReadRelay } from './read-relay.ts';
 import type { FinishedQuery } from './slow-query-log.ts';

@@ -3,7 +3,7 @@ import type { Range } from '@ringwatch/contracts';
 import type { Clock, Fault, Logger } from '@ringwatch/kernel';
 import { SharedSlots, UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
 import { QUERY_LIMIT, QUERY_TIMEOUT } from '../runtime/query-limits.ts';
-import type { QueryCost } from '../sources/query-context.ts';
+import type { QueryCost } from '../sources/source-context.ts';
 
 export interface FinishedQuery {
   readonly kind: string;

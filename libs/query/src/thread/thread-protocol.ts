@@ -5,7 +5,7 @@ import type { CacheUsage } from '../runtime/cache-usage.ts';
 import type { QueryLimits } from '../runtime/query-limits.ts';
 import type { Barrier, FeedBatch, FeedCommand } from '../sources/head/feed-protocol.ts';
 import type { HeadUsage } from '../sources/head/head.ts';
-import type { QueryCost } from '../sources/query-context.ts';
+import type { QueryCost } from '../sources/source-context.ts';
 import type { QueryKind } from './query-kinds.ts';
 
 export interface ThreadSettings {

@@ -3,7 +3,7 @@ import type { ReadFrame, ReadRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { FragmentQuery, FragmentResult } from '../../port/fragment-batch.ts';
-import type { RunFragmentQuery } from '../../port/local/fragment-reads.ts';
+import type { RunFragmentQuery } from '../../port/local/local-read.ts';
 import { LocalReader } from '../../port/local/local-reader.ts';
 import { servePeerRead } from '../../port/routing/peer-source.ts';
 import { RoutedReader } from '../../port/routing/routed-reader.ts';

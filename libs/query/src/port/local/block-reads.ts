@@ -15,7 +15,7 @@ import type {
   ReportingHost,
   SealedPartition,
 } from '../blocks-batch.ts';
-import type { LocalRead } from './local-reader.ts';
+import type { LocalRead } from './local-read.ts';
 import { findEarlyArrival, latestUpOf, newestOf } from './scan-batcher.ts';
 import { HOSTS_PER_STEP, ScanHosts } from './scan-hosts.ts';
 

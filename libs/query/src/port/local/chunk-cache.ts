@@ -16,7 +16,7 @@ import type { Replica } from '@ringwatch/replica';
 import type { History, ScanPart } from '@ringwatch/replica/internal';
 import { LRUCache } from 'lru-cache';
 import { ENTRY_AGE_MS_MAX, type CacheUsage } from '../../runtime/cache-usage.ts';
-import { generationOf, storeStamp } from './revision-reads.ts';
+import { generationOf, storeStamp } from './cache-stamps.ts';
 
 /** The estimated size of an entry's key and objects. */
 const ENTRY_BYTES = 400;

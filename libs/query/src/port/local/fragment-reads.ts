@@ -1,9 +1,7 @@
 /** The read `fragment`, which passes its request to the query thread. */
 import { Fault } from '@ringwatch/kernel';
-import type { FragmentBatch, FragmentQuery, FragmentRequest, FragmentResult } from '../fragment-batch.ts';
-import type { LocalRead } from './local-reader.ts';
-
-export type RunFragmentQuery = (query: FragmentQuery, signal: AbortSignal) => Promise<FragmentResult>;
+import type { FragmentBatch, FragmentRequest } from '../fragment-batch.ts';
+import type { LocalRead } from './local-read.ts';
 
 /** A failed evaluation does not fail the call, because the broker can still serve scans. */
 export async function* readFragment(

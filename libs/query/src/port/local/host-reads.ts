@@ -18,7 +18,7 @@ import {
   type SampleSpan,
 } from '../host-batch.ts';
 import { packReports } from '../packed-reports.ts';
-import type { LocalRead } from './local-reader.ts';
+import type { LocalRead } from './local-read.ts';
 
 const WIRE_STATUS = {
   online: WireStatus.ONLINE,

@@ -1,8 +1,7 @@
 /** The read port over the replicas of this process. Reads run on the main thread, in short time slices. */
 import { Fault, type Clock } from '@ringwatch/kernel';
-import type { HostRecord } from '@ringwatch/partition';
 import type { Missing, Replica } from '@ringwatch/replica';
-import { expiryOf, type Expiry } from '../../model/expiry.ts';
+import { expiryOf } from '../../model/expiry.ts';
 import { Pacer } from '../../runtime/pacer.ts';
 import type { PartitionReader, Read, ReadContext, ReadKind, Reads } from '../partition-reader.ts';
 import type { HostedPartitions } from '../read-barrier.ts';
@@ -11,8 +10,9 @@ import { ROUTED_KINDS } from '../routing/routed-kinds.ts';
 import type { ReplicaHosting } from '../status-batch.ts';
 import { readBlocks } from './block-reads.ts';
 import type { ChunkCache } from './chunk-cache.ts';
-import { readFragment, type RunFragmentQuery } from './fragment-reads.ts';
+import { readFragment } from './fragment-reads.ts';
 import { readCohorts, readHosts } from './host-reads.ts';
+import type { LocalRead, RunFragmentQuery } from './local-read.ts';
 import { scanLocally } from './local-scan.ts';
 import { readReports } from './report-reads.ts';
 import { RetentionHistory } from './retention-history.ts';
@@ -21,29 +21,6 @@ import { readRollups } from './rollup-reads.ts';
 import { readStatuses } from './status-reads.ts';
 import { readSummaries } from './summary-reads.ts';
 import { newestOf } from './scan-batcher.ts';
-
-/** The arguments of each kind of local read. */
-export interface LocalRead {
-  readonly partitions: readonly number[];
-  /** @throws {Fault} if the partition has stopped. */
-  readonly replicaAt: (partition: number) => Replica;
-  readonly expiryOf: (replica: Replica, host: HostRecord, nowMs: number) => Expiry;
-  /** The requested partitions, caught up, without the partitions that have stopped. */
-  readonly replicas: readonly Replica[];
-  /** The same replicas, by partition number. */
-  readonly byPartition: ReadonlyMap<number, Replica>;
-  readonly hostingOf: (partition: number) => ReplicaHosting;
-  /** The gaps found while catching up. The read must pass them on. */
-  readonly gaps: readonly Missing[];
-  /** Call between steps. It yields to the event loop when the time slice ends, and throws after an abort. */
-  readonly pause: () => Promise<void> | undefined;
-  readonly signal: AbortSignal;
-  readonly runFragment: RunFragmentQuery | undefined;
-  readonly clock: Clock;
-  readonly chunkCache: ChunkCache | undefined;
-  /** A routed scan ends a batch after each partition, so that the scans of several brokers can be merged. */
-  readonly isRouted: boolean;
-}
 
 interface Session extends Pick<LocalRead, 'pause' | 'signal'> {
   /** @throws {Fault} if this broker has not served all partitions ever since the read began. */

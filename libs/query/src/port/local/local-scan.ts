@@ -11,7 +11,7 @@ import { isTouchedBy, type ScanBatch, type ScanRequest } from '../scan-batch.ts'
 import { concatAhead } from './concat-ahead.ts';
 import { ImportedRollups } from './imported-rollups.ts';
 import { ImportedScan, type ImportedScanPart } from './imported-scan.ts';
-import type { LocalRead } from './local-reader.ts';
+import type { LocalRead } from './local-read.ts';
 import { ReportRollups } from './report-rollups.ts';
 import { evictedUntilOf, RollupScan, type RollupScanOptions, type RollupSource } from './rollup-scan.ts';
 import { HOST_BYTES, newestOf, ScanBatcher } from './scan-batcher.ts';

@@ -3,7 +3,7 @@ import { MetricSelection, type Report } from '@ringwatch/metrics';
 import { MissingParts, type RangeAnswer, type Replica } from '@ringwatch/replica';
 import { packReports } from '../packed-reports.ts';
 import type { HostRange, RangeResult, ReportsBatch, ReportsRequest } from '../report-batch.ts';
-import type { LocalRead } from './local-reader.ts';
+import type { LocalRead } from './local-read.ts';
 
 /** Ranges that are read at once, to hide the latency of a shared store. */
 const RANGES_AT_ONCE = 32;

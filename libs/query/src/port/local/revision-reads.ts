@@ -1,5 +1,5 @@
 /** The read `revisions`, which validates cached results without reading any report. */
-import { createHash, randomUUID } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { HostScope } from '@ringwatch/access';
 import { xxh32 } from '@ringwatch/hash-ring';
 import { hasReports } from '@ringwatch/partition/internal';
@@ -8,19 +8,11 @@ import { HistoryCheck, REVISION_SECONDS, type History } from '@ringwatch/replica
 import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 import { expiredUntil, type TimeRange } from '../../model/expiry.ts';
 import { REVISION_WINDOWS_MAX, type RevisionsBatch, type RevisionsRequest } from '../revision-batch.ts';
-import type { LocalRead } from './local-reader.ts';
+import { generationOf, storeStamp } from './cache-stamps.ts';
+import type { LocalRead } from './local-read.ts';
 
 const HOSTS_PER_STEP = 128;
 const WINDOWS_PER_STEP = 8_192;
-
-const generationIds = new WeakMap<object, string>();
-
-/** Names the replica's current revisions, uniquely across brokers and restarts. */
-export function generationOf({ revisions: { generation } }: Replica): string {
-  let id = generationIds.get(generation);
-  if (id === undefined) generationIds.set(generation, (id = randomUUID()));
-  return id;
-}
 
 export async function* readRevisions(
   request: RevisionsRequest,
@@ -94,12 +86,6 @@ async function describeHosts(
     edges: Array.from(retentionsMs, (retentionMs) => (nowMs - retentionMs) / 1_000),
     gaps: (await Promise.all(checks)).flat(),
   };
-}
-
-/** Changes when the store is replaced, or is found to have lost data. */
-export function storeStamp({ target, mark }: History): string {
-  const { identity, lostUntil, ends } = mark() ?? {};
-  return JSON.stringify([target.id, identity?.server, identity?.data, lostUntil, ends]);
 }
 
 /** Returns the gaps that a scan of the range would report for the store as a whole. */

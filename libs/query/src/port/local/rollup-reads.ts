@@ -6,7 +6,7 @@ import { expiredUntil, type TimeRange } from '../../model/expiry.ts';
 import { DAY_SECONDS, HOUR_SECONDS, ROLLUP_SECONDS } from '../../model/hours.ts';
 import type { HoursPiece, Piece, SummaryBatch, SummaryRequest } from '../summary-batch.ts';
 import { hostsOf, selectedWidth } from './host-reads.ts';
-import type { LocalRead } from './local-reader.ts';
+import type { LocalRead } from './local-read.ts';
 import { mapReads } from './report-reads.ts';
 
 const HOSTS_PER_BATCH = 32;

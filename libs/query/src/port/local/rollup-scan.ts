@@ -29,7 +29,7 @@ import {
 } from '../../model/rollup-request.ts';
 import type { SeriesFilter } from '../../model/series-filter.ts';
 import type { ScanRequest } from '../scan-batch.ts';
-import type { LocalRead } from './local-reader.ts';
+import type { LocalRead } from './local-read.ts';
 
 /** Fewer hours are cheaper to scan than to validate. */
 const EXACT_HOURS_MIN = 3;

@@ -3,7 +3,7 @@ import type { MetricMetadata } from '@ringwatch/samples';
 import { appliedRetentionsOf, type AppliedRetention } from '@ringwatch/partition/internal';
 import type { SeriesDeletionRecord } from '@ringwatch/partition/internal/tombstones';
 import type { PartitionStatus, StatusBatch, StatusRequest } from '../status-batch.ts';
-import type { LocalRead } from './local-reader.ts';
+import type { LocalRead } from './local-read.ts';
 
 export async function* readStatuses(request: StatusRequest, read: LocalRead): AsyncGenerator<StatusBatch> {
   const statuses: PartitionStatus[] = [];

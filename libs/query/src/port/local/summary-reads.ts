@@ -4,7 +4,7 @@ import type { HostRecord } from '@ringwatch/partition';
 import type { Replica, StorageTarget } from '@ringwatch/replica';
 import type { Piece, SummaryBatch, SummaryRequest, WindowPiece } from '../summary-batch.ts';
 import { hostsOf, selectedWidth } from './host-reads.ts';
-import type { LocalRead } from './local-reader.ts';
+import type { LocalRead } from './local-read.ts';
 import { mapReads } from './report-reads.ts';
 
 type History = ReturnType<Replica['targets']['soleHistoryOf']>;

@@ -1,7 +1,8 @@
 /** The rules of routing that differ between the kinds of read. */
 import { REVISION_SECONDS } from '@ringwatch/replica/internal';
+import type { BatchCompleteness } from '../batch-completeness.ts';
 import { packReports } from '../packed-reports.ts';
-import type { BatchCompleteness, ReadKind, Reads } from '../partition-reader.ts';
+import type { ReadKind, Reads } from '../partition-reader.ts';
 import {
   ReportsProgress,
   ScanProgress,

@@ -7,7 +7,7 @@ import { Fault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { BlocksRequest, SealedView } from '../../port/blocks-batch.ts';
 import { toScanSources } from '../../port/scan-batch.ts';
-import type { QueryContext } from '../query-context.ts';
+import type { SourceContext } from '../source-context.ts';
 import { RegexMatchers } from '../regex-matchers.ts';
 import {
   rangeOfSlice,
@@ -67,7 +67,7 @@ export class BlockSource implements Source {
     return remaining;
   }
 
-  #readerOf({ signal, limits }: QueryContext): BlockReader {
+  #readerOf({ signal, limits }: SourceContext): BlockReader {
     const known = this.#queryReaders.get(signal);
     if (known !== undefined) return known;
     const waits = new WaitBudget(limits.timeoutMs * WAIT_SHARE, systemClock, signal);
@@ -114,7 +114,7 @@ export class BlockSource implements Source {
 }
 
 async function readView(
-  context: QueryContext,
+  context: SourceContext,
   slice: Slice,
   request: BlocksRequest,
 ): Promise<SealedView | undefined> {
@@ -128,7 +128,7 @@ async function readView(
   return undefined;
 }
 
-function remainingSlices(context: QueryContext, slice: Slice, view: SealedView): Slice[] {
+function remainingSlices(context: SourceContext, slice: Slice, view: SealedView): Slice[] {
   const all = slice.partitions ?? context.partitionsOf(slice.hostIds);
   const uncovered = all.filter((partition) => !view.covered.includes(partition));
   const partitions = view.partitions.map(({ partition }) => partition);

@@ -18,7 +18,7 @@ import { listedValues, SeriesFilter } from '../../model/series-filter.ts';
 import { UP_KEY } from '../../model/up.ts';
 import type { ExpiredHost, ReportingHost, SealedPartition, SealedView } from '../../port/blocks-batch.ts';
 import { isTouchedBy } from '../../port/scan-batch.ts';
-import type { QueryContext } from '../query-context.ts';
+import type { SourceContext } from '../source-context.ts';
 import type { RegexMatchers } from '../regex-matchers.ts';
 import { stepsInSeconds, type SeriesRequest } from '../source.ts';
 
@@ -26,7 +26,7 @@ import { stepsInSeconds, type SeriesRequest } from '../source.ts';
 const FOUND_BYTES = 1_000;
 
 interface BlockRead extends Pick<SealedView, 'nowMs' | 'sealedUntil' | 'evictedUntil'> {
-  readonly context: QueryContext;
+  readonly context: SourceContext;
   readonly request: SeriesRequest;
   readonly range: TimeRange;
   readonly regexes: RegexMatchers;

@@ -4,7 +4,7 @@ import { SampleBuffer, type Samples, type TimeSpan } from '@ringwatch/series-ind
 import type { KeyedSeries } from '../../model/rolled-series.ts';
 import { UP } from '../../model/up.ts';
 import { createBatch, REPORTS_KEY, type Batch } from '../batch.ts';
-import type { QueryContext } from '../query-context.ts';
+import type { SourceContext } from '../source-context.ts';
 import type { BatchStream } from '../source.ts';
 import type { CachedPart, HeadPlan, PlannedMatches } from './head-plan.ts';
 import type { HostOrigin } from './host-origin.ts';
@@ -31,7 +31,7 @@ export class HeadCursor {
   #work = 0;
 
   constructor(
-    private readonly context: QueryContext,
+    private readonly context: SourceContext,
     private readonly plan: HeadPlan,
   ) {}
 

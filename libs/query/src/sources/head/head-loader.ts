@@ -4,7 +4,7 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import { SampleBuffer, type TimeSpan } from '@ringwatch/series-index';
-import type { QueryContext } from '../query-context.ts';
+import type { SourceContext } from '../source-context.ts';
 import type { HostedHead, HostOrigin } from './host-origin.ts';
 import { loadKeys, loadSamples } from './origin-loads.ts';
 
@@ -13,7 +13,7 @@ const ORIGINS_PER_READ = { reports: 256, imported: 32, new: 128 };
 const RETRY_MS = { first: 1_000, max: 300_000 };
 
 export interface HeadLoaderOptions {
-  readonly context: () => QueryContext;
+  readonly context: () => SourceContext;
   readonly nowMs: () => number;
   readonly hasSpareMemory: () => boolean;
   readonly onGrown: () => void;
@@ -139,7 +139,7 @@ function lacksSamples({ completeFromMs: fromMs, head }: HostOrigin): boolean {
 }
 
 /** The time from which a read was complete. */
-function completeFromMs({ gaps, stalenessMs }: QueryContext, { startMs }: TimeSpan): number {
+function completeFromMs({ gaps, stalenessMs }: SourceContext, { startMs }: TimeSpan): number {
   if (stalenessMs > 0) return Infinity;
   return Math.max(startMs, ...gaps.map(({ to = Infinity }) => Math.ceil(to * 1_000) + 1));
 }

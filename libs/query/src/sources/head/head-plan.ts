@@ -1,9 +1,10 @@
 /** Finds the hosts and times of a request that the head has. It does not know the other sources. */
+import type { Missing } from '@ringwatch/replica';
 import { WINDOW_MS, type TimeSpan } from '@ringwatch/series-index';
 import { supportOf } from '../../model/rollup-request.ts';
 import { possibleHostsOf } from '../../model/selector-hosts.ts';
 import type { SeriesRequest, Slice, SourceRead } from '../source.ts';
-import type { HeadSource } from './head-source.ts';
+import type { Head } from './head.ts';
 import type { HostedHead, HostOrigin } from './host-origin.ts';
 import type { HostPages } from './host-pages.ts';
 import { CACHED_HOSTS_PER_SELECTOR } from './page-cache.ts';
@@ -27,6 +28,18 @@ export interface CachedPart {
   readonly pages: HostPages;
 }
 
+/** The head as one query sees it, behind the read barriers of its partitions. */
+export interface HeadView {
+  readonly head: Head;
+  /** The broker's time at the last barrier. */
+  readonly nowMs: number;
+  /** Waits until the heads have all data that was acknowledged before the query began. */
+  pass(partitions: readonly number[]): Promise<void>;
+  /** Call it after {@link pass}. Undefined if the partition must be scanned. */
+  headOf(partition: number): HostedHead | undefined;
+  gapsOf(partition: number): readonly Missing[];
+}
+
 export class HeadPlan {
   /** In the order of the partitions. */
   readonly heads: PlannedMatches[] = [];
@@ -42,7 +55,7 @@ export class HeadPlan {
   readonly #omittedPartitions: number[] = [];
 
   private constructor(
-    private readonly source: HeadSource,
+    private readonly source: HeadView,
     private readonly read: SourceRead<SeriesRequest>,
     private readonly slice: Slice,
     readonly needs: Needs,
@@ -55,7 +68,7 @@ export class HeadPlan {
   }
 
   static async of(
-    source: HeadSource,
+    source: HeadView,
     read: SourceRead<SeriesRequest>,
     slice: Slice,
     needs: Needs,

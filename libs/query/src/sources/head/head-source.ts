@@ -12,7 +12,7 @@ import type {
 } from '../source.ts';
 import type { Barrier } from './feed-protocol.ts';
 import { HeadCursor } from './head-cursor.ts';
-import { HeadPlan } from './head-plan.ts';
+import { HeadPlan, type HeadView } from './head-plan.ts';
 import type { Head } from './head.ts';
 import type { HostedHead } from './host-origin.ts';
 import { IndexListing } from './index-listing.ts';
@@ -25,8 +25,7 @@ interface Passed {
   readonly gaps: readonly Missing[];
 }
 
-export class HeadSource implements Source {
-  /** The broker's time at the last barrier. */
+export class HeadSource implements Source, HeadView {
   nowMs: number;
   /** By partition. */
   readonly #passed = new Map<number, Passed>();
@@ -71,7 +70,6 @@ export class HeadSource implements Source {
     return remaining;
   }
 
-  /** Waits until the heads have all data that was acknowledged before the query began. */
   async pass(partitions: readonly number[]): Promise<void> {
     if (this.#passedAll !== undefined) return;
     const remaining = partitions.filter((partition) => !this.#passed.has(partition));
@@ -84,7 +82,6 @@ export class HeadSource implements Source {
     for (const { partition, gaps } of behind) this.#passed.set(partition, { serialMax, gaps });
   }
 
-  /** Call it after {@link pass}. Undefined if the partition must be scanned. */
   headOf(partition: number): HostedHead | undefined {
     const { serialMax } = (this.#passedAll ?? this.#passed.get(partition)) as Passed;
     const head = this.head.of(partition);

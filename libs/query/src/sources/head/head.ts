@@ -6,7 +6,7 @@
  */
 import { settledUntilMs } from '@ringwatch/history-blocks';
 import { WINDOW_MS } from '@ringwatch/series-index';
-import type { QueryContext } from '../query-context.ts';
+import type { SourceContext } from '../source-context.ts';
 import type { FeedBatch, FeedCommand } from './feed-protocol.ts';
 import { FeedReader } from './feed-reader.ts';
 import { HeadLoader } from './head-loader.ts';
@@ -47,7 +47,7 @@ export interface HeadOptions {
   readonly hasBlocks?: boolean;
   readonly send: (command: FeedCommand) => void;
   /** Creates the context of one read of the loader. */
-  readonly loadContext: () => QueryContext;
+  readonly loadContext: () => SourceContext;
 }
 
 export class Head {

@@ -7,7 +7,7 @@ import type { KeyedSeries } from '../../model/rolled-series.ts';
 import { UP } from '../../model/up.ts';
 import { scanRangeOf, type ScanRequest } from '../../port/scan-batch.ts';
 import { alignValues, presentSamples, REPORTS_KEY, roundToMs, type Batch } from '../batch.ts';
-import type { QueryContext } from '../query-context.ts';
+import type { SourceContext } from '../source-context.ts';
 import { scanTables } from '../windows/scan-tables.ts';
 import { UNREPORTED_UP, type HostOrigin } from './host-origin.ts';
 
@@ -16,7 +16,7 @@ const SAMPLE_WORK = 5;
 const NO_TIMES = new Float64Array(0);
 
 export interface Load {
-  readonly context: QueryContext;
+  readonly context: SourceContext;
   readonly span: TimeSpan;
   readonly nowMs: number;
   /** At least one. All are reports, or all are imported. */

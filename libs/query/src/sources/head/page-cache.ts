@@ -10,7 +10,7 @@ import { Fault } from '@ringwatch/kernel';
 import type { TimeSpan } from '@ringwatch/series-index';
 import { LRUCache } from 'lru-cache';
 import { scanRangeOf } from '../../port/scan-batch.ts';
-import type { QueryContext } from '../query-context.ts';
+import type { SourceContext } from '../source-context.ts';
 import type { HostOrigin } from './host-origin.ts';
 import { HostPages } from './host-pages.ts';
 
@@ -66,7 +66,7 @@ export class PageCache {
   request(
     origin: HostOrigin,
     span: TimeSpan,
-    context: QueryContext,
+    context: SourceContext,
     nowMs: number,
   ): Promise<void> | undefined {
     const known = this.#demands.get(origin);
@@ -90,7 +90,7 @@ export class PageCache {
         this.#entries.delete(origin);
   }
 
-  async #load(origin: HostOrigin, span: TimeSpan, context: QueryContext, nowMs: number): Promise<void> {
+  async #load(origin: HostOrigin, span: TimeSpan, context: SourceContext, nowMs: number): Promise<void> {
     const known = this.#entries.peek(origin);
     // Panels with different offsets would otherwise replace each other's pages.
     const kept = known !== undefined && nowMs - known.usedMs < IN_USE_MS ? known.pages : span;
@@ -114,7 +114,7 @@ export class PageCache {
   }
 
   /** @returns false at a gap or a limit. */
-  async #fill(pages: HostPages, hostId: string, context: QueryContext): Promise<boolean> {
+  async #fill(pages: HostPages, hostId: string, context: SourceContext): Promise<boolean> {
     const hostIds = [hostId];
     const scan = {
       ...scanRangeOf(pages),

@@ -1,7 +1,7 @@
 /** Selects the samples between summaries in bounded memory. */
 import { toSpan } from '../../model/hours.ts';
 import type { RawPiece } from '../../port/summary-batch.ts';
-import type { QueryContext } from '../query-context.ts';
+import type { SourceContext } from '../source-context.ts';
 import type { BatchStream, SeriesRequest, SourceRead, SummaryHints } from '../source.ts';
 
 /** One scan holds at most this many samples of a host, so that a long range needs little memory. */
@@ -43,7 +43,7 @@ export async function* selectSlabs(
 
 /** The timestamp of the first report of any of the hosts in the range, or its end if there is none. */
 async function findFirstTimestamp(
-  context: QueryContext,
+  context: SourceContext,
   metrics: readonly string[],
   { start, end, hostIds }: Slab,
 ): Promise<number> {

@@ -12,7 +12,7 @@ import {
 import { ROW_CELLS, type RollupPart } from '../../model/rollup-request.ts';
 import type { ScanRequest } from '../../port/scan-batch.ts';
 import type { Batch } from '../batch.ts';
-import type { QueryContext } from '../query-context.ts';
+import type { SourceContext } from '../source-context.ts';
 
 /** The work that decoding a rollup counts as, in samples. */
 const ROLLUP_WORK = 30;
@@ -32,7 +32,7 @@ type Decode = () => SeriesRollup[];
  * Yields the series of `batches`, and between them, in the order of the keys, those that have only rollups.
  */
 export async function* attachRollups(
-  context: QueryContext,
+  context: SourceContext,
   batches: AsyncIterable<Batch>,
   options: AttachOptions,
 ): AsyncGenerator<KeyedSeries> {
@@ -79,7 +79,7 @@ function decodeSeries(decoders: readonly Decode[]): SeriesRollup[] {
 }
 
 async function indexParts(
-  context: QueryContext,
+  context: SourceContext,
   parts: readonly RollupPart[],
 ): Promise<Map<string, Decode[]>> {
   const byKey = new Map<string, Decode[]>();

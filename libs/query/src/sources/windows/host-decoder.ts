@@ -8,7 +8,7 @@ import type { KeyedSeries } from '../../model/rolled-series.ts';
 import { UP_KEY } from '../../model/up.ts';
 import type { ScanBatch, ScannedHost, ScannedSchema } from '../../port/scan-batch.ts';
 import { createBatch, presentSamples, REPORTS_KEY, roundToMs, type Batch } from '../batch.ts';
-import type { QueryContext } from '../query-context.ts';
+import type { SourceContext } from '../source-context.ts';
 import { Column, HostTable, type ColumnMap } from './host-table.ts';
 import type { ColumnScan, ScanSelection } from './scan-selection.ts';
 
@@ -30,7 +30,7 @@ export class HostDecoder {
   readonly #scan: ColumnScan;
 
   constructor(
-    private readonly context: QueryContext,
+    private readonly context: SourceContext,
     private readonly selection: ScanSelection,
     private readonly host: ScannedHost,
   ) {

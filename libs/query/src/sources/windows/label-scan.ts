@@ -10,7 +10,7 @@ import { UP, UP_KEY, upReachMs } from '../../model/up.ts';
 import type { ImportedPart } from '../../port/imported-part.ts';
 import { toScanSources, type ScannedHost, type ScanRequest } from '../../port/scan-batch.ts';
 import { isListingFull } from '../listings.ts';
-import type { QueryContext } from '../query-context.ts';
+import type { SourceContext } from '../source-context.ts';
 import type { Listing, ListRequest, Selector, Slice } from '../source.ts';
 import { RegexMatchers } from '../regex-matchers.ts';
 
@@ -30,7 +30,7 @@ export class LabelScan {
   readonly #reportingHosts = new Set<string>();
 
   constructor(
-    private readonly context: QueryContext,
+    private readonly context: SourceContext,
     private readonly request: ListRequest & Slice,
     private readonly listing: Listing,
   ) {

@@ -12,7 +12,7 @@ import { labelsOfKey } from '../../model/key-labels.ts';
 import type { KeyedSeries } from '../../model/rolled-series.ts';
 import { unflushedSeries, type ImportedPart, type PageLayout } from '../../port/imported-part.ts';
 import type { ScannedHost } from '../../port/scan-batch.ts';
-import type { QueryContext } from '../query-context.ts';
+import type { SourceContext } from '../source-context.ts';
 
 /** A group of series has about this many samples, judging by the previous group. */
 const GROUP_SAMPLES = 500_000;
@@ -45,7 +45,7 @@ export class PageDecoder {
   readonly #sets: PageSet[] = [];
 
   constructor(
-    private readonly context: QueryContext,
+    private readonly context: SourceContext,
     private readonly source: ImportedHost,
     private readonly scan: TimeRange,
   ) {

@@ -13,7 +13,7 @@ import { sizeOfRollups } from '../../model/rollup-request.ts';
 import { sizeOfPart } from '../../port/imported-part.ts';
 import type { ScanBatch, ScannedHost, ScannedSchema } from '../../port/scan-batch.ts';
 import { createBatch, type Batch } from '../batch.ts';
-import type { QueryContext } from '../query-context.ts';
+import type { SourceContext } from '../source-context.ts';
 import { attachRollups } from './attach-rollups.ts';
 import { BATCH_CELLS, CHUNK_WORK, corruptChunkGap, HOST_WORK, HostDecoder } from './host-decoder.ts';
 import { PageDecoder } from './page-decoder.ts';
@@ -38,7 +38,7 @@ type Run = { readonly schema: ScannedSchema } & (Omit<ChunkRun, 'sources'> | Omi
  * before the next, which displaces it from the kernel's memory. Corrupt data becomes a gap of the context.
  * @throws {Fault} when the query passes its limit of samples or memory, or is cancelled.
  */
-export async function* scanTables(context: QueryContext, scan: ColumnScan): AsyncGenerator<Batch> {
+export async function* scanTables(context: SourceContext, scan: ColumnScan): AsyncGenerator<Batch> {
   const { wants: _wants, keysOf: _keysOf, unit: _unit, partitions, ...request } = scan;
   const selection = new ScanSelection(scan);
   const { schemas } = selection;
@@ -69,7 +69,7 @@ export async function* scanTables(context: QueryContext, scan: ColumnScan): Asyn
 }
 
 async function* decodeImported(
-  context: QueryContext,
+  context: SourceContext,
   range: TimeRange,
   parts: readonly Part[],
 ): AsyncGenerator<Batch> {
@@ -80,7 +80,7 @@ async function* decodeImported(
 }
 
 async function* decodeWithRollups(
-  context: QueryContext,
+  context: SourceContext,
   selection: ScanSelection,
   all: readonly Part[],
 ): AsyncGenerator<Batch> {
@@ -106,7 +106,7 @@ async function* decodeWithRollups(
 }
 
 async function* decodeReports(
-  context: QueryContext,
+  context: SourceContext,
   selection: ScanSelection,
   parts: readonly Part[],
 ): AsyncGenerator<Batch> {
@@ -130,7 +130,7 @@ async function* decodeReports(
 }
 
 async function* mergeRows(
-  context: QueryContext,
+  context: SourceContext,
   selection: ScanSelection,
   parts: readonly Part[],
 ): AsyncGenerator<Batch> {
