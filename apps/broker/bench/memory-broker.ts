@@ -13,7 +13,7 @@ import { createIngest, unrestrictedReporter } from '@ringwatch/ingest';
 import { silentLogger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { Report } from '@ringwatch/metrics';
-import type { StorageTarget } from '@ringwatch/replica';
+import { adaptTarget } from '@ringwatch/replica/internal/fake';
 import { widenWindows } from '@ringwatch/service';
 import { servePushStream } from '../src/ingest/push-stream.ts';
 import { SettingsHolder } from '../src/settings.ts';
@@ -24,7 +24,7 @@ const QUOTAS = { newHostsPerHourMax: 100_000, newSchemasPerHostHourMax: 60 };
 
 let written: readonly Report[] = [];
 const identity = { server: 'memory', data: 'memory' };
-const target: StorageTarget = {
+const target = adaptTarget({
   id: 'memory',
   scope: 'local',
   writeBytes: MIB,
@@ -37,7 +37,7 @@ const target: StorageTarget = {
   forget: async () => undefined,
   point: async () => undefined,
   range: async () => ({ reports: [], unreadable: [] }),
-};
+});
 const addresses = { cluster: '', raft: '', grpc: '', http: '' };
 const member = { id: 'bench', addresses, zone: '', weight: 1, version: 1 };
 const founding = new Bootstrapper(member, { expect: 1, partitions: 16 }).heard(new Map()) as InitialCluster;

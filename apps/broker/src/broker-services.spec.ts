@@ -2,12 +2,12 @@ import { HostStatus, type GetMetricsRequest } from '@ringwatch/contracts';
 import type { FakeClock } from '@ringwatch/kernel/fake';
 import { Block, DEFAULT_LIMITS, encodeBlock, packValues, schemaOf } from '@ringwatch/metrics';
 import type { Monitor } from '@ringwatch/query';
-import type { Replica } from '@ringwatch/replica';
+import type { PartitionReplica } from '@ringwatch/replica/internal';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { batchOf, FakeServices, schema } from './fake-services.ts';
 
 let clock: FakeClock;
-let replica: Replica;
+let replica: PartitionReplica;
 let ingest: FakeServices['ingest'];
 let monitor: Monitor;
 let services: FakeServices;
@@ -210,7 +210,7 @@ test('an existing host can be read and deleted after the host id length limit is
   const values = packValues([1, 2]);
   const report = { hostId, timestamp: now(), intervalMs: 0, labels: undefined, schema, values, late: false };
   const block = new Block(encodeBlock([report]));
-  await done(replica.submit({ block, schemas: [schema], records: [block.start] }));
+  await done(replica.writer.submit({ block, schemas: [schema], records: [block.start] }));
   expect(await monitor.getHost({ hostId })).toMatchObject({ hostId });
   expect(await done(services.hosts.deleteHost({ hostId }))).toMatchObject({ partition: 0 });
 });

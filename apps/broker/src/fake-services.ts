@@ -8,9 +8,10 @@ import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { packValues, schemaOf, type Selection } from '@ringwatch/metrics';
 import { PartitionState } from '@ringwatch/partition';
 import { DEFAULT_QUERY_LIMITS, LocalReader, Monitor } from '@ringwatch/query';
-import { EntryCache, Replica, type Missing } from '@ringwatch/replica';
-import { MemoryReplicaLog, MemoryTarget } from '@ringwatch/replica/fake';
-import { SeriesBudget } from '@ringwatch/replica/internal';
+import { EntryCache, type Missing } from '@ringwatch/replica';
+import { MemoryTarget } from '@ringwatch/replica/fake';
+import { SeriesBudget, PartitionReplica } from '@ringwatch/replica/internal';
+import { adaptTarget, MemoryLog } from '@ringwatch/replica/internal/fake';
 import { HostAdmin } from './query/host-admin.ts';
 import { SettingsHolder } from './settings.ts';
 
@@ -19,8 +20,8 @@ const quotas = { newHostsPerHourMax: 1_000, newSchemasPerHostHourMax: 100 };
 
 export class FakeServices {
   readonly clock = new FakeClock();
-  readonly log = new MemoryReplicaLog();
-  readonly replica: Replica;
+  readonly log = new MemoryLog();
+  readonly replica: PartitionReplica;
   readonly ingest: { storeBatch(batch: Batch): Promise<BatchAck> };
   readonly monitor: Monitor;
   readonly hosts: HostAdmin;
@@ -30,13 +31,13 @@ export class FakeServices {
   constructor() {
     const { clock, log } = this;
     const settings = new SettingsHolder(new ConfigReader({}));
-    const replica = new Replica({
+    const replica = new PartitionReplica({
       clock,
       random: new SeededRandom(1),
       logger: silentLogger,
       state: new PartitionState(quotas),
       log,
-      target: new MemoryTarget(),
+      target: adaptTarget(new MemoryTarget()),
       cache: new EntryCache(),
       defer: (run) => void clock.after(0, run),
       settings: () => quotas,
@@ -54,10 +55,10 @@ export class FakeServices {
       writes: {
         stateOf: () => replica.state,
         appliedIndexOf: () => replica.state.appliedIndex,
-        submit: (_: number, selection: Selection) => replica.submit(selection),
+        submit: (_: number, selection: Selection) => replica.writer.submit(selection),
         deleteHost: async (hostId: string, by: string) => ({
           partition: 0,
-          index: await replica.deleteHost(hostId, by),
+          index: await replica.writer.deleteHost(hostId, by),
         }),
       },
       partitionOf: () => 0,
@@ -67,7 +68,8 @@ export class FakeServices {
     const onResult = (): void => undefined;
     const { ingest } = createIngest({ partitions, settings, clock, onResult, brokers: () => 1 });
     this.ingest = { storeBatch: (batch) => ingest.storeBatch(batch, unrestrictedReporter('test')) };
-    const reader = new LocalReader(partitions, clock, setImmediate);
+    const served = { replica: () => replica.reader, catchUp: async () => this.behind };
+    const reader = new LocalReader(served, clock, setImmediate);
     this.monitor = new Monitor({ reader, partitionCount: 1, limits: DEFAULT_QUERY_LIMITS });
     this.hosts = new HostAdmin(partitions);
   }

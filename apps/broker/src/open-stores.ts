@@ -6,7 +6,7 @@ import { Semaphore, type Fault, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
 import { adoptMarks, ReadFailureLog, StorageClusters, WRITES_MAX } from '@ringwatch/metrics-store/internal';
-import type { StorageTarget } from '@ringwatch/replica';
+import type { Target } from '@ringwatch/replica/internal';
 import {
   openSharedHistory,
   redisTargetOf,
@@ -45,7 +45,7 @@ export interface OpenedStores {
   readonly shared: SharedHistory;
   readonly corruption: CorruptionLog;
   /** Returns a partition's target in a storage tier, by default the main tier. */
-  readonly targetAt: (partition: number, tier?: string) => StorageTarget;
+  readonly targetAt: (partition: number, tier?: string) => Target;
   readonly closeStores: () => Promise<void>;
 }
 
@@ -100,7 +100,7 @@ export async function openStores(options: OpenStoresOptions): Promise<OpenedStor
     addressOf: ({ bucket, document }) => resolveBucket(bucket, document as BucketDocument, environment),
   });
   const readFailures = new ReadFailureLog(options.logger, systemClock, onCorrupt);
-  const targetAt = (partition: number, tier: string = MAIN_STORAGE_KEY): StorageTarget => {
+  const targetAt = (partition: number, tier: string = MAIN_STORAGE_KEY): Target => {
     const target =
       sealed?.targetOf(main.slots, { ...scope, partition }) ??
       redisTargetOf(blocks, clusters as StorageClusters, tier, { ...scope, partition });

@@ -5,7 +5,8 @@
 import { Fault } from '@ringwatch/kernel';
 import type { Schema, Selection } from '@ringwatch/metrics';
 import { ReportStatus, type HostRecord, type PartitionState } from '@ringwatch/partition';
-import type { Outcome, Replica, SampleOutcome, SampleWrite } from '@ringwatch/replica';
+import type { Outcome, SampleOutcome, SampleWrite } from '@ringwatch/replica';
+import type { ReplicaWriter } from '@ringwatch/replica/internal';
 
 /** The bits of a request for checks. */
 export const LeaderCheck = {
@@ -53,7 +54,7 @@ export async function submitChecked(
 
 /** Submits the samples of the hosts that pass `checks`. A host without samples is only checked. */
 export async function submitSamplesChecked(
-  leader: Pick<Replica, 'state' | 'submitSamples'>,
+  leader: Pick<ReplicaWriter, 'state' | 'submitSamples'>,
   write: SampleWrite,
   checks: number,
 ): Promise<SampleOutcome> {

@@ -27,3 +27,4 @@ export { deleteEmbeddedSeries } from './deletion/embedded-step.ts';
 export { SettledWindows, type SettledWindow } from './redis/settled-windows.ts';
 export { EmbeddedLifetimes } from './retention/embedded-lifetimes.ts';
 export { isStoreFull, type RetainedSpan, type StoredLifetimes } from './retention/stored-lifetimes.ts';
+export { windowTarget } from './policy/window-target.ts';

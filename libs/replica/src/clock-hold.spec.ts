@@ -8,10 +8,11 @@ const AHEAD_MS = 2 * 365 * 86_400_000;
 
 async function start() {
   let guarded: GuardedClock | undefined = undefined;
-  const bench = new ReplicaBench({
+  const options = {
     retainedMs: 200_000,
     guardedClock: { nowMs: () => guarded?.nowMs() ?? Infinity },
-  });
+  };
+  const bench = new ReplicaBench(options);
   guarded = new GuardedClock(bench.clock);
   onTestFinished(() => bench.close());
   const run = async (seconds: number): Promise<void> => {

@@ -7,40 +7,14 @@ import { Block, encodeBlock, packValues, sameReport, schemaOf, type Report } fro
 import { PartitionState } from '@ringwatch/partition';
 import { EntryCache } from './log/entry-cache.ts';
 import type { FeedEvent } from './read/feed.ts';
-import type { LogEntry, ReplicaLog, StorageTarget, StoredRange, StoreOutcome } from './ports.ts';
-import { Replica } from './replica.ts';
-import type { ReplicaOptions } from './replica-options.ts';
+import type { StoredRange, StoreOutcome } from './ports.ts';
+import type { StorageTarget } from './legacy/storage-target.ts';
+import { Replica, type ReplicaOptions } from './legacy/replica.ts';
+import { MemoryLog } from './log/memory-log.ts';
 
 /** An in-memory log whose entries are applied as soon as they are proposed. */
-export class MemoryReplicaLog implements ReplicaLog {
-  readonly logId = 'memory';
-  readonly entries: LogEntry[] = [];
-  /** The first index that the log keeps. */
-  heldFrom = 0;
-  /** If set, every call is rejected with this fault. */
-  fault: Fault | undefined;
-  replica: Replica | undefined;
-
-  async propose(data: Buffer): Promise<number> {
-    if (this.fault !== undefined) throw this.fault;
-    const index = this.entries.length + 1;
-    this.entries.push({ index, data });
-    this.replica?.apply(index, data);
-    return index;
-  }
-
-  async read(from: number, bytesMax: number): Promise<readonly LogEntry[]> {
-    if (this.fault !== undefined) throw this.fault;
-    if (from < this.heldFrom) throw new Fault('out_of_range', `entry ${from} is gone`);
-    let bytes = 0;
-    return this.entries
-      .slice(from - 1)
-      .filter(({ data }, i) => i === 0 || (bytes += data.length) <= bytesMax);
-  }
-
-  hold(index: number): void {
-    this.heldFrom = index;
-  }
+export class MemoryReplicaLog extends MemoryLog {
+  declare replica: Replica | undefined;
 }
 
 /** An in-memory shared store. */

@@ -4,7 +4,7 @@ import { kindOf } from '@ringwatch/partition/internal';
 import { HostSamples, MemoryPages } from '@ringwatch/samples';
 import { afterEach, expect, test } from 'vitest';
 import { loadReport, MemoryTarget, ReplicaBench } from './fake.ts';
-import type { ReplicaOptions } from './replica-options.ts';
+import type { ReplicaOptions } from './legacy/replica.ts';
 
 const DAY_MS = 86_400_000;
 

@@ -3,7 +3,23 @@ export { RowRank, type RowRun } from './read/row-runs.ts';
 export type { HostPart, Scan, ScanEnd, ScanPart } from './read/scan.ts';
 export type { HostSamplePart, SamplePart, SampleScan } from './read/sample-scan.ts';
 export type { SampleSelection } from './read/sample-reader.ts';
-export { logNameOf, type History } from './ports.ts';
+export { logNameOf } from './ports.ts';
+export type {
+  History,
+  HistoryTarget,
+  LocalMarks,
+  PackedPorts,
+  SampleRollupStore,
+  SummaryStore,
+  Target,
+} from './target.ts';
+export { PartitionReplica } from './replica.ts';
+export { ReplicaMachine } from './partition-machine.ts';
+export type { ReplicaOptions } from './replica-options.ts';
+export type { ReplicaReader } from './replica-reader.ts';
+export type { ReplicaWriter } from './replica-writer.ts';
+export type { Backfill } from './flush/backfill.ts';
+export type { FlushStatus } from './flush/flush-status.ts';
 export { HistoryCheck, isReadable } from './read/history-check.ts';
 export { HostRollups } from './read/host-rollups.ts';
 export { REVISION_SECONDS } from './read/window-revisions.ts';

@@ -10,7 +10,7 @@ import {
 } from '@ringwatch/partition';
 import { afterEach, expect, test } from 'vitest';
 import { loadReport as report, MemoryTarget, ReplicaBench } from './fake.ts';
-import type { ReplicaOptions } from './replica-options.ts';
+import type { ReplicaOptions } from './legacy/replica.ts';
 
 const HOUR_MS = 3_600_000;
 

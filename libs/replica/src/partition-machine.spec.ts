@@ -2,7 +2,8 @@ import type { Fault } from '@ringwatch/kernel';
 import { SnapshotReader } from '@ringwatch/partition';
 import { assert, expect, test } from 'vitest';
 import { loadReport, ReplicaBench } from './fake.ts';
-import { PartitionMachine, type SnapshotParts } from './partition-machine.ts';
+import type { SnapshotParts } from './partition-machine.ts';
+import { PartitionMachine } from './legacy/replica.ts';
 
 test('unreadable data stops the partition, and nothing further is applied', async () => {
   const bench = new ReplicaBench();

@@ -4,7 +4,7 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import { PartitionState, SnapshotReader, writeSnapshot, type PartitionSettings } from '@ringwatch/partition';
-import type { Replica } from './replica.ts';
+import type { PartitionReplica } from './replica.ts';
 
 /** A committed entry, as the log driver delivers it. */
 export interface CommittedEntry {
@@ -19,12 +19,12 @@ export interface SnapshotParts {
 }
 
 /** Structurally implements `StateMachine` of `@ringwatch/raft-node`. */
-export class PartitionMachine {
+export class ReplicaMachine<R extends Pick<PartitionReplica, 'state' | 'apply'> = PartitionReplica> {
   /** The size of the latest snapshot that was written or restored, or 0. */
   snapshotBytes = 0;
   /** The size of all entries that this machine has applied. */
   appliedBytes = 0;
-  #replica: Replica;
+  #replica: R;
   /** The most recently started snapshot. */
   #parts: ReturnType<typeof writeSnapshot> | undefined;
 
@@ -32,12 +32,12 @@ export class PartitionMachine {
   constructor(
     settings: PartitionSettings,
     private readonly onFailed: (fault: Fault) => void,
-    private readonly replicaOf: (state: PartitionState) => Replica,
+    private readonly replicaOf: (state: PartitionState) => R,
   ) {
     this.#replica = replicaOf(new PartitionState(settings));
   }
 
-  get replica(): Replica {
+  get replica(): R {
     return this.#replica;
   }
 

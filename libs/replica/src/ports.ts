@@ -1,20 +1,6 @@
-/**
- * The external interfaces of a replica. A Raft group and the stores of libs/metrics-store satisfy them
- * structurally.
- */
-import type {
-  Hours,
-  MetricSelection,
-  Report,
-  Schema,
-  SummarisedHosts,
-  SummarisedHour,
-} from '@ringwatch/metrics';
-import type { BlockHint, ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
+/** The log of a replica, and the values that a replica exchanges with its storage targets (target.ts). */
+import type { Report } from '@ringwatch/metrics';
 import type { StoreIdentity } from '@ringwatch/partition';
-import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
-import type { HostSeries, PageRange, SampleCounts, StoredPages } from '@ringwatch/samples';
-import type { SampleRollups } from '@ringwatch/samples/internal';
 
 /** A log entry that was read back. */
 export interface LogEntry {
@@ -68,7 +54,7 @@ export interface TargetWrite {
   readonly acceptedMs?: number;
   /** The position of the last entry that contributes reports. */
   readonly logged?: LogPosition;
-  /** See {@link StorageTarget.write}. */
+  /** See `ReportWriter.write`. */
   readonly to?: StoreIdentity;
   /** Returns false while no sender is waiting or about to. An in-process store may then write slowly. */
   readonly isUrgent?: () => boolean;
@@ -124,123 +110,6 @@ export interface HourRollupRequest extends Pick<WindowSummaryRequest, 'lifetimeM
   readonly isKnown: (hostId: string, index: number) => boolean;
 }
 
-/** The per-window summaries of a partition's packed history. Times are Unix seconds. */
-export interface WindowSummaries {
-  readonly windowSeconds: number;
-  /** Returns the windows in `windows` that have no summary. */
-  missing(windows: readonly number[]): Promise<number[]>;
-  /** Returns the hours in `hours` whose rollups may lack reports. */
-  missingHours(hours: readonly number[]): Promise<number[]>;
-  /** Removes the summaries of `windows`, and the markers of their hours. */
-  invalidate?(windows: readonly number[]): Promise<void>;
-  /** Builds a window's summary. Returns false if a concurrent write invalidated it. */
-  make(made: WindowSummaryRequest): Promise<boolean>;
-  /** Like {@link make}, for an hour of whole windows. Also returns false if one of them has no summary. */
-  makeHour(made: HourRollupRequest): Promise<boolean>;
-  /** Returns the summaries in the order of `windows`, with undefined for missing ones. */
-  read(
-    windows: readonly number[],
-    select: MetricSelection,
-  ): Promise<(readonly SummarisedHosts[] | undefined)[]>;
-  /** Returns a host's rollups for the hours that start in [start, end). See {@link missingHours}. */
-  hours(
-    hostId: string,
-    start: number,
-    end: number,
-    select: MetricSelection,
-    blocks?: BlockHint,
-  ): Promise<SummarisedHour[]>;
-  /** Returns the schemas of the rollups that {@link hours} would read. */
-  hourSchemas?(hostId: string, start: number, end: number, blocks?: BlockHint): Promise<Schema[]>;
-  /** The rollups of a host on those of `days` that have any, by day; undefined for a corrupt day. */
-  readRollups?(hostId: string, days: readonly number[]): Promise<ReadonlyMap<number, Hours | undefined>>;
-  /** Adds rollups to a day of a host. Of two for the same hour, the one that covers more reports stays. */
-  mergeRollups?(hostId: string, day: number, hours: Hours): Promise<void>;
-}
-
-/** A store to which reports are flushed and from which history is read. */
-export interface StorageTarget {
-  /** The target's name in the log. */
-  readonly id: string;
-  /**
-   * `shared`: all replicas use the same store, and the leader flushes. `local`: the store belongs to this
-   * replica, and saves its flush progress with each write.
-   */
-  readonly scope: 'shared' | 'local';
-  /** The preferred number of log bytes per write. Default 64 KiB. */
-  readonly writeBytes?: number;
-  /**
-   * The batch interval in milliseconds. Reports are batched until the next multiple of it, or until they
-   * reach `writeBytes`. Partitions then write one after another. Default 0.
-   */
-  readonly gatherMs?: number;
-  /**
-   * A write is assumed to survive a failover if the target is unchanged this many milliseconds later. The log
-   * does not trim its entries by age before that. Default 60 s.
-   */
-  readonly trailMs?: number;
-  /** The retention of a host's reports, in milliseconds from their timestamps. */
-  readonly retentionMs: (hostId: string) => number;
-  /** Packed history only. {@link write} invalidates the summaries that it outdates. */
-  readonly summaries?: WindowSummaries;
-  /** The end of the target's history blocks, in Unix seconds. It carries no compatibility promise. */
-  readonly sealedUntil?: () => number;
-  /** Runs `work`, a write, in a queue slot shared by all partitions. Default: runs it immediately. */
-  readonly turn?: <T>(work: () => Promise<T>) => Promise<T>;
-  /**
-   * Writes reports idempotently, and returns their outcomes in order. Rejects on a transient error. Also
-   * rejects, without writing, if the target's identity is no longer `to`, because it may have lost earlier
-   * writes.
-   */
-  write(reports: readonly Report[], options: TargetWrite): Promise<readonly StoreOutcome[]>;
-  /**
-   * Deletes all data of these hosts, ignoring unknown ones. From then on, a shared target rejects their
-   * reports from log positions before `deleted`, even if those arrive late.
-   */
-  forget(hostIds: readonly string[], deleted: LogPosition, to: StoreIdentity): Promise<void>;
-  /**
-   * Applies the step of a series deletion at the position `options.logged`, idempotently, and rejects as
-   * {@link write} does. A shared target then rejects the writes whose `maskedIndex` precedes the step.
-   * It carries no compatibility promise.
-   */
-  deleteSeries?(tombstones: readonly Tombstone[], options: TargetWrite): Promise<void>;
-  identity(isFresh?: boolean): Promise<StoreIdentity>;
-  point(hostId: string, timestamp: number): Promise<Report | undefined>;
-  /** Reports with start <= timestamp < end (Unix seconds), at most `limit`. Other metrics may be left out. */
-  range(
-    hostId: string,
-    start: number,
-    end: number,
-    limit: number,
-    select?: MetricSelection,
-  ): Promise<StoredRange>;
-  /** Packed history only: one page of a host's chunks, undecoded. Without it, scans use {@link range}. */
-  chunks?(hostId: string, range: ChunkRange): Promise<StoredChunks>;
-  /**
-   * Packed history only. Writes samples idempotently, and rejects as {@link write} does. {@link forget} also
-   * deletes a host's samples.
-   */
-  writeSamples?(hosts: readonly HostSeries[], options: TargetWrite): Promise<SampleCounts>;
-  /** Packed history only: a bounded part of a host's pages of samples, undecoded. */
-  pages?(hostId: string, range: PageRange): Promise<StoredPages>;
-  /** Packed history only: the hourly rollups of samples. It carries no compatibility promise. */
-  readonly sampleRollups?: SampleRollups;
-  /**
-   * Shared targets only. Reads the target's own record of the index up to which it has log `logId`, which
-   * reveals a restore from an older copy. Returns 0 if it has nothing, or undefined if it cannot tell.
-   */
-  readWatermark?(logId: string): Promise<number | undefined>;
-  /**
-   * Shared targets only. Records beside the reports that the target has everything up to `index`. Never
-   * throws. Returns false if the write was rate-limited and should be repeated later.
-   */
-  keepWatermark?(logId: string, index: number): boolean;
-  /** Local targets only. Loads the persisted mark for log `logId`. */
-  recall?(logId: string): Promise<FlushMark | undefined>;
-  /** Local targets only. Persists the mark with the next write, or soon. Never throws. */
-  remember?(logId: string, mark: FlushMark): void;
-}
-
 /** The persisted flush progress of a target. */
 export interface FlushMark {
   readonly identity: StoreIdentity;
@@ -256,17 +125,6 @@ export interface FlushMark {
   readonly carried?: number;
   /** The target has applied the deletions of hosts and series up to this index. Default: `flushed`. */
   readonly heard?: number;
-}
-
-/** A storage target that holds the history of some hosts, and its flush progress. */
-export interface History {
-  readonly target: StorageTarget;
-  readonly mark: () => FlushMark | undefined;
-  /**
-   * Set if this log never routed the host to the target. The target can then hold only reports of an earlier
-   * log, which were written before this time, in Unix seconds.
-   */
-  readonly inheritedUntil?: number;
 }
 
 /** Returns the index up to which a target has applied the steps of series deletions. */

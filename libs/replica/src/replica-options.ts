@@ -6,11 +6,13 @@ import type { EntryCache } from './log/entry-cache.ts';
 import type { OnConflict } from './log/conflict-detector.ts';
 import type { SeriesBudget } from './quota/series-budget.ts';
 import type { SeriesLimits } from './quota/series-quota.ts';
-import type { ReplicaLog, StorageTarget } from './ports.ts';
+import type { ReplicaLog } from './ports.ts';
+import type { Target } from './target.ts';
+import type { TargetsOptions } from './flush/targets-options.ts';
 
 export interface ReplicaOptions {
   readonly clock: Clock;
-  /** Nothing is deleted by a later time than this clock's. It carries no compatibility promise. */
+  /** Nothing is deleted by a later time than this clock's. */
   readonly guardedClock?: Pick<Clock, 'nowMs'> | undefined;
   readonly random: Random;
   readonly logger: Logger;
@@ -20,9 +22,10 @@ export interface ReplicaOptions {
   readonly state: PartitionState;
   readonly log: ReplicaLog;
   /** The target of the main storage cluster. */
-  readonly target: StorageTarget;
+  readonly target: Target;
   /** Returns the target of another cluster that the routes name. Used only if the main target is shared. */
-  readonly otherTarget?: (cluster: string) => StorageTarget;
+  readonly otherTarget?: (cluster: string) => Target;
+  readonly maskTarget?: TargetsOptions['maskTarget'];
   /** Shared by the partitions of a process. */
   readonly cache: EntryCache;
   /** Calls `run` at the end of the event-loop tick, like `setImmediate`. */

@@ -4,7 +4,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { EntryCache } from './log/entry-cache.ts';
 import { loadReport as report, ReplicaBench } from './fake.ts';
 import { CATCH_UP_MS } from './read/feed.ts';
-import type { ReplicaOptions } from './replica-options.ts';
+import type { ReplicaOptions } from './legacy/replica.ts';
 
 const open: ReplicaBench[] = [];
 afterEach(async () => {

@@ -7,7 +7,7 @@ import { EntryCache } from './log/entry-cache.ts';
 import { ENTRY_SAMPLES, type SampleOutcome } from './log/sample-submissions.ts';
 import type { Missing } from './read/missing.ts';
 import type { SampleSelection } from './read/sample-reader.ts';
-import type { ReplicaOptions } from './replica-options.ts';
+import type { ReplicaOptions } from './legacy/replica.ts';
 
 class SampleTarget extends MemoryTarget {
   readonly flushed: HostSeries[] = [];

@@ -58,7 +58,9 @@ async function expectRawHistory(target: Target, hostId: string) {
   const { reports, unreadable } = await target.range(hostId, 0, NOW, Infinity);
   expect(unreadable).toEqual([]);
   expect(reports.map(toPlain)).toEqual(createReports(hostId, KEPT_DAY).map(toPlain));
-  const parts = (await readPages(target, hostId)).flatMap((page) => readPage(page, undefined, NOW * 1_000));
+  const parts = (await readPages(target.samples, hostId)).flatMap((page) =>
+    readPage(page, undefined, NOW * 1_000),
+  );
   for (const series of createSeries(hostId, KEPT_DAY))
     expect(mergeSeries(parts.filter(({ key }) => key === series.key))).toEqual(series);
 }
@@ -101,7 +103,7 @@ test.each([
     await expectHours(target, hostId);
   }
   expect((await target.range(DELETED_HOST, 0, NOW, Infinity)).reports).toEqual([]);
-  expect(await readPages(target, DELETED_HOST)).toEqual([]);
+  expect(await readPages(target.samples, DELETED_HOST)).toEqual([]);
   expect(await readPages(target.sampleRollups, DELETED_HOST)).toEqual([]);
 });
 

@@ -33,7 +33,7 @@ async function open() {
     const [{ key, timestamps, values }] = createSeries(HOST, KEPT_DAY);
     const series = [{ key, timestamps: timestamps.slice(from, to), values: values.slice(from, to) }];
     await target.write(createReports(HOST, KEPT_DAY).slice(from, to), options);
-    await target.writeSamples([{ hostId: HOST, series }], options);
+    await target.samples.write([{ hostId: HOST, series }], options);
   };
   const countRolledUp = async () => {
     const hours = await target.summaries.hours(HOST, KEPT_DAY, NOW, new MetricSelection([]));

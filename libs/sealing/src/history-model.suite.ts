@@ -106,7 +106,7 @@ export abstract class HistoryModel {
       if (this.deleting.has(hostId)) continue;
       const { reports, unreadable } = await target.range(hostId, 0, Infinity, Infinity);
       expect([unreadable, reports.map(describe)]).toEqual([[], this.#unexpired(stored).map(describe)]);
-      const parts = (await readPages(target, hostId)).flatMap((page) =>
+      const parts = (await readPages(target.samples, hostId)).flatMap((page) =>
         readPage(page, undefined, this.now * 1_000),
       );
       for (const [key, known] of this.#seriesOf(hostId)) {

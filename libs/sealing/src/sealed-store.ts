@@ -190,7 +190,10 @@ export class SealedStore {
     return {
       ...windows,
       write: (...request) => unlessFull(() => windows.write(...request)),
-      writeSamples: (...request) => unlessFull(() => windows.writeSamples(...request)),
+      samples: {
+        ...windows.samples,
+        write: (...request) => unlessFull(() => windows.samples.write(...request)),
+      },
     };
   }
 

@@ -77,7 +77,7 @@ class Model extends HistoryModel {
     expect(outcomes.map((outcome) => outcome === 'written')).toEqual(
       reports.map(({ timestamp }) => !stored.has(timestamp)),
     );
-    await this.target.writeSamples([samples], options);
+    await this.target.samples.write([samples], options);
   }
 
   forget(hostId: string) {
@@ -85,7 +85,7 @@ class Model extends HistoryModel {
   }
 
   async applyTombstones(tombstones: readonly Tombstone[]) {
-    await this.target.deleteSeries?.(tombstones, { retentionMs: () => RETENTION * 1_000 });
+    await this.target.deleteSeries(tombstones, { retentionMs: () => RETENTION * 1_000 });
   }
 
   check() {

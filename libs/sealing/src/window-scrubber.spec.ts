@@ -33,7 +33,7 @@ async function open(folder: string) {
     const gaps: string[] = [];
     for (const hostId of HOSTS) {
       const stored = await target.range(hostId, NOW - 3_600, NOW, Infinity);
-      const { pages, unreadable } = await target.pages(hostId, { start: NOW - 3_600, end: NOW });
+      const { pages, unreadable } = await target.samples.pages(hostId, { start: NOW - 3_600, end: NOW });
       const series = pages.flatMap((page) => readPage(page, undefined, 0));
       counts.push(stored.reports.length, series.flatMap(({ values }) => [...values]).length);
       gaps.push(...stored.unreadable, ...unreadable);
@@ -74,7 +74,7 @@ beforeAll(async () => {
     );
     const timestamps = Float64Array.from(TIMES, (time) => time * 1_000);
     const series = [{ key: 'queue', timestamps, values: timestamps.map((_, i) => i * i) }];
-    await target.writeSamples([{ hostId, series }], options);
+    await target.samples.write([{ hostId, series }], options);
   }
   // A compact file has no outdated copies of its keys.
   await compact(tablesOf(store), async () => Infinity, { fraction: 0, bytes: 0 });
@@ -121,7 +121,7 @@ test('a flipped bit in the index of the hosts loses nothing', async () => {
 
 test('a corrupt page that a read has found becomes a lost block, which a replica can repair', async () => {
   const intact = await open(original);
-  const [page] = (await intact.target.pages('web-2', { start: NOW - 600, end: NOW })).pages;
+  const [page] = (await intact.target.samples.pages('web-2', { start: NOW - 600, end: NOW })).pages;
   await intact.store.close();
   const { sealed, read } = await openChanged(
     offsetsOf(Buffer.from(page!.bytes))[0]! + page!.bytes.length - 6,

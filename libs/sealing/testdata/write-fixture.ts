@@ -19,7 +19,7 @@ for (const day of [fixture.EXPIRED_DAY, fixture.KEPT_DAY]) {
   const options = { retentionMs: () => fixture.RETENTION * 1_000, nowMs: now * 1_000 };
   for (const hostId of [...fixture.HOSTS, fixture.DELETED_HOST]) {
     await target.write(fixture.createReports(hostId, day), options);
-    await target.writeSamples([{ hostId, series: fixture.createSeries(hostId, day) }], options);
+    await target.samples.write([{ hostId, series: fixture.createSeries(hostId, day) }], options);
   }
   // The first pass seals, and the second merges and rolls up.
   await sealed.maintain();

@@ -121,7 +121,7 @@ export class ClusterView {
   #summaryOf(partition: number): { readonly leader: NodeId; readonly hosts: number } {
     const hosted = this.reads.served.tenureOf(partition);
     if (hosted === undefined) return this.reads.statuses.summaryOf(partition);
-    return { leader: hosted.leader, hosts: hosted.replica.hostRetention.listedCount };
+    return { leader: hosted.leader, hosts: hosted.replica.reader.hostRetention.listedCount };
   }
 }
 

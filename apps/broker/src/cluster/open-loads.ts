@@ -28,8 +28,8 @@ export function openLoads(
       logBytes: partitions.logBytes,
       replicas: Array.from(partitions.local, ([partition, { replica, snapshotBytes, appliedBytes }]) => ({
         partition,
-        hosts: replica.hostRetention.listedCount,
-        logBytes: replica.retainedBytes,
+        hosts: replica.reader.hostRetention.listedCount,
+        logBytes: replica.flush.retainedBytes,
         snapshotBytes,
         appliedBytes,
         historyBytes: history.historyBytes(partition),

@@ -69,7 +69,7 @@ export class PeerController {
 
   @GrpcMethod('PeerService', 'GetRollups')
   async getRollups({ hostId, start, isImported }: GetRollupsRequest): Promise<GetRollupsReply> {
-    const { rollups } = this.partitions.replicaOf(hostId);
+    const { rollups } = this.partitions.replicaOf(hostId).reader;
     const { records, corruptDays, next } = await (isImported === true
       ? rollups.readImported(hostId, start)
       : rollups.read(hostId, start));

@@ -5,7 +5,7 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
 import { estimateRetention, tablesOf, type EffectiveRetention } from '@ringwatch/metrics-store/internal';
 import { MAIN_CLUSTER, packedTierOf, statusOf } from '@ringwatch/partition';
-import type { Replica } from '@ringwatch/replica';
+import type { PartitionReplica } from '@ringwatch/replica/internal';
 import type { Check, Metrics, Readiness } from '@ringwatch/service';
 import { BUILD } from '@ringwatch/service/internal';
 import type { StatusAnswer } from '../rest-schemas.ts';
@@ -28,7 +28,9 @@ export class BrokerStatus {
   read(): StatusAnswer {
     const { local, clusterId, logBytes } = this.partitions;
     const partitions = Array.from(local, ([partition, { replica, group }]) => {
-      const { state, hostRetention, targets, flushed, isLeading, retainedBytes, unflushedBytes } = replica;
+      const { state, targets, isLeading } = replica;
+      const { hostRetention } = replica.reader;
+      const { flushed, retainedBytes, unflushedBytes } = replica.flush;
       const { firstIndex, appliedIndex } = state;
       const packed = state.routes.tiers.includes(PACKED) ? targets.markOf(PACKED) : undefined;
       const bytes = { retainedBytes, unflushedBytes };
@@ -53,15 +55,15 @@ export class BrokerStatus {
       effectiveRetentionMs: this.#retention.effectiveMs,
       hostRetentionWarning: describeShortHostRetention(this.settings, this.hostRetentionMs),
       storeState: this.#failing.size === 0 ? 'ok' : 'failing',
-      hosts: this.#sum(({ hostRetention }) => hostRetention.listedCount),
+      hosts: this.#sum(({ reader }) => reader.hostRetention.listedCount),
       log: {
         id: clusterId,
         firstIndex: this.#sum(({ state }) => state.firstIndex),
         appliedIndex: this.#sum(({ state }) => state.appliedIndex),
-        flushedIndex: this.#sum(({ flushed }) => flushed),
+        flushedIndex: this.#sum(({ flush }) => flush.flushed),
         sizeBytes: logBytes,
-        retainedBytes: this.#sum(({ retainedBytes }) => retainedBytes),
-        unflushedBytes: this.#sum(({ unflushedBytes }) => unflushedBytes),
+        retainedBytes: this.#sum(({ flush }) => flush.retainedBytes),
+        unflushedBytes: this.#sum(({ flush }) => flush.unflushedBytes),
       },
       partitions,
       settings: this.settings.describe(),
@@ -72,11 +74,11 @@ export class BrokerStatus {
   publish(metrics: Metrics, readiness: Readiness, availability: WriteAvailability): void {
     const gauge = (name: string, help: string, read: () => number): unknown =>
       metrics.gauge(name, help, [], read);
-    const sum = (of: (replica: Replica) => number) => (): number => this.#sum(of);
+    const sum = (of: (replica: PartitionReplica) => number) => (): number => this.#sum(of);
     gauge(
       'ringwatch_hosts',
       'Hosts in the listings',
-      sum(({ hostRetention }) => hostRetention.listedCount),
+      sum(({ reader }) => reader.hostRetention.listedCount),
     );
     metrics.gauges('ringwatch_hosts_by_status', 'Hosts in the listings by status', ['status'], () =>
       this.#hostsByStatus(),
@@ -85,25 +87,25 @@ export class BrokerStatus {
     gauge(
       'ringwatch_log_retained_bytes',
       'Bytes of reports in the retained log',
-      sum(({ retainedBytes }) => retainedBytes),
+      sum(({ flush }) => flush.retainedBytes),
     );
     gauge(
       'ringwatch_log_reach_seconds',
       'Shortest time span that the retained log of any partition covers, capped at ' +
         '--retained-ms (RINGWATCH_RETAINED_MS)',
-      () => Math.min(this.partitions.retainedMs, ...this.#replicas.map((one) => one.reachMs)) / 1_000,
+      () => Math.min(this.partitions.retainedMs, ...this.#replicas.map(({ flush }) => flush.reachMs)) / 1_000,
     );
     gauge(
       'ringwatch_log_unflushed_bytes',
       'Bytes of the log that are not flushed to the store',
-      sum((one) => one.unflushedBytes),
+      sum(({ flush }) => flush.unflushedBytes),
     );
     gauge(
       'ringwatch_log_unflushed_entries',
       'Unflushed log entries of the partition with the largest flush lag',
       () => {
-        const flushing = this.#replicas.filter(({ isFlushing }) => isFlushing);
-        return Math.max(0, ...flushing.map(({ state, flushed }) => state.appliedIndex - flushed));
+        const flushing = this.#replicas.filter(({ flush }) => flush.isFlushing);
+        return Math.max(0, ...flushing.map(({ state, flush }) => state.appliedIndex - flush.flushed));
       },
     );
     gauge(
@@ -114,7 +116,7 @@ export class BrokerStatus {
     gauge(
       'ringwatch_store_refused_reports',
       'Late reports that conflict with a stored report, and reports that the store cannot hold',
-      sum(({ refused }) => refused.count),
+      sum(({ reader }) => reader.refused.count),
     );
     gauge(
       'ringwatch_log_applied_index',
@@ -124,7 +126,7 @@ export class BrokerStatus {
     gauge(
       'ringwatch_log_flushed_index',
       'Deprecated: sum of the flushed log indexes of all partitions',
-      sum(({ flushed }) => flushed),
+      sum(({ flush }) => flush.flushed),
     );
     gauge(
       'ringwatch_retention_seconds',
@@ -154,26 +156,26 @@ export class BrokerStatus {
     return { effectiveMs: retentionMs, isEvicting: false };
   }
 
-  get #replicas(): readonly Replica[] {
+  get #replicas(): readonly PartitionReplica[] {
     return Array.from(this.partitions.local.values(), ({ replica }) => replica);
   }
 
   /** Write errors by storage cluster. Covers only the partitions that this broker flushes. */
   get #failing(): ReadonlyMap<string, string> {
-    const failing = this.#replicas.flatMap((replica) => replica.failing);
+    const failing = this.#replicas.flatMap((replica) => replica.flush.failing);
     return new Map(failing.map(([cluster, { detail }]) => [cluster, detail]));
   }
 
-  #sum(of: (replica: Replica) => number): number {
+  #sum(of: (replica: PartitionReplica) => number): number {
     return this.#replicas.reduce((sum, replica) => sum + of(replica), 0);
   }
 
   #hostsByStatus(): readonly (readonly [{ readonly status: string }, number])[] {
     const counts = { online: 0, late: 0, offline: 0 };
     const nowMs = systemClock.nowMs();
-    for (const { state, hostRetention } of this.#replicas)
+    for (const { state, reader } of this.#replicas)
       for (const host of state.hosts.values())
-        if (hostRetention.isListed(host)) counts[statusOf(host, nowMs)]++;
+        if (reader.hostRetention.isListed(host)) counts[statusOf(host, nowMs)]++;
     return Object.entries(counts).map(([status, count]) => [{ status }, count]);
   }
 
@@ -197,7 +199,7 @@ export class BrokerStatus {
 
   #storeCheck(): Check {
     const { kind, caveat } = this.store;
-    if (this.#replicas.some(({ isFull }) => isFull))
+    if (this.#replicas.some(({ flush }) => flush.isFull))
       return { state: 'failed', detail: `${kind} is too far behind the log; reports are rejected` };
     const failing = Array.from(this.#failing, ([cluster, why]) => {
       return `${cluster === MAIN_CLUSTER ? kind : `the storage cluster ${cluster}`}: ${why}`;

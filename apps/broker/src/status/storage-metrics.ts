@@ -3,7 +3,7 @@ import { toFault } from '@ringwatch/kernel';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
 import type { StorageClusters } from '@ringwatch/metrics-store/internal';
 import type { ServerInfo } from '@ringwatch/redis-client';
-import type { StorageTarget } from '@ringwatch/replica';
+import type { Target } from '@ringwatch/replica/internal';
 import type { Metrics } from '@ringwatch/service';
 import { durationHistogram, publishConnection } from '@ringwatch/service/internal';
 import type { BrokerConfig } from '../config.ts';
@@ -30,9 +30,9 @@ export class StorageMetrics {
   }
 
   /** Returns `target` with measured writes, and counts its failed rollups. */
-  observe(target: StorageTarget): StorageTarget {
+  observe(target: Target): Target {
     const { clock } = this.context;
-    const write: StorageTarget['write'] = async (...request) => {
+    const write: Target['write'] = async (...request) => {
       const startMs = clock.monotonicMs();
       try {
         return await target.write(...request);

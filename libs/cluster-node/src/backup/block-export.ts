@@ -4,8 +4,7 @@
  */
 import { addTombstones, settledUntilMs, type ByteRange, type LiveBlock } from '@ringwatch/history-blocks';
 import { Fault, isSystemHost, TimeSlices, type Clock } from '@ringwatch/kernel';
-import type { Replica } from '@ringwatch/replica';
-import { isReadable } from '@ringwatch/replica/internal';
+import { isReadable, type PartitionReplica } from '@ringwatch/replica/internal';
 import type { SealedHistory } from '@ringwatch/sealing';
 import type { Partitions } from '../hosting/partitions.ts';
 import { UnsealedHistory, type UnsealedHost } from './unsealed-history.ts';
@@ -40,7 +39,7 @@ export class BlockExport {
     if (gap !== undefined) throw new Fault('unavailable', gap.why);
     const slices = new TimeSlices(clock);
     const settledUntil = settledUntilMs(clock.nowMs()) / 1_000;
-    const search = new UnsealedHistory(replica, settledUntil, () => slices.pause());
+    const search = new UnsealedHistory(replica.reader, settledUntil, () => slices.pause());
     const unsealed: (UnsealedHost | undefined)[] = [];
     for (const host of Array.from(replica.state.hosts.values())) {
       if (isSystemHost(host.hostId)) continue;
@@ -75,9 +74,9 @@ export class BlockExport {
   }
 
   /** With Redis, only the leader knows which windows and deletions the store has. */
-  #checkServing(partition: number, replica: Replica): void {
+  #checkServing(partition: number, replica: PartitionReplica): void {
     const { partitions } = this.options;
-    if (partitions.serves(partition) && partitions.replica(partition) === replica && replica.isFlushing)
+    if (partitions.serves(partition) && partitions.replica(partition) === replica && replica.flush.isFlushing)
       return;
     throw new Fault('unavailable', `this broker cannot list partition ${partition}; use another replica`);
   }
@@ -85,7 +84,7 @@ export class BlockExport {
   /** The catalogue and the pending deletions are read in one tick, so each deletion is in one of them. */
   async #listBlocks(
     partition: number,
-    { state, targets }: Replica,
+    { state, targets }: PartitionReplica,
     slices: TimeSlices,
   ): Promise<LiveBlock[]> {
     const { history } = this.options;

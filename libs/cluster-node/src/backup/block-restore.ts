@@ -197,7 +197,8 @@ export class BlockRestore {
 
   /** A deletion that reaches the store later would also delete the restored rows. */
   #checkWritable(partition: number): void {
-    const { state, targets, isFlushing, isDeletingSeries } = this.options.partitions.replica(partition);
+    const { state, targets, flush } = this.options.partitions.replica(partition);
+    const { isFlushing, isDeletingSeries } = flush;
     if (!isFlushing)
       throw new Fault('unavailable', `this broker does not write partition ${partition}; use its leader`);
     const isApplied = (hostId: string): boolean =>

@@ -80,7 +80,10 @@ export class ReportRefills {
     if (!replica.isLeading || log === undefined)
       throw new Fault('unavailable', `this broker does not lead partition ${partition}; use its leader`);
     const allowed = reports.flatMap((report) => dropRules.filterReport(report) ?? []);
-    const values = await refillReports({ replica, log, keptMs: settings.keptMsOf(hostId) }, allowed);
+    const values = await refillReports(
+      { replica: replica.reader, log, keptMs: settings.keptMsOf(hostId) },
+      allowed,
+    );
     return { values, hasDropped: reports.some((report, i) => report !== allowed[i]) };
   }
 }

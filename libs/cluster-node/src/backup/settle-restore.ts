@@ -16,7 +16,7 @@ export async function settleRestore(
   const flushes = Array.from(partitions.local.values(), async (hosted) => {
     // A follower may not have applied the last rows yet.
     await hosted.catchUp();
-    await hosted.replica.flusher.flushNow(FLUSH_WAIT_MS);
+    await hosted.replica.flush.flusher.flushNow(FLUSH_WAIT_MS);
   });
   await Promise.all(flushes);
   await sealed.maintain();

@@ -7,7 +7,8 @@ import { Fault, toFault } from '@ringwatch/kernel';
 import { MetricSelection, openChunk } from '@ringwatch/metrics';
 import { isRetentionGap } from '@ringwatch/metrics/internal';
 import type { HostRecord } from '@ringwatch/partition';
-import type { Missing, Replica, StorageTarget } from '@ringwatch/replica';
+import type { Missing } from '@ringwatch/replica';
+import type { ReplicaReader, HistoryTarget } from '@ringwatch/replica/internal';
 import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 
 const HOUR_SECONDS = 3_600;
@@ -35,7 +36,7 @@ export class UnsealedHistory {
 
   /** @param settledUntil a full hour. Later raw history is not searched. */
   constructor(
-    private readonly replica: Replica,
+    private readonly replica: ReplicaReader,
     private readonly settledUntil: number,
     private readonly pause: () => Promise<void>,
   ) {}
@@ -116,7 +117,7 @@ export class UnsealedHistory {
   }
 
   /** Returns the time of the first unsealed rollup of reports, or Infinity. */
-  async #findSummaries({ summaries }: StorageTarget, hostId: string): Promise<number> {
+  async #findSummaries({ summaries }: HistoryTarget, hostId: string): Promise<number> {
     const { start: first, end } = this.#rollupRange;
     for (let start = first; start < end; start += ROLLUP_STEP_SECONDS) {
       // The export of the rollups reports an unreadable day.
@@ -130,7 +131,7 @@ export class UnsealedHistory {
   }
 
   /** As {@link #findSummaries}, for imported series. */
-  async #findRollups({ sampleRollups }: StorageTarget, hostId: string): Promise<number> {
+  async #findRollups({ sampleRollups }: HistoryTarget, hostId: string): Promise<number> {
     if (sampleRollups === undefined) return Infinity;
     const range = { ...this.#rollupRange, isSchemasOnly: true, blocks: NO_BLOCKS };
     while (range.start < range.end) {

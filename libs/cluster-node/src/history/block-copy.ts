@@ -91,5 +91,5 @@ async function invalidate(
   { startMs, endMs }: LiveBlock,
 ): Promise<void> {
   const windows = await store.invalidateSummaries(partition, startMs / 1_000, endMs / 1_000);
-  replica.revisions.backfilled(windows.map((timestamp) => ({ timestamp })));
+  replica.reader.revisions.backfilled(windows.map((timestamp) => ({ timestamp })));
 }

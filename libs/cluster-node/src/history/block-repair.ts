@@ -42,7 +42,7 @@ export async function repairBlocks(repair: BlockRepair, addresses: readonly stri
 async function repairFrom(repair: BlockRepair, address: string): Promise<string[]> {
   const { sealed, store, partition, replica, signal } = repair;
   const corrupt = corruptBlocksOf(sealed, partition);
-  const copy = new SourceCopy(repair, address, replica.flusher.flushed);
+  const copy = new SourceCopy(repair, address, replica.flush.flusher.flushed);
   await copy.run();
   await store.sync();
   signal.throwIfAborted();

@@ -158,19 +158,20 @@ export class BenchBroker {
     const isFull = (): boolean => this.isFull;
     const replica: MovedReplica = {
       state: { hosts: state.hosts, forgotten, firstIndex, seriesDeletions: state.seriesDeletions },
-      flusher,
-      knowsTarget: true,
-      revisions: { backfilled: () => undefined },
-      retentionMsOf: () => RETENTION_MS,
-      filled: async (_, stillUntil) => void (this.lostUntil = stillUntil),
-      get isTargetBehind() {
-        return isTargetBehind();
-      },
-      get isFull() {
-        return isFull();
-      },
-      get lostUntil() {
-        return lostUntil();
+      reader: { revisions: { backfilled: () => undefined }, retentionMsOf: () => RETENTION_MS },
+      backfill: { filled: async (_, stillUntil) => void (this.lostUntil = stillUntil) },
+      flush: {
+        flusher,
+        knowsTarget: true,
+        get isTargetBehind() {
+          return isTargetBehind();
+        },
+        get isFull() {
+          return isFull();
+        },
+        get lostUntil() {
+          return lostUntil();
+        },
       },
     };
     this.mover.start({ local: new Map([[PARTITION, { replica }]]), onChange: () => () => undefined });
@@ -216,7 +217,7 @@ export class BenchBroker {
       if ('deleted' in entry) await this.target.forget([entry.deleted]);
       else if ('step' in entry) {
         const tombstones = entry.step.series.map((some) => ({ ...entry.step, ...some }));
-        await this.target.deleteSeries?.(tombstones, { retentionMs: RETENTION_MS });
+        await this.target.deleteSeries(tombstones, { retentionMs: RETENTION_MS });
       } else await this.target.write(entry.reports, { retentionMs: () => RETENTION_MS });
       this.flusher.flushed++;
     }

@@ -5,6 +5,7 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import type { Report } from '@ringwatch/metrics';
 import { toPlain } from '@ringwatch/metrics';
 import { loadReport } from '@ringwatch/replica/fake';
+import type { LocalMarks } from '@ringwatch/replica/internal';
 import { expect, test } from 'vitest';
 import { seedList } from '../../../../tools/services/seeds.mjs';
 import {
@@ -110,12 +111,13 @@ async function violationsOf(seed: number, plant?: (bench: HistoryBench) => void)
     const target = await move(bench, seed, plant);
     const violations = await violationsAfterMove(bench, target);
     if (plant !== undefined) return violations;
-    target.target.remember?.('c', { identity: await target.store.identity(), flushed: 9, believed: 9 });
+    const marks = () => target.target as LocalMarks;
+    marks().remember('c', { identity: await target.store.identity(), flushed: 9, believed: 9 });
     const dropping = target.mover.drop(PARTITION).catch(() => undefined);
     // A restart interrupts the drop after it has begun; the next replica then waits for its end.
     await (seed % 2 === 0 ? dropping : until(() => target.store.recall('flushed/c/1') === ''));
     await target.restart();
-    if ((await target.target.recall?.('c')) !== undefined) violations.push('a mark survived the drop');
+    if ((await marks().recall('c')) !== undefined) violations.push('a mark survived the drop');
     for (const hostId of HOSTS)
       if ((await target.reportsOf(hostId)).length > 0) violations.push('not dropped');
     if (!isDeepStrictEqual(await target.store.hostIds(0, 9), ['other']))

@@ -96,7 +96,7 @@ export class HistoryMover implements PartitionHistory {
   get progress(): readonly MoveProgress[] {
     return this.#open.flatMap(([partition, replica]): MoveProgress[] => {
       if (this.#isComplete(partition, replica) || !this.#needsCopy(partition, replica)) return [];
-      const phase = replica.knowsTarget ? 'history' : 'log';
+      const phase = replica.flush.knowsTarget ? 'history' : 'log';
       return [
         this.#copyOf(partition, replica)?.progress ?? { partition, phase, bytesDone: 0, bytesTotal: 0 },
       ];
@@ -147,13 +147,13 @@ export class HistoryMover implements PartitionHistory {
 
   #isComplete(partition: number, replica: MovedReplica): boolean {
     // A trim that has passed the store leaves a gap, which the flusher has yet to record.
-    if (!replica.knowsTarget || replica.isTargetBehind) return false;
+    if (!replica.flush.knowsTarget || replica.flush.isTargetBehind) return false;
     return !this.#needsCopy(partition, replica) || this.#copyOf(partition, replica)?.isComplete === true;
   }
 
   /** A move copies even if the log is whole, because restored rollups and reports are not in the log. */
   #needsCopy(partition: number, replica: MovedReplica): boolean {
-    return replica.lostUntil !== undefined || this.#isMove(partition);
+    return replica.flush.lostUntil !== undefined || this.#isMove(partition);
   }
 
   #isMove(partition: number): boolean {
@@ -180,11 +180,11 @@ export class HistoryMover implements PartitionHistory {
     let isWaiting = false;
     for (const [partition, replica] of open) {
       if (!this.#needsCopy(partition, replica)) continue;
-      const copy = replica.knowsTarget ? this.#copyTo(partition, replica) : undefined;
+      const copy = replica.flush.knowsTarget ? this.#copyTo(partition, replica) : undefined;
       isWaiting ||= copy?.isComplete !== true;
-      if (copy === undefined || (copy.isComplete && replica.lostUntil === undefined)) continue;
+      if (copy === undefined || (copy.isComplete && replica.flush.lostUntil === undefined)) continue;
       // A trim is about to pass this store, which would outdate the copy. The flusher goes first.
-      if (replica.isFull && replica.flusher.state === 'ok') continue;
+      if (replica.flush.isFull && replica.flush.flusher.state === 'ok') continue;
       if (copy.dueAtMs <= clock.monotonicMs()) due.push([partition, copy]);
     }
     const [next] = due.sort(([, a], [, b]) => a.dueAtMs - b.dueAtMs);
@@ -204,7 +204,7 @@ export class HistoryMover implements PartitionHistory {
     for (const [partition, replica] of open) {
       const isDue =
         clock.monotonicMs() - (this.#repairs.get(partition)?.atMs ?? -Infinity) >= REPAIR_EVERY_MS;
-      if (!isDue || !replica.knowsTarget || corruptBlocksOf(sealed, partition).length === 0) continue;
+      if (!isDue || !replica.flush.knowsTarget || corruptBlocksOf(sealed, partition).length === 0) continue;
       const abort = new AbortController();
       this.#repairs.set(partition, { abort, atMs: clock.monotonicMs() });
       const target = { ...this.options, sealed, store, partition, replica, signal: abort.signal };

@@ -36,7 +36,7 @@ export function readHistory(source: HistorySource, request: HistoryRequest): His
   const isValid = ({ start }: HistoryKey): boolean => Number.isFinite(start) && start >= 0;
   if (wanted.length > PIECES_MAX || !wanted.every(isValid) || (from !== undefined && !isValid(from)))
     throw new Fault('invalid_argument', `request at most ${PIECES_MAX} pieces, each with a finite start`);
-  if (!replica.knowsTarget || replica.flusher.flushed < flushedIndex) {
+  if (!replica.flush.knowsTarget || replica.flush.flusher.flushed < flushedIndex) {
     const detail = `partition ${partition} is not yet flushed up to index ${flushedIndex}; retry later`;
     throw new Fault('unavailable', detail, { reason: 'source_behind' });
   }
@@ -116,10 +116,10 @@ function valuesOf({ replica, store }: HistorySource, wanted: readonly HistoryKey
 
 /** Evicted reports are a gap too, unless they would have expired by now for every host. */
 function gapOf({ replica, store, clock }: HistorySource): number | undefined {
-  const { lostUntil } = replica;
+  const { lostUntil } = replica.flush;
   const { keptSince } = store;
   if (keptSince <= (lostUntil ?? Number.NEGATIVE_INFINITY)) return lostUntil;
   for (const { hostId } of replica.state.hosts.values())
-    if (keptSince * 1_000 + replica.retentionMsOf(hostId) > clock.nowMs()) return keptSince;
+    if (keptSince * 1_000 + replica.reader.retentionMsOf(hostId) > clock.nowMs()) return keptSince;
   return lostUntil;
 }

@@ -1,14 +1,16 @@
 /** The part of a replica that a history copy uses, on the source and on the target. */
 import type { PartitionState } from '@ringwatch/partition';
-import type { Replica } from '@ringwatch/replica';
+import type { Backfill, FlushStatus, ReplicaReader } from '@ringwatch/replica/internal';
 
-export interface MovedReplica extends Pick<
-  Replica,
-  'lostUntil' | 'knowsTarget' | 'isTargetBehind' | 'isFull' | 'filled' | 'retentionMsOf'
-> {
+export interface MovedReplica {
   readonly state: Pick<PartitionState, 'hosts' | 'forgotten' | 'firstIndex' | 'seriesDeletions'>;
-  readonly flusher: Pick<Replica['flusher'], 'flushed' | 'losses' | 'state'>;
-  readonly revisions: Pick<Replica['revisions'], 'backfilled'>;
+  readonly flush: Pick<FlushStatus, 'lostUntil' | 'knowsTarget' | 'isTargetBehind' | 'isFull'> & {
+    readonly flusher: Pick<FlushStatus['flusher'], 'flushed' | 'losses' | 'state'>;
+  };
+  readonly reader: Pick<ReplicaReader, 'retentionMsOf'> & {
+    readonly revisions: Pick<ReplicaReader['revisions'], 'backfilled'>;
+  };
+  readonly backfill: Pick<Backfill, 'filled'>;
 }
 
 /**
@@ -16,8 +18,8 @@ export interface MovedReplica extends Pick<
  * an unknown host, and while the store has yet to apply a deletion of that id. A host that was created after
  * such a deletion needs no copy, because all its reports are in the retained log.
  */
-export function storedIncarnation({ state, flusher }: MovedReplica, hostId: string): number | undefined {
-  return (state.forgotten.get(hostId) ?? 0) > flusher.flushed
+export function storedIncarnation({ state, flush }: MovedReplica, hostId: string): number | undefined {
+  return (state.forgotten.get(hostId) ?? 0) > flush.flusher.flushed
     ? undefined
     : state.hosts.get(hostId)?.sinceIndex;
 }

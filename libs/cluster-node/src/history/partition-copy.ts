@@ -44,7 +44,7 @@ export class PartitionCopy {
 
   constructor(private readonly options: PartitionCopyOptions) {
     this.#target = { ...options, signal: this.#abort.signal };
-    this.#losses = options.replica.flusher.losses;
+    this.#losses = options.replica.flush.flusher.losses;
   }
 
   get progress(): MoveProgress {
@@ -62,7 +62,7 @@ export class PartitionCopy {
 
   /** Whether this copy describes `replica` in its present state. */
   isOf(replica: CopyTarget['replica'] | undefined): boolean {
-    return replica === this.options.replica && replica.flusher.losses === this.#losses;
+    return replica === this.options.replica && replica.flush.flusher.losses === this.#losses;
   }
 
   abort(): void {
@@ -114,17 +114,17 @@ export class PartitionCopy {
 
   async #finish(): Promise<void> {
     const { partition, replica, store, clock, logger } = this.options;
-    const before = replica.lostUntil ?? Number.NEGATIVE_INFINITY;
+    const before = replica.flush.lostUntil ?? Number.NEGATIVE_INFINITY;
     const until = Math.min(before, ...this.#verified.map(({ gapUntil }) => gapUntil));
     this.dueAtMs = clock.monotonicMs() + RECHECK_MS;
     if (this.isComplete && until === before) return;
     const stillUntil = until > Number.NEGATIVE_INFINITY ? until : undefined;
     await store.sync();
-    if (this.#abort.signal.aborted || !this.isOf(replica) || !replica.knowsTarget) {
+    if (this.#abort.signal.aborted || !this.isOf(replica) || !replica.flush.knowsTarget) {
       this.dueAtMs = 0;
       return;
     }
-    await replica.filled(before, stillUntil);
+    await replica.backfill.filled(before, stillUntil);
     await store.sync();
     this.isComplete = true;
     this.#failing = this.#problem = undefined;

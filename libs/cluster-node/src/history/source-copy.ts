@@ -210,7 +210,7 @@ export class SourceCopy {
         !isOutdated(hostId) &&
         storedIncarnation(replica, hostId) === incarnations.get(hostId),
       onWritten: (reports: readonly { readonly timestamp: number }[]) =>
-        replica.revisions.backfilled(reports),
+        replica.reader.revisions.backfilled(reports),
     };
     signal.throwIfAborted();
     await store.write({ pieces: lacking.map(pieceOf), schemas }, options);

@@ -14,8 +14,7 @@ import {
 } from '@ringwatch/history-blocks';
 import { Fault, isSystemHost, TimeSlices } from '@ringwatch/kernel';
 import { Block, encodeBlock, type Labels, type Report } from '@ringwatch/metrics';
-import type { Replica } from '@ringwatch/replica';
-import { isReadable } from '@ringwatch/replica/internal';
+import { isReadable, type PartitionReplica } from '@ringwatch/replica/internal';
 import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
 import type { SealedHistory } from '@ringwatch/sealing';
 import { readAnchors } from './block-anchors.ts';
@@ -27,7 +26,7 @@ type History = Pick<SealedHistory, 'reader' | 'clock' | 'hold'>;
  * @throws {Fault} if a block is unreadable, a quota refuses a host, or the leadership ends meanwhile.
  */
 export async function adoptBlocks(
-  replica: Replica,
+  replica: PartitionReplica,
   history: History,
   blocks: readonly LiveBlock[],
 ): Promise<void> {
@@ -41,7 +40,7 @@ export async function adoptBlocks(
       await adoption.addReportingHosts(raw.toReversed());
       for (const block of oldestFirst) await adoption.addImportingHosts(block);
     }
-    await replica.adopted(await adoption.findReportedHours(raw));
+    await replica.backfill.adopted(await adoption.findReportedHours(raw));
   } finally {
     release();
   }
@@ -51,7 +50,7 @@ class Adoption {
   readonly #pause: () => Promise<void>;
 
   constructor(
-    private readonly replica: Replica,
+    private readonly replica: PartitionReplica,
     private readonly history: History,
   ) {
     const slices = new TimeSlices(history.clock, () => true);
@@ -75,7 +74,7 @@ class Adoption {
       const latest = await this.#readLatest(hostId, newestFirst);
       if (latest === undefined || !isNewer(hostId, latest.timestamp)) continue;
       const block = new Block(encodeBlock([latest]));
-      await replica.submit({ block, schemas: [latest.schema], records: [block.start] });
+      await replica.writer.submit({ block, schemas: [latest.schema], records: [block.start] });
       if (hosts.get(hostId)?.latestSchema !== undefined) continue;
       const detail = `cannot add the host ${JSON.stringify(hostId)}: a quota refuses it; raise the limits`;
       throw new Fault('resource_exhausted', detail);
@@ -100,7 +99,7 @@ class Adoption {
     const anchors = await readAnchors(this.#openScan([block]), block, hostIds);
     const hosts = anchors.filter(({ hostId }) => this.#isWanted(hostId));
     if (hosts.length === 0) return;
-    const [refusal] = (await replica.submitSamples({ hosts, metadata: [] })).refusals;
+    const [refusal] = (await replica.writer.submitSamples({ hosts, metadata: [] })).refusals;
     if (refusal !== undefined) throw refusal.fault;
   }
 

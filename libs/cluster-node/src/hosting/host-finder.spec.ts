@@ -12,7 +12,7 @@ test('the hosts of local partitions are found once, although another store is un
   const found: number[] = [];
   const state = new PartitionState({ newHostsPerHourMax: 10, newSchemasPerHostHourMax: 10 });
   const partitions = {
-    local: new Map([[3, { replica: { isLeading: true, knowsTarget: true, state } }]]),
+    local: new Map([[3, { replica: { isLeading: true, flush: { knowsTarget: true }, state } }]]),
     partitionOf: (hostId: string) => (hostId === 'web-1' ? 3 : 0),
     submitHere: async (partition: number) => void found.push(partition),
   };
@@ -49,7 +49,9 @@ test('the span of stored samples is restored, unless the log knows it or deleted
     return { accepted: 1 };
   };
   const partitions = {
-    local: new Map([[0, { replica: { isLeading: true, knowsTarget: true, state, submitSamples } }]]),
+    local: new Map([
+      [0, { replica: { isLeading: true, flush: { knowsTarget: true }, state, writer: { submitSamples } } }],
+    ]),
     partitionOf: () => 0,
     writes: { acceptsSamples: true },
   };

@@ -8,7 +8,7 @@ import { Block, encodeBlock, type Report } from '@ringwatch/metrics';
 import type { MetricsStore } from '@ringwatch/metrics-store';
 import { rollupStoreOf } from '@ringwatch/metrics-store/internal';
 import type { PartitionState } from '@ringwatch/partition';
-import type { Replica } from '@ringwatch/replica';
+import type { PartitionReplica } from '@ringwatch/replica/internal';
 import type { SealedStore } from '@ringwatch/sealing';
 import type { Partitions } from './partitions.ts';
 import { readSpan, type PagedStore } from './stored-span.ts';
@@ -64,7 +64,7 @@ export class HostFinder {
       if (!partitions.local.has(partition)) this.#searched.delete(partition);
     // An embedded store knows its progress only after an interrupted drop of the partition has finished.
     for (const [partition, { replica }] of partitions.local)
-      if (replica.isLeading && replica.knowsTarget && !this.#searched.has(partition))
+      if (replica.isLeading && replica.flush.knowsTarget && !this.#searched.has(partition))
         if (this.#isNewLog(replica.state)) this.#searched.set(partition, new Set());
     for (const store of stores()) {
       const lost = [...this.#searched].flatMap(([partition, known]) => (known.has(store) ? [] : [partition]));
@@ -127,7 +127,7 @@ export class HostFinder {
   async #find(
     hostId: string,
     lost: ReadonlySet<number>,
-    readLatest: (replica: Replica) => Promise<Report | undefined>,
+    readLatest: (replica: PartitionReplica) => Promise<Report | undefined>,
   ): Promise<boolean> {
     const { partitions } = this.#options;
     const partition = partitions.partitionOf(hostId);
@@ -156,23 +156,17 @@ export class HostFinder {
     if (replica === undefined || replica.state.forgotten.has(hostId)) return false;
     const knownSinceMs = replica.state.hosts.get(hostId)?.samples?.firstMs ?? Infinity;
     // Only the replica's target also reads the blocks.
-    const { pages, sampleRollups = rollupStoreOf(store) } =
-      (sealed && replica.targets.soleHistoryOf(hostId)?.target) ?? {};
-    const span = await readSpan(
-      pages ? { pages } : store,
-      sampleRollups,
-      hostId,
-      knownSinceMs,
-      clock.nowMs(),
-    );
+    const target = sealed && replica.targets.soleHistoryOf(hostId)?.target;
+    const rollups = target?.sampleRollups ?? rollupStoreOf(store);
+    const span = await readSpan(target?.samples ?? store, rollups, hostId, knownSinceMs, clock.nowMs());
     if (span === undefined || replica.state.forgotten.has(hostId)) return false;
-    return (await replica.submitSamples({ hosts: [span], metadata: [] })).accepted > 0;
+    return (await replica.writer.submitSamples({ hosts: [span], metadata: [] })).accepted > 0;
   }
 }
 
 /** @param lastMs the time of the host's last row in the blocks. */
 async function readNewestReport(
-  replica: Replica,
+  replica: PartitionReplica,
   hostId: string,
   lastMs: number,
 ): Promise<Report | undefined> {

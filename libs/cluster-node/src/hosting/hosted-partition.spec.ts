@@ -3,7 +3,7 @@ import { FakeClock, settle } from '@ringwatch/kernel/fake';
 import { PartitionState, writeSnapshot } from '@ringwatch/partition';
 import { confStateOf } from '@ringwatch/raft';
 import type { RaftThread, ThreadGroup, ThreadGroupOptions } from '@ringwatch/raft-node';
-import type { Replica } from '@ringwatch/replica';
+import type { PartitionReplica } from '@ringwatch/replica/internal';
 import { expect, test } from 'vitest';
 import { HostedPartition } from './hosted-partition.ts';
 
@@ -27,7 +27,7 @@ async function openOver(group: object, clock = new FakeClock()) {
       done.push(`stopped${of}`);
     };
     const work = { start, stop, lead: note(`lead${of}`), follow: note(`follow${of}`) };
-    return { ...work, state: { firstIndex: 7 } } as unknown as Replica;
+    return { ...work, state: { firstIndex: 7 } } as unknown as PartitionReplica;
   };
   let [onRole, install] = [(): void => undefined, (): void => undefined];
   const raft = {

@@ -9,7 +9,8 @@ import { Fault, sleep, toFault, type Clock } from '@ringwatch/kernel';
 import type { PartitionSettings, PartitionState } from '@ringwatch/partition';
 import type { NodeId } from '@ringwatch/raft';
 import type { RaftThread, ThreadGroup, ThreadGroupOptions } from '@ringwatch/raft-node';
-import { PartitionMachine, type Missing, type Replica } from '@ringwatch/replica';
+import type { Missing } from '@ringwatch/replica';
+import { ReplicaMachine, type PartitionReplica } from '@ringwatch/replica/internal';
 import { GroupReplicaLog } from './group-replica-log.ts';
 
 export interface HostedPartitionOptions {
@@ -19,7 +20,7 @@ export interface HostedPartitionOptions {
   readonly clock: Clock;
   readonly settings: PartitionSettings;
   readonly group: Omit<ThreadGroupOptions, 'machine' | 'onRole' | 'onMembers' | 'onFailed'>;
-  readonly replicaOf: (state: PartitionState, log: GroupReplicaLog) => Replica;
+  readonly replicaOf: (state: PartitionState, log: GroupReplicaLog) => PartitionReplica;
   readonly onFailed: (fault: Fault) => void;
   /** This broker dropped the partition earlier, so its log may replay a configuration that is long gone. */
   readonly isRejoining?: boolean;
@@ -38,8 +39,8 @@ export class HostedPartition {
   failed: Fault | undefined;
   readonly #options: HostedPartitionOptions;
   readonly #log: GroupReplicaLog;
-  readonly #machine: PartitionMachine;
-  #replica!: Replica;
+  readonly #machine: ReplicaMachine;
+  #replica!: PartitionReplica;
   #group: ThreadGroup | undefined;
   #isStarted = false;
   #isStopped = false;
@@ -47,7 +48,7 @@ export class HostedPartition {
   private constructor(options: HostedPartitionOptions) {
     this.#options = options;
     this.#log = new GroupReplicaLog(options.clusterId);
-    this.#machine = new PartitionMachine(options.settings, this.#fail, (state) => this.#replace(state));
+    this.#machine = new ReplicaMachine(options.settings, this.#fail, (state) => this.#replace(state));
   }
 
   /** Opens the group. When this resolves, a sole voter is the leader and has applied its whole log. */
@@ -75,7 +76,7 @@ export class HostedPartition {
     return partition;
   }
 
-  get replica(): Replica {
+  get replica(): PartitionReplica {
     return this.#replica;
   }
 
@@ -112,17 +113,17 @@ export class HostedPartition {
     return this.#isStarted && this.failed === undefined;
   }
 
-  /** See {@link Replica.unflushedFrom}. The entries that are not applied yet may have data of any time. */
+  /** See `FlushStatus.unflushedFrom`. The entries that are not applied yet may have data of any time. */
   get unflushedFrom(): number {
-    return this.hasCaughtUp ? this.#replica.unflushedFrom : 0;
+    return this.hasCaughtUp ? this.#replica.flush.unflushedFrom : 0;
   }
 
   get hasGap(): boolean {
-    return this.#replica.lostUntil !== undefined;
+    return this.#replica.flush.lostUntil !== undefined;
   }
 
   get logBytes(): number {
-    return this.#replica.retainedBytes;
+    return this.#replica.flush.retainedBytes;
   }
 
   /** A sole voter is always up to date. */
@@ -182,8 +183,8 @@ export class HostedPartition {
   };
 
   /** Creates the replica for the initial state, or for a snapshot that the leader sent. */
-  #replace(state: PartitionState): Replica {
-    const before = this.#replica as Replica | undefined;
+  #replace(state: PartitionState): PartitionReplica {
+    const before = this.#replica as PartitionReplica | undefined;
     this.#replica = this.#options.replicaOf(state, this.#log);
     const ended = before?.stop(0);
     if (this.#isStarted && !this.#isStopped) this.#replica.start(ended);

@@ -16,15 +16,15 @@ import type { Selection } from '@ringwatch/metrics';
 import type { PartitionSettings } from '@ringwatch/partition';
 import type { NodeId } from '@ringwatch/raft';
 import type { RaftThread } from '@ringwatch/raft-node';
+import { EntryCache, type Missing, type Outcome } from '@ringwatch/replica';
 import {
-  EntryCache,
-  Replica,
-  type Missing,
-  type Outcome,
+  SeriesBudget,
+  StoreOutages,
+  type SeriesUsage,
+  PartitionReplica,
   type ReplicaOptions,
-  type StorageTarget,
-} from '@ringwatch/replica';
-import { SeriesBudget, StoreOutages, type SeriesUsage } from '@ringwatch/replica/internal';
+  type Target,
+} from '@ringwatch/replica/internal';
 import { HostedPartition } from './hosted-partition.ts';
 import { bootstrapMembers, groupIdOf, initialPartitions } from './initial-replicas.ts';
 import { retainedShare, snapshotEveryBytes } from './log-share.ts';
@@ -48,9 +48,9 @@ export interface PartitionsOptions {
   readonly guardedClock?: ReplicaOptions['guardedClock'];
   readonly pastRetentionsOf?: ReplicaOptions['pastRetentionsOf'];
   readonly allowsSampleRollups?: ReplicaOptions['allowsSampleRollups'];
-  readonly target: (partition: number) => StorageTarget;
+  readonly target: (partition: number) => Target;
   /** Returns the target for any tier except the main one. Absent if there are no other tiers. */
-  readonly otherTarget?: (partition: number, cluster: string) => StorageTarget;
+  readonly otherTarget?: (partition: number, cluster: string) => Target;
   /** Returns the cluster-wide settings, before quotas are divided among partitions. */
   readonly settings: () => PartitionSettings;
   readonly seriesLimits?: ReplicaOptions['seriesLimits'];
@@ -63,7 +63,7 @@ export interface PartitionsOptions {
   /** Called when a partition stops permanently on this broker. */
   readonly onFailed?: (fault: Fault) => void;
   /** Called with each new replica, before it applies an entry. */
-  readonly onReplica?: (partition: number, replica: Replica) => void;
+  readonly onReplica?: (partition: number, replica: PartitionReplica) => void;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -149,7 +149,7 @@ export class Partitions implements ReplicaHost {
     return this.#options.retainedMs;
   }
 
-  get replicas(): readonly Replica[] {
+  get replicas(): readonly PartitionReplica[] {
     return Array.from(this.#local.values(), ({ replica }) => replica);
   }
 
@@ -216,7 +216,7 @@ export class Partitions implements ReplicaHost {
   }
 
   /** @throws {Fault} `unavailable` if the partition has stopped, or (`partition_not_hosted`) is not open. */
-  replica(partition: number): Replica {
+  replica(partition: number): PartitionReplica {
     const fault = this.#failed.get(partition);
     if (fault !== undefined)
       throw new Fault('unavailable', 'this partition has stopped on this broker', { cause: fault });
@@ -228,10 +228,10 @@ export class Partitions implements ReplicaHost {
 
   /** Stores reports if this broker is the partition's leader. {@link writes} finds the leader. */
   async submitHere(partition: number, selection: Selection): Promise<Outcome> {
-    return this.replica(partition).submit(selection);
+    return this.replica(partition).writer.submit(selection);
   }
 
-  replicaOf(hostId: string): Replica {
+  replicaOf(hostId: string): PartitionReplica {
     return this.replica(this.partitionOf(hostId));
   }
 
@@ -277,10 +277,10 @@ export class Partitions implements ReplicaHost {
     const isAwaited = (partition: number): boolean =>
       !this.#local.has(partition) && (!members.has(self) || copies?.isAssigned(partition, self) === true);
     const isKnown =
-      ![...placements.keys()].some(isAwaited) && this.replicas.every(({ knowsTarget }) => knowsTarget);
+      ![...placements.keys()].some(isAwaited) && this.replicas.every(({ flush }) => flush.knowsTarget);
     if (!isKnown) return this.#options.clock.nowMs() / 1_000;
     const ends = [...this.#local].flatMap(([partition, { replica }]) =>
-      history.isComplete(partition) ? [] : (replica.lostUntil ?? []),
+      history.isComplete(partition) ? [] : (replica.flush.lostUntil ?? []),
     );
     return ends.length === 0 ? undefined : Math.max(...ends);
   }
@@ -301,7 +301,7 @@ export class Partitions implements ReplicaHost {
     // Checked first: once the gap is closed, the wait below covers the reports that closed it.
     const gap = this.#options.clusterGap?.();
     const behind = await Promise.all(asked.map((hosted) => hosted.catchUp()));
-    await Promise.all(asked.map(({ replica }) => replica.awaitStores()));
+    await Promise.all(asked.map(({ replica }) => replica.reader.awaitStores()));
     return [...behind, gap].filter((missing) => missing !== undefined);
   }
 
@@ -338,7 +338,7 @@ export class Partitions implements ReplicaHost {
         this.#options.onFailed?.(fault);
       },
       replicaOf: (state, log) => {
-        const replica = new Replica({
+        const replica = new PartitionReplica({
           clock,
           logger,
           random: systemRandom,
@@ -392,7 +392,7 @@ export class Partitions implements ReplicaHost {
       alignedDelayMs(this.#options.clock, MAINTAIN_EVERY_MS),
       () => {
         this.#announce();
-        const sizes = this.replicas.map(({ retainedBytes }) => retainedBytes);
+        const sizes = this.replicas.map(({ flush }) => flush.retainedBytes);
         const shareBytes = retainedShare(this.#logBytes, this.#options.logBytesMax, sizes);
         for (const replica of this.replicas) void replica.maintain(shareBytes);
         this.#raft.stats().then(

@@ -23,7 +23,14 @@ function open() {
   const corruption = new CorruptionLog('redis', clock);
   const peerLosses: FoundLoss[] = [];
   const losses = new ClusterLosses({
-    partitions: { local: new Map([[0, { replica: bench.replica } as HostedPartition]]) },
+    partitions: {
+      local: new Map([
+        [
+          0,
+          { replica: Object.assign(bench.replica, { flush: bench.replica }) } as unknown as HostedPartition,
+        ],
+      ]),
+    },
     history: { isComplete: () => true },
     control,
     corruption,

@@ -1,6 +1,6 @@
 /** Finds the gaps that the flush marks of a replica record. */
 import { clusterOf } from '@ringwatch/partition';
-import type { Replica } from '@ringwatch/replica';
+import type { PartitionReplica } from '@ringwatch/replica/internal';
 import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 import type { FoundLoss } from './found-loss.ts';
 
@@ -9,7 +9,7 @@ const DETAIL = 'the store lacks history that no log retains';
 
 /** @param isFinal false while another replica may still fill the gap of an embedded store. */
 export function findLostHistory(
-  { targets, state, nowMs, lostUntil }: Replica,
+  { targets, state, nowMs, flush: { lostUntil } }: PartitionReplica,
   isFinal: boolean,
 ): FoundLoss[] {
   const losses: FoundLoss[] = [];

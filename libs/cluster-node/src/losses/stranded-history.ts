@@ -3,7 +3,7 @@
  * retention, so its rollups are lost unless `ringwatch store move` moves them.
  */
 import { clusterOf, packedTierOf, type HostRecord } from '@ringwatch/partition';
-import type { Replica, StorageTarget } from '@ringwatch/replica';
+import type { PartitionReplica, HistoryTarget } from '@ringwatch/replica/internal';
 import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 import type { FoundLoss } from './found-loss.ts';
 
@@ -12,7 +12,7 @@ export class StrandedHistory {
   readonly #cleared = new WeakMap<HostRecord, number>();
 
   /** Returns at most one loss per storage cluster and route change. @throws {Fault} if a store fails. */
-  async find({ state, targets, nowMs }: Replica): Promise<FoundLoss[]> {
+  async find({ state, targets, nowMs }: PartitionReplica): Promise<FoundLoss[]> {
     const { routes } = state;
     if (!targets.isShared || routes.clusters.length === 1 || routes.periods.length === 1) return [];
     const { since } = routes;
@@ -46,14 +46,14 @@ export class StrandedHistory {
   }
 }
 
-async function hasHistory(target: StorageTarget, hostId: string, end: number): Promise<boolean> {
+async function hasHistory(target: HistoryTarget, hostId: string, end: number): Promise<boolean> {
   const start = end - target.retentionMs(hostId) / 1_000;
   const { reports } = await target.range(hostId, start, end, 1);
   if (reports.length > 0) return true;
-  const samples = await target.pages?.(hostId, { start, end, isSchemasOnly: true });
+  const samples = await target.samples?.pages(hostId, { start, end, isSchemasOnly: true });
   if (samples !== undefined && samples.pages.length > 0) return true;
   const firstRollupMs = await target.sampleRollups?.firstMs(hostId, end);
   if (Number.isFinite(firstRollupMs)) return true;
-  const rollupSchemas = await target.summaries?.hourSchemas?.(hostId, end - ROLLUP_RETENTION_MS / 1_000, end);
+  const rollupSchemas = await target.summaries?.hourSchemas(hostId, end - ROLLUP_RETENTION_MS / 1_000, end);
   return rollupSchemas !== undefined && rollupSchemas.length > 0;
 }

@@ -1,19 +1,16 @@
-import type { StorageTarget } from '@ringwatch/replica';
+import type { Target } from '@ringwatch/replica/internal';
 
 /**
  * Makes an embedded store report a permanent gap for a partition that a recovery restarted empty. The new log
  * cannot reveal that gap, because it was never truncated. Redis keeps its history, so it is left as it is.
  * @param restartedAtMs returns the time of the partition's last restart, if it had one.
  */
-export function withRestartGap(
-  target: StorageTarget,
-  restartedAtMs: () => number | undefined,
-): StorageTarget {
+export function withRestartGap(target: Target, restartedAtMs: () => number | undefined): Target {
   if (target.scope !== 'local') return target;
   return {
     ...target,
     recall: async (logId) => {
-      const known = await target.recall?.(logId);
+      const known = await target.recall(logId);
       const timeMs = restartedAtMs();
       if (timeMs === undefined) return known;
       const mark = known ?? { identity: await target.identity(), flushed: 0, believed: 0 };

@@ -20,7 +20,8 @@ import {
 import type { RetireHost } from '@ringwatch/partition/internal';
 import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
 import type { NodeId } from '@ringwatch/raft';
-import type { HostStorage, Outcome, Replica, SampleOutcome, SampleWrite } from '@ringwatch/replica';
+import type { HostStorage, Outcome, SampleOutcome, SampleWrite } from '@ringwatch/replica';
+import type { PartitionReplica } from '@ringwatch/replica/internal';
 import type { HostDeletion } from '../hosting/partitions.ts';
 import { toForwardReply, writeOfRequest } from './forwarded-samples.ts';
 
@@ -29,12 +30,12 @@ export interface LocalPartitions {
   readonly count: number;
   readonly local: ReadonlyMap<
     number,
-    { readonly leader: NodeId; readonly replica: Replica; readonly group: { readonly term: number } }
+    { readonly leader: NodeId; readonly replica: PartitionReplica; readonly group: { readonly term: number } }
   >;
   serves(partition: number): boolean;
   partitionOf(hostId: string): number;
   /** @throws {Fault} `unavailable` if the replica is not open or has stopped. */
-  replica(partition: number): Replica;
+  replica(partition: number): PartitionReplica;
 }
 
 /** The descriptions of a host, by topic. Each survives a round trip through JSON. */
@@ -60,10 +61,10 @@ export class LocalWrites {
    */
   async submit(partition: number, selection: Selection, checks: number): Promise<Outcome> {
     const replica = this.partitions.replica(partition);
-    if (checks === 0) return replica.submit(selection);
+    if (checks === 0) return replica.writer.submit(selection);
     // A follower may lag, so it must not reject reports by its own state.
     if (this.#leaderOf(partition) !== this.nodeId) throw notLeader(partition);
-    return submitChecked(replica, selection, checks);
+    return submitChecked(replica.writer, selection, checks);
   }
 
   /** Stores a forwarded part. A broker that is not the leader names the leader, if it knows one. */
@@ -85,7 +86,7 @@ export class LocalWrites {
   async submitSamples(partition: number, write: SampleWrite, checks: number): Promise<SampleOutcome> {
     const replica = this.partitions.replica(partition);
     if (checks !== 0 && this.#leaderOf(partition) !== this.nodeId) throw notLeader(partition);
-    return submitSamplesChecked(replica, write, checks);
+    return submitSamplesChecked(replica.writer, write, checks);
   }
 
   /** Stores forwarded samples. A broker that is not the leader names the leader, if it knows one. */
@@ -100,27 +101,29 @@ export class LocalWrites {
     }
   }
 
-  /** @throws {Fault} as {@link Replica.deleteHost}. */
+  /** @throws {Fault} as `ReplicaWriter.deleteHost`. */
   async deleteHost(hostId: string, by: string): Promise<HostDeletion> {
     const partition = this.partitions.partitionOf(hostId);
-    return { partition, index: await this.partitions.replica(partition).deleteHost(hostId, by) };
+    return { partition, index: await this.partitions.replica(partition).writer.deleteHost(hostId, by) };
   }
 
-  /** @throws {Fault} as {@link Replica.retireHost}. */
+  /** @throws {Fault} as `ReplicaWriter.retireHost`. */
   async retireHost(request: RetireHost): Promise<void> {
     const partition = this.partitions.partitionOf(request.hostId);
-    await this.partitions.replica(partition).retireHost(request);
+    await this.partitions.replica(partition).writer.retireHost(request);
   }
 
-  /** @returns the log index. @throws {Fault} as {@link Replica.deleteSeries}. */
+  /** @returns the log index. @throws {Fault} as `ReplicaWriter.deleteSeries`. */
   async deleteSeries(partition: number, deletion: DeleteSeries): Promise<number> {
-    return this.partitions.replica(partition).deleteSeries(deletion);
+    return this.partitions.replica(partition).writer.deleteSeries(deletion);
   }
 
   /** Whether {@link describeHost} has the data. With a shared store, only the leader has refused reports. */
   canDescribe(partition: number, topic: string): boolean {
     const { partitions } = this;
-    return partitions.serves(partition) && (topic !== 'refused' || partitions.replica(partition).isFlushing);
+    return (
+      partitions.serves(partition) && (topic !== 'refused' || partitions.replica(partition).flush.isFlushing)
+    );
   }
 
   /** @throws {Fault} `invalid_argument` for an unknown topic, `unavailable` unless {@link canDescribe}. */
@@ -131,7 +134,7 @@ export class LocalWrites {
     const replica = this.partitions.replica(partition);
     if (!this.canDescribe(partition, topic)) throw notLeader(partition);
     if (topic === 'storage') return replica.targets.storageOf(hostId);
-    const { count, last } = replica.refused.of(hostId);
+    const { count, last } = replica.reader.refused.of(hostId);
     return {
       count,
       last: last.map(({ refused, kept }) => ({

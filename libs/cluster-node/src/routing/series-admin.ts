@@ -101,7 +101,7 @@ export class SeriesAdmin {
 
   /** The local replicas whose stores have yet to apply a deletion. */
   get pendingPartitions(): number {
-    return [...this.options.partitions.local.values()].filter(({ replica }) => replica.isDeletingSeries)
+    return [...this.options.partitions.local.values()].filter(({ replica }) => replica.flush.isDeletingSeries)
       .length;
   }
 

@@ -1,7 +1,8 @@
 /** Presents a broker's partitions to its read path. */
 import { PARTIAL_PLACEMENT_VERSION, type ControlState } from '@ringwatch/cluster';
 import type { NodeId } from '@ringwatch/raft';
-import type { Missing, Replica } from '@ringwatch/replica';
+import type { Missing } from '@ringwatch/replica';
+import type { ReplicaReader } from '@ringwatch/replica/internal';
 import type { HostedPartition } from '../hosting/hosted-partition.ts';
 import type { Partitions } from '../hosting/partitions.ts';
 
@@ -36,14 +37,14 @@ export class ServedPartitions {
   }
 
   /** Undefined if a subscription must use another broker's replica. */
-  feedOf(partition: number): Replica['feed'] | undefined {
+  feedOf(partition: number): ReplicaReader['feed'] | undefined {
     if (this.partitions.failed.has(partition) && !this.servesAll) return undefined;
-    return this.tenureOf(partition)?.replica.feed;
+    return this.tenureOf(partition)?.replica.reader.feed;
   }
 
   /** @throws {Fault} if the partition has stopped, or is not open. */
-  replica(partition: number): Replica {
-    return this.partitions.replica(partition);
+  replica(partition: number): ReplicaReader {
+    return this.partitions.replica(partition).reader;
   }
 
   /**

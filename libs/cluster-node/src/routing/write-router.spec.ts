@@ -23,8 +23,10 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { Block, encodeBlock, packValues, schemaOf, SchemaTable, type Selection } from '@ringwatch/metrics';
 import { PartitionState } from '@ringwatch/partition';
 import type { RetireHost } from '@ringwatch/partition/internal';
-import { EntryCache, Replica } from '@ringwatch/replica';
-import { MemoryReplicaLog, MemoryTarget } from '@ringwatch/replica/fake';
+import { EntryCache } from '@ringwatch/replica';
+import { MemoryTarget } from '@ringwatch/replica/fake';
+import { PartitionReplica } from '@ringwatch/replica/internal';
+import { adaptTarget, MemoryLog } from '@ringwatch/replica/internal/fake';
 import { HostSamples } from '@ringwatch/samples';
 import { afterEach, expect, test } from 'vitest';
 import { PeerChannels } from './peer-channels.ts';
@@ -40,15 +42,15 @@ afterEach(() => Promise.all(closers.splice(0).map(async (close) => close())));
 /** A leader accepts samples only if its store does. These specs never read them back. */
 const writeSamples = async () => ({ written: 0, duplicates: 0, conflicts: 0, expired: 0 });
 
-function newReplica(): Replica {
-  const log = new MemoryReplicaLog();
-  const replica = new Replica({
+function newReplica(): PartitionReplica {
+  const log = new MemoryLog();
+  const replica = new PartitionReplica({
     clock: systemClock,
     random: new SeededRandom(1),
     logger: silentLogger,
     state: new PartitionState(QUOTAS),
     log,
-    target: Object.assign(new MemoryTarget(), { writeSamples }),
+    target: adaptTarget(Object.assign(new MemoryTarget(), { writeSamples })),
     cache: new EntryCache(),
     defer: (run) => void setImmediate(run),
     settings: () => QUOTAS,
@@ -105,9 +107,11 @@ class Cluster {
       deleteHost: redirect,
       retireHost: redirect,
     };
-    const replica = (): Replica => {
+    const replica = (): PartitionReplica => {
       if (!this.hosting.has(nodeId)) refuse('partition_not_hosted');
-      return this.leader === nodeId ? this.replica : (follower as unknown as Replica);
+      return this.leader === nodeId
+        ? this.replica
+        : ({ writer: follower, flush: { isFlushing: false } } as unknown as PartitionReplica);
     };
     const hosted = () => ({ leader: this.leader, replica: this.replica, group: { term: this.leader } });
     const serves = (): boolean => this.hosting.has(nodeId);
@@ -302,7 +306,7 @@ test('a retirement reaches the leader, and a sender cannot retire a scraped host
   expect(cluster.replica.state.hosts.get('a')?.retirement).toMatchObject({ untilMs: request.stoppedMs });
   const samples = new HostSamples('scraped');
   samples.add('node_load1', Date.now(), 1);
-  await cluster.replica.submitSamples({ hosts: [samples], metadata: [] });
+  await cluster.replica.writer.submitSamples({ hosts: [samples], metadata: [] });
   await expect(cluster.node(4).writes.retireHost({ ...request, hostId: 'scraped' })).rejects.toMatchObject({
     code: 'permission_denied',
   });

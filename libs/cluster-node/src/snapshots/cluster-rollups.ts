@@ -46,7 +46,7 @@ export class ClusterRollups {
     const { partitions } = this.options;
     const partition = partitions.partitionOf(hostId);
     if (partitions.serves(partition)) {
-      const { rollups } = partitions.replica(partition);
+      const { rollups } = partitions.replica(partition).reader;
       return isImported ? rollups.readImported(hostId, start) : rollups.read(hostId, start);
     }
     return this.#onAnyReplica(partition, (address) =>
@@ -93,7 +93,7 @@ export class ClusterRollups {
   /** Merges into this broker's store only. */
   async mergeHere(hostId: string, records: readonly RollupRecord[]): Promise<void> {
     const { partitions } = this.options;
-    await partitions.replica(partitions.partitionOf(hostId)).rollups.merge(hostId, records);
+    await partitions.replica(partitions.partitionOf(hostId)).reader.rollups.merge(hostId, records);
   }
 
   async #onAnyReplica<T>(partition: number, call: (address: string) => Promise<T>): Promise<T> {

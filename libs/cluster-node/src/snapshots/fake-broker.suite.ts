@@ -81,7 +81,7 @@ export async function openBroker(
     store,
     partitions: {
       count: PARTITIONS,
-      local: new Map(served.map((partition) => [partition, { replica: {} } as HostedPartition])),
+      local: new Map(served.map((partition) => [partition, { replica: { flush: {} } } as HostedPartition])),
       serves: (partition) => served.includes(partition),
       catchUp: async () => [],
       handOver: async () => undefined,

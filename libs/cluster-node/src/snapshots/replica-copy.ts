@@ -46,7 +46,7 @@ export async function copyReplicas(
     // A move may have dropped the replica during the copy.
     if (lastIndex === undefined || hosted !== opened.get(partition) || !partitions.serves(partition))
       return [];
-    return [{ partition, lastIndex, lostUntil: hosted?.replica.lostUntil }];
+    return [{ partition, lastIndex, lostUntil: hosted?.replica.flush.lostUntil }];
   });
   const windowSeconds = store instanceof EmbeddedStore ? store.windowSeconds : 0;
   return { partitions: covered, windowSeconds, problem: gaps.flat()[0]?.why ?? '', files: [] };

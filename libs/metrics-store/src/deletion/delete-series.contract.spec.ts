@@ -12,7 +12,7 @@ import { testServer } from '../../../../tools/services/index.mjs';
 import { EmbeddedStore } from '../index.ts';
 import { allPages, pointsOf, seriesOf } from '../page-store.suite.ts';
 import { ConfiguredStore } from '../policy/configured-store.ts';
-import type { PartitionTarget } from '../policy/ports.ts';
+import type { StorePorts } from '../policy/ports.ts';
 import { targetOf } from '../policy/store-target.ts';
 
 const DAY_MS = 86_400_000;
@@ -48,7 +48,9 @@ async function open(kind: 'embedded' | (typeof REDIS)[number]) {
   await vi.waitFor(() => store.identity(), { timeout: 30_000 });
   const settings = { rawRetentionMsOf: () => DAY_MS, historyRetentionMsOf: () => DAY_MS };
   const scope = { partition: 0, partitions: 1, clusterId: 'c', logBytesMax: 1e6, settings };
-  const target = targetOf({ store, slots: new Semaphore(1) }, scope) as Required<PartitionTarget>;
+  const target = targetOf({ store, slots: new Semaphore(1) }, scope) as {
+    [Port in keyof StorePorts]: NonNullable<StorePorts[Port]>;
+  };
   const metricsOf = async (hostId = 'a') => {
     const { reports, unreadable } = await target.range(hostId, 0, Infinity, 10_000);
     expect(unreadable).toEqual([]);
@@ -125,20 +127,20 @@ describe.each(['embedded', ...REDIS] as const)('reports: %s', (kind) => {
 describe.each(['embedded', ...REDIS.slice(0, 1)] as const)('packed history: %s', (kind) => {
   test('a step removes samples, and new samples can take their timestamps', async () => {
     const { target } = await open(kind);
-    await target.writeSamples([samplesAt('a', 1, 0, 10, 700, 1_300), samplesAt('b', 1, 10)], at(1));
+    await target.samples.write([samplesAt('a', 1, 0, 10, 700, 1_300), samplesAt('b', 1, 10)], at(1));
     await target.deleteSeries([tombstone('imported', 'x', [10, 700]), tombstone('imported', 'y')], at(2));
-    await target.writeSamples([samplesAt('a', 2, 700)], at(3));
+    await target.samples.write([samplesAt('a', 2, 700)], at(3));
     const point = (time: number, value: number) => [(HOUR + time) * 1_000, value];
-    expect(await pointsOf(target, 'a', Date.now())).toEqual({
+    expect(await pointsOf(target.samples, 'a', Date.now())).toEqual({
       x: [point(0, 1), point(700, 2), point(1_300, 1)],
       y: [point(700, 2)],
     });
-    expect(Object.keys(await pointsOf(target, 'b', Date.now()))).toEqual(['x', 'y']);
+    expect(Object.keys(await pointsOf(target.samples, 'b', Date.now()))).toEqual(['x', 'y']);
   });
 
   test('a step removes the rollups of its hours, and a build restores their remainder', async () => {
     const { target } = await open(kind);
-    await target.writeSamples([samplesAt('a', 1, 10, 20, 3_610, 3_620)], at(1));
+    await target.samples.write([samplesAt('a', 1, 10, 20, 3_610, 3_620)], at(1));
     const range = { startMs: HOUR * 1_000, endMs: (HOUR + 7_200) * 1_000, retentionMs: DAY_MS };
     const build = (index: number) =>
       target.sampleRollups.build('a', { ...range, logged: at(index).logged, isWanted: () => true });
@@ -210,6 +212,6 @@ describe.each(REDIS)('fences: %s', (kind) => {
 test.runIf(server.available)('a deposed leader cannot write deleted samples to Redis', async () => {
   const { target } = await open('packed');
   await target.deleteSeries([tombstone('imported', 'x')], at(5));
-  await expect(target.writeSamples([samplesAt('a', 1, 10)], at(3))).rejects.toThrow('FENCED');
-  expect(await pointsOf(target, 'a', Date.now())).toEqual({});
+  await expect(target.samples.write([samplesAt('a', 1, 10)], at(3))).rejects.toThrow('FENCED');
+  expect(await pointsOf(target.samples, 'a', Date.now())).toEqual({});
 });

@@ -1,5 +1,7 @@
 /** The interfaces between the storage policy and the broker that uses it. */
+import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
 import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
+import type { PageRange, StoredPages } from '@ringwatch/samples';
 import type { SampleRollups } from '@ringwatch/samples/internal';
 import type {
   CodecName,
@@ -61,7 +63,7 @@ export interface StoredMark {
 
 export type TargetSummaries = {
   readonly windowSeconds: number;
-  readonly invalidate?: Summaries['changedAt'];
+  readonly invalidate: Summaries['changedAt'];
 } & Pick<
   Summaries,
   | 'missing'
@@ -75,28 +77,45 @@ export type TargetSummaries = {
   | 'mergeRollups'
 >;
 
-/**
- * A store as one partition sees it. It satisfies `StorageTarget` of `@ringwatch/replica`, which documents the
- * members; neither package imports the other.
- */
-export interface PartitionTarget extends Pick<
-  MetricsStore,
-  'write' | 'forget' | 'identity' | 'point' | 'range'
-> {
+/** A store of windows. `describeMetricsStore` and `describePageStore` are its contract suites. */
+export interface WindowStore extends MetricsStore {
+  readonly windowSeconds: number;
+  chunks(hostId: string, range: ChunkRange): Promise<StoredChunks>;
+  writeSamples: EmbeddedStore['writeSamples'];
+  pages(hostId: string, range: PageRange): Promise<StoredPages>;
+}
+
+export interface SharedMarks {
+  readonly scope: 'shared';
+  readonly readWatermark: (logId: string) => Promise<number | undefined>;
+  readonly keepWatermark: (logId: string, index: number) => boolean;
+}
+
+export interface LocalMarks {
+  readonly scope: 'local';
+  readonly recall: (logId: string) => Promise<StoredMark | undefined>;
+  readonly remember: (logId: string, mark: StoredMark) => void;
+}
+
+export interface StorePorts extends Pick<MetricsStore, 'write' | 'forget' | 'identity' | 'point' | 'range'> {
   readonly id: string;
-  readonly scope: 'shared' | 'local';
   readonly writeBytes: number;
-  readonly gatherMs?: number;
+  readonly gatherMs: number;
+  readonly trailMs: number;
   readonly retentionMs: (hostId: string) => number;
   readonly turn: <T>(work: () => Promise<T>) => Promise<T>;
-  readonly summaries?: TargetSummaries;
-  readonly chunks?: EmbeddedStore['chunks'];
-  readonly writeSamples?: EmbeddedStore['writeSamples'];
-  readonly pages?: EmbeddedStore['pages'];
-  readonly sampleRollups?: SampleRollups;
-  readonly deleteSeries?: (tombstones: readonly Tombstone[], options: WriteOptions) => Promise<void>;
-  readonly readWatermark?: (logId: string) => Promise<number | undefined>;
-  readonly keepWatermark?: (logId: string, index: number) => boolean;
-  readonly recall?: (logId: string) => Promise<StoredMark | undefined>;
-  readonly remember?: (logId: string, mark: StoredMark) => void;
+  readonly sealedUntil: () => number;
+  readonly deleteSeries: (tombstones: readonly Tombstone[], options: WriteOptions) => Promise<void>;
+  readonly packed: Pick<WindowStore, 'chunks'> | undefined;
+  readonly samples:
+    | { readonly write: WindowStore['writeSamples']; readonly pages: WindowStore['pages'] }
+    | undefined;
+  readonly summaries: TargetSummaries | undefined;
+  readonly sampleRollups: Required<SampleRollups> | undefined;
 }
+
+/**
+ * A store as one partition sees it. It satisfies `Target` of `@ringwatch/replica`, which documents the
+ * members; neither package imports the other.
+ */
+export type PartitionTarget = StorePorts & (SharedMarks | LocalMarks);

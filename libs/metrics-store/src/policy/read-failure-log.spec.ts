@@ -43,8 +43,8 @@ function unconfiguredTarget(tier: string): PartitionTarget {
 const READS: Record<string, (target: PartitionTarget) => Promise<unknown> | undefined> = {
   point: (target) => target.point('a', 1),
   range: (target) => target.range('a', 0, 1, 1),
-  chunks: (target) => target.chunks?.('a', EVERYTHING),
-  pages: (target) => target.pages?.('a', EVERYTHING),
+  chunks: (target) => target.packed?.chunks('a', EVERYTHING),
+  pages: (target) => target.samples?.pages('a', EVERYTHING),
 };
 
 test.for(Object.entries(READS))(
@@ -82,12 +82,12 @@ test('a corrupt page is logged, and an intact page is not', async () => {
   const { log, lines } = newLog();
   const target = log.observe(targetOf({ store, slots: new Semaphore(1) }, SCOPE));
   await store.writeSamples([scrapesOf('a', 1, 0, 1)], FOR_A_DAY);
-  expect((await target.pages?.('a', EVERYTHING))?.pages).toHaveLength(1);
+  expect((await target.samples?.pages('a', EVERYTHING))?.pages).toHaveLength(1);
   expect(lines).toEqual([]);
 
   const table = tablesOf(store).root.openDB({ name: 'pages', encoding: 'binary' });
   for (const lastSlice of Array.from(table.getKeys({ reverse: true, limit: 1 }))) table.removeSync(lastSlice);
-  expect((await target.pages?.('a', EVERYTHING))?.pages).toEqual([]);
+  expect((await target.samples?.pages('a', EVERYTHING))?.pages).toEqual([]);
   expect(lines).toMatchObject([
     { level: 'warn', fields: { detail: expect.stringContaining('samples of a') } },
   ]);

@@ -22,13 +22,16 @@ export class ReadFailureLog {
 
   /** Returns `target` with reads that log a warning when they fail or find corrupt data. */
   observe(target: PartitionTarget): PartitionTarget {
-    const { id, chunks, pages, summaries, sampleRollups } = target;
+    const { id, packed, samples, summaries, sampleRollups } = target;
     return {
       ...target,
       point: (...request) => this.#read(id, 'point', () => target.point(...request)),
       range: (...request) => this.#readRange(id, 'range', () => target.range(...request)),
-      ...(chunks && { chunks: (...request) => this.#read(id, 'chunks', () => chunks(...request)) }),
-      ...(pages && { pages: (...request) => this.#readRange(id, 'pages', () => pages(...request)) }),
+      packed: packed && { chunks: (...request) => this.#read(id, 'chunks', () => packed.chunks(...request)) },
+      samples: samples && {
+        ...samples,
+        pages: (...request) => this.#readRange(id, 'pages', () => samples.pages(...request)),
+      },
       ...(sampleRollups && {
         sampleRollups: {
           ...sampleRollups,

@@ -5,7 +5,7 @@ import { Semaphore, silentLogger } from '@ringwatch/kernel';
 import { reportOf } from '@ringwatch/metrics/internal';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { EmbeddedStore } from '../index.ts';
-import type { PartitionTarget } from './ports.ts';
+import type { PartitionTarget, LocalMarks, SharedMarks } from './ports.ts';
 import { StorageClusters } from './storage-clusters.ts';
 import { adoptMarks, targetOf, type TargetScope } from './store-target.ts';
 
@@ -30,8 +30,8 @@ async function openEmbedded() {
     await store.close();
     await rm(folder, { recursive: true });
   });
-  const target = (partition = 1): PartitionTarget =>
-    targetOf({ store, slots: new Semaphore(1) }, { ...SCOPE, partition });
+  const target = (partition = 1) =>
+    targetOf({ store, slots: new Semaphore(1) }, { ...SCOPE, partition }) as PartitionTarget & LocalMarks;
   return { store, target };
 }
 
@@ -83,20 +83,20 @@ describe('the embedded store', () => {
   test('keeps one flush mark per log and partition', async () => {
     const { target } = await openEmbedded();
     const mark = { identity, flushed: 9, believed: 7 };
-    target(1).remember?.('new', mark);
-    await vi.waitFor(async () => expect(await target(1).recall?.('new')).toEqual(mark), 10_000);
-    expect(await target(1).recall?.('old')).toBeUndefined();
-    expect(await target(2).recall?.('new')).toBeUndefined();
+    target(1).remember('new', mark);
+    await vi.waitFor(async () => expect(await target(1).recall('new')).toEqual(mark), 10_000);
+    expect(await target(1).recall('old')).toBeUndefined();
+    expect(await target(2).recall('new')).toBeUndefined();
   });
 
   test("adoptMarks copies a former cluster's marks, capped at the end of the snapshot's log", async () => {
     const { store, target } = await openEmbedded();
     const behind = { identity, flushed: 40, believed: 30, lostUntil: 5 };
-    target(0).remember?.('old', behind);
-    target(1).remember?.('old', { identity, flushed: 130, believed: 120 });
-    await vi.waitFor(async () => expect(await target(1).recall?.('old')).toBeDefined(), 10_000);
+    target(0).remember('old', behind);
+    target(1).remember('old', { identity, flushed: 130, believed: 120 });
+    await vi.waitFor(async () => expect(await target(1).recall('old')).toBeDefined(), 10_000);
     adoptMarks(store, before, 'new');
-    const marks = () => Promise.all([0, 1, 2].map(async (partition) => target(partition).recall?.('new')));
+    const marks = () => Promise.all([0, 1, 2].map(async (partition) => target(partition).recall('new')));
     const expected = [behind, { identity, flushed: 100, believed: 100 }, undefined];
     await vi.waitFor(async () => expect(await marks()).toEqual(expected), 10_000);
   });
@@ -135,6 +135,8 @@ describe('Redis', () => {
     vi.spyOn(tier.store, 'readWatermark').mockImplementation(async (partition, logId) =>
       partition === SCOPE.partition ? stored[logId] : 0,
     );
-    expect(await targetOf(tier, { ...SCOPE, before: former }).readWatermark?.('new')).toBe(expected);
+    expect(await (targetOf(tier, { ...SCOPE, before: former }) as SharedMarks).readWatermark('new')).toBe(
+      expected,
+    );
   });
 });

@@ -1,5 +1,5 @@
-/** Adapts a store to the storage target that one partition flushes to. */
-import { Semaphore } from '@ringwatch/kernel';
+/** Adapts the embedded store and Redis to the storage target that one partition flushes to. */
+import { assert, Semaphore } from '@ringwatch/kernel';
 import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
 import type { SampleRollups } from '@ringwatch/samples/internal';
 import { deleteEmbeddedSeries } from '../deletion/embedded-step.ts';
@@ -10,22 +10,19 @@ import { EmbeddedStore } from '../index.ts';
 import type { MetricsStore } from '../metrics-store.ts';
 import { Summaries } from '../summaries/summaries.ts';
 import { ConfiguredStore } from './configured-store.ts';
-import type { FormerCluster, PartitionTarget, RetentionSettings, StoredMark } from './ports.ts';
+import type {
+  FormerCluster,
+  PartitionTarget,
+  RetentionSettings,
+  StoredMark,
+  LocalMarks,
+  SharedMarks,
+} from './ports.ts';
 import type { OpenTier } from './storage-clusters.ts';
+import { rawTarget, windowTarget } from './window-target.ts';
 
 /** Limit on concurrent writes to the embedded store, across partitions. More would take CPU from ingest. */
 export const WRITES_MAX = 2;
-
-/**
- * Packed reports are flushed when their window ends, or when the unflushed bytes reach this fraction of the
- * partition's share of the log limit. Larger batches compress better, and queries read unflushed reports from
- * the log. Backpressure starts at a quarter. Redis has a third of the embedded store's throughput, so the
- * same fraction would triple its lag.
- */
-const PACKED_FRACTION = { local: 3 / 16, shared: 1 / 16 };
-
-/** Log bytes per write of raw reports. A large write is grouped by host, which halves its cost. */
-const RAW_BYTES = 8 * 1024 * 1024;
 
 /** The partition that a target serves. */
 export interface TargetScope {
@@ -61,7 +58,7 @@ function withSummaries(
   store: SummarisedStore,
   { partition, partitions, clusterId, reports: history }: TargetScope,
   fence: PartitionFence,
-): Required<Pick<PartitionTarget, 'write' | 'summaries'>> {
+): Pick<PartitionTarget, 'write' | 'summaries'> {
   const summaries = (): Summaries => {
     const own = store.summariesOf(partition, `${clusterId}/${partitions}`);
     return history === undefined ? own : new Summaries({ ...own.options, store: history });
@@ -94,7 +91,7 @@ function seriesDeletionOf(
   store: SummarisedStore,
   scope: TargetScope,
   fence: PartitionFence,
-): NonNullable<PartitionTarget['deleteSeries']> {
+): PartitionTarget['deleteSeries'] {
   const { partition, partitions, clusterId, deleteSealed = (_, deleteWindows) => deleteWindows() } = scope;
   const invalidate = (windows: readonly number[]): Promise<void> =>
     store.summariesOf(partition, `${clusterId}/${partitions}`).changedAt(windows);
@@ -115,7 +112,7 @@ export function rollupStoreOf(store: object): SampleRollups | undefined {
   return 'sampleRollups' in store ? (store.sampleRollups as SampleRollups) : undefined;
 }
 
-function sampleRollupsOf(store: SummarisedStore, fence: PartitionFence): SampleRollups {
+function sampleRollupsOf(store: SummarisedStore, fence: PartitionFence): Required<SampleRollups> {
   const rollups = (): SampleRollups => rollupStoreOf(store) as SampleRollups;
   return {
     windowSeconds: store.windowSeconds,
@@ -125,6 +122,7 @@ function sampleRollupsOf(store: SummarisedStore, fence: PartitionFence): SampleR
     firstMs: (...request) => rollups().firstMs(...request),
     unbuiltDays: async (...request) => rollups().unbuiltDays?.(...request) ?? [],
     exactHours: (...request) => rollups().exactHours(...request),
+    postponedMs: () => 0,
   };
 }
 
@@ -133,51 +131,44 @@ function sampleRollupsOf(store: SummarisedStore, fence: PartitionFence): SampleR
  * store is local to this broker and stores its flush marks.
  */
 export function targetOf({ store, slots }: OpenTier, scope: TargetScope): PartitionTarget {
-  const { partition, partitions, logBytesMax, settings, before } = scope;
-  const fence = store instanceof EmbeddedStore ? tablesOf(store).fences.of(partition) : NO_FENCE;
-  const packed = (store: SummarisedStore): Partial<PartitionTarget> => ({
-    ...withSummaries(store, scope, fence),
-    chunks: (hostId, range) => store.chunks(hostId, range),
-    writeSamples: (hosts, options) => fence.run(() => store.writeSamples(hosts, options)),
-    pages: (hostId, range) => store.pages(hostId, range),
-    sampleRollups: sampleRollupsOf(store, fence),
-    deleteSeries: seriesDeletionOf(store, scope, fence),
-    writeBytes:
-      (logBytesMax / partitions) * PACKED_FRACTION[store instanceof EmbeddedStore ? 'local' : 'shared'],
-    gatherMs: store.windowSeconds * 1_000,
-    retentionMs: (hostId: string) => settings.historyRetentionMsOf(hostId),
-  });
-  const shared: PartitionTarget = {
-    id: store instanceof ConfiguredStore ? store.name : store.kind,
-    scope: 'shared',
-    writeBytes: RAW_BYTES,
-    retentionMs: (hostId) => settings.rawRetentionMsOf(hostId),
-    turn: (work) => slots.run(work),
-    write: (reports, options) => store.write(reports, options),
-    forget: (hostIds, deleted, to) => store.forget(hostIds, deleted, to),
-    identity: (isFresh) => store.identity(isFresh),
-    point: (hostId, timestamp) => store.point(hostId, timestamp),
-    range: (...request) => store.range(...request),
-  };
-  if (store instanceof ConfiguredStore) {
-    return {
-      ...shared,
+  const isEmbedded = store instanceof EmbeddedStore;
+  assert(isEmbedded || store instanceof ConfiguredStore, 'any other store uses windowTarget or rawTarget');
+  const fence = isEmbedded ? tablesOf(store).fences.of(scope.partition) : NO_FENCE;
+  const marks = isEmbedded ? embeddedMarks(store, scope, fence) : redisMarks(store, scope);
+  const tier = { ...scope, slots, marks, id: isEmbedded ? store.kind : store.name };
+  if (!isEmbedded && !store.isPacked) {
+    return rawTarget(store, {
+      ...tier,
       deleteSeries: (tombstones, options) =>
         store.deleteSeries({ tombstones, options, invalidate: async () => undefined }),
-      ...(store.isPacked && packed(store)),
-      readWatermark: async (logId) => {
-        const own = await store.readWatermark(partition, logId);
-        if (own !== 0 || before === undefined) return own;
-        const former = await store.readWatermark(partition, before.clusterId);
-        return former && Math.min(former, before.lastIndexes[partition] ?? 0);
-      },
-      keepWatermark: (logId, index) => store.keepWatermark(partition, logId, index),
-    };
+    });
   }
-  if (!(store instanceof EmbeddedStore)) return shared;
   return {
-    ...shared,
-    ...packed(store),
+    ...windowTarget(store, { ...tier, deleteSeries: seriesDeletionOf(store, scope, fence) }),
+    ...withSummaries(store, scope, fence),
+    samples: {
+      write: (hosts, options) => fence.run(() => store.writeSamples(hosts, options)),
+      pages: (hostId, range) => store.pages(hostId, range),
+    },
+    sampleRollups: sampleRollupsOf(store, fence),
+  };
+}
+
+function redisMarks(store: ConfiguredStore, { partition, before }: TargetScope): SharedMarks {
+  return {
+    scope: 'shared',
+    readWatermark: async (logId) => {
+      const own = await store.readWatermark(partition, logId);
+      if (own !== 0 || before === undefined) return own;
+      const former = await store.readWatermark(partition, before.clusterId);
+      return former && Math.min(former, before.lastIndexes[partition] ?? 0);
+    },
+    keepWatermark: (logId, index) => store.keepWatermark(partition, logId, index),
+  };
+}
+
+function embeddedMarks(store: EmbeddedStore, { partition }: TargetScope, fence: PartitionFence): LocalMarks {
+  return {
     scope: 'local',
     recall: (logId) =>
       fence.run(async () => {

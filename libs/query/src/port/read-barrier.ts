@@ -1,10 +1,11 @@
-import type { Missing, Replica } from '@ringwatch/replica';
+import type { Missing } from '@ringwatch/replica';
+import type { ReplicaReader } from '@ringwatch/replica/internal';
 import type { ReplicaHosting } from './status-batch.ts';
 
 /** The partitions that a broker hosts. */
 export interface HostedPartitions {
   /** @throws {Fault} if the partition has stopped. */
-  replica(partition: number): Replica;
+  replica(partition: number): ReplicaReader;
   /**
    * Waits until the replica has applied every report that was acknowledged before the call.
    * @returns a gap if that cannot be confirmed, or if the partition has stopped.

@@ -3,7 +3,7 @@
  * Ingest counts such a report as a duplicate, and no flush writes it again.
  */
 import { justAfter, type Report } from '@ringwatch/metrics';
-import type { Replica } from '../replica.ts';
+import type { ReplicaReader } from '../replica-reader.ts';
 
 /**
  * @param reports of one host, oldest first.
@@ -11,7 +11,7 @@ import type { Replica } from '../replica.ts';
  * @throws {Fault} if a store cannot be read.
  */
 export async function findDropped(
-  { state, targets, nowMs }: Pick<Replica, 'state' | 'targets' | 'nowMs'>,
+  { state, targets, nowMs }: Pick<ReplicaReader, 'state' | 'targets' | 'nowMs'>,
   hostId: string,
   reports: readonly Report[],
   limit: number,

@@ -23,8 +23,9 @@ import {
   type Tombstone,
 } from '@ringwatch/partition/internal/tombstones';
 import type { PageRange, StoredPage, StoredPages } from '@ringwatch/samples';
-import { HOUR_MS, type SampleRollups } from '@ringwatch/samples/internal';
-import { HOUR_SECONDS, type StorageTarget, type StoredRange, type WindowSummaries } from '../ports.ts';
+import { HOUR_MS } from '@ringwatch/samples/internal';
+import { HOUR_SECONDS, type StoredRange } from '../ports.ts';
+import type { HistoryTarget, SummaryStore, SampleRollupStore } from '../target.ts';
 
 export interface MaskSource {
   /** Returns the tombstones that the target has yet to apply: those of one host, or all. */
@@ -38,17 +39,13 @@ type ReadPages = (range: PageRange) => Promise<StoredPages>;
 
 const ALL_METRICS = new MetricSelection([]);
 
-export function maskTarget(target: StorageTarget, source: MaskSource): StorageTarget {
-  const { id, scope, retentionMs, sealedUntil, summaries, sampleRollups } = target;
-  const chunks = target.chunks?.bind(target);
-  const pages = target.pages?.bind(target);
+export function maskTarget(target: HistoryTarget, source: MaskSource): HistoryTarget {
+  const { id, scope, retentionMs, sealedUntil, packed, samples, summaries, sampleRollups } = target;
   return {
     id,
     scope,
     retentionMs,
-    ...(sealedUntil && { sealedUntil }),
-    write: (...request) => target.write(...request),
-    forget: (...request) => target.forget(...request),
+    sealedUntil,
     identity: (isFresh) => target.identity(isFresh),
     async point(hostId, timestamp) {
       const mask = maskOf(source, hostId, 'reported');
@@ -60,26 +57,27 @@ export function maskTarget(target: StorageTarget, source: MaskSource): StorageTa
       const read = (from: number): Promise<StoredRange> => target.range(hostId, from, end, limit, select);
       return mask === undefined ? read(start) : readRange(mask, read, { start, end, limit });
     },
-    ...(chunks && {
+    packed: packed && {
       chunks(hostId, range) {
         const mask = maskOf(source, hostId, 'reported');
-        if (mask === undefined) return chunks(hostId, range);
-        return readChunks(mask, (part) => chunks(hostId, part), range, source.pauses());
+        if (mask === undefined) return packed.chunks(hostId, range);
+        return readChunks(mask, (part) => packed.chunks(hostId, part), range, source.pauses());
       },
-    }),
-    ...(pages && {
+    },
+    samples: samples && {
+      write: (...request) => samples.write(...request),
       pages(hostId, range) {
         const mask = maskOf(source, hostId, 'imported');
-        if (mask === undefined) return pages(hostId, range);
+        if (mask === undefined) return samples.pages(hostId, range);
         return readPages(
           { mask, rewrite: maskPage, pause: source.pauses() },
-          (part) => pages(hostId, part),
+          (part) => samples.pages(hostId, part),
           range,
         );
       },
-    }),
-    ...(summaries && { summaries: maskSummaries(summaries, source) }),
-    ...(sampleRollups && { sampleRollups: maskSampleRollups(sampleRollups, source) }),
+    },
+    summaries: summaries && maskSummaries(summaries, source),
+    sampleRollups: sampleRollups && maskSampleRollups(sampleRollups, source),
   };
 }
 
@@ -176,17 +174,17 @@ async function readPages(masking: PageMasking, read: ReadPages, range: PageRange
   return { ...stored, pages: pages.filter(({ schema }) => schema.keys.length > 0 && selects(schema)) };
 }
 
-function maskSampleRollups(rollups: SampleRollups, source: MaskSource): SampleRollups {
+function maskSampleRollups(rollups: SampleRollupStore, source: MaskSource): SampleRollupStore {
   const hourlyMaskOf = (hostId: string): Mask | undefined =>
     maskOf(source, hostId, 'imported')?.widenToHours();
   const { windowSeconds, postponedMs } = rollups;
   return {
     windowSeconds,
-    ...(postponedMs && { postponedMs }),
+    postponedMs,
     build: (...request) => rollups.build(...request),
     merge: (...request) => rollups.merge(...request),
     firstMs: (...request) => rollups.firstMs(...request),
-    unbuiltDays: async (...request) => rollups.unbuiltDays?.(...request) ?? [],
+    unbuiltDays: (...request) => rollups.unbuiltDays(...request),
     pages(hostId, range) {
       const mask = hourlyMaskOf(hostId);
       const read: ReadPages = (part) => rollups.pages(hostId, part);
@@ -202,7 +200,7 @@ function maskSampleRollups(rollups: SampleRollups, source: MaskSource): SampleRo
 }
 
 /** A window summary has the rows of many hosts, so it counts as missing. Queries then read the reports. */
-function maskSummaries(summaries: WindowSummaries, source: MaskSource): WindowSummaries {
+function maskSummaries(summaries: SummaryStore, source: MaskSource): SummaryStore {
   const { windowSeconds } = summaries;
   const hourlyMaskOf = (hostId: string): Mask | undefined =>
     maskOf(source, hostId, 'reported')?.widenToHours();
@@ -226,7 +224,7 @@ function maskSummaries(summaries: WindowSummaries, source: MaskSource): WindowSu
     const missing = new Set(await read());
     return starts.filter((start) => touched.has(start) || missing.has(start));
   };
-  const hours: WindowSummaries['hours'] = async (hostId, ...rest) => {
+  const hours: SummaryStore['hours'] = async (hostId, ...rest) => {
     const mask = hourlyMaskOf(hostId);
     const stored = await summaries.hours(hostId, ...rest);
     return mask === undefined ? stored : stored.flatMap((hour) => mask.summary(hour, hour.start) ?? []);
@@ -234,6 +232,7 @@ function maskSummaries(summaries: WindowSummaries, source: MaskSource): WindowSu
   return {
     windowSeconds,
     hours,
+    invalidate: (windows) => summaries.invalidate(windows),
     make: (made) => summaries.make(made),
     makeHour: (made) => summaries.makeHour(made),
     missing: (windows) => addTouched(windows, windowSeconds, () => summaries.missing(windows)),
@@ -244,19 +243,18 @@ function maskSummaries(summaries: WindowSummaries, source: MaskSource): WindowSu
       return windows.map((window, i) => (touched.has(window) ? undefined : stored[i]));
     },
     async hourSchemas(hostId, start, end, blocks): Promise<Schema[]> {
-      if (hourlyMaskOf(hostId) === undefined)
-        return summaries.hourSchemas?.(hostId, start, end, blocks) ?? [];
+      if (hourlyMaskOf(hostId) === undefined) return summaries.hourSchemas(hostId, start, end, blocks);
       const masked = await hours(hostId, start, end, ALL_METRICS, blocks);
       return [...new Map(masked.map(({ schema }) => [schema.hash, schema])).values()];
     },
     async readRollups(hostId, days) {
       const mask = hourlyMaskOf(hostId);
-      const stored = new Map(await summaries.readRollups?.(hostId, days));
+      const stored = new Map(await summaries.readRollups(hostId, days));
       for (const [day, ofDay] of stored)
         if (mask && ofDay) stored.set(day, maskHours(mask, day, ofDay) ?? ofDay);
       return stored;
     },
-    ...(summaries.mergeRollups && { mergeRollups: summaries.mergeRollups.bind(summaries) }),
+    mergeRollups: (...request) => summaries.mergeRollups(...request),
   };
 }
 

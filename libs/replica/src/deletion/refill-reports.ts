@@ -17,14 +17,14 @@ import { refillEntry, toInstant, touchesSpan, type SpanMs } from '@ringwatch/par
 import { FILL_MAX } from '../log/admission.ts';
 import type { ReplicaLog } from '../ports.ts';
 import type { Missing } from '../read/missing.ts';
-import type { Replica } from '../replica.ts';
+import type { ReplicaReader } from '../replica-reader.ts';
 import { findDropped } from './dropped-reports.ts';
 
 /** A larger range is split. */
 const ENTRY_REPORTS_MAX = 4_096;
 
 export interface RefillTarget {
-  readonly replica: Pick<Replica, 'state' | 'query' | 'targets' | 'nowMs'>;
+  readonly replica: Pick<ReplicaReader, 'state' | 'query' | 'targets' | 'nowMs'>;
   readonly log: Pick<ReplicaLog, 'propose'>;
   /** The retention of the host's new reports. */
   readonly keptMs: number;

@@ -1,5 +1,5 @@
 /**
- * Schedules the writes to a target that prefers few large ones. See `StorageTarget.gatherMs`.
+ * Schedules the writes to a target that prefers few large ones. See `WritePolicy.gatherMs`.
  *
  * 1. A full batch is written immediately. The remainder keeps batching, to avoid chunks of one or two rows,
  * but its original deadline still applies.
@@ -12,8 +12,6 @@
  */
 import type { FlusherOptions } from './flusher-options.ts';
 
-/** The default number of log bytes per write. An entry is never split. */
-export const WRITE_BYTES = 64 * 1024;
 /** Partitions spread their writes at random over this fraction of the batch interval. */
 const SPREAD_PART = 0.1;
 /** Batching continues for this fraction past the interval, so that its last reports have arrived. */
@@ -33,7 +31,7 @@ export class WriteBatcher {
   leftMs(flushed: number): number {
     const { clock, retained, target, random } = this.options;
     const nowMs = this.options.batchTimeMs ?? this.options.nowMs;
-    const { gatherMs = 0, writeBytes = WRITE_BYTES } = target;
+    const { gatherMs, writeBytes } = target;
     if (gatherMs === 0 || retained.newestReports <= flushed) this.end();
     if (flushed + 1 < retained.firstIndex) this.end();
     if ((this.options.state.seriesDeletions?.lastStepIndex ?? 0) > Math.max(flushed, this.#dueIndex))

@@ -3,10 +3,10 @@
  *
  * 1. `flushed` is the last index up to which the target has acknowledged everything.
  * 2. `believed` is the last index that is assumed to survive a failover. It reaches a watermark once the
- * target still has the same identity `StorageTarget.trailMs` after that watermark was written.
+ * target still has the same identity `WritePolicy.trailMs` after that watermark was written.
  */
 
-/** The default of `StorageTarget.trailMs`. */
+/** The usual value of `WritePolicy.trailMs`. */
 export const TRAIL_MS = 60_000;
 /** Watermarks written within one step are merged, and dated at the end of the step. */
 const STEP_MS = 1_000;

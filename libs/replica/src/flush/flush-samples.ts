@@ -21,7 +21,7 @@ export async function flushSamples(
   slices: TimeSlices,
 ): Promise<void> {
   const first = entries.find(({ entry }) => entry.kind === 'samples');
-  if (first === undefined || samples === undefined || target.writeSamples === undefined) return;
+  if (first === undefined || samples === undefined || target.samples === undefined) return;
   const { state, takes } = samples;
   const byHost = new Map<HostRecord, LoggedGroup[]>();
   for (const entry of entries) {
@@ -45,7 +45,7 @@ export async function flushSamples(
     await slices.pause();
   }
   if (hosts.length === 0) return;
-  const { conflicts } = await target.writeSamples(hosts, write);
+  const { conflicts } = await target.samples.write(hosts, write);
   for (const [host, groups] of byHost)
     samples.onWritten?.(
       host,

@@ -3,7 +3,7 @@
  */
 import { afterEach, expect, test } from 'vitest';
 import { loadReport as report, ReplicaBench } from '../fake.ts';
-import type { StorageTarget } from '../ports.ts';
+import type { StorageTarget } from '../legacy/storage-target.ts';
 
 let bench: ReplicaBench;
 afterEach(() => bench.close());

@@ -5,18 +5,19 @@ import type { HostRecord, PartitionState } from '@ringwatch/partition';
 import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
 import type { DeletionState } from '../deletion/mask-log.ts';
 import type { OwnReports } from './carry.ts';
-import type { FlushMark, StorageTarget } from '../ports.ts';
 import type { RefusedReports } from './refused-reports.ts';
 import type { StoreOutages } from './store-outages.ts';
 import type { RetainedLog, TakesHost } from '../log/retained-log.ts';
+import type { FlushTarget } from '../target.ts';
+import type { MarkStore } from './mark-store.ts';
 
-export interface FlusherOptions {
+export interface FlusherOptions extends MarkStore {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
   readonly outages?: StoreOutages | undefined;
   readonly retained: RetainedLog;
-  readonly target: StorageTarget;
+  readonly target: FlushTarget;
   readonly state: Pick<PartitionState, 'appliedIndex' | 'forgottenUntil' | 'forgotten'> & DeletionState;
   /** Required to flush samples: the state that names their series, and this target's share of them. */
   readonly samples?: {
@@ -35,19 +36,10 @@ export interface FlusherOptions {
   readonly batchTimeMs?: () => number;
   /** The ID of the log. */
   readonly logId: string;
-  /** Loads the persisted mark, from the log or from a local target. */
-  readonly recall: () => Promise<FlushMark | undefined>;
   /** True if senders are being slowed by the backlog, or soon will be. */
   readonly isUrgent: () => boolean;
-  /** Reads the watermark that is stored in the target. */
-  readonly readWatermark: (log: string) => Promise<number | undefined>;
-  readonly keepWatermark: (log: string, index: number) => boolean;
-  /** Persists a mark. It is durable when the promise resolves. */
-  readonly remember: (mark: FlushMark) => Promise<void>;
   /** Called after reports were written to the target. */
   readonly onWritten: (reports: readonly Report[]) => void;
   /** Called after the target has applied a step of a series deletion. */
   readonly onSeriesDeleted?: (tombstones: readonly Tombstone[]) => void;
-  /** Called when the flush progress advances. */
-  readonly onFlushed: (mark: FlushMark) => void;
 }

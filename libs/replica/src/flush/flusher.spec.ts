@@ -4,10 +4,11 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { EntryCache } from '../log/entry-cache.ts';
 import { loadReport as report, MemoryTarget, ReplicaBench } from '../fake.ts';
 import type { FlusherOptions } from './flusher-options.ts';
-import { Flusher } from './flusher.ts';
 import { StoreOutages } from './store-outages.ts';
-import type { FlushMark, StorageTarget } from '../ports.ts';
-import type { ReplicaOptions } from '../replica-options.ts';
+import type { FlushMark } from '../ports.ts';
+import type { StorageTarget } from '../legacy/storage-target.ts';
+import type { ReplicaOptions } from '../legacy/replica.ts';
+import { TargetFlusher } from './flusher.ts';
 
 const open: ReplicaBench[] = [];
 afterEach(async () => {
@@ -78,7 +79,7 @@ describe('flush', () => {
   test('stops immediately if it never started', async () => {
     const clock = new FakeClock();
     const state = { appliedIndex: 5, forgottenUntil: () => 0 };
-    const flusher = new Flusher({ clock, state } as unknown as FlusherOptions);
+    const flusher = new TargetFlusher({ clock, state } as unknown as FlusherOptions);
     let hasEnded = false;
     const stopped = flusher.stop(5_000).then(() => (hasEnded = true));
     await settle();

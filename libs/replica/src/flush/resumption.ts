@@ -9,7 +9,8 @@
 import { SKEW_MS_MAX } from '@ringwatch/kernel/internal/future';
 import { LIMITS_CEILING } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
-import type { FlushMark, StorageTarget } from '../ports.ts';
+import type { FlushMark } from '../ports.ts';
+import type { TargetInfo } from '../target.ts';
 
 export interface Known {
   /** The persisted mark of the target, if any. */
@@ -49,7 +50,7 @@ export function resumptionOf({ mark, kept, trimmed }: Known): Resumption {
  */
 export function lossOf(
   state: Pick<PartitionState, 'forgottenUntil'> & { readonly timeMs?: number },
-  scope: StorageTarget['scope'],
+  scope: TargetInfo['scope'],
 ): Pick<FlushMark, 'lostUntil'> {
   const { timeMs = Infinity } = state;
   const until = state.forgottenUntil();

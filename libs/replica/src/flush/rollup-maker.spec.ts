@@ -3,6 +3,7 @@ import { MemoryPages, SampleBatch } from '@ringwatch/samples';
 import { DAY_MS, HOUR_MS, hourStartMs, RollupPage } from '@ringwatch/samples/internal';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ReplicaBench } from '../fake.ts';
+import { Leadership } from '../leadership.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 
@@ -65,10 +66,10 @@ test('the current hour costs one build, after it has settled', async () => {
 });
 
 test('a build that failed while the clock was ahead is repeated after the correction', async () => {
-  const { clock, replica, cluster, send, counts, build } = open();
+  const { clock, cluster, send, counts, build } = open();
   cluster.isFinalised = false;
   await send(-3.5);
-  const nowMs = vi.spyOn(replica, 'nowMs', 'get').mockReturnValue(clock.nowMs() + 365 * DAY_MS);
+  const nowMs = vi.spyOn(Leadership.prototype, 'nowMs', 'get').mockReturnValue(clock.nowMs() + 365 * DAY_MS);
   build.mockRejectedValueOnce(new Error('the store has failed'));
   cluster.isFinalised = true;
   await clock.advance(2_000);

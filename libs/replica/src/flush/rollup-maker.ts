@@ -10,9 +10,10 @@
  */
 import { TimeSlices, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { HostRecord, PartitionState } from '@ringwatch/partition';
-import { HOUR_MS, ROLLUP_RETENTION_MS, type SampleRollups } from '@ringwatch/samples/internal';
-import { logNameOf, type History, type StorageTarget } from '../ports.ts';
+import { HOUR_MS, ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
+import { logNameOf } from '../ports.ts';
 import { isReadable } from '../read/history-check.ts';
+import type { History, HistoryTarget, SampleRollupStore } from '../target.ts';
 
 /**
  * With a shorter retention, rollups are extended after each window, because an hour may expire as it fills.
@@ -37,13 +38,13 @@ export interface RollupMakerOptions {
 }
 
 /** Returns the rollups of a target's samples, unless it cannot have any. */
-export function sampleRollupsOf({ sampleRollups }: StorageTarget): SampleRollups | undefined {
+export function sampleRollupsOf({ sampleRollups }: HistoryTarget): SampleRollupStore | undefined {
   return sampleRollups && HOUR_MS % (sampleRollups.windowSeconds * 1_000) === 0 ? sampleRollups : undefined;
 }
 
 interface Task {
   readonly host: HostRecord;
-  readonly target: StorageTarget;
+  readonly target: HistoryTarget;
   readonly fromMs: number;
   /** Unix milliseconds. */
   readonly dueMs: number;
@@ -65,7 +66,7 @@ export class RollupMaker {
   constructor(private readonly options: RollupMakerOptions) {}
 
   /** Schedules a host whose samples from `firstMs` on were written to a target. */
-  written(target: StorageTarget, host: HostRecord, firstMs: number): void {
+  written(target: HistoryTarget, host: HostRecord, firstMs: number): void {
     const rollups = sampleRollupsOf(target);
     if (rollups === undefined || this.#pending === undefined) return;
     if (!this.#known.has(host)) return this.#scheduleHost(host);
@@ -132,7 +133,7 @@ export class RollupMaker {
     const { hostId } = host;
     const history = historiesOf(hostId).find(({ target }) => target.id === task.target.id);
     if (history === undefined || state.hosts.get(hostId) !== host) return;
-    const rollups = history.target.sampleRollups as SampleRollups;
+    const rollups = history.target.sampleRollups as SampleRollupStore;
     const nowMs = this.options.nowMs();
     const { ends = 0, flushed = 0 } = history.mark() ?? {};
     // A build reads the stored samples without a mask, so it must not overlap a step of a series deletion.
@@ -167,8 +168,8 @@ export class RollupMaker {
         this.#schedule({ host, target, fromMs: 0, dueMs: this.#earliestMs(target, host) });
   }
 
-  #earliestMs(target: StorageTarget, { hostId }: HostRecord): number {
-    const postponedMs = target.sampleRollups?.postponedMs?.(target.retentionMs(hostId), hostId) ?? 0;
+  #earliestMs(target: HistoryTarget, { hostId }: HostRecord): number {
+    const postponedMs = target.sampleRollups?.postponedMs(target.retentionMs(hostId), hostId) ?? 0;
     return postponedMs === 0 ? 0 : this.options.nowMs() + postponedMs;
   }
 
@@ -191,7 +192,7 @@ interface Cadence {
 }
 
 function cadenceOf(
-  { windowSeconds, postponedMs }: SampleRollups,
+  { windowSeconds, postponedMs }: SampleRollupStore,
   retentionMs: number,
   hostId: string,
 ): Cadence {
@@ -199,7 +200,7 @@ function cadenceOf(
   if (retentionMs < HOURLY_RETENTION_MS_MIN) return { periodMs: windowMs, delayMs: 0 };
   return {
     periodMs: HOUR_MS,
-    delayMs: Math.max(SETTLED_WINDOWS * windowMs, postponedMs?.(retentionMs, hostId) ?? 0),
+    delayMs: Math.max(SETTLED_WINDOWS * windowMs, postponedMs(retentionMs, hostId)),
   };
 }
 

@@ -4,8 +4,9 @@ import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
 import { expect, test } from 'vitest';
 import { Ledger } from '../log/ledger.ts';
-import type { WindowSummaryRequest, StorageTarget, WindowSummaries } from '../ports.ts';
+import type { WindowSummaryRequest } from '../ports.ts';
 import { SummaryMaker } from './summary-maker.ts';
+import type { HistoryTarget, SummaryStore } from '../target.ts';
 
 const WINDOW = 600;
 const HOUR = 3_600;
@@ -55,8 +56,8 @@ class Scene {
         this.there.add(made.window);
         return true;
       },
-    } as unknown as WindowSummaries,
-  } as unknown as StorageTarget;
+    } as unknown as SummaryStore,
+  } as unknown as HistoryTarget;
   readonly maker = new SummaryMaker({
     clock: this.clock,
     logger: silentLogger,
@@ -214,7 +215,7 @@ test('a summary covers hosts created while it waited, up to the first unflushed 
 test('a scan of short windows is bounded in the size and the number of its requests', async () => {
   const scene = new Scene();
   const asked: number[] = [];
-  const { summaries } = scene.target as { summaries: { -readonly [Key in keyof WindowSummaries]: unknown } };
+  const { summaries } = scene.target as { summaries: { -readonly [Key in keyof SummaryStore]: unknown } };
   summaries.windowSeconds = 5;
   summaries.missing = async (windows: readonly number[]) => {
     asked.push(windows.length);

@@ -13,9 +13,10 @@
 import { toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
-import { HOUR_SECONDS, type StorageTarget, type WindowSummaries } from '../ports.ts';
+import { HOUR_SECONDS } from '../ports.ts';
 import type { RetainedLog } from '../log/retained-log.ts';
 import { hourOf, unsummarisedHours, windowsOf } from './summary-scan.ts';
+import type { HistoryTarget, SummaryStore } from '../target.ts';
 
 /** Time budget of one pass; the next pass continues. */
 const PASS_MS = 500;
@@ -32,13 +33,13 @@ const RETRY_MS_MAX = 600_000;
 
 /** A storage target that this replica writes. */
 export interface WrittenTier {
-  readonly target: StorageTarget;
+  readonly target: HistoryTarget;
   /** The target has the log up to this index. */
   readonly flushed: number;
 }
 
 /** A tier whose `flushed` follows the flusher: a pass may outlast several writes. */
-export function writtenTier(target: StorageTarget, flusher: Pick<WrittenTier, 'flushed'>): WrittenTier {
+export function writtenTier(target: HistoryTarget, flusher: Pick<WrittenTier, 'flushed'>): WrittenTier {
   return {
     target,
     get flushed() {
@@ -84,7 +85,7 @@ export class SummaryMaker {
   constructor(private readonly options: SummaryMakerOptions) {}
 
   /** Schedules the hours of reports that were written to a target after their window had ended. */
-  written({ id, summaries }: StorageTarget, reports: readonly Report[]): void {
+  written({ id, summaries }: HistoryTarget, reports: readonly Report[]): void {
     const schedule = this.#schedules.get(id);
     if (summaries === undefined || schedule === undefined) return;
     for (const { timestamp } of reports)
@@ -115,7 +116,7 @@ export class SummaryMaker {
     this.#isRunning = false;
   }
 
-  async #runPass(tier: WrittenTier, summaries: WindowSummaries): Promise<void> {
+  async #runPass(tier: WrittenTier, summaries: SummaryStore): Promise<void> {
     const { clock, nowMs } = this.options;
     const { windowSeconds } = summaries;
     const windowAt = (timeMs: number): number => Math.floor(timeMs / 1_000 / windowSeconds) * windowSeconds;
@@ -146,12 +147,7 @@ export class SummaryMaker {
   }
 
   /** Invariant 1. */
-  async #scan(
-    tier: WrittenTier,
-    summaries: WindowSummaries,
-    schedule: Schedule,
-    start: number,
-  ): Promise<void> {
+  async #scan(tier: WrittenTier, summaries: SummaryStore, schedule: Schedule, start: number): Promise<void> {
     const { clock } = this.options;
     const { target } = tier;
     const isDone = await this.#attempt(tier, async () => {
@@ -176,7 +172,7 @@ export class SummaryMaker {
   }
 
   /** Summarises the windows of an hour that begin before `next`, then the hour. True when none is missing. */
-  async #make(tier: WrittenTier, summaries: WindowSummaries, hour: number, next: number): Promise<boolean> {
+  async #make(tier: WrittenTier, summaries: SummaryStore, hour: number, next: number): Promise<boolean> {
     const { windowSeconds } = summaries;
     const { state, nowMs } = this.options;
     // Invariant 3. The last window is flushed up to one window after its end.
@@ -220,7 +216,7 @@ export class SummaryMaker {
   }
 
   /** The hosts that may have reports in `target`. Hosts whose reports have all expired are not read. */
-  #hostIds(target: StorageTarget): string[] {
+  #hostIds(target: HistoryTarget): string[] {
     const nowMs = this.options.guardedMs?.() ?? this.options.nowMs();
     return [...this.options.state.hosts.values()]
       .filter(
@@ -230,7 +226,7 @@ export class SummaryMaker {
   }
 
   /** The longest retention of any host. */
-  #retentionMsOf(target: StorageTarget): number {
+  #retentionMsOf(target: HistoryTarget): number {
     return this.#hostIds(target).reduce((most, hostId) => Math.max(most, target.retentionMs(hostId)), 0);
   }
 

@@ -5,7 +5,8 @@
  * Tested by summary-maker.spec.ts.
  */
 import { TimeSlices, type Clock } from '@ringwatch/kernel';
-import { HOUR_SECONDS, type StorageTarget, type WindowSummaries } from '../ports.ts';
+import { HOUR_SECONDS } from '../ports.ts';
+import type { ReportReader, SummaryStore } from '../target.ts';
 
 const DAY_SECONDS = 86_400;
 /** Windows or hours in one request to the store. */
@@ -14,8 +15,8 @@ const BATCH_MAX = 720;
 const WINDOWS_MAX = 4_320;
 
 export interface SummaryScan {
-  readonly target: Pick<StorageTarget, 'range'>;
-  readonly summaries: Pick<WindowSummaries, 'windowSeconds' | 'missing' | 'missingHours'>;
+  readonly target: Pick<ReportReader, 'range'>;
+  readonly summaries: Pick<SummaryStore, 'windowSeconds' | 'missing' | 'missingHours'>;
   readonly hostIds: readonly string[];
   /** Start of the oldest window that may still have reports, Unix seconds. */
   readonly start: number;

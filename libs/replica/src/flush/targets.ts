@@ -19,12 +19,14 @@ import {
 } from '@ringwatch/partition';
 import { maskTarget } from '../deletion/masked-target.ts';
 import { Carrier, NEVER_REACHED, type OwnReports } from './carry.ts';
-import { Flusher } from './flusher.ts';
+import { TargetFlusher } from './flusher.ts';
 import type { HostStorage } from './host-storage.ts';
 import { TierBytes } from './tier-bytes.ts';
-import { appliedIndexOf, logNameOf, type FlushMark, type History, type StorageTarget } from '../ports.ts';
+import { appliedIndexOf, logNameOf, type FlushMark } from '../ports.ts';
 import type { TargetLeader, TargetsOptions } from './targets-options.ts';
 import { writtenTier, type WrittenTier } from './summary-maker.ts';
+import type { History, Target, HistoryTarget } from '../target.ts';
+import { localMarkStore, sharedMarkStore, type MarkStore } from './mark-store.ts';
 
 /** Writes become urgent when this fraction of the log share is unflushed, because backpressure is near. */
 const URGENT_PART = 0.4;
@@ -37,9 +39,9 @@ export class Targets {
   /** The partition's share of the log capacity, in bytes. */
   shareBytes = Number.POSITIVE_INFINITY;
   readonly #options: TargetsOptions;
-  readonly #targets = new Map<string, StorageTarget>();
-  readonly #masked = new Map<string, StorageTarget>();
-  readonly #flushers = new Map<string, Flusher>();
+  readonly #targets = new Map<string, Target>();
+  readonly #masked = new Map<string, HistoryTarget>();
+  readonly #flushers = new Map<string, TargetFlusher>();
   readonly #carriers = new Map<string, Carrier>();
   readonly #bytes: TierBytes;
   #leader: TargetLeader | undefined;
@@ -68,12 +70,12 @@ export class Targets {
     return this.#options.main.scope === 'shared';
   }
 
-  get main(): Flusher {
-    return this.#flushers.get(MAIN_CLUSTER) as Flusher;
+  get main(): TargetFlusher {
+    return this.#flushers.get(MAIN_CLUSTER) as TargetFlusher;
   }
 
   /** Returns undefined for a tier that this replica does not write. */
-  flusherOf(tier: string): Flusher | undefined {
+  flusherOf(tier: string): TargetFlusher | undefined {
     return this.#flushers.get(tier);
   }
 
@@ -84,7 +86,7 @@ export class Targets {
   }
 
   /** The clusters whose writes are failing, each with the flusher that has the error. */
-  get failing(): readonly (readonly [cluster: string, flusher: Flusher])[] {
+  get failing(): readonly (readonly [cluster: string, flusher: TargetFlusher])[] {
     const { routes } = this.#options.state;
     // Ignore a tier that has no routes and no unflushed reports.
     const failing = [...this.#flushers].filter(
@@ -130,7 +132,7 @@ export class Targets {
   }
 
   /** A former leader's flusher is out of date once another replica writes the shared target. */
-  #writerOf(tier: string): Flusher | undefined {
+  #writerOf(tier: string): TargetFlusher | undefined {
     return this.isShared && this.#leader === undefined ? undefined : this.#flushers.get(tier);
   }
 
@@ -159,9 +161,10 @@ export class Targets {
     const mark = (): FlushMark | undefined => this.markOf(tier);
     if (seriesDeletions.lastIndex === 0 || !seriesDeletions.isPending(appliedIndexOf(mark())))
       return { target: this.targetOf(tier), mark };
+    const mask = this.#options.maskTarget ?? maskTarget;
     const target =
       this.#masked.get(tier) ??
-      maskTarget(this.targetOf(tier), {
+      mask(this.targetOf(tier), {
         pending: (hostId) => seriesDeletions.pendingTombstones(appliedIndexOf(mark()), hostId),
         pauses: () => {
           const slices = new TimeSlices(clock, () => true);
@@ -197,7 +200,7 @@ export class Targets {
   /** True if the host's current route has a target for samples. */
   storesSamples(hostId: string): boolean {
     const tiers = this.isShared ? this.#options.state.routes.tiersAt(hostId, Infinity) : [MAIN_CLUSTER];
-    return tiers.some((tier) => this.targetOf(tier).writeSamples !== undefined);
+    return tiers.some((tier) => this.targetOf(tier).samples !== undefined);
   }
 
   /** @deprecated Use {@link soleHistoryOf}. */
@@ -274,7 +277,7 @@ export class Targets {
     return targetOf(tier, this.#options.main.id);
   }
 
-  targetOf(tier: string): StorageTarget {
+  targetOf(tier: string): Target {
     const { others, main } = this.#options;
     const target = this.#targets.get(tier) ?? others?.(tier) ?? main;
     this.#targets.set(tier, target);
@@ -302,7 +305,7 @@ export class Targets {
     flusher.start(this.#ended.then(() => undefined));
   }
 
-  async #end(flushers: readonly Flusher[], drainMs: number): Promise<void> {
+  async #end(flushers: readonly TargetFlusher[], drainMs: number): Promise<void> {
     const ended = Promise.all([this.#ended, ...flushers.map((flusher) => flusher.stop(drainMs))]);
     this.#ended = ended;
     await ended;
@@ -371,19 +374,17 @@ export class Targets {
     return carrier;
   }
 
-  #newFlusher(tier: string): Flusher {
+  #newFlusher(tier: string): TargetFlusher {
     const { main: _, others: __, onWritten, onSamplesWritten, onSeriesDeleted, ...shared } = this.#options;
-    const { state, logId } = shared;
+    const { state } = shared;
     const target = this.targetOf(tier);
-    const id = this.#idOf(tier);
-    const { isShared } = this;
     const carrier = this.#carrierOf(clusterOf(tier));
     const own: OwnReports = {
       takes: (hostId, index) => state.routes.tiersAt(hostId, index).includes(tier),
       carry: (mark, remember) => carrier.carry(tier, mark, remember),
       isInTheWay: () => this.#blocksTrimming(tier, carrier),
     };
-    return new Flusher({
+    return new TargetFlusher({
       ...shared,
       target,
       own: () => (this.#isAlone ? undefined : own),
@@ -392,18 +393,22 @@ export class Targets {
         takes: (hostId, index) => this.#isAlone || state.routes.sampleTierAt(hostId, index) === tier,
         onWritten: (host, firstMs) => onSamplesWritten?.(target, host, firstMs),
       },
-      recall: async () => (isShared ? state.targets.get(id) : target.recall?.(logId)),
-      remember: async (mark) => {
-        if (isShared) await this.#leader?.propose('watermark', { ...mark, target: id });
-        else target.remember?.(logId, mark);
-      },
+      ...this.#markStoreOf(tier),
       isUrgent: () => this.waitingBytes > this.shareBytes * URGENT_PART,
-      readWatermark: async (name) => target.readWatermark?.(name),
-      keepWatermark: (name, index) => target.keepWatermark?.(name, index) ?? true,
       onWritten: (reports) => onWritten(target, reports),
       onSeriesDeleted: (tombstones) => onSeriesDeleted?.(target, tombstones),
-      onFlushed: (mark) => {
-        if (!isShared) target.remember?.(logId, mark);
+    });
+  }
+
+  #markStoreOf(tier: string): MarkStore {
+    const { state, logId } = this.#options;
+    const target = this.targetOf(tier);
+    if (target.scope === 'local') return localMarkStore(target, logId);
+    const id = this.#idOf(tier);
+    return sharedMarkStore(target, {
+      recall: async () => state.targets.get(id),
+      remember: async (mark) => {
+        await this.#leader?.propose('watermark', { ...mark, target: id });
       },
     });
   }

@@ -3,8 +3,8 @@ import { controlEntry, PartitionState, reportsEntry, ReportStatus } from '@ringw
 import { expect, test } from 'vitest';
 import { EntryCache } from './entry-cache.ts';
 import { loadReport, MemoryReplicaLog } from '../fake.ts';
-import type { Replica } from '../replica.ts';
 import { RetainedLog } from './retained-log.ts';
+import type { Replica } from '../legacy/replica.ts';
 
 /** A log with the same report in four entries, all but the newest of which are read back. */
 async function retainedOf() {

@@ -9,7 +9,8 @@ import {
 import type { HostRecord } from '@ringwatch/partition';
 import { expect, test } from 'vitest';
 import { FleetQuery, type FleetRange } from './fleet-query.ts';
-import type { FlushMark, StorageTarget } from '../ports.ts';
+import type { FlushMark } from '../ports.ts';
+import type { StorageTarget } from '../legacy/storage-target.ts';
 
 const WINDOW = 600;
 const select = new MetricSelection(['load1']);

@@ -22,8 +22,11 @@ import {
 import type { HostRecord } from '@ringwatch/partition';
 import type { LoggedSpans } from '../log/logged-spans.ts';
 import { MissingParts, type Missing } from './missing.ts';
-import type { History, StorageTarget } from '../ports.ts';
 import type { RecentQuery } from './recent-query.ts';
+import type { StorageTarget } from '../legacy/storage-target.ts';
+import type { History } from '../target.ts';
+import { adaptHistory, adaptPlaces } from '../legacy/adapt-target.ts';
+import { SummaryQuery } from './summary-query.ts';
 
 /** The number of hosts read concurrently, and of reports per page. */
 const HOSTS_TOGETHER = 16;
@@ -34,8 +37,6 @@ const WINDOWS_TOGETHER = 36;
 const RETENTION_MS = 400 * 86_400_000;
 /** An upper bound on how far a host's clock may be ahead. */
 const AHEAD_SECONDS = 3_600;
-/** The window width for targets without summaries. */
-const WINDOW_SECONDS = 600;
 
 export interface FleetRange extends SeriesTotalsOptions {
   readonly hosts: readonly HostRecord[];
@@ -57,7 +58,7 @@ export interface FleetTotals {
 export interface FleetQueryOptions {
   readonly query: Pick<RecentQuery, 'range'>;
   /** Returns the target that holds a host's entire history, if there is one. */
-  readonly placeOf: (hostId: string) => History | undefined;
+  readonly placeOf: (hostId: string) => History<StorageTarget> | undefined;
   readonly logged: Pick<LoggedSpans, 'neededFor'>;
   /** Unix milliseconds. */
   readonly nowMs: () => number;
@@ -67,7 +68,7 @@ export interface FleetQueryOptions {
 
 /** The hosts whose entire history is in `place`. If that is undefined, their history is split. */
 interface Group {
-  readonly place: History | undefined;
+  readonly place: History<StorageTarget> | undefined;
   readonly hosts: Map<string, HostRecord>;
 }
 
@@ -75,11 +76,15 @@ type Add = (span: SeriesSpan) => void;
 
 /** @deprecated No route uses this class. Query `/api/v1/aggregate` or `/api/v1/top`. */
 export class FleetQuery {
-  constructor(private readonly options: FleetQueryOptions) {}
+  readonly #summaries: SummaryQuery;
+
+  constructor(private readonly options: FleetQueryOptions) {
+    this.#summaries = new SummaryQuery({ logged: options.logged, placeOf: adaptPlaces(options.placeOf) });
+  }
 
   /** The width of summarised windows. With several targets, it is that of the default route. */
   get windowSeconds(): number {
-    return this.options.placeOf('')?.target.summaries?.windowSeconds ?? WINDOW_SECONDS;
+    return this.#summaries.windowSeconds;
   }
 
   async totals(range: FleetRange): Promise<FleetTotals> {
@@ -107,16 +112,13 @@ export class FleetQuery {
    * lack reports. Never rejects.
    */
   async summaries(
-    place: History | undefined,
+    place: History<StorageTarget> | History | undefined,
     windows: readonly number[],
     windowSeconds: number,
     select: MetricSelection,
   ): Promise<(readonly SummarisedHosts[] | undefined)[]> {
-    const { flushed = 0, lostUntil = Number.NEGATIVE_INFINITY } = place?.mark() ?? {};
-    const isWritten = (window: number): boolean =>
-      window > lostUntil && this.options.logged.neededFor(window, window + windowSeconds) <= flushed;
-    const tables = await readSummaries(place?.target, windows, select);
-    return windows.map((window, i) => (isWritten(window) ? tables[i] : undefined));
+    const history = place && adaptHistory(place as History<StorageTarget>);
+    return this.#summaries.summaries(history, windows, windowSeconds, select);
   }
 
   /** Clamps the range to the times at which reports can exist. */
@@ -215,19 +217,6 @@ export class FleetQuery {
       const { schema, stats } = summary;
       for (const [at, key] of schema.keys.entries()) read[i]?.push({ hostId, key, stats, at: at * STATS });
     }
-  }
-}
-
-async function readSummaries(
-  place: StorageTarget | undefined,
-  windows: readonly number[],
-  select: MetricSelection,
-): Promise<readonly (readonly SummarisedHosts[] | undefined)[]> {
-  try {
-    return (await place?.summaries?.read(windows, select)) ?? [];
-  } catch {
-    // The fallback to reports will surface the error.
-    return [];
   }
 }
 

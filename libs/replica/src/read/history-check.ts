@@ -3,7 +3,8 @@ import { toFault } from '@ringwatch/kernel';
 import type { GapCause } from '@ringwatch/metrics/internal';
 import type { PartitionState, StoreIdentity } from '@ringwatch/partition';
 import { causeOfFailure, evictedGap, type Missing } from './missing.ts';
-import type { History, StoredRange } from '../ports.ts';
+import type { StoredRange } from '../ports.ts';
+import type { History } from '../target.ts';
 
 /** The number of unreadable reports that one response lists. */
 const UNREADABLE_MAX = 5;

@@ -3,7 +3,8 @@ import { decodeRollupRecord, encodeRollupRecord } from '@ringwatch/metrics/inter
 import { expect, test } from 'vitest';
 import { loadReport } from '../fake.ts';
 import { HostRollups } from './host-rollups.ts';
-import type { FlushMark, StorageTarget } from '../ports.ts';
+import type { FlushMark } from '../ports.ts';
+import type { HistoryTarget } from '../target.ts';
 
 const DAY = 86_400;
 const TODAY = 20_000 * DAY;
@@ -21,7 +22,7 @@ function rollupsOver(stores: readonly Days[], deletedAt = 0): HostRollups {
         new Map([...days].filter(([day]) => wanted.includes(day))),
       mergeRollups: async (_: string, day: number, hours: Hours) => void days.set(day, hours),
     };
-    return { target: { summaries } as unknown as StorageTarget, mark: () => ({ flushed: 5 }) as FlushMark };
+    return { target: { summaries } as unknown as HistoryTarget, mark: () => ({ flushed: 5 }) as FlushMark };
   });
   const forgotten = new Map([['a', deletedAt]]);
   return new HostRollups({ historiesOf: () => histories, forgotten, nowMs: () => TODAY * 1_000 + 1 });
@@ -78,7 +79,8 @@ test.each([
   ['an import', (rollups: HostRollups) => rollups.merge('a', [])],
 ])('%s waits for the first connection before it uses a store', async (_, operation) => {
   const events: string[] = [];
-  const target = { summaries: { mergeRollups: async () => undefined } } as unknown as StorageTarget;
+  const summaries = { readRollups: async () => new Map(), mergeRollups: async () => undefined };
+  const target = { summaries } as unknown as HistoryTarget;
   const rollups = new HostRollups({
     historiesOf: () => {
       events.push('used');

@@ -13,8 +13,9 @@ import {
   type RollupRecord,
 } from '@ringwatch/metrics/internal';
 import { isPageRecord, pageOfRecord, pagesByDay } from '@ringwatch/samples/internal';
-import { HOUR_SECONDS, type History } from '../ports.ts';
+import { HOUR_SECONDS } from '../ports.ts';
 import { exportRollupPages } from './rollup-export.ts';
+import type { History } from '../target.ts';
 
 const DAY_SECONDS = 86_400;
 const ROLLUP_RETENTION_DAYS = 400;
@@ -36,7 +37,7 @@ export interface HostRollupsOptions {
   readonly allowsSampleRollups?: () => boolean;
   /** Whether a target has yet to apply a series deletion of the host. */
   readonly isDeletingSeries?: (hostId: string) => boolean;
-  /** See `Replica.awaitStores`. A follower connects to a shared store only when it first uses it. */
+  /** See `ReplicaReader.awaitStores`. A follower connects to a shared store only when it first uses it. */
   readonly awaitStores?: () => Promise<void>;
 }
 
@@ -128,7 +129,7 @@ export class HostRollups {
       const detail = `the rollup record of day ${ahead.day} is in the future; check the clocks`;
       throw new Fault('invalid_argument', detail, { reason: 'rollup_invalid' });
     }
-    const history = this.options.historiesOf(hostId).findLast(({ target }) => target.summaries?.mergeRollups);
+    const history = this.options.historiesOf(hostId).findLast(({ target }) => target.summaries !== undefined);
     const name = JSON.stringify(hostId);
     if (history === undefined) {
       const detail = `host ${name} has no packed history to hold rollups; change the layout of its route`;
@@ -143,7 +144,7 @@ export class HostRollups {
       throw new Fault('unavailable', detail, { reason: 'deletion_pending', retryAfterMs: 1_000 });
     }
     for (const { day, hours } of days)
-      if (day >= first) await history.target.summaries?.mergeRollups?.(hostId, day, hours);
+      if (day >= first) await history.target.summaries?.mergeRollups(hostId, day, hours);
     const deletedIndex = this.options.forgotten.get(hostId) ?? 0;
     const isWanted = (): boolean => (this.options.forgotten.get(hostId) ?? 0) <= deletedIndex;
     for (const [dayMs, ofDay] of pagesByDay(pages))
@@ -158,7 +159,7 @@ export class HostRollups {
     for (const history of this.options.historiesOf(hostId)) {
       // Until the target applies the deletion, its rollups belong to a previous host of this name.
       if (this.#isDeletionPending(hostId, history)) continue;
-      for (const [day, stored] of (await history.target.summaries?.readRollups?.(hostId, days)) ?? []) {
+      for (const [day, stored] of (await history.target.summaries?.readRollups(hostId, days)) ?? []) {
         const { hours = new Map(), isCorrupt = false } = found.get(day) ?? {};
         found.set(day, {
           hours: uniteHours(hours, stored ?? []),

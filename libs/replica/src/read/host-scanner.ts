@@ -8,10 +8,10 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import type { PartitionState } from '@ringwatch/partition';
-import type { History, StorageTarget } from '../ports.ts';
 import { HistoryCheck } from './history-check.ts';
 import { causeOfFailure, MissingParts } from './missing.ts';
 import type { Scan, ScanEnd } from './scan.ts';
+import type { History, TargetInfo } from '../target.ts';
 
 /** A trim may come between locating data and reading it; the next attempt sees the trim. */
 const TAIL_ATTEMPTS = 3;
@@ -65,7 +65,7 @@ interface StoreRead {
 
 export class HostScanner<Host, T extends Tail, S extends Segment, Part> {
   readonly #gaps = new MissingParts();
-  readonly #stores = new Map<StorageTarget, StoreRead>();
+  readonly #stores = new Map<TargetInfo, StoreRead>();
 
   constructor(
     private readonly state: PartitionState,

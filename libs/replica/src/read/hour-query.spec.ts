@@ -1,7 +1,8 @@
 import { MetricSelection, schemaOf, type SummarisedHour } from '@ringwatch/metrics';
 import { expect, test } from 'vitest';
 import { HourQuery, type HourSpan } from './hour-query.ts';
-import type { FlushMark, StorageTarget } from '../ports.ts';
+import type { FlushMark } from '../ports.ts';
+import type { HistoryTarget } from '../target.ts';
 
 const HOUR = 3_600;
 const START = 1_000 * HOUR;
@@ -43,7 +44,7 @@ function spansOf(start: number, end: number, scene: Scene = {}): Promise<HourSpa
     summaries,
     range,
     retentionMs: () => retentionHours * HOUR * 1_000,
-  } as unknown as StorageTarget;
+  } as unknown as HistoryTarget;
   const query = new HourQuery({
     placeOf: () => ({ target, mark: () => ({ flushed: 5 }) as FlushMark }),
     logged: { neededFor: (from) => (unwritten.includes(numberOf(from)) ? 6 : 5) },

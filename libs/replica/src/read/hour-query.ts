@@ -6,7 +6,7 @@
 import type { MetricSelection, SummarisedHour } from '@ringwatch/metrics';
 import type { BlockHint } from '@ringwatch/metrics/internal';
 import type { LoggedSpans } from '../log/logged-spans.ts';
-import type { History } from '../ports.ts';
+import type { History } from '../target.ts';
 
 const HOUR_SECONDS = 3_600;
 /** The retention of rollups. */

@@ -5,12 +5,12 @@
 import { Block, encodeBlock, justAfter, type Schema } from '@ringwatch/metrics';
 import type { HostRecord, ReportLocation } from '@ringwatch/partition';
 import { ReportMasks } from '../deletion/mask-log.ts';
-import type { RecentQueryOptions } from './recent-query.ts';
 import { blockIn, type RetainedEntry } from '../log/retained-log.ts';
-import type { History } from '../ports.ts';
 import { isReadable } from './history-check.ts';
 import { RowRank } from './row-runs.ts';
 import type { Scan } from './scan.ts';
+import type { History } from '../target.ts';
+import type { ReportSources } from './report-sources.ts';
 
 type TailHost = Pick<HostRecord, 'hostId'>;
 
@@ -56,7 +56,7 @@ export class LogTail<Host extends TailHost, Rows extends TailRows> {
   readonly #sealedUntil = new Map<string, number>();
 
   constructor(
-    private readonly replica: RecentQueryOptions,
+    private readonly replica: ReportSources,
     private readonly scan: TailRequest,
     private readonly rowsOf: (host: Host) => Rows,
   ) {}
@@ -96,7 +96,6 @@ export class LogTail<Host extends TailHost, Rows extends TailRows> {
   }
 
   #sealedUntilOf({ target }: History): number {
-    if (target.sealedUntil === undefined) return -Infinity;
     const until = this.#sealedUntil.get(target.id) ?? target.sealedUntil();
     this.#sealedUntil.set(target.id, until);
     return until;
@@ -149,7 +148,7 @@ function addMasked(
  * records. For a shared store it is 0, so that recent data stays available while that store is down.
  */
 export function locallyFlushed([history, second]: readonly History[], start: number): number {
-  if (second !== undefined || history?.target.scope !== 'local' || history.target.chunks === undefined)
+  if (second !== undefined || history?.target.scope !== 'local' || history.target.packed === undefined)
     return 0;
   const { flushed = 0, lostUntil = Number.NEGATIVE_INFINITY } = history.mark() ?? {};
   return lostUntil < start ? flushed : 0;

@@ -7,9 +7,9 @@ import type { StoredChunks } from '@ringwatch/metrics/internal';
 import type { HostRecord } from '@ringwatch/partition';
 import { HostScanner, type SegmentRead } from './host-scanner.ts';
 import { LogTail, type HostTail } from './log-tail.ts';
-import type { RecentQueryOptions } from './recent-query.ts';
 import { RowRank, RowRuns, type RowRun } from './row-runs.ts';
 import type { HostPart, Scan, ScanPart } from './scan.ts';
+import type { ReportSources } from './report-sources.ts';
 
 const HOSTS_AHEAD = 16;
 /** Reports in one segment of a store that has no chunks. */
@@ -23,10 +23,7 @@ type Tail = HostTail<HostRecord, RowRuns>;
 
 const EMPTY: Segment = { chunks: [], schemas: [], runs: [], nextStart: undefined };
 
-export function scanReports(
-  replica: RecentQueryOptions,
-  scan: Scan,
-): AsyncGenerator<ScanPart, void, undefined> {
+export function scanReports(replica: ReportSources, scan: Scan): AsyncGenerator<ScanPart, void, undefined> {
   const scanner = new HostScanner<HostRecord, Tail, Segment, HostPart>(replica.state, scan, {
     hostsAhead: HOSTS_AHEAD,
     emptySegment: EMPTY,
@@ -46,12 +43,12 @@ async function readSegment(
   { history, check, start, end }: SegmentRead,
 ): Promise<Segment> {
   const { target } = history;
-  if (target.chunks !== undefined) {
+  if (target.packed !== undefined) {
     const wants = scan.wantsOf ? await scan.wantsOf(host) : scan.wants;
     const cache = scan.cacheOf?.(host, history);
     // A late report loses to a sealed report as a whole, so the decoder must see both.
     const blocks = hasLateRows(logged) ? { ...scan.blocks, skips: undefined } : scan.blocks;
-    const packed = await target.chunks(host.hostId, { start, end, wants, cache, blocks });
+    const packed = await target.packed.chunks(host.hostId, { start, end, wants, cache, blocks });
     check.add(packed);
     return { ...packed, runs: [] };
   }

@@ -4,8 +4,8 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { EntryCache } from '../log/entry-cache.ts';
 import { loadReport as report, ReplicaBench } from '../fake.ts';
 import { LateReports } from '../log/late-reports.ts';
-import { RecentQuery } from './recent-query.ts';
-import type { ReplicaOptions } from '../replica-options.ts';
+import type { ReplicaOptions } from '../legacy/replica.ts';
+import { RecentQuery } from '../legacy/queries.ts';
 
 const open: ReplicaBench[] = [];
 afterEach(async () => {

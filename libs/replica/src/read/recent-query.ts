@@ -11,14 +11,14 @@
  * order of two late reports with one timestamp is unknown, which is reported as a gap.
  */
 import { justAfter, type MetricSelection, type Report } from '@ringwatch/metrics';
-import type { HostRecord, PartitionState } from '@ringwatch/partition';
-import type { LateReports } from '../log/late-reports.ts';
+import type { HostRecord } from '@ringwatch/partition';
 import { HostScanner } from './host-scanner.ts';
 import { LogTail, type HostTail } from './log-tail.ts';
 import type { Missing } from './missing.ts';
-import type { History, StorageTarget, StoredRange } from '../ports.ts';
-import type { RetainedLog } from '../log/retained-log.ts';
+import type { StoredRange } from '../ports.ts';
 import { RankedReports } from './ranked-reports.ts';
+import type { ReportReader } from '../target.ts';
+import type { ReportSources } from './report-sources.ts';
 
 export interface RangeAnswer {
   /** Oldest first. */
@@ -30,18 +30,10 @@ export interface RangeAnswer {
   readonly stalenessMs: number;
 }
 
-export interface RecentQueryOptions {
-  readonly state: PartitionState;
-  readonly retained: RetainedLog;
-  readonly late: LateReports;
-  /** Returns the targets that may hold a host's history, oldest route first. */
-  readonly historiesOf: (hostId: string) => readonly History[];
-}
-
 type Read = Omit<RangeAnswer, 'nextStart'>;
 
 /** Queries a target for the reports before `until`, in Unix seconds. */
-type AskHistory = (target: StorageTarget, until: number) => Promise<StoredRange>;
+type AskHistory = (target: ReportReader, until: number) => Promise<StoredRange>;
 
 type Host = Pick<HostRecord, 'hostId'>;
 /** A store applies the limit, so each history has one segment. */
@@ -54,7 +46,7 @@ interface Part {
 }
 
 export class RecentQuery {
-  constructor(private readonly options: RecentQueryOptions) {}
+  constructor(private readonly options: ReportSources) {}
 
   /** The report of `hostId` at exactly `timestamp` (Unix seconds), if any is stored. */
   async point(hostId: string, timestamp: number): Promise<RangeAnswer> {

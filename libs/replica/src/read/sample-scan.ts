@@ -60,7 +60,7 @@ export function scanSamples(
       storeEndOf: ({ storeEnd }) => storeEnd,
       async readSegment({ host }, { history, check, start, end }) {
         const wants = scan.wantsOf ? await scan.wantsOf(host) : scan.wants;
-        const stored = await history.target.pages?.(host.hostId, {
+        const stored = await history.target.samples?.pages(host.hostId, {
           start,
           end,
           wants,

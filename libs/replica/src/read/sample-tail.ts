@@ -11,9 +11,9 @@ import { firstMsFrom } from '@ringwatch/samples/internal';
 import { gatherUndeleted, type LoggedGroup } from '../deletion/mask-log.ts';
 import { gone, type RetainedEntry, type RetainedLog } from '../log/retained-log.ts';
 import type { GroupLocation } from '../log/sample-index.ts';
-import type { History } from '../ports.ts';
 import { isReadable } from './history-check.ts';
 import { locallyFlushed } from './log-tail.ts';
+import type { History } from '../target.ts';
 
 /** The first samples of a new host usually reach the log within this time. */
 const SENDER_DELAY_MS = 60_000;
@@ -73,7 +73,7 @@ export class SampleTail {
   add(host: HostRecord): void {
     const { state, retained, historiesOf } = this.replica;
     const { start, end } = this.scan;
-    const all = historiesOf(host.hostId).filter(({ target }) => target.pages !== undefined);
+    const all = historiesOf(host.hostId).filter(({ target }) => target.samples !== undefined);
     const histories = all.filter((history) => isReadable(host.hostId, history, state));
     const flushed = locallyFlushed(histories, start);
     const located =

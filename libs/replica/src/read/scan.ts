@@ -2,9 +2,9 @@
 import type { Schema } from '@ringwatch/metrics';
 import type { ChunkRange } from '@ringwatch/metrics/internal';
 import type { HostRecord } from '@ringwatch/partition';
-import type { History } from '../ports.ts';
 import type { Missing } from './missing.ts';
 import type { RowRun } from './row-runs.ts';
+import type { History } from '../target.ts';
 
 export interface Scan extends ChunkRange {
   readonly hosts: readonly HostRecord[];

@@ -1,13 +1,14 @@
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
 import { MemoryTarget } from '../fake.ts';
-import type { FlushMark, History } from '../ports.ts';
+import type { FlushMark } from '../ports.ts';
 import { StoreStartup } from './store-startup.ts';
+import type { History, TargetInfo } from '../target.ts';
 
 const MARK: FlushMark = { identity: { server: 'first', data: 'first' }, flushed: 0, believed: 0 };
 
 /** Returns how long two consecutive queries wait, in steps of 100 ms. */
-async function waitsOf(historyAt: (elapsedMs: () => number) => History): Promise<number[]> {
+async function waitsOf(historyAt: (elapsedMs: () => number) => History<TargetInfo>): Promise<number[]> {
   const clock = new FakeClock();
   const startMs = clock.monotonicMs();
   const startup = new StoreStartup(clock);

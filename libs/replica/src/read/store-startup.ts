@@ -6,18 +6,18 @@
  * reports that failure.
  */
 import { sleep, type Clock } from '@ringwatch/kernel';
-import type { History, StorageTarget } from '../ports.ts';
+import type { History, TargetInfo } from '../target.ts';
 
 const WAIT_MS_MAX = 2_000;
 const POLL_MS = 20;
 
 export class StoreStartup {
-  readonly #waits = new WeakMap<StorageTarget, Promise<void>>();
+  readonly #waits = new WeakMap<TargetInfo, Promise<void>>();
 
   constructor(private readonly clock: Clock) {}
 
   /** Never rejects. */
-  async wait(histories: readonly History[]): Promise<void> {
+  async wait(histories: readonly History<TargetInfo>[]): Promise<void> {
     const waits = histories.map((history) => {
       const wait = this.#waits.get(history.target) ?? this.#waitFor(history);
       this.#waits.set(history.target, wait);
@@ -26,14 +26,14 @@ export class StoreStartup {
     await Promise.all(waits);
   }
 
-  async #waitFor(history: History): Promise<void> {
+  async #waitFor(history: History<TargetInfo>): Promise<void> {
     const ended = new AbortController();
     const polling = this.#poll(history, ended.signal).catch(() => undefined);
     await Promise.race([polling, sleep(this.clock, WAIT_MS_MAX, ended.signal)]);
     ended.abort();
   }
 
-  async #poll({ target, mark }: History, signal: AbortSignal): Promise<void> {
+  async #poll({ target, mark }: History<TargetInfo>, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const { server, data } = await target.identity();
       const known = mark()?.identity;

@@ -102,7 +102,7 @@ export class BlockUploader implements HistorySupply {
 
   /** Whether the block is still listed as it is, and has the tombstones of all deletions of these hosts. */
   isCurrent({ replica, partition }: PartitionPass, block: LiveBlock, { hostIds }: Share): boolean {
-    const { mark } = replica.flusher;
+    const { mark } = replica.flush.flusher;
     if (mark === undefined || !this.sealed.history.blocksOf(partition).includes(block)) return false;
     return !hostIds.some((hostId) => hasPendingDeletion(replica.state, mark.flushed, hostId));
   }
@@ -135,7 +135,10 @@ function narrow(block: LiveBlock, { otherHostIds }: Share): LiveBlock {
 /** Returns the shared blocks that may stand in for the rows of a local block. */
 function findOthers({ replica, context }: PartitionPass, block: LiveBlock, { hostIds }: Share): LiveBlock[] {
   // A replica that doubts its clock adds time to the retention, which the bucket need not match.
-  const retentionMs = hostIds.reduce((most, hostId) => Math.max(most, replica.retentionMsOf(hostId)), 0);
+  const retentionMs = hostIds.reduce(
+    (most, hostId) => Math.max(most, replica.reader.retentionMsOf(hostId)),
+    0,
+  );
   const lifetimeSeconds = Math.min(block.lifetimeSeconds, Math.floor(retentionMs / 1_000));
   const { catalogue, routes } = replica.state;
   return catalogue.folders

@@ -1,19 +1,19 @@
 /** The right of a partition's leader to change the shared catalogue. */
 import { Fault } from '@ringwatch/kernel';
 import type { WriterChange } from '@ringwatch/partition/internal';
-import type { Replica } from '@ringwatch/replica';
+import type { PartitionReplica } from '@ringwatch/replica/internal';
 
 export class Claim {
   /** A failed proposal may still be applied, unless a new claim precedes it. */
   #hasFailed = false;
 
   private constructor(
-    readonly replica: Replica,
+    readonly replica: PartitionReplica,
     private readonly index: number,
   ) {}
 
-  static async acquire(replica: Replica): Promise<Claim> {
-    return new Claim(replica, await replica.changeCatalogue({ kind: 'claim' }));
+  static async acquire(replica: PartitionReplica): Promise<Claim> {
+    return new Claim(replica, await replica.writer.changeCatalogue({ kind: 'claim' }));
   }
 
   get isValid(): boolean {
@@ -25,7 +25,7 @@ export class Claim {
   async commit(change: WriterChange): Promise<void> {
     this.check();
     try {
-      await this.replica.changeCatalogue({ ...change, claim: this.index });
+      await this.replica.writer.changeCatalogue({ ...change, claim: this.index });
     } catch (error) {
       this.#hasFailed = true;
       throw error;

@@ -69,7 +69,7 @@ export class RedisSealer implements HistorySupply {
     if (writer === undefined || routes.buckets.length === 0 || catalogue.unsealedFrom >= end) return Infinity;
     const last = this.#outcomes.get(writer);
     const isRepeat = last?.end === end && last.routesIndex === routes.since;
-    if (isRepeat && (replica.flushed < last.appliedIndex || clock.monotonicMs() < last.repeatAtMs))
+    if (isRepeat && (replica.flush.flushed < last.appliedIndex || clock.monotonicMs() < last.repeatAtMs))
       return catalogue.unsealedFrom || last.waitingFrom;
     const before = catalogue.unsealedFrom;
     const { appliedIndex } = replica.state;
@@ -101,7 +101,8 @@ export class RedisSealer implements HistorySupply {
     { tier, bucket, hostIds }: HostGroup,
     end: number,
   ): Promise<number | undefined> {
-    const { targets, revisions } = pass.replica;
+    const { targets } = pass.replica;
+    const { revisions } = pass.replica.reader;
     const flusher = targets.flusherOf(tier);
     const mark = flusher?.mark;
     // The flusher reports an outage of Redis. A full Redis fails its writes, but needs this work most.

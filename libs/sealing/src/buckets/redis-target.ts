@@ -4,8 +4,7 @@ import { Fault, sleep } from '@ringwatch/kernel';
 import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import { targetOf, type StorageClusters, type TargetScope } from '@ringwatch/metrics-store/internal';
 import { clusterOf } from '@ringwatch/partition';
-import type { Replica } from '@ringwatch/replica';
-import { logNameOf } from '@ringwatch/replica/internal';
+import { logNameOf, type PartitionReplica } from '@ringwatch/replica/internal';
 import { HOUR_MS } from '@ringwatch/samples/internal';
 import type { SealedHistory } from '../sealed-history.ts';
 import type { PackedTarget } from '../target/host-blocks.ts';
@@ -28,7 +27,7 @@ export function redisTargetOf(
   const { store } = opened;
   if (!store.isPacked) return targetOf(opened, scope);
   const { partition, partitions, clusterId, settings } = scope;
-  const replica = (): Replica | undefined =>
+  const replica = (): PartitionReplica | undefined =>
     history.usesBuckets(partition) ? history.replicaOf(partition) : undefined;
   const deleteSealed: TargetScope['deleteSealed'] = async (tombstones, deleteWindows) => {
     await deleteWindows();
@@ -90,7 +89,7 @@ function followReads(
   windows: PackedTarget,
   after: (hostId: string, start: number) => Promise<void>,
 ): PackedTarget {
-  const { summaries, sampleRollups } = windows;
+  const { packed, samples, summaries, sampleRollups } = windows;
   const follow = async <T>(hostId: string, start: number, read: Promise<T>): Promise<T> => {
     const result = await read;
     await after(hostId, start);
@@ -100,13 +99,15 @@ function followReads(
     ...windows,
     point: (hostId, time) => follow(hostId, time, windows.point(hostId, time)),
     range: (hostId, start, ...rest) => follow(hostId, start, windows.range(hostId, start, ...rest)),
-    chunks: (hostId, range) => follow(hostId, range.start, windows.chunks(hostId, range)),
-    pages: (hostId, range) => follow(hostId, range.start, windows.pages(hostId, range)),
+    packed: { chunks: (hostId, range) => follow(hostId, range.start, packed.chunks(hostId, range)) },
+    samples: {
+      ...samples,
+      pages: (hostId, range) => follow(hostId, range.start, samples.pages(hostId, range)),
+    },
     summaries: {
       ...summaries,
       hours: (hostId, start, ...rest) => follow(hostId, start, summaries.hours(hostId, start, ...rest)),
-      readRollups: async (hostId, days) =>
-        (await follow(hostId, 0, Promise.resolve(summaries.readRollups?.(hostId, days)))) ?? new Map(),
+      readRollups: (hostId, days) => follow(hostId, 0, summaries.readRollups(hostId, days)),
     },
     sampleRollups: {
       ...sampleRollups,

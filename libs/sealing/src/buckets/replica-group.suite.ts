@@ -12,7 +12,8 @@ import { EmbeddedStore } from '@ringwatch/metrics-store';
 import { StorageClusters } from '@ringwatch/metrics-store/internal';
 import { controlEntry, PartitionState, readEntry, SnapshotReader, writeSnapshot } from '@ringwatch/partition';
 import type { DeletedSeries } from '@ringwatch/partition/internal/tombstones';
-import { EntryCache, Replica, type StorageTarget } from '@ringwatch/replica';
+import { EntryCache } from '@ringwatch/replica';
+import { PartitionReplica, type Target } from '@ringwatch/replica/internal';
 import { SampleBatch, type HostSeries } from '@ringwatch/samples';
 import { expect, vi } from 'vitest';
 import { HistoryModel, ORIGIN, RETENTION } from '../history-model.suite.ts';
@@ -26,7 +27,7 @@ const QUOTAS = { newHostsPerHourMax: 1_000, newSchemasPerHostHourMax: 1_000 };
 const REAL_CLOCK = { ...systemClock };
 
 export interface Node extends OpenedHistory {
-  readonly replica: Replica;
+  readonly replica: PartitionReplica;
   readonly sealed: SealedStore | undefined;
   readonly store: EmbeddedStore | StorageClusters;
 }
@@ -128,12 +129,17 @@ export class ReplicaGroup extends HistoryModel {
     if (this.flushGate !== undefined) return;
     if (replica.state.seriesDeletions.hasWaiting)
       this.append(controlEntry('deletion-step', { hosts: 9 }, this.now * 1_000));
-    const isBehind = ({ replica: { isFlushing, targets } }: Node) =>
+    const isBehind = ({
+      replica: {
+        flush: { isFlushing },
+        targets,
+      },
+    }: Node) =>
       isFlushing && (targets.written.length < targets.histories.length || targets.flushed < this.log.length);
     const deadlineMs = performance.now() + 30_000;
     for (this.replicate(); this.nodes.some(isBehind); this.replicate()) {
       if (performance.now() > deadlineMs)
-        throw new Error(`a flush failed: ${replica.failing[0]?.[1].detail}`);
+        throw new Error(`a flush failed: ${replica.flush.failing[0]?.[1].detail}`);
       await delay(1);
     }
   }
@@ -149,12 +155,12 @@ export class ReplicaGroup extends HistoryModel {
     const records: number[] = [];
     for (let at = block.start; at < block.end; at = block.next(at)) records.push(at);
     const schemas = [...new Map(reports.map(({ schema }) => [schema.hash, schema])).values()];
-    await this.leader.replica.submit({ block, schemas, records });
+    await this.leader.replica.writer.submit({ block, schemas, records });
     const batch = new SampleBatch();
     for (const { key, timestamps, values } of series)
       for (const [row, timeMs] of timestamps.entries())
         batch.of(hostId).add(key, timeMs, values[row] as number, false);
-    const { refusals } = await this.leader.replica.submitSamples({ hosts: batch.hosts, metadata: [] });
+    const { refusals } = await this.leader.replica.writer.submitSamples({ hosts: batch.hosts, metadata: [] });
     expect(refusals).toEqual([]);
     await this.flush();
   }
@@ -167,7 +173,7 @@ export class ReplicaGroup extends HistoryModel {
   async applyTombstones(tombstones: readonly Tombstone[]) {
     const { startMs = 0, endMs = 0 } = tombstones[0] as Tombstone;
     const series = tombstones as DeletedSeries[];
-    await this.leader.replica.deleteSeries({
+    await this.leader.replica.writer.deleteSeries({
       id: randomUUID(),
       by: '',
       description: '',
@@ -297,7 +303,7 @@ export class ReplicaGroup extends HistoryModel {
       onCorrupt: (detail) => this.corruptions.add(detail),
     });
     const scope = { partition: 0, partitions: 1, clusterId, logBytesMax: 1e6, settings: this.retentions };
-    const targetOf = (tier: string): StorageTarget => ({
+    const targetOf = (tier: string): Target => ({
       ...(sealed === undefined
         ? redisTargetOf(opened.history, store, tier, scope)
         : sealed.targetOf(new Semaphore(1), scope)),
@@ -312,7 +318,7 @@ export class ReplicaGroup extends HistoryModel {
     };
     const read = async (from: number) =>
       this.log.slice(from - 1, replica.state.appliedIndex).map((data, i) => ({ index: from + i, data }));
-    const replica: Replica = new Replica({
+    const replica: PartitionReplica = new PartitionReplica({
       clock: systemClock,
       random: systemRandom,
       logger: silentLogger,

@@ -14,7 +14,7 @@ import {
 import { Fault, Semaphore, toFault } from '@ringwatch/kernel';
 import type { BucketFolder } from '@ringwatch/partition/internal';
 import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
-import type { Replica } from '@ringwatch/replica';
+import type { PartitionReplica } from '@ringwatch/replica/internal';
 import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
 import { JobThread } from '../jobs/job-thread.ts';
 import { adoptFolders, releaseFolders } from './adoption.ts';
@@ -93,7 +93,7 @@ export class SharedHistory {
   }
 
   /** Call it with each new replica, before that replica reads or writes its targets. */
-  attach(partition: number, replica: Replica): void {
+  attach(partition: number, replica: PartitionReplica): void {
     const { history, logger } = this.options;
     let { folders } = replica.state.catalogue;
     const follow = (): void => {
@@ -103,18 +103,18 @@ export class SharedHistory {
       this.#schedule();
     };
     follow();
-    replica.onApplied(({ entry }) => {
+    replica.reader.onApplied(({ entry }) => {
       if (entry.kind === 'settings') this.#schedule();
       const current = replica.state.catalogue.folders;
       if (current === folders) return;
-      if (hasNewLifetimes(folders, current)) replica.revisions.adopted();
+      if (hasNewLifetimes(folders, current)) replica.reader.revisions.adopted();
       const released = folders
         .filter(({ id }) => !current.some((one) => one.id === id))
         .flatMap(liveBlocksOf);
       follow();
       if (released.length === 0) return;
       // Caches and summaries still have the history of the released blocks.
-      replica.adopted(listRawHours(released)).catch((error: unknown) => {
+      replica.backfill.adopted(listRawHours(released)).catch((error: unknown) => {
         logger.warn(
           { partition, error: toFault(error).message },
           'cannot remove the summaries of released blocks',
@@ -214,7 +214,7 @@ export class SharedHistory {
 
   async #pass(partition: number, statuses: Map<string, BucketStatus>): Promise<number> {
     const context = this.#context;
-    const replica = context.history.replicaOf(partition) as Replica;
+    const replica = context.history.replicaOf(partition) as PartitionReplica;
     this.#resolveAddresses(replica);
     const writer = replica.isLeading ? await this.#writerOf(partition) : undefined;
     const statusOf = (bucket: string): BucketStatus => {
@@ -276,7 +276,7 @@ export class SharedHistory {
     return writer;
   }
 
-  #resolveAddresses({ state }: Replica): void {
+  #resolveAddresses({ state }: PartitionReplica): void {
     const { history, buckets, addressOf } = this.options;
     if (state.catalogue.folders.length === 0) return;
     const folders = { ...history.addresses.folders };

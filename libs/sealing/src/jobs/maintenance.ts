@@ -221,7 +221,7 @@ export class Maintenance {
     const { history } = this.options;
     for (const partition of history.partitions) {
       const hasChanged = await this.#retention[step](partition);
-      if (hasChanged) history.replicaOf(partition)?.revisions.adopted();
+      if (hasChanged) history.replicaOf(partition)?.reader.revisions.adopted();
     }
   }
 

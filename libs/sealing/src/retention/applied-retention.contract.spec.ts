@@ -128,7 +128,7 @@ class Model extends ReplicaGroup {
     for (const node of this.nodes) {
       for (const hostId of HOSTS) {
         const { reports } = await this.targetOf(node).range(hostId, 0, Infinity, Infinity);
-        const pages = await readPages(this.targetOf(node), hostId);
+        const pages = await readPages(this.targetOf(node).samples, hostId);
         const series = pages.flatMap((page) => readPage(page, undefined, this.now * 1_000));
         this.#checkTimes(
           hostId,

@@ -4,14 +4,21 @@
  */
 import { Fault, type Clock } from '@ringwatch/kernel';
 import type { HostRecord } from '@ringwatch/partition';
-import type { FlushMark, Replica, StorageTarget } from '@ringwatch/replica';
-import { logNameOf, sampleRollupsOf, unsummarisedHours, windowsOf } from '@ringwatch/replica/internal';
+import type { FlushMark } from '@ringwatch/replica';
+import {
+  logNameOf,
+  sampleRollupsOf,
+  unsummarisedHours,
+  windowsOf,
+  type PartitionReplica,
+  type HistoryTarget,
+} from '@ringwatch/replica/internal';
 import { HOUR_MS, hourStartMs } from '@ringwatch/samples/internal';
 import { hasPendingDeletion } from '../buckets/history-supply.ts';
 
 export interface FlushedTier {
-  readonly replica: Replica;
-  readonly target: StorageTarget;
+  readonly replica: PartitionReplica;
+  readonly target: HistoryTarget;
   readonly mark: () => FlushMark;
   readonly clusterId: string;
   readonly clock: Clock;
@@ -54,7 +61,7 @@ export async function rollUpReports(tier: FlushedTier, { startMs, endMs }: Range
   const hours = await unsummarisedHours({ target, summaries, hostIds: hostIds(), ...range, clock });
   for (const hour of await summaries.missingHours(hours)) {
     const { flushed } = tier.mark();
-    if (replica.isDeletingSeries || [...state.forgotten.values()].some((index) => index > flushed))
+    if (replica.flush.isDeletingSeries || [...state.forgotten.values()].some((index) => index > flushed))
       throw rollupsPending();
     const index = state.appliedIndex;
     // The summaries only need to last until their hour is rolled up.

@@ -18,7 +18,8 @@ import {
   type RetentionEntry,
   type RetentionRules,
 } from '@ringwatch/partition/internal';
-import type { FlushMark, Replica } from '@ringwatch/replica';
+import type { FlushMark } from '@ringwatch/replica';
+import type { PartitionReplica } from '@ringwatch/replica/internal';
 import type { SealedHistory } from '../sealed-history.ts';
 import type { RetentionPolicies, RetentionPolicy } from './retention-policy.ts';
 import { previewRetention, type RetentionEffect } from './retention-preview.ts';
@@ -35,7 +36,7 @@ export interface RetentionApplierOptions {
   readonly logger: Logger;
   readonly lifetimesOf: (tier: string) => StoredLifetimes;
   /** Returns the partition's replica, if this broker has one that has caught up with its log. */
-  readonly replicaOf: (partition: number) => Replica | undefined;
+  readonly replicaOf: (partition: number) => PartitionReplica | undefined;
   /** The same array until the rules change. */
   readonly inForce: () => RetentionRules;
   /** Resolves once this broker has applied all committed settings. */
@@ -45,7 +46,7 @@ export interface RetentionApplierOptions {
 
 export class RetentionApplier implements RetentionPolicies {
   /** The fingerprint with which a local store has completed the work. */
-  readonly #done = new WeakMap<Replica, string>();
+  readonly #done = new WeakMap<PartitionReplica, string>();
   readonly #stop = new AbortController();
   #running: Promise<unknown> | undefined;
 
@@ -63,7 +64,11 @@ export class RetentionApplier implements RetentionPolicies {
     return this.options.history.partitions.some((partition) => this.#isDue(partition));
   }
 
-  async preview(partition: number, replica: Replica, rules: RetentionRules): Promise<RetentionEffect[]> {
+  async preview(
+    partition: number,
+    replica: PartitionReplica,
+    rules: RetentionRules,
+  ): Promise<RetentionEffect[]> {
     const { history, lifetimesOf } = this.options;
     const tiers = listTiers(replica);
     await Promise.all(tiers.map(async (tier) => replica.targets.flusherOf(tier)?.flushNow(FLUSH_MS_MAX)));
@@ -98,14 +103,15 @@ export class RetentionApplier implements RetentionPolicies {
   async applyToWindows(partition: number): Promise<void> {
     if (!this.#isDue(partition)) return;
     const { replicaOf, awaitSettings, propose } = this.options;
-    const replica = replicaOf(partition) as Replica;
+    const replica = replicaOf(partition) as PartitionReplica;
     const { index } = (this.policyOf(partition) as RetentionPolicy).applied;
     const stores = fingerprintStores(replica, index);
     // Outdated settings with a longer retention would make the work seem complete.
     await awaitSettings();
     const policy = (): RetentionPolicy => {
       const current = this.policyOf(partition);
-      const isActive = !this.#stop.signal.aborted && replicaOf(partition) === replica && replica.isFlushing;
+      const isActive =
+        !this.#stop.signal.aborted && replicaOf(partition) === replica && replica.flush.isFlushing;
       if (isActive && current?.applied.index === index) return current;
       throw new Fault('cancelled', 'the replica, its leader or its applied retention has changed');
     };
@@ -116,10 +122,10 @@ export class RetentionApplier implements RetentionPolicies {
     if (replica.targets.isShared) await propose(partition, { kind: 'done', index, stores });
     else this.#done.set(replica, stores);
     // Caches have the windows with their former retention.
-    replica.revisions.adopted();
+    replica.reader.revisions.adopted();
   }
 
-  async #applyToTier(replica: Replica, tier: string, policy: () => RetentionPolicy): Promise<void> {
+  async #applyToTier(replica: PartitionReplica, tier: string, policy: () => RetentionPolicy): Promise<void> {
     const {
       clusterId,
       lifetimesOf,
@@ -147,7 +153,7 @@ export class RetentionApplier implements RetentionPolicies {
   #isDue(partition: number): boolean {
     const replica = this.options.replicaOf(partition);
     const applied = this.policyOf(partition)?.applied;
-    if (replica === undefined || applied === undefined || !replica.isFlushing) return false;
+    if (replica === undefined || applied === undefined || !replica.flush.isFlushing) return false;
     const done = replica.targets.isShared ? applied.done?.stores : this.#done.get(replica);
     return done !== fingerprintStores(replica, applied.index);
   }
@@ -179,12 +185,12 @@ function hasNewRules(policy: RetentionPolicy | undefined): policy is RetentionPo
   return ![rules, ...laterRules].some((known) => isDeepStrictEqual(known, policy.inForce));
 }
 
-function listTiers({ targets, state }: Replica): readonly string[] {
+function listTiers({ targets, state }: PartitionReplica): readonly string[] {
   return targets.isShared ? state.routes.tiers : [MAIN_CLUSTER];
 }
 
 /** Invariant 3. A replica that catches up may also write earlier entries with outdated settings. */
-function fingerprintStores(replica: Replica, index: number): string {
+function fingerprintStores(replica: PartitionReplica, index: number): string {
   const marks = listTiers(replica).map((tier) => {
     const { identity, lostUntil, flushed = 0 } = replica.targets.markOf(tier) ?? {};
     return [identity?.server, identity?.data, lostUntil, replica.targets.isShared || flushed >= index];

@@ -3,7 +3,7 @@ import { isCorruption } from '@ringwatch/history-blocks';
 import { TimeSlices } from '@ringwatch/kernel';
 import type { RetainedSpan, StoredLifetimes } from '@ringwatch/metrics-store/internal';
 import { findRule, type RetentionField, type RetentionRules } from '@ringwatch/partition/internal';
-import type { Replica } from '@ringwatch/replica';
+import type { PartitionReplica } from '@ringwatch/replica/internal';
 import type { SealedHistory } from '../sealed-history.ts';
 
 /** The retention of a raw report is known only to a minute. */
@@ -25,7 +25,7 @@ export interface RetentionEffect {
 interface PreviewSources {
   readonly history: SealedHistory;
   readonly partition: number;
-  readonly replica: Replica;
+  readonly replica: PartitionReplica;
   readonly stores: readonly StoredLifetimes[];
 }
 

@@ -93,7 +93,7 @@ export class WindowRetention {
     const longestMs = Math.max(...policy().inForce.map(({ historyMs }) => historyMs));
     const endMs = replica.certainMs - longestMs - EXPIRING_MS;
     for (let hourMs = hourStartMs(startMs); hourMs < endMs; hourMs += HOUR_MS)
-      await summaries?.invalidate?.(windowsOf(hourMs / 1_000, summaries.windowSeconds));
+      await summaries?.invalidate(windowsOf(hourMs / 1_000, summaries.windowSeconds));
   }
 
   #boundsOf({ hostId }: HostRecord): RetentionBounds {

@@ -14,7 +14,7 @@ import {
 } from '@ringwatch/history-blocks';
 import { Fault, TimeSlices } from '@ringwatch/kernel';
 import type { BlockHint } from '@ringwatch/metrics/internal';
-import type { StorageTarget } from '@ringwatch/replica';
+import type { PackedPorts, Target } from '@ringwatch/replica/internal';
 import { DAY_MS, dayStartMs } from '@ringwatch/samples/internal';
 import type { SealedHistory } from '../sealed-history.ts';
 
@@ -168,5 +168,4 @@ export function ignoreFault(error: unknown): undefined {
 }
 
 /** A storage target with packed windows, summaries and rollups. */
-export type PackedTarget = StorageTarget &
-  Required<Pick<StorageTarget, 'chunks' | 'pages' | 'writeSamples' | 'summaries' | 'sampleRollups'>>;
+export type PackedTarget = Target & { readonly [Port in keyof PackedPorts]: NonNullable<PackedPorts[Port]> };

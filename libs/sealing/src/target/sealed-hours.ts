@@ -2,7 +2,7 @@
 import { alignRows, toSummaries, unitedSchemas, type BlockSeries } from '@ringwatch/history-blocks';
 import { MetricSelection, STATS, type SummarisedHour } from '@ringwatch/metrics';
 import { uniteHours, type BlockHint } from '@ringwatch/metrics/internal';
-import type { WindowSummaries } from '@ringwatch/replica';
+import type { SummaryStore } from '@ringwatch/replica/internal';
 import type { SealedHistory } from '../sealed-history.ts';
 import { HostBlocks } from './host-blocks.ts';
 
@@ -10,7 +10,7 @@ const HOUR_SECONDS = 3_600;
 const DAY_SECONDS = 86_400;
 const ALL_METRICS = new MetricSelection([]);
 
-export function withSealedHours(history: SealedHistory, stored: WindowSummaries): WindowSummaries {
+export function withSealedHours(history: SealedHistory, stored: SummaryStore): SummaryStore {
   const blocksOf = (hostId: string, start: number, end: number, blocks?: BlockHint): HostBlocks =>
     new HostBlocks(history, { hostId, start, end, blocks, origin: 'reported', resolution: 'hourly' });
   return {
@@ -29,11 +29,11 @@ export function withSealedHours(history: SealedHistory, stored: WindowSummaries)
       return [...hours.values()].sort((a, b) => a.start - b.start);
     },
     async hourSchemas(hostId, start, end, blocks) {
-      const unsealed = (await stored.hourSchemas?.(hostId, start, end)) ?? [];
+      const unsealed = await stored.hourSchemas(hostId, start, end);
       return [...unsealed, ...unitedSchemas(await blocksOf(hostId, start, end, blocks).find())];
     },
     async readRollups(hostId, days) {
-      const found = new Map(await stored.readRollups?.(hostId, days));
+      const found = new Map(await stored.readRollups(hostId, days));
       for (const day of days) {
         const unreadable = new Set<string>();
         const sealed = await readHours(

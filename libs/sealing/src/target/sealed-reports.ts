@@ -62,7 +62,7 @@ export class SealedReports {
     const unreadable = new Set<string>();
     const { stored, sealed } = await this.#blocksOf(hostId, { ...range, unreadable }).withWindows(
       this.windows.summaries.windowSeconds,
-      (end) => this.windows.chunks(hostId, { ...range, end }),
+      (end) => this.windows.packed.chunks(hostId, { ...range, end }),
     );
     const isSchemasOnly = range.blocks?.isSchemasOnly ?? false;
     const { lifetimeSeconds } = sealed;

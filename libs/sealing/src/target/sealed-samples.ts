@@ -42,7 +42,8 @@ export class SealedSamples {
   /** Encodes the selected series of the blocks as pages. */
   pages(hostId: string, range: PageRange): Promise<StoredPages> {
     const { windows } = this;
-    const readWindows = (end: number): Promise<StoredPages> => windows.pages(hostId, { ...range, end });
+    const readWindows = (end: number): Promise<StoredPages> =>
+      windows.samples.pages(hostId, { ...range, end });
     return readPart(
       this.#blocksOf(hostId, 'raw', range),
       range,
@@ -72,7 +73,7 @@ export class SealedSamples {
     const start = hourStartMs(lastMs) / 1_000;
     const spans = await this.#blocksOf(hostId, 'hourly', { start, end: Infinity }).spans();
     const hasLast = spans.some((span) => span.lastMs >= start * 1_000);
-    const stored = await this.windows.sampleRollups.unbuiltDays?.(hostId, range, hasLast ? 0 : lastMs);
+    const stored = await this.windows.sampleRollups.unbuiltDays(hostId, range, hasLast ? 0 : lastMs);
     const raw = this.#blocksOf(hostId, 'raw', range);
     const waiting = await raw.spans(raw.blocks.filter(({ isRolledUp }) => !isRolledUp));
     return [...(stored ?? []), ...waiting.map(({ firstMs }) => dayStartMs(firstMs))];
@@ -90,7 +91,7 @@ export class SealedSamples {
       fresh.push(rest ?? host);
       if (isLate) await slices.pause();
     }
-    const counts = await this.windows.writeSamples(fresh, options);
+    const counts = await this.windows.samples.write(fresh, options);
     return {
       ...counts,
       duplicates: counts.duplicates + known.duplicates,

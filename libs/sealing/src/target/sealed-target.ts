@@ -41,20 +41,22 @@ export function withBlocks(windows: PackedTarget, options: SealedTargetOptions):
       for (const { hostId, timestamp } of written) noteIfExpired(hostId, timestamp * 1_000, write);
       return outcomes;
     },
-    async writeSamples(hosts, write) {
-      const counts = await history.writing(() => samples.write(partition, hosts, write));
-      for (const { hostId, series } of hosts) {
-        const oldestMs = series.reduce((ms, { timestamps }) => Math.min(ms, timestamps[0] ?? ms), Infinity);
-        noteIfExpired(hostId, oldestMs, write);
-      }
-      return counts;
+    samples: {
+      async write(hosts, write) {
+        const counts = await history.writing(() => samples.write(partition, hosts, write));
+        for (const { hostId, series } of hosts) {
+          const oldestMs = series.reduce((ms, { timestamps }) => Math.min(ms, timestamps[0] ?? ms), Infinity);
+          noteIfExpired(hostId, oldestMs, write);
+        }
+        return counts;
+      },
+      pages: (...request) => samples.pages(...request),
     },
     forget: (hostIds, ...rest) =>
       history.delete(partition, [{ hostIds }], () => windows.forget(hostIds, ...rest)),
     point: (...request) => reports.point(...request),
     range: (...request) => reports.range(...request),
-    chunks: (...request) => reports.chunks(...request),
-    pages: (...request) => samples.pages(...request),
+    packed: { chunks: (...request) => reports.chunks(...request) },
     summaries: withSealedHours(history, windows.summaries),
     sampleRollups: {
       ...windows.sampleRollups,

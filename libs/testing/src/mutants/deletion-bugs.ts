@@ -2,7 +2,8 @@
 import type { Edit } from '../../../../tools/services/planted-bug.mjs';
 import type { PlantedBug } from './planted-bug.ts';
 
-const FLUSHER = 'libs/replica/src/flush/flusher.ts';
+const ENTRY_WRITER = 'libs/replica/src/flush/entry-writer.ts';
+const RESYNC = 'libs/replica/src/flush/target-resync.ts';
 
 function bug(id: string, title: string, why: string, edit: Edit): PlantedBug {
   return { id: `deletion-${id}`, title, why, edits: [edit] };
@@ -25,13 +26,13 @@ export const DELETION_BUGS: readonly PlantedBug[] = [
     replace: 'if (false)',
   }),
   bug('replay', 'the flusher does not mask its writes', 'A replay after a failover revives reports.', {
-    file: FLUSHER,
+    file: ENTRY_WRITER,
     find: 'const masked = masks.apply(entry, report);',
     replace: 'const masked = report;',
   }),
   bug('missed', 'the steps that a trim has passed are skipped', 'A store that was down keeps the series.', {
-    file: FLUSHER,
-    find: 'await this.#deleteSeries(heard, progress.flushed, identity);',
+    file: RESYNC,
+    find: 'await this.deletions.deleteSeries(heard, progress.flushed, identity);',
     replace: '',
   }),
   bug('carry', 'a copy ranks as new data', 'Carrying revives deleted series.', {

@@ -3,6 +3,10 @@ import type { Edit } from '../../../../tools/services/planted-bug.mjs';
 import type { PlantedBug } from './planted-bug.ts';
 
 const FLUSHER = 'libs/replica/src/flush/flusher.ts';
+const ENTRY_WRITER = 'libs/replica/src/flush/entry-writer.ts';
+const RESYNC = 'libs/replica/src/flush/target-resync.ts';
+const FENCE = 'libs/replica/src/flush/write-fence.ts';
+const APPLIED_LOG = 'libs/replica/src/log/applied-log.ts';
 const REPLICA = 'libs/replica/src/replica.ts';
 const TARGETS = 'libs/replica/src/flush/targets.ts';
 const CARRY = 'libs/replica/src/flush/carry.ts';
@@ -41,7 +45,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
   ),
   bug('P3', 'a deposed leader keeps working', 'It proposes to a log that rejects its entries.', {
     file: REPLICA,
-    find: 'this.#leader = undefined; leader.submissions.stop(why);',
+    find: 'this.#leadership.leader = undefined; leader.submissions.stop(why);',
     replace: 'leader.submissions.stop(why);',
   }),
   bug('P4', 'late reports are read only from the store', 'Queries miss them until they are flushed.', {
@@ -54,10 +58,11 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'each replica trims by its own clock',
     'One replica treats as a duplicate a report that another accepts.',
     {
-      file: REPLICA,
+      file: APPLIED_LOG,
       find: 'const applied = state.apply(index, data);',
-      replace: `const old = this.#retained.ledger.since(this.#options.clock.nowMs() - 120_000) ?? 0;
-      state.firstIndex = Math.max(state.firstIndex, Math.min(old, state.trimMax(this.#options.target.id)));
+      replace: `const { clock, target } = this.options as ReplicaOptions;
+      const old = this.retained.ledger.since(clock.nowMs() - 120_000) ?? 0;
+      state.firstIndex = Math.max(state.firstIndex, Math.min(old, state.trimMax(target.id)));
       const applied = state.apply(index, data);`,
     },
   ),
@@ -114,7 +119,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     { file: LEADER, find: 'Math.min(surplus, trimMax.bySize)', replace: 'surplus' },
   ),
   bug('half', 'entries count as flushed when half of their reports are', 'The other half is never written.', {
-    file: FLUSHER,
+    file: ENTRY_WRITER,
     find: 'return reports;',
     replace: 'return reports.slice(0, Math.ceil(reports.length / 2));',
   }),
@@ -123,8 +128,8 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'nothing is rewritten after a store failover',
     'The new server lacks the most recent writes.',
     {
-      file: FLUSHER,
-      find: 'return Math.min(flushed, (await this.options.readWatermark(this.#log)) ?? believed);',
+      file: RESYNC,
+      find: 'return Math.min(flushed, (await this.options.readWatermark(this.fence.log)) ?? believed);',
       replace: 'return Math.max(flushed, believed);',
     },
   ),
@@ -133,7 +138,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'a new leader ignores which store the logged watermark belongs to',
     'The store may have been replaced since.',
     {
-      file: FLUSHER,
+      file: RESYNC,
       find: `if (identity.data !== data) return 0;
         if (identity.server === server) return flushed;`,
       replace: "if (server !== '' || data !== '') return flushed;",
@@ -144,7 +149,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'permanent data loss of a store is not recorded',
     'Responses lack the data but are marked complete.',
     {
-      file: FLUSHER,
+      file: RESYNC,
       find: '...(hasLost && lossOf(state, target.scope)),',
       replace: '',
     },
@@ -179,8 +184,8 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'a deletion that the store lost is not repeated',
     'The history of the deleted host returns.',
     {
-      file: FLUSHER,
-      find: 'await this.#forgetMissed(heard, identity);',
+      file: RESYNC,
+      find: 'await this.deletions.forgetMissed(heard, identity);',
       replace: 'await Promise.resolve();',
     },
   ),
@@ -189,18 +194,18 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'a deletion between reports does not reach the store',
     'The history of the deleted host returns.',
     {
-      file: FLUSHER,
+      file: ENTRY_WRITER,
       find: 'entries.slice(0, until < 0 ? entries.length : until)',
       replace: 'entries',
     },
   ),
   bug('fence', 'a write does not carry its log position', 'A delayed write brings a deleted host back.', {
-    file: FLUSHER,
+    file: FENCE,
     find: 'nowMs: nowMs(), logged, to,',
     replace: 'nowMs: nowMs(), to,',
   }),
   bug('other', 'a write does not check the store identity', 'A replaced store may lack the earlier writes.', {
-    file: FLUSHER,
+    file: FENCE,
     find: 'nowMs: nowMs(), logged, to,',
     replace: 'nowMs: nowMs(), logged,',
   }),
@@ -307,8 +312,9 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
   ),
   bug('packed-early', 'a window counts as written before it is', 'A failed write is not retried.', {
     file: FLUSHER,
-    find: 'const masks = new ReportMasks(state);',
-    replace: 'const masks = new ReportMasks(state); if (target.gatherMs) this.#progress.acknowledged(index);',
+    find: 'const index = await this.#writer.write(',
+    replace: `if (target.gatherMs) this.#progress.acknowledged(entries.at(-1)?.index ?? 0);
+      const index = await this.#writer.write(`,
   }),
   bug('packed-late', 'late reports are not packed', 'They are in no window.', {
     file: WINDOWS,
@@ -316,7 +322,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     replace: 'if (fresh.every(({ late }) => late)) return undefined;',
   }),
   bug('packed-last', 'a window lacks its last entry', 'The next one begins after it.', {
-    file: FLUSHER,
+    file: ENTRY_WRITER,
     find: 'const reports = await this.#reportsIn(written, masks);',
     replace: `const packed = target.gatherMs && written.length > 1 ? written.slice(0, -1) : written;
       const reports = await this.#reportsIn(packed, masks);`,

@@ -9,7 +9,7 @@ import {
 } from '@ringwatch/contracts';
 import { FakeClock, MemoryLogger, settle } from '@ringwatch/kernel/fake';
 import { packAnswer, packValues, schemaOf, type Report } from '@ringwatch/metrics';
-import type { Replica } from '@ringwatch/replica';
+import type { PartitionReplica } from '@ringwatch/replica/internal';
 import { afterEach, expect, test } from 'vitest';
 import { HistoryCopy } from './history-copy.ts';
 
@@ -120,9 +120,10 @@ async function copyFrom(
       replica.stillUntil = stillUntil;
     },
   };
+  const parts = { state: replica.state, reader: replica, flush: replica, backfill: replica };
   const begunMs = clock.monotonicMs();
   const copy = new HistoryCopy({
-    replicas: () => [[0, replica as unknown as Replica]],
+    replicas: () => [[0, parts as unknown as PartitionReplica]],
     others: () => (typeof others === 'function' ? others() : others),
     credentials: ChannelCredentials.createInsecure(),
     bytesPerSecond,

@@ -30,12 +30,12 @@ import {
 import { encodeBlock, unpackResponse, type Report } from '@ringwatch/metrics';
 import { causeOfGap } from '@ringwatch/metrics/internal';
 import type { HostRecord } from '@ringwatch/partition';
-import type { Replica } from '@ringwatch/replica';
+import type { PartitionReplica } from '@ringwatch/replica/internal';
 import { pace } from '../copy-pace.ts';
 
 export interface HistoryCopyOptions {
   /** Returns the replicas to fill, each with its partition. */
-  readonly replicas: () => Iterable<readonly [number, Replica]>;
+  readonly replicas: () => Iterable<readonly [number, PartitionReplica]>;
   /** Returns the gRPC `host:port` of each other broker. */
   readonly others: () => readonly string[];
   readonly credentials: ChannelCredentials;
@@ -96,9 +96,9 @@ export class HistoryCopy {
     }
   }
 
-  async #fill(partition: number, replica: Replica): Promise<void> {
+  async #fill(partition: number, replica: PartitionReplica): Promise<void> {
     const { others } = this.options;
-    const { lostUntil } = replica;
+    const { lostUntil } = replica.flush;
     if (lostUntil === undefined || lostUntil === this.#gone.get(partition)) return;
     const known = this.#gaps.get(partition);
     let gap = known?.until === lostUntil ? known : gapUntil(lostUntil);
@@ -128,9 +128,14 @@ export class HistoryCopy {
    * Records that a partition's history copy is complete.
    * @param stillUntil the end of the remaining gap, if no broker has the reports up to that time.
    */
-  async #filled(partition: number, replica: Replica, lostUntil: number, stillUntil?: number): Promise<void> {
+  async #filled(
+    partition: number,
+    replica: PartitionReplica,
+    lostUntil: number,
+    stillUntil?: number,
+  ): Promise<void> {
     if (stillUntil !== undefined) this.#gone.set(partition, stillUntil);
-    await replica.filled(lostUntil, stillUntil);
+    await replica.backfill.filled(lostUntil, stillUntil);
     this.#gaps.delete(partition);
     this.options.logger.info({ partition, stillUntil }, 'history copy is complete');
   }
@@ -142,7 +147,7 @@ export class HistoryCopy {
   async #copyPartial(
     addresses: readonly string[],
     partition: number,
-    replica: Replica,
+    replica: PartitionReplica,
     lostUntil: number,
   ): Promise<boolean> {
     let haveGiven = true;
@@ -162,7 +167,7 @@ export class HistoryCopy {
   async #copyFrom(
     address: string,
     partition: number,
-    replica: Replica,
+    replica: PartitionReplica,
     gap: Gap,
   ): Promise<Fault | undefined> {
     const { logger, credentials } = this.options;
@@ -184,10 +189,10 @@ export class HistoryCopy {
   }
 
   /** @throws {Fault} if the source has a gap too. */
-  async #copyDays(broker: BrokerQueries, replica: Replica, gap: Gap): Promise<void> {
+  async #copyDays(broker: BrokerQueries, replica: PartitionReplica, gap: Gap): Promise<void> {
     const { hosts } = replica.state;
     const oldestOf = ({ hostId }: HostRecord): number =>
-      (this.options.clock.nowMs() - replica.retentionMsOf(hostId)) / 1_000;
+      (this.options.clock.nowMs() - replica.reader.retentionMsOf(hostId)) / 1_000;
     for (let isMore = true; isMore && !this.#over.signal.aborted;) {
       isMore = false;
       for (const host of hosts.values()) {
@@ -206,7 +211,12 @@ export class HistoryCopy {
   }
 
   /** Copies a host's reports of the day before `gap.since`. */
-  async #copyDay(broker: BrokerQueries, replica: Replica, host: HostRecord, gap: Gap): Promise<void> {
+  async #copyDay(
+    broker: BrokerQueries,
+    replica: PartitionReplica,
+    host: HostRecord,
+    gap: Gap,
+  ): Promise<void> {
     const { clock } = this.options;
     const { hostId } = host;
     const end = gap.since;
@@ -235,14 +245,14 @@ export class HistoryCopy {
           );
       }
       const { reports, bytes } = reportsIn(hostId, reply);
-      await replica.fill(host, reports);
+      await replica.backfill.fill(host, reports);
       start = reply.nextStart;
       await pace(this.options, bytes, begunMs, this.#over.signal);
     }
   }
 
   /** Implements invariant 7. A broker whose release lacks `GetRollups` is skipped with a warning. */
-  async #copyRollups(address: string, replica: Replica, { rolledUp }: Gap): Promise<void> {
+  async #copyRollups(address: string, replica: PartitionReplica, { rolledUp }: Gap): Promise<void> {
     const { clock, credentials, logger } = this.options;
     const { hosts } = replica.state;
     const peer = new PeerServiceClient(address, credentials, CHANNEL_OPTIONS);
@@ -256,7 +266,7 @@ export class HistoryCopy {
           if (page === undefined)
             return logger.warn({ from: address }, 'hourly rollups are not copied: upgrade that broker');
           if (hosts.get(hostId)?.sinceIndex !== sinceIndex) break;
-          await replica.rollups.merge(hostId, page.records);
+          await replica.reader.rollups.merge(hostId, page.records);
           start = page.next;
           const bytes = page.records.reduce((sum, { data }) => sum + data.length, 0);
           await pace(this.options, bytes, begunMs, this.#over.signal);

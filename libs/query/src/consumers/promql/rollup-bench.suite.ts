@@ -90,10 +90,10 @@ export class RollupBench extends TypedBench {
         logBytesMax: 1e9,
         settings,
       });
-      const { summaries, sampleRollups, chunks, pages } = target;
+      const { summaries, sampleRollups, packed, samples } = target;
       Object.assign(own, {
-        chunks,
-        pages,
+        chunks: packed.chunks,
+        pages: samples.pages,
         viewBlocks: () => blockViewOf(target),
         summaries: {
           ...summaries,
@@ -105,11 +105,11 @@ export class RollupBench extends TypedBench {
           target.write(reports, { retentionMs }),
         ),
         writeSamples: this.#tracked<Parameters<NonNullable<StorageTarget['writeSamples']>>, unknown>(
-          (hosts, { retentionMs }) => target.writeSamples(hosts, { retentionMs }),
+          (hosts, { retentionMs }) => samples.write(hosts, { retentionMs }),
         ),
         forget: this.#tracked((hostIds: readonly string[]) => target.forget(hostIds)),
         deleteSeries: this.#gated(async (tombstones, { retentionMs }) =>
-          target.deleteSeries?.(tombstones, { retentionMs }),
+          target.deleteSeries(tombstones, { retentionMs }),
         ),
         range: this.#tracked(target.range),
       });

@@ -2,6 +2,7 @@
 import { BUILT_IN_RULES, stepRule, type Rule } from '@ringwatch/alerting';
 import { builtInRule, digestAlert, type RuleQuery, type RuleQueryResult } from '@ringwatch/alerting/internal';
 import { toFault } from '@ringwatch/kernel';
+import { controlEntry } from '@ringwatch/partition';
 import { expect, test } from 'vitest';
 import { seedList } from '../../../../../tools/services/seeds.mjs';
 import type { QueryThread } from '../../thread/query-thread.ts';
@@ -107,8 +108,10 @@ test.each([0, 1, 2])('retired hosts leave every built-in rule about hosts (read 
     return hosts;
   };
   expect(await alertedHosts()).toEqual(new Set(['db-1', 'db-2', 'pod-7']));
-  for (const hostId of ['db-1', 'db-2'])
-    await scenario.bench.benchOf(hostId).replica.retireHost({ hostId, by: 'ops' });
+  for (const hostId of ['db-1', 'db-2']) {
+    const { log, replica } = scenario.bench.benchOf(hostId);
+    await log.propose(controlEntry('retire', { hostId, by: 'ops' }, replica.nowMs));
+  }
   expect(await alertedHosts()).toEqual(new Set(['pod-7']));
 });
 

@@ -2,7 +2,7 @@
 import { blockViewOf, settledUntilMs, type BlockOrigin, type BlockView } from '@ringwatch/history-blocks';
 import { intervalOf, type HostRecord } from '@ringwatch/partition';
 import { isFirstDeleted } from '@ringwatch/partition/internal/tombstones';
-import type { Replica } from '@ringwatch/replica';
+import type { ReplicaReader } from '@ringwatch/replica/internal';
 import { expiredUntil } from '../../model/expiry.ts';
 import { ceilHour } from '../../model/hours.ts';
 import { cachedLabelsOf } from '../../model/host-labels.ts';
@@ -20,7 +20,7 @@ import { findEarlyArrival, latestUpOf, newestOf } from './scan-batcher.ts';
 import { HOSTS_PER_STEP, ScanHosts } from './scan-hosts.ts';
 
 interface SelectedHosts extends Omit<SealedPartition, 'blocks'> {
-  readonly replica: Replica;
+  readonly replica: ReplicaReader;
   /** True if the blocks are not all there is to read of a host's settled history. */
   readonly needsScan: boolean;
   /** No selected sample has expired from this time on. Unix seconds. */
@@ -70,7 +70,7 @@ function describeBlocks(
   return { view: { buckets, mark, covered, partitions, sealedUntil, evictedUntil, nowMs } };
 }
 
-function completeViewOf(replica: Replica, start: number): BlockView | undefined {
+function completeViewOf(replica: ReplicaReader, start: number): BlockView | undefined {
   const { isShared, histories } = replica.targets;
   // The packed tiers of Redis have the same blocks. A tier that is deleting series has no view.
   if (isShared) return histories.map(({ target }) => blockViewOf(target)).find((view) => view !== undefined);
@@ -80,7 +80,7 @@ function completeViewOf(replica: Replica, start: number): BlockView | undefined 
 }
 
 async function selectHosts(
-  replica: Replica,
+  replica: ReplicaReader,
   hosts: ScanHosts,
   start: number,
   read: LocalRead,

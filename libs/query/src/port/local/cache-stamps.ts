@@ -1,12 +1,11 @@
 /** The stamps of a replica and its store. Cached data is valid only while they are unchanged. */
 import { randomUUID } from 'node:crypto';
-import type { Replica } from '@ringwatch/replica';
-import type { History } from '@ringwatch/replica/internal';
+import type { History, ReplicaReader } from '@ringwatch/replica/internal';
 
 const generationIds = new WeakMap<object, string>();
 
 /** Names the replica's current revisions, uniquely across brokers and restarts. */
-export function generationOf({ revisions: { generation } }: Replica): string {
+export function generationOf({ revisions: { generation } }: ReplicaReader): string {
   let id = generationIds.get(generation);
   if (id === undefined) generationIds.set(generation, (id = randomUUID()));
   return id;

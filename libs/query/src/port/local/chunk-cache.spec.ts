@@ -1,5 +1,5 @@
 import { Fault } from '@ringwatch/kernel';
-import type { History } from '@ringwatch/replica/internal';
+import type { History, ReplicaReader } from '@ringwatch/replica/internal';
 import { expect, test, vi } from 'vitest';
 import { QueryBench, reportOf } from '../../query-bench.suite.ts';
 import { ENTRY_AGE_MS_MAX } from '../../runtime/cache-usage.ts';
@@ -53,9 +53,9 @@ test('the bytes of a server that briefly replaced the store are never used', asy
 
 test('a host is cached beside a raw tier, but not while it has two packed histories', async () => {
   const { bench, scan } = await setUp();
-  const { targets } = bench.benchOf('a').replica;
+  const { targets }: ReplicaReader = bench.benchOf('a').replica;
   const [packed] = targets.historiesOf('a') as [History];
-  const { chunks: _, ...raw } = packed.target;
+  const raw = { ...packed.target, packed: undefined };
   const histories = vi.spyOn(targets, 'historiesOf').mockReturnValue([{ ...packed, target: raw }, packed]);
   expect(await scan()).toEqual({ hits: 0, misses: 2 });
   histories.mockReturnValue([packed, packed]);

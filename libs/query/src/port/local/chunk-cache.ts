@@ -12,8 +12,7 @@ import type { Clock } from '@ringwatch/kernel';
 import { openChunk, splitChunks } from '@ringwatch/metrics';
 import type { WindowCache } from '@ringwatch/metrics/internal';
 import type { HostRecord } from '@ringwatch/partition';
-import type { Replica } from '@ringwatch/replica';
-import type { History, ScanPart } from '@ringwatch/replica/internal';
+import type { History, ScanPart, ReplicaReader } from '@ringwatch/replica/internal';
 import { LRUCache } from 'lru-cache';
 import { ENTRY_AGE_MS_MAX, type CacheUsage } from '../../runtime/cache-usage.ts';
 import { generationOf, storeStamp } from './cache-stamps.ts';
@@ -57,12 +56,12 @@ export class ChunkCache {
    * @param counts receives the hits and misses of this scan, in windows.
    * @returns undefined for the embedded store, which the operating system caches.
    */
-  begin(replica: Replica, counts: Omit<CacheUsage, 'bytes'>): CachedScan | undefined {
+  begin(replica: ReplicaReader, counts: Omit<CacheUsage, 'bytes'>): CachedScan | undefined {
     const { revisions, state, targets } = replica;
     if (!targets.isShared) return undefined;
     const scan = { startedMs: this.clock.monotonicMs(), isConfirmed: false };
     const cacheOf: CachedScan['cacheOf'] = ({ hostId, sinceIndex }, history) => {
-      const packed = targets.historiesOf(hostId).filter(({ target }) => target.chunks !== undefined);
+      const packed = targets.historiesOf(hostId).filter(({ target }) => target.packed !== undefined);
       if (packed.length > 1) return undefined;
       const stamp = `${generationOf(replica)} ${state.routes.since} ${storeStamp(history)}`;
       const { flushed = 0 } = history.mark() ?? {};

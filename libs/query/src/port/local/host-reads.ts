@@ -5,7 +5,7 @@ import { isSystemHost } from '@ringwatch/kernel';
 import { MetricSelection, type Labels } from '@ringwatch/metrics';
 import { intervalOf, labelsOf, latestOf, statusOf, type HostRecord } from '@ringwatch/partition';
 import { kindOf } from '@ringwatch/partition/internal';
-import type { Replica } from '@ringwatch/replica';
+import type { ReplicaReader } from '@ringwatch/replica/internal';
 import { isPseudoHost } from '@ringwatch/samples';
 import { compareHostIds } from '../../model/scan-order.ts';
 import {
@@ -30,7 +30,7 @@ const HOSTS_PER_STEP = 256;
 
 export async function* readHosts(request: HostsRequest, read: LocalRead): AsyncGenerator<HostsBatch> {
   const { after, limit, hostIds } = request;
-  const page: { readonly host: HostRecord; readonly replica: Replica }[] = [];
+  const page: { readonly host: HostRecord; readonly replica: ReplicaReader }[] = [];
   let total = 0;
   for (const replica of read.replicas) {
     await read.pause();
@@ -97,11 +97,15 @@ export function selectedWidth({ latestSchema }: HostRecord, select: MetricSelect
 }
 
 /** The hosts of `hostIds` that belong to the replica's partition, each once. */
-export function hostsOf({ state }: Replica, hostIds: readonly string[]): HostRecord[] {
+export function hostsOf({ state }: ReplicaReader, hostIds: readonly string[]): HostRecord[] {
   return [...new Set(hostIds.flatMap((hostId) => state.hosts.get(hostId) ?? []))];
 }
 
-async function matchingHosts(filter: HostFilter, replica: Replica, read: LocalRead): Promise<HostRecord[]> {
+async function matchingHosts(
+  filter: HostFilter,
+  replica: ReplicaReader,
+  read: LocalRead,
+): Promise<HostRecord[]> {
   const matches = matcherOf(filter, replica);
   const all = filter.hostIds ? hostsOf(replica, filter.hostIds) : [...replica.state.hosts.values()];
   const hosts: HostRecord[] = [];
@@ -112,7 +116,10 @@ async function matchingHosts(filter: HostFilter, replica: Replica, read: LocalRe
   return hosts;
 }
 
-function matcherOf(filter: HostFilter, { nowMs, hostRetention }: Replica): (host: HostRecord) => boolean {
+function matcherOf(
+  filter: HostFilter,
+  { nowMs, hostRetention }: ReplicaReader,
+): (host: HostRecord) => boolean {
   const scope = filter.scope === undefined ? HostScope.ALL : new HostScope(filter.scope);
   const { status = WireStatus.UNSPECIFIED, source = HostSource.UNSPECIFIED, omitsDerived } = filter;
   const { kind = HostKind.UNSPECIFIED, retired } = filter;

@@ -3,16 +3,9 @@ import { Fault } from '@ringwatch/kernel';
 import type { Schema } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
 import { isFirstDeleted } from '@ringwatch/partition/internal/tombstones';
-import { isReadable, sampleRollupsOf } from '@ringwatch/replica/internal';
+import { isReadable, sampleRollupsOf, type SampleRollupStore } from '@ringwatch/replica/internal';
 import type { PageRange, StoredPage, StoredPages } from '@ringwatch/samples';
-import {
-  DAY_MS,
-  HOUR_MS,
-  pagesByDay,
-  REPORT_JOBS,
-  RollupPage,
-  type SampleRollups,
-} from '@ringwatch/samples/internal';
+import { DAY_MS, HOUR_MS, pagesByDay, REPORT_JOBS, RollupPage } from '@ringwatch/samples/internal';
 import type { TimeRange } from '../../model/expiry.ts';
 import { HOUR_SECONDS } from '../../model/hours.ts';
 import { labelsOfKey } from '../../model/key-labels.ts';
@@ -54,7 +47,7 @@ export class ImportedRollups implements RollupSource {
 
   async *exact(host: HostRecord, candidates: readonly number[]): AsyncGenerator<ExactRollups> {
     const { targets, revisions } = this.options.replica;
-    const histories = targets.historiesOf(host.hostId).filter(({ target }) => target.pages !== undefined);
+    const histories = targets.historiesOf(host.hostId).filter(({ target }) => target.samples !== undefined);
     const [store] = this.#storesOf(host);
     if (store === undefined || histories.length > 1) return;
     const flushed = histories[0]?.mark()?.flushed ?? 0;
@@ -112,7 +105,11 @@ export class ImportedRollups implements RollupSource {
     }
   }
 
-  async *#read(store: SampleRollups, { hostId }: HostRecord, range: PageRange): AsyncGenerator<StoredPages> {
+  async *#read(
+    store: SampleRollupStore,
+    { hostId }: HostRecord,
+    range: PageRange,
+  ): AsyncGenerator<StoredPages> {
     const { filter, wants, read, request } = this.options;
     const selects = (schema: Schema): boolean => filter.matchingColumnsOf(schema).length > 0;
     const blocks = { names: filter.names, skips: request.skipsBlocks, ...range.blocks };
@@ -133,7 +130,7 @@ export class ImportedRollups implements RollupSource {
     // After a route change, it is unknown which store received the newest sample.
     const lastMs = stores.length === 1 && deletedLastMs < newestMs ? newestMs : 0;
     for (const store of stores)
-      for (const dayMs of (await store.unbuiltDays?.(host.hostId, { start, end }, lastMs)) ?? [])
+      for (const dayMs of await store.unbuiltDays(host.hostId, { start, end }, lastMs))
         addUncovered({ start: dayMs / 1_000, end: (dayMs + DAY_MS) / 1_000 });
   }
 
@@ -143,7 +140,7 @@ export class ImportedRollups implements RollupSource {
     return Math.min(...firstsMs);
   }
 
-  #storesOf({ hostId }: HostRecord): SampleRollups[] {
+  #storesOf({ hostId }: HostRecord): SampleRollupStore[] {
     const { targets, state } = this.options.replica;
     const readable = targets.historiesOf(hostId).filter((history) => isReadable(hostId, history, state));
     return readable.flatMap(({ target }) => sampleRollupsOf(target) ?? []);

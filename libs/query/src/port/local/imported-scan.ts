@@ -3,8 +3,7 @@
  */
 import type { Schema } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
-import type { Replica } from '@ringwatch/replica';
-import type { SamplePart, Scan, ScanPart } from '@ringwatch/replica/internal';
+import type { SamplePart, Scan, ScanPart, ReplicaReader } from '@ringwatch/replica/internal';
 import type { SampleSeries } from '@ringwatch/samples';
 import { firstMsFrom, samplesWithin } from '@ringwatch/samples/internal';
 import type { Expiry } from '../../model/expiry.ts';
@@ -27,7 +26,7 @@ export type ImportedScanPart =
   | { readonly kind: 'close'; readonly host: HostRecord };
 
 export interface ImportedScanOptions extends Pick<Scan, 'wants' | 'pause'> {
-  readonly replica: Replica;
+  readonly replica: ReplicaReader;
   readonly request: ScanRequest;
   readonly filter: SeriesFilter;
   readonly rollups: RollupScan | undefined;

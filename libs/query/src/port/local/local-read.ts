@@ -1,6 +1,7 @@
 import type { Clock } from '@ringwatch/kernel';
 import type { HostRecord } from '@ringwatch/partition';
-import type { Missing, Replica } from '@ringwatch/replica';
+import type { Missing } from '@ringwatch/replica';
+import type { ReplicaReader } from '@ringwatch/replica/internal';
 import type { Expiry } from '../../model/expiry.ts';
 import type { FragmentQuery, FragmentResult } from '../fragment-batch.ts';
 import type { ReplicaHosting } from '../status-batch.ts';
@@ -12,12 +13,12 @@ export type RunFragmentQuery = (query: FragmentQuery, signal: AbortSignal) => Pr
 export interface LocalRead {
   readonly partitions: readonly number[];
   /** @throws {Fault} if the partition has stopped. */
-  readonly replicaAt: (partition: number) => Replica;
-  readonly expiryOf: (replica: Replica, host: HostRecord, nowMs: number) => Expiry;
+  readonly replicaAt: (partition: number) => ReplicaReader;
+  readonly expiryOf: (replica: ReplicaReader, host: HostRecord, nowMs: number) => Expiry;
   /** The requested partitions, caught up, without the partitions that have stopped. */
-  readonly replicas: readonly Replica[];
+  readonly replicas: readonly ReplicaReader[];
   /** The same replicas, by partition number. */
-  readonly byPartition: ReadonlyMap<number, Replica>;
+  readonly byPartition: ReadonlyMap<number, ReplicaReader>;
   readonly hostingOf: (partition: number) => ReplicaHosting;
   /** The gaps found while catching up. The read must pass them on. */
   readonly gaps: readonly Missing[];

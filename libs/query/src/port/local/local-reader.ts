@@ -1,6 +1,7 @@
 /** The read port over the replicas of this process. Reads run on the main thread, in short time slices. */
 import { Fault, type Clock } from '@ringwatch/kernel';
-import type { Missing, Replica } from '@ringwatch/replica';
+import type { Missing } from '@ringwatch/replica';
+import type { ReplicaReader } from '@ringwatch/replica/internal';
 import { expiryOf } from '../../model/expiry.ts';
 import { Pacer } from '../../runtime/pacer.ts';
 import type { PartitionReader, Read, ReadContext, ReadKind, Reads } from '../partition-reader.ts';
@@ -206,7 +207,7 @@ export class LocalReader implements PartitionReader, ReplicaSource {
     return this.partitions.tenureOf === undefined ? this : this.partitions.tenureOf(partition);
   }
 
-  #replicaOf(partition: number): [number, Replica][] {
+  #replicaOf(partition: number): [number, ReplicaReader][] {
     try {
       return [[partition, this.partitions.replica(partition)]];
     } catch {

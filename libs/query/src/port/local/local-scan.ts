@@ -1,7 +1,7 @@
 /** The scan of partitions that this broker hosts. It runs on the main thread and only copies bytes. */
 import type { HostRecord } from '@ringwatch/partition';
-import { MissingParts, type Replica } from '@ringwatch/replica';
-import type { HostPart, Scan, ScanPart } from '@ringwatch/replica/internal';
+import { MissingParts } from '@ringwatch/replica';
+import type { HostPart, Scan, ScanPart, ReplicaReader } from '@ringwatch/replica/internal';
 import { expiredGaps, expiredUntil, type Expiry } from '../../model/expiry.ts';
 import { isRollupUse, sizeOfRollups } from '../../model/rollup-request.ts';
 import { sortHosts } from '../../model/scan-order.ts';
@@ -59,7 +59,7 @@ class LocalScan {
     this.#wants = request.steps && isTouchedBy(request.steps);
   }
 
-  async *partsOf(replica: Replica): AsyncGenerator<ImportedScanPart> {
+  async *partsOf(replica: ReplicaReader): AsyncGenerator<ImportedScanPart> {
     const { request } = this;
     const { content, start } = request;
     const reporting = await this.#hosts.withReports(replica);
@@ -82,7 +82,7 @@ class LocalScan {
   }
 
   async *#withImported(
-    replica: Replica,
+    replica: ReplicaReader,
     importing: readonly HostRecord[],
     active: readonly HostRecord[],
     reports: AsyncGenerator<ImportedScanPart>,
@@ -109,7 +109,7 @@ class LocalScan {
   }
 
   async #rollupScan(
-    replica: Replica,
+    replica: ReplicaReader,
     [host]: readonly HostRecord[],
     Source: new (options: RollupScanOptions) => RollupSource,
   ): Promise<RollupScan | undefined> {
@@ -130,7 +130,7 @@ class LocalScan {
   }
 
   async *#reportParts(
-    replica: Replica,
+    replica: ReplicaReader,
     hosts: readonly HostRecord[],
     rollups: RollupScan | undefined,
   ): AsyncGenerator<ImportedScanPart> {
@@ -168,7 +168,7 @@ class LocalScan {
 
   /** Reports the parts of the scanned range in which data of any of the hosts may have expired. */
   async #addExpiry(
-    replica: Replica,
+    replica: ReplicaReader,
     hosts: readonly HostRecord[],
     rollups: RollupScan | undefined,
     counts: (host: HostRecord) => boolean,

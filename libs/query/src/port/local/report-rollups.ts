@@ -62,7 +62,7 @@ export class ReportRollups implements RollupSource {
     const history = replica.targets.soleHistoryOf(hostId);
     if (history === undefined || !isReadable(hostId, history, replica.state)) return;
     for (const page of pagesOf({ start, end }, 1, replica.nowMs / 1_000)) {
-      yield* (await history.target.summaries?.hourSchemas?.(hostId, page.start, page.end, blocks)) ?? [];
+      yield* (await history.target.summaries?.hourSchemas(hostId, page.start, page.end, blocks)) ?? [];
       await read.pause();
     }
   }

@@ -3,8 +3,13 @@ import { createHash } from 'node:crypto';
 import { HostScope } from '@ringwatch/access';
 import { xxh32 } from '@ringwatch/hash-ring';
 import { hasReports } from '@ringwatch/partition/internal';
-import type { Missing, Replica } from '@ringwatch/replica';
-import { HistoryCheck, REVISION_SECONDS, type History } from '@ringwatch/replica/internal';
+import type { Missing } from '@ringwatch/replica';
+import {
+  HistoryCheck,
+  REVISION_SECONDS,
+  type History,
+  type ReplicaReader,
+} from '@ringwatch/replica/internal';
 import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 import { expiredUntil, type TimeRange } from '../../model/expiry.ts';
 import { REVISION_WINDOWS_MAX, type RevisionsBatch, type RevisionsRequest } from '../revision-batch.ts';
@@ -43,7 +48,7 @@ export async function* readRevisions(
 }
 
 async function describeHosts(
-  replica: Replica,
+  replica: ReplicaReader,
   { scope: patterns, hostIds, addsSampleHosts, firstWindow, windows }: RevisionsRequest,
   { expiryOf, pause }: LocalRead,
 ): Promise<{ base: unknown; expiredUntil: number; edges: number[]; gaps: Missing[] }> {
@@ -90,7 +95,7 @@ async function describeHosts(
 
 /** Returns the gaps that a scan of the range would report for the store as a whole. */
 async function checkStore(
-  { state }: Replica,
+  { state }: ReplicaReader,
   history: History,
   hostId: string,
   { start, end }: TimeRange,

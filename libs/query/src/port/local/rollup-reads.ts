@@ -1,7 +1,8 @@
 /** The read `rollups`: each host's hourly rollups wherever they are usable, and the ranges to scan. */
 import { MetricSelection, type SummarisedHour } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
-import type { HourSpan, Replica } from '@ringwatch/replica';
+import type { HourSpan } from '@ringwatch/replica';
+import type { ReplicaReader } from '@ringwatch/replica/internal';
 import { expiredUntil, type TimeRange } from '../../model/expiry.ts';
 import { DAY_SECONDS, HOUR_SECONDS, ROLLUP_SECONDS } from '../../model/hours.ts';
 import type { HoursPiece, Piece, SummaryBatch, SummaryRequest } from '../summary-batch.ts';
@@ -50,7 +51,7 @@ const NO_PIECES: HostPieces = { pieces: [], uncovered: [] };
 
 /** The rollups of one page that precede both the host's creation and its first report in the request. */
 async function readRestored(
-  replica: Replica,
+  replica: ReplicaReader,
   { hostId, firstSeenMs }: HostRecord,
   page: TimeRange,
   select: MetricSelection,
@@ -92,7 +93,7 @@ export function* pagesOf(range: TimeRange, series: number, now: number): Generat
  * had no reports that have expired since.
  */
 export function guaranteedHours(
-  replica: Replica,
+  replica: ReplicaReader,
   hostId: string,
   request: Pick<SummaryRequest, 'start' | 'end' | 'expiry'>,
 ): TimeRange {

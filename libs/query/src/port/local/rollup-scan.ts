@@ -8,8 +8,8 @@ import { blockViewOf } from '@ringwatch/history-blocks';
 import { toFault } from '@ringwatch/kernel';
 import type { Schema } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
-import { MissingParts, type Missing, type Replica } from '@ringwatch/replica';
-import { causeOfFailure, type Scan } from '@ringwatch/replica/internal';
+import { MissingParts, type Missing } from '@ringwatch/replica';
+import { causeOfFailure, type Scan, type ReplicaReader } from '@ringwatch/replica/internal';
 import {
   expiredGaps,
   expiredUntil,
@@ -39,7 +39,7 @@ const EXACT_HOURS_MIN = 3;
 const EXACT_BYTES_MAX = 1024 * 1024;
 
 export interface RollupScanOptions extends Pick<Scan, 'wants'>, RollupRequest {
-  readonly replica: Replica;
+  readonly replica: ReplicaReader;
   readonly request: ScanRequest;
   readonly filter: SeriesFilter;
   /** A full store has evicted the samples before this time. Rollups serve them like expired samples. */
@@ -199,17 +199,17 @@ export class RollupScan {
 
 /** See {@link RollupScanOptions.evictedUntil}. An empty read of the embedded store reports the time. */
 export async function evictedUntilOf(
-  { targets }: Replica,
+  { targets }: ReplicaReader,
   { hostId }: HostRecord,
   start: number,
 ): Promise<number> {
   const target = targets.isShared ? undefined : targets.soleHistoryOf(hostId)?.target;
-  const stored = await target?.pages?.(hostId, { start, end: 0 }).catch(() => undefined);
+  const stored = await target?.samples?.pages(hostId, { start, end: 0 }).catch(() => undefined);
   return stored?.keptSince ?? 0;
 }
 
 /** After a long stop, the log's rows get their rollups only once they are flushed and sealed. */
-function unrolledFromOf(replica: Replica): number {
+function unrolledFromOf(replica: ReplicaReader): number {
   const { isShared, histories } = replica.targets;
   if (isShared) return Infinity;
   const unflushedFrom = replica.unflushedFrom > 0 ? replica.unflushedFrom : Infinity;

@@ -1,13 +1,13 @@
 /** The read `summaries`: window summaries wherever they are usable, and the remaining ranges to scan. */
 import { MetricSelection, type SummarisedHosts } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
-import type { Replica, StorageTarget } from '@ringwatch/replica';
+import type { ReplicaReader, HistoryTarget } from '@ringwatch/replica/internal';
 import type { Piece, SummaryBatch, SummaryRequest, WindowPiece } from '../summary-batch.ts';
 import { hostsOf, selectedWidth } from './host-reads.ts';
 import type { LocalRead } from './local-read.ts';
 import { mapReads } from './report-reads.ts';
 
-type History = ReturnType<Replica['targets']['soleHistoryOf']>;
+type History = ReturnType<ReplicaReader['targets']['soleHistoryOf']>;
 
 /** The windows of one batch, at most. */
 const SLAB_WINDOWS_MAX = 36;
@@ -48,8 +48,8 @@ export async function* readSummaries(request: SummaryRequest, read: LocalRead): 
   yield { pieces, ...whole, stalenessMs: 0 };
 }
 
-function groupsOf(replica: Replica, request: SummaryRequest, select: MetricSelection): TargetGroup[] {
-  const groups = new Map<StorageTarget | undefined, TargetGroup>();
+function groupsOf(replica: ReplicaReader, request: SummaryRequest, select: MetricSelection): TargetGroup[] {
+  const groups = new Map<HistoryTarget | undefined, TargetGroup>();
   for (const host of hostsOf(replica, request.hostIds)) {
     const history = replica.targets.soleHistoryOf(host.hostId);
     const group = groups.get(history?.target) ?? new TargetGroup(replica, history, select, request.start);
@@ -74,7 +74,7 @@ class TargetGroup {
 
   /** @param coveredUntil the pieces returned so far end at this time, in Unix seconds. */
   constructor(
-    private readonly replica: Replica,
+    private readonly replica: ReplicaReader,
     private readonly history: History,
     private readonly select: MetricSelection,
     private coveredUntil: number,

@@ -3,8 +3,12 @@ import { isFromFuture, SKEW_MS_MAX } from '@ringwatch/kernel/internal/future';
 import type { Block, Schema } from '@ringwatch/metrics';
 import { intervalOf, ReportStatus, type HostRecord } from '@ringwatch/partition';
 import type { SampleGroup, SeriesTable } from '@ringwatch/partition/internal';
-import type { Replica } from '@ringwatch/replica';
-import { acceptedGroups, deletedHosts, type RetainedEntry } from '@ringwatch/replica/internal';
+import {
+  acceptedGroups,
+  deletedHosts,
+  type RetainedEntry,
+  type ReplicaReader,
+} from '@ringwatch/replica/internal';
 import { cachedLabelsOf } from '../../model/host-labels.ts';
 import type { RetentionHistory } from '../../port/local/retention-history.ts';
 import { findEarlyArrival, latestUpOf, newestOf } from '../../port/local/scan-batcher.ts';
@@ -41,7 +45,7 @@ export class ReplicaFeed {
   #remaining: Iterator<HostRecord> | undefined;
 
   constructor(
-    readonly replica: Replica,
+    readonly replica: ReplicaReader,
     private readonly partition: number,
     private readonly writer: FeedWriter,
     private readonly retention: RetentionHistory,

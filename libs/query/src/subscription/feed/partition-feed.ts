@@ -12,8 +12,8 @@
 import type { Applied, Cursor, SampleFilter, SubscribeEvent } from '@ringwatch/contracts';
 import { Fault, sleep, type Clock } from '@ringwatch/kernel';
 import { decodeBlock, LIMITS_CEILING, SchemaTable, type Report } from '@ringwatch/metrics';
-import type { FeedCursor, FeedEvent, Replica } from '@ringwatch/replica';
-import type { SampleSelection } from '@ringwatch/replica/internal';
+import type { FeedCursor, FeedEvent } from '@ringwatch/replica';
+import type { SampleSelection, ReplicaReader } from '@ringwatch/replica/internal';
 import type { ReplicaAddress } from '../../port/routing/replica-choice.ts';
 import { untilSilent } from '../../port/routing/silence.ts';
 import { compileSelection } from './sample-selection.ts';
@@ -34,7 +34,7 @@ export type PartitionEvent =
 
 export interface LocalFeeds {
   /** Returns undefined unless this broker serves the partition. A snapshot restore replaces the feed. */
-  readonly feedOf: (partition: number) => Replica['feed'] | undefined;
+  readonly feedOf: (partition: number) => ReplicaReader['feed'] | undefined;
   /** Whether this broker's replica knows no leader. Default: false. */
   readonly isLeaderless?: (partition: number) => boolean;
   /** Whether this broker's replica receives no entries. Each heartbeat calls it. Default: false. */

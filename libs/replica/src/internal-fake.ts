@@ -1,0 +1,3 @@
+/** For the tests of ringwatch's own packages. This entry point carries no compatibility promise. */
+export { adaptTarget } from './legacy/adapt-target.ts';
+export { MemoryLog } from './log/memory-log.ts';

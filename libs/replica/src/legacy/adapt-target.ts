@@ -1,0 +1,113 @@
+/** Presents a `StorageTarget` of release 0.3.0 through the ports, with defaults for its optional members. */
+import { Fault } from '@ringwatch/kernel';
+import { TRAIL_MS } from '../flush/flush-progress.ts';
+import type { ChunkReader, History, SampleStore, Target, HistoryTarget } from '../target.ts';
+import type { StorageTarget } from './storage-target.ts';
+import { maskTarget, type MaskSource } from '../deletion/masked-target.ts';
+
+export type AdaptedTarget = Target & StorageTarget;
+
+const TARGET_DEFAULTS = {
+  writeBytes: 64 * 1024,
+  gatherMs: 0,
+  trailMs: TRAIL_MS,
+  turn: <T>(work: () => Promise<T>): Promise<T> => work(),
+  sealedUntil: () => -Infinity,
+  deleteSeries: async () => undefined,
+  readWatermark: async () => undefined,
+  recall: async () => undefined,
+  remember: () => undefined,
+};
+
+const SUMMARY_DEFAULTS = {
+  invalidate: async () => undefined,
+  hourSchemas: async () => [],
+  readRollups: async () => new Map(),
+  mergeRollups: async (hostId: string) => {
+    const detail = `cannot store the rollups of host ${JSON.stringify(hostId)}: its store lacks mergeRollups`;
+    throw new Fault('failed_precondition', detail, { reason: 'no_packed_history' });
+  },
+};
+
+const ROLLUP_DEFAULTS = { unbuiltDays: async () => [], postponedMs: () => 0 };
+
+/** Reads group hosts by their target object, so each target has one adapter. */
+const adapters = new WeakMap<StorageTarget, AdaptedTarget>();
+
+/** The adapter keeps the members of `target`, and follows later changes to them. */
+export function adaptTarget(target: StorageTarget): AdaptedTarget {
+  const adapter = adapters.get(target) ?? createAdapter(target);
+  adapters.set(target, adapter);
+  adapters.set(adapter, adapter);
+  return adapter;
+}
+
+export function adaptHistory(history: History<StorageTarget>): History {
+  return { ...history, target: adaptTarget(history.target) };
+}
+
+export function adaptPlaces(
+  placeOf: (hostId: string) => History<StorageTarget> | undefined,
+): (hostId: string) => History | undefined {
+  return (hostId) => {
+    const history = placeOf(hostId);
+    return history && adaptHistory(history);
+  };
+}
+
+/** As `maskTarget`, but the result is also a {@link StorageTarget}. */
+export function maskReleasedTarget(target: Target, source: MaskSource): HistoryTarget & StorageTarget {
+  const masked = maskTarget(target, source);
+  const { packed, samples } = masked;
+  return {
+    ...masked,
+    write: (...request) => target.write(...request),
+    forget: (...request) => target.forget(...request),
+    ...(packed && { chunks: (...request) => packed.chunks(...request) }),
+    ...(samples && { pages: (...request) => samples.pages(...request) }),
+  };
+}
+
+function createAdapter(target: StorageTarget): AdaptedTarget {
+  const complete = target as Required<StorageTarget>;
+  const packed: ChunkReader = { chunks: (...request) => complete.chunks(...request) };
+  const samples: SampleStore = {
+    write: (...request) => complete.writeSamples(...request),
+    pages: async (...request) =>
+      target.pages?.(...request) ?? { pages: [], unreadable: [], nextStart: undefined },
+  };
+  const ports = {
+    keepWatermark: (logId: string, index: number) => target.keepWatermark?.(logId, index) ?? true,
+    get packed() {
+      return target.chunks === undefined ? undefined : packed;
+    },
+    get samples() {
+      return target.writeSamples === undefined ? undefined : samples;
+    },
+    get summaries() {
+      return target.summaries && createView(target.summaries, SUMMARY_DEFAULTS);
+    },
+    get sampleRollups() {
+      return target.sampleRollups && createView(target.sampleRollups, ROLLUP_DEFAULTS);
+    },
+  };
+  return createView(target, TARGET_DEFAULTS, ports) as AdaptedTarget;
+}
+
+/** Returns a view that looks each member up in `overrides`, then in `source`, and then in `defaults`. */
+function createView(source: object, defaults: object, overrides: object = {}): object {
+  return new Proxy(overrides, {
+    get(_, name): unknown {
+      if (Object.hasOwn(overrides, name)) return Reflect.get(overrides, name);
+      const member: unknown = Reflect.get(source, name) ?? Reflect.get(defaults, name);
+      return typeof member === 'function' ? member.bind(source) : member;
+    },
+    set: (_, name, value) => Reflect.set(source, name, value),
+    has: (_, name) => name in overrides || name in source,
+    ownKeys: () => [...new Set([overrides, source, defaults].flatMap((layer) => Object.keys(layer)))],
+    getOwnPropertyDescriptor(_, name) {
+      const owner = [overrides, source, defaults].find((layer) => Object.hasOwn(layer, name));
+      return owner && { ...Reflect.getOwnPropertyDescriptor(owner, name), configurable: true };
+    },
+  });
+}
