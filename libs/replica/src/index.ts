@@ -11,7 +11,7 @@ export { Feed, IDLE_MS, type FeedCursor, type FeedEvent } from './read/feed.ts';
 export type { RangeAnswer } from './read/recent-query.ts';
 export { MissingParts, type Missing } from './read/missing.ts';
 export type { HourSpan } from './read/hour-query.ts';
-export { FleetQuery, type FleetRange, type FleetTotals } from './read/fleet-query.ts';
+export { FleetQuery, type FleetRange, type FleetTotals } from './legacy/fleet-query.ts';
 export type { FlusherState } from './flush/flusher.ts';
 export type { HostStorage } from './flush/host-storage.ts';
 export { TRAIL_MS } from './flush/flush-progress.ts';

@@ -5,7 +5,7 @@ import type { AppliedEntry, HostRecord, PartitionState } from '@ringwatch/partit
 import type { CatalogueEntry } from '@ringwatch/partition/internal';
 import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
 import type { Feed } from '../read/feed.ts';
-import { FleetQuery } from '../read/fleet-query.ts';
+import { FleetQuery } from './fleet-query.ts';
 import type { HostRollups } from '../read/host-rollups.ts';
 import type { HourQuery } from '../read/hour-query.ts';
 import type { HostRetention } from '../host-retention.ts';

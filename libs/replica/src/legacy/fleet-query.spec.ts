@@ -10,7 +10,7 @@ import type { HostRecord } from '@ringwatch/partition';
 import { expect, test } from 'vitest';
 import { FleetQuery, type FleetRange } from './fleet-query.ts';
 import type { FlushMark } from '../ports.ts';
-import type { StorageTarget } from '../legacy/storage-target.ts';
+import type { StorageTarget } from './storage-target.ts';
 
 const WINDOW = 600;
 const select = new MetricSelection(['load1']);

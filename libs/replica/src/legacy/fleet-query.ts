@@ -21,12 +21,12 @@ import {
 } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
 import type { LoggedSpans } from '../log/logged-spans.ts';
-import { MissingParts, type Missing } from './missing.ts';
-import type { RecentQuery } from './recent-query.ts';
-import type { StorageTarget } from '../legacy/storage-target.ts';
+import { MissingParts, type Missing } from '../read/missing.ts';
+import type { RecentQuery } from '../read/recent-query.ts';
+import type { StorageTarget } from './storage-target.ts';
 import type { History } from '../target.ts';
-import { adaptHistory, adaptPlaces } from '../legacy/adapt-target.ts';
-import { SummaryQuery } from './summary-query.ts';
+import { adaptHistory, adaptPlaces } from './adapt-target.ts';
+import { SummaryQuery } from '../read/summary-query.ts';
 
 /** The number of hosts read concurrently, and of reports per page. */
 const HOSTS_TOGETHER = 16;
