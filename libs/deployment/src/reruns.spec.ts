@@ -118,7 +118,7 @@ class Model {
     const files = [...this.workstation.readAll('secrets/tokens')].filter(([path]) => path.endsWith('.token'));
     for (const [, text] of files) {
       const { id = '', secret = '' } = parseToken(text.trim()) ?? {};
-      expect(tokens[id]?.hash).toBe(hashSecret(secret).toString('hex'));
+      expect(tokens[id]?.hash, 'token hash').toBe(hashSecret(secret).toString('hex'));
     }
     expect(Object.keys(roles)).toEqual(expect.arrayContaining(this.#ownIds));
     expect(Object.keys(tokens)).toHaveLength(files.length + this.#ownIds.length);
@@ -145,7 +145,7 @@ class Model {
     const listed = read('.yaml').match(/:710[23]"/g) ?? [];
     expect(listed).toHaveLength(folder.endsWith('broker') ? brokers.length - 1 : brokers.length);
     if (folder.endsWith('agent')) return;
-    expect(new X509Certificate(texts.certificate).checkIP(address)).toBe(address);
+    expect(new X509Certificate(texts.certificate).checkIP(address), 'certified address').toBe(address);
     expect(read('/access.json')).toBe(this.workstation.read(ACCESS));
   }
 }
@@ -160,17 +160,26 @@ test.each(seedList('DEPLOYMENT_SEEDS', { quick: 2, full: 40 }))(
   (seed) => expect(runModel(deployment, seed)).resolves.toBeUndefined(),
 );
 
-test.each<[string, [string, string, string]]>([
-  ['keeps the certificate of a changed address', ['secrets/certificates.ts', '&& hasAddresses', '']],
+test.each<[string, [string, string, string], string]>([
+  [
+    'keeps the certificate of a changed address',
+    ['secrets/certificates.ts', '&& hasAddresses', ''],
+    'certified address',
+  ],
   [
     'saves a token before its rule',
     ['secrets/tokens.ts', '${tokenFileOf(name)}.pending', '${tokenFileOf(name)}'],
+    'token hash',
   ],
-  ["drops the operator's roles", ['secrets/tokens.ts', '{ ...rules.roles, [role]', '{ ...ROLES, [role]']],
-])('the model finds a generator that %s', async (_, bug) => {
+  [
+    "drops the operator's roles",
+    ['secrets/tokens.ts', '{ ...rules.roles, [role]', '{ ...ROLES, [role]'],
+    'must name a valid role',
+  ],
+])('the model finds a generator that %s', async (_, bug, violation) => {
   const library = (await importWithBug(new URL('.', import.meta.url), bug)) as typeof deployment;
   const runSeeds = async (): Promise<void> => {
     for (let seed = 1; seed <= PLANTED_BUG_SEEDS; seed++) await runModel(library, seed);
   };
-  await expect(runSeeds()).rejects.toThrow(/expected|access rules/);
+  await expect(runSeeds()).rejects.toThrow(violation);
 });

@@ -5,7 +5,7 @@ import { Fault, randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { uncompress } from '@ringwatch/remote-write';
 import { expect, test } from 'vitest';
-import { importWithBug, type PlantedBug } from '../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../tools/services/planted-bug.mjs';
 import * as actual from './index.ts';
 
 const BYTES_MAX = 2 ** 20;
@@ -87,15 +87,15 @@ test('messages survive a round trip, and corrupt messages cause only faults', as
   expect(await findFailure(actual)).toBeUndefined();
 });
 
-test.for<PlantedBug>([
-  ['xor-encoder.ts', 'changeMs <= -bound', 'changeMs < -bound'],
-  ['xor-encoder.ts', 'Math.min(31,', 'Math.min(32,'],
-  ['xor-chunk.ts', 'raw > 1 <<', 'raw >= 1 <<'],
-  ['sampled-response.ts', 'at < 0 ? 0 :', ''],
-  ['read-request.ts', 'hints.endMs !== 0', 'true'],
-])('the fuzzer finds a bug in %s: %s', async (bug) => {
-  const planted = await importWithBug<typeof actual>(new URL('.', import.meta.url), bug);
-  expect(await findFailure(planted)).toMatch(/^seed/);
+test.each([
+  ['xor-encoder.ts', 'changeMs <= -bound', 'changeMs < -bound', /: chunks$/],
+  ['xor-encoder.ts', 'Math.min(31,', 'Math.min(32,', /: chunks$/],
+  ['xor-chunk.ts', 'raw > 1 <<', 'raw >= 1 <<', /: chunks$/],
+  ['sampled-response.ts', 'at < 0 ? 0 :', '', /: corrupt input: RangeError/],
+  ['read-request.ts', 'hints.endMs !== 0', 'true', /: request$/],
+])('the fuzzer finds a bug in %s: %s', async (file, from, to, violation) => {
+  const planted = await importWithBug<typeof actual>(new URL('.', import.meta.url), [file, from, to]);
+  expect(await findFailure(planted)).toMatch(violation);
 });
 
 test.each([

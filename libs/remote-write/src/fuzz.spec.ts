@@ -6,7 +6,7 @@ import { hostOfSeries } from '@ringwatch/samples';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { caseCount } from '../../../tools/services/seeds.mjs';
-import { importWithBug, type PlantedBug } from '../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../tools/services/planted-bug.mjs';
 import { WriteDecoder } from './write-decoder.ts';
 import { encodeRequest, rowsOf, snappy, type Row, type TestSeries } from './write-requests.suite.ts';
 
@@ -81,7 +81,7 @@ function fuzz(
     for (const pass of ['first', 'cached']) {
       const decoded = decoder.decode(snappy.compress(bytes), version);
       const refused = decoded.invalid?.count ?? 0;
-      expect({ pass, rows: rowsOf(decoded), refused }).toEqual({ pass, ...modelOf(all) });
+      expect({ pass, rows: rowsOf(decoded), refused }, 'wrong rows').toEqual({ pass, ...modelOf(all) });
     }
     for (const body of [corrupt(snappy.compress(bytes), changes), snappy.compress(corrupt(bytes, changes))]) {
       const outcome = outcomeOf(decoder, body, version);
@@ -91,23 +91,27 @@ function fuzz(
         expect([hostId, key]).toEqual([hostOfKey(key), canonicalSeriesKey(key)]);
     }
   });
-  fc.assert(property, parameters);
+  fc.assert(property, { ...parameters, includeErrorInReport: true });
 }
 
 test('valid requests match the model, and corrupt ones yield only canonical keys or a fault', () => {
   expect(() => fuzz(WriteDecoder, { numRuns: caseCount(1_000) })).not.toThrow();
 });
 
-test.each<PlantedBug>([
-  ['plain-key.ts', 'byte === BACKSLASH || ', ''],
-  ['plain-key.ts', 'if (sign === 0) return -1;', ''],
-  ['plain-key.ts', 'return aLength - bLength;', 'return bLength - aLength;'],
-  ['fingerprint.ts', 'view.getUint8(at++)', '0 * at++'],
-  ['proto-reader.ts', 'bits >>> 4', 'bits >>> 3'],
-  ['snappy.ts', 'offset < 4', 'offset < 1'],
-  ['snappy.ts', 'offset > to || ', ''],
-])('the fuzzer finds a bug in %s at %s', { tags: ['full'] }, async (...bug) => {
-  const planted = await importWithBug<typeof import('./index.ts')>(new URL('.', import.meta.url), bug);
+test.each([
+  ['plain-key.ts', 'byte === BACKSLASH || ', '', 'wrong rows'],
+  ['plain-key.ts', 'if (sign === 0) return -1;', '', 'wrong rows'],
+  ['plain-key.ts', 'return aLength - bLength;', 'return bLength - aLength;', 'wrong rows'],
+  ['fingerprint.ts', 'view.getUint8(at++)', '0 * at++', 'wrong rows'],
+  ['proto-reader.ts', 'bits >>> 4', 'bits >>> 3', 'wrong rows'],
+  ['snappy.ts', 'offset < 4', 'offset < 1', 'wrong rows'],
+  ['snappy.ts', 'offset > to || ', '', 'outside the bounds'],
+])('the fuzzer finds a bug in %s at %s', { tags: ['full'] }, async (file, from, to, violation) => {
+  const planted = await importWithBug<typeof import('./index.ts')>(new URL('.', import.meta.url), [
+    file,
+    from,
+    to,
+  ]);
   const parameters = { seed: 1, numRuns: caseCount(5_000), endOnFailure: true };
-  expect(() => fuzz(planted.WriteDecoder, parameters)).toThrow('Property failed');
+  expect(() => fuzz(planted.WriteDecoder, parameters)).toThrow(violation);
 });

@@ -3,7 +3,7 @@ import { canonicalSeriesKey, parseSeriesKey } from '@ringwatch/metrics';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { caseCount } from '../../../tools/services/seeds.mjs';
-import { importWithBug, type PlantedBug } from '../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../tools/services/planted-bug.mjs';
 import { HostSamples, SampleBatch } from './sample-batch.ts';
 import * as wire from './sample-wire.ts';
 import { hostOfSeries } from './series-host.ts';
@@ -75,26 +75,27 @@ function fuzz(
       for (const { hostId, keys } of codec.decodeSampleBatch(bytes).batch.hosts)
         for (const key of keys) {
           const labels = new Map(parseSeriesKey(key).labels);
-          expect([hostId, key]).toEqual([hostOfSeries((name) => labels.get(name)), canonicalSeriesKey(key)]);
+          expect([hostId, key], 'key is not canonical').toEqual([
+            hostOfSeries((name) => labels.get(name)),
+            canonicalSeriesKey(key),
+          ]);
         }
     } catch (error) {
       if (!(error instanceof Fault) || error.reason !== 'malformed_sample_batch') throw error;
     }
   });
-  fc.assert(property, parameters);
+  fc.assert(property, { ...parameters, includeErrorInReport: true });
 }
 
 test('batches survive a round trip, and corrupt ones yield only canonical keys or a fault', () => {
   expect(() => fuzz(wire, { numRuns: caseCount(1_000) })).not.toThrow();
 });
 
-test.each<PlantedBug>([
-  ['sample-wire.ts', 'length > this.left', 'length > this.left + 1'],
-  ['check-keys.ts', 'name <= previous', "name === ''"],
-  ['check-keys.ts', ']+)"', ']*)"'],
-])('the fuzzer finds a bug in %s at %s', { tags: ['full'] }, async (...bug) => {
-  const planted = await importWithBug<typeof wire>(new URL('.', import.meta.url), bug);
-  expect(() => fuzz(planted, { seed: 1, numRuns: caseCount(20_000), endOnFailure: true })).toThrow(
-    'Property failed',
-  );
+test.each([
+  ['sample-wire.ts', 'length > this.left', 'length > this.left + 1', 'to be instance of Fault'],
+  ['check-keys.ts', 'name <= previous', "name === ''", 'key is not canonical'],
+  ['check-keys.ts', ']+)"', ']*)"', 'key is not canonical'],
+])('the fuzzer finds a bug in %s at %s', { tags: ['full'] }, async (file, from, to, violation) => {
+  const planted = await importWithBug<typeof wire>(new URL('.', import.meta.url), [file, from, to]);
+  expect(() => fuzz(planted, { seed: 1, numRuns: caseCount(20_000), endOnFailure: true })).toThrow(violation);
 });

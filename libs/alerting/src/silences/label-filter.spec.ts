@@ -64,13 +64,13 @@ function fuzz(parse: (text: string) => LabelFilter): string | undefined {
     ];
     const text = pairs.map((pair) => pair.map((part) => JSON.stringify(part)).join('=')).join(', ');
     const read = parse(text).tests.map(({ name, value }) => [name, value]);
-    if (JSON.stringify(read) !== JSON.stringify(pairs)) return text;
+    if (JSON.stringify(read) !== JSON.stringify(pairs)) return `wrong matchers: ${text}`;
     const at = randomBelow(random, text.length);
     const mutated = text.slice(0, at) + word() + text.slice(at + 1);
     try {
       parse(mutated);
     } catch (error) {
-      if ((error as { reason?: string }).reason !== 'matchers_invalid') return mutated;
+      if ((error as { reason?: string }).reason !== 'matchers_invalid') return `wrong error: ${mutated}`;
     }
   }
   return undefined;
@@ -78,6 +78,6 @@ function fuzz(parse: (text: string) => LabelFilter): string | undefined {
 
 test('the fuzzer finds no fault, but finds planted bugs', () => {
   expect(fuzz((text) => new LabelFilter(text))).toBeUndefined();
-  expect(fuzz((text) => new LabelFilter(text.replaceAll(',', ' ')))).toBeDefined();
-  expect(fuzz((text) => new LabelFilter(text.replaceAll('\\\\n', '\\n')))).toBeDefined();
+  expect(fuzz((text) => new LabelFilter(text.replaceAll(',', ' ')))).toMatch(/^wrong matchers/);
+  expect(fuzz((text) => new LabelFilter(text.replaceAll('\\\\n', '\\n')))).toMatch(/^wrong matchers/);
 });

@@ -80,7 +80,7 @@ function firstFailure(compile: Compile): string | undefined {
     const at = randomBelow(random, text.length);
     const mutated = text.slice(0, at) + NOISE[seed % NOISE.length] + text.slice(at + randomBelow(random, 3));
     try {
-      expect(compile(text)(data)).toBe(expected);
+      expect(compile(text)(data), 'wrong output').toBe(expected);
       checkMutation(compile, mutated, data);
     } catch (error) {
       return `seed ${seed}: ${String(error)}`;
@@ -103,29 +103,50 @@ const rethrowing =
     }
   };
 
-test.each<[string, Compile]>([
+/** Changes only the expansion. A syntax error must still be thrown by the compilation. */
+const expanding =
+  (expand: (text: string, data: TemplateData) => string): Compile =>
+  (text) => {
+    compileTemplate(text);
+    return (data) => expand(text, data);
+  };
+
+test.each<[string, Compile, string]>([
   [
     'label values are expanded as templates',
-    (text) => (data) =>
+    expanding((text, data) =>
       compileTemplate(text)({ ...data, labels: { a: compileTemplate(data.labels['a'] ?? '')(data) } }),
+    ),
+    'wrong output',
   ],
   [
     'ties round up',
-    (text) => (data) =>
+    expanding((text, data) =>
       compileTemplate(
         text.replaceAll(
           /\$value \| printf "%\.(\d)f"/g,
           (_, digits) => `"${data.value.toFixed(Number(digits))}"`,
         ),
       )(data),
+    ),
+    'wrong output',
   ],
-  ['break does not end a loop', (text) => compileTemplate(text.replaceAll('{{ break }}', '{{ continue }}'))],
-  ['trim markers are ignored', (text) => compileTemplate(text.replaceAll('{{- ', '{{ '))],
-  ['a syntax error is a crash', rethrowing(({ message }) => new TypeError(message))],
+  [
+    'break does not end a loop',
+    (text) => compileTemplate(text.replaceAll('{{ break }}', '{{ continue }}')),
+    'wrong output',
+  ],
+  ['trim markers are ignored', (text) => compileTemplate(text.replaceAll('{{- ', '{{ ')), 'wrong output'],
+  [
+    'a syntax error is a crash',
+    rethrowing(({ message }) => new TypeError(message)),
+    'TypeError: [invalid_argument]',
+  ],
   [
     'lines are counted from 0',
     rethrowing(({ position }) => new TemplateError({ ...position, line: position.line - 1 }, 'planted')),
+    'template error: planted',
   ],
-])('the fuzzer finds a planted bug: %s', { tags: ['full'] }, (_, compile) => {
-  expect(firstFailure(compile)).toMatch(/^seed \d+/);
+])('the fuzzer finds a planted bug: %s', { tags: ['full'] }, (_, compile, violation) => {
+  expect(firstFailure(compile)).toMatch(violation);
 });

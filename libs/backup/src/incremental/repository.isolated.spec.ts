@@ -126,8 +126,8 @@ function mistype(manifest: Buffer, random: SeededRandom): Buffer {
   return gzipSync(`${text.slice(0, index)}${value}${text.slice(index + found.length)}`);
 }
 
-/** Returns the first seed whose corruption a verification misses. */
-async function fuzz(): Promise<number | undefined> {
+/** Describes the first corruption that a verification misses. */
+async function fuzz(): Promise<string | undefined> {
   const { objects, repository, ids, newest } = await createRepository(1);
   await pruneBackups(repository, 1);
   expect((await readBackup(repository, ids[0] as string)).size).toBeGreaterThan(0);
@@ -139,8 +139,11 @@ async function fuzz(): Promise<number | undefined> {
     // Some bits of a gzip file do not affect its content.
     const changed = name === newest ? mistype(intact, random) : flipped;
     objects.set(name, random.next() < 0.3 ? intact.subarray(0, at) : changed);
-    const results = await verifyBackups(repository, undefined, ignore).catch(() => []);
-    if (results[0]?.problems.length !== 1) return seed;
+    const results = await verifyBackups(repository, undefined, ignore).catch(String);
+    const subject = `seed ${seed}: a corrupt ${name === newest ? 'manifest' : 'object'}`;
+    if (typeof results === 'string') return `${subject} crashes the verification: ${results}`;
+    const problems = results[0]?.problems.length;
+    if (problems !== 1) return `${subject} causes ${problems} problems`;
     objects.set(name, intact);
   }
   return undefined;
@@ -157,7 +160,7 @@ test('the fuzzer finds a planted bug: blocks are read without their digest', asy
   ) {
     yield this.readRange(name, { offset: 0, size: bytes });
   });
-  expect(await fuzz()).toBeDefined();
+  expect(await fuzz()).toMatch('a corrupt object causes 0 problems');
 });
 
 test('the fuzzer finds a planted bug: a manifest is not validated', async () => {
@@ -169,5 +172,5 @@ test('the fuzzer finds a planted bug: a manifest is not validated', async () => 
       gunzipSync(await this.readRange(name, { offset: 0, size: bytes })).toString(),
     ) as Manifest;
   });
-  expect(await fuzz()).toBeDefined();
+  expect(await fuzz()).toMatch('a corrupt manifest crashes the verification');
 });

@@ -32,7 +32,8 @@ function checkModel(refresh: typeof refreshRange) {
         end += steps * STEP;
         const request = { expr, start: end - 300, end, step: STEP };
         loaded = await refresh(request, loaded, async (asked) => respond(asked, request.end, isPartial));
-        if (!isPartial) expect(new Set(loaded.series)).toEqual(new Set(respond(request, end).series));
+        if (!isPartial)
+          expect(new Set(loaded.series), 'wrong series').toEqual(new Set(respond(request, end).series));
       }
     }),
   );
@@ -53,7 +54,8 @@ test.each([
     from,
     to,
   ]);
-  expect((await checkModel(buggy.refreshRange)).failed).toBe(true);
+  const { errorInstance } = await checkModel(buggy.refreshRange);
+  expect(String(errorInstance)).toContain('wrong series');
 });
 
 test('a refresh requests the new steps and the last minute, and everything after 15 minutes', async () => {

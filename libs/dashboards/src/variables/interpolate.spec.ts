@@ -33,7 +33,9 @@ function checkEscaping(interpolate: typeof interpolateQuery) {
         .filter(({ name }) => name !== '__name__');
       expect(matchers).toHaveLength(1);
       for (const value of [...values, other])
-        expect(compileMatcher(matchers[0]!)(value)).toBe(values.includes(value) !== operator.startsWith('!'));
+        expect(compileMatcher(matchers[0]!)(value), 'wrong match').toBe(
+          values.includes(value) !== operator.startsWith('!'),
+        );
     },
   );
   return fc.check(property, { numRuns: caseCount(1_000) });
@@ -44,16 +46,16 @@ test('a matcher selects exactly the values of its variable', () => {
 });
 
 test.each([
-  ['literalPattern(value)', 'value'],
-  ['quote(text).slice(1, -1)', 'text'],
-  ["literal.startsWith('`')", 'false'],
-])('the property finds a bug in %s', async (from, to) => {
+  ['literalPattern(value)', 'value', /error parsing regexp|wrong match/],
+  ['quote(text).slice(1, -1)', 'text', /parse error|wrong match/],
+  ["literal.startsWith('`')", 'false', /wrong match/],
+])('the property finds a bug in %s', async (from, to, violation) => {
   const buggy = await importWithBug<typeof import('./interpolate.ts')>(new URL('..', import.meta.url), [
     'variables/interpolate.ts',
     from,
     to,
   ]);
-  expect(checkEscaping(buggy.interpolateQuery).failed).toBe(true);
+  expect(String(checkEscaping(buggy.interpolateQuery).errorInstance)).toMatch(violation);
 });
 
 test('outside a string, only the document may insert PromQL', () => {

@@ -50,18 +50,23 @@ function valuesOrNone(parser: Parse, bytes: Buffer): Map<string, number> {
 function fuzz(parser: Parse): void {
   const noise = fc.oneof(fc.uint8Array({ maxLength: 3 }), labelValue);
   const property = fc.property(validFile, fc.nat(), noise, ({ bytes, values }, position, inserted) => {
-    expect(parser(bytes)).toEqual(values);
+    expect(parser(bytes), 'wrong values').toEqual(values);
     const at = position % (bytes.length + 1);
     // A partly written file never yields a wrong value.
     for (const [key, value] of valuesOrNone(parser, bytes.subarray(0, at)))
-      expect(value).toBe(values.get(key));
+      expect(value, 'truncated value').toBe(values.get(key));
     // A corrupt file never yields a series that brokers would reject.
     const corrupt = Buffer.concat([bytes.subarray(0, at), Buffer.from(inserted), bytes.subarray(at + 1)]);
     const parsed = valuesOrNone(parser, corrupt);
     checkSchemaKeys([...parsed.keys()].sort(), DEFAULT_LIMITS);
     expect([...parsed.values()].filter((value) => Math.abs(value) === Infinity)).toEqual([]);
   });
-  fc.assert(property, { seed: SEED, numRuns: caseCount(2_000), endOnFailure: true });
+  fc.assert(property, {
+    seed: SEED,
+    numRuns: caseCount(2_000),
+    endOnFailure: true,
+    includeErrorInReport: true,
+  });
 }
 
 test('valid files are read exactly, and truncated or corrupt files never yield invalid series', () => {
@@ -73,18 +78,23 @@ const rewriting =
   (bytes) =>
     parse(Buffer.from(rewrite(bytes.toString())));
 
-test.each<[string, Parse]>([
-  ['an incomplete last line is accepted', rewriting((text) => `${text}\n`)],
-  ['# starts a comment in a label value', rewriting((text) => text.replace(/#.*/g, ''))],
-  ['tabs in label values become spaces', rewriting((text) => text.replaceAll('\t', ' '))],
-  ['exponents are ignored', rewriting((text) => text.replace(/(\d)e[+-]\d+/g, '$1'))],
+test.each<[string, Parse, string]>([
+  ['an incomplete last line is accepted', rewriting((text) => `${text}\n`), 'truncated value'],
+  ['# starts a comment in a label value', rewriting((text) => text.replace(/#.*/g, '')), 'cannot parse line'],
+  ['tabs in label values become spaces', rewriting((text) => text.replaceAll('\t', ' ')), 'wrong values'],
+  ['exponents are ignored', rewriting((text) => text.replace(/(\d)e[+-]\d+/g, '$1')), 'wrong values'],
   [
     'infinity is kept',
     (bytes) => new Map([...parse(bytes)].map(([k, v]) => [k, Number.isNaN(v) ? 1 / 0 : v])),
+    'wrong values',
   ],
-  ['invalid UTF-8 throws', (bytes) => (new TextDecoder('utf8', { fatal: true }).decode(bytes), parse(bytes))],
-])('the fuzzer finds a planted bug: %s', { tags: ['full'] }, (_, parser) => {
-  expect(() => fuzz(parser)).toThrow('Property failed');
+  [
+    'invalid UTF-8 throws',
+    (bytes) => (new TextDecoder('utf8', { fatal: true }).decode(bytes), parse(bytes)),
+    'not valid for encoding utf-8',
+  ],
+])('the fuzzer finds a planted bug: %s', { tags: ['full'] }, (_, parser, violation) => {
+  expect(() => fuzz(parser)).toThrow(violation);
 });
 
 test('a byte order mark, histogram buckets and quoted names are accepted', () => {

@@ -103,22 +103,25 @@ describe('fuzzing against JSON.parse', () => {
     };
   }
 
+  /** Returns whether the predicate was false for some text. An exception is not a refutation. */
+  function isRefuted(property: fc.IProperty<[string]>): boolean {
+    const { failed, errorInstance } = fc.check(property, RUNS);
+    if (failed) expect(String(errorInstance)).toContain('Property failed by returning false');
+    return failed;
+  }
+
   const syntaxFails = (scan: typeof findSyntaxError): boolean =>
-    fc.check(
-      fc.property(mutatedText, (text) => (scan(text) === undefined) === isJson(text)),
-      RUNS,
-    ).failed;
+    isRefuted(fc.property(mutatedText, (text) => (scan(text) === undefined) === isJson(text)));
 
   const limitsFail = (scan: typeof findExceededLimit): boolean =>
-    fc.check(
+    isRefuted(
       fc.property(validText, (text) => {
         const exact = measure(JSON.parse(text));
         const isTight = ([limit, max]: [string, number]): boolean =>
           max === 0 || scan(text, { ...exact, [limit]: max - 1 })?.limit === limit;
         return scan(text, exact) === undefined && Object.entries(exact).every(isTight);
       }),
-      RUNS,
-    ).failed;
+    );
 
   test(`the syntax scanner accepts exactly the valid texts (seed ${RUNS.seed})`, { timeout: 60_000 }, () => {
     expect(syntaxFails(findSyntaxError)).toBe(false);

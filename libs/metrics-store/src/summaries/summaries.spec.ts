@@ -156,6 +156,9 @@ describe('summaries', () => {
   ])('%s is found', async (_, Values) => {
     const runs = Array.from({ length: SEEDS }, (_value, seed) => run(seed, new Values()));
     const outcomes = await Promise.allSettled(runs);
-    expect(outcomes.some(({ status }) => status === 'rejected')).toBe(true);
+    const failures = outcomes.flatMap((outcome) =>
+      outcome.status === 'rejected' ? String(outcome.reason) : [],
+    );
+    expect(failures).toContainEqual(expect.stringMatching(/window \d+ counts \d+ reports/));
   });
 });

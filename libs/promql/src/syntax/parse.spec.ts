@@ -139,24 +139,40 @@ describe('fuzzing', () => {
         if (error instanceof ParseError) return;
         throw error;
       }
-      expect(await outcomeOf(parseText(formatTree(tree)))).toEqual(await outcomeOf(tree));
+      expect(await outcomeOf(parseText(formatTree(tree))), 'changed meaning').toEqual(await outcomeOf(tree));
     });
-    return fc.assert(property, { seed: Number(process.env['SEED'] ?? 1), numRuns, endOnFailure: true });
+    return fc.assert(property, {
+      seed: Number(process.env['SEED'] ?? 1),
+      numRuns,
+      endOnFailure: true,
+      includeErrorInReport: true,
+    });
   }
 
   test('no text crashes the parser or the evaluator, and formatting keeps the meaning', async () => {
     await expect(fuzz(parse, format, 2_000)).resolves.toBeUndefined();
   });
 
-  test.each<[string, typeof parse, typeof format]>([
+  test.each<[string, typeof parse, typeof format, string]>([
     [
       'an escape crashes the parser',
       (text) => (/\\[^\\"dn]/.test(text) ? JSON.parse('') : parse(text)),
       format,
+      'Unexpected end of JSON input',
     ],
-    ['the sign of an offset is lost', parse, (tree) => format(tree).replaceAll('offset -', 'offset ')],
-    ['`without` is printed as `by`', parse, (tree) => format(tree).replaceAll('without', 'by')],
-  ])('it finds the planted bug: %s', { tags: ['full'] }, async (_, parseText, formatTree) => {
-    await expect(fuzz(parseText, formatTree, 2_000)).rejects.toThrow('Property failed');
+    [
+      'the sign of an offset is lost',
+      parse,
+      (tree) => format(tree).replaceAll('offset -', 'offset '),
+      'changed meaning',
+    ],
+    [
+      '`without` is printed as `by`',
+      parse,
+      (tree) => format(tree).replaceAll('without', 'by'),
+      'changed meaning',
+    ],
+  ])('it finds the planted bug: %s', { tags: ['full'] }, async (_, parseText, formatTree, violation) => {
+    await expect(fuzz(parseText, formatTree, 2_000)).rejects.toThrow(violation);
   });
 });

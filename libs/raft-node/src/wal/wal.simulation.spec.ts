@@ -99,7 +99,10 @@ describe('write-ahead log on a disk with power loss and sync failures', () => {
 
   test('the same check catches a log that does not sync', () => {
     let caught = 0;
-    for (let seed = 1; seed <= 20; seed++) if (runSeed(seed, {}, withoutSync) !== undefined) caught++;
+    for (let seed = 1; seed <= 20; seed++) {
+      const violation = runSeed(seed, {}, withoutSync) ?? '';
+      if (/: found |data_loss/.test(violation)) caught++;
+    }
     expect(caught).toBeGreaterThanOrEqual(18);
   });
 

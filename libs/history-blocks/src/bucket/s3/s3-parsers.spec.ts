@@ -2,7 +2,7 @@
 import { Fault, randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
-import { importWithBug, type PlantedBug } from '../../../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
 import { seedList } from '../../../../../tools/services/seeds.mjs';
 import { parseS3Credentials, readS3Credentials } from './s3-credentials.ts';
 import { parseListing } from './s3-xml.ts';
@@ -40,7 +40,7 @@ function fuzz(seed: number, parsers: typeof PARSERS): void {
       '\n',
       pick(['\n', '\r\n', '\r']),
     );
-    expect(parsers.parseS3Credentials(file)).toEqual(keys);
+    expect(parsers.parseS3Credentials(file), 'wrong keys').toEqual(keys);
     expect(faultOf(() => parsers.parseS3Credentials(mutate(file)))).not.toContain(keys.secretAccessKey);
 
     const names = Array.from({ length: round % 4 }, () => pick(ESCAPES));
@@ -51,11 +51,14 @@ function fuzz(seed: number, parsers: typeof PARSERS): void {
     const paging =
       next && `<IsTruncated>true</IsTruncated><NextContinuationToken>${next}</NextContinuationToken>`;
     const xml = `<ListBucketResult>${entries.join('\n')}${paging ?? ''}</ListBucketResult>`;
-    expect(parsers.parseListing(xml)).toEqual({
+    expect(parsers.parseListing(xml), 'wrong listing').toEqual({
       objects: names.map(([name], bytes) => ({ name, bytes })),
       next,
     });
-    expect(faultOf(() => parsers.parseListing(xml.slice(0, randomBelow(random, xml.length))))).not.toBe('');
+    expect(
+      faultOf(() => parsers.parseListing(xml.slice(0, randomBelow(random, xml.length)))),
+      'truncated listing',
+    ).not.toBe('');
     faultOf(() => parsers.parseListing(mutate(xml)));
   }
 }
@@ -75,14 +78,14 @@ test.each(SEEDS)('seed %i: valid input reads back, and other input gives a value
   expect(() => fuzz(seed, PARSERS)).not.toThrow();
 });
 
-test.each<PlantedBug>([
-  ['s3/s3-credentials.ts', 'text.split(/[\\r\\n]/)', 'text.split(/\\n/)'],
-  ['s3/s3-credentials.ts', "profiles.get('default') ??", '[...profiles.values()][0] ??'],
-  ['s3/s3-xml.ts', "!xml.includes('</ListBucketResult>') ||", ''],
-  ['s3/s3-xml.ts', "entity.replace('#', '0')", "entity.replace(/#x?/, '')"],
-])('the fuzzer finds a bug in %s at %s', async (...bug) => {
-  const planted = await importWithBug<object>(new URL('..', import.meta.url), bug, bug[0]);
-  expect(() => fuzz(1, { ...PARSERS, ...planted })).toThrow(/expected|is missing/);
+test.each([
+  ['s3/s3-credentials.ts', 'text.split(/[\\r\\n]/)', 'text.split(/\\n/)', 'secret key is missing'],
+  ['s3/s3-credentials.ts', "profiles.get('default') ??", '[...profiles.values()][0] ??', 'wrong keys'],
+  ['s3/s3-xml.ts', "!xml.includes('</ListBucketResult>') ||", '', 'truncated listing'],
+  ['s3/s3-xml.ts', "entity.replace('#', '0')", "entity.replace(/#x?/, '')", 'wrong listing'],
+])('the fuzzer finds a bug in %s at %s', async (file, from, to, violation) => {
+  const planted = await importWithBug<object>(new URL('..', import.meta.url), [file, from, to], file);
+  expect(() => fuzz(1, { ...PARSERS, ...planted })).toThrow(violation);
 });
 
 test.each([

@@ -223,13 +223,9 @@ test.for<[string, Bug]>([
   ],
   ['an unreachable partition is not named', { batch: (batch) => ({ ...batch, gaps: [] }) }],
   ['a dropped replica completes its read', { ignoresDrops: true }],
-])(
-  'the simulation finds the planted bug: %s',
-  { ...TIMEOUT, tags: ['full'] },
-  async ([, bug], { expect: expectHere }) => {
-    expectHere(await simulate(bug).catch(String)).toEqual(expect.any(String));
-  },
-);
+])('the simulation finds the planted bug: %s', { ...TIMEOUT, tags: ['full'] }, async ([, bug]) => {
+  expect(await simulate(bug)).toMatch(/: wrong rows$/);
+});
 
 describe('a routed reader', () => {
   /** Both partitions are on the first three brokers. */
