@@ -35,7 +35,12 @@ export function* names(workspace: Workspace): Generator<Finding> {
     if (KIND_NAMES.has(posix.basename(folder))) {
       yield { rule: 'folder-by-kind', path: folder, line: 0, message: 'name the folder after its subject' };
     }
-    if (entries.size === 1 && !isProjectFolder(folder) && !isLegacyFolder(folder) && !DOMAIN_FOLDER.test(folder)) {
+    if (
+      entries.size === 1 &&
+      !isProjectFolder(folder) &&
+      !isLegacyFolder(folder) &&
+      !DOMAIN_FOLDER.test(folder)
+    ) {
       yield { rule: 'single-file-folder', path: folder, line: 0, message: 'a folder with one entry' };
     }
   }
