@@ -9,6 +9,7 @@ import { names } from './names.ts';
 import { ownFolder } from './own-folder.ts';
 import { packedLinks } from './packed-links.ts';
 import { purity } from './purity.ts';
+import { versionComparisons } from './version-comparisons.ts';
 import type { Finding, Workspace } from './workspace.ts';
 
 /** All custom lint rules. Each has a violating fixture in tidy.spec.ts. */
@@ -17,6 +18,7 @@ export const RULES: readonly ((workspace: Workspace) => Iterable<Finding>)[] = [
   names,
   purity,
   ownFolder,
+  versionComparisons,
   deadFiles,
   legacyImports,
   docPaths,

@@ -34,6 +34,24 @@ const FIXTURES: readonly { rule: string; files: Record<string, string> }[] = [
     rule: 'environment',
     files: { 'libs/raft-node/src/index.ts': 'export const home = process.env.HOME;\n' },
   },
+  ...[
+    'state.clusterVersion >= 7',
+    'state.clusterVersion === 7',
+    'WIDGETS_VERSION > clusterVersion',
+    'known < FEATURE_VERSIONS.samples',
+    'known >= ALERTING_VERSION',
+  ].map((comparison) => ({
+    rule: 'version-comparison',
+    files: { [core]: `export const apply = ${comparison};\n` },
+  })),
+  {
+    rule: 'version-comparison',
+    files: {
+      'libs/cluster/README.md': 'Membership.',
+      'libs/cluster/package.json': '{ "exports": { ".": "./src/index.ts" } }',
+      'libs/cluster/src/index.ts': 'export const isOld = member.version < 8;\n',
+    },
+  },
   { rule: 'export-star', files: { 'libs/partition/src/index.ts': "export * from './apply.ts';\n" } },
   { rule: 'default-export', files: { [core]: 'const apply = 1;\nexport default apply;\n' } },
   { rule: 'switched-off-test', files: { 'libs/partition/src/apply.spec.ts': "test.skip('x', () => {});\n" } },

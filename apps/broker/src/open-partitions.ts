@@ -2,7 +2,6 @@
 import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import { getHeapStatistics } from 'node:v8';
-import { PACKED_HISTORY_VERSION, ROUNDING_VERSION, STORAGE_ROUTES_VERSION } from '@ringwatch/cluster';
 import {
   ClusterLosses,
   ControlGroup,
@@ -24,14 +23,8 @@ import {
   type MemoryPlan,
   type Reconciliation,
 } from '@ringwatch/cluster-node';
-import {
-  CLOCK_CORRECTION_VERSION,
-  HISTORY_BLOCKS_VERSION,
-  HOST_KINDS_VERSION,
-  HOST_RESERVE_VERSION,
-  SAMPLE_ROLLUPS_VERSION,
-} from '@ringwatch/cluster/internal';
 import { toFault, type Clock } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { RESERVE_FRACTION } from '@ringwatch/kernel/internal/shares';
 import type { MetricsStore } from '@ringwatch/metrics-store';
 import type { StorageClusters } from '@ringwatch/metrics-store/internal';
@@ -116,7 +109,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     // A migration reads the store without its blocks.
     if (sealed !== undefined)
       sealed.isAllowed = () =>
-        control.state.clusterVersion >= HISTORY_BLOCKS_VERSION && clusterGap() === undefined;
+        hasFeature(control.state.clusterVersion, 'historyBlocks') && clusterGap() === undefined;
     const peering = { state: () => control.state, channels, credentials, clock: guardedClock };
     const { history, ...copying } = openHistory({ store, sealed, membership, ...peering, logger });
     const retention = await openRetentionHistory({ ...config, settings, clock: guardedClock, logger });
@@ -139,7 +132,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
         withRestartGap(targetAt(partition), () => control.state.copies?.restartedAtMs(partition)),
       otherTarget: targetAt,
       pastRetentionsOf: (hostId) => retention.pastOf(hostId),
-      allowsSampleRollups: () => control.state.clusterVersion >= SAMPLE_ROLLUPS_VERSION,
+      allowsSampleRollups: () => hasFeature(control.state.clusterVersion, 'sampleRollups'),
       seriesLimits: () => settings.current.limits,
       onSampleConflict: options.onSampleConflict,
       settings: () =>
@@ -331,15 +324,15 @@ function reconcile(
  */
 function partitionSettings(settings: SettingsHolder, isShared: boolean, version: number): PartitionSettings {
   const { newHostsPerHourMax, newSchemasPerHostHourMax } = settings.current.limits;
-  const isPacked = version >= PACKED_HISTORY_VERSION;
-  const isRounding = version >= ROUNDING_VERSION;
-  const hasBuckets = version >= HISTORY_BLOCKS_VERSION;
+  const isPacked = hasFeature(version, 'packedHistory');
+  const isRounding = hasFeature(version, 'rounding');
+  const hasBuckets = hasFeature(version, 'buckets');
   const routing = isShared
-    ? version >= STORAGE_ROUTES_VERSION && settings.routing({ isPacked, isRounding, hasBuckets })
+    ? hasFeature(version, 'storageRoutes') && settings.routing({ isPacked, isRounding, hasBuckets })
     : isRounding && settings.localRouting(hasBuckets);
-  const others = version >= HOST_KINDS_VERSION && { otherHostsFactor: OTHER_HOSTS_FACTOR };
-  const reserve = version >= HOST_RESERVE_VERSION && { newHostsReserve: RESERVE_FRACTION };
-  const correction = version >= CLOCK_CORRECTION_VERSION && { correctsClock: true };
+  const others = hasFeature(version, 'hostKinds') && { otherHostsFactor: OTHER_HOSTS_FACTOR };
+  const reserve = hasFeature(version, 'hostReserve') && { newHostsReserve: RESERVE_FRACTION };
+  const correction = hasFeature(version, 'clockCorrection') && { correctsClock: true };
   const storage = routing && { storage: routing };
   return { newHostsPerHourMax, newSchemasPerHostHourMax, ...others, ...reserve, ...correction, ...storage };
 }

@@ -6,6 +6,7 @@
 import { BROKER_SERVICE, BrokerQueries } from '@ringwatch/broker-client';
 import { ServiceAddresses, type EmbeddedConsul } from '@ringwatch/consul-client';
 import { Fault, toFault } from '@ringwatch/kernel';
+import { hasFeature, type ClusterFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { systemClock } from '@ringwatch/kernel/system';
 import { formatHostPort, type ConsulLogin } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';
@@ -29,10 +30,10 @@ export class ClusterVersion {
   constructor(private readonly options: ClusterVersionOptions) {}
 
   /** @throws {Fault} `unavailable`, reason `cluster_version_unknown`, if no broker responds. */
-  async isAtLeast(version: number): Promise<boolean> {
-    if (this.#known.version < version || systemClock.monotonicMs() >= this.#known.untilMs)
+  async has(feature: ClusterFeature): Promise<boolean> {
+    if (!hasFeature(this.#known.version, feature) || systemClock.monotonicMs() >= this.#known.untilMs)
       this.#known = { version: await this.#read(), untilMs: systemClock.monotonicMs() + TRUSTED_MS };
-    return this.#known.version >= version;
+    return hasFeature(this.#known.version, feature);
   }
 
   async #read(): Promise<number> {

@@ -1,11 +1,5 @@
 import { join } from 'node:path';
 import { checkRuleDocument } from '@ringwatch/alerting';
-import { ALERTING_VERSION } from '@ringwatch/cluster';
-import {
-  HISTORY_BLOCKS_VERSION,
-  RULE_FILES_VERSION,
-  SERIES_DELETION_VERSION,
-} from '@ringwatch/cluster/internal';
 import { ConfigStore, RedisCopy } from '@ringwatch/config-store';
 import { ConsulKv, EmbeddedConsul, type KvStore } from '@ringwatch/consul-client';
 import { checkDashboard } from '@ringwatch/dashboards/schema';
@@ -45,10 +39,10 @@ export async function openConfigStore(
   const version = new ClusterVersion({ brokers, consul: login, embedded, certificates });
   const alertRules = {
     check: checkRuleDocument,
-    isFinalised: () => version.isAtLeast(ALERTING_VERSION),
-    hasRuleFiles: () => version.isAtLeast(RULE_FILES_VERSION),
-    hasDropRules: () => version.isAtLeast(SERIES_DELETION_VERSION),
-    hasBuckets: () => version.isAtLeast(HISTORY_BLOCKS_VERSION),
+    isFinalised: () => version.has('extendedDocuments'),
+    hasRuleFiles: () => version.has('ruleFiles'),
+    hasDropRules: () => version.has('dropRules'),
+    hasBuckets: () => version.has('buckets'),
     checkSelector: parseSelector,
   };
   const store = new ConfigStore({

@@ -7,10 +7,10 @@ import { HostScope, PATTERNS_MAX } from '@ringwatch/access';
 import { encodeRules, NOT_DURABLE, type RuleEvaluator } from '@ringwatch/alerting';
 import { LISTING_BYTES_MAX, type AlertRoutes, type SilenceIndex } from '@ringwatch/alerting/internal';
 import { MESSAGE_BYTES_MAX } from '@ringwatch/broker-client';
-import { ALERTING_VERSION } from '@ringwatch/cluster';
 import type { ControlGroup } from '@ringwatch/cluster-node';
 import type { GetRulesReply, GetRulesRequest } from '@ringwatch/contracts';
 import { Fault, type Clock } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import type { LeaderClient } from './leader-client.ts';
 
 /**
@@ -86,7 +86,7 @@ export class RuleListing {
     const warnings = [
       !evaluator.isEvaluating && NOT_EVALUATING,
       isValidating && 'the broker is still validating rules, so some are missing or outdated',
-      control.state.clusterVersion < ALERTING_VERSION && NOT_DURABLE,
+      !hasFeature(control.state.clusterVersion, 'committedAlerts') && NOT_DURABLE,
       omittedRules > 0 &&
         `${omittedRules} rules are omitted, inactive rules first; "ringwatch rules list" shows all`,
       omitted > 0 && `${omitted} alerts are omitted: the response is limited to ${bytesMax} bytes`,

@@ -1,9 +1,10 @@
 /** Reads and restores the silences of a backup, through any broker. */
 import { checkSilence } from '@ringwatch/alerting/internal';
 import type { ControlGroup } from '@ringwatch/cluster-node';
-import { SILENCE_SHARES_VERSION, type Silence } from '@ringwatch/cluster/internal';
+import type { Silence } from '@ringwatch/cluster/internal';
 import type { SilencesReply } from '@ringwatch/contracts';
 import type { Clock } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import type { LeaderClient } from './leader-client.ts';
 
 const LIST_TIMEOUT_MS = 5_000;
@@ -39,7 +40,7 @@ export class SilenceBackup {
     if (known !== undefined) return known.endsAtMs > atMs;
     if (silence.endsAtMs <= atMs) return false;
     checkSilence(silence, atMs);
-    const stored = clusterVersion >= SILENCE_SHARES_VERSION ? { ...silence, client: CLIENT } : silence;
+    const stored = hasFeature(clusterVersion, 'silenceShares') ? { ...silence, client: CLIENT } : silence;
     const guardedMs = Math.min(atMs, this.guardedClock.nowMs());
     await this.control.propose({ kind: 'silence', silence: stored, atMs: guardedMs, by });
     return true;

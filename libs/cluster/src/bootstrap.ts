@@ -10,7 +10,8 @@
  */
 import { emptyMap, nextMap } from '@ringwatch/hash-ring';
 import { createHash } from 'node:crypto';
-import { PARTIAL_PLACEMENT_VERSION, type MemberProfile } from './control-entry.ts';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
+import type { MemberProfile } from './control-entry.ts';
 import type { InitialCluster } from './control-state.ts';
 
 /** A broker's response to a discovery request. */
@@ -118,7 +119,7 @@ function initialConfiguration(
 ): InitialCluster {
   const { partitions, partialReplicas } = options;
   const members = ids.map((id) => greetings.find(({ member }) => member.id === id)?.member as MemberProfile);
-  const isPartial = members.every(({ version }) => version >= PARTIAL_PLACEMENT_VERSION);
+  const isPartial = members.every(({ version }) => hasFeature(version, 'partialPlacement'));
   const replicas = (isPartial ? partialReplicas : undefined) ?? options.replicas ?? 3;
   const { map } = nextMap(emptyMap(partitions), members, { replicas });
   const clusterId = createHash('sha256').update(ids.join('\n')).digest('hex').slice(0, 32);

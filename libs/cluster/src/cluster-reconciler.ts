@@ -15,8 +15,9 @@
  * Tested by the simulation in libs/testing/src/cluster-simulation.
  */
 import type { Clock } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import type { NodeId } from '@ringwatch/raft';
-import { MEMBER_NAMES_VERSION, versionFor, type MemberProfile } from './control-entry.ts';
+import { versionFor, type MemberProfile } from './control-entry.ts';
 import type { ControlPort } from './control-port.ts';
 import type { ControlState } from './control-state.ts';
 import { controlVotersOf, dutiesOf, HOLD_DOWN_MS, type DutyOptions } from './duties.ts';
@@ -61,7 +62,7 @@ export class ClusterReconciler {
   /** Proposes a `join` entry if this member is marked down or its profile has changed. */
   async #announceProfile(): Promise<void> {
     const { control } = this.options;
-    const hasNames = control.state.clusterVersion >= MEMBER_NAMES_VERSION;
+    const hasNames = hasFeature(control.state.clusterVersion, 'memberNames');
     const member = hasNames ? this.options.member : { ...this.options.member, name: undefined };
     const known = control.state.members.get(member.id);
     if (known === undefined || control.group.lead === 0) return;

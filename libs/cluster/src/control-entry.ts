@@ -3,6 +3,7 @@
  * leader's time, "kind": …, …}`. See docs/internals/formats/control-entry.md.
  */
 import { Fault } from '@ringwatch/kernel';
+import { FEATURE_VERSIONS, type ClusterFeature } from '@ringwatch/kernel/internal/cluster-features';
 import type { AlertsChange } from './alert-table.ts';
 import type { BackupScheduleChange } from './backup-schedules.ts';
 import type { DeliveriesChange } from './delivery-table.ts';
@@ -24,7 +25,7 @@ export interface MemberAddresses {
 export interface MemberProfile {
   /** The id of its data folder. A broker whose disk was wiped is a new member. */
   readonly id: string;
-  /** The process name. A member announces it after joining, from {@link MEMBER_NAMES_VERSION}. */
+  /** The process name. A member announces it after joining, from {@link 'memberNames'}. */
   readonly name?: string | undefined;
   readonly addresses: MemberAddresses;
   readonly zone: string;
@@ -128,105 +129,51 @@ type ControlChange =
 
 /** The newest version that this release supports. Its entries are written once every member supports it. */
 export const CLUSTER_VERSION = 10;
-/** The first version in which partitions support several storage clusters. */
-export const STORAGE_ROUTES_VERSION = 4;
-/** The first version in which partitions support the packed storage tier. */
-export const PACKED_HISTORY_VERSION = 5;
-/** The first version in which leaders round values as routes specify. */
-export const ROUNDING_VERSION = 6;
-/** The first version with committed alert state and the extended fields of alerting rules. */
-export const ALERTING_VERSION = 7;
-/** The first version in which brokers take their settings from the control log. */
-export const COMMITTED_SETTINGS_VERSION = 7;
-/** The first version in which a broker holds only the partitions that the map assigns to it. */
-export const PARTIAL_PLACEMENT_VERSION = 7;
-/** The cluster version from which the log and the stores hold imported samples. */
-export const SAMPLES_VERSION = 7;
-/** The first version in which rules belong to files, and their templates may run queries. */
-export const RULE_FILES_VERSION = 8;
-/**
- * The first version in which stores hold rollups of imported series. Older brokers neither move nor delete
- * them.
- */
-export const SAMPLE_ROLLUPS_VERSION = 8;
-/** The first version in which the control log has the process names of members. */
-export const MEMBER_NAMES_VERSION = 8;
-
-/** The first version with a separate quota for hosts that are not machines. */
-export const HOST_KINDS_VERSION = 8;
-/** The first version in which the agent's series can have node exporter's names. */
-export const ALIASES_VERSION = 8;
-/** The first version with imported series keys above 4,096 bytes, and with shortened host ids. */
-export const LONG_SERIES_VERSION = 8;
-/** The first version with silences. */
-const SILENCES_VERSION = 8;
-/** The first version whose silences name their client. */
-export const SILENCE_SHARES_VERSION = 9;
-/** The first version that deduplicates Prometheus HA pairs. */
-const HA_PAIRS_VERSION = 8;
-/** The first version with leases, shares, replica activity and manual failovers of HA pairs. */
-export const HA_LEASES_VERSION = 9;
-/** The first version in which reports and HA leases from the future do not outrank current data. */
-export const CLOCK_CORRECTION_VERSION = 10;
-/** The first version whose quotas of new hosts have a reserve. */
-export const HOST_RESERVE_VERSION = 9;
-/** Brokers may move their history into blocks, which earlier releases cannot read or copy. */
-export const HISTORY_BLOCKS_VERSION = 9;
-/** The first cluster version whose partition logs may have series deletions, and its settings drop rules. */
-export const SERIES_DELETION_VERSION = 9;
-/** The first version that records the deliveries of notifications. */
-export const DELIVERIES_VERSION = 9;
-/** The first version in which an operator can accept a loss. */
-const ACCEPTED_LOSSES_VERSION = 9;
-/** The first version that records scheduled backups. */
-const BACKUP_SCHEDULES_VERSION = 9;
-/** The first version in which a restore may fill deleted values into an existing report. */
-export const REPORT_REFILL_VERSION = 10;
-/** The first version in which an operator can apply a retention to stored history. */
-export const APPLIED_RETENTION_VERSION = 10;
-/** The first version in which a host can be retired. */
-export const RETIRED_HOSTS_VERSION = 10;
 
 const FORMAT = 1;
-/** The cluster version that introduced each kind of entry. */
-const KINDS: Readonly<Record<ControlEntry['kind'], number>> = {
-  join: 1,
-  state: 1,
-  weight: 1,
-  forget: 1,
-  map: 1,
-  moved: 1,
-  version: 1,
-  maintenance: 2,
-  moves: 2,
-  copying: 3,
-  alerts: ALERTING_VERSION,
-  settings: COMMITTED_SETTINGS_VERSION,
-  copy: PARTIAL_PLACEMENT_VERSION,
-  release: PARTIAL_PLACEMENT_VERSION,
-  recover: PARTIAL_PLACEMENT_VERSION,
-  silence: SILENCES_VERSION,
-  unsilence: SILENCES_VERSION,
-  elect: HA_PAIRS_VERSION,
-  standby: HA_LEASES_VERSION,
-  failover: HA_LEASES_VERSION,
-  accept: ACCEPTED_LOSSES_VERSION,
-  deliveries: DELIVERIES_VERSION,
-  backup: BACKUP_SCHEDULES_VERSION,
-  restore: HISTORY_BLOCKS_VERSION,
+/** The feature that introduced each kind of entry. */
+const KINDS: Readonly<Record<ControlEntry['kind'], ClusterFeature>> = {
+  join: 'membership',
+  state: 'membership',
+  weight: 'membership',
+  forget: 'membership',
+  map: 'membership',
+  moved: 'membership',
+  version: 'membership',
+  maintenance: 'maintenance',
+  moves: 'pausedMoves',
+  copying: 'copyRateLimit',
+  alerts: 'committedAlerts',
+  settings: 'committedSettings',
+  copy: 'partialPlacement',
+  release: 'partialPlacement',
+  recover: 'coordinatedRecovery',
+  silence: 'silences',
+  unsilence: 'silences',
+  elect: 'haPairs',
+  standby: 'haLeases',
+  failover: 'haLeases',
+  accept: 'acceptedLosses',
+  deliveries: 'deliveries',
+  backup: 'backupSchedules',
+  restore: 'historyBlocks',
 };
 
 /** Returns the cluster version required to write `entry`, or Infinity for an unknown kind. */
 export function versionFor(entry: ControlEntry): number {
+  return Object.hasOwn(KINDS, entry.kind) ? FEATURE_VERSIONS[requiredFeature(entry)] : Infinity;
+}
+
+function requiredFeature(entry: ControlEntry): ClusterFeature {
   if (entry.kind === 'alerts' && entry.set.some(({ queried }) => queried !== undefined))
-    return RULE_FILES_VERSION;
-  if (entry.kind === 'silence' && entry.silence.client !== undefined) return SILENCE_SHARES_VERSION;
-  if (entry.kind === 'elect' && entry.restarts) return CLOCK_CORRECTION_VERSION;
-  if (entry.kind === 'elect' && entry.lease !== undefined) return HA_LEASES_VERSION;
-  if (entry.kind === 'join' && entry.member.name !== undefined) return MEMBER_NAMES_VERSION;
-  if (entry.kind === 'moved' && entry.learners !== undefined) return PARTIAL_PLACEMENT_VERSION;
-  if (entry.kind === 'moved' && entry.rising !== undefined) return 2;
-  return Object.hasOwn(KINDS, entry.kind) ? KINDS[entry.kind] : Infinity;
+    return 'templateQueries';
+  if (entry.kind === 'silence' && entry.silence.client !== undefined) return 'silenceShares';
+  if (entry.kind === 'elect' && entry.restarts) return 'clockCorrection';
+  if (entry.kind === 'elect' && entry.lease !== undefined) return 'haLeases';
+  if (entry.kind === 'join' && entry.member.name !== undefined) return 'memberNames';
+  if (entry.kind === 'moved' && entry.learners !== undefined) return 'partialPlacement';
+  if (entry.kind === 'moved' && entry.rising !== undefined) return 'risingVoters';
+  return KINDS[entry.kind];
 }
 
 export function encodeControl(entry: ControlEntry, timeMs: number): Buffer {

@@ -15,6 +15,7 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import { emptyMap, type PartitionMap } from '@ringwatch/hash-ring';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { AlertTable, type RuleAlerts, type RuleAlertsSnapshot } from './alert-table.ts';
 import { changeSchedules, type BackupSchedule } from './backup-schedules.ts';
 import type { ClusterMember, PartitionPlacement } from './cluster-topology.ts';
@@ -22,13 +23,7 @@ import { DeliveryTable, type DeliveriesSnapshot } from './delivery-table.ts';
 import { HaTable, type HaElection } from './ha-table.ts';
 import { mergeLosses, type Loss } from './loss-table.ts';
 import { SettingsTable, type SettingsSnapshot } from './settings-table.ts';
-import {
-  DELIVERIES_VERSION,
-  PARTIAL_PLACEMENT_VERSION,
-  readControl,
-  type ControlEntry,
-  type MemberProfile,
-} from './control-entry.ts';
+import { readControl, type ControlEntry, type MemberProfile } from './control-entry.ts';
 import { copiesOn, CopyTable, FULL_COPY_MEMBERS_MAX, refusal, type CopiesSnapshot } from './copy-table.ts';
 import {
   joinRefusal,
@@ -373,7 +368,7 @@ export class ControlState {
     const old = Array.from(this.#members.values()).find((member) => member.version < version);
     if (old !== undefined)
       return refusal('old_release', `${old.id} has version ${old.version}: upgrade all brokers first`);
-    if (this.#clusterVersion < DELIVERIES_VERSION && version >= DELIVERIES_VERSION)
+    if (!hasFeature(this.#clusterVersion, 'deliveries') && hasFeature(version, 'deliveries'))
       this.#deliveries.begin(timeMs);
     this.#clusterVersion = Math.max(this.#clusterVersion, version);
     this.#trackCopies();
@@ -382,7 +377,7 @@ export class ControlState {
 
   /** Starts the copy table at version 7. Any member of an older cluster may have the only full history. */
   #trackCopies(snapshot?: CopiesSnapshot): void {
-    if (this.#clusterVersion < PARTIAL_PLACEMENT_VERSION || this.#copies !== undefined) return;
+    if (!hasFeature(this.#clusterVersion, 'partialPlacement') || this.#copies !== undefined) return;
     const everyone = (): readonly string[][] => this.#placements.map(() => [...this.#members.keys()]);
     this.#copies = new CopyTable(this, snapshot ?? copiesOn(everyone(), 'unverified'));
   }

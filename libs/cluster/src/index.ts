@@ -1,11 +1,5 @@
 export {
-  ALERTING_VERSION,
   CLUSTER_VERSION,
-  PACKED_HISTORY_VERSION,
-  PARTIAL_PLACEMENT_VERSION,
-  SAMPLES_VERSION,
-  ROUNDING_VERSION,
-  STORAGE_ROUTES_VERSION,
   encodeControl,
   readControl,
   versionFor,
@@ -15,6 +9,14 @@ export {
 } from './control-entry.ts';
 export { ClusterReconciler, type ReconcilerOptions } from './cluster-reconciler.ts';
 export type { ControlPort } from './control-port.ts';
+export {
+  ALERTING_VERSION,
+  PACKED_HISTORY_VERSION,
+  PARTIAL_PLACEMENT_VERSION,
+  ROUNDING_VERSION,
+  SAMPLES_VERSION,
+  STORAGE_ROUTES_VERSION,
+} from './released-versions.ts';
 export { ControlMachine } from './control-machine.ts';
 export {
   ControlState,

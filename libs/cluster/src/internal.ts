@@ -6,7 +6,6 @@ export {
   type RuleAlerts,
   type StoredAlert,
 } from './alert-table.ts';
-export { COMMITTED_SETTINGS_VERSION } from './control-entry.ts';
 export {
   SETTINGS_ENTRY_BYTES_MAX,
   settingsBytesOf,
@@ -18,15 +17,6 @@ export {
 export type { CopyState, RecoveredCopy } from './control-entry.ts';
 export { FULL_COPY_MEMBERS_MAX, type CopyTable } from './copy-table.ts';
 export { BROKERS_MAX } from './member-refusals.ts';
-export {
-  ALIASES_VERSION,
-  HOST_KINDS_VERSION,
-  HOST_RESERVE_VERSION,
-  LONG_SERIES_VERSION,
-  RULE_FILES_VERSION,
-  SILENCE_SHARES_VERSION,
-  SAMPLE_ROLLUPS_VERSION,
-} from './control-entry.ts';
 export { SILENCES_MAX, tooManySilences, type Silence } from './silence-table.ts';
 export { ID_PREFIX_CHARS, isReplaced, memberNameOf } from './member-names.ts';
 export { rulePeersOf } from './rule-peers.ts';
@@ -36,12 +26,6 @@ export {
   type BalanceThresholds,
   type LoadSample,
 } from './leader-balance.ts';
-export {
-  CLOCK_CORRECTION_VERSION,
-  HA_LEASES_VERSION,
-  HISTORY_BLOCKS_VERSION,
-  SERIES_DELETION_VERSION,
-} from './control-entry.ts';
 export { HA_HASHES_MAX, HA_REPLICAS_MAX, type ReplicaActivity, type ReplicaStatus } from './ha-replicas.ts';
 export {
   admitsPair,
@@ -54,7 +38,6 @@ export {
   type HaElection,
 } from './ha-table.ts';
 export { isAccepted, LOSS_CAUSES, mergeLosses, type Loss } from './loss-table.ts';
-export { DELIVERIES_VERSION } from './control-entry.ts';
 export {
   DeliveryTable,
   type DeliveriesChange,
@@ -66,4 +49,3 @@ export {
   type RecentMessage,
 } from './delivery-table.ts';
 export { BrokenLinks, type LinkView } from './broken-links.ts';
-export { APPLIED_RETENTION_VERSION, REPORT_REFILL_VERSION, RETIRED_HOSTS_VERSION } from './control-entry.ts';

@@ -1,12 +1,13 @@
+import { FEATURE_VERSIONS } from '@ringwatch/kernel/internal/cluster-features';
 import { expect, test } from 'vitest';
-import { encodeControl, PARTIAL_PLACEMENT_VERSION, type ControlEntry } from './control-entry.ts';
+import { encodeControl, type ControlEntry } from './control-entry.ts';
 import { ControlState } from './control-state.ts';
 
 const addresses = { http: '', grpc: '', cluster: '', raft: '' };
 
 function fiveBrokers(): ControlState {
   const members = ['a', 'b', 'c', 'd', 'e'].map((id) => {
-    return { id, zone: id, weight: 1, version: PARTIAL_PLACEMENT_VERSION, addresses };
+    return { id, zone: id, weight: 1, version: FEATURE_VERSIONS.partialPlacement, addresses };
   });
   const replicas = [
     ['a', 'c', 'd'],

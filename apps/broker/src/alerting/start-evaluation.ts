@@ -19,12 +19,11 @@ import {
   type EvaluatorOptions,
   type RuleQuery,
 } from '@ringwatch/alerting/internal';
-import { ALERTING_VERSION } from '@ringwatch/cluster';
 import type { ControlGroup, Partitions, WriteAvailability } from '@ringwatch/cluster-node';
-import { DELIVERIES_VERSION, RULE_FILES_VERSION } from '@ringwatch/cluster/internal';
 import type { ConfigReader } from '@ringwatch/config-store';
 import type { FairIngest } from '@ringwatch/ingest';
 import type { Clock } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { systemRandom as random } from '@ringwatch/kernel/system';
 import type { Receivers } from '@ringwatch/receivers';
 import type { ServiceProcess } from '@ringwatch/service';
@@ -143,7 +142,7 @@ function openQueries({ process, self, control, partitions, readPath }: Evaluatio
   const { thread, clock } = readPath;
   const external = externalOf(process.config);
   const withSettings = (request: RuleQuery): RuleQuery => {
-    const allowsQueries = control.state.clusterVersion >= RULE_FILES_VERSION;
+    const allowsQueries = hasFeature(control.state.clusterVersion, 'templateQueries');
     return { ...request, ...external, allowsQueries, acceptedLosses: control.state.acceptedLosses };
   };
   const run: RunRuleQuery = (request, signal) => thread.run('rule', request, signal);
@@ -169,13 +168,13 @@ function alertLogOf(control: ControlGroup): AlertLog & DeliveryLog {
       return control.leaderTerm;
     },
     get isDurable() {
-      return control.state.clusterVersion >= ALERTING_VERSION;
+      return hasFeature(control.state.clusterVersion, 'committedAlerts');
     },
     get committed() {
       return control.state.alerts;
     },
     get recordsDeliveries() {
-      return control.state.clusterVersion >= DELIVERIES_VERSION;
+      return hasFeature(control.state.clusterVersion, 'deliveries');
     },
     readDeliveries: () => control.state.deliveries.snapshot(),
     commitDeliveries: (change) => control.proposeHere({ kind: 'deliveries', ...change }),

@@ -1,5 +1,4 @@
 import { Module, type DynamicModule } from '@nestjs/common';
-import { ALERTING_VERSION } from '@ringwatch/cluster';
 import { Partitions, type ControlGroup } from '@ringwatch/cluster-node';
 import {
   countLive,
@@ -14,6 +13,7 @@ import {
   SystemIngest,
 } from '@ringwatch/ingest';
 import type { Clock } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { targetLabels } from '@ringwatch/query';
 import { SeriesBudget } from '@ringwatch/replica/internal';
 import { publishLimitUses, type ServiceProcess } from '@ringwatch/service';
@@ -81,7 +81,7 @@ export class IngestModule {
       clock,
       onDropped: (samples) => dropped.inc(samples),
     });
-    const isSupported = (): boolean => control.state.clusterVersion >= ALERTING_VERSION;
+    const isSupported = (): boolean => hasFeature(control.state.clusterVersion, 'selfReports');
     return {
       module: IngestModule,
       controllers: [

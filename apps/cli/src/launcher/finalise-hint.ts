@@ -1,12 +1,15 @@
 /** Reminds the user to finalise an upgrade. The launcher upgrades all its brokers at once, so it is due. */
-import { ALERTING_VERSION, CLUSTER_VERSION } from '@ringwatch/cluster';
+import { CLUSTER_VERSION } from '@ringwatch/cluster';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { getJson } from './local-json.ts';
 
 /** Resolves with undefined if the cluster is finalised, or if the broker does not report its version. */
 export async function finaliseHint(brokerUrl: string): Promise<string | undefined> {
   const version = await clusterVersionAt(brokerUrl).catch(() => undefined);
   if (version === undefined || version >= CLUSTER_VERSION) return undefined;
-  const effect = version < ALERTING_VERSION ? 'Alerts do not survive a restart' : 'Some new features are off';
+  const effect = !hasFeature(version, 'committedAlerts')
+    ? 'Alerts do not survive a restart'
+    : 'Some new features are off';
   return `  This data was written by an earlier release. ${effect} until you run:
 
     npx ringwatch --broker ${brokerUrl} finalise

@@ -1,5 +1,6 @@
 /** Converts the cluster status into one table row per broker. */
 import type { BrokerLoad, Cluster, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { naturalOrder } from '../format/natural-order.ts';
 
 /** `silent`: the broker has missed heartbeats but is not yet declared down. */
@@ -33,8 +34,6 @@ export interface BrokerRow {
 }
 
 const NAME_CHARS = 8;
-/** Below this cluster version, every broker has a replica of every partition. */
-const PARTIAL_PLACEMENT_VERSION = 7;
 /** Brokers exchange heartbeats every second. */
 const SILENT_AFTER_MS = 3_000;
 
@@ -49,7 +48,7 @@ export function brokerRows(cluster: Cluster): readonly BrokerRow[] {
     const load = cluster.load?.brokers.find((broker) => broker.id === id);
     const open = new Set(load?.replicas.map(({ partition }) => partition));
     const hasReplica = (partition: number): boolean =>
-      version < PARTIAL_PLACEMENT_VERSION || open.has(partition);
+      !hasFeature(version, 'partialPlacement') || open.has(partition);
     return {
       id,
       name: brokerName(cluster, id),

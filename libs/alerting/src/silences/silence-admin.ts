@@ -1,13 +1,9 @@
 /** Validates, creates, expires and lists silences for a caller with a scope of hosts. */
 import type { HostScope } from '@ringwatch/access';
 import type { ControlEntry } from '@ringwatch/cluster';
-import {
-  SILENCE_SHARES_VERSION,
-  SILENCES_MAX,
-  tooManySilences,
-  type Silence,
-} from '@ringwatch/cluster/internal';
+import { SILENCES_MAX, tooManySilences, type Silence } from '@ringwatch/cluster/internal';
 import { Fault, type Clock } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { Holdings, Shares, UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
 import { RegexBudget } from '@ringwatch/promql/internal';
 import { LabelFilter } from './label-filter.ts';
@@ -56,7 +52,7 @@ export class SilenceAdmin {
     const atMs = this.clock.nowMs();
     const silence = { ...wanted, startsAtMs: Math.max(wanted.startsAtMs, atMs) };
     checkSilence(silence, atMs);
-    const hasShares = this.log.state.clusterVersion >= SILENCE_SHARES_VERSION;
+    const hasShares = hasFeature(this.log.state.clusterVersion, 'silenceShares');
     if (hasShares) this.#checkShare(silence, client, atMs);
     const stored = hasShares ? { ...silence, client } : silence;
     this.#proposed.add(stored);

@@ -1,5 +1,4 @@
 /** Lists the blocks of a restore in this broker's replicas. Every method is idempotent. */
-import { HISTORY_BLOCKS_VERSION } from '@ringwatch/cluster/internal';
 import {
   BlockReader,
   createBlockName,
@@ -9,6 +8,7 @@ import {
   type LiveBlock,
 } from '@ringwatch/history-blocks';
 import { Fault, isSystemHost } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { isReadable } from '@ringwatch/replica/internal';
 import type { SealedHistory, SealedStore, SharedHistory } from '@ringwatch/sealing';
 import { adoptBlocks } from '../hosting/adopt-blocks.ts';
@@ -68,7 +68,7 @@ export class BlockRestore {
     return {
       partition: partitions.partitionOf(hostId),
       keptMs: settings.keptMsOf(hostId),
-      acceptsBlocks: control.state.clusterVersion >= HISTORY_BLOCKS_VERSION && hasBlocks,
+      acceptsBlocks: hasFeature(control.state.clusterVersion, 'historyBlocks') && hasBlocks,
       bucket,
     };
   }

@@ -1,7 +1,7 @@
 /** Serves the requests with which a restore returns deleted values to existing reports. */
-import { REPORT_REFILL_VERSION } from '@ringwatch/cluster/internal';
 import type { DropRules } from '@ringwatch/ingest';
 import { Fault } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import {
   Block,
   checkRecords,
@@ -39,7 +39,7 @@ export class ReportRefills {
   constructor(private readonly options: ReportRefillsOptions) {}
 
   get isAllowed(): boolean {
-    return this.options.control.state.clusterVersion >= REPORT_REFILL_VERSION;
+    return hasFeature(this.options.control.state.clusterVersion, 'reportRefill');
   }
 
   /** Makes the stores apply host deletions now, for which a restore waits. The leader lists its hosts. */

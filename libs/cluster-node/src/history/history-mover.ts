@@ -5,9 +5,10 @@
  *
  * Tested by history-mover.spec.ts.
  */
-import { PARTIAL_PLACEMENT_VERSION, type ControlState } from '@ringwatch/cluster';
+import type { ControlState } from '@ringwatch/cluster';
 import type { HistoryPage, HistoryRequest } from '@ringwatch/contracts';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
 import type { EmbeddedPartitions } from '@ringwatch/metrics-store/internal';
 import type { SealedStore } from '@ringwatch/sealing';
@@ -141,7 +142,7 @@ export class HistoryMover implements PartitionHistory {
   /** The replicas that this class copies to. */
   get #open(): (readonly [number, MovedReplica])[] {
     const { store, state } = this.options;
-    if (store === undefined || state().clusterVersion < PARTIAL_PLACEMENT_VERSION) return [];
+    if (store === undefined || !hasFeature(state().clusterVersion, 'historyMoves')) return [];
     return Array.from(this.#replicas?.local ?? [], ([partition, { replica }]) => [partition, replica]);
   }
 

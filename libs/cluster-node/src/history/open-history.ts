@@ -1,8 +1,9 @@
 /** Assembles a broker's history copying for both cluster versions. */
 import type { ChannelCredentials } from '@grpc/grpc-js';
-import { PARTIAL_PLACEMENT_VERSION, type ControlState } from '@ringwatch/cluster';
+import type { ControlState } from '@ringwatch/cluster';
 import { xxh32 } from '@ringwatch/hash-ring';
 import type { Clock, Logger } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
 import { EmbeddedPartitions } from '@ringwatch/metrics-store/internal';
 import type { SealedStore } from '@ringwatch/sealing';
@@ -47,7 +48,7 @@ export function openHistory(options: OpenHistoryOptions): OpenedHistory {
     ...options,
     *replicas() {
       for (const [partition, { replica }] of opened?.local ?? [])
-        if (state().clusterVersion < PARTIAL_PLACEMENT_VERSION) yield [partition, replica];
+        if (!hasFeature(state().clusterVersion, 'historyMoves')) yield [partition, replica];
     },
     others: () => {
       const others = Array.from(state().members.values()).filter(({ id }) => id !== self);

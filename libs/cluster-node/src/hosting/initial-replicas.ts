@@ -1,11 +1,7 @@
 /** Decides which replicas a starting broker opens, and with which initial Raft membership. */
-import {
-  initialGroupMembers,
-  PARTIAL_PLACEMENT_VERSION,
-  type ControlState,
-  type InitialCluster,
-} from '@ringwatch/cluster';
+import { initialGroupMembers, type ControlState, type InitialCluster } from '@ringwatch/cluster';
 import { FULL_COPY_MEMBERS_MAX } from '@ringwatch/cluster/internal';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { confStateOf, type ConfState, type NodeId } from '@ringwatch/raft';
 import { numberOf } from '../node-id.ts';
 import { holds } from './replica-reconciler.ts';
@@ -23,7 +19,7 @@ export function bootstrapMembers(
 ): ConfState | undefined {
   const { members, replicas } = founding;
   const voters = (replicas[partition] ?? []).map((id) => numberOf(founding, id));
-  const isOld = members.some(({ version }) => version < PARTIAL_PLACEMENT_VERSION);
+  const isOld = members.some(({ version }) => !hasFeature(version, 'partialPlacement'));
   if (isOld || members.length <= FULL_COPY_MEMBERS_MAX) return initialGroupMembers(founding, self, voters);
   return voters.includes(self) ? confStateOf(voters) : undefined;
 }

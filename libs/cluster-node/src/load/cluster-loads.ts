@@ -5,9 +5,10 @@
  *    it.
  * 2. Requests share one collection for {@link CACHE_MS}, so the number of viewers does not affect the peers.
  */
-import { PARTIAL_PLACEMENT_VERSION, type ClusterMember, type ControlState } from '@ringwatch/cluster';
+import type { ClusterMember, ControlState } from '@ringwatch/cluster';
 import type { BrokerLoad, ClusterLoad } from '@ringwatch/contracts';
 import type { Clock } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { listMoves } from './partition-moves.ts';
 
 export interface ClusterLoadsOptions {
@@ -52,7 +53,7 @@ export class ClusterLoads {
     const { self, state, readPeer } = this.options;
     const reads = Array.from(state().members.values(), async (member): Promise<BrokerLoad[]> => {
       if (member.id === self) return [this.readOwn()];
-      if (member.state === 'down' || member.version < PARTIAL_PLACEMENT_VERSION) return [];
+      if (member.state === 'down' || !hasFeature(member.version, 'loadReports')) return [];
       const load = await readPeer(member, PEER_TIMEOUT_MS);
       // A replacement may have taken over the member's address.
       return load.id === member.id ? [load] : [];

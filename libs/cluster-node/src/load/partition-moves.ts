@@ -1,7 +1,8 @@
 /** Combines the control state with the brokers' reports into the list of moves, and sizes a plan. */
-import { PARTIAL_PLACEMENT_VERSION, type ClusterPlan, type ControlState } from '@ringwatch/cluster';
+import type { ClusterPlan, ControlState } from '@ringwatch/cluster';
 import { FULL_COPY_MEMBERS_MAX } from '@ringwatch/cluster/internal';
 import type { BrokerLoad, PartitionMove } from '@ringwatch/contracts';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { MOVES_MAX } from '../hosting/replica-reconciler.ts';
 
 type MoveState = Pick<ControlState, 'map' | 'placements' | 'copiesOf' | 'arePaused' | 'copyBytesPerSecond'>;
@@ -79,7 +80,7 @@ export function sizePlan(
   for (const { partition, logBytes, snapshotBytes, historyBytes } of brokers.flatMap((one) => one.replicas))
     sizes.set(partition, Math.max(sizes.get(partition) ?? 0, logBytes + snapshotBytes + historyBytes));
   const copies = state.map.replicas.map((_, partition) => {
-    if (state.clusterVersion < PARTIAL_PLACEMENT_VERSION) return Number(isJoin);
+    if (!hasFeature(state.clusterVersion, 'partialPlacement')) return Number(isJoin);
     if (isJoin && state.members.size < FULL_COPY_MEMBERS_MAX) return 1;
     const added = plan.changes.find((change) => change.partition === partition)?.add ?? [];
     return added.filter((id) => state.copiesOf(partition).get(id) !== 'complete').length;

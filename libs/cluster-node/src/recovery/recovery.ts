@@ -7,9 +7,10 @@
  * 4. A partition without a surviving replica restarts empty only if the operator names it.
  * 5. Every step follows from the survivors' logs, so an interrupted recovery can be run again.
  */
-import { PARTIAL_PLACEMENT_VERSION, type ClusterMember } from '@ringwatch/cluster';
+import type { ClusterMember } from '@ringwatch/cluster';
 import type { InspectGroupsReply, InspectGroupsRequest, RecoverGroupRequest } from '@ringwatch/contracts';
 import { Fault, sleep, toFault } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import type { ThreadGroup } from '@ringwatch/raft-node';
 import type { Partitions } from '../hosting/partitions.ts';
 import type { ControlGroup } from '../membership/control-group.ts';
@@ -119,7 +120,7 @@ export class Recovery {
   }
 
   get #isCoordinated(): boolean {
-    return this.options.control.state.clusterVersion >= PARTIAL_PLACEMENT_VERSION;
+    return hasFeature(this.options.control.state.clusterVersion, 'coordinatedRecovery');
   }
 
   #localPlan(): RecoveryPlan {

@@ -1,7 +1,7 @@
 /** Removes lost members from the control state, and the former members from a restored cluster. */
-import { PARTIAL_PLACEMENT_VERSION } from '@ringwatch/cluster';
 import type { RecoveredCopy } from '@ringwatch/cluster/internal';
 import { Fault } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import type { Partitions } from '../hosting/partitions.ts';
 import type { ControlGroup } from '../membership/control-group.ts';
 import { appliedMembers, forceQuorum, hasLostQuorum, type IsLost, type LocalNode } from './force-quorum.ts';
@@ -23,7 +23,7 @@ export async function removeLostMembers(
   if (self !== undefined && staying.every(({ weight }) => weight === 0))
     await control.propose({ kind: 'weight', id: self.id, weight: 1 });
   const lost = members.filter((member) => isLost(member.nodeId));
-  if (control.state.clusterVersion >= PARTIAL_PLACEMENT_VERSION)
+  if (hasFeature(control.state.clusterVersion, 'coordinatedRecovery'))
     return control.propose({ kind: 'recover', lost: lost.map(({ id }) => id), copies });
   // Start with the members that are marked down, because the cluster does not wait for them.
   for (const { id } of lost.toSorted((a, b) => Number(b.state === 'down') - Number(a.state === 'down')))

@@ -1,7 +1,8 @@
 /** A seeded model test: one broker without replicas searches for a leader that keeps changing. */
-import { PARTIAL_PLACEMENT_VERSION, type ClusterMember } from '@ringwatch/cluster';
+import type { ClusterMember } from '@ringwatch/cluster';
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
+import { FEATURE_VERSIONS } from '@ringwatch/kernel/internal/cluster-features';
 import { afterEach, expect, test, vi } from 'vitest';
 import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { LeaderFinder, Redirect } from './leader-finder.ts';
@@ -38,7 +39,7 @@ class World {
     const members = new Map([SELF, ...OTHERS].map(memberOf));
     const state = () => ({
       members,
-      clusterVersion: PARTIAL_PLACEMENT_VERSION,
+      clusterVersion: FEATURE_VERSIONS.partialPlacement,
       placements: [{ replicas: this.recorded.map(String), term: 1 }],
       map: { epoch: 1, replicas: [this.voters.map(String)] },
     });

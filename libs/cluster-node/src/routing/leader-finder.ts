@@ -8,8 +8,8 @@
  * 4. The search skips a node that timed out until that node responds to a probe, so a frozen broker delays
  *    only the requests that were in flight.
  */
-import { PARTIAL_PLACEMENT_VERSION } from '@ringwatch/cluster';
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import type { NodeId } from '@ringwatch/raft';
 import type { PartitionDirectory, PartitionDirectoryOptions } from './partition-directory.ts';
 
@@ -86,7 +86,7 @@ export class LeaderFinder {
   #isInGroup(partition: number): boolean {
     const { state, nodeId, serves } = this.options;
     const { clusterVersion, placements, members } = state();
-    if (clusterVersion < PARTIAL_PLACEMENT_VERSION) return serves(partition);
+    if (!hasFeature(clusterVersion, 'partialPlacement')) return serves(partition);
     const voters = placements[partition]?.replicas ?? [];
     return serves(partition) && voters.some((id) => members.get(id)?.nodeId === nodeId);
   }

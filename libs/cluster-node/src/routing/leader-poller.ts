@@ -4,9 +4,9 @@
  * clients receive them as the map of leaders.
  */
 import { Metadata } from '@grpc/grpc-js';
-import { PARTIAL_PLACEMENT_VERSION } from '@ringwatch/cluster';
 import type { GetLeadershipReply, GetLeadersReply, MemberAddresses } from '@ringwatch/contracts';
 import type { Clock } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import type { PartitionDirectory, PartitionDirectoryOptions } from './partition-directory.ts';
 import type { PeerChannels } from './peer-channels.ts';
 
@@ -58,7 +58,7 @@ export class LeaderPoller {
 
   get #isPartial(): boolean {
     const { clusterVersion, members, placements } = this.options.state();
-    if (clusterVersion < PARTIAL_PLACEMENT_VERSION) return false;
+    if (!hasFeature(clusterVersion, 'partialPlacement')) return false;
     return members.size > 3 && placements.some(({ replicas }) => replicas.length < members.size);
   }
 

@@ -1,9 +1,9 @@
 /** Previews and applies the retention in force at the leaders of all partitions (decision 0066). */
 import { createHash, randomUUID } from 'node:crypto';
-import { APPLIED_RETENTION_VERSION } from '@ringwatch/cluster/internal';
 import { SETTINGS_KEY } from '@ringwatch/config-store';
 import type { ForwardRetentionReply, ForwardRetentionRequest } from '@ringwatch/contracts';
 import { Fault, Semaphore, toFault, type Clock } from '@ringwatch/kernel';
+import { FEATURE_VERSIONS, hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { controlEntry } from '@ringwatch/partition';
 import type { RetentionEntry, RetentionRule, RetentionRules } from '@ringwatch/partition/internal';
 import type { NodeId } from '@ringwatch/raft';
@@ -121,9 +121,9 @@ export class RetentionAdmin {
   async #confirmRules(digest?: string): Promise<RetentionRules> {
     const { control, settings } = this.options;
     await control.group.readIndex();
-    if (control.state.clusterVersion < APPLIED_RETENTION_VERSION) {
+    if (!hasFeature(control.state.clusterVersion, 'appliedRetention')) {
       const detail =
-        `applying a retention needs cluster version ${APPLIED_RETENTION_VERSION}; ` +
+        `applying a retention needs cluster version ${FEATURE_VERSIONS.appliedRetention}; ` +
         'upgrade all brokers and run ringwatch finalise';
       throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
     }

@@ -1,9 +1,9 @@
 /** Deletes series in all partitions, and removes the deleted data from the stores of all brokers. */
 import { randomUUID } from 'node:crypto';
 import type { ControlState } from '@ringwatch/cluster';
-import { SERIES_DELETION_VERSION } from '@ringwatch/cluster/internal';
 import type { CleanTombstonesReply, DeleteSeriesReply, DeleteSeriesRequest } from '@ringwatch/contracts';
 import { Fault, toFault } from '@ringwatch/kernel';
+import { FEATURE_VERSIONS, hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import {
   SERIES_DELETIONS_MAX,
   type DeletedSeries,
@@ -106,9 +106,9 @@ export class SeriesAdmin {
   }
 
   #checkVersion(): void {
-    if (this.options.state().clusterVersion >= SERIES_DELETION_VERSION) return;
+    if (hasFeature(this.options.state().clusterVersion, 'seriesDeletion')) return;
     const detail =
-      `deleting series needs cluster version ${SERIES_DELETION_VERSION}; ` +
+      `deleting series needs cluster version ${FEATURE_VERSIONS.seriesDeletion}; ` +
       'upgrade all brokers and run ringwatch finalise';
     throw new Fault('unavailable', detail, { reason: 'old_cluster_version' });
   }

@@ -1,4 +1,4 @@
-import { PARTIAL_PLACEMENT_VERSION } from '@ringwatch/cluster';
+import { FEATURE_VERSIONS } from '@ringwatch/kernel/internal/cluster-features';
 import { expect, test } from 'vitest';
 import type { Partitions } from '../hosting/partitions.ts';
 import { ServedPartitions } from './served-partitions.ts';
@@ -14,7 +14,7 @@ test('a replica without a leader delays one read per term, and every read names 
     serves: (partition: number) => partition === 0,
     catchUp: async () => (waits++, hosted.leader === 0 ? gaps : []),
   } as unknown as Partitions;
-  const state = { clusterVersion: PARTIAL_PLACEMENT_VERSION };
+  const state = { clusterVersion: FEATURE_VERSIONS.routedReads };
   const served = new ServedPartitions(partitions, () => state, Number);
   expect([await served.catchUp(0), await served.catchUp(0), waits]).toEqual([gaps, gaps, 1]);
   hosted.group.term++;

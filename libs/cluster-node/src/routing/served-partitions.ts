@@ -1,5 +1,6 @@
 /** Presents a broker's partitions to its read path. */
-import { PARTIAL_PLACEMENT_VERSION, type ControlState } from '@ringwatch/cluster';
+import type { ControlState } from '@ringwatch/cluster';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import type { NodeId } from '@ringwatch/raft';
 import type { Missing } from '@ringwatch/replica';
 import type { ReplicaReader } from '@ringwatch/replica/internal';
@@ -79,7 +80,7 @@ export class ServedPartitions {
    */
   #isReadHere(partition: number): boolean {
     const { partitions } = this;
-    if (this.state().clusterVersion < PARTIAL_PLACEMENT_VERSION) return true;
+    if (!hasFeature(this.state().clusterVersion, 'routedReads')) return true;
     return partitions.serves(partition) || partitions.failed.has(partition);
   }
 }

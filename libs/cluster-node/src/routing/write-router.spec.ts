@@ -6,8 +6,7 @@ import {
   type handleUnaryCall,
   type ServerDuplexStream,
 } from '@grpc/grpc-js';
-import { ControlState, PARTIAL_PLACEMENT_VERSION } from '@ringwatch/cluster';
-import { RETIRED_HOSTS_VERSION } from '@ringwatch/cluster/internal';
+import { ControlState } from '@ringwatch/cluster';
 import {
   PeerServiceService,
   type DeleteHostRequest,
@@ -19,6 +18,7 @@ import {
 import { LeaderCheck } from '@ringwatch/ingest';
 import { Fault, silentLogger, toFault } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
+import { FEATURE_VERSIONS, hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Block, encodeBlock, packValues, schemaOf, SchemaTable, type Selection } from '@ringwatch/metrics';
 import { PartitionState } from '@ringwatch/partition';
@@ -77,13 +77,13 @@ class Cluster {
   readonly #addresses = new Map<number, string>();
   readonly #routings = new Map<number, Routing>();
 
-  static async start(version = PARTIAL_PLACEMENT_VERSION): Promise<Cluster> {
+  static async start(version: number = FEATURE_VERSIONS.partialPlacement): Promise<Cluster> {
     const cluster = new Cluster();
     const addresses = { cluster: '', raft: '', grpc: '', http: '' };
     const members = NODES.map((node) => ({ id: `n${node}`, addresses, zone: '', weight: 1, version }));
     const replicas = [['n2', 'n3', 'n4']];
     const state = ControlState.founded({ clusterId: 'c', partitions: 1, members, replicas });
-    for (const node of NODES) await cluster.#start(node, state, version < PARTIAL_PLACEMENT_VERSION);
+    for (const node of NODES) await cluster.#start(node, state, !hasFeature(version, 'partialPlacement'));
     return cluster;
   }
 
@@ -298,7 +298,7 @@ test('samples follow a redirect to the leader, which returns unknown hosts on re
 });
 
 test('a retirement reaches the leader, and a sender cannot retire a scraped host', async () => {
-  const cluster = await Cluster.start(RETIRED_HOSTS_VERSION);
+  const cluster = await Cluster.start(FEATURE_VERSIONS.retiredHosts);
   cluster.leader = 4;
   await cluster.write('a');
   const request = { hostId: 'a', by: 'agent', stoppedMs: Date.now() };
@@ -313,7 +313,7 @@ test('a retirement reaches the leader, and a sender cannot retire a scraped host
 });
 
 test('no retirement is logged before the cluster is finalised', async () => {
-  const cluster = await Cluster.start(RETIRED_HOSTS_VERSION - 1);
+  const cluster = await Cluster.start(FEATURE_VERSIONS.retiredHosts - 1);
   await cluster.write('a');
   await expect(cluster.node(2).writes.retireHost({ hostId: 'a', by: 'ops' })).rejects.toThrow(
     'ringwatch finalise',

@@ -1,7 +1,6 @@
 /** Sends writes and host administration to the leaders of their partitions: this broker, or any other. */
-import { PARTIAL_PLACEMENT_VERSION, SAMPLES_VERSION } from '@ringwatch/cluster';
-import { LONG_SERIES_VERSION, RETIRED_HOSTS_VERSION } from '@ringwatch/cluster/internal';
 import { Fault, toFault } from '@ringwatch/kernel';
+import { FEATURE_VERSIONS, hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import type { Selection } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
 import type { RetireHost } from '@ringwatch/partition/internal';
@@ -43,7 +42,7 @@ export class WriteRouter {
   /** Returns the local replica's state if admission checks may use it. Older leaders run no checks. */
   stateOf(partition: number): PartitionState | undefined {
     const { partitions, state } = this.options;
-    const isUsable = partitions.serves(partition) || state().clusterVersion < PARTIAL_PLACEMENT_VERSION;
+    const isUsable = partitions.serves(partition) || !hasFeature(state().clusterVersion, 'leaderChecks');
     return isUsable ? partitions.local.get(partition)?.replica.state : undefined;
   }
 
@@ -68,12 +67,12 @@ export class WriteRouter {
 
   /** Whether every broker of the cluster can read samples in the log. */
   get acceptsSamples(): boolean {
-    return this.options.state().clusterVersion >= SAMPLES_VERSION;
+    return hasFeature(this.options.state().clusterVersion, 'samples');
   }
 
   /** Whether every broker of the cluster can query and restore series with long keys and host ids. */
   get acceptsLongSeries(): boolean {
-    return this.options.state().clusterVersion >= LONG_SERIES_VERSION;
+    return hasFeature(this.options.state().clusterVersion, 'longSeries');
   }
 
   /** As {@link submit}, for samples. */
@@ -114,9 +113,9 @@ export class WriteRouter {
   /** Retires a host through its partition's leader. @throws {Fault} as {@link LeaderFinder.run}. */
   async retireHost(request: RetireHost): Promise<void> {
     const { nodeId, partitions, peers, state } = this.options;
-    if (state().clusterVersion < RETIRED_HOSTS_VERSION) {
+    if (!hasFeature(state().clusterVersion, 'retiredHosts')) {
       const detail =
-        `retiring a host needs cluster version ${RETIRED_HOSTS_VERSION}; ` +
+        `retiring a host needs cluster version ${FEATURE_VERSIONS.retiredHosts}; ` +
         'upgrade all brokers and run ringwatch finalise';
       throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
     }

@@ -3,11 +3,12 @@
  * the configuration and the committed table starts a pass; settings-changes.ts decides what the pass commits.
  */
 import type { ControlEntry } from '@ringwatch/cluster';
-import { COMMITTED_SETTINGS_VERSION, SettingsTable } from '@ringwatch/cluster/internal';
+import { SettingsTable } from '@ringwatch/cluster/internal';
 import { abbreviateList, type Family, type SourceOfTruth } from '@ringwatch/config-store';
 import { familyOfId, Wakeup, type AuthorityState } from '@ringwatch/config-store/internal';
 import { sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { changesOf, differs, type SettingsSources } from './settings-changes.ts';
 import {
   byId,
@@ -118,7 +119,7 @@ export class SettingsCommitter {
   async #commit(signal: AbortSignal): Promise<void> {
     const { control, documents, clock, logger } = this.#options;
     const { clusterId, clusterVersion, settings } = control.state;
-    const isLeading = control.leaderTerm !== undefined && clusterVersion >= COMMITTED_SETTINGS_VERSION;
+    const isLeading = control.leaderTerm !== undefined && hasFeature(clusterVersion, 'committedSettings');
     if (!isLeading) this.#fault = undefined;
     if (!isLeading || clock.monotonicMs() < this.#retryAtMs) return;
     this.#fault = undefined;

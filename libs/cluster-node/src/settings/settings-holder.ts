@@ -3,7 +3,6 @@
  * current value on each use, so a change applies from the next request.
  */
 import type { InitialCluster } from '@ringwatch/cluster';
-import { ALIASES_VERSION } from '@ringwatch/cluster/internal';
 import {
   compareVersions,
   formatVersion,
@@ -17,6 +16,7 @@ import {
   type StorageCluster,
 } from '@ringwatch/config-store';
 import { compileGlob } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { DEFAULT_LIMITS, LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, type StorageRouting } from '@ringwatch/partition';
 import { DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
@@ -84,7 +84,7 @@ export class SettingsHolder {
   hasAliases({ members }: Pick<InitialCluster, 'members'>): boolean {
     return (
       this.#hasAliases ??
-      members.every(({ version, isMigrating }) => version >= ALIASES_VERSION && isMigrating !== true)
+      members.every(({ version, isMigrating }) => hasFeature(version, 'aliases') && isMigrating !== true)
     );
   }
 

@@ -3,10 +3,10 @@
  * the log, so with the embedded store a merge must reach every copy of the partition, including one that a
  * move is still filling. Redis needs one merge.
  */
-import { PARTIAL_PLACEMENT_VERSION, type ControlState } from '@ringwatch/cluster';
-import { SAMPLE_ROLLUPS_VERSION } from '@ringwatch/cluster/internal';
+import type { ControlState } from '@ringwatch/cluster';
 import type { GetRollupsReply } from '@ringwatch/contracts';
 import { Fault, toFault } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import type { RollupRecord } from '@ringwatch/metrics/internal';
 import type { Partitions } from '../hosting/partitions.ts';
 import { callPeer } from '../routing/call-peer.ts';
@@ -34,11 +34,11 @@ export class ClusterRollups {
   /** True if one {@link merge} reaches all stores. Otherwise the client must send it to every broker. */
   get reachesAllStores(): boolean {
     const { isShared, state } = this.options;
-    return isShared || state().clusterVersion >= PARTIAL_PLACEMENT_VERSION;
+    return isShared || hasFeature(state().clusterVersion, 'forwardedRollups');
   }
 
   get hasImported(): boolean {
-    return this.options.state().clusterVersion >= SAMPLE_ROLLUPS_VERSION;
+    return hasFeature(this.options.state().clusterVersion, 'sampleRollups');
   }
 
   /** Reads a page of rollups from `start` on, Unix seconds. @throws {Fault} if no replica responds. */

@@ -2,6 +2,7 @@
 import { readAccess } from '@ringwatch/access';
 import { checkNewDates, hasRoleList } from '@ringwatch/access/internal';
 import { Fault, toFault } from '@ringwatch/kernel';
+import { FEATURE_VERSIONS, type ClusterFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { valueOf, type FamilyValue } from '../families.ts';
 import { extendedFieldsOf, version8FieldsOf } from '../rule-schema.ts';
 import type { Change } from './change.ts';
@@ -68,7 +69,7 @@ export async function checkChange(
 
 async function requireBuckets(subject: string, checks: AlertRuleChecks | undefined): Promise<void> {
   const isSupported = (await checks?.hasBuckets?.()) ?? false;
-  if (!isSupported) throw oldCluster(subject, 9);
+  if (!isSupported) throw oldCluster(subject, 'buckets');
 }
 
 async function checkDropRules(
@@ -83,18 +84,19 @@ async function checkDropRules(
       throw new Fault('invalid_argument', detail, { reason: 'config_invalid', cause: error });
     }
   }
-  if ((await checks?.hasDropRules?.()) !== true) throw oldCluster('the setting dropSeries', 9);
+  if ((await checks?.hasDropRules?.()) !== true) throw oldCluster('the setting dropSeries', 'dropRules');
 }
 
 async function requireFinalised(subject: string, checks: AlertRuleChecks | undefined): Promise<void> {
-  if ((await checks?.isFinalised()) !== true) throw oldCluster(subject, 7);
+  if ((await checks?.isFinalised()) !== true) throw oldCluster(subject, 'extendedDocuments');
 }
 
 async function requireVersion8(subject: string, checks: AlertRuleChecks | undefined): Promise<void> {
-  if ((await checks?.hasRuleFiles?.()) !== true) throw oldCluster(subject, 8);
+  if ((await checks?.hasRuleFiles?.()) !== true) throw oldCluster(subject, 'ruleFiles');
 }
 
-function oldCluster(subject: string, version: number): Fault {
+function oldCluster(subject: string, feature: ClusterFeature): Fault {
+  const version = FEATURE_VERSIONS[feature];
   const detail =
     `${subject} requires cluster version ${version}, because older brokers cannot read it; ` +
     'upgrade every process and run "ringwatch finalise"';

@@ -1,11 +1,7 @@
 /** Lists the HA pairs with their problems, and fails a pair over for an operator. */
-import {
-  HA_HASHES_MAX,
-  HA_LEASES_VERSION,
-  type HaElection,
-  type ReplicaStatus,
-} from '@ringwatch/cluster/internal';
+import { HA_HASHES_MAX, type HaElection, type ReplicaStatus } from '@ringwatch/cluster/internal';
 import { Fault, type Clock } from '@ringwatch/kernel';
+import { FEATURE_VERSIONS, hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { preview } from '@ringwatch/metrics/internal';
 import { FAILOVER_MS, type HaSettings } from './ha-filter.ts';
 import { computeMarginMs, type ElectionLog } from './replica-election.ts';
@@ -53,8 +49,9 @@ export class HaPairs {
   async failOver(name: string, replica: string, by: string | undefined): Promise<void> {
     const { elections, clusterVersion } = this.log.state;
     const operation = `cannot fail the HA pair ${preview(name)} over to ${preview(replica)}`;
-    if (clusterVersion < HA_LEASES_VERSION) {
-      const detail = `${operation}: it needs cluster version ${HA_LEASES_VERSION}; run ringwatch finalise`;
+    if (!hasFeature(clusterVersion, 'haLeases')) {
+      const version = FEATURE_VERSIONS.haLeases;
+      const detail = `${operation}: it needs cluster version ${version}; run ringwatch finalise`;
       throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
     }
     const election = [...elections.values()].find(({ pair }) => formatPairName(pair) === name);

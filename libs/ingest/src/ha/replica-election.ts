@@ -10,8 +10,6 @@
  */
 import {
   admitsPair,
-  CLOCK_CORRECTION_VERSION,
-  HA_LEASES_VERSION,
   HA_PAIRS_MAX,
   HA_REPLICAS_MAX,
   OTHER_REPLICA,
@@ -22,6 +20,7 @@ import {
   type ReplicaActivity,
 } from '@ringwatch/cluster/internal';
 import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { isFromFuture } from '@ringwatch/kernel/internal/future';
 import { Holdings } from '@ringwatch/kernel/internal/shares';
 import { LRUCache } from 'lru-cache';
@@ -99,12 +98,12 @@ export class ReplicaElection {
   }
 
   get #hasLeases(): boolean {
-    return this.log.state.clusterVersion >= HA_LEASES_VERSION;
+    return hasFeature(this.log.state.clusterVersion, 'haLeases');
   }
 
   /** A lease from the future would drop all samples, or prevent every takeover, until its time has come. */
   #mustRestart({ samples, futureMaxMs }: Offer, current: HaElection | undefined): boolean {
-    if (current?.lease === undefined || this.log.state.clusterVersion < CLOCK_CORRECTION_VERSION)
+    if (current?.lease === undefined || !hasFeature(this.log.state.clusterVersion, 'clockCorrection'))
       return false;
     const nowMs = this.clock.nowMs();
     const isClockConfirmed = !isFromFuture(nowMs, samples.newestMs);

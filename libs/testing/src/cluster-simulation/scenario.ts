@@ -1,8 +1,9 @@
 /** The shape of a simulated cluster, and of the operations on it. */
-import { PARTIAL_PLACEMENT_VERSION, type InitialCluster, type MemberProfile } from '@ringwatch/cluster';
+import type { InitialCluster, MemberProfile } from '@ringwatch/cluster';
 import { profileOf } from '@ringwatch/cluster/fake';
 import { emptyMap, nextMap } from '@ringwatch/hash-ring';
 import { randomBelow, type Random } from '@ringwatch/kernel';
+import { FEATURE_VERSIONS } from '@ringwatch/kernel/internal/cluster-features';
 
 export interface Scenario {
   /** The number of brokers that bootstrap the cluster. */
@@ -72,7 +73,7 @@ export function foundingOf(scenario: Scenario): InitialCluster {
   const { founders, partitions, isOld } = scenario;
   const current = Array.from({ length: founders }, (_, i) => profileFor(i + 1, scenario));
   const members = isOld
-    ? current.map((one) => ({ ...one, version: PARTIAL_PLACEMENT_VERSION - 1 }))
+    ? current.map((one) => ({ ...one, version: FEATURE_VERSIONS.partialPlacement - 1 }))
     : current;
   const { replicas } = nextMap(emptyMap(partitions), members).map;
   return { clusterId: 'simulated', partitions, members, replicas };

@@ -2,9 +2,10 @@
  * The read path of one simulated process: the production routed reader, peer protocol and local reader, over
  * a model of each replica. Each partition has one host, and a record is a report with its index as timestamp.
  */
-import { PARTIAL_PLACEMENT_VERSION, type ControlState } from '@ringwatch/cluster';
+import type { ControlState } from '@ringwatch/cluster';
 import type { PartitionDirectory } from '@ringwatch/cluster-node';
 import { Fault, sleep, type Clock } from '@ringwatch/kernel';
+import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import type { Report } from '@ringwatch/metrics';
 import { LocalReader, RoutedReader, servePeerRead, type RoutedReaderOptions } from '@ringwatch/query';
 import type { Missing, RangeAnswer, Replica } from '@ringwatch/replica';
@@ -65,7 +66,7 @@ export class SimulatedReads {
       partitionCount,
       local: this.#local,
       servesAll: () =>
-        state().clusterVersion < PARTIAL_PLACEMENT_VERSION ||
+        !hasFeature(state().clusterVersion, 'routedReads') ||
         this.#partitions.every((partition) => replicas.serves(partition)),
       replicasOf: (partition) => directory.replicasOf(partition),
       call: (address, request, signal) => this.#call(address, request, signal),
