@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { GuardedClock } from '@ringwatch/kernel/internal/guarded-clock';
 import { systemClock } from '@ringwatch/kernel/system';
 import { MetricSelection } from '@ringwatch/metrics';
-import { tablesOf } from '@ringwatch/metrics-store/internal';
+import { partsOf, tablesOf } from '@ringwatch/metrics-store/internal';
 import { expect, onTestFinished, test } from 'vitest';
 import {
   createReports,
@@ -31,7 +31,7 @@ async function runAhead() {
   await target.write([...REPORTS, ...createReports('web', KEPT_DAY + DAY + AHEAD)], options);
   for (let pass = 0; pass < 3; pass++) await sealed.maintain();
   const limitTo = async (bytesMax: number): Promise<void> => {
-    Object.assign(tablesOf(store), { bytesMax });
+    Object.assign(partsOf(store).retention, { bytesMax });
     await sealed.maintain();
   };
   const readDay = (day: number) => target.range('web', day, day + DAY, Infinity);

@@ -5,8 +5,8 @@ import { decodeDay, justAfter, type Schema } from '@ringwatch/metrics';
 import {
   dropUnreadable,
   HistoryPieces,
-  type EmbeddedTables,
   type PieceKey,
+  type WindowTables,
 } from '@ringwatch/metrics-store/internal';
 import { decodePageDirectory } from '@ringwatch/samples';
 
@@ -27,7 +27,7 @@ export interface WindowListing {
 export class EmbeddedWindows {
   readonly #pieces: HistoryPieces;
 
-  constructor(private readonly tables: EmbeddedTables) {
+  constructor(private readonly tables: WindowTables) {
     this.#pieces = new HistoryPieces(tables);
   }
 
@@ -148,7 +148,7 @@ export class EmbeddedWindows {
     return { keys, end: start + DAY_SECONDS };
   }
 
-  #treeOf(kind: 'chunks' | 'pages' | 'rollups'): Pick<EmbeddedTables['pages'], 'nextWindow'> {
+  #treeOf(kind: 'chunks' | 'pages' | 'rollups'): Pick<WindowTables['pages'], 'nextWindow'> {
     return this.tables[kind === 'rollups' ? 'rollupPages' : kind];
   }
 

@@ -8,7 +8,7 @@ import {
   type Resolution,
 } from '@ringwatch/history-blocks';
 import { Fault } from '@ringwatch/kernel';
-import type { EmbeddedTables } from '@ringwatch/metrics-store/internal';
+import type { EmbeddedDatabase } from '@ringwatch/metrics-store/internal';
 
 const PARTITIONS_NOTE = 'block partitions';
 /** Followed by a partition: the {@link Extent} of its blocks of each resolution, as JSON. */
@@ -16,31 +16,31 @@ const EXTENT_NOTE = 'sealed/';
 
 type Extent = Parameters<typeof createLostBlock>[0];
 
-function expectsBlocks(tables: EmbeddedTables): boolean {
-  return tables.noteKeys(EXTENT_NOTE).length > 0;
+function expectsBlocks(database: EmbeddedDatabase): boolean {
+  return database.noteKeys(EXTENT_NOTE).length > 0;
 }
 
 /** @throws {Fault} `failed_precondition` if the blocks belong to another number of partitions. */
 export async function openCatalogues(
-  tables: EmbeddedTables,
+  database: EmbeddedDatabase,
   bucket: Bucket,
   partitionCount: number,
 ): Promise<Catalogue[]> {
-  const stored = Number(tables.recall(PARTITIONS_NOTE) || partitionCount);
-  if (stored !== partitionCount && expectsBlocks(tables)) {
+  const stored = Number(database.recall(PARTITIONS_NOTE) || partitionCount);
+  if (stored !== partitionCount && expectsBlocks(database)) {
     const detail =
-      `cannot open ${tables.folder} with ${partitionCount} partitions: ` +
+      `cannot open ${database.folder} with ${partitionCount} partitions: ` +
       `its history blocks have ${stored}`;
     const remedy = `bootstrap the cluster with --partitions (RINGWATCH_PARTITIONS) set to ${stored}`;
     throw new Fault('failed_precondition', `${detail}; ${remedy}`);
   }
   const open = async (partition: number): Promise<Catalogue> => {
     const catalogue = await LocalCatalogue.open(bucket, partition);
-    const note = tables.recall(EXTENT_NOTE + partition);
+    const note = database.recall(EXTENT_NOTE + partition);
     if (catalogue.state === 'rebuilt')
-      tables.logger.warn({ partition }, 'rebuilt the catalogue of history blocks');
+      database.logger.warn({ partition }, 'rebuilt the catalogue of history blocks');
     if (catalogue.state === 'absent' && note !== '') {
-      const problem = `the history blocks of partition ${partition} are missing from ${tables.folder}`;
+      const problem = `the history blocks of partition ${partition} are missing from ${database.folder}`;
       const blocks = (JSON.parse(note) as Extent[]).map((extent) => createLostBlock(extent, problem));
       await catalogue.commit({ kind: 'add', blocks });
     }
@@ -52,8 +52,8 @@ export async function openCatalogues(
         const before = catalogue.blocks;
         await catalogue.commit(change);
         if (catalogue.blocks === before) return;
-        tables.notes.set(PARTITIONS_NOTE, String(partitionCount));
-        tables.notes.set(EXTENT_NOTE + partition, formatExtents(catalogue.blocks));
+        database.notes.set(PARTITIONS_NOTE, String(partitionCount));
+        database.notes.set(EXTENT_NOTE + partition, formatExtents(catalogue.blocks));
       },
     };
   };

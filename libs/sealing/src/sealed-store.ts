@@ -15,10 +15,11 @@ import { Fault, Semaphore } from '@ringwatch/kernel';
 import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 import type { EmbeddedStore } from '@ringwatch/metrics-store';
 import {
+  partsOf,
   spareBytesIn,
-  tablesOf,
   targetOf,
-  type EmbeddedTables,
+  type EmbeddedDatabase,
+  type RetentionState,
   type TargetScope,
 } from '@ringwatch/metrics-store/internal';
 import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
@@ -60,7 +61,8 @@ export class SealedStore {
   isBucketFailing = (): boolean => false;
   readonly uploader: BlockUploader = new BlockUploader(this);
   readonly transfer: BlockTransfer;
-  readonly #tables: EmbeddedTables;
+  readonly #database: EmbeddedDatabase;
+  readonly #retention: RetentionState;
   readonly #windows: EmbeddedWindows;
   readonly #maintenance: Maintenance;
   readonly #turn = new Semaphore(1);
@@ -74,24 +76,27 @@ export class SealedStore {
     readonly history: SealedHistory,
   ) {
     const { store, workerUrl, onCorrupt = () => undefined } = options;
-    const tables = tablesOf(store);
+    const { database, tables, retention } = partsOf(store);
     const inline: JobRunner = {
       run: (job) => runBlockJob(history.reader.bucket, job),
       release: async () => undefined,
       interrupt: async () => undefined,
     };
     const runner = workerUrl === undefined ? inline : new JobThread(workerUrl, () => history.addresses);
-    this.transfer = new BlockTransfer(history, join(tables.folder, BLOCKS_FOLDER), (job) => runner.run(job));
-    this.#tables = tables;
+    this.transfer = new BlockTransfer(history, join(database.folder, BLOCKS_FOLDER), (job) =>
+      runner.run(job),
+    );
+    this.#database = database;
+    this.#retention = retention;
     this.#windows = new EmbeddedWindows(tables);
     const maintenance = new Maintenance({
       store,
       history,
       onCorrupt,
       windows: this.#windows,
-      logger: tables.logger,
+      logger: database.logger,
       runner,
-      spareBytes: options.spareBytes ?? (() => spareBytesIn(tables.folder)),
+      spareBytes: options.spareBytes ?? (() => spareBytesIn(database.folder)),
       awaitsUpload: (block) => this.uploader.awaitsUpload(block),
       isAllowed: () => this.isAllowed(),
       unflushedFrom: (partition) => this.unflushedFrom(partition),
@@ -99,7 +104,7 @@ export class SealedStore {
       isPaused: (partition) => this.#isPaused(partition),
     });
     this.#maintenance = maintenance;
-    tables.sealed = {
+    retention.sealed = {
       get hasBacklog() {
         return maintenance.hasBacklog;
       },
@@ -117,15 +122,15 @@ export class SealedStore {
 
   /** Call it right after the store has opened. It takes over the store's background work. */
   static async open(options: SealedStoreOptions): Promise<SealedStore> {
-    const tables = tablesOf(options.store);
-    const address: BucketAddress = { kind: 'folder', path: join(tables.folder, BLOCKS_FOLDER) };
+    const { database, retention } = partsOf(options.store);
+    const address: BucketAddress = { kind: 'folder', path: join(database.folder, BLOCKS_FOLDER) };
     const { partitionCount, wrapBucket = (plain) => plain } = options;
     const addresses = { local: address, folders: {} };
     const bucket = new BucketSet({ open: (one) => wrapBucket(openBucket(one), one) });
     bucket.update(addresses);
-    tables.isMaintained = false;
-    const catalogues = await openCatalogues(tables, bucket, partitionCount);
-    const history = new SealedHistory({ bucket, partitionCount, catalogues, clock: tables.clock });
+    retention.isMaintained = false;
+    const catalogues = await openCatalogues(database, bucket, partitionCount);
+    const history = new SealedHistory({ bucket, partitionCount, catalogues, clock: database.clock });
     history.addresses = addresses;
     const sealed = new SealedStore(options, bucket, history);
     await sealed.#maintenance.checkAtStart();
@@ -166,7 +171,7 @@ export class SealedStore {
       ...history.viewOf(partition),
       unsealedFrom: (resolution) => this.#windows.oldest(resolution),
       unrolledFrom: history.expiredWrites.rangeOf(partition).start,
-      keptSince: this.#tables.keptSince,
+      keptSince: this.#retention.keptSince,
     });
     const target = withBlocks(this.#withBackpressure(windows), {
       history,
@@ -179,8 +184,8 @@ export class SealedStore {
 
   #withBackpressure(windows: PackedTarget): PackedTarget {
     const unlessFull = async <T>(write: () => Promise<T>): Promise<T> => {
-      const { bytesMax } = this.#tables;
-      if (!this.isBucketFailing() || this.#tables.historyBytes <= bytesMax) return write();
+      const { bytesMax } = this.#retention;
+      if (!this.isBucketFailing() || this.#retention.historyBytes <= bytesMax) return write();
       const detail =
         `cannot write history: the store has reached its limit of ${bytesMax} bytes while a bucket is ` +
         'failing; repair the bucket, raise --store-bytes-max (RINGWATCH_STORE_BYTES_MAX), or shorten the ' +
@@ -256,8 +261,8 @@ export class SealedStore {
 
   start(): void {
     if (this.#isStopped) return;
-    this.#cancelTick = this.#tables.clock.after(alignedDelayMs(this.#tables.clock, TICK_MS), () => {
-      if (this.#tables.transactions.isBroken) return;
+    this.#cancelTick = this.#database.clock.after(alignedDelayMs(this.#database.clock, TICK_MS), () => {
+      if (this.#database.transactions.isBroken) return;
       if (this.#maintenance.isDue) void this.maintain().then(() => this.start());
       else this.start();
     });

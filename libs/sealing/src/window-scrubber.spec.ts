@@ -7,7 +7,7 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { systemClock } from '@ringwatch/kernel/system';
 import { packValues, schemaOf } from '@ringwatch/metrics';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
-import { compact, tablesOf } from '@ringwatch/metrics-store/internal';
+import { compact, partsOf } from '@ringwatch/metrics-store/internal';
 import { readPage } from '@ringwatch/samples';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { caseCount } from '../../../tools/services/seeds.mjs';
@@ -77,7 +77,7 @@ beforeAll(async () => {
     await target.samples.write([{ hostId, series }], options);
   }
   // A compact file has no outdated copies of its keys.
-  await compact(tablesOf(store), async () => Infinity, { fraction: 0, bytes: 0 });
+  await compact(partsOf(store), async () => Infinity, { fraction: 0, bytes: 0 });
   await store.close();
 });
 afterAll(() => rmSync(root, { recursive: true }));

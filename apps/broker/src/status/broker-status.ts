@@ -3,7 +3,7 @@ import type { ControlState } from '@ringwatch/cluster';
 import type { Partitions, WriteAvailability } from '@ringwatch/cluster-node';
 import { systemClock } from '@ringwatch/kernel/system';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
-import { estimateRetention, tablesOf, type EffectiveRetention } from '@ringwatch/metrics-store/internal';
+import { estimateRetention, partsOf, type EffectiveRetention } from '@ringwatch/metrics-store/internal';
 import { MAIN_CLUSTER, packedTierOf, statusOf } from '@ringwatch/partition';
 import type { PartitionReplica } from '@ringwatch/replica/internal';
 import type { Check, Metrics, Readiness } from '@ringwatch/service';
@@ -152,7 +152,7 @@ export class BrokerStatus {
   /** A full Redis refuses writes instead of shortening the retention. */
   get #retention(): EffectiveRetention {
     const retentionMs = this.settings.current.historyRetentionMs;
-    if (this.store instanceof EmbeddedStore) return estimateRetention(tablesOf(this.store), retentionMs);
+    if (this.store instanceof EmbeddedStore) return estimateRetention(partsOf(this.store), retentionMs);
     return { effectiveMs: retentionMs, isEvicting: false };
   }
 

@@ -5,8 +5,8 @@ import { maskHours, type Mask } from '@ringwatch/partition/internal/tombstones';
 import { chunkWindowStart, rollupPeriodStart } from '@ringwatch/redis-keyspace';
 import { lifeOf } from '../embedded/chunk-tree.ts';
 import type { EmbeddedPages } from '../embedded/embedded-pages.ts';
-import type { EmbeddedTables } from '../embedded/embedded-tables.ts';
 import { encodeHost } from '../embedded/known-host.ts';
+import type { WindowTables } from '../embedded/window-tables.ts';
 import { urgentPauses } from '../page-pauses.ts';
 import { readableHoursIn } from '../summaries/copy-rollups.ts';
 import { deletePages } from './delete-pages.ts';
@@ -24,7 +24,7 @@ const isUrgent = (): boolean => true;
 
 /** The caller must not write the partition's reports and samples meanwhile. */
 export async function deleteEmbeddedSeries(
-  tables: EmbeddedTables,
+  tables: WindowTables,
   partition: number,
   step: SeriesStep,
 ): Promise<void> {
@@ -37,7 +37,7 @@ class EmbeddedStep implements StepBackend {
   readonly #pause: () => Promise<void> | undefined;
 
   constructor(
-    private readonly tables: EmbeddedTables,
+    private readonly tables: WindowTables,
     private readonly partition: number,
   ) {
     this.#pause = urgentPauses(tables.clock)();

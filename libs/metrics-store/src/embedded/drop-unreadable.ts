@@ -1,11 +1,11 @@
 import type { EncodedPage } from '@ringwatch/samples';
 import type { Draft, PageWindow } from '@ringwatch/samples/internal';
 import { lifeOf } from './chunk-tree.ts';
-import type { EmbeddedTables } from './embedded-tables.ts';
 import { describeValue, HistoryPieces, schemaLookup, type PieceKey } from './history-pieces.ts';
+import type { WindowTables } from './window-tables.ts';
 
 /** Keeps only the readable, unexpired values of a piece. */
-export async function dropUnreadable(tables: EmbeddedTables, key: PieceKey): Promise<void> {
+export async function dropUnreadable(tables: WindowTables, key: PieceKey): Promise<void> {
   const { hostId, start, isRollups, isPages = false } = key;
   const pieces = new HistoryPieces(tables);
   if (isPages) return dropPages(tables, key, pieces);
@@ -20,7 +20,7 @@ export async function dropUnreadable(tables: EmbeddedTables, key: PieceKey): Pro
   });
 }
 
-async function dropPages(tables: EmbeddedTables, key: PieceKey, pieces: HistoryPieces): Promise<void> {
+async function dropPages(tables: WindowTables, key: PieceKey, pieces: HistoryPieces): Promise<void> {
   const ref = { hostId: key.hostId, window: key.start };
   const readIntact = (): EncodedPage[] => {
     const batch = pieces.read([key]);

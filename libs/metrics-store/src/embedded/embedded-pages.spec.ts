@@ -18,7 +18,7 @@ import {
 import { EmbeddedPartitions } from './embedded-partitions.ts';
 import type { EmbeddedStoreOptions } from './embedded-store-options.ts';
 import { EmbeddedStore } from './embedded-store.ts';
-import { tablesOf } from './embedded-tables.ts';
+import { partsOf, tablesOf } from './store-parts.ts';
 import { importPartitions } from './import-partitions.ts';
 
 const parent = await mkdtemp(join(tmpdir(), 'ringwatch-pages-'));
@@ -40,7 +40,8 @@ async function open(options: Partial<EmbeddedStoreOptions> = {}) {
   const clock = new SetClock();
   const store = await EmbeddedStore.open({ folder: await newFolder(), clock, ...options });
   onTestFinished(() => store.close());
-  const table = (name: string) => tablesOf(store).root.openDB<Buffer, Key>({ name, encoding: 'binary' });
+  const table = (name: string) =>
+    partsOf(store).database.root.openDB<Buffer, Key>({ name, encoding: 'binary' });
   const counts = () =>
     ['pages', 'page-schemas', 'page-hosts', 'page-tasks'].map((name) => table(name).getKeysCount());
   return { store, clock, table, counts };
@@ -139,10 +140,10 @@ describe('pages in the embedded store', { timeout: 60_000 }, () => {
     const partitions = new EmbeddedPartitions(store, { partitionOf, spareBytes: async () => Infinity });
     onTestFinished(() => partitions.stop());
     expect(partitions.bytesOf(0)).toBeGreaterThan(10 * partitions.bytesOf(1));
-    const { root } = tablesOf(store);
+    const { root } = partsOf(store).database;
     await partitions.drop(0);
     await partitions.maintain();
-    expect(tablesOf(store).root).not.toBe(root);
+    expect(partsOf(store).database.root).not.toBe(root);
     expect(await store.pageHostIds(0, 10)).toEqual(['b']);
     expect(await pointsOf(store, 'b', T)).toEqual(before);
   });

@@ -3,7 +3,7 @@ import { statfs } from 'node:fs/promises';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
 import type { EmbeddedStore } from './embedded-store.ts';
-import { tablesOf, type EmbeddedTables } from './embedded-tables.ts';
+import { partsOf, type StoreParts } from './store-parts.ts';
 import { holdExpiredSamples } from './eviction.ts';
 import {
   digestOf,
@@ -38,7 +38,7 @@ const SIZES_FRESH_MS = 5_000;
 
 export class EmbeddedPartitions {
   readonly pieces: HistoryPieces;
-  readonly #tables: EmbeddedTables;
+  readonly #parts: StoreParts;
   readonly #drops: PartitionDrops;
   readonly #partitionOf: (hostId: string) => number;
   readonly #spareBytes: () => Promise<number>;
@@ -51,26 +51,28 @@ export class EmbeddedPartitions {
 
   /** Create it before any replica opens, and stop it before the store closes. */
   constructor(store: EmbeddedStore, { partitionOf, spareBytes }: EmbeddedPartitionsOptions) {
-    const tables = (this.#tables = tablesOf(store));
+    const parts = partsOf(store);
+    const { database, tables } = parts;
+    this.#parts = parts;
     this.#partitionOf = partitionOf;
-    this.#spareBytes = spareBytes ?? (() => spareBytesIn(tables.folder));
-    holdExpiredSamples(tables);
+    this.#spareBytes = spareBytes ?? (() => spareBytesIn(database.folder));
+    holdExpiredSamples(parts);
     this.pieces = new HistoryPieces(tables);
-    this.#drops = new PartitionDrops(tables, partitionOf);
+    this.#drops = new PartitionDrops(parts, partitionOf);
     this.#schedule();
   }
 
   /** Reports before this time (Unix seconds) were evicted for lack of space; -Infinity if none were. */
   get keptSince(): number {
-    return this.#tables.keptSince;
+    return this.#parts.retention.keptSince;
   }
 
   /** Estimates a partition's size from each host's pages, report size and stored time span. */
   bytesOf(partition: number): number {
-    const nowMs = this.#tables.clock.monotonicMs();
+    const nowMs = this.#parts.database.clock.monotonicMs();
     if (this.#sizes === undefined || nowMs - this.#sizes.atMs > SIZES_FRESH_MS)
       this.#sizes = { atMs: nowMs, bytes: this.#estimateSizes() };
-    return (this.#sizes.bytes.get(partition) ?? 0) + (this.#tables.sealed?.bytesOf(partition) ?? 0);
+    return (this.#sizes.bytes.get(partition) ?? 0) + (this.#parts.retention.sealed?.bytesOf(partition) ?? 0);
   }
 
   /**
@@ -78,18 +80,19 @@ export class EmbeddedPartitions {
    * @throws {Fault} `resource_exhausted`, with the reason `disk_full` or `store_full`.
    */
   async write(batch: PieceBatch, options: Omit<ImportOptions, 'bytesMax'> & { isMove: boolean }) {
-    const tables = this.#tables;
+    const parts = this.#parts;
+    const { tables, retention } = parts;
     const fence = tables.fences.of(options.partition);
     const bytes = batch.pieces.reduce((sum, piece) => sum + pieceBytes(piece), 0);
     await this.checkRoom(bytes, false);
-    const bytesMax = options.isMove ? Math.floor(tables.bytesMax * MOVE_FILL_MAX) : Infinity;
+    const bytesMax = options.isMove ? Math.floor(retention.bytesMax * MOVE_FILL_MAX) : Infinity;
     const only = (isPages: boolean): PieceBatch => {
       return { ...batch, pieces: batch.pieces.filter((piece) => (piece.isPages === true) === isPages) };
     };
     await fence.run(async () => {
       const reports = only(false);
-      await importPieces(tables, { ...reports, schemas: reportSchemasOf(reports) }, { ...options, bytesMax });
-      await importPages(tables, only(true), { ...options, bytesMax });
+      await importPieces(parts, { ...reports, schemas: reportSchemasOf(reports) }, { ...options, bytesMax });
+      await importPages(parts, only(true), { ...options, bytesMax });
     });
   }
 
@@ -98,19 +101,19 @@ export class EmbeddedPartitions {
    * @throws {Fault} as {@link write} does.
    */
   async checkRoom(bytes: number, isLimited: boolean): Promise<void> {
-    const tables = this.#tables;
+    const { database, retention } = this.#parts;
     const shortBytes = Math.ceil(bytes - (await this.#spareBytes()));
     if (shortBytes > 0) {
-      const detail = `the disk of ${tables.folder} is full; free more than ${shortBytes} bytes`;
+      const detail = `the disk of ${database.folder} is full; free more than ${shortBytes} bytes`;
       throw new Fault('resource_exhausted', detail, { reason: 'disk_full' });
     }
-    const bytesMax = Math.floor(tables.bytesMax * MOVE_FILL_MAX);
-    if (isLimited && tables.historyBytes + bytes > bytesMax) throw storeFullFault(tables, bytesMax);
+    const bytesMax = Math.floor(retention.bytesMax * MOVE_FILL_MAX);
+    if (isLimited && retention.historyBytes + bytes > bytesMax) throw storeFullFault(retention, bytesMax);
   }
 
   /** Makes the replica build the summaries of a range again. @returns its windows, in Unix seconds. */
   async invalidateSummaries(partition: number, start: number, end: number): Promise<number[]> {
-    const { transactions, summaries, windowSeconds } = this.#tables;
+    const { transactions, summaries, windowSeconds } = this.#parts.tables;
     const windows: number[] = [];
     for (let window = start - (start % windowSeconds); window < end; window += windowSeconds)
       windows.push(window);
@@ -124,33 +127,33 @@ export class EmbeddedPartitions {
   async covers(piece: Piece, schemas: PieceBatch['schemas']): Promise<boolean> {
     if (piece.isPages !== true) return this.pieces.covers(piece, schemas);
     const isIdentical = digestOf(this.pieces.valuesOf(piece)).equals(digestOf(piece.values));
-    return isIdentical || coversPages(this.#tables, piece, schemas);
+    return isIdentical || coversPages(this.#parts.tables, piece, schemas);
   }
 
   /** Resolves when everything that was written is on disk. */
   sync(): Promise<void> {
     this.#sizes = undefined;
-    return this.#tables.sync();
+    return this.#parts.database.sync();
   }
 
   /** Deletes a partition, whose replica must be closed. A compaction frees its disk space soon after. */
   async drop(partition: number): Promise<void> {
     await this.#drops.drop(partition);
     this.#sizes = undefined;
-    this.#maintainAtMs = Math.max(this.#maintainAtMs, this.#tables.clock.monotonicMs() + SETTLE_MS);
+    this.#maintainAtMs = Math.max(this.#maintainAtMs, this.#parts.database.clock.monotonicMs() + SETTLE_MS);
   }
 
   /** Resumes interrupted drops, then compacts the store if a drop has requested that. */
   async maintain(): Promise<void> {
-    const tables = this.#tables;
+    const { database, tables } = this.#parts;
     for (const partition of this.#drops.unfinished) await tables.fences.finishDrop(partition);
-    if (this.#isStopped || this.#drops.isRunning || tables.recall(COMPACTION_DUE) === '') return;
-    const begunMs = tables.clock.monotonicMs();
-    const request = tables.recall(COMPACTION_DUE);
-    await compact(tables, this.#spareBytes);
+    if (this.#isStopped || this.#drops.isRunning || database.recall(COMPACTION_DUE) === '') return;
+    const begunMs = database.clock.monotonicMs();
+    const request = database.recall(COMPACTION_DUE);
+    await compact(this.#parts, this.#spareBytes);
     // A drop that has finished meanwhile keeps its request.
-    if (tables.recall(COMPACTION_DUE) === request) tables.notes.set(COMPACTION_DUE, '');
-    const nowMs = tables.clock.monotonicMs();
+    if (database.recall(COMPACTION_DUE) === request) database.notes.set(COMPACTION_DUE, '');
+    const nowMs = database.clock.monotonicMs();
     this.#maintainAtMs = nowMs + (nowMs - begunMs) * COMPACTION_SPACING;
   }
 
@@ -162,7 +165,7 @@ export class EmbeddedPartitions {
   }
 
   #schedule(): void {
-    const { clock, logger } = this.#tables;
+    const { clock, logger } = this.#parts.database;
     if (this.#isStopped) return;
     this.#cancel = clock.after(alignedDelayMs(clock, MAINTAIN_EVERY_MS), () => {
       if (clock.monotonicMs() < this.#maintainAtMs) return this.#schedule();
@@ -178,7 +181,7 @@ export class EmbeddedPartitions {
   }
 
   #estimateSizes(): Map<number, number> {
-    const { chunks, pages, rollupPages, summaries, inMemory, windowSeconds } = this.#tables;
+    const { chunks, pages, rollupPages, summaries, inMemory, windowSeconds } = this.#parts.tables;
     const oldest = chunks.oldestWindow ?? 0;
     const weights = new Map<number, number>();
     let total = 0;

@@ -31,7 +31,9 @@ import { chunkWindowStart, DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
 import type { HostSeries, PageRange, SampleCounts, StoredPages } from '@ringwatch/samples';
 import type { RootDatabase } from 'lmdb';
 import type { ChunkTree } from './chunk-tree.ts';
-import { EmbeddedTables } from './embedded-tables.ts';
+import type { EmbeddedDatabase } from './embedded-database.ts';
+import type { RetentionState } from './retention-state.ts';
+import { openParts, partsOf } from './store-parts.ts';
 import { evictOldest, sweepPages } from './eviction.ts';
 import { afterReports, encodeHost, finderOf, type HostEntry, type KnownHost } from './known-host.ts';
 import { checkLmdbFile } from './lmdb-file.ts';
@@ -59,6 +61,7 @@ import { packRawReports } from './legacy/raw-reports.ts';
 import type { EmbeddedStoreOptions } from './embedded-store-options.ts';
 import type { StoredSchemas } from './stored-schemas.ts';
 import { Summaries } from '../summaries/summaries.ts';
+import type { WindowTables } from './window-tables.ts';
 
 /** The in-memory changes to apply once a transaction has committed. */
 interface Written {
@@ -81,7 +84,9 @@ export class EmbeddedStore implements MetricsStore {
   readonly kind = 'embedded';
   /** See {@link EmbeddedStoreOptions.windowSeconds}. */
   readonly windowSeconds: number;
-  readonly #tables: EmbeddedTables;
+  readonly #database: EmbeddedDatabase;
+  readonly #tables: WindowTables;
+  readonly #retention: RetentionState;
   readonly #chunks: ChunkTree;
   readonly #packer: PackThread | undefined;
   readonly #schemas: StoredSchemas;
@@ -97,8 +102,11 @@ export class EmbeddedStore implements MetricsStore {
   #maintaining: Promise<void> = Promise.resolve();
 
   private constructor(options: EmbeddedStoreOptions, identity: string, root: RootDatabase<string, string>) {
-    const tables = (this.#tables = new EmbeddedTables(this, options, root));
-    const { clock, logger } = tables;
+    const { database, tables, retention } = openParts(this, options, root);
+    const { clock, logger } = database;
+    this.#database = database;
+    this.#tables = tables;
+    this.#retention = retention;
     this.#packer = options.workerUrl && new PackThread({ workerUrl: options.workerUrl, clock, logger });
     this.#clock = clock;
     this.#transactions = tables.transactions;
@@ -112,7 +120,7 @@ export class EmbeddedStore implements MetricsStore {
 
   /** The size of the chunks and pages on disk, which `bytesMax` limits. */
   get historyBytes(): number {
-    return this.#tables.historyBytes;
+    return this.#retention.historyBytes;
   }
 
   /**
@@ -207,7 +215,7 @@ export class EmbeddedStore implements MetricsStore {
     const found = window.find(timestamp, this.#clock.nowMs());
     if (found === undefined && window.unreadable[0] !== undefined)
       throw new Fault('data_loss', window.unreadable[0]);
-    if (found === undefined && timestamp < this.#tables.keptSince)
+    if (found === undefined && timestamp < this.#retention.keptSince)
       throw new Fault(
         'data_loss',
         'the embedded store dropped reports this old to stay within its size limit',
@@ -231,7 +239,7 @@ export class EmbeddedStore implements MetricsStore {
       unreadable.push(...window.unreadable);
       for (const report of window.reports(start, end, nowMs, select)) reports.push(report);
     }
-    const { keptSince } = this.#tables;
+    const { keptSince } = this.#retention;
     return {
       reports: reports.slice(0, limit).map(upgradeReport),
       unreadable,
@@ -242,7 +250,7 @@ export class EmbeddedStore implements MetricsStore {
   /** Reads one page of a host's packed history without decoding it. */
   async chunks(hostId: string, range: ChunkRange): Promise<StoredChunks> {
     const { chunks, nextStart } = this.#chunks.page(hostId, range);
-    const { keptSince } = this.#tables;
+    const { keptSince } = this.#retention;
     return {
       chunks,
       nextStart,
@@ -254,7 +262,7 @@ export class EmbeddedStore implements MetricsStore {
   /** Reads one part of a host's pages without decoding them. */
   async pages(hostId: string, range: PageRange): Promise<StoredPages> {
     const part = await this.#tables.samples.store.read(hostId, range);
-    const { keptSince } = this.#tables;
+    const { keptSince } = this.#retention;
     return range.start < keptSince ? { ...part, keptSince } : part;
   }
 
@@ -283,20 +291,20 @@ export class EmbeddedStore implements MetricsStore {
 
   /** Returns the note that {@link remember} stored under `key`, or '' if there is none. */
   recall(key: string): string {
-    return this.#tables.recall(key);
+    return this.#database.recall(key);
   }
 
   /** Stores a note. It is persisted with the next write or within seconds, never ahead of earlier writes. */
   remember(key: string, note: string): void {
-    this.#tables.notes.set(key, note);
+    this.#database.notes.set(key, note);
   }
 
   /** Copies a consistent snapshot of the database to an existing folder. */
   async copyTo(folder: string): Promise<void> {
     await this.#saveNotes();
-    await this.#tables.withFile(() => this.#tables.root.backup(folder, true));
+    await this.#database.withFile(() => this.#database.root.backup(folder, true));
     // A window that the copy lacks is in a block by now.
-    await this.#tables.sealed?.copyTo(folder);
+    await this.#retention.sealed?.copyTo(folder);
   }
 
   async close(): Promise<void> {
@@ -308,7 +316,7 @@ export class EmbeddedStore implements MetricsStore {
     await Promise.all([this.#deleted, ...this.#writing]);
     await this.#packer?.end();
     await this.#saveNotes();
-    await this.#tables.withFile(() => this.#tables.root.close());
+    await this.#database.withFile(() => this.#database.root.close());
   }
 
   /** Deletes expired reports and samples; resolves with the number of reports. */
@@ -323,7 +331,7 @@ export class EmbeddedStore implements MetricsStore {
       swept += step.swept;
       isMore = step.isMore;
     }
-    while (this.#continues(signal) && (await sweepPages(this.#tables)));
+    while (this.#continues(signal) && (await sweepPages(this.#tables, this.#retention)));
     return swept;
   }
 
@@ -335,24 +343,24 @@ export class EmbeddedStore implements MetricsStore {
       );
     // Merging the pages of a large store takes long, and must not suspend the size limit.
     while (this.#continues(signal) && (await this.#tables.samples.merge())) {
-      if (this.#tables.isMaintained) await this.makeRoom();
-      else if (this.historyBytes > this.#tables.bytesMax) return;
+      if (this.#retention.isMaintained) await this.makeRoom();
+      else if (this.historyBytes > this.#retention.bytesMax) return;
     }
   }
 
   /** Drops the oldest windows while the store exceeds its size limit. Safe to call concurrently. */
   async makeRoom(): Promise<void> {
-    while (!this.#closed && (await evictOldest(this.#tables)));
+    while (!this.#closed && (await evictOldest(partsOf(this))));
   }
 
   /** Migrates the raw reports of an earlier release to packed history, with the history retention. */
   async #packRawReports(): Promise<void> {
     const decode = (hostId: string, columns: Buffer): Report => this.#schemas.decode(hostId, columns);
     const lifetime = { retentionMs: DEFAULT_RETENTION.historyMs };
-    const packed = await packRawReports(this.#tables.root, decode, (reports) =>
+    const packed = await packRawReports(this.#database.root, decode, (reports) =>
       this.write(reports, lifetime),
     );
-    if (packed > 0) this.#tables.logger.info({ packed }, 'packed the raw reports of an earlier release');
+    if (packed > 0) this.#database.logger.info({ packed }, 'packed the raw reports of an earlier release');
   }
 
   /** Writes batches, starting at index `from`. Must run inside a transaction. */
@@ -387,19 +395,19 @@ export class EmbeddedStore implements MetricsStore {
       this.#tables.hosts.putSync(batch.hostId, encodeHost(now));
     } while (until < batches.length && !isOver());
     this.#chunks.noteExpiries();
-    return { until, hosts, schemas, marked, notesSaved: this.#tables.notes.save() };
+    return { until, hosts, schemas, marked, notesSaved: this.#database.notes.save() };
   }
 
   /** Sweeps and merges drop expired rows. A write may add such rows up to the start of their transaction. */
   #continues(signal: AbortSignal | undefined): boolean {
     const isAborted = signal?.aborted ?? false;
-    const awaitsSealing = this.#tables.sealed?.hasBacklog ?? false;
+    const awaitsSealing = this.#retention.sealed?.hasBacklog ?? false;
     return !this.#closed && !isAborted && !awaitsSealing;
   }
 
   async #saveNotes(): Promise<void> {
     this.#savedAtMs = this.#clock.monotonicMs();
-    await this.#tables.saveNotes();
+    await this.#database.saveNotes();
   }
 
   #scheduleMaintenance(): void {
@@ -407,7 +415,7 @@ export class EmbeddedStore implements MetricsStore {
     this.#cancelMaintenance = this.#clock.after(alignedDelayMs(this.#clock, MAINTAIN_EVERY_MS), () => {
       this.#maintaining = this.#maintain()
         .catch(async (error: unknown) => {
-          this.#tables.logger.warn({ error: String(error) }, 'maintenance of the embedded store failed');
+          this.#database.logger.warn({ error: String(error) }, 'maintenance of the embedded store failed');
           // A failed read also reveals a disk failure, and sooner than a transaction that hangs.
           await this.#transactions.checkFailure(error);
         })
@@ -417,7 +425,7 @@ export class EmbeddedStore implements MetricsStore {
 
   async #maintain(): Promise<void> {
     if (this.#clock.monotonicMs() - this.#savedAtMs >= SAVE_EVERY_MS) await this.#saveNotes();
-    if (!this.#tables.isMaintained) return;
+    if (!this.#retention.isMaintained) return;
     await this.sweep();
     await this.merge();
     await this.makeRoom();

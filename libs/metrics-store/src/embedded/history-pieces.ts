@@ -21,8 +21,8 @@ import {
 } from '@ringwatch/samples';
 import { RollupPage } from '@ringwatch/samples/internal';
 import { commonChunks, expirySecondsOf, PackedWindow } from '../packed-reports.ts';
-import type { EmbeddedTables } from './embedded-tables.ts';
 import type { PageTree } from './page-tree.ts';
+import type { WindowTables } from './window-tables.ts';
 
 /** Identifies a host's chunks or pages of one window, or its hourly rollups of one day. */
 export interface PieceKey {
@@ -91,7 +91,7 @@ export function describeValue(
 }
 
 export class HistoryPieces {
-  constructor(private readonly tables: EmbeddedTables) {}
+  constructor(private readonly tables: WindowTables) {}
 
   /**
    * Yields the keys of a host's pieces from `from` on: rollups, chunks, pages and rollup pages, each

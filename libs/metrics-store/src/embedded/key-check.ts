@@ -8,8 +8,9 @@
 import { DAY_MS } from '@ringwatch/samples/internal';
 import type { Database, Key } from 'lmdb';
 import { isIntactKey } from './chunk-tree.ts';
-import type { EmbeddedTables } from './embedded-tables.ts';
+import type { EmbeddedDatabase } from './embedded-database.ts';
 import { bytesOf, entriesOf, ROLLUP_TABLES, type PageHost } from './page-tree.ts';
+import type { WindowTables } from './window-tables.ts';
 
 /** Holds the intact entries of a table while it is emptied. */
 const SALVAGE_TABLE = 'salvage';
@@ -37,7 +38,8 @@ export class KeyCheck {
   readonly #windowSeconds: number;
 
   constructor(
-    private readonly tables: EmbeddedTables,
+    private readonly database: EmbeddedDatabase,
+    private readonly tables: Pick<WindowTables, 'chunks' | 'windowSeconds'>,
     private readonly name: KeyedTable,
   ) {
     this.#windowSeconds = name === 'rollup-pages' ? DAY_MS / 1_000 : tables.windowSeconds;
@@ -45,10 +47,10 @@ export class KeyCheck {
 
   /** Reads all keys of one snapshot of the table. */
   run(pause: () => Promise<void>): Promise<KeyFindings> {
-    return this.tables.withFile(async () => {
+    return this.database.withFile(async () => {
       const table = this.#open(this.name);
       const index = this.#openHosts();
-      const transaction = this.tables.root.useReadTransaction();
+      const transaction = this.database.root.useReadTransaction();
       try {
         const hosts = new Map<string, PageHost>();
         const span = new CorruptSpan();
@@ -70,11 +72,11 @@ export class KeyCheck {
 
   /** Removes the corrupt keys, and builds the index of the hosts again. It blocks the event loop. */
   repair({ lost }: KeyFindings): Promise<void> {
-    return this.tables.withFile(async () => {
+    return this.database.withFile(async () => {
       const table = this.#open(this.name);
       const salvage = this.#open(SALVAGE_TABLE);
       const index = this.#openHosts();
-      await this.tables.transactions.run(() => {
+      await this.database.transactions.run(() => {
         if (lost !== undefined) this.#keepIntact(table, salvage);
         if (index !== undefined) this.#indexHosts(table, index);
       });
@@ -139,7 +141,7 @@ export class KeyCheck {
   }
 
   #open(name: string): Database<Buffer> {
-    return this.tables.root.openDB({ name, encoding: 'binary' });
+    return this.database.root.openDB({ name, encoding: 'binary' });
   }
 
   #openHosts(): Database<Buffer> | undefined {

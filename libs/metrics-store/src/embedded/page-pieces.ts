@@ -3,16 +3,17 @@
  * times and so cut their pages differently, which is why they are compared sample by sample.
  */
 import type { EncodedPage } from '@ringwatch/samples';
-import type { EmbeddedTables } from './embedded-tables.ts';
+import type { StoreParts } from './store-parts.ts';
 import { describeValue, pieceBytes, schemaLookup, type Piece, type PieceBatch } from './history-pieces.ts';
 import { PAGE_OVERHEAD, storeFullFault, type ImportOptions } from './piece-import.ts';
+import type { WindowTables } from './window-tables.ts';
 
 /**
  * Whether the store has every unexpired sample of a piece, with the same value, or all its rollups.
  * @throws {Fault} `data_loss` if the piece is corrupt.
  */
 export async function coversPages(
-  { samples, sampleRollups }: EmbeddedTables,
+  { samples, sampleRollups }: WindowTables,
   piece: Piece,
   schemas: PieceBatch['schemas'],
 ): Promise<boolean> {
@@ -23,7 +24,7 @@ export async function coversPages(
 
 /** @throws {Fault} `resource_exhausted` / `store_full` at the first piece that does not fit. */
 export async function importPages(
-  tables: EmbeddedTables,
+  { tables, retention }: Pick<StoreParts, 'tables' | 'retention'>,
   { pieces, schemas }: PieceBatch,
   { accepts, bytesMax, onWritten }: ImportOptions,
 ): Promise<void> {
@@ -34,7 +35,7 @@ export async function importPages(
       isWanted: () => accepts(hostId),
     });
   }
-  let spareBytes = bytesMax - tables.historyBytes;
+  let spareBytes = bytesMax - retention.historyBytes;
   const wanted = pieces.filter(({ hostId, isRollups }) => !isRollups && accepts(hostId));
   const fitting = wanted.filter((piece) => (spareBytes -= PAGE_OVERHEAD * pieceBytes(piece)) >= 0);
   const copies = fitting.map((piece) => ({ hostId: piece.hostId, pages: pagesOf(piece, schemas) }));
@@ -43,7 +44,7 @@ export async function importPages(
   );
   const timesMs = copies.flatMap(({ pages }) => pages.flatMap(({ firstMs, lastMs }) => [firstMs, lastMs]));
   if (timesMs.length > 0) onWritten(timesMs.map((timeMs) => ({ timestamp: timeMs / 1_000 })));
-  if (fitting.length < wanted.length) throw storeFullFault(tables, bytesMax);
+  if (fitting.length < wanted.length) throw storeFullFault(retention, bytesMax);
 }
 
 function pagesOf(piece: Piece, schemas: PieceBatch['schemas']): EncodedPage[] {

@@ -7,7 +7,7 @@
  * 3. A new replica of the partition neither reads a mark nor writes until the drop has finished.
  */
 import { Fault } from '@ringwatch/kernel';
-import type { EmbeddedTables } from './embedded-tables.ts';
+import type { StoreParts } from './store-parts.ts';
 import { COMPACTION_DUE } from './store-compaction.ts';
 
 const DROPPING = 'dropping/';
@@ -19,12 +19,13 @@ export class PartitionDrops {
   #isStopped = false;
 
   constructor(
-    private readonly tables: EmbeddedTables,
+    private readonly parts: StoreParts,
     private readonly partitionOf: (hostId: string) => number,
   ) {
+    const { database, tables } = parts;
     tables.fences.finishDrop = (partition) =>
       this.#running.get(partition) ??
-      (tables.recall(DROPPING + partition) === '' ? undefined : this.#start(partition));
+      (database.recall(DROPPING + partition) === '' ? undefined : this.#start(partition));
   }
 
   get isRunning(): boolean {
@@ -33,12 +34,12 @@ export class PartitionDrops {
 
   /** The partitions whose drop has begun and not finished. */
   get unfinished(): number[] {
-    return this.tables.noteKeys(DROPPING).map((key) => Number(key.slice(DROPPING.length)));
+    return this.parts.database.noteKeys(DROPPING).map((key) => Number(key.slice(DROPPING.length)));
   }
 
   /** Deletes a partition, whose replica must be closed. Resolves when the deletion is on disk. */
   drop(partition: number): Promise<void> {
-    const revoked = this.tables.fences.revoke(partition);
+    const revoked = this.parts.tables.fences.revoke(partition);
     return this.#running.get(partition) ?? this.#start(partition, revoked);
   }
 
@@ -55,10 +56,11 @@ export class PartitionDrops {
   }
 
   async #drop(partition: number): Promise<void> {
-    const { tables } = this;
-    const { notes, summaries, inMemory } = tables;
+    const { database, tables, retention } = this.parts;
+    const { notes } = database;
+    const { summaries, inMemory } = tables;
     this.#checkRunning(partition);
-    const marks = tables.noteKeys(MARKS).filter((key) => key.endsWith(`/${partition}`));
+    const marks = database.noteKeys(MARKS).filter((key) => key.endsWith(`/${partition}`));
     const stored = new Set([
       ...inMemory.ids(),
       ...summaries.hostIds(),
@@ -66,26 +68,26 @@ export class PartitionDrops {
       ...tables.rollupPages.hostIds(),
     ]);
     const hostIds = [...stored].filter((hostId) => this.partitionOf(hostId) === partition);
-    const hasBlocks = (tables.sealed?.bytesOf(partition) ?? 0) > 0;
+    const hasBlocks = (retention.sealed?.bytesOf(partition) ?? 0) > 0;
     const isEmpty = marks.length === 0 && hostIds.length === 0 && !hasBlocks && !summaries.has(partition);
-    if (isEmpty && tables.recall(DROPPING + partition) === '') return;
+    if (isEmpty && database.recall(DROPPING + partition) === '') return;
     for (const key of marks) notes.set(key, '');
     notes.set(DROPPING + partition, '1');
-    await tables.saveNotes();
+    await database.saveNotes();
     // The flush marks must not outlive the blocks that they describe.
-    if (hasBlocks) await tables.sync();
+    if (hasBlocks) await database.sync();
     await this.#dropHosts(partition, hostIds);
-    await tables.sealed?.drop(partition);
+    await retention.sealed?.drop(partition);
     while (await tables.transactions.run((isOver) => summaries.removePartition(partition, isOver)))
       this.#checkRunning(partition);
     notes.set(DROPPING + partition, '');
-    notes.set(COMPACTION_DUE, String(Number(tables.recall(COMPACTION_DUE)) + 1));
-    await tables.sync();
-    tables.logger.info({ partition, hosts: hostIds.length }, 'dropped the history of a partition');
+    notes.set(COMPACTION_DUE, String(Number(database.recall(COMPACTION_DUE)) + 1));
+    await database.sync();
+    database.logger.info({ partition, hosts: hostIds.length }, 'dropped the history of a partition');
   }
 
   async #dropHosts(partition: number, hostIds: readonly string[]): Promise<void> {
-    const { tables } = this;
+    const { tables } = this.parts;
     for (let next = { host: 0, window: 0 }; next.host < hostIds.length;) {
       this.#checkRunning(partition);
       const from = next;

@@ -17,7 +17,8 @@ import {
   type PackedChunk,
 } from '../packed-reports.ts';
 import { lifeOf } from './chunk-tree.ts';
-import type { EmbeddedTables } from './embedded-tables.ts';
+import type { RetentionState } from './retention-state.ts';
+import type { StoreParts } from './store-parts.ts';
 import { HistoryPieces, pieceBytes, schemaLookup, type Piece, type PieceBatch } from './history-pieces.ts';
 import { afterReports, encodeHost, type KnownHost } from './known-host.ts';
 
@@ -46,13 +47,14 @@ export const PAGE_OVERHEAD = 2;
  * @throws {Fault} `resource_exhausted` / `store_full` at the first piece that does not fit.
  */
 export async function importPieces(
-  tables: EmbeddedTables,
+  parts: StoreParts,
   batch: PieceBatch,
   options: ImportOptions,
 ): Promise<void> {
+  const { tables, retention } = parts;
   await tables.summaries.keepSchemas(batch.schemas.values());
   for (let from = 0; from < batch.pieces.length;) {
-    const step = new ImportStep(tables, batch, options);
+    const step = new ImportStep(parts, batch, options);
     const start = from;
     const { until, hosts, notesSaved } = await tables.transactions.runExpress((isOver) =>
       step.run(start, isOver),
@@ -60,12 +62,12 @@ export async function importPieces(
     notesSaved();
     for (const [hostId, known] of hosts) tables.inMemory.of(hostId).known = known;
     options.onWritten(step.written);
-    if (until === from) throw storeFullFault(tables, options.bytesMax);
+    if (until === from) throw storeFullFault(retention, options.bytesMax);
     from = until;
   }
 }
 
-export function storeFullFault({ historyBytes }: EmbeddedTables, bytesMax: number): Fault {
+export function storeFullFault({ historyBytes }: RetentionState, bytesMax: number): Fault {
   const detail =
     `the embedded store has ${historyBytes} bytes, and a move may fill it up to ` +
     `${bytesMax}; raise --store-bytes-max (RINGWATCH_STORE_BYTES_MAX), lower this broker's weight, or ` +
@@ -79,14 +81,15 @@ class ImportStep {
   readonly #extents = new Map<string, Extent>();
 
   constructor(
-    private readonly tables: EmbeddedTables,
+    private readonly parts: StoreParts,
     private readonly batch: PieceBatch,
     private readonly options: ImportOptions,
   ) {}
 
   run(from: number, isOver: () => boolean) {
-    const { tables, batch, options } = this;
-    let spareBytes = options.bytesMax - tables.historyBytes;
+    const { batch, options } = this;
+    const { database, tables, retention } = this.parts;
+    let spareBytes = options.bytesMax - retention.historyBytes;
     let until = from;
     do {
       const piece = batch.pieces[until] as Piece;
@@ -96,13 +99,13 @@ class ImportStep {
       else for (const [window, chunks] of this.#byWindow(piece)) this.#write(piece.hostId, window, chunks);
     } while (++until < batch.pieces.length && !isOver());
     tables.chunks.noteExpiries();
-    return { until, hosts: this.#writeHosts(), notesSaved: tables.notes.save() };
+    return { until, hosts: this.#writeHosts(), notesSaved: database.notes.save() };
   }
 
   /** Of two rollups of an hour, the one that covers more reports stays, and the source's on a tie. */
   #writeRollups({ hostId, start: day, values }: Piece): void {
-    const { summaries } = this.tables;
-    const pieces = new HistoryPieces(this.tables);
+    const { summaries } = this.parts.tables;
+    const pieces = new HistoryPieces(this.parts.tables);
     const value = values[0] as Buffer;
     const hours = pieces.hoursIn(value);
     const own = pieces.readableHoursIn(summaries.get({ hostId, day }));
@@ -113,7 +116,7 @@ class ImportStep {
 
   /** Groups chunks by this store's windows. Only a chunk that spans several windows is repacked. */
   #byWindow({ hostId, values }: Piece): Map<number, PackedChunk[]> {
-    const windowOf = (time: number): number => chunkWindowStart(time, this.tables.windowSeconds);
+    const windowOf = (time: number): number => chunkWindowStart(time, this.parts.tables.windowSeconds);
     const windows = new Map<number, PackedChunk[]>();
     const add = (window: number, chunks: readonly PackedChunk[]): void =>
       void windows.set(window, [...(windows.get(window) ?? []), ...chunks]);
@@ -137,18 +140,18 @@ class ImportStep {
   }
 
   #write(hostId: string, window: number, copied: readonly PackedChunk[]): void {
-    const { chunks, summaries } = this.tables;
+    const { chunks, summaries } = this.parts.tables;
     const stored = chunks.stored(hostId, window);
     const all = [...copied, ...this.#ownBeside(hostId, copied, stored)];
     if (stored.length > 0) chunks.remove(hostId, window);
     chunks.add(hostId, window, all);
     if (all.length > 1) chunks.markUnmerged(hostId, window);
-    summaries.invalidate(this.options.partition, window, this.tables.windowSeconds);
+    summaries.invalidate(this.options.partition, window, this.parts.tables.windowSeconds);
   }
 
   /** Packs the stored reports that the copy lacks. The copy keeps its bytes, which are quick to verify. */
   #ownBeside(hostId: string, copied: readonly PackedChunk[], stored: readonly Buffer[]): PackedChunk[] {
-    const { schemas, clock } = this.tables;
+    const { schemas, clock } = this.parts.tables;
     const source = copied.map(({ bytes }) => bytes);
     const own = stored.slice(commonChunks(source, stored));
     if (own.length === 0) return [];
@@ -165,7 +168,7 @@ class ImportStep {
   }
 
   #writeHosts(): Map<string, KnownHost> {
-    const { inMemory, schemas } = this.tables;
+    const { inMemory, schemas } = this.parts.tables;
     const hosts = new Map<string, KnownHost>();
     for (const [hostId, { first, last, newest }] of this.#extents) {
       const host = inMemory.of(hostId);
@@ -174,7 +177,7 @@ class ImportStep {
       const latest = unpackReports(hostId, newest, schemas.get(newest.schemaHash), { start: last });
       const after = afterReports(host.known, latest);
       const known = { ...after, firstSeen: Math.min(after.firstSeen, first) };
-      this.tables.hosts.putSync(hostId, encodeHost(known));
+      this.parts.tables.hosts.putSync(hostId, encodeHost(known));
       hosts.set(hostId, known);
     }
     return hosts;

@@ -11,9 +11,11 @@ import { renameSync, rmSync } from 'node:fs';
 import { mkdir, open, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Fault, toFault } from '@ringwatch/kernel';
-import type { EmbeddedTables } from './embedded-tables.ts';
+import type { EmbeddedDatabase } from './embedded-database.ts';
+import type { StoreParts } from './store-parts.ts';
 import { checkLmdbFile, isSingleFile } from './lmdb-file.ts';
 import { COMPACTION_FOLDER, openRoot, treeBytes } from './open-database.ts';
+import type { WindowTables } from './window-tables.ts';
 
 /** The note that requests a compaction: the number of drops since the last one. */
 export const COMPACTION_DUE = 'compaction due';
@@ -25,12 +27,12 @@ export const COMPACTION_DUE = 'compaction due';
  * @throws {Fault} `resource_exhausted` / `disk_full` if the copy does not fit. The store is then unchanged.
  */
 export function compact(
-  tables: EmbeddedTables,
+  { database, tables }: Pick<StoreParts, 'database' | 'tables'>,
   spareBytes: () => Promise<number>,
   freeMin: { readonly fraction: number; readonly bytes: number } = { fraction: 0.1, bytes: 0 },
 ): Promise<void> {
-  const { folder, clock, logger, transactions } = tables;
-  return tables.withFile(async () => {
+  const { folder, clock, logger, transactions } = database;
+  return database.withFile(async () => {
     if (isSingleFile(folder)) return;
     const fileBytes = (await stat(join(folder, 'data.mdb'))).size;
     const bytes = [tables.chunks, tables.pages, tables.rollupPages, tables.summaries, tables.schemas].reduce(
@@ -44,16 +46,16 @@ export function compact(
       throw new Fault('resource_exhausted', `${detail}; free some space`, { reason: 'disk_full' });
     }
     const begunMs = clock.monotonicMs();
-    const { root } = tables;
-    await transactions.pause(() => replaceFile(tables));
+    const { root } = database;
+    await transactions.pause(() => replaceFile(database, tables));
     await root.close();
     const tookMs = Math.round(clock.monotonicMs() - begunMs);
     logger.info({ fromBytes: fileBytes, bytes, tookMs }, 'compacted the embedded store');
   });
 }
 
-async function replaceFile(tables: EmbeddedTables): Promise<void> {
-  const { folder, root } = tables;
+async function replaceFile(database: EmbeddedDatabase, tables: WindowTables): Promise<void> {
+  const { folder, root } = database;
   const copy = join(folder, COMPACTION_FOLDER);
   try {
     await mkdir(copy, { recursive: true });
@@ -63,11 +65,12 @@ async function replaceFile(tables: EmbeddedTables): Promise<void> {
     renameSync(join(copy, 'data.mdb'), join(folder, 'data.mdb'));
     try {
       rmSync(join(folder, 'lock.mdb'), { force: true });
-      tables.switchTo(openRoot(folder));
+      database.root = openRoot(folder);
+      tables.switchTo(database.root);
       await syncPath(folder);
     } catch (error) {
       // Later writes could go to a file that the next start does not open.
-      tables.transactions.markBroken(toFault(error, 'unavailable'));
+      database.transactions.markBroken(toFault(error, 'unavailable'));
       throw error;
     }
   } finally {

@@ -1,5 +1,5 @@
 /** Estimates how much of the configured retention fits into the embedded store. */
-import type { EmbeddedTables } from '../embedded/embedded-tables.ts';
+import type { StoreParts } from '../embedded/store-parts.ts';
 
 /** A full store evicts once per window, which is at most an hour wide. */
 const EVICTING_MS = 3_600_000;
@@ -13,11 +13,14 @@ export interface EffectiveRetention {
   readonly isEvicting: boolean;
 }
 
-export function estimateRetention(tables: EmbeddedTables, retentionMs: number): EffectiveRetention {
-  const { historyBytes, bytesMax, keptSince, evictedAtMs } = tables;
-  const nowMs = tables.clock.nowMs();
+export function estimateRetention(
+  { database, retention }: Pick<StoreParts, 'database' | 'retention'>,
+  retentionMs: number,
+): EffectiveRetention {
+  const { historyBytes, bytesMax, keptSince, evictedAtMs } = retention;
+  const nowMs = database.clock.nowMs();
   const isEvicting = evictedAtMs > nowMs - EVICTING_MS && keptSince * 1_000 > nowMs - retentionMs;
-  const oldestMs = 1_000 * Math.min(tables.oldestWindow, tables.sealed?.oldest ?? Infinity);
+  const oldestMs = 1_000 * retention.oldestRaw;
   const usedFraction = historyBytes / bytesMax;
   if (oldestMs >= nowMs || usedFraction < ESTIMATED_FROM_FRACTION)
     return { effectiveMs: retentionMs, isEvicting };

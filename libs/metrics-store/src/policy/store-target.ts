@@ -3,7 +3,7 @@ import { assert, Semaphore } from '@ringwatch/kernel';
 import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
 import type { SampleRollups } from '@ringwatch/samples/internal';
 import { deleteEmbeddedSeries } from '../deletion/embedded-step.ts';
-import { tablesOf } from '../embedded/embedded-tables.ts';
+import { tablesOf } from '../embedded/store-parts.ts';
 import { MARKS } from '../embedded/partition-drops.ts';
 import type { PartitionFence } from '../embedded/partition-fences.ts';
 import { EmbeddedStore } from '../index.ts';

@@ -1,7 +1,7 @@
 /** The retention of the windows in the embedded store. It does not change history blocks. */
 import { declaredLifetime } from '@ringwatch/metrics/internal';
 import { lifeOf } from '../embedded/chunk-tree.ts';
-import type { EmbeddedTables } from '../embedded/embedded-tables.ts';
+import type { WindowTables } from '../embedded/window-tables.ts';
 import { listPageSpans, retainPages } from './page-lifetimes.ts';
 import {
   retainChunks,
@@ -13,7 +13,7 @@ import {
 export class EmbeddedLifetimes implements StoredLifetimes {
   readonly field = 'historyMs';
 
-  constructor(private readonly tables: EmbeddedTables) {}
+  constructor(private readonly tables: WindowTables) {}
 
   async list(hostId: string, end: number): Promise<RetainedSpan[]> {
     const { samples, chunks, windowSeconds } = this.tables;

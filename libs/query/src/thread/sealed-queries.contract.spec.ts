@@ -3,7 +3,7 @@ import { truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import type { QueryRequest } from '@ringwatch/contracts';
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import { tablesOf } from '@ringwatch/metrics-store/internal';
+import { partsOf } from '@ringwatch/metrics-store/internal';
 import type { EmbeddedStore } from '@ringwatch/metrics-store';
 import { expect, test } from 'vitest';
 import { RollupBench } from '../consumers/promql/rollup-bench.suite.ts';
@@ -177,7 +177,7 @@ test('the query thread reads the blocks itself, and reports a corrupt block as a
   const { explanation } = await ask(thread, request);
   expect(Object.keys(explanation.reads)).toEqual(['blocks']);
   expect(explanation.tiers.blockBytes).toBeGreaterThan(0);
-  const { folder } = tablesOf(bench.history as EmbeddedStore);
+  const { folder } = partsOf(bench.history as EmbeddedStore).database;
   for (const { name } of history.rawBlocks) truncateSync(join(folder, 'blocks', name));
   expect((await ask(thread, request)).warnings.join()).toMatch(/history block .* is corrupt/);
 });

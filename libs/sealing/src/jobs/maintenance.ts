@@ -23,9 +23,9 @@ import {
   clampEviction,
   compact,
   misdatedFromMs,
+  partsOf,
   recordEviction,
-  tablesOf,
-  type EmbeddedTables,
+  type StoreParts,
 } from '@ringwatch/metrics-store/internal';
 import { hourStartMs } from '@ringwatch/samples/internal';
 import type { EmbeddedWindows } from '../embedded-windows.ts';
@@ -66,7 +66,7 @@ export class Maintenance {
   problem: Fault | undefined;
   readonly #scrubber: Scrubber;
   readonly #windowScrubber: WindowScrubber;
-  readonly #tables: EmbeddedTables;
+  readonly #parts: StoreParts;
   readonly #sealer: Sealer;
   readonly #compactor: Compactor;
   readonly #retention: BlockRetention;
@@ -81,9 +81,9 @@ export class Maintenance {
 
   constructor(private readonly options: MaintenanceOptions) {
     const context: JobContext = { ...options, run: (job, bytes) => this.#run(job, bytes) };
-    this.#tables = tablesOf(options.store);
+    this.#parts = partsOf(options.store);
     this.#scrubber = new Scrubber(context);
-    this.#windowScrubber = new WindowScrubber(context, this.#tables, options.windows, options.retentionMs);
+    this.#windowScrubber = new WindowScrubber(context, this.#parts, options.windows, options.retentionMs);
     this.#sealer = new Sealer(context, options.windows, (...corrupt) =>
       this.#windowScrubber.quarantine(...corrupt),
     );
@@ -92,18 +92,18 @@ export class Maintenance {
       ...context,
       policyOf: (partition) => options.history.retention.policyOf(partition),
     });
-    this.#startedMs = this.#tables.clock.monotonicMs();
+    this.#startedMs = this.#parts.database.clock.monotonicMs();
     this.#compactedMs = this.#startedMs;
   }
 
   /** The windows that end by this time are settled. Unix seconds. */
   get settledUntil(): number {
-    return settledUntilMs(wallMsOf(this.#tables.clock)) / 1_000;
+    return settledUntilMs(wallMsOf(this.#parts.database.clock)) / 1_000;
   }
 
   /** Whether settled windows wait for a pass that is expected to seal them. */
   get hasBacklog(): boolean {
-    const { chunks, oldestWindow, windowSeconds } = this.#tables;
+    const { chunks, oldestWindow, windowSeconds } = this.#parts.tables;
     // A store that has been sealing continues as soon as the broker has read its cluster version.
     const isSealing = this.options.isAllowed() || chunks.checkedSerial < Infinity;
     return isSealing && this.#canSeal && oldestWindow + windowSeconds <= this.settledUntil;
@@ -111,7 +111,7 @@ export class Maintenance {
 
   get isDue(): boolean {
     const isUrgent = this.problem === undefined && (this.#isOverLimit || !this.options.isAllowed());
-    return isUrgent || this.#tables.clock.monotonicMs() - this.#passedMs >= PASS_EVERY_MS;
+    return isUrgent || this.#parts.database.clock.monotonicMs() - this.#passedMs >= PASS_EVERY_MS;
   }
 
   /** Runs each task once, also after a failed one, because a later task may free space. Never rejects. */
@@ -119,14 +119,14 @@ export class Maintenance {
     const { store, history, runner, logger } = this.options;
     const faults: Fault[] = [];
     const attempt = async <T>(task: () => Promise<T>): Promise<T | undefined> => {
-      if (this.#stop.signal.aborted || this.#tables.transactions.isBroken) return undefined;
+      if (this.#stop.signal.aborted || this.#parts.database.transactions.isBroken) return undefined;
       try {
         return await task();
       } catch (error) {
         faults.push(toFault(error));
         this.#hasLeftovers = true;
         // A failed read also reveals a disk failure, and sooner than a transaction that hangs.
-        if (!(error instanceof Fault)) await this.#tables.transactions.checkFailure(error);
+        if (!(error instanceof Fault)) await this.#parts.database.transactions.checkFailure(error);
         return undefined;
       }
     };
@@ -158,7 +158,7 @@ export class Maintenance {
     if (faults[0] !== undefined && faults[0].reason !== this.problem?.reason && !this.#stop.signal.aborted)
       logger.warn({ error: faults[0].message }, 'maintenance of the embedded store failed; retrying');
     this.problem = faults[0];
-    this.#passedMs = this.#tables.clock.monotonicMs();
+    this.#passedMs = this.#parts.database.clock.monotonicMs();
   }
 
   /** Never rejects: the first pass repeats a failed check. */
@@ -191,18 +191,21 @@ export class Maintenance {
   }
 
   get #isOverLimit(): boolean {
-    return this.#tables.historyBytes > this.#tables.bytesMax;
+    return this.#parts.retention.historyBytes > this.#parts.retention.bytesMax;
   }
 
   /** The time that holds about {@link BLOCK_MAX} of the size limit, because eviction removes whole blocks. */
   get #blockSecondsMax(): number {
-    const { clock, oldestWindow, sealed, bytesMax, historyBytes } = this.#tables;
-    const storedSeconds = wallMsOf(clock) / 1_000 - Math.min(oldestWindow, sealed?.oldest ?? Infinity);
+    const { oldestRaw, bytesMax, historyBytes } = this.#parts.retention;
+    const storedSeconds = wallMsOf(this.#parts.database.clock) / 1_000 - oldestRaw;
     return (BLOCK_MAX.part * storedSeconds * bytesMax) / historyBytes;
   }
 
   #awaitsLog({ partition, resolution, endMs }: LiveBlock): boolean {
-    if (resolution !== 'raw' || this.#tables.clock.monotonicMs() - this.#startedMs >= AWAIT_LOG_MS_MAX)
+    if (
+      resolution !== 'raw' ||
+      this.#parts.database.clock.monotonicMs() - this.#startedMs >= AWAIT_LOG_MS_MAX
+    )
       return false;
     const { history, unflushedFrom } = this.options;
     const awaitedFrom = Math.min(unflushedFrom(partition), history.expiredWrites.rangeOf(partition).start);
@@ -212,7 +215,7 @@ export class Maintenance {
   /** The part of a log that a starting replica lacks may apply a longer retention. */
   get #mayKeepWindowsLonger(): boolean {
     const { history, unflushedFrom } = this.options;
-    const isStarting = this.#tables.clock.monotonicMs() - this.#startedMs < AWAIT_LOG_MS_MAX;
+    const isStarting = this.#parts.database.clock.monotonicMs() - this.#startedMs < AWAIT_LOG_MS_MAX;
     const lacksLog = history.partitions.some((partition) => unflushedFrom(partition) === 0);
     return (isStarting && lacksLog) || history.retention.hasPendingWindows;
   }
@@ -252,7 +255,8 @@ export class Maintenance {
           );
         }
         await this.#compactor.rollUpExpiring();
-        if (this.#tables.clock.monotonicMs() - this.#compactedMs >= COMPACT_EVERY_MS) await this.#compact();
+        if (this.#parts.database.clock.monotonicMs() - this.#compactedMs >= COMPACT_EVERY_MS)
+          await this.#compact();
       }
     }
     return hasSealed;
@@ -260,7 +264,8 @@ export class Maintenance {
 
   async #compact(): Promise<void> {
     const { history, spareBytes } = this.options;
-    const { clock, bytesMax } = this.#tables;
+    const { clock } = this.#parts.database;
+    const { bytesMax } = this.#parts.retention;
     const shareBytes = (BLOCK_MAX.part * bytesMax) / history.partitions.length;
     const blockBytesMax = Math.min(BLOCK_MAX.bytes, shareBytes, (await spareBytes()) / 2);
     this.#compactedMs = clock.monotonicMs();
@@ -274,12 +279,12 @@ export class Maintenance {
   /** Evicts the oldest raw blocks. Without any, windows are sealed early, so that they get rollups. */
   async #enforceLimit(): Promise<void> {
     const { history, store, awaitsUpload } = this.options;
-    await clampEviction(this.#tables);
+    await clampEviction(this.#parts);
     while (this.#isOverLimit && !this.#stop.signal.aborted) {
-      const { bytesMax } = this.#tables;
+      const { bytesMax } = this.#parts.retention;
       const waiting = new Set<LiveBlock>();
       for (const block of history.rawBlocks) if (await awaitsUpload(block)) waiting.add(block);
-      const historyBytes = this.#tables.historyBytes - totalBytes([...waiting]);
+      const historyBytes = this.#parts.retention.historyBytes - totalBytes([...waiting]);
       if (historyBytes <= bytesMax) return;
       const names = new Set(Array.from(waiting, ({ name }) => name));
       const evictable = history.rawBlocks.filter(({ name }) => !names.has(name));
@@ -287,7 +292,7 @@ export class Maintenance {
       // The margin keeps a block from being rewritten for each new hour.
       const eviction = planEviction(evictable, historyBytes - (1 - BLOCK_MAX.part) * bytesMax);
       if (eviction !== undefined)
-        await this.#compactor.evict(eviction, (untilMs) => recordEviction(this.#tables, untilMs / 1_000));
+        await this.#compactor.evict(eviction, (untilMs) => recordEviction(this.#parts, untilMs / 1_000));
       else if (!(await this.#sealEarly())) return store.makeRoom();
     }
   }
@@ -295,7 +300,7 @@ export class Maintenance {
   /** Removes a block from the future, which would otherwise outlast all real history. */
   async #evictMisdated(blocks: readonly LiveBlock[]): Promise<boolean> {
     const { history, logger } = this.options;
-    const fromMs = misdatedFromMs(this.#tables.clock);
+    const fromMs = misdatedFromMs(this.#parts.database.clock);
     const block = blocks.find(({ startMs }) => startMs >= fromMs);
     if (block === undefined) return false;
     logger.warn(
@@ -309,7 +314,11 @@ export class Maintenance {
 
   async #sealEarly(): Promise<boolean> {
     if (!this.options.isAllowed() || this.problem !== undefined) return false;
-    const spans = this.#sealer.seal('raw', wallMsOf(this.#tables.clock) / 1_000, this.#blockSecondsMax);
+    const spans = this.#sealer.seal(
+      'raw',
+      wallMsOf(this.#parts.database.clock) / 1_000,
+      this.#blockSecondsMax,
+    );
     const { done = false } = await spans.next();
     this.#hasFreePages = true;
     return !done;
@@ -318,7 +327,7 @@ export class Maintenance {
   async #shrinkDatabase(): Promise<void> {
     const { isAllowed, spareBytes } = this.options;
     if (!this.#hasFreePages || !isAllowed()) return;
-    await compact(this.#tables, spareBytes, FREE_MIN);
+    await compact(this.#parts, spareBytes, FREE_MIN);
     this.#hasFreePages = false;
   }
 
@@ -327,7 +336,7 @@ export class Maintenance {
     if (this.#stop.signal.aborted) throw new Fault('cancelled', 'the broker is stopping');
     if (bytes > 0 && shortBytes > 0) {
       const detail =
-        `cannot write a history block in ${this.#tables.folder}: ` +
+        `cannot write a history block in ${this.#parts.database.folder}: ` +
         `free more than ${shortBytes} bytes of its disk`;
       throw new Fault('resource_exhausted', detail, { reason: 'disk_full' });
     }

@@ -8,12 +8,7 @@
 import { createLostBlock, type RangeSeconds, type Resolution } from '@ringwatch/history-blocks';
 import { TimeSlices } from '@ringwatch/kernel';
 import { wallMsOf } from '@ringwatch/kernel/internal/guarded-clock';
-import {
-  KeyCheck,
-  KEYED_TABLES,
-  type EmbeddedTables,
-  type KeyedTable,
-} from '@ringwatch/metrics-store/internal';
+import { KeyCheck, KEYED_TABLES, type KeyedTable, type StoreParts } from '@ringwatch/metrics-store/internal';
 import { ROLLUP_RETENTION_MS } from '@ringwatch/samples/internal';
 import type { EmbeddedWindows, WindowKey } from '../embedded-windows.ts';
 import type { JobContext } from './sealer.ts';
@@ -32,7 +27,7 @@ export class WindowScrubber {
   /** @param retentionMs returns the retention of a host's history. */
   constructor(
     private readonly context: Omit<JobContext, 'run'>,
-    private readonly tables: EmbeddedTables,
+    private readonly parts: StoreParts,
     private readonly windows: EmbeddedWindows,
     private readonly retentionMs: (hostId: string) => number,
   ) {}
@@ -43,7 +38,7 @@ export class WindowScrubber {
 
   /** Call it before the first read, because the head would keep a result that lacks a window. */
   async scrubAtStart(): Promise<void> {
-    const { clock, chunks, pages } = this.tables;
+    const { clock, chunks, pages } = this.parts.tables;
     if (chunks.checkedSerial === Infinity || chunks.bytes + pages.bytes > STARTUP_BYTES_MAX) return;
     for (const name of KEYED_TABLES) await this.#checkKeys(name, async () => undefined);
     this.#checkedMs = clock.monotonicMs();
@@ -51,7 +46,7 @@ export class WindowScrubber {
 
   /** Call it before sealing, which would store the value of a corrupt key under another host. */
   async scrub(unsettled: RangeSeconds, signal: AbortSignal): Promise<void> {
-    const { clock, chunks, transactions } = this.tables;
+    const { clock, chunks, transactions } = this.parts.tables;
     if (chunks.checkedSerial === Infinity) await transactions.run(() => chunks.requireChecksums());
     const begunMs = clock.monotonicMs();
     const spacingMs = this.#isSuspect ? SUSPECT_SPACING * this.#tookMs : CHECK_EVERY_MS;
@@ -77,18 +72,18 @@ export class WindowScrubber {
     const range = { start, end: start + this.windows.secondsOf(resolution) };
     const detail = `the history of ${hostId} in the window at ${start} cannot be read: ${problem}`;
     // The raw blocks of that day get rollups of their own.
-    const oldestRaw = Math.min(this.tables.oldestWindow, this.tables.sealed?.oldest ?? Infinity);
+    const { oldestRaw } = this.parts.retention;
     if (resolution === 'hourly' && start >= oldestRaw) this.context.onCorrupt(detail);
     else await this.#recordLoss([hostId], resolution, range, detail);
     await this.windows.removeCorrupt(key);
   }
 
   async #checkKeys(name: KeyedTable, pause: () => Promise<void>): Promise<void> {
-    const { tables } = this;
-    const check = new KeyCheck(tables, name);
+    const { database, tables } = this.parts;
+    const check = new KeyCheck(database, tables, name);
     const findings = await check.run(pause);
     if (findings.lost === undefined && !findings.hasCorruptHosts) return;
-    const detail = `the table ${name} of the embedded store in ${tables.folder} had a corrupt key or index`;
+    const detail = `the table ${name} of the embedded store in ${database.folder} had a corrupt key or index`;
     if (findings.lost === undefined) this.context.onCorrupt(`${detail}, which was built again`);
     else {
       const hostIds = [...tables.inMemory.ids(), ...this.windows.importingHosts()];

@@ -2,7 +2,7 @@
 import { QueryRequest } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { EmbeddedStore } from '@ringwatch/metrics-store';
-import { tablesOf } from '@ringwatch/metrics-store/internal';
+import { partsOf } from '@ringwatch/metrics-store/internal';
 import { parse, parseSelector } from '@ringwatch/promql';
 import { HOUR_MS, RollupStore } from '@ringwatch/samples/internal';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -256,9 +256,9 @@ test.each(STORES)('hours after the last rollup are a gap once they expire, with 
 test('rollups also serve the samples that a full store has evicted', async () => {
   const { bench, at, hourly } = await open(undefined);
   const { series } = (await bench.query('queue', hourly)).result;
-  const tables = tablesOf(bench.history as EmbeddedStore);
-  tables.keptSince = at(4.5) / 1_000;
-  await tables.transactions.run(() => tables.pages.dropBefore(tables.keptSince, () => false));
+  const { tables, retention } = partsOf(bench.history as EmbeddedStore);
+  retention.keptSince = at(4.5) / 1_000;
+  await tables.transactions.run(() => tables.pages.dropBefore(retention.keptSince, () => false));
   expect((await bench.query('queue', hourly)).result).toMatchObject({
     series,
     infos: [RESOLUTION_NOTICE],
