@@ -6,9 +6,9 @@ import type { HistoryPage, HistoryRequest } from '@ringwatch/contracts';
 import { parseBlockName, createBlockName, type LiveBlock, type Tombstone } from '@ringwatch/history-blocks';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { pace } from './copy-pace.ts';
+import type { CopyTarget } from './copy-target.ts';
 import { RANGE_BYTES_MAX, type BlockListing } from './history-source.ts';
 import { storedIncarnation } from './moved-replica.ts';
-import type { CopyTarget } from './source-copy.ts';
 
 const RANGE_BYTES_MIN = 4 * 1024;
 

@@ -5,7 +5,8 @@
 import type { LiveBlock } from '@ringwatch/history-blocks';
 import { toFault, type Logger } from '@ringwatch/kernel';
 import { overlap, type SealedStore } from '@ringwatch/sealing';
-import { SourceCopy, type CopyTarget } from './source-copy.ts';
+import type { CopyTarget } from './copy-target.ts';
+import { SourceCopy } from './source-copy.ts';
 
 export interface BlockRepair extends CopyTarget {
   readonly sealed: SealedStore;

@@ -10,8 +10,9 @@
  */
 import { toFault, type Fault, type Logger } from '@ringwatch/kernel';
 import type { CopySources } from './copy-sources.ts';
+import type { CopyTarget } from './copy-target.ts';
 import type { MoveProgress } from './move-progress.ts';
-import { SourceCopy, type CopyTarget } from './source-copy.ts';
+import { SourceCopy } from './source-copy.ts';
 
 export interface PartitionCopyOptions extends Omit<CopyTarget, 'signal'> {
   readonly logger: Logger;

@@ -14,30 +14,12 @@ import type { HistoryKey, HistoryPage, HistoryPiece, HistoryRequest } from '@rin
 import type { LiveBlock } from '@ringwatch/history-blocks';
 import { Fault, TimeSlices } from '@ringwatch/kernel';
 import { schemaOf } from '@ringwatch/metrics';
-import {
-  digestOf,
-  type EmbeddedPartitions,
-  type Piece,
-  type PieceBatch,
-} from '@ringwatch/metrics-store/internal';
-import type { SealedStore } from '@ringwatch/sealing';
+import { digestOf, type Piece, type PieceBatch } from '@ringwatch/metrics-store/internal';
 import { copyBlocks } from './block-copy.ts';
-import { pace, type CopyPace } from './copy-pace.ts';
-import type { HistoryCall } from './history-rpc.ts';
+import { pace } from './copy-pace.ts';
+import type { CopyTarget } from './copy-target.ts';
 import { PIECES_MAX } from './history-source.ts';
-import { storedIncarnation, type MovedReplica } from './moved-replica.ts';
-
-export interface CopyTarget extends CopyPace {
-  readonly partition: number;
-  readonly replica: MovedReplica;
-  readonly store: EmbeddedPartitions;
-  readonly sealed?: SealedStore | undefined;
-  readonly call: HistoryCall;
-  /** True for a new copy that is not a rebuild. It must not make the store evict anything. */
-  readonly isMove: () => boolean;
-  /** Aborted when the replica is closed or replaced. */
-  readonly signal: AbortSignal;
-}
+import { storedIncarnation } from './moved-replica.ts';
 
 type Listing = Pick<HistoryPage, 'pieces' | 'next'>;
 

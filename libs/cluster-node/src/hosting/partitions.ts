@@ -70,12 +70,6 @@ export interface PartitionsOptions {
 
 const MAINTAIN_EVERY_MS = 1_000;
 
-/** The log position of a host's deletion. */
-export interface HostDeletion {
-  readonly partition: number;
-  readonly index: number;
-}
-
 export class Partitions implements ReplicaHost {
   readonly clusterId: string;
   readonly count: number;

@@ -22,7 +22,6 @@ import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
 import type { NodeId } from '@ringwatch/raft';
 import type { HostStorage, Outcome, SampleOutcome, SampleWrite } from '@ringwatch/replica';
 import type { PartitionReplica } from '@ringwatch/replica/internal';
-import type { HostDeletion } from '../hosting/partitions.ts';
 import { toForwardReply, writeOfRequest } from './forwarded-samples.ts';
 
 /** The part of `Partitions` that routing uses. */
@@ -36,6 +35,12 @@ export interface LocalPartitions {
   partitionOf(hostId: string): number;
   /** @throws {Fault} `unavailable` if the replica is not open or has stopped. */
   replica(partition: number): PartitionReplica;
+}
+
+/** The log position of a host's deletion. */
+export interface HostDeletion {
+  readonly partition: number;
+  readonly index: number;
 }
 
 /** The descriptions of a host, by topic. Each survives a round trip through JSON. */

@@ -6,10 +6,14 @@ import type { PartitionState } from '@ringwatch/partition';
 import type { RetireHost } from '@ringwatch/partition/internal';
 import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
 import type { Outcome, SampleOutcome, SampleWrite } from '@ringwatch/replica';
-import type { HostDeletion } from '../hosting/partitions.ts';
 import { outcomeOfReply, toForwardRequest } from './forwarded-samples.ts';
 import { LeaderFinder, type LeaderFinderOptions } from './leader-finder.ts';
-import { LocalWrites, type HostDescriptions, type LocalPartitions } from './local-writes.ts';
+import {
+  LocalWrites,
+  type HostDeletion,
+  type HostDescriptions,
+  type LocalPartitions,
+} from './local-writes.ts';
 import type { Peers } from './peers.ts';
 
 export interface WriteRouterOptions extends Omit<LeaderFinderOptions, 'probe'> {
