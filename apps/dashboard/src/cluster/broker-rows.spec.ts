@@ -1,6 +1,7 @@
 import type { Cluster, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
 import { expect, test } from 'vitest';
-import { brokerRows, degradationOf, leaderless, type BrokerRow } from './broker-rows.ts';
+import { brokerRows, type BrokerRow } from './broker-rows.ts';
+import { degradationOf, leaderless } from './cluster-health.ts';
 
 const member = (id: string, change: Partial<ClusterMember> = {}): ClusterMember => ({
   id,

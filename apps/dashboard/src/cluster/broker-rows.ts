@@ -2,9 +2,7 @@
 import type { BrokerLoad, Cluster, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
 import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { naturalOrder } from '../format/natural-order.ts';
-
-/** `silent`: the broker has missed heartbeats but is not yet declared down. */
-export type BrokerState = 'active' | 'maintenance' | 'silent' | 'leaving' | 'down';
+import { type BrokerState, stateOf } from './cluster-health.ts';
 
 /**
  * A broker's role for a partition. `leads`: the leader, which accepts its reports. `votes`: a voter.
@@ -34,8 +32,6 @@ export interface BrokerRow {
 }
 
 const NAME_CHARS = 8;
-/** Brokers exchange heartbeats every second. */
-const SILENT_AFTER_MS = 3_000;
 
 /** Returns the rows sorted by address, which is stable across restarts. */
 export function brokerRows(cluster: Cluster): readonly BrokerRow[] {
@@ -76,20 +72,6 @@ export function partitionsWith(row: BrokerRow, ...duties: readonly Duty[]): read
   return row.duties.flatMap((duty, partition) => (duties.includes(duty) ? [partition] : []));
 }
 
-/** Returns the numbers of the partitions without a leader. They accept no reports. */
-export function leaderless({ partitions }: Cluster): readonly number[] {
-  return partitions.flatMap(({ leader }, number) => (leader === undefined ? [number] : []));
-}
-
-/** Describes why the cluster is degraded, such as `2 of 3 brokers`. Undefined if it is healthy. */
-export function degradationOf(cluster: Cluster): string | undefined {
-  const rows = brokerRows(cluster);
-  const responding = rows.filter(({ state }) => state !== 'silent' && state !== 'down').length;
-  if (responding < rows.length) return `${responding} of ${rows.length} brokers`;
-  const lost = leaderless(cluster).length;
-  return lost === 0 ? undefined : `${lost} of ${cluster.partitions.length} partitions without a leader`;
-}
-
 /** Returns the total number of hosts in `partitions`. */
 export function hostsOf(partitions: readonly ClusterPartition[]): number {
   return partitions.reduce((sum, { hosts }) => sum + hosts, 0);
@@ -102,12 +84,6 @@ function dutyOf({ leader, replicas, wanted }: ClusterPartition, id: string, hasR
   if (votes) return should ? 'votes' : 'leaves';
   if (should) return 'arrives';
   return hasReplica ? 'follows' : 'none';
-}
-
-function stateOf({ state, silentMs, inMaintenance }: ClusterMember): BrokerState {
-  if (state === 'down' || state === 'leaving') return state;
-  if (silentMs > SILENT_AFTER_MS) return 'silent';
-  return inMaintenance ? 'maintenance' : 'active';
 }
 
 function weightOf({ state, weight }: ClusterMember): number {

@@ -1,7 +1,8 @@
 import type { JSX } from 'preact';
 import { formatAge, formatValue } from '../format/units.ts';
 import type { HostStatus } from '../fleet/host-status.ts';
-import { partitionsWith, type BrokerRow, type BrokerState } from './broker-rows.ts';
+import { partitionsWith, type BrokerRow } from './broker-rows.ts';
+import type { BrokerState } from './cluster-health.ts';
 import { colourOf } from './ring-layout.ts';
 
 /** Each broker state uses the colour of the corresponding host status. */

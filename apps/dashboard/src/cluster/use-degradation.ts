@@ -1,7 +1,7 @@
 import { usePolled } from '../chart/use-polled.ts';
 import { getCluster } from '../live/rest.ts';
 import { viewer } from '../live/viewer.ts';
-import { degradationOf } from './broker-rows.ts';
+import { degradationOf } from './cluster-health.ts';
 
 const POLL_INTERVAL_MS = 3_000;
 
