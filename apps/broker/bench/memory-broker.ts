@@ -5,7 +5,14 @@
  * ingest.ts bundles it and starts it with the log directory as its argument.
  */
 import { ControlState, Bootstrapper, type InitialCluster } from '@ringwatch/cluster';
-import { openRaft, Partitions, PeerChannels, Peers } from '@ringwatch/cluster-node';
+import {
+  createRouting,
+  openRaft,
+  PartitionHost,
+  PeerChannels,
+  Peers,
+  toIngestPartitions,
+} from '@ringwatch/cluster-node';
 import { ConfigReader } from '@ringwatch/config-store';
 import { IngestServiceService } from '@ringwatch/contracts';
 import { ChannelCredentials, Server, ServerCredentials } from '@grpc/grpc-js';
@@ -58,7 +65,8 @@ const noPeers = {
   credentials: ChannelCredentials.createInsecure(),
 };
 const channels = new PeerChannels(noPeers.credentials);
-const partitions = await Partitions.open({
+const routing = { ...noPeers, peers: new Peers(noPeers), channels, state: () => control };
+const host = await PartitionHost.open({
   raft,
   founding,
   nodeId: 1,
@@ -67,12 +75,14 @@ const partitions = await Partitions.open({
   cacheBytesMax: 256 * MIB,
   retainedMs: 15 * 60_000,
   hostRetentionMs: 15 * 86_400_000,
-  routing: { ...noPeers, peers: new Peers(noPeers), channels, state: () => control },
+  state: () => control,
   target: () => target,
   settings: () => QUOTAS,
   clock: systemClock,
   logger: silentLogger,
 });
+const { writes } = createRouting(host.partitions, { routing, nodeId: 1, clock: systemClock });
+const partitions = toIngestPartitions(host, writes);
 const settings = new SettingsHolder(new ConfigReader({}), false);
 const onResult = (): void => undefined;
 const { ingest } = createIngest({ partitions, settings, clock: systemClock, onResult, brokers: () => 1 });

@@ -1,5 +1,13 @@
 import { Module, type DynamicModule } from '@nestjs/common';
-import { ClusterLoads, ControlGroup, HistoryMover, Partitions } from '@ringwatch/cluster-node';
+import {
+  ClusterLoads,
+  ControlGroup,
+  HistoryMover,
+  LeaderPoller,
+  LocalWrites,
+  ReplicaSet,
+  type Routing,
+} from '@ringwatch/cluster-node';
 import { Clients, Lifecycle, Readiness, type ServiceProcess } from '@ringwatch/service';
 import { AlertingModule, type AlertingParts } from './alerting/alerting.module.ts';
 import { BackupModule, type BackupParts } from './backup/backup.module.ts';
@@ -25,6 +33,8 @@ export interface BrokerParts
     AlertingParts,
     SignOutParts {
   readonly process: Pick<ServiceProcess, 'lifecycle' | 'metrics' | 'readiness' | 'logger'>;
+  readonly partitions: ReplicaSet;
+  readonly routing: Routing;
   readonly history: HistoryMover;
   readonly view: ClusterView;
   readonly loads: ClusterLoads;
@@ -42,7 +52,9 @@ export class BrokerModule {
       { provide: Lifecycle, useValue: parts.process.lifecycle },
       { provide: Clients, useValue: parts.clients },
       { provide: Reporters, useValue: parts.reporters },
-      { provide: Partitions, useValue: parts.partitions },
+      { provide: ReplicaSet, useValue: parts.partitions },
+      { provide: LocalWrites, useValue: parts.routing.writes.local },
+      { provide: LeaderPoller, useValue: parts.routing.poller },
       { provide: HistoryMover, useValue: parts.history },
       { provide: ControlGroup, useValue: parts.control },
       { provide: ClusterView, useValue: parts.view },

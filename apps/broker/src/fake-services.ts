@@ -1,5 +1,5 @@
 /** Test fixture: the broker's ingest and query services over one in-memory partition. */
-import type { Partitions } from '@ringwatch/cluster-node';
+import type { WriteRouter } from '@ringwatch/cluster-node';
 import { ConfigReader } from '@ringwatch/config-store';
 import type { Batch, BatchAck } from '@ringwatch/contracts';
 import { createIngest, unrestrictedReporter } from '@ringwatch/ingest';
@@ -49,9 +49,7 @@ export class FakeServices {
     const partitions = {
       count: 1,
       catchUp: async () => this.behind,
-      replicas: [replica],
       replica: () => replica,
-      replicaOf: () => replica,
       writes: {
         stateOf: () => replica.state,
         appliedIndexOf: () => replica.state.appliedIndex,
@@ -60,18 +58,17 @@ export class FakeServices {
           partition: 0,
           index: await replica.writer.deleteHost(hostId, by),
         }),
-      },
-      partitionOf: () => 0,
+      } as unknown as WriteRouter,
       seriesBudget: new SeriesBudget({ clock, budgetBytes: Infinity, replicas: () => [], peers: () => [] }),
       partitionOfBytes: () => 0,
-    } as unknown as Partitions;
+    };
     const onResult = (): void => undefined;
     const { ingest } = createIngest({ partitions, settings, clock, onResult, brokers: () => 1 });
     this.ingest = { storeBatch: (batch) => ingest.storeBatch(batch, unrestrictedReporter('test')) };
     const served = { replica: () => replica.reader, catchUp: async () => this.behind };
     const reader = new LocalReader(served, clock, setImmediate);
     this.monitor = new Monitor({ reader, partitionCount: 1, limits: DEFAULT_QUERY_LIMITS });
-    this.hosts = new HostAdmin(partitions);
+    this.hosts = new HostAdmin(partitions.writes);
   }
 
   /** Seconds of the fake wall clock. */

@@ -5,23 +5,29 @@ import { getHeapStatistics } from 'node:v8';
 import {
   ClusterLosses,
   ControlGroup,
+  createRouting,
+  findCopyGapEnd,
   HostFinder,
   LinkMonitor,
   listFullStores,
   openHistory,
   openRaft,
-  Partitions,
+  PartitionHost,
   PeerChannels,
   Peers,
   planMemory,
+  ReadIndex,
   RetentionAdmin,
   startReconciliation,
   takeOverControlGroup,
   withRestartGap,
   type CorruptionLog,
   type HistoryMover,
+  type LogSpace,
   type MemoryPlan,
   type Reconciliation,
+  type ReplicaSet,
+  type Routing,
 } from '@ringwatch/cluster-node';
 import { toFault, type Clock } from '@ringwatch/kernel';
 import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
@@ -52,7 +58,11 @@ import { logShortHostRetention } from './retention/host-retention-warning.ts';
 const WORKER = new URL('./raft-worker.js', import.meta.url);
 
 export interface OpenedPartitions {
-  readonly partitions: Partitions;
+  readonly host: PartitionHost;
+  readonly partitions: ReplicaSet;
+  readonly readIndex: ReadIndex;
+  readonly logSpace: LogSpace;
+  readonly routing: Routing;
   readonly control: ControlGroup;
   readonly reconciliation: Reconciliation;
   readonly store: MetricsStore;
@@ -110,10 +120,12 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     if (sealed !== undefined)
       sealed.isAllowed = () =>
         hasFeature(control.state.clusterVersion, 'historyBlocks') && clusterGap() === undefined;
-    const peering = { state: () => control.state, channels, credentials, clock: guardedClock };
+    const self = membership.member.id;
+    const state = (): ControlGroup['state'] => control.state;
+    const peering = { state, channels, credentials, clock: guardedClock };
     const { history, ...copying } = openHistory({ store, sealed, membership, ...peering, logger });
     const retention = await openRetentionHistory({ ...config, settings, clock: guardedClock, logger });
-    const partitions = await Partitions.open({
+    const host = await PartitionHost.open({
       raft,
       logBytesMax,
       cacheBytesMax: memory.logCacheBytes,
@@ -126,8 +138,8 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       logger,
       founding,
       nodeId,
-      self: membership.member.id,
-      routing: { peers, channels, addressOf, state: () => control.state },
+      self,
+      state,
       target: (partition) =>
         withRestartGap(targetAt(partition), () => control.state.copies?.restartedAtMs(partition)),
       otherTarget: targetAt,
@@ -140,15 +152,22 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
           partitionSettings(settings, clusters !== undefined, control.state.clusterVersion),
           control.state.members.values(),
         ),
-      clusterGap,
       onFailed: membership.guard.checkFault,
       onReplica: (partition, replica) => shared.attach(partition, replica),
     });
+    const { partitions, logSpace, seriesBudget } = host;
+    const routing = createRouting(partitions, {
+      routing: { peers, channels, addressOf, state },
+      nodeId,
+      clock,
+    });
+    const { writes, poller } = routing;
     await recordLogExists();
-    const migration = legacyFolder && (await startMigration(legacyFolder, { ...options, partitions, store }));
+    const migration =
+      legacyFolder && (await startMigration(legacyFolder, { ...options, partitions, writes, store }));
     const links = monitorLinks({ raft, control, partitions, peers }, options);
-    const reconciliation = reconcile({ control, partitions, history, links, migration }, options);
-    others.setGapSource(() => partitions.lacksUntil(history));
+    const reconciliation = reconcile({ control, host, history, links, migration }, options);
+    others.setGapSource(() => findCopyGapEnd({ partitions, history, self, state, clock }));
     const losses = new ClusterLosses({
       partitions,
       history,
@@ -157,7 +176,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       peerLosses: () => others.conditions.flatMap((condition) => condition.losses),
     });
     others.setConditionSource(() => ({
-      seriesUsage: partitions.seriesBudget.usage,
+      seriesUsage: seriesBudget.usage,
       losses: losses.own,
       peerSilences: links.silences,
       fullStores: listFullStores(partitions),
@@ -174,22 +193,26 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     const openTiers = () => (clusters ? [...clusters.stores, ...clusters.packedStores] : [store]);
     // A migration adds the hosts itself, with their reports in order.
     const stores = (): readonly MetricsStore[] => (clusterGap() ? [] : openTiers());
-    const finder = new HostFinder({ partitions, stores, sealed, clock, logger });
-    partitions.poller.start();
+    const finder = new HostFinder({ partitions, writes, stores, sealed, clock, logger });
+    poller.start();
     const close = async (): Promise<void> => {
       links.stop();
       // Stopping the history interrupts a drop, for which the reconciliation would wait.
       await Promise.all([reconciliation.stop(), copying.stop(), shared.stop(), applier.stop()]);
-      partitions.poller.stop();
+      poller.stop();
       await migration?.stop();
       await finder.stop();
       peers.close();
       channels.close();
-      await partitions.close(config.drainMs);
+      await host.close(config.drainMs);
       await closeStores();
     };
     return {
+      host,
       partitions,
+      readIndex: new ReadIndex(partitions, clusterGap),
+      logSpace,
+      routing,
       control,
       reconciliation,
       store,
@@ -198,7 +221,15 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       shared,
       history,
       retention,
-      retentionAdmin: new RetentionAdmin({ partitions, control, settings, applier, guardedClock, nodeId }),
+      retentionAdmin: new RetentionAdmin({
+        partitions,
+        routing,
+        control,
+        settings,
+        applier,
+        guardedClock,
+        nodeId,
+      }),
       clusters,
       corruption,
       losses,
@@ -288,11 +319,11 @@ function monitorLinks(
 function reconcile(
   {
     control,
-    partitions,
+    host,
     history,
     links,
     migration,
-  }: Pick<OpenedPartitions, 'control' | 'partitions' | 'history' | 'links' | 'migration'>,
+  }: Pick<OpenedPartitions, 'control' | 'host' | 'history' | 'links' | 'migration'>,
   { config, certificates, membership, clock, logger }: OpenPartitionsOptions,
 ): Reconciliation {
   const name = processNameOf(config, certificates?.current.member.name);
@@ -303,7 +334,7 @@ function reconcile(
     },
     control,
     onControlChange: (listener) => control.onChange(listener),
-    host: partitions,
+    host,
     links,
     history,
     freeBytes: () => statfs(config.dataDir).then(({ bavail, bsize }) => bavail * bsize),

@@ -1,6 +1,6 @@
 /** Returns the memory of deleted hosts and series to the operating system. */
 import { BroadcastChannel } from 'node:worker_threads';
-import type { Partitions } from '@ringwatch/cluster-node';
+import type { ReplicaSet } from '@ringwatch/cluster-node';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { QueryThread } from '@ringwatch/query';
 import { releaseMemory, watchShrinking } from '@ringwatch/service/internal';
@@ -10,7 +10,10 @@ const CHANNEL = 'release the memory of the head';
 const BYTES = { host: 2_400, series: 300 };
 
 /** @returns a function that stops it. */
-export function releaseAfterDeletions(partitions: Partitions, thread: QueryThread): () => void {
+export function releaseAfterDeletions(
+  partitions: Pick<ReplicaSet, 'local'>,
+  thread: QueryThread,
+): () => void {
   const channel = new BroadcastChannel(CHANNEL);
   const stateBytes = (): number => {
     let bytes = 0;

@@ -6,11 +6,12 @@ import { mkdir } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import {
-  Recovery,
-  recoverLocalPartitions,
-  restoreSnapshot,
   ClockGuard,
   ConsulDirectory,
+  recoverLocalPartitions,
+  Recovery,
+  restoreSnapshot,
+  toIngestPartitions,
   WriteAvailability,
   type ControlGroup,
   type Membership,
@@ -122,7 +123,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   if (hasOthers(config)) exitOnRollback(membership, onBroken);
   const opening = { config, certificates, membership, legacyFolder, settings, clock, logger, onBroken };
   const opened = await openStorage(service, { ...opening, clockGuard });
-  const { partitions, control, history, losses, peers, migration } = opened;
+  const { partitions, routing, control, history, losses, peers, migration } = opened;
   commitSettings(service, settings, control, consul);
   const { member, others, nodeId, before, clearFormerCluster } = membership;
   const identity = { self: member.id, credentials: channelCredentials(certificates) };
@@ -142,7 +143,8 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   publishCluster({ view, control, others, peers, offlineMs }, metrics, readiness);
   let port = 0;
   const httpPort = (): number => port;
-  const recovery = new Recovery({ nodeId, control, partitions, others, clock, offlineMs });
+  const { channels, writes } = routing;
+  const recovery = new Recovery({ nodeId, control, partitions, channels, others, clock, offlineMs });
   if (before !== undefined) {
     await recoverLocalPartitions(partitions, (node) => node !== nodeId, { nodeId, clock });
     await clearFormerCluster();
@@ -152,12 +154,23 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const clients = new Clients(service.access, new TrustedProxies(config.trustedProxies));
   const reporters = new Reporters(clients, certificates !== undefined);
   const findConfigSync = async () => directory?.findConfigSync(formatHostPort, finder.lastKnown);
-  const parts = { partitions, control, view, recovery, ...backup, clients, reporters, findConfigSync };
+  const parts = {
+    partitions,
+    routing,
+    control,
+    view,
+    recovery,
+    ...backup,
+    clients,
+    reporters,
+    findConfigSync,
+  };
   const shared = { process: service, ...parts, history, readPath, loads: openLoads(service, opened, others) };
   const { alerting, start: startEvaluation } = prepareEvaluation({
     ...shared,
     ...identity,
     availability,
+    channels,
     guardedClock: clockGuard.clock,
     reader,
     receivers,
@@ -165,6 +178,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const running = await bootstrap({
     module: BrokerModule.of({
       otlpBytesMax: config.otlpBytesMax,
+      ingestPartitions: toIngestPartitions(opened.host, writes),
       ...shared,
       ...identity,
       ...alerting,
@@ -228,7 +242,7 @@ function watchFormation(
 
 function publishStatus(
   { config, metrics, readiness }: ServiceProcess<BrokerConfig>,
-  { partitions, store, control }: OpenedPartitions,
+  { partitions, logSpace, store, control }: OpenedPartitions,
   settings: OpenPartitionsOptions['settings'],
   certificates: Certificates | undefined,
   availability: WriteAvailability,
@@ -237,7 +251,8 @@ function publishStatus(
   // Without evaluation, the committed alerts never resolve.
   const readAlerts = (): ControlGroup['state']['alerts'] =>
     config.evaluateRules ? control.state.alerts : new Map();
-  const status = new BrokerStatus(name, partitions, store, settings, readAlerts, config.hostRetentionMs);
+  const { hostRetentionMs } = config;
+  const status = new BrokerStatus(name, partitions, logSpace, store, settings, readAlerts, hostRetentionMs);
   status.publish(metrics, readiness, availability);
   return status;
 }
@@ -285,7 +300,7 @@ async function openStorage(
   );
   const { partitions, control, store, clusters, raft, close } = opened;
   lifecycle.on('close', 'partitions', close);
-  lifecycle.on('stop-accepting', 'leaders', () => partitions.handOver());
+  lifecycle.on('stop-accepting', 'leaders', () => opened.host.handOver());
   service.readiness.watchProblem('history', () => opened.history.problem);
   service.readiness.watchProblem('buckets', () => opened.shared.problem?.detail);
   storageMetrics.publish(config, store, clusters);

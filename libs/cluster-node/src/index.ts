@@ -13,7 +13,11 @@ export { HostFinder } from './hosting/host-finder.ts';
 export { bootstrapMembers, groupIdOf, initialPartitions } from './hosting/initial-replicas.ts';
 export { openRaft } from './hosting/open-raft.ts';
 export type { PartitionHistory } from './hosting/partition-history.ts';
-export { partOf, Partitions } from './hosting/partitions.ts';
+export { partOf, PartitionHost } from './hosting/partitions.ts';
+export { findCopyGapEnd } from './hosting/copy-gaps.ts';
+export type { LogSpace } from './hosting/log-space.ts';
+export { ReadIndex } from './hosting/read-index.ts';
+export { ReplicaSet } from './hosting/replica-set.ts';
 export {
   isServing,
   ReplicaReconciler,
@@ -59,7 +63,11 @@ export { Recovery } from './recovery/recovery.ts';
 export { recoverLocalPartitions, takeOverControlGroup } from './recovery/remove-members.ts';
 export { withRestartGap } from './recovery/restart-gap.ts';
 
-export type { HostDescriptions } from './routing/local-writes.ts';
+export { toIngestPartitions } from './routing/ingest-partitions.ts';
+export { LeaderPoller } from './routing/leader-poller.ts';
+export { LocalWrites, type HostDescriptions } from './routing/local-writes.ts';
+export { createRouting, type Routing } from './routing/routing.ts';
+export type { WriteRouter } from './routing/write-router.ts';
 export { LeaderFinder, Redirect } from './routing/leader-finder.ts';
 export { PartitionDirectory, type ReplicaLocation } from './routing/partition-directory.ts';
 export { PeerChannels } from './routing/peer-channels.ts';

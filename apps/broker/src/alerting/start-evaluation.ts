@@ -19,7 +19,7 @@ import {
   type EvaluatorOptions,
   type RuleQuery,
 } from '@ringwatch/alerting/internal';
-import type { ControlGroup, Partitions, WriteAvailability } from '@ringwatch/cluster-node';
+import type { ControlGroup, PeerChannels, WriteAvailability } from '@ringwatch/cluster-node';
 import type { ConfigReader } from '@ringwatch/config-store';
 import type { FairIngest } from '@ringwatch/ingest';
 import type { Clock } from '@ringwatch/kernel';
@@ -37,7 +37,7 @@ export interface EvaluationParts {
   readonly process: ServiceProcess<EvaluationConfig>;
   /** This broker's member id. */
   readonly self: string;
-  readonly partitions: Pick<Partitions, 'channels'>;
+  readonly channels: PeerChannels;
   readonly control: ControlGroup;
   readonly availability: WriteAvailability;
   readonly guardedClock: Clock;
@@ -87,7 +87,7 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
   });
   publishEvaluation(parts.process, evaluator, peerQueries);
   lifecycle.signal.addEventListener('abort', () => evaluator.stop(), { once: true });
-  const leader = new LeaderClient(control, parts.partitions.channels);
+  const leader = new LeaderClient(control, parts.channels);
   const ruleListing = new RuleListing({
     evaluator: config.evaluateRules ? evaluator : undefined,
     source,
@@ -118,7 +118,7 @@ export function prepareEvaluation(parts: EvaluationParts): Evaluation {
 }
 
 function openTests(
-  { process, self, control, partitions, readPath, receivers: { problems } }: EvaluationParts,
+  { process, self, control, channels, readPath, receivers: { problems } }: EvaluationParts,
   notifier: Notifier,
 ): Pick<AlertingParts, 'clusterTests' | 'gatewayTests'> & { readonly tester: ReceiverTester } {
   const { evaluateRules } = process.config;
@@ -129,7 +129,7 @@ function openTests(
     tester,
     gateways: gatewayTests,
     peers: () => [...control.state.members.values()].filter(({ id }) => id !== self),
-    callPeer: connectPeerTests(partitions.channels),
+    callPeer: connectPeerTests(channels),
   });
   return { clusterTests, gatewayTests, tester };
 }
@@ -138,7 +138,7 @@ interface RuleQueries extends Pick<EvaluatorOptions, 'query' | 'peers' | 'prepar
   readonly peerQueries: PeerQueries;
 }
 
-function openQueries({ process, self, control, partitions, readPath }: EvaluationParts): RuleQueries {
+function openQueries({ process, self, control, channels, readPath }: EvaluationParts): RuleQueries {
   const { thread, clock } = readPath;
   const external = externalOf(process.config);
   const withSettings = (request: RuleQuery): RuleQuery => {
@@ -149,7 +149,7 @@ function openQueries({ process, self, control, partitions, readPath }: Evaluatio
   const peerQueries = new PeerQueries({
     self,
     control,
-    channels: partitions.channels,
+    channels,
     withSettings,
     run,
     clock,

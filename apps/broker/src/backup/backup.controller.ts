@@ -1,5 +1,5 @@
 import { Body, Controller, Inject, Query } from '@nestjs/common';
-import { ClusterRollups, partOf, Partitions, ReportRefills } from '@ringwatch/cluster-node';
+import { ClusterRollups, partOf, ReplicaSet, ReportRefills } from '@ringwatch/cluster-node';
 import { Fault } from '@ringwatch/kernel';
 import { checkHostId, LIMITS_CEILING } from '@ringwatch/metrics';
 import { rollupRecordFromJson, rollupRecordToJson } from '@ringwatch/metrics/internal';
@@ -29,7 +29,7 @@ export type ConfigSyncFinder = () => Promise<string | undefined>;
 @Controller('api/v1/backup')
 export class BackupController {
   constructor(
-    @Inject(Partitions) private readonly partitions: Partitions,
+    @Inject(ReplicaSet) private readonly partitions: Pick<ReplicaSet, 'count' | 'local' | 'serves'>,
     @Inject(ClusterRollups) private readonly rollups: ClusterRollups,
     @Inject(ReportRefills) private readonly refills: ReportRefills,
     @Inject(SettingsHolder) private readonly settings: SettingsHolder,

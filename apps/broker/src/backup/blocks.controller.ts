@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { Body, Controller, Headers, Param, Query } from '@nestjs/common';
-import { BlockExport, BlockRestore, BlockUploads, Partitions } from '@ringwatch/cluster-node';
+import { Body, Controller, Headers, Inject, Param, Query } from '@nestjs/common';
+import { BlockExport, BlockRestore, BlockUploads, ReplicaSet } from '@ringwatch/cluster-node';
 import { Clients } from '@ringwatch/service';
 import { Route } from '@ringwatch/service/internal/nest';
 import type { z } from 'zod';
@@ -27,7 +27,7 @@ type PartitionParams = z.output<typeof partitionParams>;
 @Controller('api/v1/backup')
 export class BlocksController {
   constructor(
-    private readonly partitions: Partitions,
+    @Inject(ReplicaSet) private readonly partitions: Pick<ReplicaSet, 'clusterId'>,
     private readonly blocks: BlockExport,
     private readonly restore: BlockRestore,
     private readonly uploads: BlockUploads,

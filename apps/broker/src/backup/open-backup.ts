@@ -33,11 +33,13 @@ export async function openBackup(
     settings,
     clock,
   }: Pick<OpenPartitionsOptions, 'config' | 'membership' | 'settings' | 'clock'>,
-  { partitions, control, raft, store, sealed, shared, blocks: history, clusters }: OpenedPartitions,
+  opened: OpenedPartitions,
 ): Promise<BackupServices> {
+  const { host, partitions, readIndex, routing, control, raft } = opened;
+  const { store, sealed, shared, blocks: history, clusters } = opened;
   const { dataDir } = config;
   const { clusterId } = partitions;
-  const sources = peerSources(partitions);
+  const sources = peerSources(clusterId, routing);
   const isShared = clusters !== undefined;
   const state = (): typeof control.state => control.state;
   const uploads = new BlockUploads(join(dataDir, 'block-uploads'), clock);
@@ -50,11 +52,29 @@ export async function openBackup(
     logger: silentLogger,
   });
   return {
-    snapshots: await Snapshots.open({ dataDir, clusterId, partitions, raft, store, sources }),
-    rollups: new ClusterRollups({ self: membership.member.id, partitions, isShared, state }),
-    blockExport: new BlockExport({ partitions, history, clock }),
-    blockRestore: new BlockRestore({ partitions, control, settings, history, sealed, shared, uploads }),
-    refills: new ReportRefills({ partitions, control, settings, dropRules }),
+    snapshots: await Snapshots.open({
+      dataDir,
+      clusterId,
+      host,
+      partitions,
+      readIndex,
+      raft,
+      store,
+      sources,
+    }),
+    rollups: new ClusterRollups({ self: membership.member.id, partitions, routing, isShared, state }),
+    blockExport: new BlockExport({ partitions, readIndex, history, clock }),
+    blockRestore: new BlockRestore({
+      partitions,
+      readIndex,
+      control,
+      settings,
+      history,
+      sealed,
+      shared,
+      uploads,
+    }),
+    refills: new ReportRefills({ partitions, readIndex, control, settings, dropRules }),
     uploads,
     settleRestore: async () => sealed && settleRestore(partitions, sealed),
   };

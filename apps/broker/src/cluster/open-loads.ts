@@ -12,7 +12,7 @@ const CPU_WINDOW_MS = 5_000;
 
 export function openLoads(
   { config, lifecycle, logger }: ServiceProcess<{ readonly leaderBalanceIntervalMs: number }>,
-  { partitions, control, history }: OpenedPartitions,
+  { partitions, logSpace, routing, control, history }: OpenedPartitions,
   others: OtherBrokers,
 ): ClusterLoads {
   const clock = systemClock;
@@ -25,7 +25,7 @@ export function openLoads(
     readOwn: () => ({
       id: self,
       cpuCores: cpuCores(),
-      logBytes: partitions.logBytes,
+      logBytes: logSpace.logBytes,
       replicas: Array.from(partitions.local, ([partition, { replica, snapshotBytes, appliedBytes }]) => ({
         partition,
         hosts: replica.reader.hostRetention.listedCount,
@@ -35,11 +35,11 @@ export function openLoads(
         historyBytes: history.historyBytes(partition),
       })),
       moves: history.progress.map((progress) => ({ ...progress, target: self })),
-      problem: partitions.isDiskFull ? DISK_FULL : undefined,
+      problem: logSpace.isDiskFull ? DISK_FULL : undefined,
     }),
     readPeer: ({ nodeId, addresses }, timeoutMs) =>
       new Promise<BrokerLoad>((resolve, reject) => {
-        const client = partitions.channels.clientOf(others.addressOf(nodeId, 'grpc') ?? addresses.grpc);
+        const client = routing.channels.clientOf(others.addressOf(nodeId, 'grpc') ?? addresses.grpc);
         const deadline = clock.nowMs() + timeoutMs;
         client.getLoad({}, new Metadata(), { deadline }, (error, load) =>
           error ? reject(error) : resolve(load),

@@ -1,7 +1,7 @@
 import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod, GrpcStreamCall } from '@nestjs/microservices';
 import type { ServerDuplexStream } from '@grpc/grpc-js';
-import { Partitions } from '@ringwatch/cluster-node';
+import { LocalWrites, ReplicaSet } from '@ringwatch/cluster-node';
 import type {
   DeleteHostReply,
   DeleteHostRequest,
@@ -34,42 +34,42 @@ export class PeerController {
   readonly #schemas = new SchemaTable(FORWARDED_SCHEMAS_MAX, FORWARDED_KEY_BYTES_MAX);
 
   constructor(
-    @Inject(Partitions) private readonly partitions: Partitions,
+    @Inject(ReplicaSet) private readonly partitions: Pick<ReplicaSet, 'partitionOf' | 'replica'>,
+    private readonly writes: LocalWrites,
     private readonly lifecycle: Lifecycle,
   ) {}
 
   @GrpcStreamCall('PeerService', 'Forward')
   forward(call: ServerDuplexStream<Part, PartOutcome>): Promise<void> {
-    const answer = (part: Part): Promise<PartOutcome> =>
-      this.partitions.writes.local.storePart(part, this.#schemas);
+    const answer = (part: Part): Promise<PartOutcome> => this.writes.storePart(part, this.#schemas);
     return serveInOrder(call, { answer, bytesOf: ({ block }) => block.length }, this.lifecycle.signal);
   }
 
   @GrpcMethod('PeerService', 'ForwardSamples')
   forwardSamples(request: ForwardSamplesRequest): Promise<ForwardSamplesReply> {
-    return this.partitions.writes.local.storeForwardedSamples(request);
+    return this.writes.storeForwardedSamples(request);
   }
 
   @GrpcMethod('PeerService', 'DeleteHost')
   deleteHost({ hostId, by = '' }: DeleteHostRequest): Promise<DeleteHostReply> {
-    return this.partitions.writes.local.deleteHost(hostId, by);
+    return this.writes.deleteHost(hostId, by);
   }
 
   @GrpcMethod('PeerService', 'ForwardRetirement')
   async forwardRetirement(request: RetireHost): Promise<RetireHostReply> {
-    await this.partitions.writes.local.retireHost(request);
+    await this.writes.retireHost(request);
     return {};
   }
 
   @GrpcMethod('PeerService', 'ForwardDeletion')
   async forwardDeletion({ partition, json }: ForwardDeletionRequest): Promise<ForwardDeletionReply> {
     if (json === '') throw new Fault('invalid_argument', 'cannot delete series: the request is empty');
-    return { index: await this.partitions.writes.local.deleteSeries(partition, JSON.parse(json)) };
+    return { index: await this.writes.deleteSeries(partition, JSON.parse(json)) };
   }
 
   @GrpcMethod('PeerService', 'GetRollups')
   async getRollups({ hostId, start, isImported }: GetRollupsRequest): Promise<GetRollupsReply> {
-    const { rollups } = this.partitions.replicaOf(hostId).reader;
+    const { rollups } = this.partitions.replica(this.partitions.partitionOf(hostId)).reader;
     const { records, corruptDays, next } = await (isImported === true
       ? rollups.readImported(hostId, start)
       : rollups.read(hostId, start));
@@ -82,11 +82,11 @@ export class PeerController {
 
   @GrpcMethod('PeerService', 'GetLeadership')
   getLeadership(): GetLeadershipReply {
-    return this.partitions.writes.local.leadership();
+    return this.writes.leadership();
   }
 
   @GrpcMethod('PeerService', 'DescribeHost')
   describeHost({ hostId, topic }: DescribeHostRequest): DescribeHostReply {
-    return { json: JSON.stringify(this.partitions.writes.local.describeHost(hostId, topic)) };
+    return { json: JSON.stringify(this.writes.describeHost(hostId, topic)) };
   }
 }

@@ -1,5 +1,5 @@
 import { Module, type DynamicModule } from '@nestjs/common';
-import { Partitions, type ControlGroup } from '@ringwatch/cluster-node';
+import type { ControlGroup } from '@ringwatch/cluster-node';
 import {
   countLive,
   createIngest,
@@ -11,6 +11,7 @@ import {
   ReplicaElection,
   ReporterLimits,
   SystemIngest,
+  type IngestPartitions,
 } from '@ringwatch/ingest';
 import type { Clock } from '@ringwatch/kernel';
 import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
@@ -32,7 +33,7 @@ import { publishHaPairs, publishSenders } from './sender-metrics.ts';
 
 export interface IngestParts {
   readonly process: Pick<ServiceProcess, 'metrics' | 'logger'>;
-  readonly partitions: Partitions;
+  readonly ingestPartitions: IngestPartitions;
   readonly control: ControlGroup;
   readonly settings: SettingsHolder;
   readonly clock: Clock;
@@ -45,7 +46,8 @@ export interface IngestParts {
  */
 @Module({})
 export class IngestModule {
-  static of({ process, partitions, control, settings, clock, otlpBytesMax }: IngestParts): DynamicModule {
+  static of(parts: IngestParts): DynamicModule {
+    const { process, ingestPartitions: partitions, control, settings, clock, otlpBytesMax } = parts;
     const metrics = new IngestMetrics(process.metrics);
     const drops = new RecentDrops(clock, process.logger);
     publishSenders(process.metrics, partitions.seriesBudget, drops);
@@ -95,7 +97,6 @@ export class IngestModule {
         SelfReportController,
       ],
       providers: [
-        { provide: Partitions, useValue: partitions },
         { provide: SeriesBudget, useValue: partitions.seriesBudget },
         { provide: RecentDrops, useValue: drops },
         { provide: FairIngest, useValue: ingest },

@@ -1,16 +1,16 @@
 import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
-import { Partitions } from '@ringwatch/cluster-node';
+import { LeaderPoller } from '@ringwatch/cluster-node';
 import type { GetLeadersReply } from '@ringwatch/contracts';
 
 /** Serves the map with which clients send reports directly to the leaders of partitions. */
 @Controller()
 export class RoutingController {
-  constructor(@Inject(Partitions) private readonly partitions: Partitions) {}
+  constructor(@Inject(LeaderPoller) private readonly poller: LeaderPoller) {}
 
   @GrpcMethod('RoutingService', 'GetLeaders')
   getLeaders(): GetLeadersReply {
-    const { poller } = this.partitions;
+    const { poller } = this;
     return { ...poller.leaders(), members: poller.members() };
   }
 }

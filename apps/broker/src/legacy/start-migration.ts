@@ -1,7 +1,7 @@
 /** Starts importing a data directory that release 529322a wrote into this broker's partitions. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Partitions } from '@ringwatch/cluster-node';
+import type { ReplicaSet, WriteRouter } from '@ringwatch/cluster-node';
 import { LeaderCheck } from '@ringwatch/ingest';
 import type { Clock, Logger } from '@ringwatch/kernel';
 import { EmbeddedStore, RedisStore, type MetricsStore } from '@ringwatch/metrics-store';
@@ -10,7 +10,8 @@ import { foldersOf, type BrokerConfig } from '../config.ts';
 
 export interface StartMigrationOptions {
   readonly config: BrokerConfig;
-  readonly partitions: Partitions;
+  readonly partitions: Pick<ReplicaSet, 'partitionOf'>;
+  readonly writes: Pick<WriteRouter, 'submit' | 'stateOf'>;
   /** The broker's main store. */
   readonly store: MetricsStore;
   readonly clock: Clock;
@@ -21,7 +22,7 @@ export async function startMigration(
   folder: LegacyFolder,
   options: StartMigrationOptions,
 ): Promise<Migration> {
-  const { config, partitions, store, clock, logger } = options;
+  const { config, partitions, writes, store, clock, logger } = options;
   const { redisUrl: url } = config;
   const opened: MetricsStore[] = [];
   if (url !== undefined) {
@@ -31,7 +32,6 @@ export async function startMigration(
     // Release 529322a wrote to --redis-url, whatever the configuration said about storage clusters.
     opened.push(new RedisStore({ url, logger }));
   }
-  const { writes } = partitions;
   const target: ImportTarget = {
     partitionOf: (hostId) => partitions.partitionOf(hostId),
     // The leader skips deleted hosts if this broker has no replica to check.

@@ -1,5 +1,5 @@
 /** Operations on one host that need its partition's leader or storage targets, and so are not queries. */
-import type { HostDescriptions, Partitions } from '@ringwatch/cluster-node';
+import type { HostDescriptions, WriteRouter } from '@ringwatch/cluster-node';
 import type {
   DeleteHostReply,
   DeleteHostRequest,
@@ -14,13 +14,13 @@ import { checkHostId, LIMITS_CEILING } from '@ringwatch/metrics';
 const NAME_MAX = 200;
 
 export class HostAdmin {
-  constructor(private readonly partitions: Partitions) {}
+  constructor(private readonly writes: Pick<WriteRouter, 'deleteHost' | 'retireHost' | 'describeHost'>) {}
 
   /** @throws {Fault} `invalid_argument` for an invalid host id, `not_found` for an unknown host. */
   async deleteHost({ hostId, by = '' }: DeleteHostRequest): Promise<DeleteHostReply> {
     const fault = checkHostId(hostId, LIMITS_CEILING);
     try {
-      return await this.partitions.writes.deleteHost(hostId, by.slice(0, NAME_MAX));
+      return await this.writes.deleteHost(hostId, by.slice(0, NAME_MAX));
     } catch (error) {
       // A known host is deleted even if ingest refuses its id: release 529322a allowed more characters.
       throw toFault(error).code === 'not_found' ? (fault ?? error) : error;
@@ -29,7 +29,7 @@ export class HostAdmin {
 
   /** @throws {Fault} `not_found` for an unknown host, `failed_precondition` before `ringwatch finalise`. */
   async retireHost(hostId: string, by: string, stoppedMs?: number): Promise<RetireHostReply> {
-    await this.partitions.writes.retireHost({ hostId, by: by.slice(0, NAME_MAX), stoppedMs });
+    await this.writes.retireHost({ hostId, by: by.slice(0, NAME_MAX), stoppedMs });
     return {};
   }
 
@@ -45,11 +45,11 @@ export class HostAdmin {
 
   /** The host's reports that the store refused. */
   refused(hostId: string): Promise<HostDescriptions['refused']> {
-    return this.partitions.writes.describeHost(hostId, 'refused');
+    return this.writes.describeHost(hostId, 'refused');
   }
 
   /** The storage clusters that hold the host's reports. */
   storageOf(hostId: string): Promise<HostDescriptions['storage']> {
-    return this.partitions.writes.describeHost(hostId, 'storage');
+    return this.writes.describeHost(hostId, 'storage');
   }
 }

@@ -6,13 +6,13 @@ import type { ReadPath } from './read-path.ts';
 
 export function openSeriesAdmin(
   { metrics }: Pick<ServiceProcess, 'metrics'>,
-  { partitions, sealed, shared, control }: OpenedPartitions,
+  { partitions, routing, sealed, shared, control }: OpenedPartitions,
   { readPath, nodeId }: { readonly readPath: ReadPath; readonly nodeId: number },
 ): SeriesAdmin {
   const admin = new SeriesAdmin({
     plan: (request, signal) => readPath.monitor.planDeletion(request, signal),
-    writes: partitions.writes,
-    channels: partitions.channels,
+    writes: routing.writes,
+    channels: routing.channels,
     state: () => control.state,
     partitions,
     sealed: { rewriteDeleted: () => (sealed?.rewriteDeleted() ?? 0) + shared.rewriteDeleted() },

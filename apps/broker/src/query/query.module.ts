@@ -1,5 +1,5 @@
 import { Module, type DynamicModule } from '@nestjs/common';
-import { SeriesAdmin, type Partitions } from '@ringwatch/cluster-node';
+import { SeriesAdmin, type Routing } from '@ringwatch/cluster-node';
 import { Monitor } from '@ringwatch/query';
 import { DeletionController } from './deletion.controller.ts';
 import { HostAdmin } from './host-admin.ts';
@@ -10,7 +10,7 @@ import { ReadPath } from './read-path.ts';
 import { StreamController } from './stream.controller.ts';
 
 export interface QueryParts {
-  readonly partitions: Partitions;
+  readonly routing: Pick<Routing, 'writes'>;
   readonly readPath: ReadPath;
   readonly seriesAdmin: SeriesAdmin;
   /** Returns the port of the HTTP listener, or 0 before it listens. */
@@ -21,10 +21,7 @@ export interface QueryParts {
 @Module({})
 export class QueryModule {
   /** @param ingest the ingest module, whose limit usage `GetClientUses` returns. */
-  static of(
-    { partitions, readPath, seriesAdmin, httpPort }: QueryParts,
-    ingest: DynamicModule,
-  ): DynamicModule {
+  static of({ routing, readPath, seriesAdmin, httpPort }: QueryParts, ingest: DynamicModule): DynamicModule {
     return {
       module: QueryModule,
       imports: [ingest],
@@ -39,7 +36,7 @@ export class QueryModule {
         { provide: SUBSCRIPTION_SOURCE, useValue: { ...readPath.feeds, httpPort } },
         { provide: ReadPath, useValue: readPath },
         { provide: Monitor, useValue: readPath.monitor },
-        { provide: HostAdmin, useValue: new HostAdmin(partitions) },
+        { provide: HostAdmin, useValue: new HostAdmin(routing.writes) },
         { provide: SeriesAdmin, useValue: seriesAdmin },
       ],
     };

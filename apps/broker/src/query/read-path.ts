@@ -7,7 +7,9 @@ import {
   type CorruptionLog,
   type HistoryMover,
   type MemoryPlan,
-  type Partitions,
+  type ReadIndex,
+  type ReplicaSet,
+  type Routing,
 } from '@ringwatch/cluster-node';
 import type { Clock } from '@ringwatch/kernel';
 import {
@@ -36,7 +38,9 @@ const QUERY_WORKER = new URL('./query-worker.js', import.meta.url);
 
 export interface ReadPathOptions {
   readonly process: Pick<ServiceProcess<QueryConfig>, 'config' | 'logger' | 'lifecycle' | 'metrics'>;
-  readonly partitions: Partitions;
+  readonly partitions: ReplicaSet;
+  readonly readIndex: ReadIndex;
+  readonly routing: Pick<Routing, 'directory' | 'channels'>;
   readonly control: ControlGroup;
   readonly retention: RetentionHistory;
   readonly corruption: CorruptionLog;
@@ -64,12 +68,14 @@ export class ReadPath {
   constructor(options: ReadPathOptions) {
     const { process, partitions, control, retention, history, hasAliases, credentials, clock } = options;
     const { config, logger, lifecycle, metrics } = process;
+    const { directory, channels } = options.routing;
     this.clock = clock;
     this.partitionCount = partitions.count;
     const { queryChunkCacheBytes, queryResultCacheBytes: resultCacheBytes } = config;
     const chunkCache = queryChunkCacheBytes > 0 ? new ChunkCache(queryChunkCacheBytes, clock) : undefined;
     this.served = new ServedPartitions(
       partitions,
+      options.readIndex,
       () => control.state,
       (partition) => history.historyBytes(partition),
     );
@@ -82,9 +88,9 @@ export class ReadPath {
       local: this.local,
       servesAll: () => usesLocal && this.served.servesAll,
       replicasOf: (partition) =>
-        partitions.directory.replicasOf(partition).filter(({ isLocal }) => usesLocal || !isLocal),
+        directory.replicasOf(partition).filter(({ isLocal }) => usesLocal || !isLocal),
       call: (address, request, signal) =>
-        peerStream(address, () => partitions.channels.clientOf(address).read(request), signal),
+        peerStream(address, () => channels.clientOf(address).read(request), signal),
       clock,
     });
     const { reader, partitionCount, served } = this;
@@ -96,7 +102,7 @@ export class ReadPath {
       isLeaderless: (partition) => served.tenureOf(partition)?.leader === 0,
       isLagging: (partition) => lag.poll(served.tenureOf(partition)),
       servesAll: () => served.servesAll,
-      replicasOf: (partition) => partitions.directory.replicasOf(partition),
+      replicasOf: (partition) => directory.replicasOf(partition),
       relay: openRelays(credentials, lifecycle, clock),
       clock,
     };

@@ -1,12 +1,12 @@
 /** Connects applied retentions to the broker's stores, partitions and settings. */
-import { proposeRetention, type ControlGroup, type Partitions } from '@ringwatch/cluster-node';
+import { proposeRetention, type ControlGroup, type ReplicaSet } from '@ringwatch/cluster-node';
 import type { EmbeddedStore } from '@ringwatch/metrics-store';
 import { EmbeddedLifetimes, tablesOf } from '@ringwatch/metrics-store/internal';
 import { RetentionApplier } from '@ringwatch/sealing';
 import type { OpenedStores, OpenStoresOptions } from '../open-stores.ts';
 
 interface RetentionParts extends Pick<OpenedStores, 'store' | 'clusters' | 'blocks'> {
-  readonly partitions: Partitions;
+  readonly partitions: Pick<ReplicaSet, 'clusterId' | 'local'>;
   readonly control: ControlGroup;
 }
 

@@ -1,6 +1,6 @@
 import { listSystemProblems, listSystemWarnings } from '@ringwatch/alerting/internal';
 import type { ControlState } from '@ringwatch/cluster';
-import type { Partitions, WriteAvailability } from '@ringwatch/cluster-node';
+import type { LogSpace, ReplicaSet, WriteAvailability } from '@ringwatch/cluster-node';
 import { systemClock } from '@ringwatch/kernel/system';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
 import { estimateRetention, partsOf, type EffectiveRetention } from '@ringwatch/metrics-store/internal';
@@ -18,7 +18,8 @@ const PACKED = packedTierOf(MAIN_CLUSTER);
 export class BrokerStatus {
   constructor(
     private readonly name: string,
-    private readonly partitions: Partitions,
+    private readonly partitions: Pick<ReplicaSet, 'clusterId' | 'local' | 'failed' | 'leaderless'>,
+    private readonly logSpace: LogSpace,
     private readonly store: MetricsStore,
     private readonly settings: SettingsHolder,
     private readonly readAlerts: () => ControlState['alerts'],
@@ -26,7 +27,8 @@ export class BrokerStatus {
   ) {}
 
   read(): StatusAnswer {
-    const { local, clusterId, logBytes } = this.partitions;
+    const { local, clusterId } = this.partitions;
+    const { logBytes } = this.logSpace;
     const partitions = Array.from(local, ([partition, { replica, group }]) => {
       const { state, targets, isLeading } = replica;
       const { hostRetention } = replica.reader;
@@ -83,7 +85,7 @@ export class BrokerStatus {
     metrics.gauges('ringwatch_hosts_by_status', 'Hosts in the listings by status', ['status'], () =>
       this.#hostsByStatus(),
     );
-    gauge('ringwatch_log_bytes', 'Bytes of the log on disk', () => this.partitions.logBytes);
+    gauge('ringwatch_log_bytes', 'Bytes of the log on disk', () => this.logSpace.logBytes);
     gauge(
       'ringwatch_log_retained_bytes',
       'Bytes of reports in the retained log',
@@ -93,7 +95,7 @@ export class BrokerStatus {
       'ringwatch_log_reach_seconds',
       'Shortest time span that the retained log of any partition covers, capped at ' +
         '--retained-ms (RINGWATCH_RETAINED_MS)',
-      () => Math.min(this.partitions.retainedMs, ...this.#replicas.map(({ flush }) => flush.reachMs)) / 1_000,
+      () => Math.min(this.logSpace.retainedMs, ...this.#replicas.map(({ flush }) => flush.reachMs)) / 1_000,
     );
     gauge(
       'ringwatch_log_unflushed_bytes',
@@ -193,7 +195,7 @@ export class BrokerStatus {
 
   /** With a full disk, a single broker rejects reports. In a cluster, another broker becomes the leader. */
   #logCheck(): Check {
-    if (!this.partitions.isDiskFull) return { state: 'ok' };
+    if (!this.logSpace.isDiskFull) return { state: 'ok' };
     return { state: 'degraded', detail: "the log's disk is full: this broker cannot append reports" };
   }
 

@@ -1,4 +1,4 @@
-import type { Partitions } from '@ringwatch/cluster-node';
+import type { ReplicaSet } from '@ringwatch/cluster-node';
 import type { RaftThread, ThreadGroup, ThreadStats, ThreadStatus } from '@ringwatch/raft-node';
 import { NO_SYNCS } from '@ringwatch/raft-node/internal';
 import type { Metrics } from '@ringwatch/service';
@@ -8,7 +8,7 @@ import { samplePeriodically, type SamplingContext } from './sample-periodically.
 export interface RaftParts {
   readonly raft: RaftThread;
   readonly control: ThreadGroup;
-  readonly partitions: Pick<Partitions, 'count' | 'local'>;
+  readonly partitions: Pick<ReplicaSet, 'count' | 'local'>;
 }
 
 /** Exports leadership, elections, replica lag and fsync latency. */

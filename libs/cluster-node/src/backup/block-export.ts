@@ -6,14 +6,16 @@ import { addTombstones, settledUntilMs, type ByteRange, type LiveBlock } from '@
 import { Fault, isSystemHost, TimeSlices, type Clock } from '@ringwatch/kernel';
 import { isReadable, type PartitionReplica } from '@ringwatch/replica/internal';
 import type { SealedHistory } from '@ringwatch/sealing';
-import type { Partitions } from '../hosting/partitions.ts';
+import type { ReadIndex } from '../hosting/read-index.ts';
+import type { ReplicaSet } from '../hosting/replica-set.ts';
 import { UnsealedHistory, type UnsealedHost } from './unsealed-history.ts';
 
 /** A response describes at most this many losses. */
 const LOSSES_MAX = 20;
 
 export interface BlockExportOptions {
-  readonly partitions: Pick<Partitions, 'replica' | 'serves' | 'catchUp'>;
+  readonly partitions: Pick<ReplicaSet, 'replica' | 'serves'>;
+  readonly readIndex: Pick<ReadIndex, 'catchUp'>;
   readonly history: SealedHistory;
   readonly clock: Clock;
 }
@@ -32,10 +34,10 @@ export class BlockExport {
 
   /** @throws {Fault} `unavailable` if the replica is not up to date, or a store cannot be read. */
   async list(partition: number): Promise<PartitionListing> {
-    const { partitions, history, clock } = this.options;
+    const { partitions, readIndex, history, clock } = this.options;
     const replica = partitions.replica(partition);
     this.#checkServing(partition, replica);
-    const [gap] = await partitions.catchUp(partition);
+    const [gap] = await readIndex.catchUp(partition);
     if (gap !== undefined) throw new Fault('unavailable', gap.why);
     const slices = new TimeSlices(clock);
     const settledUntil = settledUntilMs(clock.nowMs()) / 1_000;

@@ -12,7 +12,8 @@ import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { isReadable } from '@ringwatch/replica/internal';
 import type { SealedHistory, SealedStore, SharedHistory } from '@ringwatch/sealing';
 import { adoptBlocks } from '../hosting/adopt-blocks.ts';
-import type { Partitions } from '../hosting/partitions.ts';
+import type { ReadIndex } from '../hosting/read-index.ts';
+import type { ReplicaSet } from '../hosting/replica-set.ts';
 import type { ControlGroup } from '../membership/control-group.ts';
 import type { SettingsHolder } from '../settings/settings-holder.ts';
 import type { BlockUploads } from './block-uploads.ts';
@@ -23,7 +24,8 @@ const PIECE_BYTES = 256 * 1024;
 const ELECTION_REASONS = new Set(['no_leader', 'not_leader', 'proposal_dropped']);
 
 export interface BlockRestoreOptions {
-  readonly partitions: Pick<Partitions, 'count' | 'partitionOf' | 'replica' | 'catchUp'>;
+  readonly partitions: Pick<ReplicaSet, 'count' | 'partitionOf' | 'replica'>;
+  readonly readIndex: Pick<ReadIndex, 'catchUp'>;
   readonly control: Pick<ControlGroup, 'state' | 'propose'>;
   readonly settings: Pick<SettingsHolder, 'keptMsOf' | 'bucketOf' | 'buckets'>;
   readonly history: SealedHistory;
@@ -191,7 +193,7 @@ export class BlockRestore {
   }
 
   async #catchUp(partition: number): Promise<void> {
-    const [gap] = await this.options.partitions.catchUp(partition);
+    const [gap] = await this.options.readIndex.catchUp(partition);
     if (gap !== undefined) throw new Fault('unavailable', gap.why);
   }
 

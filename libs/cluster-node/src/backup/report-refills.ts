@@ -14,14 +14,16 @@ import {
   type Schema,
 } from '@ringwatch/metrics';
 import { refillReports } from '@ringwatch/replica/internal';
-import type { Partitions } from '../hosting/partitions.ts';
+import type { ReadIndex } from '../hosting/read-index.ts';
+import type { ReplicaSet } from '../hosting/replica-set.ts';
 import type { ControlGroup } from '../membership/control-group.ts';
 import type { SettingsHolder } from '../settings/settings-holder.ts';
 
 const ANY_TIME = { ...LIMITS_CEILING, pastMaxMs: Infinity, futureMaxMs: Infinity };
 
 export interface ReportRefillsOptions {
-  readonly partitions: Pick<Partitions, 'partitionOf' | 'replica' | 'local' | 'catchUp'>;
+  readonly partitions: Pick<ReplicaSet, 'partitionOf' | 'replica' | 'local'>;
+  readonly readIndex: Pick<ReadIndex, 'catchUp'>;
   readonly control: Pick<ControlGroup, 'state'>;
   readonly settings: Pick<SettingsHolder, 'keptMsOf'>;
   readonly dropRules: Pick<DropRules, 'filterReport'>;
@@ -44,8 +46,8 @@ export class ReportRefills {
 
   /** Makes the stores apply host deletions now, for which a restore waits. The leader lists its hosts. */
   async prepare(partition: number): Promise<{ isLeader: boolean; hosts: ReportingHost[] }> {
-    const { partitions } = this.options;
-    await partitions.catchUp(partition);
+    const { partitions, readIndex } = this.options;
+    await readIndex.catchUp(partition);
     const { state, targets, isLeading } = partitions.replica(partition);
     const { deletedIndex } = targets;
     if ([...state.forgotten.values()].some((index) => index > deletedIndex))

@@ -3,14 +3,14 @@
  * A restore logs such rows to recreate its hosts, so its end must not wait for the periodic flush.
  */
 import type { SealedStore } from '@ringwatch/sealing';
-import type { Partitions } from '../hosting/partitions.ts';
+import type { ReplicaSet } from '../hosting/replica-set.ts';
 
 /** After a slower flush, a periodic pass of the store builds the rollups. */
 const FLUSH_WAIT_MS = 10_000;
 
 /** Flushes the acknowledged entries of this broker's replicas, and then rolls them up. */
 export async function settleRestore(
-  partitions: Pick<Partitions, 'local'>,
+  partitions: Pick<ReplicaSet, 'local'>,
   sealed: Pick<SealedStore, 'maintain'>,
 ): Promise<void> {
   const flushes = Array.from(partitions.local.values(), async (hosted) => {

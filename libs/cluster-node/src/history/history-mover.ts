@@ -34,7 +34,7 @@ export interface HistoryMoverOptions {
   readonly logger: Logger;
 }
 
-/** The open replicas; see `Partitions`. */
+/** The open replicas; see `ReplicaSet`. */
 export interface OpenReplicas {
   readonly local: ReadonlyMap<number, { readonly replica: MovedReplica }>;
   onChange(listener: () => void): () => void;

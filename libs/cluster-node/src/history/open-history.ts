@@ -7,7 +7,7 @@ import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
 import { EmbeddedPartitions } from '@ringwatch/metrics-store/internal';
 import type { SealedStore } from '@ringwatch/sealing';
-import type { Partitions } from '../hosting/partitions.ts';
+import type { ReplicaSet } from '../hosting/replica-set.ts';
 import type { Membership } from '../membership/membership.ts';
 import type { PeerChannels } from '../routing/peer-channels.ts';
 import { HistoryCopy } from './legacy/history-copy.ts';
@@ -27,7 +27,7 @@ export interface OpenHistoryOptions {
 
 export interface OpenedHistory {
   readonly history: HistoryMover;
-  readonly start: (partitions: Partitions) => void;
+  readonly start: (partitions: Pick<ReplicaSet, 'local' | 'onChange'>) => void;
   /** Resolves after the last write. Call it before the store closes. */
   readonly stop: () => Promise<void>;
 }
@@ -43,7 +43,7 @@ export function openHistory(options: OpenHistoryOptions): OpenedHistory {
     store: store instanceof EmbeddedStore ? new EmbeddedPartitions(store, { partitionOf }) : undefined,
     call: historyCallOver(channels),
   });
-  let opened: Partitions | undefined;
+  let opened: Pick<ReplicaSet, 'local'> | undefined;
   const legacy = new HistoryCopy({
     ...options,
     *replicas() {

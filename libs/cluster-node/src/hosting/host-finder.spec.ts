@@ -14,7 +14,7 @@ test('the hosts of local partitions are found once, although another store is un
   const partitions = {
     local: new Map([[3, { replica: { isLeading: true, flush: { knowsTarget: true }, state } }]]),
     partitionOf: (hostId: string) => (hostId === 'web-1' ? 3 : 0),
-    submitHere: async (partition: number) => void found.push(partition),
+    replica: (partition: number) => ({ writer: { submit: async () => void found.push(partition) } }),
   };
   const unreachable = { hostIds: () => Promise.reject(new Fault('unavailable', 'not now')) };
   const well = {
@@ -22,7 +22,13 @@ test('the hosts of local partitions are found once, although another store is un
     host: async () => ({ latest: loadReport('web-1', 1) }),
   };
   const stores = () => [unreachable, well] as never;
-  const finder = new HostFinder({ partitions: partitions as never, stores, clock, logger: silentLogger });
+  const finder = new HostFinder({
+    partitions: partitions as never,
+    writes: { acceptsSamples: true },
+    stores,
+    clock,
+    logger: silentLogger,
+  });
   await clock.advance(60_000);
   await finder.stop();
   expect(found).toEqual([3]);
@@ -53,7 +59,6 @@ test('the span of stored samples is restored, unless the log knows it or deleted
       [0, { replica: { isLeading: true, flush: { knowsTarget: true }, state, writer: { submitSamples } } }],
     ]),
     partitionOf: () => 0,
-    writes: { acceptsSamples: true },
   };
   const store = {
     hostIds: async () => [],
@@ -61,7 +66,13 @@ test('the span of stored samples is restored, unless the log knows it or deleted
     pages: pages.pages.bind(pages),
   };
   const stores = () => [store] as never;
-  const finder = new HostFinder({ partitions: partitions as never, stores, clock, logger: silentLogger });
+  const finder = new HostFinder({
+    partitions: partitions as never,
+    writes: { acceptsSamples: true },
+    stores,
+    clock,
+    logger: silentLogger,
+  });
   await clock.advance(60_000);
   await finder.stop();
   expect(found).toEqual({ lost: [0, 199], resumed: [0, 199] });

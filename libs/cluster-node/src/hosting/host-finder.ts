@@ -10,11 +10,13 @@ import { rollupStoreOf } from '@ringwatch/metrics-store/internal';
 import type { PartitionState } from '@ringwatch/partition';
 import type { PartitionReplica } from '@ringwatch/replica/internal';
 import type { SealedStore } from '@ringwatch/sealing';
-import type { Partitions } from './partitions.ts';
+import type { WriteRouter } from '../routing/write-router.ts';
+import type { ReplicaSet } from './replica-set.ts';
 import { readSpan, type PagedStore } from './stored-span.ts';
 
 export interface HostFinderOptions {
-  readonly partitions: Pick<Partitions, 'local' | 'partitionOf' | 'submitHere' | 'writes'>;
+  readonly partitions: Pick<ReplicaSet, 'local' | 'partitionOf' | 'replica'>;
+  readonly writes: Pick<WriteRouter, 'acceptsSamples'>;
   /** Returns the stores to search. */
   readonly stores: () => readonly MetricsStore[];
   /** The history blocks of the embedded store. */
@@ -109,7 +111,7 @@ export class HostFinder {
     await searchBlocks('reported', (hostId, lastMs) =>
       this.#find(hostId, lost, (replica) => readNewestReport(replica, hostId, lastMs)),
     );
-    if (!isPaged(store) || !this.#options.partitions.writes.acceptsSamples) return found.size;
+    if (!isPaged(store) || !this.#options.writes.acceptsSamples) return found.size;
     const findSamples = (hostId: string): Promise<boolean> => this.#findSamples(hostId, store, lost);
     await search(store.pageHostIds.bind(store), findSamples);
     await searchBlocks('imported', findSamples);
@@ -144,7 +146,9 @@ export class HostFinder {
     const latest = await readLatest(replica);
     if (latest === undefined || !isMissing()) return false;
     const block = new Block(encodeBlock([latest]));
-    await partitions.submitHere(partition, { block, schemas: [latest.schema], records: [block.start] });
+    await partitions
+      .replica(partition)
+      .writer.submit({ block, schemas: [latest.schema], records: [block.start] });
     return true;
   }
 

@@ -4,7 +4,7 @@
  */
 import { isAccepted, mergeLosses } from '@ringwatch/cluster/internal';
 import type { PartitionHistory } from '../hosting/partition-history.ts';
-import type { Partitions } from '../hosting/partitions.ts';
+import type { ReplicaSet } from '../hosting/replica-set.ts';
 import type { ControlGroup } from '../membership/control-group.ts';
 import type { CorruptionLog } from './corruption-log.ts';
 import type { FoundLoss } from './found-loss.ts';
@@ -12,7 +12,7 @@ import { findLostHistory } from './lost-history.ts';
 import { StrandedHistory } from './stranded-history.ts';
 
 export interface ClusterLossesOptions {
-  readonly partitions: Pick<Partitions, 'local'>;
+  readonly partitions: Pick<ReplicaSet, 'local'>;
   readonly history: Pick<PartitionHistory, 'isComplete'>;
   readonly control: Pick<ControlGroup, 'state' | 'propose'>;
   readonly corruption: CorruptionLog;

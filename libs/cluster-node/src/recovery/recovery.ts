@@ -12,17 +12,19 @@ import type { InspectGroupsReply, InspectGroupsRequest, RecoverGroupRequest } fr
 import { Fault, sleep, toFault } from '@ringwatch/kernel';
 import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import type { ThreadGroup } from '@ringwatch/raft-node';
-import type { Partitions } from '../hosting/partitions.ts';
+import type { ReplicaSet } from '../hosting/replica-set.ts';
 import type { ControlGroup } from '../membership/control-group.ts';
 import type { OtherBrokers } from '../membership/other-brokers.ts';
 import { callPeer } from '../routing/call-peer.ts';
+import type { PeerChannels } from '../routing/peer-channels.ts';
 import { forceQuorum, hasLostQuorum, type IsLost, type LocalNode } from './force-quorum.ts';
 import { planGroups, type GroupRecovery, type Survivor } from './recovery-plan.ts';
 import { longerLogFault, recoverLocalPartitions, removeLostMembers } from './remove-members.ts';
 
 export interface RecoveryOptions extends LocalNode {
   readonly control: ControlGroup;
-  readonly partitions: Partitions;
+  readonly partitions: Pick<ReplicaSet, 'clusterId' | 'count' | 'local' | 'replica'>;
+  readonly channels: PeerChannels;
   readonly others: Pick<OtherBrokers, 'silentMs' | 'addressOf'>;
   /** A member without a heartbeat for this long counts as lost. */
   readonly offlineMs: number;
@@ -216,10 +218,10 @@ export class Recovery {
   }
 
   #peer(nodeId: number): Parameters<typeof callPeer>[0] {
-    const { partitions, others } = this.options;
+    const { channels, others } = this.options;
     const address = others.addressOf(nodeId, 'grpc');
     if (address === undefined) throw new Fault('unavailable', `node ${nodeId} has no known address`);
-    return { channels: partitions.channels, address };
+    return { channels, address };
   }
 
   async #retry<T>(attempt: () => Promise<T>): Promise<T> {

@@ -2,7 +2,7 @@
 import type { RecoveredCopy } from '@ringwatch/cluster/internal';
 import { Fault } from '@ringwatch/kernel';
 import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
-import type { Partitions } from '../hosting/partitions.ts';
+import type { ReplicaSet } from '../hosting/replica-set.ts';
 import type { ControlGroup } from '../membership/control-group.ts';
 import { appliedMembers, forceQuorum, hasLostQuorum, type IsLost, type LocalNode } from './force-quorum.ts';
 
@@ -35,7 +35,7 @@ export async function removeLostMembers(
  * @throws {Fault} `unavailable` if another surviving broker has a longer log and must run the recovery too.
  */
 export async function recoverLocalPartitions(
-  partitions: Pick<Partitions, 'local'>,
+  partitions: Pick<ReplicaSet, 'local'>,
   isLost: IsLost,
   local: LocalNode,
 ): Promise<void> {

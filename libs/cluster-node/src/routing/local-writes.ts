@@ -24,7 +24,7 @@ import type { HostStorage, Outcome, SampleOutcome, SampleWrite } from '@ringwatc
 import type { PartitionReplica } from '@ringwatch/replica/internal';
 import { toForwardReply, writeOfRequest } from './forwarded-samples.ts';
 
-/** The part of `Partitions` that routing uses. */
+/** The part of `ReplicaSet` that routing uses. */
 export interface LocalPartitions {
   readonly count: number;
   readonly local: ReadonlyMap<

@@ -9,14 +9,16 @@ import type { RetentionEntry, RetentionRule, RetentionRules } from '@ringwatch/p
 import type { NodeId } from '@ringwatch/raft';
 import { RetentionEffects, type RetentionApplier, type RetentionEffect } from '@ringwatch/sealing';
 import type { HostedPartition } from '../hosting/hosted-partition.ts';
-import type { Partitions } from '../hosting/partitions.ts';
+import type { ReplicaSet } from '../hosting/replica-set.ts';
 import type { ControlGroup } from '../membership/control-group.ts';
 import { checkRetentionDate, checkRetentionSettings } from '../settings/retention-checks.ts';
 import type { SettingsHolder } from '../settings/settings-holder.ts';
 import { callPeer } from './call-peer.ts';
+import type { Routing } from './routing.ts';
 
 export interface RetentionAdminOptions {
-  readonly partitions: Partitions;
+  readonly partitions: Pick<ReplicaSet, 'count' | 'local'>;
+  readonly routing: Pick<Routing, 'writes' | 'channels'>;
   readonly control: Pick<ControlGroup, 'state' | 'group'>;
   readonly settings: SettingsHolder;
   readonly applier: Pick<RetentionApplier, 'preview'>;
@@ -105,12 +107,12 @@ export class RetentionAdmin {
   }
 
   #forward(request: ForwardRetentionRequest): Promise<ForwardRetentionReply> {
-    const { partitions, control, nodeId } = this.options;
-    return partitions.writes.atLeader(request.partition, async (node) => {
+    const { routing, control, nodeId } = this.options;
+    return routing.writes.atLeader(request.partition, async (node) => {
       if (node === nodeId) return this.serve(request);
       const leader = [...control.state.members.values()].find((member) => member.nodeId === node);
       if (leader === undefined) throw notLeader(request.partition);
-      const peer = { channels: partitions.channels, address: leader.addresses.grpc };
+      const peer = { channels: routing.channels, address: leader.addresses.grpc };
       const timeoutMs = PEER_TIMEOUT_MS[request.isPreview ? 'preview' : 'apply'];
       return callPeer<ForwardRetentionReply>(peer, timeoutMs, (client, ...rest) =>
         client.forwardRetention(request, ...rest),
@@ -137,7 +139,7 @@ export class RetentionAdmin {
 
 /** @throws {Fault} `unavailable` / `not_leader`, or as the log. */
 export async function proposeRetention(
-  partitions: Partitions,
+  partitions: Pick<ReplicaSet, 'local'>,
   partition: number,
   entry: RetentionEntry,
 ): Promise<void> {
@@ -146,7 +148,7 @@ export async function proposeRetention(
   await group.propose(controlEntry('retention', entry, replica.nowMs), true);
 }
 
-function findLed(partitions: Partitions, partition: number): HostedPartition {
+function findLed(partitions: Pick<ReplicaSet, 'local'>, partition: number): HostedPartition {
   const hosted = partitions.local.get(partition);
   if (!hosted?.replica.isLeading) throw notLeader(partition);
   return hosted;

@@ -1,6 +1,7 @@
 import { FEATURE_VERSIONS } from '@ringwatch/kernel/internal/cluster-features';
 import { expect, test } from 'vitest';
-import type { Partitions } from '../hosting/partitions.ts';
+import type { ReadIndex } from '../hosting/read-index.ts';
+import type { ReplicaSet } from '../hosting/replica-set.ts';
 import { ServedPartitions } from './served-partitions.ts';
 
 test('a replica without a leader delays one read per term, and every read names the gap', async () => {
@@ -12,10 +13,12 @@ test('a replica without a leader delays one read per term, and every read names 
     local: new Map([[0, hosted]]),
     failed: new Map(),
     serves: (partition: number) => partition === 0,
+  } as unknown as ReplicaSet;
+  const readIndex = {
     catchUp: async () => (waits++, hosted.leader === 0 ? gaps : []),
-  } as unknown as Partitions;
+  } as unknown as ReadIndex;
   const state = { clusterVersion: FEATURE_VERSIONS.routedReads };
-  const served = new ServedPartitions(partitions, () => state, Number);
+  const served = new ServedPartitions(partitions, readIndex, () => state, Number);
   expect([await served.catchUp(0), await served.catchUp(0), waits]).toEqual([gaps, gaps, 1]);
   hosted.group.term++;
   expect([await served.catchUp(0), waits]).toEqual([gaps, 2]);

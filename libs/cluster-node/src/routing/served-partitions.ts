@@ -5,14 +5,16 @@ import type { NodeId } from '@ringwatch/raft';
 import type { Missing } from '@ringwatch/replica';
 import type { ReplicaReader } from '@ringwatch/replica/internal';
 import type { HostedPartition } from '../hosting/hosted-partition.ts';
-import type { Partitions } from '../hosting/partitions.ts';
+import type { ReadIndex } from '../hosting/read-index.ts';
+import type { ReplicaSet } from '../hosting/replica-set.ts';
 
 export class ServedPartitions {
   /** The result of each replica's last wait for the read index, if that wait ended without a leader. */
   readonly #leaderless = new WeakMap<HostedPartition, { term: number; gaps: readonly Missing[] }>();
 
   constructor(
-    private readonly partitions: Partitions,
+    private readonly partitions: Pick<ReplicaSet, 'count' | 'local' | 'failed' | 'serves' | 'replica'>,
+    private readonly readIndex: ReadIndex,
     private readonly state: () => Pick<ControlState, 'clusterVersion'>,
     private readonly historyBytes: (partition: number) => number,
   ) {}
@@ -58,14 +60,14 @@ export class ServedPartitions {
     const last = this.#leaderless.get(hosted);
     if (hosted.leader === 0 && last?.term === hosted.group.term && !this.servesAll) return last.gaps;
     const { term } = hosted.group;
-    const gaps = await this.partitions.catchUp(partition);
+    const gaps = await this.readIndex.catchUp(partition);
     if (hosted.leader === 0 && gaps.length > 0) this.#leaderless.set(hosted, { term, gaps });
     else this.#leaderless.delete(hosted);
     return gaps;
   }
 
   areCurrent(): boolean {
-    return this.partitions.areCurrent();
+    return this.readIndex.areCurrent();
   }
 
   hostingOf(partition: number): { leader: NodeId; term: number; historyBytes: number } {

@@ -1,13 +1,13 @@
 /** Reports which partitions accept writes, as far as this broker can tell. */
 import type { NodeId } from '@ringwatch/raft';
 import { FILL_MAX } from '@ringwatch/replica/internal';
-import type { Partitions } from '../hosting/partitions.ts';
+import type { ReplicaSet } from '../hosting/replica-set.ts';
 import type { FullStore } from '../membership/greeting-protocol.ts';
 import type { LinkMonitor } from '../membership/link-monitor.ts';
 import type { OtherBrokers } from '../membership/other-brokers.ts';
 
 export interface WriteAvailabilityOptions {
-  readonly partitions: Pick<Partitions, 'count' | 'failed' | 'local' | 'partitionOf'>;
+  readonly partitions: Pick<ReplicaSet, 'count' | 'failed' | 'local' | 'partitionOf'>;
   readonly others: Pick<OtherBrokers, 'conditions'>;
   readonly links: Pick<LinkMonitor, 'canForwardTo'>;
   /** Returns the current leader of any partition, hosted or not, or 0 if this broker knows none. */
@@ -49,7 +49,7 @@ export class WriteAvailability {
 }
 
 /** Lists the full stores of the partitions that this broker leads. */
-export function listFullStores({ local }: Pick<Partitions, 'local'>): FullStore[] {
+export function listFullStores({ local }: Pick<ReplicaSet, 'local'>): FullStore[] {
   const full: FullStore[] = [];
   for (const [partition, { replica }] of local) {
     if (!replica.isLeading) continue;

@@ -8,14 +8,16 @@ import type { GetRollupsReply } from '@ringwatch/contracts';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import type { RollupRecord } from '@ringwatch/metrics/internal';
-import type { Partitions } from '../hosting/partitions.ts';
+import type { ReplicaSet } from '../hosting/replica-set.ts';
 import { callPeer } from '../routing/call-peer.ts';
+import type { Routing } from '../routing/routing.ts';
 
 export interface ClusterRollupsOptions {
   /** This broker's member id. */
   readonly self: string;
   readonly state: () => Pick<ControlState, 'clusterVersion' | 'members' | 'copiesOf'>;
-  readonly partitions: Pick<Partitions, 'partitionOf' | 'serves' | 'replica' | 'directory' | 'channels'>;
+  readonly partitions: Pick<ReplicaSet, 'partitionOf' | 'serves' | 'replica'>;
+  readonly routing: Pick<Routing, 'directory' | 'channels'>;
   /** True with Redis. */
   readonly isShared: boolean;
 }
@@ -43,7 +45,7 @@ export class ClusterRollups {
 
   /** Reads a page of rollups from `start` on, Unix seconds. @throws {Fault} if no replica responds. */
   read(hostId: string, start: number, isImported = false): Promise<RollupsPage> {
-    const { partitions } = this.options;
+    const { partitions, routing } = this.options;
     const partition = partitions.partitionOf(hostId);
     if (partitions.serves(partition)) {
       const { rollups } = partitions.replica(partition).reader;
@@ -51,7 +53,7 @@ export class ClusterRollups {
     }
     return this.#onAnyReplica(partition, (address) =>
       callPeer<GetRollupsReply>(
-        { channels: partitions.channels, address },
+        { channels: routing.channels, address },
         REQUEST_TIMEOUT_MS,
         (peer, ...rest) => peer.getRollups({ hostId, start, isImported }, ...rest),
       ),
@@ -60,7 +62,7 @@ export class ClusterRollups {
 
   /** Idempotent. Brokers that are marked down are skipped. @throws {Fault} as `HostRollups.merge`. */
   async merge(hostId: string, records: readonly RollupRecord[]): Promise<void> {
-    const { partitions, isShared, state, self } = this.options;
+    const { partitions, routing, isShared, state, self } = this.options;
     const partition = partitions.partitionOf(hostId);
     if (isShared ? partitions.serves(partition) : !this.reachesAllStores)
       return this.mergeHere(hostId, records);
@@ -73,7 +75,7 @@ export class ClusterRollups {
       })),
     };
     const send = (address: string): Promise<unknown> =>
-      callPeer({ channels: partitions.channels, address }, REQUEST_TIMEOUT_MS, (peer, ...rest) =>
+      callPeer({ channels: routing.channels, address }, REQUEST_TIMEOUT_MS, (peer, ...rest) =>
         peer.mergeRollups(request, ...rest),
       );
     if (isShared) return void (await this.#onAnyReplica(partition, send));
@@ -81,7 +83,7 @@ export class ClusterRollups {
     const holders = [...state().copiesOf(partition).keys()].flatMap((id) => members.get(id) ?? []);
     const up = holders.filter((member) => member.id === self || member.state !== 'down');
     if (up.length === 0) throw noReplica(partition, 'all its brokers are down');
-    const located = partitions.directory.replicasOf(partition);
+    const located = routing.directory.replicasOf(partition);
     await Promise.all(
       up.map(({ id, addresses }) => {
         if (id === self) return this.mergeHere(hostId, records);
@@ -98,7 +100,7 @@ export class ClusterRollups {
 
   async #onAnyReplica<T>(partition: number, call: (address: string) => Promise<T>): Promise<T> {
     let problem = 'no broker serves it';
-    for (const { address, isLocal } of this.options.partitions.directory.replicasOf(partition)) {
+    for (const { address, isLocal } of this.options.routing.directory.replicasOf(partition)) {
       try {
         if (!isLocal) return await call(address);
       } catch (error) {

@@ -83,9 +83,9 @@ export async function openBroker(
       count: PARTITIONS,
       local: new Map(served.map((partition) => [partition, { replica: { flush: {} } } as HostedPartition])),
       serves: (partition) => served.includes(partition),
-      catchUp: async () => [],
-      handOver: async () => undefined,
     },
+    readIndex: { catchUp: async () => [] },
+    host: { handOver: async () => undefined },
     raft: {
       copyTo: async (folder) => {
         await writeLog(folder, groups, `b${nodeId}`);

@@ -1,7 +1,7 @@
 import { faultOfGrpc } from '@ringwatch/broker-client';
 import type { ReplicaCopyFrame } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
-import type { Partitions } from '../hosting/partitions.ts';
+import type { Routing } from '../routing/routing.ts';
 import type { SnapshotSources } from './snapshots.ts';
 
 /** The time in which a source must copy and send its files. The CLI waits as long for a snapshot. */
@@ -9,15 +9,16 @@ const COPY_TIMEOUT_MS = 3_600_000;
 
 /** Fetches the parts of a snapshot from other brokers over gRPC. */
 export function peerSources(
-  cluster: Pick<Partitions, 'clusterId' | 'directory' | 'channels'>,
+  clusterId: string,
+  routing: Pick<Routing, 'directory' | 'channels'>,
 ): SnapshotSources {
   return {
     addressesOf: (partition) =>
-      cluster.directory.replicasOf(partition).flatMap(({ isLocal, address }) => (isLocal ? [] : [address])),
+      routing.directory.replicasOf(partition).flatMap(({ isLocal, address }) => (isLocal ? [] : [address])),
     async *copy(address, partitions) {
-      const request = { clusterId: cluster.clusterId, partitions: [...partitions] };
+      const request = { clusterId, partitions: [...partitions] };
       const deadline = systemClock.nowMs() + COPY_TIMEOUT_MS;
-      const call = cluster.channels.clientOf(address).copyReplicas(request, { deadline });
+      const call = routing.channels.clientOf(address).copyReplicas(request, { deadline });
       // The cancellation below raises an error after the loop has stopped listening.
       call.on('error', () => undefined);
       try {

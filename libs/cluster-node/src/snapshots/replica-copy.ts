@@ -8,11 +8,15 @@ import { Fault, toFault } from '@ringwatch/kernel';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
 import type { RaftThread } from '@ringwatch/raft-node';
 import { groupIdOf } from '../hosting/initial-replicas.ts';
-import type { Partitions } from '../hosting/partitions.ts';
+import type { PartitionHost } from '../hosting/partitions.ts';
+import type { ReadIndex } from '../hosting/read-index.ts';
+import type { ReplicaSet } from '../hosting/replica-set.ts';
 import { listFiles } from './manifest.ts';
 
 export interface LocalReplicas {
-  readonly partitions: Pick<Partitions, 'count' | 'local' | 'serves' | 'catchUp' | 'handOver'>;
+  readonly partitions: Pick<ReplicaSet, 'count' | 'local' | 'serves'>;
+  readonly readIndex: Pick<ReadIndex, 'catchUp'>;
+  readonly host: Pick<PartitionHost, 'handOver'>;
   readonly raft: Pick<RaftThread, 'copyTo'>;
   readonly store: MetricsStore;
 }
@@ -27,16 +31,16 @@ export const CANNOT_WRITE = 'snapshot_write_failed';
  * report that was acknowledged before the call. The result lists no files.
  */
 export async function copyReplicas(
-  { partitions, raft, store }: LocalReplicas,
+  { partitions, readIndex, host, raft, store }: LocalReplicas,
   wanted: readonly number[],
   folder: string,
 ): Promise<ReplicaCopy> {
   const served = wanted.filter((partition) => partitions.serves(partition));
-  const gaps = await Promise.all(served.map((partition) => partitions.catchUp(partition)));
+  const gaps = await Promise.all(served.map((partition) => readIndex.catchUp(partition)));
   const current = served.filter((_, i) => gaps[i]?.length === 0);
   const opened = new Map(partitions.local);
   await mkdir(join(folder, 'store'), { recursive: true });
-  await partitions.handOver();
+  await host.handOver();
   const indexes = await raft.copyTo(join(folder, 'raft'));
   // Copy the store after the log, so that it holds every entry that was truncated from the log.
   if (store instanceof EmbeddedStore) await store.copyTo(join(folder, 'store'));

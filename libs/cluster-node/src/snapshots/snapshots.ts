@@ -116,10 +116,10 @@ export class Snapshots {
   }
 
   async #write(folder: string): Promise<void> {
-    const { dataDir, partitions } = this.options;
+    const { dataDir, partitions, readIndex } = this.options;
     const all = Array.from({ length: partitions.count }, (_, partition) => partition);
     const holdsAll = all.every((partition) => partitions.serves(partition));
-    const [behind] = holdsAll ? await partitions.catchUp() : [];
+    const [behind] = holdsAll ? await readIndex.catchUp() : [];
     if (behind !== undefined) throw new Fault('unavailable', behind.why, { reason: 'behind' });
     const broker = await openClusterFile(dataDir);
     const copies = await this.#collect(all, folder);

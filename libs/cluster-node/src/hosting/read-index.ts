@@ -1,0 +1,37 @@
+/** Makes reads linearizable: the local replicas first apply their logs up to Raft's read index. */
+import type { Missing } from '@ringwatch/replica';
+import type { ReplicaSet } from './replica-set.ts';
+
+export class ReadIndex {
+  /** @param clusterGap returns a temporary gap that affects every partition, if there is one. */
+  constructor(
+    private readonly partitions: Pick<ReplicaSet, 'local' | 'serves'>,
+    private readonly clusterGap: () => Missing | undefined,
+  ) {}
+
+  /**
+   * Waits until this broker has applied every report acknowledged before the call, in one partition or in
+   * all that it serves.
+   * @returns a gap for each partition where that cannot be confirmed.
+   */
+  async catchUp(partition?: number): Promise<readonly Missing[]> {
+    if (partition !== undefined && !this.partitions.local.has(partition))
+      return [
+        { what: 'recent', why: `this broker has no replica of partition ${partition}`, cause: 'unavailable' },
+      ];
+    const asked = [...this.partitions.local].flatMap(([open, hosted]) =>
+      (partition === undefined ? this.partitions.serves(open) : open === partition) ? [hosted] : [],
+    );
+    // Checked first: once the gap is closed, the wait below covers the reports that closed it.
+    const gap = this.clusterGap();
+    const behind = await Promise.all(asked.map((hosted) => hosted.catchUp()));
+    await Promise.all(asked.map(({ replica }) => replica.reader.awaitStores()));
+    return [...behind, gap].filter((missing) => missing !== undefined);
+  }
+
+  /** True if this broker has applied every acknowledged entry of its replicas, without any wait. */
+  areCurrent(): boolean {
+    for (const { isCurrent } of this.partitions.local.values()) if (!isCurrent) return false;
+    return this.clusterGap() === undefined;
+  }
+}
