@@ -109,7 +109,8 @@ describe('the task graph', { tags: ['full'] }, () => {
     const graph = await readTaskGraph('build');
     for (const app of [...APPS, 'dashboard']) {
       expect(graph[`${app}:build`]).toEqual([`${app}:bundle`]);
-      expect(graph[`${app}:bundle`]).toEqual(app === 'visualization-gateway' ? ['dashboard:bundle'] : []);
+      const servesPage = app === 'visualization-gateway' || app === 'single';
+      expect(graph[`${app}:bundle`]).toEqual(servesPage ? ['dashboard:bundle'] : []);
     }
   });
 
