@@ -4,6 +4,9 @@ import { join } from 'node:path';
 import ts from 'typescript';
 import { listLibraries } from '../../../tools/services/projects.mjs';
 
+/** The last release that recorded the internal libraries. Its reports are their whole promise. */
+export const FROZEN_RELEASE = '0.3.0';
+
 export interface EntryPoint {
   /** The import specifier, for example `@ringwatch/kernel/fake`. */
   readonly specifier: string;
@@ -11,10 +14,14 @@ export interface EntryPoint {
   readonly file: string;
   /** Absolute path of the library. */
   readonly folder: string;
+  /** Whether the library is internal, and newer than {@link FROZEN_RELEASE}. */
+  readonly isFrozen: boolean;
 }
 
 interface Manifest {
   readonly name: string;
+  readonly version?: string;
+  readonly nx?: { readonly tags?: readonly string[] };
   readonly private?: boolean;
   readonly exports?: Readonly<Record<string, string | Readonly<Record<string, string>>>>;
 }
@@ -28,12 +35,18 @@ export function findEntryPoints(checkout: string, condition: Condition): EntryPo
     const folder = join(checkout, library);
     const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Manifest;
     if (manifest.private === true) return [];
+    const isFrozen = isFrozenLibrary(manifest);
     return Object.entries(manifest.exports ?? {}).flatMap(([subpath, target]) => {
       const file = typeof target === 'string' ? undefined : target[condition];
       if (file === undefined || subpath.split('/').includes('internal')) return [];
-      return [{ specifier: manifest.name + subpath.slice(1), file: join(folder, file), folder }];
+      return [{ specifier: manifest.name + subpath.slice(1), file: join(folder, file), folder, isFrozen }];
     });
   });
+}
+
+function isFrozenLibrary({ version = '', nx }: Manifest): boolean {
+  const isPublic = nx?.tags?.includes('scope:public') ?? false;
+  return !isPublic && version.localeCompare(FROZEN_RELEASE, 'en', { numeric: true }) > 0;
 }
 
 /** Loads the entry points. `overlay` adds or replaces files, by absolute path, without writing to disk. */

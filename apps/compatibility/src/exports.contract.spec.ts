@@ -3,8 +3,10 @@ import { beforeAll, describe, expect, test } from 'vitest';
 import { ACCEPTED_BREAKS, findUnexpected } from './accepted-breaks.ts';
 import type { Break } from './break.ts';
 import { checkExports } from './check-exports.ts';
+import { FROZEN_RELEASE } from './entry-points.ts';
+import { findAdditions } from './frozen-surface.ts';
 import { checkProtobuf, PROTO_FOLDER } from './protobuf.ts';
-import { CHECKOUT, readReleases } from './release.ts';
+import { CHECKOUT, readReleases, type Release } from './release.ts';
 
 const COMPILE_TIMEOUT_MS = 300_000;
 const releases = readReleases();
@@ -16,6 +18,12 @@ beforeAll(() => {
     releases.map(({ exports }) => exports),
   );
 }, COMPILE_TIMEOUT_MS);
+
+test('the frozen surface has no additions', { timeout: COMPILE_TIMEOUT_MS }, () => {
+  const { exports } = releases.find(({ name }) => name === FROZEN_RELEASE) as Release;
+  const additions = findAdditions(CHECKOUT, exports);
+  expect(additions, 'export a function or another class from an /internal subpath instead').toEqual([]);
+});
 
 describe.each(releases)('release $name', (release) => {
   test('every export keeps a compatible signature', () => {

@@ -17,7 +17,7 @@ type TypeUsage = ReadonlyMap<ts.Symbol, ReadonlySet<Direction>>;
 
 const printer = ts.createPrinter({ removeComments: true });
 
-/** The reports of a built checkout, by import specifier. */
+/** The reports of a built checkout, by import specifier. Frozen entry points get no further report. */
 export function recordExports(checkout: string): Map<string, string> {
   const program = loadProgram(checkout, 'types');
   const checker = program.getTypeChecker();
@@ -35,7 +35,9 @@ export function recordExports(checkout: string): Map<string, string> {
     all.map(({ symbol }) => symbol),
   );
   return new Map(
-    entryPoints.map(({ specifier }) => [specifier, new Report(checker, all, usage, specifier).print()]),
+    entryPoints
+      .filter(({ isFrozen }) => !isFrozen)
+      .map(({ specifier }) => [specifier, new Report(checker, all, usage, specifier).print()]),
   );
 }
 
