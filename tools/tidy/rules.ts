@@ -2,6 +2,7 @@ import { deadFiles } from './dead-files.ts';
 import { docAnchors } from './doc-anchors.ts';
 import { docPaths } from './doc-paths.ts';
 import { flagVariables } from './flag-variables.ts';
+import { importCycles } from './import-cycles.ts';
 import { leftovers } from './leftovers.ts';
 import { legacyImports } from './legacy-imports.ts';
 import { length } from './length.ts';
@@ -20,6 +21,7 @@ export const RULES: readonly ((workspace: Workspace) => Iterable<Finding>)[] = [
   ownFolder,
   versionComparisons,
   deadFiles,
+  importCycles,
   legacyImports,
   docPaths,
   docAnchors,

@@ -64,6 +64,7 @@ const FIXTURES: readonly { rule: string; files: Record<string, string> }[] = [
     files: { [core]: "import './legacy/rows.ts';\n", 'libs/partition/src/legacy/rows.ts': '' },
   },
   { rule: 'dead-file', files: { 'libs/partition/src/orphan.ts': 'export const orphan = 1;\n' } },
+  { rule: 'import-cycle', files: { [core]: "import type { State } from './index.ts';\n" } },
   { rule: 'doc-path', files: { 'libs/raft-node/README.md': 'See `libs/raft-node/src/gone.ts`.' } },
   { rule: 'doc-path', files: { 'libs/raft-node/README.md': 'See [this](./gone.md).' } },
   { rule: 'doc-path', files: { [core]: ['/** Tested by gone.spec', '.ts. */\n'].join('') } },
