@@ -51,6 +51,7 @@ export {
   columnOf,
   compareByHost,
   createSeriesId,
+  pickRows,
   REPORTS_KEY,
   type BlockOrigin,
   type BlockSeries,

@@ -6,6 +6,7 @@ import { isListingFull } from '../sources/listings.ts';
 import type { QueryContext } from '../sources/query-context.ts';
 import type {
   BatchStream,
+  Feedback,
   ListedSeries,
   Listing,
   Selector,
@@ -24,6 +25,7 @@ export class Planner<R extends Selector> {
   constructor(
     private readonly context: QueryContext,
     private readonly request: R,
+    private readonly feedback: Feedback = {},
   ) {
     const { startMs, endMs, matchers, origin, scope } = request;
     const possible = possibleHostsOf(matchers);
@@ -73,14 +75,15 @@ export class Planner<R extends Selector> {
   }
 
   #readOf(source: Source, slices: readonly Slice[]): SourceRead<R> {
-    const { context, request } = this;
+    const { context, request, feedback } = this;
     const { stored } = context.sources;
     return {
       context,
       request,
       slices,
+      feedback,
       admits: (hostId, origin) => this.admits(hostId, origin),
-      selectWrapped: (inner) => new Planner(context, inner).select(stored.slice(stored.indexOf(source) + 1)),
+      selectWrapped: (inner) => new Planner(context, inner, feedback).select(stored.slice(stored.indexOf(source) + 1)),
       listStored: (inner, listing) => new Planner(context, inner).list(stored, listing),
     };
   }

@@ -1,5 +1,4 @@
 /** Translates the metrics of a typed query into selectors, and passes the result of `select` to a sink. */
-import { MetricSelection } from '@ringwatch/metrics';
 import { SeriesSelector } from '@ringwatch/metrics/internal';
 import { METRIC_NAME, type Matcher } from '@ringwatch/promql';
 import { nameMatcher } from '../model/alias-selector.ts';
@@ -9,7 +8,7 @@ import { toSpan } from '../model/hours.ts';
 import { UP } from '../model/up.ts';
 import type { Cohort } from '../port/host-batch.ts';
 import type { QueryContext } from '../sources/query-context.ts';
-import type { Intervals, Selector, SeriesRequest, SummaryHints } from '../sources/source.ts';
+import type { Feedback, Intervals, Selector, SeriesRequest, SummaryHints } from '../sources/source.ts';
 import { select } from './select.ts';
 import { feedSink, type SeriesSink } from './series-sink.ts';
 
@@ -23,7 +22,8 @@ export interface SeriesGroup extends Cohort, Pick<Selector, 'scope'> {
   readonly origin: 'imported' | 'reported';
 }
 
-export interface MetricsRequest extends TimeRange, Omit<SummaryHints, 'cohort' | 'onUncovered'> {
+export interface MetricsRequest
+  extends TimeRange, Omit<SummaryHints, 'cohort'>, Pick<Feedback, 'acceptsRollups' | 'isFull'> {
   readonly group: SeriesGroup;
   /** The range in which expired data is a gap of the result. Undefined: none. */
   readonly needed: TimeRange | undefined;
@@ -34,7 +34,7 @@ export async function selectMetrics(
   request: MetricsRequest,
   sink: SeriesSink,
 ): Promise<void> {
-  const { start, end, group, needed, intervals } = request;
+  const { start, end, group, needed, metrics, intervals, sampleRange, acceptsRollups, isFull } = request;
   if (start >= end) return;
   const exactRange = { start, end };
   const uncovered: TimeRange[] = [];
@@ -43,14 +43,15 @@ export async function selectMetrics(
     uncovered.push({ start: Math.max(range.start, needed.start), end: Math.min(range.end, needed.end) });
   };
   const { hostIds, origin, scope } = group;
-  const common = { ...toSpan(exactRange), exactRange, hostIds, origin, scope, wants: sink.wants };
+  const common = { ...toSpan(exactRange), exactRange, hostIds, origin, scope };
+  const feedback = { wants: sink.wants, acceptsRollups, isFull, onUncovered };
   const selectors =
     origin === 'imported'
       ? importedSelectors(request)
-      : [reportedSelector({ ...request, cohort: group, onUncovered }, sink)];
+      : [reportedSelector({ cohort: group, metrics, intervals, sampleRange }, sink)];
   let hasSeries = false;
   for (const selector of selectors) {
-    for await (const batches of select(context, { ...common, ...selector })) {
+    for await (const batches of select(context, { ...common, ...selector }, feedback)) {
       hasSeries ||= batches.length > 0;
       const pause = context.run(feedSink(sink, batches, exactRange, uncovered));
       if (pause !== undefined) await pause;
@@ -75,7 +76,6 @@ function importedSelectors({ metrics, intervals, needed }: MetricsRequest): Metr
 function reportedSelector(summaries: SummaryHints, { addReports }: SeriesSink): MetricSelector {
   const { metrics } = summaries;
   const matchers = nameMatchers(metrics);
-  const selection = new MetricSelection(metrics);
   // The meaning of labels depends on each report's other keys, and only reports have the reported `up`.
   const areNames = matchers.length > 0 && metrics.every((metric) => !metric.includes('{') && metric !== UP);
   return {
@@ -83,7 +83,7 @@ function reportedSelector(summaries: SummaryHints, { addReports }: SeriesSink): 
     summaries,
     ignoresExpiry: true,
     reportTimes: addReports && 'all',
-    keysOf: areNames ? undefined : (schema) => selection.of(schema).schema.keys,
+    metrics: areNames ? undefined : metrics,
   };
 }
 

@@ -1,23 +1,22 @@
 /** The entry points through which every consumer reads series. */
 import { Fault } from '@ringwatch/kernel';
 import type { Labels, Matcher } from '@ringwatch/promql';
-import { UP } from '../model/up.ts';
 import type { RevisionsBatch, RevisionsRequest } from '../port/revision-batch.ts';
 import { ALIAS_SOURCE } from '../sources/aliases/alias-source.ts';
 import { createBatch, type Batch } from '../sources/batch.ts';
 import type { QueryContext } from '../sources/query-context.ts';
-import type { BatchStream, Listing, ListRequest, Reach, SeriesRequest } from '../sources/source.ts';
+import type { BatchStream, Feedback, Listing, ListRequest, Reach, SeriesRequest } from '../sources/source.ts';
 import { Planner } from './planner.ts';
 import { SeriesJoiner, type SelectionObserver } from './series-joiner.ts';
 
-export interface DistinctRequest extends SeriesRequest, SelectionObserver {
+export interface DistinctOptions extends SelectionObserver {
   /** Returns false for a stored series that the query must not see. It does not count towards the limit. */
   readonly filter?: ((hostId: string, labels: Labels) => boolean) | undefined;
 }
 
 /** Yields the series as they are stored. The caller counts them, if it holds them. */
-export function select(context: QueryContext, request: SeriesRequest): BatchStream {
-  return new Planner(context, request).select(context.sources.stored);
+export function select(context: QueryContext, request: SeriesRequest, feedback?: Feedback): BatchStream {
+  return new Planner(context, request, feedback).select(context.sources.stored);
 }
 
 /**
@@ -25,12 +24,17 @@ export function select(context: QueryContext, request: SeriesRequest): BatchStre
  * milliseconds.
  * @throws {Fault} when the query passes one of its limits.
  */
-export async function* selectDistinct(context: QueryContext, request: DistinctRequest): BatchStream {
-  const { matchers, filter } = request;
+export async function* selectDistinct(
+  context: QueryContext,
+  request: SeriesRequest,
+  options: DistinctOptions = {},
+): BatchStream {
+  const { matchers } = request;
+  const { filter } = options;
   const derived = context.sources.derived.filter((source) => source.reachOf(context, matchers) !== undefined);
-  const joiner = new SeriesJoiner(context, derived.includes(ALIAS_SOURCE), request);
+  const joiner = new SeriesJoiner(context, derived.includes(ALIAS_SOURCE), options);
   // A reported `up` is only an input of the computed `up`.
-  const planner = new Planner<SeriesRequest>(context, { ...request, wants: (_, key) => key !== UP });
+  const planner = new Planner<SeriesRequest>(context, { ...request, reportedUp: 'excluded' });
   for await (const batches of planner.select(context.sources.stored))
     yield joiner.addStored(
       filter === undefined ? batches : batches.map((batch) => filterBatch(batch, filter)),
@@ -108,7 +112,7 @@ export async function readRevisions(
   };
 }
 
-function filterBatch(batch: Batch, filter: NonNullable<DistinctRequest['filter']>): Batch {
+function filterBatch(batch: Batch, filter: NonNullable<DistinctOptions['filter']>): Batch {
   const series = batch.series.filter(({ labels }) => filter(batch.host.hostId, labels));
   return series.length === batch.series.length ? batch : createBatch(batch, series);
 }

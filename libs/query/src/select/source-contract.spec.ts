@@ -70,7 +70,7 @@ async function open({ metric = 'load1', hoursAgo = 3, hasHead, isRouted, interva
     const metrics = [metric];
     const [cohort] = (await selectHosts(context, { ...changes, metrics })).cohorts;
     const typed = intervals &&
-      cohort && { exactRange, summaries: { cohort, metrics, intervals, onUncovered() {} } };
+      cohort && { exactRange, summaries: { cohort, metrics, intervals } };
     const all: Batch[] = [];
     for await (const batches of (isDerived ? selectDistinct : select)(context, {
       ...request,

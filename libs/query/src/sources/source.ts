@@ -8,11 +8,12 @@
 import type { Labels, Matcher, SelectRequest } from '@ringwatch/promql';
 import type { TimeSpan } from '@ringwatch/series-index';
 import type { TimeRange } from '../model/expiry.ts';
+import type { KeyRequest } from '../model/key-selection.ts';
 import type { RollupRequest } from '../model/rollup-request.ts';
 import type { HostIds } from '../model/selector-hosts.ts';
 import type { Cohort, CohortsBatch, CohortsRequest } from '../port/host-batch.ts';
 import type { RevisionsBatch, RevisionsRequest } from '../port/revision-batch.ts';
-import { scanRangeOf, type ScannedSchema, type ScanRequest, type ScanTarget } from '../port/scan-batch.ts';
+import { scanRangeOf, type ScanRequest, type ScanTarget } from '../port/scan-batch.ts';
 import type { Batch, SeriesOrigin } from './batch.ts';
 import type { SourceContext } from './source-context.ts';
 
@@ -70,6 +71,7 @@ export interface SourceRead<R extends Selector> {
   readonly context: SourceContext;
   readonly request: R;
   readonly slices: readonly Slice[];
+  readonly feedback: Feedback;
   /**
    * Whether the request may read these series. The merge enforces it, so a source only saves work with it.
    */
@@ -88,7 +90,8 @@ export interface Selector extends TimeSpan {
   readonly origin?: 'imported' | 'reported' | undefined;
 }
 
-export interface SeriesRequest extends Selector, Pick<SelectRequest, 'steps' | 'firstInstantMs'> {
+/** A request is plain data, so that any source can serve it, in any thread or broker. */
+export interface SeriesRequest extends Selector, KeyRequest, Pick<SelectRequest, 'steps' | 'firstInstantMs'> {
   /** The range in seconds. With it, reports keep their exact timestamps and keys. */
   readonly exactRange?: TimeRange;
   /** Allows batches of aggregates, whose rollups the caller must use. */
@@ -100,10 +103,6 @@ export interface SeriesRequest extends Selector, Pick<SelectRequest, 'steps' | '
    * match the host's `up`, in which a value that is not finite means that the report has none.
    */
   readonly reportTimes?: 'all' | 'up' | undefined;
-  /** Narrows the keys of a report, for a selection that depends on which other keys the report has. */
-  readonly keysOf?: ((schema: ScannedSchema) => readonly string[]) | undefined;
-  /** A hint: returns false for a series of reports that the caller will ignore. */
-  readonly wants?: ((hostId: string, key: string) => boolean) | undefined;
   /** True if an expired range is not a gap. */
   readonly ignoresExpiry?: boolean;
   /** True if no copy in memory may serve the request. */
@@ -122,13 +121,19 @@ export interface SummaryHints {
   readonly metrics: readonly string[];
   readonly intervals: Intervals;
   /** Limits the samples to this range, if the request is wider in order to get more summaries. */
-  readonly sampleRange?: TimeRange;
+  readonly sampleRange?: TimeRange | undefined;
+}
+
+/** The state of a running typed query. A source that returns no summaries may ignore it. */
+export interface Feedback {
+  /** Returns false for a series of reports that the consumer will ignore. */
+  readonly wants?: ((hostId: string, key: string) => boolean) | undefined;
   /** Returns false for a series that its rollups cannot serve. */
-  readonly acceptsRollups?: (key: string) => boolean;
+  readonly acceptsRollups?: ((key: string) => boolean) | undefined;
   /** Returns true to end the read early. It is called when all series have reached the same time. */
   readonly isFull?: (() => boolean) | undefined;
   /** Called with each range in which the result lacks the data that has expired. */
-  readonly onUncovered: (range: TimeRange) => void;
+  readonly onUncovered?: (range: TimeRange) => void;
 }
 
 export interface ListRequest extends Selector, Pick<SeriesRequest, 'isDurable'> {

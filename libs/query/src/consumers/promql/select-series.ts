@@ -12,10 +12,11 @@ import type { RangeReduction } from '@ringwatch/promql/internal';
 import { HOUR_MS, SYSTEM_JOB } from '@ringwatch/samples/internal';
 import { rollupRequestOf, type RollupRequest } from '../../model/rollup-request.ts';
 import type { StoredQuery } from '../../port/fragment-batch.ts';
-import { selectDistinct, type DistinctRequest } from '../../select/select.ts';
+import { selectDistinct, type DistinctOptions } from '../../select/select.ts';
 import type { SelectionObserver } from '../../select/series-joiner.ts';
 import type { SampleBatch } from '../../sources/batch.ts';
 import type { QueryContext } from '../../sources/query-context.ts';
+import type { SeriesRequest } from '../../sources/source.ts';
 import { reduceRollups } from './reduce-rollups.ts';
 import {
   findSubqueryNeeds,
@@ -62,7 +63,11 @@ export class StoredSeries implements SeriesSource {
     const need = this.#findNeed(request);
     const statistic = need === 'any' || need === 'none' ? undefined : need;
     const rollups = need === 'none' ? undefined : requestRollups(request.reduction, statistic);
-    for await (const batches of selectDistinct(context, this.#toRequest(request, rollups))) {
+    for await (const batches of selectDistinct(
+      context,
+      this.#toRequest(request, rollups),
+      this.#distinctOptions(),
+    )) {
       const inputs: (T | Series)[] = [];
       for (const batch of batches) {
         const own =
@@ -86,23 +91,28 @@ export class StoredSeries implements SeriesSource {
     return isCoarse ? 'any' : (findSubqueryNeeds(expression).get(matchers) ?? 'any');
   }
 
-  #toRequest(request: SelectRequest, rollups: RollupRequest | undefined): DistinctRequest {
+  #toRequest(request: SelectRequest, rollups: RollupRequest | undefined): SeriesRequest {
     const { matchers, startMs, endMs, steps, firstInstantMs } = request;
-    const { hostIds, sources, onlySelfReports = false, inputPolicy } = this.options;
-    const { onSelected, onSplittable, onTruncated } = this.options;
-    const inputs = inputPolicy && new InputFilter(inputPolicy, (hostId) => onTruncated?.(hostId));
+    const { hostIds, sources, onlySelfReports = false } = this.options;
     const origin = sources === 'samples' ? 'imported' : undefined;
     return {
       matchers: onlySelfReports ? [...matchers, SELF_REPORTS] : matchers,
       origin: onlySelfReports ? 'reported' : origin,
       scope: this.scope,
       rollups,
-      filter: inputs && ((hostId, labels) => inputs.admits(hostId, labels)),
       startMs,
       endMs,
       steps,
       firstInstantMs,
       hostIds,
+    };
+  }
+
+  #distinctOptions(): DistinctOptions {
+    const { inputPolicy, onSelected, onSplittable, onTruncated } = this.options;
+    const inputs = inputPolicy && new InputFilter(inputPolicy, (hostId) => onTruncated?.(hostId));
+    return {
+      filter: inputs && ((hostId, labels) => inputs.admits(hostId, labels)),
       onSelected,
       onSplittable,
     };

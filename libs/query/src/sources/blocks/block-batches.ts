@@ -10,6 +10,7 @@ import {
 import type { KeyedSeries } from '../../model/rolled-series.ts';
 import { createBatch, presentSamples, REPORTS_KEY, roundToMs, type Batch, type TimeUnit } from '../batch.ts';
 import type { BatchStream, SeriesRequest, SourceRead } from '../source.ts';
+import { FallbackRows } from './fallback-rows.ts';
 import type { PartitionBlocks } from './partition-blocks.ts';
 import { searchAhead } from './search-ahead.ts';
 
@@ -33,7 +34,9 @@ export async function* readBatches(
   for (const { partition, scan, find } of turns) {
     const { timed, found } = await find();
     const builder = new BatchBuilder(partition, unit, timed);
-    for await (const all of scan.read(found)) {
+    const fallbacks = new FallbackRows(partition.read.keys, scan, found);
+    for await (const decoded of scan.read(found)) {
+      const all = await fallbacks.filter(decoded);
       const samples = all.reduce((sum, { times }) => sum + times.length, 0);
       context.countSamples(samples);
       context.checkMemory(samples * SAMPLE_BYTES);

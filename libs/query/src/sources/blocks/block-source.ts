@@ -49,8 +49,6 @@ export class BlockSource implements Source {
   readonly #catalogues: (KnownCatalogue | undefined)[] = [];
 
   async select(read: SourceRead<SeriesRequest>): Promise<Claim> {
-    // Blocks have no schemas. A scan rebuilds them.
-    if (read.request.keysOf !== undefined) return { streams: [], remaining: read.slices };
     const { partitions, remaining } = await this.#plan(read);
     const streams = partitions.length === 0 ? [] : [readBatches(read, partitions)];
     const use = read.request.rollups?.use;
@@ -76,7 +74,7 @@ export class BlockSource implements Source {
     return reader;
   }
 
-  async #plan({ context, request, slices }: SourceRead<SeriesRequest>): Promise<BlockPlan> {
+  async #plan({ context, request, slices, feedback }: SourceRead<SeriesRequest>): Promise<BlockPlan> {
     const [slice] = slices;
     const unclaimed = { partitions: [], remaining: slices };
     if (slice === undefined || slices.length > 1 || slice.startMs >= context.nowMs() - RECENT_MS)
@@ -97,6 +95,7 @@ export class BlockSource implements Source {
     const shared = PartitionBlocks.prepare({
       context,
       request,
+      feedback,
       range,
       regexes,
       reader: Object.keys(view.buckets.folders).length === 0 ? this.#reader : this.#readerOf(context),

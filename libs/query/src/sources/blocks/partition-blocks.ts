@@ -14,13 +14,14 @@ import { rolledHours, rolledRanges, type RolledRange, type TimeRange } from '../
 import { HOUR_SECONDS } from '../../model/hours.ts';
 import { parseStoredKey, seriesLabels, targetLabels } from '../../model/host-labels.ts';
 import { labelsOfKey } from '../../model/key-labels.ts';
+import { KeySelection } from '../../model/key-selection.ts';
 import { listedValues, SeriesFilter } from '../../model/series-filter.ts';
 import { UP_KEY } from '../../model/up.ts';
 import type { ExpiredHost, ReportingHost, SealedPartition, SealedView } from '../../port/blocks-batch.ts';
 import { isTouchedBy } from '../../port/scan-batch.ts';
 import type { SourceContext } from '../source-context.ts';
 import type { RegexMatchers } from '../regex-matchers.ts';
-import { stepsInSeconds, type SeriesRequest } from '../source.ts';
+import { stepsInSeconds, type Feedback, type SeriesRequest } from '../source.ts';
 
 /** The estimated size of a series in the result of a search, with its labels. */
 const FOUND_BYTES = 1_000;
@@ -28,6 +29,7 @@ const FOUND_BYTES = 1_000;
 interface BlockRead extends Pick<SealedView, 'nowMs' | 'sealedUntil' | 'evictedUntil'> {
   readonly context: SourceContext;
   readonly request: SeriesRequest;
+  readonly feedback: Feedback;
   readonly range: TimeRange;
   readonly regexes: RegexMatchers;
   readonly reader: BlockReader;
@@ -36,6 +38,7 @@ interface BlockRead extends Pick<SealedView, 'nowMs' | 'sealedUntil' | 'evictedU
 /** The part of a read that all partitions share. */
 interface PreparedRead extends BlockRead, Required<Pick<PageQuery, 'labels'>> {
   readonly filter: SeriesFilter;
+  readonly keys: KeySelection;
   readonly options: ScanOptions;
 }
 
@@ -84,7 +87,7 @@ export class PartitionBlocks {
       const values = name === METRIC_NAME ? undefined : listedValues(regexes.plain, name);
       return values === undefined || values.includes('') ? [] : [[name, values] as const];
     });
-    return { ...read, options, labels, filter: new SeriesFilter(regexes.plain) };
+    return { ...read, options, labels, filter: new SeriesFilter(regexes.plain), keys: new KeySelection(request) };
   }
 
   /** A scan holds decoded timestamps, so it must not outlive its partition's turn. */
@@ -149,9 +152,11 @@ export class PartitionBlocks {
   }
 
   #matches(id: SeriesId): boolean {
-    const { filter, request } = this.read;
+    const { filter, keys, feedback } = this.read;
     if (id.origin === 'imported') return filter.matchesFullKey(id.key);
-    const isWanted = filter.matchesName(id.name) && (request.wants?.(id.hostId, id.key) ?? true);
+    if (!filter.matchesName(id.name) || !keys.maySelect(id.key)) return false;
+    // An exact key decides the rows of its fallbacks, even if the consumer ignores it.
+    const isWanted = (feedback.wants?.(id.hostId, id.key) ?? true) || keys.isExact(id.key);
     return isWanted && (!filter.hasLabelMatchers || filter.matches(this.labelsOf(id)));
   }
 }

@@ -1,6 +1,7 @@
 /** Finds the hosts and times of a request that the head has. It does not know the other sources. */
 import type { Missing } from '@ringwatch/replica';
-import { WINDOW_MS, type TimeSpan } from '@ringwatch/series-index';
+import { WINDOW_MS, type Steps, type TimeSpan } from '@ringwatch/series-index';
+import { KeySelection } from '../../model/key-selection.ts';
 import { supportOf } from '../../model/rollup-request.ts';
 import { possibleHostsOf } from '../../model/selector-hosts.ts';
 import type { SeriesRequest, Slice, SourceRead } from '../source.ts';
@@ -53,6 +54,8 @@ export class HeadPlan {
   /** The origins of which the page cache lacks a span. */
   readonly #misses = new Map<HostOrigin, TimeSpan>();
   readonly #omittedPartitions: number[] = [];
+  /** Undefined if the matchers alone select the series. */
+  readonly #keys: KeySelection | undefined;
 
   private constructor(
     private readonly source: HeadView,
@@ -65,6 +68,7 @@ export class HeadPlan {
     const isWhole = startMs === request.startMs && endMs === request.endMs;
     this.request = isWhole ? request : { ...request, startMs, endMs };
     this.selection = source.head.selections.of(request.matchers);
+    this.#keys = request.metrics && new KeySelection(request);
   }
 
   static async of(
@@ -113,7 +117,7 @@ export class HeadPlan {
       let matches = head && this.#currentMatches(head);
       // A head that gains series during the pauses of every update is omitted.
       for (let attempt = 0; head !== undefined && matches === undefined && attempt < UPDATES_MAX; attempt++) {
-        const pause = context.run(this.selection.update(head));
+        const pause = context.run(this.#update(head));
         if (pause !== undefined) await pause;
         head = source.headOf(partition);
         matches = head && this.#currentMatches(head);
@@ -125,7 +129,36 @@ export class HeadPlan {
   }
 
   #currentMatches(head: HostedHead): readonly Match[] | undefined {
-    return this.needs === 'postings' ? [] : this.selection.current(head);
+    if (this.needs === 'postings') return [];
+    const matches = this.selection.current(head);
+    if (matches === undefined || this.#keys === undefined) return matches;
+    return matches.some((match) => this.#lacksKeys(match)) ? undefined : matches;
+  }
+
+  *#update(head: HostedHead): Steps<void> {
+    yield* this.selection.update(head);
+    if (this.#keys === undefined) return;
+    for (const match of this.selection.current(head) ?? []) {
+      if (!this.#lacksKeys(match)) continue;
+      yield* this.selection.label(match);
+      yield match.ids.length;
+    }
+  }
+
+  #lacksKeys({ origin, ids, labelled }: Match): boolean {
+    return labelled.length < ids.length && this.admits(origin);
+  }
+
+  /**
+   * Keeps the selected keys. The head cannot tell a key without a value from an absent key, so it omits a
+   * host that has both an exact key and a fallback.
+   */
+  #narrow(match: Match, keys: KeySelection): Match {
+    if (match.origin.kind === 'imported') return match;
+    const labelled = match.labelled.filter(({ key }) => keys.maySelect(key));
+    const hasFallback = labelled.some(({ key }) => keys.preferredTo(key).length > 0);
+    if (hasFallback && labelled.some(({ key }) => keys.isExact(key))) this.#omit(match.origin.hostId);
+    return { ...match, labelled, ids: labelled.map(({ id }) => id) };
   }
 
   /** Synchronous, so that the matches and the coverage describe the same state of the head. */
@@ -134,7 +167,9 @@ export class HeadPlan {
     this.read.context.addGaps(source.gapsOf(head.partition));
     if (!head.isIndexedFrom(this.request.startMs, source.nowMs)) this.#leaveUnindexed(head);
     if (all.length === 0 && this.needs !== 'postings') return;
-    const admitted = all.filter(({ origin }) => this.admits(origin));
+    const keys = this.#keys;
+    let admitted = all.filter(({ origin }) => this.admits(origin));
+    if (keys !== undefined) admitted = admitted.map((match) => this.#narrow(match, keys));
     for (const match of this.#readsSamples ? admitted : []) {
       if (this.#isUnsuitable(match.origin)) this.#leave(match.origin);
       else if (this.#lacksSamples(match)) this.#readEarlierPart(match.origin);
@@ -212,10 +247,12 @@ export class HeadPlan {
     const indexFromMs = this.#followsBlocks ? Infinity : this.request.startMs;
     this.source.head.loader.request(origin, indexFromMs, this.source.nowMs);
     if (!this.omittedHosts.has(hostId) && this.#servesEnd(origin)) this.splitHosts.set(hostId, head.floorMs);
-    else {
-      this.omittedHosts.add(hostId);
-      this.splitHosts.delete(hostId);
-    }
+    else this.#omit(hostId);
+  }
+
+  #omit(hostId: string): void {
+    this.omittedHosts.add(hostId);
+    this.splitHosts.delete(hostId);
   }
 
   /** The merge joins the two parts by their keys, so the head must have the keys as they are stored. */

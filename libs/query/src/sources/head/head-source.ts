@@ -1,5 +1,7 @@
 /** The head as a source of one query. The query passes the read barrier of each partition once. */
 import type { Missing } from '@ringwatch/replica';
+import { KeySelection } from '../../model/key-selection.ts';
+import { UP } from '../../model/up.ts';
 import type {
   BatchStream,
   Claim,
@@ -42,10 +44,10 @@ export class HeadSource implements Source, HeadView {
   }
 
   async select(read: SourceRead<SeriesRequest>): Promise<Claim> {
-    const { isDurable = false, keysOf, reportTimes } = read.request;
-    // The head has no schemas, and finds the times of reports only through the series `up`.
-    if (isDurable || keysOf !== undefined || reportTimes === 'all')
-      return { streams: [], remaining: read.slices };
+    const { isDurable = false, metrics, reportTimes } = read.request;
+    // The head keeps the times of reports, and their key `up`, only as inputs of the computed `up`.
+    const selectsUp = metrics !== undefined && new KeySelection(read.request).maySelect(UP);
+    if (isDurable || selectsUp || reportTimes === 'all') return { streams: [], remaining: read.slices };
     const streams: BatchStream[] = [];
     const remaining: Slice[] = [];
     for (const slice of read.slices) {

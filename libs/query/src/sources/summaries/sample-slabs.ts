@@ -18,7 +18,8 @@ export async function* selectSlabs(
   hints: SummaryHints,
   { hostIds, ...piece }: Slab,
 ): BatchStream {
-  const { sampleRange = piece, cohort, metrics, isFull = () => false } = hints;
+  const { sampleRange = piece, cohort, metrics } = hints;
+  const { isFull = () => false } = read.feedback;
   const { context, request } = read;
   const end = Math.min(piece.end, sampleRange.end);
   const samples = Math.min(SLAB_SAMPLES_MAX, context.limits.memoryBytesMax / SLAB_BYTES_PER_SAMPLE);

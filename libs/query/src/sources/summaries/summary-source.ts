@@ -34,7 +34,7 @@ class SummaryReader {
     } else if (intervals.windows || intervals.hours)
       yield* this.#readPieces(intervals.hours ? 'rollups' : 'summaries', { start, end });
     else {
-      this.hints.onUncovered({ start, end });
+      this.read.feedback.onUncovered?.({ start, end });
       yield* selectSlabs(this.read, this.hints, { start, end, hostIds: cohort.hostIds });
     }
   }
@@ -45,11 +45,12 @@ class SummaryReader {
     before?: (piece: Piece) => BatchStream | undefined,
   ): BatchStream {
     if (range.start >= range.end) return;
-    const { cohort, metrics, onUncovered, isFull = () => false } = this.hints;
+    const { cohort, metrics } = this.hints;
+    const { onUncovered, isFull = () => false } = this.read.feedback;
     const { hostIds, expiry } = cohort;
     const request = { ...range, hostIds, metrics, expiry };
     for await (const { pieces, uncovered } of this.read.context.read(kind, request, hostIds)) {
-      for (const part of uncovered) onUncovered(part);
+      for (const part of uncovered) onUncovered?.(part);
       for (const piece of inTimeOrder(pieces)) {
         const earlier = before?.(piece);
         if (earlier !== undefined) yield* earlier;
@@ -89,10 +90,10 @@ class SummaryReader {
   }
 
   async *#readHours({ hostId, start, end, hours }: HoursPiece): BatchStream {
-    const { acceptsRollups = () => true, onUncovered } = this.hints;
+    const { acceptsRollups = () => true, onUncovered } = this.read.feedback;
     const hostIds = [hostId];
     if (!hours.every(({ keys }) => keys.every(acceptsRollups))) {
-      onUncovered({ start, end });
+      onUncovered?.({ start, end });
       return yield* selectSlabs(this.read, this.hints, { start, end, hostIds });
     }
     const summaries = hours.map((hour) => {

@@ -78,7 +78,7 @@ async function* hostsWithPreviousReport(read: SourceRead<SeriesRequest>): AsyncG
     firstInstantMs,
     origin: 'reported',
     reportTimes: 'up',
-    wants: (_, key) => key === UP,
+    reportedUp: 'only',
   };
   /** The hosts whose last report before the range is not known yet. */
   const open = new Map<string, UpHost>();

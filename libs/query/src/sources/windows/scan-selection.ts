@@ -1,12 +1,14 @@
 /** Chooses the series of reports that a scan decodes. The port has applied only a part of the matchers. */
 import type { SeriesKey } from '@ringwatch/metrics';
 import { parseStoredKey, targetLabels } from '../../model/host-labels.ts';
+import { KeySelection, type KeyRequest } from '../../model/key-selection.ts';
 import { SeriesFilter } from '../../model/series-filter.ts';
 import type { ScannedHost, ScannedSchema, ScanRequest, ScanTarget } from '../../port/scan-batch.ts';
 import type { TimeUnit } from '../batch.ts';
-import type { SeriesRequest } from '../source.ts';
+import type { Feedback } from '../source.ts';
 
-export interface ColumnScan extends ScanRequest, ScanTarget, Pick<SeriesRequest, 'keysOf' | 'wants'> {
+export interface ColumnScan extends ScanRequest, ScanTarget, Pick<Feedback, 'wants'> {
+  readonly keys?: KeyRequest;
   /** `reports` adds the series `REPORTS_KEY`. */
   readonly content: 'samples' | 'reports';
   /** Applies to the timestamps of reports. */
@@ -17,10 +19,12 @@ export class ScanSelection {
   /** By hash: the schemas that the scan has sent so far. */
   readonly schemas = new Map<string, ScannedSchema>();
   readonly #filter: SeriesFilter;
+  readonly #keys: KeySelection;
   readonly #parsedKeys = new Map<string, SeriesKey>();
 
   constructor(readonly scan: ColumnScan) {
     this.#filter = new SeriesFilter(scan.matchers);
+    this.#keys = new KeySelection(scan.keys ?? {});
   }
 
   readonly parse = (key: string): SeriesKey => {
@@ -35,14 +39,14 @@ export class ScanSelection {
   selectorOf({ hostId, labels }: ScannedHost): (key: string) => boolean {
     const target = this.#filter.hasLabelMatchers ? targetLabels(hostId, labels) : undefined;
     return (key) => {
-      const isWanted = this.scan.wants?.(hostId, key) ?? true;
+      const isWanted = this.#keys.maySelect(key) && (this.scan.wants?.(hostId, key) ?? true);
       return isWanted && (target === undefined || this.#filter.matchesKey(target, this.parse(key)));
     };
   }
 
   /** Returns the position of each selected key among the schema's keys. */
   positionsIn(schema: ScannedSchema, selects: (key: string) => boolean): Map<string, number> {
-    const narrowed = this.scan.keysOf && new Set(this.scan.keysOf(schema));
+    const narrowed = this.scan.keys?.metrics && new Set(this.#keys.keysIn(schema));
     const positions = new Map<string, number>();
     schema.keys.forEach((key, position) => {
       const isKept = narrowed?.has(key) ?? true;

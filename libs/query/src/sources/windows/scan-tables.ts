@@ -39,7 +39,7 @@ type Run = { readonly schema: ScannedSchema } & (Omit<ChunkRun, 'sources'> | Omi
  * @throws {Fault} when the query passes its limit of samples or memory, or is cancelled.
  */
 export async function* scanTables(context: SourceContext, scan: ColumnScan): AsyncGenerator<Batch> {
-  const { wants: _wants, keysOf: _keysOf, unit: _unit, partitions, ...request } = scan;
+  const { wants: _wants, keys: _keys, unit: _unit, partitions, ...request } = scan;
   const selection = new ScanSelection(scan);
   const { schemas } = selection;
   let open = { parts: [] as Part[], bytes: 0 };

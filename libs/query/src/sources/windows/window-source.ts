@@ -42,14 +42,15 @@ export const WINDOW_SOURCE: Source = {
 };
 
 async function* scanSlice(
-  { context, request }: SourceRead<SeriesRequest>,
+  { context, request, feedback }: SourceRead<SeriesRequest>,
   slice: Slice,
   matchers: readonly Matcher[],
   regexes: RegexMatchers,
 ): BatchStream {
   const upFilter = request.reportTimes === 'up' ? new SeriesFilter(regexes.plain) : undefined;
   const hasRegexes = regexes.names.length > 0;
-  for await (const scanned of scanTables(context, toScan(request, slice, matchers))) {
+  const scan = { ...toScan(request, slice, matchers), wants: feedback.wants };
+  for await (const scanned of scanTables(context, scan)) {
     const { hostId, skipsReports = false } = scanned.host;
     // A host without reports in this slice may have some in the blocks.
     const batch = skipsReports && slice.skipsBlocks ? { ...scanned, host: { hostId } } : scanned;
@@ -59,7 +60,7 @@ async function* scanSlice(
 }
 
 function toScan(request: SeriesRequest, slice: Slice, matchers: readonly Matcher[]): ColumnScan {
-  const { scope, rollups, keysOf, wants, exactRange, reportTimes, ignoresExpiry = false } = request;
+  const { scope, rollups, metrics, reportedUp, exactRange, reportTimes, ignoresExpiry = false } = request;
   return {
     ...rangeOfSlice(request, slice),
     partitions: slice.partitions,
@@ -73,8 +74,7 @@ function toScan(request: SeriesRequest, slice: Slice, matchers: readonly Matcher
     matchers,
     scope,
     rollups,
-    keysOf,
-    wants,
+    keys: { metrics, reportedUp },
     ignoresExpiry,
   };
 }
