@@ -4,11 +4,13 @@
 import { systemClock } from '@ringwatch/kernel/system';
 import { formatLabels, parseSelector } from '@ringwatch/promql';
 import { describe, expect, test } from 'vitest';
-import { minutely, TypedBench } from '../consumers/typed/typed-bench.suite.ts';
+import { RollupBench } from '../consumers/promql/rollup-bench.suite.ts';
+import { HOUR, minutely, TypedBench } from '../consumers/typed/typed-bench.suite.ts';
 import { toSpan } from '../model/hours.ts';
 import { ask, reportOf } from '../query-bench.suite.ts';
 import { submitSamples } from '../sample-bench.suite.ts';
 import type { Batch } from '../sources/batch.ts';
+import { BlockSource } from '../sources/blocks/block-source.ts';
 import { HeadSource } from '../sources/head/head-source.ts';
 import type { Head } from '../sources/head/head.ts';
 import { collectSeries } from '../sources/listings.ts';
@@ -16,17 +18,22 @@ import { QueryProfile } from '../sources/query-profile.ts';
 import type { Intervals, ListedSeries, SeriesRequest } from '../sources/source.ts';
 import { selectHosts } from './host-selection.ts';
 import { list, readRevisions, select, selectDistinct } from './select.ts';
+import { ONLY_SAMPLES, selectMetrics } from './select-metrics.ts';
 import { feedSink, type SeriesSink } from './series-sink.ts';
 import { createSources } from './source-list.ts';
 
 const HOSTS = ['a-1', 'a-2', 'b-3', 'b-4'];
+const TIERS = ['summaries', 'rollupHours', 'blockBytes', 'chunks', 'pages', 'headSamples'];
+const EXACT = 'used{mount="a"}';
+const FALLBACK = 'used{device="x",mount="a"}';
 
 interface Case {
-  /** The tiers of `explain` that have the data. */
+  /** The tiers of `explain` that serve the data, in the order of `TIERS`. No other tier is read. */
   readonly tiers: readonly string[];
   readonly metric?: string;
   readonly hoursAgo?: number;
   readonly hasHead?: boolean;
+  readonly isSealed?: boolean;
   readonly isRouted?: boolean;
   readonly intervals?: Intervals;
   readonly isDerived?: boolean;
@@ -43,6 +50,8 @@ const CASES: Record<string, Case> = {
     hasHead: true,
     tiers: ['pages', 'headSamples'],
   },
+  'the blocks': { isSealed: true, tiers: ['blockBytes'] },
+  'the blocks with imported series': { metric: 'queue', isSealed: true, tiers: ['blockBytes'] },
   'a peer': { isRouted: true, tiers: ['chunks'] },
   'the summaries': { intervals: { windows: true, hours: false }, tiers: ['summaries'] },
   'the rollups': { intervals: { windows: false, hours: true }, tiers: ['rollupHours'] },
@@ -51,18 +60,26 @@ const CASES: Record<string, Case> = {
 };
 
 /** Each host has the value 1 once per minute, in a reported and in an imported series. */
-async function open({ metric = 'load1', hoursAgo = 3, hasHead, isRouted, intervals, isDerived }: Case) {
-  const bench = new TypedBench();
-  const exactRange = { start: bench.hourAgo(hoursAgo), end: bench.hourAgo(0) };
-  const reports = HOSTS.flatMap((hostId) => minutely(hostId, bench.hourAgo(4), 240, () => ({ load1: 1 })));
+async function open(source: Case) {
+  const { metric = 'load1', hoursAgo = 3, hasHead, isSealed, isRouted, intervals, isDerived } = source;
+  const bench = isSealed ? await RollupBench.open(undefined) : new TypedBench();
+  const end = bench.hourAgo(isSealed ? 4 : 0);
+  const exactRange = { start: end - hoursAgo * HOUR, end };
+  const reports = HOSTS.flatMap((hostId) =>
+    minutely(hostId, end - 4 * HOUR, 240, (minute) => ({ load1: 1, 'used{mount="b"}': 100, ...usedAt(hostId, minute) })),
+  );
   await submitSamples(
     bench,
     reports.map((one) => [{ __name__: 'queue', instance: one.hostId }, one.timestamp * 1_000, 1]),
   );
   await bench.store(reports);
+  if (bench instanceof RollupBench) {
+    await bench.settle();
+    await bench.seal();
+  }
   const profile = new QueryProfile(systemClock);
   const abort = new AbortController();
-  const sources = createSources(hasHead ? await loadHead(bench) : undefined);
+  const sources = createSources(hasHead ? await loadHead(bench) : undefined, new BlockSource());
   const options = { sources, profile, hasAliases: true, nowMs: () => bench.now * 1_000 };
   const context = bench.context(isRouted ? bench.routed : bench.local, abort.signal, options);
   const request = { ...toSpan(exactRange), matchers: parseSelector(metric), scope: undefined };
@@ -95,7 +112,18 @@ async function open({ metric = 'load1', hoursAgo = 3, hasHead, isRouted, interva
     await context.run(feedSink(sink, batches, exactRange, []));
     return hosts;
   };
-  return { bench, context, profile, abort, request, read, reduce, minutes: hoursAgo * 60 };
+  const servingTiers = () => {
+    const { tiers } = JSON.parse(profile.attachTo({ explanation: '' }).explanation);
+    return TIERS.filter((tier) => tiers[tier] > 0);
+  };
+  return { bench, context, servingTiers, exactRange, abort, request, read, reduce, minutes: hoursAgo * 60 };
+}
+
+/** `b-4` alternates between the exact key, that key without a value, and only the fallback. */
+function usedAt(hostId: string, minute: number): Record<string, number> {
+  if (hostId === 'a-1') return { [EXACT]: 1 };
+  if (hostId !== 'b-4' || minute % 3 === 0) return { [FALLBACK]: 1 };
+  return { [EXACT]: minute % 3 === 1 ? 2 : Number.NaN, [FALLBACK]: 100 };
 }
 
 async function loadHead(bench: TypedBench) {
@@ -108,7 +136,7 @@ async function loadHead(bench: TypedBench) {
 
 describe.each(Object.entries(CASES))('%s', (_name, source) => {
   test('selects each sample of the range once, in order, and only from the permitted hosts', async () => {
-    const { context, profile, read, reduce, minutes, abort } = await open(source);
+    const { context, servingTiers, read, reduce, minutes, abort } = await open(source);
     const hosts = await reduce(await read());
     expect(Object.keys(hosts)).toEqual(
       HOSTS.toSorted((a, b) => context.partitionOf(a) - context.partitionOf(b)),
@@ -118,8 +146,7 @@ describe.each(Object.entries(CASES))('%s', (_name, source) => {
       expect(sum).toBe(minutes);
     }
     expect(context.gaps).toEqual([]);
-    const { tiers } = JSON.parse(profile.attachTo({ explanation: '' }).explanation);
-    for (const tier of source.tiers) expect(tiers[tier], `tier ${tier}`).toBeGreaterThan(0);
+    expect(servingTiers()).toEqual(source.tiers);
 
     const narrowed = await read({ scope: ['a-*'], hostIds: ['a-2', 'b-3'] });
     expect(Object.keys(await reduce(narrowed))).toEqual(['a-2']);
@@ -154,4 +181,22 @@ describe.each(Object.entries(CASES))('%s', (_name, source) => {
     else await bench.submit(reportOf('a-1', request.startMs / 1_000 + 1, { load1: 1 }));
     expect((await readFirstWindow())?.revisions[0]).toBeGreaterThan(before?.revisions[0] as number);
   });
+});
+
+const REPORT_CASES = Object.entries(CASES).filter(([, { metric, intervals }]) => !metric && !intervals);
+
+test.each(REPORT_CASES)('%s: a label selects the exact key of a report, or else its fallbacks', async (_, source) => {
+  const { context, exactRange, minutes, servingTiers } = await open(source);
+  const sumOf = async (hostId: string) => {
+    const metrics = [EXACT];
+    const [group = expect.unreachable()] = (await selectHosts(context, { hostIds: [hostId], metrics })).cohorts;
+    const request = { ...exactRange, group, metrics, intervals: ONLY_SAMPLES, needed: exactRange };
+    const all: number[] = [];
+    await selectMetrics(context, request, { addSamples: (_host, _key, _times, values) => all.push(...values) });
+    return all.reduce((sum, value) => sum + value, 0);
+  };
+  expect(await sumOf('a-1')).toBe(minutes);
+  expect(await sumOf('a-2')).toBe(minutes);
+  expect(servingTiers()).toEqual(source.tiers);
+  expect(await sumOf('b-4')).toBe(minutes);
 });

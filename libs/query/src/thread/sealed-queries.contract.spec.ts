@@ -124,7 +124,7 @@ test('sealing changes no result, with late data, a deletion and expiry', { timeo
       const typed = async (bench: RollupBench) => [
         (await bench.stepped(end, -DAY, 0, { seconds })).plain,
         ...(await Promise.all(
-          ['load1', 'queue'].map(
+          ['load1', 'queue', 'tagged{job="own"}', 'up'].map(
             async (metric) => (await bench.aggregate(end, -DAY, 0, { metric, stepSeconds: seconds })).values,
           ),
         )),
