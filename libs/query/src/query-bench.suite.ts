@@ -177,10 +177,11 @@ export class QueryBench {
     headBytes = 2 ** 30,
     partitions = this.hosted,
     reader: PartitionReader = this.local,
+    options: Partial<QueryThreadOptions> = {},
   ): ReturnType<QueryBench['thread']> {
     const { clock } = this.benches[0] as ReplicaBench;
     const headSources = { partitions, retention: this.retention, servesAll: () => true };
-    return this.thread({}, reader, { clock, headBytes, headSources });
+    return this.thread({}, reader, { clock, headBytes, headSources, ...options });
   }
 
   #targetOf(store: MemoryTarget, kind: StoreKind): StorageTarget {

@@ -3,6 +3,7 @@ import type { BlockMark } from '@ringwatch/metrics/internal';
 import { hourStartMs } from '@ringwatch/samples/internal';
 import type { BucketMap } from '../bucket/bucket-address.ts';
 import type { Resolution } from '../format/block-index.ts';
+import type { Tombstone } from '../read/tombstone.ts';
 import type { LiveBlock } from './catalogue.ts';
 
 /** An hour is sealed this long after its end, so its windows have been over for about two hours. */
@@ -16,6 +17,8 @@ export function settledUntilMs(nowMs: number): number {
 export interface BlockView {
   readonly buckets: BucketMap;
   readonly blocks: readonly LiveBlock[];
+  /** Set while the store has series deletions to apply. The reader must apply them to the blocks. */
+  readonly pendingTombstones?: (hostId: string) => readonly Tombstone[];
   /** With it, a later read of the store omits these blocks, and includes the blocks that follow. */
   readonly mark: BlockMark;
   /** The store has no earlier window of the partition now. Unix seconds. */

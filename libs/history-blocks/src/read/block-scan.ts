@@ -21,7 +21,13 @@ import {
 import type { BlockReader } from './block-reader.ts';
 import { findPages, type PageQuery } from './find-pages.ts';
 import type { PrefetchBudget } from './slice-cache.ts';
-import { isDeletedThroughout, tombstonesOf, withoutDeleted, type ReadableBlock } from './tombstone.ts';
+import {
+  isDeletedThroughout,
+  tombstonesOf,
+  withoutDeleted,
+  type ReadableBlock,
+  type Tombstone,
+} from './tombstone.ts';
 
 /** One step fetches about this many bytes, and one batch has about this many rows. */
 const FETCH_BYTES = 2 * 1024 * 1024;
@@ -37,6 +43,8 @@ const SEGMENT_WORK = 50;
 export interface ScanOptions extends RowRange {
   /** The time at which rows are tested for expiry, in Unix milliseconds. Undefined: none has expired. */
   readonly nowMs?: number | undefined;
+  /** By host id: the deletions that follow all of the blocks, and that their catalogue may still lack. */
+  readonly pendingTombstones?: ReadonlyMap<string, readonly Tombstone[]> | undefined;
   /** With it, an unreadable part is skipped. Without it, the scan throws the fault. */
   readonly onFault?: ((block: BlockInfo, fault: Fault) => void) | undefined;
   /** Called between steps, with their work in rows. */
@@ -160,7 +168,11 @@ export class BlockScan {
     )) {
       for (const segment of names === undefined ? page : segmentsNamed(page, names)) {
         if (!overlaps(range, segment.clock.firstMs, segment.clock.lastMs)) continue;
-        if (block.tombstones.length === 0 || !isDeletedThroughout(block, segment, clip(segment.clock, range)))
+        const masked = this.#withPending(block, segment);
+        if (
+          masked.tombstones.length === 0 ||
+          !isDeletedThroughout(masked, segment, clip(segment.clock, range))
+        )
           segments.push(segment);
       }
     }
@@ -249,17 +261,22 @@ export class BlockScan {
     }
   }
 
+  #withPending(block: ReadableBlock, { hostId }: SeriesId): ReadableBlock {
+    const pending = this.options.pendingTombstones?.get(hostId);
+    return pending === undefined ? block : { ...block, tombstones: [...block.tombstones, ...pending] };
+  }
+
   #decode(id: SeriesId, all: Fetched[]): BlockSeries {
     all.sort((a, b) => a.segment.clock.firstMs - b.segment.clock.firstMs);
     const isPlain = all.every(
-      (one, i) => follows(one, all[i - 1]) && tombstonesOf(one.block, id).length === 0,
+      (one, i) => follows(one, all[i - 1]) && tombstonesOf(this.#withPending(one.block, id), id).length === 0,
     );
     const plain = isPlain ? this.#decodeRun(id, all) : undefined;
     if (plain !== undefined) return plain;
     all.sort((a, b) => a.block.rank - b.block.rank);
     const parts = all.flatMap((one) => {
       const rows = this.#decodeRun(id, [one]);
-      return rows === undefined ? [] : [withoutDeleted(one.block, id, rows)];
+      return rows === undefined ? [] : [withoutDeleted(this.#withPending(one.block, id), id, rows)];
     });
     return { ...joinRows(id.valueType, parts), id };
   }

@@ -2,7 +2,6 @@
 import {
   coversHost,
   coversKey,
-  coversSpan,
   widenToHours,
   type SpanMs,
   type Tombstone,
@@ -29,9 +28,16 @@ export function tombstonesOf({ tombstones, resolution }: ReadableBlock, id: Seri
   return resolution === 'hourly' ? own.map(widenToHours) : own;
 }
 
-/** Whether a tombstone covers all rows of the series within the span. */
+/** Whether the tombstones together cover all rows of the series within the span. */
 export function isDeletedThroughout(block: ReadableBlock, id: SeriesId, span: SpanMs): boolean {
-  return tombstonesOf(block, id).some((tombstone) => coversSpan(tombstone, span));
+  const ascending = tombstonesOf(block, id).toSorted((a, b) => (a.startMs ?? 0) - (b.startMs ?? 0));
+  let keptFromMs = span.firstMs;
+  for (const { startMs = -Infinity, endMs = Infinity } of ascending) {
+    if (startMs > keptFromMs) return false;
+    if (endMs >= span.lastMs) return true;
+    keptFromMs = Math.max(keptFromMs, endMs + 1);
+  }
+  return false;
 }
 
 /** Whether the tombstone deletes a part of an hour of the block. The rest of that hour needs a new rollup. */

@@ -1,5 +1,5 @@
 /** The read that tells a query which history blocks it may open itself. It never leaves the broker. */
-import type { BlockOrigin, BucketMap, LiveBlock } from '@ringwatch/history-blocks';
+import type { BlockOrigin, BucketMap, LiveBlock, Tombstone } from '@ringwatch/history-blocks';
 import type { BlockMark } from '@ringwatch/metrics/internal';
 import type { Expiry } from '../model/expiry.ts';
 import type { BatchCompleteness } from './batch-completeness.ts';
@@ -38,6 +38,8 @@ export interface SealedPartition {
   readonly importing: readonly string[];
   readonly reporting: readonly ReportingHost[];
   readonly expired: readonly ExpiredHost[];
+  /** By host id: the series deletions that the store has yet to apply. */
+  readonly pendingTombstones: ReadonlyMap<string, readonly Tombstone[]> | undefined;
 }
 
 export interface SealedView {

@@ -2,8 +2,8 @@
  * Hides deleted series in the responses of a target that has not applied their deletion yet. Each read takes
  * the pending tombstones before it begins, so a step that ends meanwhile reveals nothing.
  *
- * A corrupt value passes unchanged, and its reader reports it. The masked target offers no view of history
- * blocks, so queries read them through it.
+ * A corrupt value passes unchanged, and its reader reports it. A query that reads history blocks itself
+ * receives the pending tombstones with their view.
  */
 import { Fault } from '@ringwatch/kernel';
 import { chunkSchemaHash, justAfter, MetricSelection, type Report, type Schema } from '@ringwatch/metrics';
@@ -34,6 +34,11 @@ export interface MaskSource {
   readonly pauses: () => () => Promise<void> | undefined;
 }
 
+/** `WithBlocks` of the library `history-blocks`, on which this library does not depend. */
+interface BlockViewer {
+  readonly viewBlocks: () => object | undefined;
+}
+
 type Pause = ReturnType<MaskSource['pauses']>;
 type ReadPages = (range: PageRange) => Promise<StoredPages>;
 
@@ -46,6 +51,7 @@ export function maskTarget(target: HistoryTarget, source: MaskSource): HistoryTa
     scope,
     retentionMs,
     sealedUntil,
+    ...maskBlockView(target, source),
     identity: (isFresh) => target.identity(isFresh),
     async point(hostId, timestamp) {
       const mask = maskOf(source, hostId, 'reported');
@@ -78,6 +84,15 @@ export function maskTarget(target: HistoryTarget, source: MaskSource): HistoryTa
     },
     summaries: summaries && maskSummaries(summaries, source),
     sampleRollups: sampleRollups && maskSampleRollups(sampleRollups, source),
+  };
+}
+
+function maskBlockView(target: object, { pending }: MaskSource): BlockViewer {
+  return {
+    viewBlocks() {
+      const view = (target as Partial<BlockViewer>).viewBlocks?.();
+      return view && { ...view, pendingTombstones: pending };
+    },
   };
 }
 

@@ -16,12 +16,13 @@ const STEP = 300;
 const SELECTORS = ['{user=~"u[01]"}', 'load{instance="r"}', '{instance="s"}'];
 /** Seconds from the first sample, both inclusive. */
 const RANGE = [1.5 * HOUR, 5.25 * HOUR] as const;
+const BLOCKS = { name: 'history blocks', url: undefined, isSealed: true, opensBlocks: true };
 const TIERS = [
-  ...STORES.map((store) => ({ ...store, isSealed: false })),
-  { name: 'history blocks', url: undefined, isSealed: true },
+  ...STORES.map((store) => ({ ...store, isSealed: false, opensBlocks: false })),
+  { name: 'scanned history blocks', url: undefined, isSealed: true, opensBlocks: false },
 ];
 
-async function open({ url, isSealed }: (typeof TIERS)[number], isOracle = false) {
+async function open({ url, isSealed, opensBlocks }: (typeof TIERS)[number], isOracle = false) {
   const bench = await RollupBench.open(url);
   bench.retentionSeconds = (HOURS + 12) * HOUR;
   const origin = bench.hourAgo(HOURS + 8);
@@ -44,8 +45,10 @@ async function open({ url, isSealed }: (typeof TIERS)[number], isOracle = false)
     ...times.filter(isKept).map((time) => reportOf('s', origin + time, { load: 7 })),
   );
   await bench.settle();
-  if (isSealed) await bench.seal();
-  const thread = bench.headThread();
+  const sealed = isSealed ? await bench.seal() : undefined;
+  const holdBlocks = sealed && opensBlocks ? () => sealed.history.hold() : undefined;
+  const thread = bench.headThread(undefined, undefined, undefined, { holdBlocks });
+  if (opensBlocks) bench.monitor = bench.monitorOver(bench.local, {}, thread);
   const at = (seconds: number) => (origin + seconds) * 1_000;
   const whole = { startMs: at(0), endMs: at(HOURS * HOUR) };
   const inside = { startMs: at(2 * HOUR), endMs: at(5 * HOUR) };
@@ -97,10 +100,22 @@ async function open({ url, isSealed }: (typeof TIERS)[number], isOracle = false)
     const backup = times.map((time) => reportOf('r', origin + time, { load: time, free: -1 }));
     return refillReports({ replica, log, keptMs: bench.retentionSeconds * 1_000 }, backup);
   };
-  return { refill, bench, at, samplesAt, readAll, listInside, plan, deleteSeries, expire, isDeleting };
+  return {
+    refill,
+    bench,
+    thread,
+    at,
+    samplesAt,
+    readAll,
+    listInside,
+    plan,
+    deleteSeries,
+    expire,
+    isDeleting,
+  };
 }
 
-describe.each(TIERS)('with $name', (tier) => {
+describe.each([...TIERS, BLOCKS])('with $name', (tier) => {
   test('every read lacks the series at once, after the steps, and after the expiry', async () => {
     const [own, oracle] = [await open(tier), await open(tier, true)];
     const expected = await oracle.readAll();
@@ -149,7 +164,9 @@ describe.each(TIERS)('with $name', (tier) => {
     expect(hourly.reports).toEqual(reports);
     expect(hourly.prometheus[2]).toEqual(prometheus[2]);
   });
+});
 
+describe.each(TIERS)('with $name', (tier) => {
   test("a backup's rollups return a deleted series to the hours that exist only as rollups", async () => {
     const { bench, readAll, deleteSeries, expire, refill } = await open(tier);
     await expire();
@@ -200,6 +217,22 @@ describe.each(TIERS)('with $name', (tier) => {
     for (const selector of tier.url === undefined ? selectors : [])
       expect(await hours(selector)).toEqual([[], [1, 3, 4]]);
   });
+});
+
+test('the query thread applies a pending deletion to the blocks, and not to later samples', async () => {
+  const { bench, thread, at, samplesAt, deleteSeries, isDeleting } = await open(BLOCKS);
+  const gate = { open: (): void => undefined };
+  bench.deletionGate = new Promise((resolve) => (gate.open = resolve));
+  await deleteSeries(['hits{user="u0"}', 'load'], [STEP, HOURS * HOUR]);
+  await submitSamples(bench, samplesAt(HOUR, ['u0']));
+  const expression = 'sum(count_over_time(hits{user="u0"}[9h])) + sum(count_over_time(load[9h]))';
+  const { data, explanation } = await ask(thread, { expression, endMs: at(HOURS * HOUR), explain: true });
+  expect(isDeleting()).toBe(true);
+  gate.open();
+  // The first samples of three series, and the later sample.
+  expect(data.result[0].value[1]).toBe('4');
+  expect(explanation.tiers).toMatchObject({ chunks: 0, pages: 0 });
+  await bench.settle();
 });
 
 test('a plan obeys the scope, and leaves derived series alone', async () => {

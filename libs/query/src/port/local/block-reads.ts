@@ -1,5 +1,5 @@
 /** Describes the history blocks of local partitions. A partition with any gap is left to a scan. */
-import { blockViewOf, settledUntilMs, type BlockOrigin, type BlockView } from '@ringwatch/history-blocks';
+import { blockViewOf, settledUntilMs, type BlockOrigin, type BlockView, type Tombstone } from '@ringwatch/history-blocks';
 import { intervalOf, type HostRecord } from '@ringwatch/partition';
 import { isFirstDeleted } from '@ringwatch/partition/internal/tombstones';
 import type { ReplicaReader } from '@ringwatch/replica/internal';
@@ -72,8 +72,11 @@ function describeBlocks(
 
 function completeViewOf(replica: ReplicaReader, start: number): BlockView | undefined {
   const { isShared, histories } = replica.targets;
-  // The packed tiers of Redis have the same blocks. A tier that is deleting series has no view.
-  if (isShared) return histories.map(({ target }) => blockViewOf(target)).find((view) => view !== undefined);
+  if (isShared) {
+    // The packed tiers of Redis have the same blocks, and a tier that lags must not hide their newer rows.
+    const views = histories.flatMap(({ target }) => blockViewOf(target) ?? []);
+    return views.find(({ pendingTombstones }) => pendingTombstones === undefined) ?? views[0];
+  }
   const [history, other] = histories;
   const hasGap = !replica.knowsTarget || replica.isTargetBehind || start <= (replica.lostUntil ?? -Infinity);
   return history === undefined || other !== undefined || hasGap ? undefined : blockViewOf(history.target);
@@ -86,7 +89,7 @@ async function selectHosts(
   read: LocalRead,
 ): Promise<Omit<SelectedHosts, 'partition' | 'replica'>> {
   const { state, flusher, nowMs, targets } = replica;
-  const { keptSince: evictedUntil = 0, isSealed = () => true } = completeViewOf(replica, start) ?? {};
+  const { keptSince: evictedUntil = 0, isSealed = () => true, pendingTombstones } = completeViewOf(replica, start) ?? {};
   const expired: ExpiredHost[] = [];
   // A scan reports the data that Redis has lost.
   let needsScan =
@@ -120,9 +123,27 @@ async function selectHosts(
     importing: importing.map(({ hostId }) => hostId),
     reporting: reporting.map(toReportingHost),
     expired,
+    pendingTombstones: pendingTombstones && (await collectTombstones(pendingTombstones, [...reporting, ...importing], read)),
     needsScan,
     keptSince,
   };
+}
+
+/** Runs before the catalogue is read, so a deletion step that ends meanwhile is in one of the two. */
+async function collectTombstones(
+  pendingOf: NonNullable<BlockView['pendingTombstones']>,
+  hosts: readonly HostRecord[],
+  read: LocalRead,
+): Promise<Map<string, Tombstone[]>> {
+  const byHost = new Map<string, Tombstone[]>();
+  for (const { hostId } of new Set(hosts)) {
+    const own = pendingOf(hostId)
+      .filter(({ hostIds }) => hostIds?.includes(hostId) ?? true)
+      .map((tombstone) => ({ ...tombstone, hostIds: [hostId] }));
+    if (own.length > 0) byHost.set(hostId, own);
+    await read.pause();
+  }
+  return byHost;
 }
 
 function spanOf(host: HostRecord, origin: BlockOrigin): Omit<ExpiredHost, 'hostId' | 'origin' | 'expiry'> {

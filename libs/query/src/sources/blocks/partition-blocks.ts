@@ -52,15 +52,17 @@ export class PartitionBlocks {
   readonly reporting: ReadonlyMap<string, ReportingHost & { readonly target: Labels }>;
   readonly importing: readonly string[];
   readonly rolledHosts: readonly RolledHost[];
+  readonly #options: ScanOptions;
 
   constructor(
     readonly read: PreparedRead,
-    { importing, reporting, expired }: SealedPartition,
+    { importing, reporting, expired, pendingTombstones }: SealedPartition,
     readonly blocks: readonly LiveBlock[],
   ) {
     this.rolledHosts = expired
       .map((host) => ({ ...host, rolled: rolledRanges(host.expiry, read.evictedUntil, read.range) }))
       .filter(({ rolled }) => rolled.length > 0);
+    this.#options = { ...read.options, pendingTombstones };
     this.importing = importing;
     this.reporting = new Map(
       reporting.map((host) => [host.hostId, { ...host, target: targetLabels(host.hostId, host.labels) }]),
@@ -93,19 +95,19 @@ export class PartitionBlocks {
   /** A scan holds decoded timestamps, so it must not outlive its partition's turn. */
   openScan(): BlockScan {
     const raw = this.blocks.filter(({ resolution }) => resolution === 'raw');
-    return new BlockScan(this.read.reader, raw, this.read.options);
+    return new BlockScan(this.read.reader, raw, this.#options);
   }
 
   /** Scans the rollups of all {@link rolledHosts}. @param hoursBefore widens the range. */
   openHourlyScan(hoursBefore = 0): BlockScan {
-    const { reader, options, range, nowMs } = this.read;
+    const { reader, range, nowMs } = this.read;
     const hourly = this.blocks.filter(({ resolution }) => resolution === 'hourly');
     const end = this.rolledHosts.reduce(
       (latest, { rolled }) => Math.max(latest, rolledHours(rolled, range, nowMs).end),
       0,
     );
     const start = rolledHours([], range, nowMs).start - hoursBefore * HOUR_SECONDS;
-    return new BlockScan(reader, hourly, { ...options, start, end, wants: undefined });
+    return new BlockScan(reader, hourly, { ...this.#options, start, end, wants: undefined });
   }
 
   /** The series `REPORTS_KEY` has the labels of the host's `up`. */
