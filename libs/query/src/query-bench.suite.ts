@@ -20,6 +20,7 @@ import type { PartitionReader } from './port/partition-reader.ts';
 import type { HostedPartitions } from './port/read-barrier.ts';
 import { servePeerRead } from './port/routing/peer-source.ts';
 import { RoutedReader } from './port/routing/routed-reader.ts';
+import type { RunSealedQuery } from './port/sealed-batch.ts';
 import { DEFAULT_QUERY_LIMITS, type QueryLimits } from './runtime/query-limits.ts';
 import { createSources } from './select/source-list.ts';
 import { QueryContext, type QueryContextOptions } from './sources/query-context.ts';
@@ -54,6 +55,8 @@ export class QueryBench {
   behind: Missing[] = [];
   /** Changes each chunk and each page of samples that a store returns. */
   tamper = (chunk: Buffer): Buffer => chunk;
+  /** Serves the read `sealed`. */
+  runSealed: RunSealedQuery = () => Promise.reject(new Fault('unavailable', 'the bench has no blocks'));
   /** The pages that the stores have returned. */
   pagesRead = 0;
   samplePagesRead = 0;
@@ -99,7 +102,15 @@ export class QueryBench {
 
   readerWith(chunkCache: ChunkCache | undefined): LocalReader {
     const clock = { ...systemClock, nowMs: () => this.now * 1_000 };
-    return new LocalReader(this.hosted, clock, setImmediate, this.retention, chunkCache);
+    return new LocalReader(
+      this.hosted,
+      clock,
+      setImmediate,
+      this.retention,
+      chunkCache,
+      undefined,
+      (query, signal) => this.runSealed(query, signal),
+    );
   }
 
   /** Unix seconds. */

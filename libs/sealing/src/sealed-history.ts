@@ -74,6 +74,12 @@ export class SealedHistory {
     return { owner: this.#owner, generation: this.#generation };
   }
 
+  /** False with Redis until a partition of this broker has used a bucket. */
+  get hasBucket(): boolean {
+    const { local, folders } = this.addresses;
+    return local !== undefined || Object.keys(folders).length > 0;
+  }
+
   get rawBlocks(): LiveBlock[] {
     return this.#listed.flatMap((blocks) => blocks.filter(({ resolution }) => resolution === 'raw'));
   }

@@ -79,8 +79,14 @@ export class ReadPath {
       () => control.state,
       (partition) => history.historyBytes(partition),
     );
-    this.local = new LocalReader(this.served, clock, setImmediate, retention, chunkCache, (query, signal) =>
-      this.thread.run('fragment', query, signal),
+    this.local = new LocalReader(
+      this.served,
+      clock,
+      setImmediate,
+      retention,
+      chunkCache,
+      (query, signal) => this.thread.run('fragment', query, signal),
+      (query, signal) => this.thread.run('sealed', query, signal),
     );
     const usesLocal = config.querySource === 'local';
     this.reader = new RoutedReader({
@@ -124,6 +130,7 @@ export class ReadPath {
       headSources,
       holdBlocks: blocks && (() => blocks.hold()),
       onCorrupt: (detail: string) => options.corruption.record(detail),
+      readsPeers: () => usesLocal && !served.servesAll && (blocks?.hasBucket ?? false),
       remotePartitions: () => (usesLocal && config.queryPushDown ? served.remote : []),
     };
     this.thread = new QueryThread({ ...settings, reader, spawn, clock, logger, onFinished, hasAliases });

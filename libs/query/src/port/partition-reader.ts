@@ -14,6 +14,7 @@ import type { ReadBarrier } from './read-barrier.ts';
 import type { ReportsBatch, ReportsRequest } from './report-batch.ts';
 import type { RevisionsBatch, RevisionsRequest } from './revision-batch.ts';
 import type { ScanBatch, ScanRequest } from './scan-batch.ts';
+import type { SealedBatch, SealedRequest } from './sealed-batch.ts';
 import type { StatusBatch, StatusRequest } from './status-batch.ts';
 import type { SummaryBatch, SummaryRequest } from './summary-batch.ts';
 
@@ -29,6 +30,7 @@ export interface Reads {
   readonly partitions: { readonly request: StatusRequest; readonly batch: StatusBatch };
   readonly fragment: { readonly request: FragmentRequest; readonly batch: FragmentBatch };
   readonly blocks: { readonly request: BlocksRequest; readonly batch: BlocksBatch };
+  readonly sealed: { readonly request: SealedRequest; readonly batch: SealedBatch };
 }
 
 export type ReadKind = keyof Reads;
@@ -44,6 +46,7 @@ const READ_KINDS: Record<Exclude<ReadKind, 'blocks'>, true> = {
   rollups: true,
   partitions: true,
   fragment: true,
+  sealed: true,
 };
 
 export function isReadKind(kind: string): kind is ReadKind {

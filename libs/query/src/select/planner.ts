@@ -6,6 +6,7 @@ import { isListingFull } from '../sources/listings.ts';
 import type { QueryContext } from '../sources/query-context.ts';
 import type {
   BatchStream,
+  Claim,
   Feedback,
   ListedSeries,
   Listing,
@@ -41,8 +42,8 @@ export class Planner<R extends Selector> {
     return isRequested && isPermitted && origin === (this.request.origin ?? origin);
   }
 
-  /** Yields the merged batches of the sources, without empty batches and those that are not admitted. */
-  async *select(this: Planner<SeriesRequest>, sources: readonly Source[]): BatchStream {
+  /** Returns the streams of all sources, and the slices that none of them covers. */
+  async claim(this: Planner<SeriesRequest>, sources: readonly Source[]): Promise<Claim> {
     const streams: BatchStream[] = [];
     let slices = this.#initialSlices();
     for (const source of sources) {
@@ -51,6 +52,12 @@ export class Planner<R extends Selector> {
       streams.push(...claim.streams);
       slices = claim.remaining;
     }
+    return { streams, remaining: slices };
+  }
+
+  /** Yields the merged batches of the sources, without empty batches and those that are not admitted. */
+  async *select(this: Planner<SeriesRequest>, sources: readonly Source[]): BatchStream {
+    const { streams } = await this.claim(sources);
     if (streams.length === 0) return;
     // Summaries have only the hosts of a cohort, whose choice has applied the scope.
     const isKept = (batch: Batch): boolean =>
@@ -83,7 +90,8 @@ export class Planner<R extends Selector> {
       slices,
       feedback,
       admits: (hostId, origin) => this.admits(hostId, origin),
-      selectWrapped: (inner) => new Planner(context, inner, feedback).select(stored.slice(stored.indexOf(source) + 1)),
+      selectWrapped: (inner) =>
+        new Planner(context, inner, feedback).select(stored.slice(stored.indexOf(source) + 1)),
       listStored: (inner, listing) => new Planner(context, inner).list(stored, listing),
     };
   }

@@ -14,6 +14,7 @@ import { BlockSource } from '../sources/blocks/block-source.ts';
 import { HeadSource } from '../sources/head/head-source.ts';
 import type { Head } from '../sources/head/head.ts';
 import { collectSeries } from '../sources/listings.ts';
+import { PeerBlockSource } from '../sources/peers/peer-block-source.ts';
 import { QueryProfile } from '../sources/query-profile.ts';
 import type { Intervals, ListedSeries, SeriesRequest } from '../sources/source.ts';
 import { selectHosts } from './host-selection.ts';
@@ -52,6 +53,7 @@ const CASES: Record<string, Case> = {
   },
   'the blocks': { isSealed: true, tiers: ['blockBytes'] },
   'the blocks with imported series': { metric: 'queue', isSealed: true, tiers: ['blockBytes'] },
+  'the blocks of a peer': { isSealed: true, isRouted: true, tiers: ['blockBytes'] },
   'a peer': { isRouted: true, tiers: ['chunks'] },
   'the summaries': { intervals: { windows: true, hours: false }, tiers: ['summaries'] },
   'the rollups': { intervals: { windows: false, hours: true }, tiers: ['rollupHours'] },
@@ -66,7 +68,11 @@ async function open(source: Case) {
   const end = bench.hourAgo(isSealed ? 4 : 0);
   const exactRange = { start: end - hoursAgo * HOUR, end };
   const reports = HOSTS.flatMap((hostId) =>
-    minutely(hostId, end - 4 * HOUR, 240, (minute) => ({ load1: 1, 'used{mount="b"}': 100, ...usedAt(hostId, minute) })),
+    minutely(hostId, end - 4 * HOUR, 240, (minute) => ({
+      load1: 1,
+      'used{mount="b"}': 100,
+      ...usedAt(hostId, minute),
+    })),
   );
   await submitSamples(
     bench,
@@ -79,15 +85,17 @@ async function open(source: Case) {
   }
   const profile = new QueryProfile(systemClock);
   const abort = new AbortController();
-  const sources = createSources(hasHead ? await loadHead(bench) : undefined, new BlockSource());
+  const blocks = isRouted ? undefined : new BlockSource();
+  // Each page has one series.
+  const peerBlocks = isRouted ? new PeerBlockSource(1) : undefined;
+  const sources = createSources(hasHead ? await loadHead(bench) : undefined, blocks, peerBlocks);
   const options = { sources, profile, hasAliases: true, nowMs: () => bench.now * 1_000 };
   const context = bench.context(isRouted ? bench.routed : bench.local, abort.signal, options);
   const request = { ...toSpan(exactRange), matchers: parseSelector(metric), scope: undefined };
   const read = async (changes: Partial<SeriesRequest> = {}) => {
     const metrics = [metric];
     const [cohort] = (await selectHosts(context, { ...changes, metrics })).cohorts;
-    const typed = intervals &&
-      cohort && { exactRange, summaries: { cohort, metrics, intervals } };
+    const typed = intervals && cohort && { exactRange, summaries: { cohort, metrics, intervals } };
     const all: Batch[] = [];
     for await (const batches of (isDerived ? selectDistinct : select)(context, {
       ...request,
@@ -185,18 +193,24 @@ describe.each(Object.entries(CASES))('%s', (_name, source) => {
 
 const REPORT_CASES = Object.entries(CASES).filter(([, { metric, intervals }]) => !metric && !intervals);
 
-test.each(REPORT_CASES)('%s: a label selects the exact key of a report, or else its fallbacks', async (_, source) => {
-  const { context, exactRange, minutes, servingTiers } = await open(source);
-  const sumOf = async (hostId: string) => {
-    const metrics = [EXACT];
-    const [group = expect.unreachable()] = (await selectHosts(context, { hostIds: [hostId], metrics })).cohorts;
-    const request = { ...exactRange, group, metrics, intervals: ONLY_SAMPLES, needed: exactRange };
-    const all: number[] = [];
-    await selectMetrics(context, request, { addSamples: (_host, _key, _times, values) => all.push(...values) });
-    return all.reduce((sum, value) => sum + value, 0);
-  };
-  expect(await sumOf('a-1')).toBe(minutes);
-  expect(await sumOf('a-2')).toBe(minutes);
-  expect(servingTiers()).toEqual(source.tiers);
-  expect(await sumOf('b-4')).toBe(minutes);
-});
+test.each(REPORT_CASES)(
+  '%s: a label selects the exact key of a report, or else its fallbacks',
+  async (_, source) => {
+    const { context, exactRange, minutes, servingTiers } = await open(source);
+    const sumOf = async (hostId: string) => {
+      const metrics = [EXACT];
+      const [group = expect.unreachable()] = (await selectHosts(context, { hostIds: [hostId], metrics }))
+        .cohorts;
+      const request = { ...exactRange, group, metrics, intervals: ONLY_SAMPLES, needed: exactRange };
+      const all: number[] = [];
+      await selectMetrics(context, request, {
+        addSamples: (_host, _key, _times, values) => all.push(...values),
+      });
+      return all.reduce((sum, value) => sum + value, 0);
+    };
+    expect(await sumOf('a-1')).toBe(minutes);
+    expect(await sumOf('a-2')).toBe(minutes);
+    expect(servingTiers()).toEqual(source.tiers);
+    expect(await sumOf('b-4')).toBe(minutes);
+  },
+);

@@ -6,9 +6,11 @@ import { UP_SOURCE } from '../sources/up/up-source.ts';
 import { WINDOW_SOURCE } from '../sources/windows/window-source.ts';
 
 /** A source is undefined if the query cannot use it. */
-export function createSources(head?: Source, blocks?: Source): Sources {
+export function createSources(head?: Source, blocks?: Source, peerBlocks?: Source): Sources {
   return {
-    stored: [SUMMARY_SOURCE, blocks, head, WINDOW_SOURCE].filter((source) => source !== undefined),
+    stored: [SUMMARY_SOURCE, blocks, peerBlocks, head, WINDOW_SOURCE].filter(
+      (source) => source !== undefined,
+    ),
     derived: [UP_SOURCE, ALIAS_SOURCE],
   };
 }

@@ -100,11 +100,15 @@ export class QueryProfile {
     this.#tiers.blockBytes += bytes;
   }
 
-  /** Adds the data that a broker read for a fragment of this query. */
-  addFragment(explanation: string): void {
+  /** Adds the data that another broker read for this query. */
+  addPeerReads(explanation: string): void {
     const { tiers, chunkCache } = JSON.parse(explanation) as Record<'tiers' | 'chunkCache', Counts>;
     addCounts(this.#tiers, tiers);
     addCounts(this.#chunkCache, chunkCache);
+  }
+
+  addFragment(explanation: string): void {
+    this.addPeerReads(explanation);
     this.#pushDown ??= { results: 0, declined: [] };
     this.#pushDown.results++;
   }

@@ -106,6 +106,11 @@ export class SourceContext {
     for (const { cause, why } of gaps) if (cause === 'corrupt') this.options.onCorrupt?.(why);
   }
 
+  /** As {@link addGaps}, for gaps that another broker has found. That broker records its own corruption. */
+  addPeerGaps(gaps: readonly Missing[]): void {
+    this.#gaps.add(gaps);
+  }
+
   partitionOf(hostId: string): number {
     return xxh32(hostId) % this.options.partitionCount;
   }

@@ -14,11 +14,12 @@ import type { HostIds } from '../model/selector-hosts.ts';
 import type { Cohort, CohortsBatch, CohortsRequest } from '../port/host-batch.ts';
 import type { RevisionsBatch, RevisionsRequest } from '../port/revision-batch.ts';
 import { scanRangeOf, type ScanRequest, type ScanTarget } from '../port/scan-batch.ts';
+import type { SeriesCursor } from '../port/sealed-batch.ts';
 import type { Batch, SeriesOrigin } from './batch.ts';
 import type { SourceContext } from './source-context.ts';
 
 export interface Source {
-  /** Its streams must serve the claimed slices even if the data moves meanwhile, or report a gap. */
+  /** Its streams serve the claimed slices even if the data moves, report a gap, or throw `ClaimLost`. */
   select(read: SourceRead<SeriesRequest>): Claim | Promise<Claim>;
   /** Adds the matching series to the listing. @returns the remaining slices. */
   list?(read: SourceRead<ListRequest>, listing: Listing): Promise<readonly Slice[]>;
@@ -103,6 +104,8 @@ export interface SeriesRequest extends Selector, KeyRequest, Pick<SelectRequest,
    * match the host's `up`, in which a value that is not finite means that the report has none.
    */
   readonly reportTimes?: 'all' | 'up' | undefined;
+  /** A hint: the caller drops the series up to this one. */
+  readonly after?: SeriesCursor | undefined;
   /** True if an expired range is not a gap. */
   readonly ignoresExpiry?: boolean;
   /** True if no copy in memory may serve the request. */

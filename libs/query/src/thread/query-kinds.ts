@@ -20,6 +20,8 @@ import { pastReports, type PastRequest } from '../consumers/typed/past-reports.t
 import { steppedReports, type SteppedRequest } from '../consumers/typed/stepped-reports.ts';
 import { topHosts } from '../consumers/typed/top-hosts.ts';
 import type { FragmentQuery, FragmentResult } from '../port/fragment-batch.ts';
+import type { SealedPage, SealedQuery } from '../port/sealed-batch.ts';
+import { selectSealedPage } from '../select/sealed-page.ts';
 import type { QueryContext } from '../sources/query-context.ts';
 
 /** Requests and results must survive a structured clone. */
@@ -27,6 +29,7 @@ export interface Queries {
   readonly prometheus: { readonly request: QueryRequest; readonly result: PrometheusResult };
   readonly rule: { readonly request: RuleQuery; readonly result: RuleQueryResult };
   readonly fragment: { readonly request: FragmentQuery; readonly result: FragmentResult };
+  readonly sealed: { readonly request: SealedQuery; readonly result: SealedPage };
   readonly stepped: { readonly request: SteppedRequest; readonly result: GetMetricsReply };
   readonly aggregate: { readonly request: AggregateHostsRequest; readonly result: AggregateHostsReply };
   readonly top: { readonly request: TopHostsRequest; readonly result: TopHostsReply };
@@ -46,6 +49,7 @@ const RUNNERS: {
   prometheus: runPrometheusQuery,
   rule: runRuleQuery,
   fragment: runFragmentQuery,
+  sealed: selectSealedPage,
   stepped: steppedReports,
   aggregate: aggregateHosts,
   top: topHosts,

@@ -6,15 +6,18 @@ import { Pacer } from '../runtime/pacer.ts';
 import { QueryScheduler, SMALL_WORK_MAX } from '../runtime/query-scheduler.ts';
 import { createSources } from '../select/source-list.ts';
 import { BlockSource } from '../sources/blocks/block-source.ts';
+import { ClaimLost } from '../sources/claim-lost.ts';
 import type { Barrier, FeedBatch } from '../sources/head/feed-protocol.ts';
-import { HeadEvicted } from '../sources/head/head-cursor.ts';
 import { HeadSource } from '../sources/head/head-source.ts';
 import { Head } from '../sources/head/head.ts';
+import { PeerBlockSource } from '../sources/peers/peer-block-source.ts';
 import { QueryContext, type QueryContextOptions } from '../sources/query-context.ts';
 import { QueryProfile } from '../sources/query-profile.ts';
+import type { Sources } from '../sources/source.ts';
 import { runQuery, type QueryKind } from './query-kinds.ts';
 import {
   fromPlainFault,
+  isQueryPart,
   LOADER_QUERY,
   toPlainFault,
   transferablesOf,
@@ -41,8 +44,8 @@ export class QueryServer {
   readonly head: Head | undefined;
   readonly #blocks: BlockSource | undefined;
   readonly #scheduler: QueryScheduler;
-  /** A query keeps its slot while it waits for fragments, so sharing slots with them could deadlock. */
-  readonly #fragmentScheduler: QueryScheduler;
+  /** A query keeps its slot while it waits for its parts, so sharing slots with them could deadlock. */
+  readonly #partScheduler: QueryScheduler;
   readonly #running = new Map<number, AbortController>();
   /** By read. */
   readonly #pending = new Map<number, PendingBatch>();
@@ -62,7 +65,7 @@ export class QueryServer {
     this.#resultCache = resultCacheBytes > 0 ? new ResultCache(resultCacheBytes, clock) : undefined;
     const pacer = new Pacer({ clock, defer: setImmediate, sliceMs: SLICE_MS });
     this.#scheduler = new QueryScheduler(settings.limits.concurrencyMax, pacer);
-    this.#fragmentScheduler = new QueryScheduler(settings.limits.concurrencyMax, pacer);
+    this.#partScheduler = new QueryScheduler(settings.limits.concurrencyMax, pacer);
     if (headBytes > 0)
       this.head = new Head({
         bytesMax: headBytes,
@@ -125,10 +128,11 @@ export class QueryServer {
     barrier,
     hasAliases,
     remotePartitions,
+    readsPeers = false,
   }: Extract<ToQueryThread, { type: 'run' }>): Promise<void> {
     const controller = new AbortController();
     const { signal } = controller;
-    const scheduler = kind === 'fragment' ? this.#fragmentScheduler : this.#scheduler;
+    const scheduler = isQueryPart(kind) ? this.#partScheduler : this.#scheduler;
     const ticket = scheduler.admit(signal);
     const reader: PartitionReader = { read: (what, context) => this.#read(query, what, context) };
     const cost = { series: 0, samples: 0 };
@@ -140,7 +144,7 @@ export class QueryServer {
       const head =
         this.head &&
         new HeadSource(this.head, (partitions) => this.#barrier(query, partitions, signal), barrier);
-      const plain = await runWithFallback(kind, request, resultCache, {
+      const plain = await runWithFallback(kind, request, resultCache, this.#blocks, {
         partitionCount,
         limits,
         reader,
@@ -148,7 +152,7 @@ export class QueryServer {
         ticket,
         profile,
         cost,
-        sources: createSources(head, this.#blocks),
+        sources: this.#sourcesOf(kind, head, readsPeers),
         nowMs: () => head?.nowMs || Date.now(),
         hasAliases,
         remotePartitions,
@@ -169,6 +173,14 @@ export class QueryServer {
       this.#running.delete(query);
       ticket.release();
     }
+  }
+
+  #sourcesOf(kind: QueryKind, head: HeadSource | undefined, readsPeers: boolean): Sources {
+    const blocks = this.#blocks;
+    if (kind === 'sealed') return { stored: blocks === undefined ? [] : [blocks], derived: [] };
+    // Parts share their slots, so a part must not wait for another part.
+    const usesPeers = readsPeers && blocks !== undefined && !isQueryPart(kind);
+    return createSources(head, blocks, usesPeers ? new PeerBlockSource() : undefined);
   }
 
   /** Most rules cost less than waking the main thread, so their results share a message. */
@@ -237,6 +249,7 @@ async function runWithFallback(
   kind: QueryKind,
   request: unknown,
   resultCache: ResultCache | undefined,
+  blocks: BlockSource | undefined,
   options: QueryContextOptions,
 ): Promise<object> {
   const context = new QueryContext(options);
@@ -244,7 +257,7 @@ async function runWithFallback(
   try {
     return await runQuery(kind, request, context, resultCache);
   } catch (error) {
-    if (!(error instanceof HeadEvicted)) throw error;
-    return runQuery(kind, request, context.with({ sources: createSources() }), resultCache);
+    if (!(error instanceof ClaimLost)) throw error;
+    return runQuery(kind, request, context.with({ sources: createSources(undefined, blocks) }), resultCache);
   }
 }

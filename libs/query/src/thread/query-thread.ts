@@ -20,6 +20,7 @@ import { ReadRelay } from './read-relay.ts';
 import type { FinishedQuery } from './slow-query-log.ts';
 import {
   fromPlainFault,
+  isQueryPart,
   LOADER_QUERY,
   type FromQueryThread,
   type ThreadPort,
@@ -57,6 +58,8 @@ export interface QueryThreadOptions extends Omit<ThreadSettings, 'hasBlocks'> {
   readonly hasAliases?: () => boolean;
   /** The partitions that other brokers evaluate. Default: none, which turns push-down off. */
   readonly remotePartitions?: () => readonly number[];
+  /** Whether other brokers may have history blocks that this broker lacks. Default: false. */
+  readonly readsPeers?: () => boolean;
   /** Starts the thread; see {@link workerAt}. */
   readonly spawn: (settings: ThreadSettings) => QueryWorker;
   /** Called when the thread has ended a query, whatever its outcome. */
@@ -140,12 +143,22 @@ export class QueryThread {
       thread.feed?.flush();
       const hasAliases = this.options.hasAliases?.();
       const remotePartitions = this.options.remotePartitions?.();
-      thread.worker.postMessage({ type: 'run', query, kind, request, barrier, hasAliases, remotePartitions });
+      const readsPeers = this.options.readsPeers?.();
+      thread.worker.postMessage({
+        type: 'run',
+        query,
+        kind,
+        request,
+        barrier,
+        hasAliases,
+        remotePartitions,
+        readsPeers,
+      });
     });
     stopTimer();
     const durationMs = clock.monotonicMs() - startMs;
     const fault = outcome instanceof Fault ? outcome : undefined;
-    if (kind !== 'fragment')
+    if (!isQueryPart(kind))
       void finalCost.then((cost) => onFinished?.({ kind, request, durationMs, cost, fault }));
     signal.removeEventListener('abort', onAbort);
     if (outcome instanceof Fault) throw outcome;

@@ -112,8 +112,14 @@ test('sealing changes no result, with late data, a deletion and expiry', { timeo
       headBytes: 2 ** 30,
       headSources,
     }),
-    'blocks and a peer': sealing.thread({}, sealing.routed, { holdBlocks }),
+    'blocks and the scans of a peer': sealing.thread({}, sealing.routed, { holdBlocks }),
+    'blocks and the batches of a peer': sealing.thread({}, sealing.routed, {
+      holdBlocks,
+      readsPeers: () => true,
+    }),
   };
+  const { runSealed } = sealing;
+  sealing.runSealed = (query, signal) => runSealed({ ...query, pageBytes: 2_000 }, signal);
   const compare = async (stage: string, ranges = RANGES) => {
     for (const request of requestsAt(end, ranges)) {
       const expected = await ask(reference, request);

@@ -39,6 +39,7 @@ export type ToQueryThread =
       readonly request: unknown;
       readonly barrier?: Barrier | undefined;
       readonly hasAliases?: boolean | undefined;
+      readonly readsPeers?: boolean | undefined;
       readonly remotePartitions?: readonly number[] | undefined;
     }
   | { readonly type: 'feed'; readonly batch: FeedBatch }
@@ -82,6 +83,11 @@ export type FromQueryThread =
 export interface ThreadPort<In, Out> {
   postMessage(message: Out, transfer?: readonly ArrayBuffer[]): void;
   on(event: 'message', listener: (message: In) => void): unknown;
+}
+
+/** Whether the kind is a part of another query, which waits for it. */
+export function isQueryPart(kind: QueryKind): boolean {
+  return kind === 'fragment' || kind === 'sealed';
 }
 
 export function toPlainFault(error: unknown): PlainFault {

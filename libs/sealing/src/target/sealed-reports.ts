@@ -57,7 +57,7 @@ export class SealedReports {
     return { ...stored, reports, unreadable: [...stored.unreadable, ...unreadable] };
   }
 
-  /** Encodes the selected series of the blocks as chunks, which is the form that a scan sends to a peer. */
+  /** Encodes the selected series of the blocks as chunks, for a caller that does not read blocks itself. */
   async chunks(hostId: string, range: ChunkRange): Promise<StoredChunks & Pick<StoredRange, 'unreadable'>> {
     const unreadable = new Set<string>();
     const { stored, sealed } = await this.#blocksOf(hostId, { ...range, unreadable }).withWindows(

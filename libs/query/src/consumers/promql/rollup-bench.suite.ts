@@ -81,6 +81,8 @@ export class RollupBench extends TypedBench {
     });
     const settings = { rawRetentionMsOf: () => 0, historyRetentionMsOf: () => this.retentionSeconds * 1_000 };
     sealed.isAllowed = () => true;
+    const peer = this.thread({}, this.local, { holdBlocks: () => sealed.history.hold() });
+    this.runSealed = (query, signal) => peer.run('sealed', query, signal);
     for (const [partition, { replica }] of this.benches.entries()) {
       const own = replica.targets.soleHistoryOf('')?.target as StorageTarget;
       const target = sealed.targetOf(new Semaphore(1), {

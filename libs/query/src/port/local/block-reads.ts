@@ -1,5 +1,11 @@
 /** Describes the history blocks of local partitions. A partition with any gap is left to a scan. */
-import { blockViewOf, settledUntilMs, type BlockOrigin, type BlockView, type Tombstone } from '@ringwatch/history-blocks';
+import {
+  blockViewOf,
+  settledUntilMs,
+  type BlockOrigin,
+  type BlockView,
+  type Tombstone,
+} from '@ringwatch/history-blocks';
 import { intervalOf, type HostRecord } from '@ringwatch/partition';
 import { isFirstDeleted } from '@ringwatch/partition/internal/tombstones';
 import type { ReplicaReader } from '@ringwatch/replica/internal';
@@ -70,7 +76,8 @@ function describeBlocks(
   return { view: { buckets, mark, covered, partitions, sealedUntil, evictedUntil, nowMs } };
 }
 
-function completeViewOf(replica: ReplicaReader, start: number): BlockView | undefined {
+/** Returns undefined if the replica has no blocks, or may lack history from `start` on. */
+export function completeViewOf(replica: ReplicaReader, start: number): BlockView | undefined {
   const { isShared, histories } = replica.targets;
   if (isShared) {
     // The packed tiers of Redis have the same blocks, and a tier that lags must not hide their newer rows.
@@ -89,7 +96,11 @@ async function selectHosts(
   read: LocalRead,
 ): Promise<Omit<SelectedHosts, 'partition' | 'replica'>> {
   const { state, flusher, nowMs, targets } = replica;
-  const { keptSince: evictedUntil = 0, isSealed = () => true, pendingTombstones } = completeViewOf(replica, start) ?? {};
+  const {
+    keptSince: evictedUntil = 0,
+    isSealed = () => true,
+    pendingTombstones,
+  } = completeViewOf(replica, start) ?? {};
   const expired: ExpiredHost[] = [];
   // A scan reports the data that Redis has lost.
   let needsScan =
@@ -123,7 +134,8 @@ async function selectHosts(
     importing: importing.map(({ hostId }) => hostId),
     reporting: reporting.map(toReportingHost),
     expired,
-    pendingTombstones: pendingTombstones && (await collectTombstones(pendingTombstones, [...reporting, ...importing], read)),
+    pendingTombstones:
+      pendingTombstones && (await collectTombstones(pendingTombstones, [...reporting, ...importing], read)),
     needsScan,
     keptSince,
   };

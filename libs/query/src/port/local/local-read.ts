@@ -4,6 +4,7 @@ import type { Missing } from '@ringwatch/replica';
 import type { ReplicaReader } from '@ringwatch/replica/internal';
 import type { Expiry } from '../../model/expiry.ts';
 import type { FragmentQuery, FragmentResult } from '../fragment-batch.ts';
+import type { RunSealedQuery } from '../sealed-batch.ts';
 import type { ReplicaHosting } from '../status-batch.ts';
 import type { ChunkCache } from './chunk-cache.ts';
 
@@ -26,6 +27,7 @@ export interface LocalRead {
   readonly pause: () => Promise<void> | undefined;
   readonly signal: AbortSignal;
   readonly runFragment: RunFragmentQuery | undefined;
+  readonly runSealed: RunSealedQuery | undefined;
   readonly clock: Clock;
   readonly chunkCache: ChunkCache | undefined;
   /** A routed scan ends a batch after each partition, so that the scans of several brokers can be merged. */

@@ -8,6 +8,7 @@ import type { PartitionReader, Read, ReadContext, ReadKind, Reads } from '../par
 import type { HostedPartitions } from '../read-barrier.ts';
 import type { Refusal, ReplicaSource, RoutedRead, SourceMessage } from '../replica-source.ts';
 import { ROUTED_KINDS } from '../routing/routed-kinds.ts';
+import type { RunSealedQuery } from '../sealed-batch.ts';
 import type { ReplicaHosting } from '../status-batch.ts';
 import { readBlocks } from './block-reads.ts';
 import type { ChunkCache } from './chunk-cache.ts';
@@ -19,6 +20,7 @@ import { readReports } from './report-reads.ts';
 import { RetentionHistory } from './retention-history.ts';
 import { readRevisions } from './revision-reads.ts';
 import { readRollups } from './rollup-reads.ts';
+import { readSealed } from './sealed-reads.ts';
 import { readStatuses } from './status-reads.ts';
 import { readSummaries } from './summary-reads.ts';
 import { newestOf } from './scan-batcher.ts';
@@ -47,6 +49,7 @@ const READS: LocalReads = {
   partitions: readStatuses,
   fragment: readFragment,
   blocks: readBlocks,
+  sealed: readSealed,
 };
 
 const UNKNOWN_HOSTING: ReplicaHosting = { leader: 0, term: 0, historyBytes: 0 };
@@ -66,6 +69,7 @@ export class LocalReader implements PartitionReader, ReplicaSource {
     private readonly retention = new RetentionHistory(),
     private readonly chunkCache?: ChunkCache,
     private readonly runFragment?: RunFragmentQuery,
+    private readonly runSealed?: RunSealedQuery,
   ) {
     this.#pacer = new Pacer({ clock, defer, sliceMs: SLICE_MS, sliceMsMax: SLICE_MS_MAX });
   }
@@ -180,6 +184,7 @@ export class LocalReader implements PartitionReader, ReplicaSource {
       clock: this.clock,
       chunkCache: this.chunkCache,
       runFragment: this.runFragment,
+      runSealed: this.runSealed,
       replicaAt: (partition) => this.partitions.replica(partition),
       expiryOf: (replica, host, nowMs) => {
         const { hostId, firstSeenMs, samples } = host;

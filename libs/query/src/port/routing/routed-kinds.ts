@@ -55,6 +55,12 @@ export const ROUTED_KINDS: { readonly [K in ReadKind]: RoutedKind<K> } = {
     empty: () => ({ base: '', revisions: new Float64Array(), expiredUntil: -Infinity, expiryEdges: [] }),
     progress: () => SINGLE_BATCH,
   },
+  sealed: {
+    isOptional: true,
+    historyStart: ({ startMs }) => startMs / 1_000,
+    empty: () => ({}),
+    progress: () => SINGLE_BATCH,
+  },
   summaries: SUMMARIES,
   rollups: SUMMARIES,
   // The evaluation routes its own reads around a history gap.

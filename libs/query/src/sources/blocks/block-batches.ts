@@ -35,7 +35,7 @@ export async function* readBatches(
     const { timed, found } = await find();
     const builder = new BatchBuilder(partition, unit, timed);
     const fallbacks = new FallbackRows(partition.read.keys, scan, found);
-    for await (const decoded of scan.read(found)) {
+    for await (const decoded of partition.decode(scan, found)) {
       const all = await fallbacks.filter(decoded);
       const samples = all.reduce((sum, { times }) => sum + times.length, 0);
       context.countSamples(samples);
@@ -43,7 +43,6 @@ export async function* readBatches(
       yield builder.build(all);
     }
     if (timed.size > 0) yield builder.finish();
-    context.profile?.addBlocks(scan.blocks.length, scan.bytesRead);
   }
 }
 

@@ -36,7 +36,7 @@ export async function* readRollups(partitions: readonly PartitionBlocks[], use: 
   for (const { partition, scan, find } of turns) {
     const { context } = partition.read;
     const { hosts, found } = await find();
-    for await (const all of scan.read(found)) {
+    for await (const all of partition.decode(scan, found)) {
       for (const series of all) {
         const host = hosts.get(series.id.origin + series.id.hostId) as RolledHost;
         const batch = toBatch(partition, host, series, use);
@@ -44,7 +44,6 @@ export async function* readRollups(partitions: readonly PartitionBlocks[], use: 
         await context.checkpoint(series.times.length * ROLLUP_WORK);
       }
     }
-    context.profile?.addBlocks(scan.blocks.length, scan.bytesRead);
   }
 }
 

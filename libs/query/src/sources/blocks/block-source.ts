@@ -2,7 +2,13 @@
  * The history blocks of this broker's replicas, which the query thread opens itself. Later sources read
  * the unsealed time, and skip these blocks. One instance serves all queries of a thread.
  */
-import { BlockReader, BucketSet, WaitBudget, type LiveBlock } from '@ringwatch/history-blocks';
+import {
+  BlockReader,
+  BucketSet,
+  settledUntilMs,
+  WaitBudget,
+  type LiveBlock,
+} from '@ringwatch/history-blocks';
 import { Fault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { BlocksRequest, SealedView } from '../../port/blocks-batch.ts';
@@ -77,7 +83,11 @@ export class BlockSource implements Source {
   async #plan({ context, request, slices, feedback }: SourceRead<SeriesRequest>): Promise<BlockPlan> {
     const [slice] = slices;
     const unclaimed = { partitions: [], remaining: slices };
-    if (slice === undefined || slices.length > 1 || slice.startMs >= context.nowMs() - RECENT_MS)
+    if (
+      slice === undefined ||
+      slices.length > 1 ||
+      slice.startMs >= findRecentStartMs(request, context.nowMs())
+    )
       return unclaimed;
     const range = rangeOfSlice(request, slice);
     const regexes = new RegexMatchers(context, request.matchers);
@@ -110,6 +120,12 @@ export class BlockSource implements Source {
     });
     return { partitions, remaining: remainingSlices(context, slice, view) };
   }
+}
+
+/** A range that starts at the returned time or later is left to the later sources. */
+function findRecentStartMs({ isDurable = false, reportTimes }: SeriesRequest, nowMs: number): number {
+  const bypassesHead = isDurable || reportTimes === 'all';
+  return bypassesHead ? settledUntilMs(nowMs) : nowMs - RECENT_MS;
 }
 
 async function readView(

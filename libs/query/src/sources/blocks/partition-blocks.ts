@@ -3,6 +3,7 @@ import {
   BlockScan,
   REPORTS_KEY,
   type BlockReader,
+  type BlockSeries,
   type FoundSeries,
   type LiveBlock,
   type PageQuery,
@@ -21,6 +22,7 @@ import type { ExpiredHost, ReportingHost, SealedPartition, SealedView } from '..
 import { isTouchedBy } from '../../port/scan-batch.ts';
 import type { SourceContext } from '../source-context.ts';
 import type { RegexMatchers } from '../regex-matchers.ts';
+import { followsCursor } from '../series-cursor.ts';
 import { stepsInSeconds, type Feedback, type SeriesRequest } from '../source.ts';
 
 /** The estimated size of a series in the result of a search, with its labels. */
@@ -89,7 +91,13 @@ export class PartitionBlocks {
       const values = name === METRIC_NAME ? undefined : listedValues(regexes.plain, name);
       return values === undefined || values.includes('') ? [] : [[name, values] as const];
     });
-    return { ...read, options, labels, filter: new SeriesFilter(regexes.plain), keys: new KeySelection(request) };
+    return {
+      ...read,
+      options,
+      labels,
+      filter: new SeriesFilter(regexes.plain),
+      keys: new KeySelection(request),
+    };
   }
 
   /** A scan holds decoded timestamps, so it must not outlive its partition's turn. */
@@ -151,6 +159,16 @@ export class PartitionBlocks {
     if (regexes.names.length === 0) return found;
     const matching = new Set(await regexes.filter(found, ({ id }) => this.labelsOf(id)));
     return found.filter((series) => series.id.key === REPORTS_KEY || matching.has(series));
+  }
+
+  /** Decodes the series that follow the request's cursor. */
+  async *decode(scan: BlockScan, found: readonly FoundSeries[]): AsyncGenerator<BlockSeries[]> {
+    const { context, request } = this.read;
+    try {
+      yield* scan.read(found.filter(({ id }) => followsCursor(context, id, request.after)));
+    } finally {
+      context.profile?.addBlocks(scan.blocks.length, scan.bytesRead);
+    }
   }
 
   #matches(id: SeriesId): boolean {

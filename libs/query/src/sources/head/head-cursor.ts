@@ -4,6 +4,7 @@ import { SampleBuffer, type Samples, type TimeSpan } from '@ringwatch/series-ind
 import type { KeyedSeries } from '../../model/rolled-series.ts';
 import { UP } from '../../model/up.ts';
 import { createBatch, REPORTS_KEY, type Batch } from '../batch.ts';
+import { ClaimLost } from '../claim-lost.ts';
 import type { SourceContext } from '../source-context.ts';
 import type { BatchStream } from '../source.ts';
 import type { CachedPart, HeadPlan, PlannedMatches } from './head-plan.ts';
@@ -16,9 +17,6 @@ const SERIES_WORK = 50;
 const BATCH_WORK = 20_000;
 const REPORT_WORK = 10;
 const NO_SAMPLES = { timestamps: new Float64Array(0), values: new Float64Array(0) };
-
-/** Thrown when samples that a paused query was about to read are evicted. The query restarts with scans. */
-export class HeadEvicted extends Error {}
 
 export class HeadCursor {
   readonly #buffer = new SampleBuffer();
@@ -56,12 +54,13 @@ export class HeadCursor {
     if (batches.length > 0) yield batches;
   }
 
-  /** Reads a series of the current match. The head has no sample before its floor. @throws {HeadEvicted} */
+  /** Reads a series of the current match. The head has no sample before its floor. @throws {ClaimLost} */
   read(id: number, span: TimeSpan = this.plan.request): Samples | undefined {
     const { head, floorMs } = this.plan.heads[this.#head] as PlannedMatches;
     const { request } = this.plan;
     const isAffected = head.floorMs !== floorMs && request.startMs < head.floorMs;
-    if (isAffected && head.mayHaveSamples(id, request.startMs, head.floorMs - 1)) throw new HeadEvicted();
+    if (isAffected && head.mayHaveSamples(id, request.startMs, head.floorMs - 1))
+      throw new ClaimLost('the head has evicted samples that a paused query was about to read');
     return head.read(id, span, this.#buffer, request.firstInstantMs);
   }
 

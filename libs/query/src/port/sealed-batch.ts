@@ -1,0 +1,53 @@
+/** The read `sealed`: a broker selects series from its history blocks, and returns one page of batches. */
+import type { SeriesId } from '@ringwatch/history-blocks';
+import type { BlockMark } from '@ringwatch/metrics/internal';
+import type { Matcher } from '@ringwatch/promql';
+import type { TimeSpan } from '@ringwatch/series-index';
+import type { HostIds } from '../model/selector-hosts.ts';
+import type { BatchCompleteness } from './batch-completeness.ts';
+
+/** The last series of a page. */
+export type SeriesCursor = Pick<SeriesId, 'hostId' | 'origin' | 'key'>;
+
+/** It also has the optional fields of a `SeriesRequest`, which the port passes on unread. */
+export interface SealedRequest extends TimeSpan {
+  readonly matchers: readonly Matcher[];
+  readonly scope: readonly string[] | undefined;
+  readonly hostIds: HostIds;
+  readonly after?: SeriesCursor | undefined;
+  /** A page ends with the series that reaches this size. */
+  readonly pageBytes: number;
+  readonly explain: boolean;
+  /** The read itself waits for no read index, because the selection does. */
+  readonly allowsStale: true;
+}
+
+export interface SealedQuery extends SealedRequest {
+  readonly partitions: readonly number[];
+}
+
+/** The time that the caller must still scan in some of the covered partitions. */
+export interface UnsealedPart {
+  readonly partitions: readonly number[];
+  readonly startMs: number;
+  readonly skipsBlocks: BlockMark;
+}
+
+export interface SealedPage extends Pick<BatchCompleteness, 'gaps'> {
+  /** The partitions whose blocks this page and the following pages have. */
+  readonly covered: readonly number[];
+  readonly unsealed: UnsealedPart | undefined;
+  /** As `BatchWriter` encodes them, so that the main threads only copy them. */
+  readonly batches: Uint8Array;
+  /** Undefined in the last page. */
+  readonly next: SeriesCursor | undefined;
+  readonly explanation?: string;
+}
+
+/** A call has one batch. */
+export interface SealedBatch extends BatchCompleteness {
+  /** Undefined if the partitions of the call must be scanned. */
+  readonly page?: SealedPage;
+}
+
+export type RunSealedQuery = (query: SealedQuery, signal: AbortSignal) => Promise<SealedPage>;
