@@ -13,7 +13,7 @@ export { HostFinder } from './hosting/host-finder.ts';
 export { bootstrapMembers, groupIdOf, initialPartitions } from './hosting/initial-replicas.ts';
 export { openRaft } from './hosting/open-raft.ts';
 export type { PartitionHistory } from './hosting/partition-history.ts';
-export { partOf, PartitionHost } from './hosting/partitions.ts';
+export { partOf, PartitionHost } from './hosting/partition-host.ts';
 export { findCopyGapEnd } from './hosting/copy-gaps.ts';
 export type { LogSpace } from './hosting/log-space.ts';
 export { ReadIndex } from './hosting/read-index.ts';

@@ -1,5 +1,5 @@
 import type { IngestPartitions } from '@ringwatch/ingest';
-import type { PartitionHost } from '../hosting/partitions.ts';
+import type { PartitionHost } from '../hosting/partition-host.ts';
 
 /** Presents the partitions of the whole cluster to a broker's write path. */
 export function toIngestPartitions(

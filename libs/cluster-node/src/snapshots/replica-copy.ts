@@ -8,7 +8,7 @@ import { Fault, toFault } from '@ringwatch/kernel';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
 import type { RaftThread } from '@ringwatch/raft-node';
 import { groupIdOf } from '../hosting/initial-replicas.ts';
-import type { PartitionHost } from '../hosting/partitions.ts';
+import type { PartitionHost } from '../hosting/partition-host.ts';
 import type { ReadIndex } from '../hosting/read-index.ts';
 import type { ReplicaSet } from '../hosting/replica-set.ts';
 import { listFiles } from './manifest.ts';

@@ -3,7 +3,7 @@ import { Fault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { applied } from './hosted-partition.ts';
 import { shareOf } from './log-share.ts';
-import { partOf } from './partitions.ts';
+import { partOf } from './partition-host.ts';
 
 test('waiting for the log to be applied outlasts read timeouts', async () => {
   const refusals = ['no_leader', 'raft_busy', 'raft_busy'];
