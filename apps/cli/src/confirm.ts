@@ -2,6 +2,9 @@
 import { createInterface } from 'node:readline';
 import { asLines, EXIT, Failure, pauseProgress } from '@ringwatch/operator-client';
 
+/** A script may have a terminal too, as under `ssh -t`, and must not wait for an answer without end. */
+const UNANSWERED_SECONDS = 30;
+
 /** Asks on the terminal. @throws {Failure} unless the answer is yes. */
 export function confirmDeletion(question: string): Promise<void> {
   return confirmChange(`${question} This cannot be undone.`, 'nothing was deleted');
@@ -9,11 +12,17 @@ export function confirmDeletion(question: string): Promise<void> {
 
 /** Asks on the terminal. @throws {Failure} with the message `refusal`, unless the answer is yes. */
 export async function confirmChange(question: string, refusal: string): Promise<void> {
-  process.stderr.write(`${question} [y/N] `);
-  const input = createInterface({ input: process.stdin });
+  const isConfirmed = await ask(`${question} [y/N] `);
+  if (!isConfirmed) throw new Failure(refusal);
+}
+
+/** @returns whether the answer is yes. The signal ends the wait. */
+async function ask(prompt: string, signal?: AbortSignal): Promise<boolean> {
+  process.stderr.write(prompt);
+  const input = createInterface({ input: process.stdin, signal });
   const answer = await input[Symbol.asyncIterator]().next();
   input.close();
-  if (answer.done === true || !/^y(es)?$/i.test(answer.value.trim())) throw new Failure(refusal);
+  return answer.done !== true && /^y(es)?$/i.test(answer.value.trim());
 }
 
 /** Shows a preview, and asks. @throws {Failure} without a terminal, or unless the answer is yes. */
@@ -43,5 +52,9 @@ export async function warnBeforeDeletion(
 ): Promise<void> {
   printWarnings(warnings);
   const isInteractive = process.stdin.isTTY && process.stderr.isTTY;
-  if (isInteractive && !yes) await confirmChange(question, 'nothing was changed');
+  if (!isInteractive || yes) return;
+  const prompt = `${question} Without an answer, this proceeds in ${UNANSWERED_SECONDS} s. [y/N] `;
+  const deadline = AbortSignal.timeout(UNANSWERED_SECONDS * 1_000);
+  const isConfirmed = await ask(prompt, deadline);
+  if (!isConfirmed && !deadline.aborted) throw new Failure('nothing was changed');
 }

@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest';
+import { PassThrough } from 'node:stream';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { ringwatch, serve, typeAnswer } from '../command-line.suite.ts';
 
 /** A gateway that returns two hosts per page. `web-2` has been silent for two hours. */
@@ -120,4 +121,17 @@ test.each([
     expect(stderr).toMatch(/all history of db-1.*store restore.*hosts retire/);
   }
   expect(requests.filter((request) => request.startsWith('DELETE'))).toHaveLength(deletions);
+});
+
+test('a script with a terminal deletes a named host although nobody answers', async () => {
+  const { address, requests } = await serve(() => ({ hostId: 'db-1' }));
+  typeAnswer(() => '');
+  vi.spyOn(process, 'stdin', 'get').mockReturnValue(
+    Object.assign(new PassThrough(), { isTTY: true }) as never,
+  );
+  const soon = AbortSignal.timeout(50);
+  const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValueOnce(soon);
+  onTestFinished(() => timeout.mockRestore());
+  await ringwatch('forget-host', 'db-1', '--broker', address);
+  expect(requests.filter((request) => request.startsWith('DELETE'))).toHaveLength(1);
 });
