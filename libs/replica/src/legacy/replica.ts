@@ -7,14 +7,12 @@ import type { DeleteSeries } from '@ringwatch/partition/internal/tombstones';
 import type { Feed } from '../read/feed.ts';
 import { FleetQuery } from './fleet-query.ts';
 import type { HostRollups } from '../read/host-rollups.ts';
-import type { HourQuery } from '../read/hour-query.ts';
 import type { HostRetention } from '../host-retention.ts';
 import type { History } from '../target.ts';
 import type { ReplicaOptions as PartOptions } from '../replica-options.ts';
 import type { SamplePart, SampleScan } from '../read/sample-scan.ts';
 import type { SampleOutcome, SampleWrite } from '../log/sample-submissions.ts';
 import type { Scan, ScanPart } from '../read/scan.ts';
-import type { RecentQuery } from '../read/recent-query.ts';
 import type { WindowRevisions } from '../read/window-revisions.ts';
 import type { RefusedReports } from '../flush/refused-reports.ts';
 import type { RetainedEntry } from '../log/retained-log.ts';
@@ -23,7 +21,8 @@ import type { Targets } from '../flush/targets.ts';
 import { ReplicaMachine } from '../partition-machine.ts';
 import { PartitionReplica } from '../replica.ts';
 import { adaptTarget, maskReleasedTarget, type AdaptedTarget } from './adapt-target.ts';
-import type { Flusher } from './flusher.ts';
+import { Flusher } from './flusher.ts';
+import { HourQuery, RecentQuery } from './queries.ts';
 import type { StorageTarget } from './storage-target.ts';
 import type { SummaryQuery } from '../read/summary-query.ts';
 
@@ -78,8 +77,8 @@ export class Replica {
     const { reader, targets } = this.#parts;
     this.feed = reader.feed;
     this.hostRetention = reader.hostRetention;
-    this.query = reader.query;
-    this.hours = reader.hours;
+    this.query = asInstanceOf(RecentQuery, reader.query);
+    this.hours = asInstanceOf(HourQuery, reader.hours);
     this.rollups = reader.rollups;
     this.revisions = reader.revisions;
     this.refused = reader.refused;
@@ -110,11 +109,11 @@ export class Replica {
   }
 
   get flusher(): Flusher {
-    return this.#parts.reader.flusher;
+    return asInstanceOf(Flusher, this.#parts.reader.flusher);
   }
 
   get failing(): readonly (readonly [cluster: string, flusher: Flusher])[] {
-    return this.#parts.flush.failing;
+    return this.#parts.flush.failing.map(([cluster, flusher]) => [cluster, asInstanceOf(Flusher, flusher)]);
   }
 
   get retainedBytes(): number {
@@ -246,3 +245,8 @@ export class Replica {
 
 /** Structurally implements `StateMachine` of `@ringwatch/raft-node`. */
 export class PartitionMachine extends ReplicaMachine<Replica> {}
+
+/** The released subclasses differ only in their constructors, so a part can take their prototype. */
+function asInstanceOf<T extends object>(released: { readonly prototype: T }, part: T): T {
+  return Object.setPrototypeOf(part, released.prototype) as T;
+}
