@@ -24,6 +24,8 @@ import { certifiedUntil, clientOptions, serverOptions, watchHandshakes } from '.
 import type { Role } from './tls-member.ts';
 import { PendingConnections } from './pending-connections.ts';
 
+export type { GrpcCallers, RolesOf } from './grpc-callers.ts';
+
 type Connector = ReturnType<ChannelCredentials['_createSecureConnector']>;
 
 /** Returns server credentials that authorize members by role, or plaintext ones without `certificates`. */
