@@ -8,7 +8,7 @@
  * 2. Optional packages that are not installed stay external. They are never loaded at run time.
  * 3. lmdb is native and cannot be inlined, so it is copied into bundles that depend on the metrics store.
  * 4. Names are kept, because Nest logs class names. Stack traces in logs show source locations without
- *    `--enable-source-maps`; see libs/service/src/source-stack.ts.
+ *    `--enable-source-maps`; see libs/internal/runtime/service/src/source-stack.ts.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';

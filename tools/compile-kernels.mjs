@@ -1,4 +1,5 @@
-// Compiles libs/top-k/cpp to WebAssembly and writes the generated module. `--print` only prints it.
+// Compiles libs/internal/model/top-k/cpp to WebAssembly and writes the generated module. `--print` only
+// prints it.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,7 +19,7 @@ if (tools.reason !== undefined) throw new Error(tools.reason);
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-top-k-'));
 try {
   const [object, module] = [join(folder, 'kernel.o'), join(folder, 'kernel.wasm')];
-  const options = { cwd: new URL('../libs/top-k/cpp', import.meta.url), stdio: 'inherit' };
+  const options = { cwd: new URL('../libs/internal/model/top-k/cpp', import.meta.url), stdio: 'inherit' };
   execFileSync(tools.compiler, [...COMPILE, '-c', 'kernel.cc', '-o', object], options);
   execFileSync(tools.linker, [...LINK, object, '-o', module], options);
   const lines = readFileSync(module, 'base64').match(/.{1,100}/g);
@@ -28,7 +29,8 @@ try {
     `export const KERNEL_MODULE: string = \`\n${lines.join('\n')}\n\`;\n`,
   ].join('\n');
   if (process.argv.includes('--print')) process.stdout.write(source);
-  else writeFileSync(new URL('../libs/top-k/src/gen/kernel-module.ts', import.meta.url), source);
+  else
+    writeFileSync(new URL('../libs/internal/model/top-k/src/gen/kernel-module.ts', import.meta.url), source);
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }

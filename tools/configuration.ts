@@ -10,7 +10,9 @@ import { importSources } from './import-sources.ts';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** One field of a process's configuration, as `describeConfig` in libs/service returns it. */
+/**
+ * One field of a process's configuration, as `describeConfig` in libs/internal/runtime/service returns it.
+ */
 export interface Field {
   readonly name: string;
   readonly flag: string;
@@ -48,7 +50,7 @@ const APPS = {
 } as const;
 
 const FAMILIES = 'libs/config-store/src/families.ts';
-const LIMITS = 'libs/metrics/src/limits.ts';
+const LIMITS = 'libs/internal/model/metrics/src/limits.ts';
 
 /** JSON Schema of an object of numbers, as zod writes it. */
 interface NumbersSchema {
@@ -114,7 +116,7 @@ function entrySource(): string {
     import { brokerSettings } from './${FAMILIES}';
     import { SettingsHolder } from './apps/broker/src/settings.ts';
     ${imports.join('\n')}
-    export { describeConfig } from './libs/service/src/config/config-field.ts';
+    export { describeConfig } from './libs/internal/runtime/service/src/config/config-field.ts';
     export const schemas = { ${schemas.join(', ')} };
     export const settingsSchema = z.toJSONSchema(brokerSettings);
     const reader = { documents: [], onChange: () => () => undefined };

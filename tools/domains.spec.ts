@@ -32,3 +32,13 @@ test('an implicit dependency, which only orders tasks, may point upwards', () =>
 test('a library of an unknown domain is a violation', () => {
   expect(checkImport('storage', 'other')).toEqual([expect.stringContaining('b has no known domain: tag')]);
 });
+
+test.each([
+  ['internal', 'libs/a', 'libs/internal/storage/a'],
+  ['internal', 'libs/internal/model/a', 'libs/internal/storage/a'],
+  ['public', 'libs/internal/storage/a', 'libs/a'],
+])('a storage library of the scope %s in %s is a violation', (scope, root, folder) => {
+  const data = { root, tags: [`scope:${scope}`, 'domain:storage'] };
+  const messages = checkDomains({ nodes: { a: { name: 'a', type: 'lib', data } }, dependencies: {} });
+  expect(messages).toEqual([`a is in ${root}; move it to ${folder}, or change its tags`]);
+});

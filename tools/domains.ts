@@ -1,4 +1,4 @@
-/** Checks that libraries import only from their own domain and from lower domains. See libs/README.md. */
+/** Checks that each library is in its folder, and imports from no higher domain. See libs/README.md. */
 import type { ProjectGraph } from 'nx/src/devkit-exports.js';
 
 /** From the highest domain to the lowest. */
@@ -30,6 +30,8 @@ export function checkDomains(graph: Pick<ProjectGraph, 'nodes' | 'dependencies'>
       continue;
     }
     domains.set(name, domain);
+    const folder = tags.includes('scope:public') ? `libs/${name}` : toInternalFolder(name, domain);
+    if (root !== folder) messages.push(`${name} is in ${root}; move it to ${folder}, or change its tags`);
   }
   for (const { source, target, type } of Object.values(graph.dependencies).flat()) {
     const from = domains.get(source);
@@ -39,4 +41,8 @@ export function checkDomains(graph: Pick<ProjectGraph, 'nodes' | 'dependencies'>
       messages.push(`${source} must not import ${target}: the domain ${to} is above ${from}`);
   }
   return messages;
+}
+
+function toInternalFolder(name: string, domain: string): string {
+  return domain === 'testing' ? 'libs/internal/testing' : `libs/internal/${domain}/${name}`;
 }

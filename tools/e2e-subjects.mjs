@@ -3,7 +3,7 @@ import { readdirSync } from 'node:fs';
 import { APPS } from './launch/bundles.mjs';
 
 /** A change below these paths can affect every subject. */
-const SHARED = ['apps/e2e/', 'docker/', 'libs/testing/', 'monitoring/', 'package.json', 'tools/'];
+const SHARED = ['apps/e2e/', 'docker/', 'libs/internal/testing/', 'monitoring/', 'package.json', 'tools/'];
 
 /** These subjects run the examples of the manual. */
 const MANUAL_SUBJECTS = new Set(['defaults', 'manual']);

@@ -18,8 +18,8 @@ interface StatusMapping {
 
 export async function errorReasonsPage(): Promise<string> {
   const { FAULT_CODES, httpStatusOf } = (await importSources(`
-    export { FAULT_CODES } from './libs/kernel/src/fault.ts';
-    export { httpStatusOf } from './libs/service/src/fault-mapping.ts';
+    export { FAULT_CODES } from './libs/internal/platform/kernel/src/fault.ts';
+    export { httpStatusOf } from './libs/internal/runtime/service/src/fault-mapping.ts';
   `)) as StatusMapping;
   const paths = globSync(SOURCES, { cwd: root }).filter((path) => !NOT_PRODUCT.test(path));
   const reasons = findReasons(paths.map((path) => join(root, path)));

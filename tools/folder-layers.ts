@@ -10,7 +10,7 @@ export interface FolderRules {
 }
 
 export const FOLDER_RULES: Readonly<Record<string, FolderRules>> = {
-  'libs/query/src': {
+  'libs/internal/query/query/src': {
     layers: [
       'runtime',
       'model',

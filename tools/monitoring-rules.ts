@@ -24,12 +24,12 @@ interface RuleSources {
 /** The rules by group, in their order. */
 export type RuleGroups = ReadonlyMap<string, readonly [Rule, ...Rule[]]>;
 
-const SOURCE = 'libs/alerting/src/built-in-rules.ts';
+const SOURCE = 'libs/internal/alerts/alerting/src/built-in-rules.ts';
 
 export async function readRuleGroups(): Promise<RuleGroups> {
   const { BUILT_IN_RULES, isWarningRule } = (await importSources(`
     export { BUILT_IN_RULES } from './${SOURCE}';
-    export { isWarningRule } from './libs/alerting/src/built-in/system-problems.ts';
+    export { isWarningRule } from './libs/internal/alerts/alerting/src/built-in/system-problems.ts';
   `)) as RuleSources;
   const groups = new Map<string, [Rule, ...Rule[]]>();
   for (const rule of BUILT_IN_RULES) {

@@ -9,6 +9,6 @@ export default nestBundle({
     'pack-worker': '../broker/src/pack-worker.ts',
     'block-worker': '../broker/src/block-worker.ts',
     'query-worker': '../broker/src/query-worker.ts',
-    'quic-child': '../../libs/webtransport/src/child/main.ts',
+    'quic-child': '../../libs/internal/view/webtransport/src/child/main.ts',
   },
 });

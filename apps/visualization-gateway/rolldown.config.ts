@@ -4,5 +4,5 @@ import { nestBundle } from '../../rolldown.shared.ts';
 export default nestBundle({
   folder: import.meta.dirname,
   assets: { dashboard: '../dashboard/bundle' },
-  workers: { 'quic-child': '../../libs/webtransport/src/child/main.ts' },
+  workers: { 'quic-child': '../../libs/internal/view/webtransport/src/child/main.ts' },
 });

@@ -9,11 +9,17 @@ let root: string;
 
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'ringwatch-bundles-'));
-  for (const folder of ['apps/agent/src', 'libs/kernel/src', 'docker/systemd', 'node_modules', 'bin'])
+  for (const folder of [
+    'apps/agent/src',
+    'libs/internal/platform/kernel/src',
+    'docker/systemd',
+    'node_modules',
+    'bin',
+  ])
     mkdirSync(join(root, folder), { recursive: true });
   for (const name of ['package-lock.json', 'nx.json', 'tsconfig.base.json', 'rolldown.shared.ts'])
     writeFileSync(join(root, name), '');
-  writeFileSync(join(root, 'libs/kernel/src/index.ts'), '');
+  writeFileSync(join(root, 'libs/internal/platform/kernel/src/index.ts'), '');
   // A slow stub build that logs its start and end.
   const nx = `#!/bin/sh
 echo begin >> builds
@@ -43,10 +49,10 @@ test('one of several concurrent processes builds, and none while nothing changes
 
 test('a changed or deleted source triggers a build', async () => {
   await update();
-  appendFileSync(join(root, 'libs/kernel/src/index.ts'), '// more');
+  appendFileSync(join(root, 'libs/internal/platform/kernel/src/index.ts'), '// more');
   await update();
   expect(builds()).toBe('begin\nend\n'.repeat(2));
-  rmSync(join(root, 'libs/kernel/src/index.ts'));
+  rmSync(join(root, 'libs/internal/platform/kernel/src/index.ts'));
   await update();
   expect(builds()).toBe('begin\nend\n'.repeat(3));
 });

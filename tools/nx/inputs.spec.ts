@@ -79,13 +79,15 @@ test('every file that a spec reads outside its project is an input', () => {
   expect(undeclared, "add the path to nx.namedInputs.testedFiles in the project's package.json").toEqual([]);
 });
 
-test.each(['docs/concepts.md', 'docker', 'libs/raft/src/index.ts', 'libs/kernel/src/readme.spec.ts'])(
-  'a spec that reads %s without declaring it is found',
-  (path) => {
-    const spec = 'libs/samples/src/a.spec.ts';
-    expect(findUndeclaredPaths(spec, `read('${relative(dirname(spec), path)}')`)).toEqual([path]);
-  },
-);
+test.each([
+  'docs/concepts.md',
+  'docker',
+  'libs/raft/src/index.ts',
+  'libs/internal/platform/kernel/src/readme.spec.ts',
+])('a spec that reads %s without declaring it is found', (path) => {
+  const spec = 'libs/internal/model/samples/src/a.spec.ts';
+  expect(findUndeclaredPaths(spec, `read('${relative(dirname(spec), path)}')`)).toEqual([path]);
+});
 
 test('every file that the shared Vitest configuration loads is an input', () => {
   const files = new Set(['vitest.shared.ts']);
@@ -93,12 +95,12 @@ test('every file that the shared Vitest configuration loads is an input', () => 
     for (const [, path = ''] of readText(file).matchAll(/(?:from |URL\()'((?:\.|tools)[^']+\.(?:ts|mjs))'/g))
       files.add(join(dirname(file), path));
   expect(files).toContain('tools/temp-root.ts');
-  const undeclared = [...files].filter((file) => !isInput('libs/kernel', file));
+  const undeclared = [...files].filter((file) => !isInput('libs/internal/platform/kernel', file));
   expect(undeclared, 'add the file to testRunner in nx.json').toEqual([]);
 });
 
 test('every variable that a cached spec reads is an input', () => {
-  const declared = listInputs('libs/kernel')
+  const declared = listInputs('libs/internal/platform/kernel')
     .filter((input) => typeof input !== 'string')
     .flatMap(({ env, runtime }) => env ?? runtime?.match(/(?<=\$)\w+/g) ?? []);
   const undeclared = testCode

@@ -16,9 +16,13 @@ const WORKERS = { unit: CORES + 1, contract: 3, simulation: 2 };
  * The store and the codecs depend on details of `Buffer` and of native modules that differ between Node
  * versions.
  */
-const OLDEST_NODE_FOLDERS = ['libs/metrics-store', 'libs/metrics', 'libs/samples'];
+const OLDEST_NODE_FOLDERS = [
+  'libs/internal/storage/metrics-store',
+  'libs/internal/model/metrics',
+  'libs/internal/model/samples',
+];
 /** Node 20 handles HTTP upgrades differently, and the listener uses private parts of Node's parser. */
-const HTTP_LISTENER_SPEC = 'libs/service/src/nest/http-listener.spec.ts';
+const HTTP_LISTENER_SPEC = 'libs/internal/runtime/service/src/nest/http-listener.spec.ts';
 /** Failovers and ACLs depend on the Redis server, so only the full suite repeats them on the oldest Node. */
 const REDIS_DEPLOYMENT_SPECS = '**/{redis-modes,documented-acl}.contract.spec.ts';
 const [OLDEST_NODE] = Object.keys(CATALOG['oldest-node'].commands);
@@ -80,8 +84,9 @@ function trialPhase(name, subjects = [name]) {
 function oldestNodePhase(folders, isFull) {
   const selected = OLDEST_NODE_FOLDERS.filter((folder) => folders.includes(folder));
   const flags = isFull ? [] : [`--exclude=${REDIS_DEPLOYMENT_SPECS}`];
-  if (folders.includes('libs/live')) flags.push('libs/live/src/json-text.spec.ts');
-  if (folders.includes('libs/service')) flags.push(HTTP_LISTENER_SPEC);
+  if (folders.includes('libs/internal/view/live'))
+    flags.push('libs/internal/view/live/src/json-text.spec.ts');
+  if (folders.includes('libs/internal/runtime/service')) flags.push(HTTP_LISTENER_SPEC);
   const steps = ['unit', 'contract'].flatMap((suite) => vitestSteps(suite, selected, OLDEST_NODE, flags));
   return { name: 'oldest-node', program: 'oldest-node', steps };
 }

@@ -5,7 +5,7 @@
 import ts from 'typescript';
 import { projectNameOf, projectOf, type Finding, type Workspace } from './workspace.ts';
 
-const VARIABLES_FILE = 'libs/service/src/config/app-variables.ts';
+const VARIABLES_FILE = 'libs/internal/runtime/service/src/config/app-variables.ts';
 /** Test projects, and the CLI and its libraries, which have their own flags. */
 const EXEMPT_PROJECTS = new Set([
   'backup',

@@ -7,7 +7,11 @@ import ts from 'typescript';
 import { isSpec, lineOf, projectOf, type Finding, type Workspace } from './workspace.ts';
 
 /** Test-only packages. */
-const TEST_PACKAGES: ReadonlySet<string> = new Set(['libs/testing', 'apps/compatibility', 'apps/e2e']);
+const TEST_PACKAGES: ReadonlySet<string> = new Set([
+  'libs/internal/testing',
+  'apps/compatibility',
+  'apps/e2e',
+]);
 
 export function* ownFolder(workspace: Workspace): Generator<Finding> {
   for (const path of workspace.code) {

@@ -1,6 +1,7 @@
 /**
- * Core packages are pure: no clock, randomness, I/O or framework. In all packages, only libs/service reads
- * the environment, and `export *`, default exports and disabled tests are forbidden.
+ * Core packages are pure: no clock, randomness, I/O or framework. In all packages, only
+ * libs/internal/runtime/service reads the environment, and `export *`, default exports and disabled tests are
+ * forbidden.
  */
 import ts from 'typescript';
 import { isSpec, lineOf, projectNameOf, walk, type Finding, type Workspace } from './workspace.ts';
@@ -27,7 +28,7 @@ const IMPURE_MEMBERS = new Set(['Date.now', 'Math.random']);
 /** The implementations of the kernel's ports may use clock, randomness and disk. */
 const KERNEL_SYSTEM = new Set(
   ['system.ts', 'file-lock.ts', 'followed-files.ts', 'handshakes.ts', 'fake.ts', 'dropping-proxy.ts'].map(
-    (file) => `libs/kernel/src/${file}`,
+    (file) => `libs/internal/platform/kernel/src/${file}`,
   ),
 );
 
@@ -95,7 +96,7 @@ function environment(workspace: Workspace, path: string): Finding[] {
   if (/^apps\/cli\/src\/(launcher\/launcher|program)\.ts$/.test(path)) return findings;
   walk(tree, (node) => {
     if (!ts.isPropertyAccessExpression(node) || node.getText(tree) !== 'process.env') return;
-    const message = 'only libs/service reads the environment';
+    const message = 'only libs/internal/runtime/service reads the environment';
     findings.push({ rule: 'environment', path, line: lineOf(tree, node), message });
   });
   return findings;

@@ -3,10 +3,11 @@ import { RULES } from './rules.ts';
 import { Workspace } from './workspace.ts';
 
 const CLEAN: Readonly<Record<string, string>> = {
-  'libs/partition/package.json': '{ "exports": { ".": "./src/index.ts" } }',
-  'libs/partition/README.md': 'See `libs/partition/src/index.ts`.',
-  'libs/partition/src/index.ts': "export { apply } from './apply.ts';\n",
-  'libs/partition/src/apply.ts': "import { crc32 } from 'node:zlib';\nexport const apply = crc32;\n",
+  'libs/internal/state/partition/package.json': '{ "exports": { ".": "./src/index.ts" } }',
+  'libs/internal/state/partition/README.md': 'See `libs/internal/state/partition/src/index.ts`.',
+  'libs/internal/state/partition/src/index.ts': "export { apply } from './apply.ts';\n",
+  'libs/internal/state/partition/src/apply.ts':
+    "import { crc32 } from 'node:zlib';\nexport const apply = crc32;\n",
   'libs/raft-node/package.json': '{ "exports": { ".": "./src/index.ts" } }',
   'libs/raft-node/README.md': 'A driver.',
   'libs/raft-node/src/index.ts': 'export const startedAt = Date.now();\n',
@@ -14,7 +15,7 @@ const CLEAN: Readonly<Record<string, string>> = {
   'tools/test.mjs': '',
 };
 
-const core = 'libs/partition/src/apply.ts';
+const core = 'libs/internal/state/partition/src/apply.ts';
 
 /** Each fixture breaks exactly one rule. */
 const FIXTURES: readonly { rule: string; files: Record<string, string> }[] = [
@@ -47,37 +48,50 @@ const FIXTURES: readonly { rule: string; files: Record<string, string> }[] = [
   {
     rule: 'version-comparison',
     files: {
-      'libs/cluster/README.md': 'Membership.',
-      'libs/cluster/package.json': '{ "exports": { ".": "./src/index.ts" } }',
-      'libs/cluster/src/index.ts': 'export const isOld = member.version < 8;\n',
+      'libs/internal/state/cluster/README.md': 'Membership.',
+      'libs/internal/state/cluster/package.json': '{ "exports": { ".": "./src/index.ts" } }',
+      'libs/internal/state/cluster/src/index.ts': 'export const isOld = member.version < 8;\n',
     },
   },
-  { rule: 'export-star', files: { 'libs/partition/src/index.ts': "export * from './apply.ts';\n" } },
+  {
+    rule: 'export-star',
+    files: { 'libs/internal/state/partition/src/index.ts': "export * from './apply.ts';\n" },
+  },
   { rule: 'default-export', files: { [core]: 'const apply = 1;\nexport default apply;\n' } },
-  { rule: 'switched-off-test', files: { 'libs/partition/src/apply.spec.ts': "test.skip('x', () => {});\n" } },
+  {
+    rule: 'switched-off-test',
+    files: { 'libs/internal/state/partition/src/apply.spec.ts': "test.skip('x', () => {});\n" },
+  },
   {
     rule: 'own-folder',
     files: { 'libs/raft-node/src/index.ts': "export { start } from '../../../tools/run.mjs';\n" },
   },
   {
     rule: 'legacy-import',
-    files: { [core]: "import './legacy/rows.ts';\n", 'libs/partition/src/legacy/rows.ts': '' },
+    files: { [core]: "import './legacy/rows.ts';\n", 'libs/internal/state/partition/src/legacy/rows.ts': '' },
   },
-  { rule: 'dead-file', files: { 'libs/partition/src/orphan.ts': 'export const orphan = 1;\n' } },
+  {
+    rule: 'dead-file',
+    files: { 'libs/internal/state/partition/src/orphan.ts': 'export const orphan = 1;\n' },
+  },
   { rule: 'import-cycle', files: { [core]: "import type { State } from './index.ts';\n" } },
   { rule: 'doc-path', files: { 'libs/raft-node/README.md': 'See `libs/raft-node/src/gone.ts`.' } },
   { rule: 'doc-path', files: { 'libs/raft-node/README.md': 'See [this](./gone.md).' } },
   { rule: 'doc-path', files: { [core]: ['/** Tested by gone.spec', '.ts. */\n'].join('') } },
-  { rule: 'doc-path', files: { 'libs/raft-node/README.md': 'See [this](../partition/README.md#gone).' } },
+  {
+    rule: 'doc-path',
+    files: { 'libs/raft-node/README.md': 'See [this](../internal/state/partition/README.md#gone).' },
+  },
   { rule: 'packed-link', files: { 'README.md': 'See [the runner](tools/run.mjs).' } },
   { rule: 'readme', files: { 'libs/raft-node/README.md': '' } },
   {
     rule: 'flag-variable',
     files: {
-      'libs/service/README.md': 'Processes.',
-      'libs/service/package.json': '{ "exports": { ".": "./src/config/app-variables.ts" } }',
-      'libs/service/src/config/app-variables.ts': "export const APP_VARIABLES = ['RINGWATCH_DRAIN_MS'];\n",
-      'libs/service/src/config/app-variables.spec.ts': '',
+      'libs/internal/runtime/service/README.md': 'Processes.',
+      'libs/internal/runtime/service/package.json': '{ "exports": { ".": "./src/config/app-variables.ts" } }',
+      'libs/internal/runtime/service/src/config/app-variables.ts':
+        "export const APP_VARIABLES = ['RINGWATCH_DRAIN_MS'];\n",
+      'libs/internal/runtime/service/src/config/app-variables.spec.ts': '',
       [core]: "export const apply = 'raise --drain-ms';\n",
     },
   },

@@ -1,4 +1,4 @@
-import { vitestConfig } from '../../vitest.shared.ts';
+import { vitestConfig } from '../../../vitest.shared.ts';
 
 // Contract specs mostly wait for their servers, so two workers fit.
 export default vitestConfig({ maxWorkers: 2 });

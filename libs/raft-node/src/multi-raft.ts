@@ -13,7 +13,7 @@
  *    REST_MS, and resumes its normal rate after the first turn that leaves work.
  *
  * Tested by hand-over.spec.ts, lost-leader.spec.ts, group/full-disk.spec.ts and the simulation in
- * libs/testing/src/raft-simulation.
+ * libs/internal/testing/src/raft-simulation.
  */
 import { Fault, randomBelow, silentLogger, type Clock, type Logger, type Random } from '@ringwatch/kernel';
 import { NONE, type NodeId } from '@ringwatch/raft';

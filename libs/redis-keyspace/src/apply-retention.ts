@@ -2,7 +2,7 @@
  * The scripts that give stored data another retention. None creates a key, so they need no fence against
  * deletions. All begin with `PEXPIRE`, after which a Redis that is out of memory permits their other writes.
  *
- * Tested by libs/metrics-store/src/retention/redis-lifetimes.contract.spec.ts.
+ * Tested by libs/internal/storage/metrics-store/src/retention/redis-lifetimes.contract.spec.ts.
  */
 import { createHash } from 'node:crypto';
 import type { Keyspace } from './keyspace.ts';

@@ -3,7 +3,7 @@
  * for each series: first as `upload:ID`, then as `object:FILE`, and last as `garbage:ID`. So every piece has
  * an entry at all times, and an object appears and disappears in one step.
  *
- * Tested by libs/history-blocks/src/bucket/redis/redis-bucket.contract.spec.ts.
+ * Tested by libs/internal/storage/history-blocks/src/bucket/redis/redis-bucket.contract.spec.ts.
  */
 import type { Script } from './script.ts';
 

@@ -7,7 +7,7 @@
  *    may contain deleted series. A writer that knows the deletion masks its data, and may replay entries.
  * 2. A rewrite has the position `i - 0.5`. It fails once the step is complete, so later data survives.
  *
- * Tested by libs/metrics-store/src/deletion/delete-series.contract.spec.ts.
+ * Tested by libs/internal/storage/metrics-store/src/deletion/delete-series.contract.spec.ts.
  */
 import { createHash } from 'node:crypto';
 import type { Keyspace } from './keyspace.ts';

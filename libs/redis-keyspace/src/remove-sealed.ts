@@ -6,7 +6,7 @@
  * 2. The host's metadata gets the log position that lists the block, so a lagging reader knows to wait.
  * 3. The first write is a removal, so the scripts also run when Redis is out of memory.
  *
- * Tested by libs/sealing/src/buckets/shared-model.contract.spec.ts.
+ * Tested by libs/internal/storage/sealing/src/buckets/shared-model.contract.spec.ts.
  */
 import { createHash } from 'node:crypto';
 import type { Keyspace } from './keyspace.ts';

@@ -6,7 +6,7 @@
  * 3. A schema counts the windows that use it, and is deleted when a merge replaces the last of them.
  * 4. A value of the wrong type is never overwritten.
  *
- * Tested by libs/metrics-store/src/redis/redis-pages.contract.spec.ts.
+ * Tested by libs/internal/storage/metrics-store/src/redis/redis-pages.contract.spec.ts.
  */
 import { assert } from '@ringwatch/kernel';
 import { seriesFenceArg, seriesFenceCheck } from './delete-series.ts';

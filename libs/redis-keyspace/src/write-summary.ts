@@ -6,7 +6,7 @@
  * 2. A lifetime counts from the time that the value covers, so rewriting never extends it.
  * 3. Expired days are removed from the rollup hash when a new day is added.
  *
- * Tested by libs/metrics-store/src/summaries/summaries.contract.spec.ts.
+ * Tested by libs/internal/storage/metrics-store/src/summaries/summaries.contract.spec.ts.
  */
 import type { Keyspace } from './keyspace.ts';
 import type { Script, ScriptCall } from './script.ts';

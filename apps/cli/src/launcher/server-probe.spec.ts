@@ -148,6 +148,9 @@ test('Consul is accepted if it has a leader or elects one soon', async () => {
 });
 
 test('the minimum Redis version equals that of the apps', () => {
-  const source = new URL('../../../../libs/redis-client/src/server-info.ts', import.meta.url);
+  const source = new URL(
+    '../../../../libs/internal/storage/redis-client/src/server-info.ts',
+    import.meta.url,
+  );
   expect(readFileSync(source, 'utf8')).toContain(`REDIS_VERSION_MIN = '${REDIS_VERSION_MIN.join('.')}.`);
 });

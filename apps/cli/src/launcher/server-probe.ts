@@ -26,7 +26,7 @@ import { decodeText } from '@ringwatch/kernel/internal/text';
 const RETRY_FOR_MS = 5_000;
 const INTERVAL_MS = 200;
 const REPLY_BYTES_MAX = 64 * 1024;
-/** Equal to the limit in `libs/redis-client/src/server-info.ts`; a spec compares the two. */
+/** Equal to the limit in `libs/internal/storage/redis-client/src/server-info.ts`; a spec compares the two. */
 export const REDIS_VERSION_MIN = [6, 2] as const;
 
 /** The server replied in a protocol that is not RESP. */
@@ -130,7 +130,7 @@ function checkRole(info: string, wantedMode: string): Attempt {
   return transient(`is a read-only replica of ${firstLine(formatHostPort(host ?? '', port ?? ''))}`);
 }
 
-/** The password may be in a file, as in `libs/redis-client/src/redis-url.ts`. */
+/** The password may be in a file, as in `libs/internal/storage/redis-client/src/redis-url.ts`. */
 function withPassword(url: URL): URL {
   const file = url.searchParams.get('password-file');
   if (file !== null)

@@ -14,7 +14,7 @@ export interface RedisGroup {
 }
 
 const SCHEMES = { Redis: ['redis:', 'rediss:'], Consul: ['http:', 'https:'] };
-/** The full grammar is in `libs/redis-client/src/redis-url.ts`. */
+/** The full grammar is in `libs/internal/storage/redis-client/src/redis-url.ts`. */
 const GROUP = /^(rediss?)-(sentinel|cluster):\/\/(?:([^/?#]*)@)?([^@/?#]+?)(\/\d*)?(\?[^#]*)?(?:#(.+))?$/i;
 
 export function redisGroupOf(text: string): RedisGroup | undefined {

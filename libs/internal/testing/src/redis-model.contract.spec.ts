@@ -9,10 +9,10 @@ import fc from 'fast-check';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { reportOf } from '@ringwatch/metrics/internal';
-import { caseCount } from '../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../tools/services/seeds.mjs';
 import { VirtualTime } from './raft-simulation/virtual-time.ts';
 import { SimulatedStore } from './replica-simulation/simulated-target.ts';
-import { testServer } from '../../../tools/services/index.mjs';
+import { testServer } from '../../../../tools/services/index.mjs';
 
 const RUNS = caseCount(150);
 const RETENTION_MS = 900_000;

@@ -90,7 +90,10 @@ export function findResets(values: Float64Array): number[] {
   return resets;
 }
 
-/** Prometheus' rule: every fall is a reset. Typed queries have the rule in libs/metrics/src/counter.ts. */
+/**
+ * Prometheus' rule: every fall is a reset. Typed queries have the rule in
+ * libs/internal/model/metrics/src/counter.ts.
+ */
 export function isCounterReset(previous: number, value: number): boolean {
   return value < previous;
 }

@@ -5,7 +5,7 @@
  * 2. The responses to a snapshot, and to all later writes, also wait until the state machine has restored the
  *    snapshot, because the core treats them as confirmation that the snapshot is applied.
  *
- * Tested by group-writer.spec.ts and the simulation in libs/testing/src/raft-simulation.
+ * Tested by group-writer.spec.ts and the simulation in libs/internal/testing/src/raft-simulation.
  */
 import { NONE, type Message, type Snapshot } from '@ringwatch/raft';
 import type { ApplyQueue } from './apply-queue.ts';

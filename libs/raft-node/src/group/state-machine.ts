@@ -9,7 +9,7 @@ import type { SnapshotSource } from '../peers/peer-transport.ts';
  *    changes and empty entries are omitted. After a restart it resumes after the latest snapshot.
  * 2. `snapshot` must return the state as of the last applied entry, however long it takes to read.
  *
- * Tested by the simulation in libs/testing/src/raft-simulation.
+ * Tested by the simulation in libs/internal/testing/src/raft-simulation.
  */
 export interface StateMachine {
   /** Applies `entries`. `done` may be called synchronously. Must not throw: an exception crashes the node. */

@@ -5,8 +5,8 @@ import { LabelFilter, type InhibitRule } from '@ringwatch/alerting/internal';
 import { randomBelow, silentLogger as logger } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, onTestFinished, test } from 'vitest';
-import { startAlertmanager } from '../../../tools/services/index.mjs';
-import { seedList } from '../../../tools/services/seeds.mjs';
+import { startAlertmanager } from '../../../../../tools/services/index.mjs';
+import { seedList } from '../../../../../tools/services/seeds.mjs';
 import { readReceiversFile } from './receivers-file.ts';
 import { openFolder, openMock } from './receivers.suite.ts';
 

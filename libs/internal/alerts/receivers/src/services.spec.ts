@@ -18,7 +18,7 @@ import {
   resolvedOf,
 } from './receivers.suite.ts';
 
-const GUIDE = readFileSync(new URL('../../../docs/guides/notifications.md', import.meta.url), 'utf8');
+const GUIDE = readFileSync(new URL('../../../../../docs/guides/notifications.md', import.meta.url), 'utf8');
 const EXAMPLES = Array.from(GUIDE.matchAll(/```yaml\n(.*?)```/gs), ([, yaml = '']) => yaml);
 
 const text = (lengthMax: number) =>

@@ -9,7 +9,7 @@ import { EXPORTER_ALIASES } from '@ringwatch/metrics/internal';
 import { afterAll, expect, test, vi } from 'vitest';
 import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
 import { formatSeriesKey, isCounter, parseSeriesKey, type Labels } from '@ringwatch/metrics';
-import { startNodeExporter } from '../../../tools/services/index.mjs';
+import { startNodeExporter } from '../../../../../tools/services/index.mjs';
 import { writeTree } from './fixture-tree.suite.ts';
 import { HostCollector } from './host-collector.ts';
 import { parseTextfile } from './textfile/parse-textfile.ts';

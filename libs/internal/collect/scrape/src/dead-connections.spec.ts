@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
 import { expect, onTestFinished, test } from 'vitest';
-import { importWithBug } from '../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
 import * as product from './http-client.ts';
 
 const POOLED = 4;

@@ -1,7 +1,7 @@
 /** Writes random samples in random spellings of both formats, and parses them intact and corrupted. */
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
-import { importWithBug } from '../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
 import { Fault, randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { canonicalSeriesKey, formatSeriesKey } from '@ringwatch/metrics';

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { systemClock } from '@ringwatch/kernel/system';
 import { formatSeriesKey, type Labels } from '@ringwatch/metrics';
-import { startPrometheus } from '../../../tools/services/index.mjs';
+import { startPrometheus } from '../../../../../tools/services/index.mjs';
 import { fetchExposition } from './fetch-exposition.ts';
 import { TargetSeries } from './target-series.ts';
 import { targetOfAddress } from './target.ts';

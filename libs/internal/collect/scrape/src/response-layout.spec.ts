@@ -1,7 +1,7 @@
 import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
-import { importWithBug } from '../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
 import { parseExposition } from './exposition.ts';
 import { ResponseLayout } from './response-layout.ts';
 

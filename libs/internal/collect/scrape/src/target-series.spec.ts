@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { importWithBug } from '../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
 import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { METADATA_INTERVAL_MS, TargetSeries, type Scrape } from './target-series.ts';

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { caseCount } from '../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { DIGITS_MAX, roundToDigits } from './round.ts';
 
 const digits = fc.integer({ min: 1, max: DIGITS_MAX });

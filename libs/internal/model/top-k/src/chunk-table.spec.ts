@@ -1,7 +1,7 @@
 import { encodeChunk, packValues, schemaOf } from '@ringwatch/metrics';
 import { declaredRows } from '@ringwatch/metrics/internal';
 import { expect, test } from 'vitest';
-import { caseCount } from '../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { ChunkTable, type ChunkRun } from './chunk-table.ts';
 import { decodeInTypeScript, formsOf, hasPlainTimes, randomCases } from './random-chunks.suite.ts';
 import { rank } from './rank.ts';

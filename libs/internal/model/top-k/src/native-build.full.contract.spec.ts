@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isDeepStrictEqual, promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
-import { ensureGxx } from '../../../tools/services/index.mjs';
+import { ensureGxx } from '../../../../../tools/services/index.mjs';
 import { decodeInTypeScript, hasPlainTimes, randomCases, type Case } from './random-chunks.suite.ts';
 
 const ROOT = fileURLToPath(new URL('..', import.meta.url));
@@ -53,7 +53,10 @@ async function findProblem(bug?: Bug): Promise<string | undefined> {
 }
 
 test('the committed module is the result of compiling the C++', { timeout: TIMEOUT_MS }, async () => {
-  const { stdout } = await run(process.execPath, [join(ROOT, '../../tools/compile-kernels.mjs'), '--print']);
+  const { stdout } = await run(process.execPath, [
+    join(ROOT, '../../../../tools/compile-kernels.mjs'),
+    '--print',
+  ]);
   const committed = readFileSync(join(ROOT, 'src/gen/kernel-module.ts'), 'utf8');
   expect(stdout === committed, 'run `npx nx run top-k:compile`').toBe(true);
 });

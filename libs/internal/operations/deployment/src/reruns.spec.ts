@@ -5,8 +5,8 @@ import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { checkCertificates } from '@ringwatch/tls';
 import { expect, test } from 'vitest';
-import { importWithBug } from '../../../tools/services/planted-bug.mjs';
-import { seedList } from '../../../tools/services/seeds.mjs';
+import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
+import { seedList } from '../../../../../tools/services/seeds.mjs';
 import * as deployment from './index.ts';
 import { Workstation } from './workstation.suite.ts';
 

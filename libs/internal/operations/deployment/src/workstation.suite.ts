@@ -7,7 +7,7 @@ import { onTestFinished } from 'vitest';
 import * as deployment from './index.ts';
 
 /** The package's root is the folder that has the units. */
-export const ROOT = dirname(join(import.meta.dirname, '../../../docker'));
+export const ROOT = dirname(join(import.meta.dirname, '../../../../../docker'));
 export const ONE_MACHINE = `cluster: prod
 machines:
   m1: { address: 10.0.0.1, apps: [broker, gateway, config-sync, agent] }

@@ -4,7 +4,7 @@ import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { decodeSampleBatch } from '@ringwatch/samples';
 import { DAY_MS, HOUR_MS, RollupPage, samplesWithin } from '@ringwatch/samples/internal';
 import { expect, test, vi } from 'vitest';
-import { importWithBug, type PlantedBug } from '../../../tools/services/planted-bug.mjs';
+import { importWithBug, type PlantedBug } from '../../../../../tools/services/planted-bug.mjs';
 import * as library from './index.ts';
 import type { TimeRange } from './remote-read.ts';
 

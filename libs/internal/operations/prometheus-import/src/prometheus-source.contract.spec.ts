@@ -18,8 +18,8 @@ import {
   readSeries,
 } from '@ringwatch/remote-read';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
-import { startPrometheus, startVictoriaMetrics } from '../../../tools/services/index.mjs';
-import { importWithBug, type PlantedBug } from '../../../tools/services/planted-bug.mjs';
+import { startPrometheus, startVictoriaMetrics } from '../../../../../tools/services/index.mjs';
+import { importWithBug, type PlantedBug } from '../../../../../tools/services/planted-bug.mjs';
 import { PrometheusSource, type SourceOptions } from './prometheus-source.ts';
 import { SourceClient } from './source-client.ts';
 

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { caseCount } from '../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import {
   AccessRules,
   checkRight,

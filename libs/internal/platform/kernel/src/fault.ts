@@ -1,6 +1,6 @@
 /**
  * `Fault` is the only error type that crosses package boundaries. Its codes are gRPC's status names, so one
- * table (in libs/service) maps a fault to a gRPC status and an HTTP status.
+ * table (in libs/internal/runtime/service) maps a fault to a gRPC status and an HTTP status.
  *
  * A fault is an expected failure that callers handle. A failed {@link assert} is a bug and crashes the
  * process. Only a `retryable` fault should be retried unchanged, and `retryAfterMs` is a hint for the delay.

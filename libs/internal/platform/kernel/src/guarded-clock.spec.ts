@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { importWithBug } from '../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
 import { FakeClock, SeededRandom } from './fake.ts';
 import { ALLOWANCE_MS, GuardedClock, HOLD_MS } from './guarded-clock.ts';
 

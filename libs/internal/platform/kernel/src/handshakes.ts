@@ -2,7 +2,7 @@
  * Limits a TLS server's pending handshakes. A handshake takes only milliseconds, so the limit is low. At the
  * limit, a new connection evicts the oldest, so idle connections cannot lock out other clients.
  *
- * Tested by libs/tls/src/mutual-tls.spec.ts.
+ * Tested by libs/internal/platform/tls/src/mutual-tls.spec.ts.
  */
 import type { Socket } from 'node:net';
 import type { Server } from 'node:tls';

@@ -2,7 +2,7 @@
  * Mutual TLS for gRPC. Clients and servers use renewed certificates from the next connection on. A server may
  * also accept token clients (`guests` in the options), which present a token instead of a certificate.
  *
- * Tested by libs/tls/src/mutual-tls-grpc.spec.ts.
+ * Tested by libs/internal/platform/tls/src/mutual-tls-grpc.spec.ts.
  */
 import { isIP, type Socket } from 'node:net';
 import { connect, type ConnectionOptions, type Server, type TLSSocket } from 'node:tls';

@@ -6,7 +6,7 @@
  * 2. Every connection presents a currently valid certificate; sessions are never resumed.
  * 3. Stalled handshakes cannot lock members out: when there are too many, the oldest is closed.
  *
- * Tested by libs/tls/src/mutual-tls.spec.ts.
+ * Tested by libs/internal/platform/tls/src/mutual-tls.spec.ts.
  */
 import type { Socket } from 'node:net';
 import {

@@ -4,7 +4,7 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { canonicalSeriesKey, parseSeriesKey } from '@ringwatch/metrics';
 import { hostOfSeries, type SampleRequest } from '@ringwatch/samples';
 import { expect, test } from 'vitest';
-import { caseCount } from '../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { decodeJson } from './decode-json.ts';
 import { decodeProtobuf } from './decode-protobuf.ts';
 import { isMessage, MESSAGES, type ExportRequest, type MessageName, type Scalar } from './messages.ts';

@@ -5,7 +5,7 @@ import { Fault, randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { uncompress } from '@ringwatch/remote-write';
 import { expect, test } from 'vitest';
-import { importWithBug } from '../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
 import * as actual from './index.ts';
 
 const BYTES_MAX = 2 ** 20;

@@ -5,8 +5,8 @@ import { canonicalSeriesKey, parseSeriesKey } from '@ringwatch/metrics';
 import { hostOfSeries } from '@ringwatch/samples';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { caseCount } from '../../../tools/services/seeds.mjs';
-import { importWithBug } from '../../../tools/services/planted-bug.mjs';
+import { caseCount } from '../../../../../tools/services/seeds.mjs';
+import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
 import { WriteDecoder } from './write-decoder.ts';
 import { encodeRequest, rowsOf, snappy, type Row, type TestSeries } from './write-requests.suite.ts';
 

@@ -1,7 +1,7 @@
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { compileMatcher, type Labels, type Matcher } from '@ringwatch/promql';
 import { expect, test } from 'vitest';
-import { seedList } from '../../../tools/services/seeds.mjs';
+import { seedList } from '../../../../../tools/services/seeds.mjs';
 import { Origin, PartitionHead, SampleBuffer, Selector, WINDOW_MS, type Steps } from './index.ts';
 
 const START_MS = 3_000_000 * WINDOW_MS;

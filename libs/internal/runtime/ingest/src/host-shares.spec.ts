@@ -4,7 +4,7 @@ import { Fault } from '@ringwatch/kernel';
 import { estimateHostBytes, HostOwners } from '@ringwatch/replica/internal';
 import { SampleBatch } from '@ringwatch/samples';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { seedList } from '../../../tools/services/seeds.mjs';
+import { seedList } from '../../../../../tools/services/seeds.mjs';
 import { MemoryIngest, QUOTAS, SETTINGS } from './memory-ingest.suite.ts';
 
 const HOUR_MS = 3_600_000;

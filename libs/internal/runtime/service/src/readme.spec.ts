@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { runReadmeExamples } from '../../../tools/services/index.mjs';
+import { runReadmeExamples } from '../../../../../tools/services/index.mjs';
 
 test('the README examples run and return the values that they claim', async () => {
   // The examples run inside the test process, so they must neither read its arguments nor end it.

@@ -6,7 +6,7 @@ import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { caseCount } from '../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { Sessions } from './sessions.ts';
 
 const HUGE_CHARS = 256 * 1024;

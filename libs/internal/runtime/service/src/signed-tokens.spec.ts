@@ -14,7 +14,7 @@ import {
   type JWTPayload,
 } from 'jose';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
-import { caseCount } from '../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { SignedTokens } from './signed-tokens.ts';
 
 const ISSUER = 'https://id.example';

@@ -12,7 +12,7 @@ function bundle(): string {
   writeFileSync(path, '');
   const map = {
     version: 3,
-    sources: ['../../../libs/kernel/src/fault.ts'],
+    sources: ['../../../libs/internal/platform/kernel/src/fault.ts'],
     names: [],
     mappings: 'AAIA;AACA',
   };
@@ -24,8 +24,8 @@ test('bundle positions are mapped to source positions', () => {
   const url = pathToFileURL(bundle()).href;
   const stack = `Error: x (1:2)\n    at async f (${url}:2:1)\n    at ${url}:1:7\n    at node:fs:1:2`;
   expect(new SourceStacks(new FakeClock()).read(stack)).toBe(
-    'Error: x (1:2)\n    at async f (libs/kernel/src/fault.ts:6:1)\n' +
-      '    at libs/kernel/src/fault.ts:5:1\n    at node:fs:1:2',
+    'Error: x (1:2)\n    at async f (libs/internal/platform/kernel/src/fault.ts:6:1)\n' +
+      '    at libs/internal/platform/kernel/src/fault.ts:5:1\n    at node:fs:1:2',
   );
 });
 
@@ -42,10 +42,10 @@ test('source maps are read at most every ten seconds, and cached positions need 
   const stacks = new SourceStacks(clock);
   const [first, second] = [bundle(), bundle()];
   const at = (path: string, line: number): string => `at ${pathToFileURL(path).href}:${line}:1`;
-  expect(stacks.read(at(first, 1))).toBe('at libs/kernel/src/fault.ts:5:1');
+  expect(stacks.read(at(first, 1))).toBe('at libs/internal/platform/kernel/src/fault.ts:5:1');
   rmSync(`${first}.map`);
-  expect(stacks.read(at(first, 1))).toBe('at libs/kernel/src/fault.ts:5:1');
+  expect(stacks.read(at(first, 1))).toBe('at libs/internal/platform/kernel/src/fault.ts:5:1');
   expect(stacks.read(at(second, 1))).toBe(at(second, 1));
   await clock.advance(10_000);
-  expect(stacks.read(at(second, 1))).toBe('at libs/kernel/src/fault.ts:5:1');
+  expect(stacks.read(at(second, 1))).toBe('at libs/internal/platform/kernel/src/fault.ts:5:1');
 });

@@ -1,6 +1,6 @@
 /**
  * Maps stack traces of a bundle to its sources: `main.js:48213:11` becomes
- * `libs/replica/src/flush/flusher.ts:88:5`.
+ * `libs/internal/storage/replica/src/flush/flusher.ts:88:5`.
  *
  * Node's `--enable-source-maps` does the same, but keeps every map in memory from startup, which costs 54 to
  * 73 MB per process for traces that are rarely read.

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import { caseCount } from '../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import type { InitialCluster } from './control-state.ts';
 import { profileOf } from './fake.ts';
 import { Bootstrapper, type BootstrapOptions, type Greeting } from './bootstrap.ts';

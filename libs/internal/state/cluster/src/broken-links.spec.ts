@@ -2,7 +2,7 @@ import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { confStateOf } from '@ringwatch/raft';
 import { expect, test } from 'vitest';
-import { importWithBug, type PlantedBug } from '../../../tools/services/planted-bug.mjs';
+import { importWithBug, type PlantedBug } from '../../../../../tools/services/planted-bug.mjs';
 import { BrokenLinks, type LinkView } from './broken-links.ts';
 import type { MovedGroup } from './group-moves.ts';
 

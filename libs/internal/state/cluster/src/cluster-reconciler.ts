@@ -12,7 +12,7 @@
  * 5. The map's first replica becomes leader once the current leader has led for `holdDownMs`, so a flapping
  *    member moves nothing. A member in maintenance hands over at once and leads again afterwards.
  *
- * Tested by the simulation in libs/testing/src/cluster-simulation.
+ * Tested by the simulation in libs/internal/testing/src/cluster-simulation.
  */
 import type { Clock } from '@ringwatch/kernel';
 import { hasFeature } from '@ringwatch/kernel/internal/cluster-features';

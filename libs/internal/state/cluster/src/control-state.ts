@@ -11,7 +11,7 @@
  *
  * An entry whose precondition no longer holds has no effect, and `apply` returns the reason.
  *
- * Tested by control-state.spec.ts and by the simulation in libs/testing/src/cluster-simulation.
+ * Tested by control-state.spec.ts and by the simulation in libs/internal/testing/src/cluster-simulation.
  */
 import { Fault } from '@ringwatch/kernel';
 import { emptyMap, type PartitionMap } from '@ringwatch/hash-ring';

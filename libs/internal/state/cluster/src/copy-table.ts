@@ -8,7 +8,7 @@
  * 3. A report that was computed before the latest release or reassignment is refused, so a delayed report
  *    cannot describe an earlier copy on the same member.
  *
- * Tested by copy-table.spec.ts and by the simulation in libs/testing/src/cluster-simulation.
+ * Tested by copy-table.spec.ts and by the simulation in libs/internal/testing/src/cluster-simulation.
  */
 import { Fault } from '@ringwatch/kernel';
 import type { ClusterTopology } from './cluster-topology.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { changesBetween } from '@ringwatch/hash-ring';
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import { caseCount } from '../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { encodeControl, type ControlEntry } from './control-entry.ts';
 import type { ControlState } from './control-state.ts';
 import { controlVotersOf, dutiesOf, withPreferredLeader, planOf } from './duties.ts';

@@ -8,7 +8,7 @@
  * 3. A member that lost its assignment stays a learner for as long as its copy is needed.
  * 4. Partitions move independently. Their targets bound the number of concurrent moves.
  *
- * Tested by the simulation in libs/testing/src/cluster-simulation.
+ * Tested by the simulation in libs/internal/testing/src/cluster-simulation.
  */
 import type { NodeId } from '@ringwatch/raft';
 import type { ControlPort } from './control-port.ts';

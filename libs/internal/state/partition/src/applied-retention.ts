@@ -5,7 +5,7 @@
  * 2. No store shortens a retention below one that has been in force since the application. So a store that
  *    applies it late, or again, spares the history that was restored under a longer retention.
  *
- * Tested by applied-retention.spec.ts, and with stores by libs/sealing/src/retention.
+ * Tested by applied-retention.spec.ts, and with stores by libs/internal/storage/sealing/src/retention.
  */
 import { compileGlob } from '@ringwatch/kernel';
 import type { HostTable } from './host-table.ts';

@@ -2,7 +2,7 @@ import { Fault } from '@ringwatch/kernel';
 import { Block, encodeBlock, packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { caseCount } from '../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { carriedEntry, controlEntry, reportsEntry, type ControlBodies, type ControlKind } from './entry.ts';
 import { labelsOf, latestOf, statusOf } from './host.ts';
 import { DeleteStatus, PartitionState, ReportStatus } from './partition-state.ts';

@@ -7,8 +7,8 @@
  *    precision.
  * 2. Counters are not rounded, because their increases are in the least significant digits.
  *
- * Tested by rounding.spec.ts and the simulation in libs/testing/src/replica-simulation. Hot path: the entry
- * is modified in place.
+ * Tested by rounding.spec.ts and the simulation in libs/internal/testing/src/replica-simulation. Hot path:
+ * the entry is modified in place.
  */
 import { Block, isCounter, roundToDigits } from '@ringwatch/metrics';
 import { ENTRY_HEADER_BYTES } from './entry.ts';

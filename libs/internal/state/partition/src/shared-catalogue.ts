@@ -7,7 +7,7 @@
  * 3. A removed block is retired until its object has been deleted.
  * 4. A shared store has no unsealed data before `unsealedFrom`, for the hosts that have a bucket.
  *
- * Tested by libs/sealing/src/buckets/shared-model.contract.spec.ts.
+ * Tested by libs/internal/storage/sealing/src/buckets/shared-model.contract.spec.ts.
  */
 import type { Tombstone } from './deletion/tombstone.ts';
 

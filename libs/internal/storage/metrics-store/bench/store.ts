@@ -11,7 +11,7 @@ import { connect, createServer, type AddressInfo } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import { RedisStore } from '@ringwatch/metrics-store';
-import { startRedis } from '../../../tools/services/index.mjs';
+import { startRedis } from '../../../../../tools/services/index.mjs';
 
 const METRICS = 50;
 const HOSTS = 1_000;

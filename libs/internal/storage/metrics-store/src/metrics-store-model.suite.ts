@@ -2,7 +2,7 @@
  * A model test. For any sequence of writes, late reports, duplicates, conflicts, deletions, clock jumps and
  * expiries, a store must return the same outcomes and reports as a plain map.
  */
-import { caseCount } from '../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import type { MetricsStore, WriteOptions } from './index.ts';
 import { sameReport, type Report } from '@ringwatch/metrics';
 import fc from 'fast-check';

@@ -10,13 +10,13 @@ import { describe, expect, test } from 'vitest';
 import { describeMetricsStore, FOR_A_MINUTE, lasting } from './metrics-store.suite.ts';
 import { checkAgainstModel } from './metrics-store-model.suite.ts';
 import { reportOf } from '@ringwatch/metrics/internal';
-import { startRedis, testServer } from '../../../tools/services/index.mjs';
+import { startRedis, testServer } from '../../../../../tools/services/index.mjs';
 
 const redis = testServer('redis');
 const prefix = `store-${process.pid}`;
 const why = redis.available ? '' : ` (skipped: ${redis.reason})`;
 
-const operations = readFileSync(new URL('../../../docs/operations/redis.md', import.meta.url), 'utf8');
+const operations = readFileSync(new URL('../../../../../docs/operations/redis.md', import.meta.url), 'utf8');
 
 describe.runIf(redis.available)(`redis${why}`, () => {
   const url = redis.available ? redis.url : '';

@@ -6,7 +6,7 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { Keyspace, type KeyProfile } from '@ringwatch/redis-keyspace';
 import { readPage, type HostSeries, type PageRange, type SampleSeries } from '@ringwatch/samples';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { caseCount } from '../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { RedisHistory } from './redis/redis-history.ts';
 
 export interface TestedPageStore extends Pick<RedisHistory, 'pages' | 'close'> {

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { runReadmeExamples } from '../../../tools/services/index.mjs';
+import { runReadmeExamples } from '../../../../../tools/services/index.mjs';
 
 test('the example in the README runs and returns the values that it claims', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'ringwatch-readme-'));

@@ -10,7 +10,7 @@ import {
   startSentinel,
   testServer,
   type Missing,
-} from '../../../tools/services/index.mjs';
+} from '../../../../../tools/services/index.mjs';
 import {
   COMMAND_OPTIONS,
   openRedis,
@@ -22,7 +22,7 @@ import {
 } from './index.ts';
 
 const SOON = { timeout: 20_000 };
-const docs = readFileSync(new URL('../../../docs/operations/redis.md', import.meta.url), 'utf8');
+const docs = readFileSync(new URL('../../../../../docs/operations/redis.md', import.meta.url), 'utf8');
 /** The documented ACL rules of the broker's Redis user. The second line is for Redis Cluster. */
 const BROKER_ACL = (docs.match(/^ACL SETUSER ringwatch-broker .*/gm) ?? []).map((line) => line.split(' '));
 

@@ -9,8 +9,8 @@ import {
   startSentinel,
   testServer,
   type Missing,
-} from '../../../tools/services/index.mjs';
-import { importWithBug } from '../../../tools/services/planted-bug.mjs';
+} from '../../../../../tools/services/index.mjs';
+import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
 import * as product from './index.ts';
 
 const SOURCES = new URL('.', import.meta.url);

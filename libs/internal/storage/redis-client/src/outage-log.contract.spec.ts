@@ -1,7 +1,7 @@
 // @module-tag redis
 import { MemoryLogger } from '@ringwatch/kernel/fake';
 import { expect, onTestFinished, test } from 'vitest';
-import { startRedis } from '../../../tools/services/index.mjs';
+import { startRedis } from '../../../../../tools/services/index.mjs';
 import { COMMAND_OPTIONS, openRedis } from './index.ts';
 
 const SOON = { timeout: 20_000 };

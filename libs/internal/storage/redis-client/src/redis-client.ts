@@ -9,7 +9,7 @@
  * 3. Commands for different servers are not ordered relative to each other.
  * 4. A read that fails on a replica is retried on the primary.
  *
- * Tested by libs/metrics-store/src/redis/redis-modes.contract.spec.ts.
+ * Tested by libs/internal/storage/metrics-store/src/redis/redis-modes.contract.spec.ts.
  */
 import { createHash } from 'node:crypto';
 import { Fault, silentLogger, sleep, type Clock, type Logger } from '@ringwatch/kernel';

@@ -17,7 +17,7 @@ import {
   startSentinel,
   type Server,
   testServer,
-} from '../../../tools/services/index.mjs';
+} from '../../../../../tools/services/index.mjs';
 import { certify, newAuthority } from '@ringwatch/tls/internal';
 
 const WAIT = { timeout: 10_000 };

@@ -4,7 +4,7 @@
  * The CA, certificate and key are loaded as a set. While they are unreadable or do not match, the last valid
  * set is used.
  *
- * Tested by libs/redis-client/src/redis-tls.contract.spec.ts.
+ * Tested by libs/internal/storage/redis-client/src/redis-tls.contract.spec.ts.
  */
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type ConnectionOptions, type SecureContext } from 'node:tls';

@@ -5,7 +5,7 @@ import {
   startSentinel,
   testServer,
   type Missing,
-} from '../../../tools/services/index.mjs';
+} from '../../../../../tools/services/index.mjs';
 import { RedisCheck, RedisClient } from './index.ts';
 
 const SOON = { timeout: 20_000 };

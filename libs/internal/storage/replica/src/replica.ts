@@ -10,7 +10,7 @@
  * 2. `lead`, `follow` and `stop` are safe at any moment, and nothing runs after `stop`.
  * 3. The log pins all retained entries, and may truncate the trimmed ones.
  *
- * Tested by the simulation in libs/testing/src/replica-simulation.
+ * Tested by the simulation in libs/internal/testing/src/replica-simulation.
  */
 import { checkIntegers, Fault } from '@ringwatch/kernel';
 import { DEFAULT_LIMITS } from '@ringwatch/metrics';

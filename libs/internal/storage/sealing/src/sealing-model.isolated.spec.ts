@@ -15,7 +15,7 @@ import { reportOf } from '@ringwatch/metrics/internal';
 import { EmbeddedStore } from '@ringwatch/metrics-store';
 import type { HostSeries } from '@ringwatch/samples';
 import { afterEach, expect, test, vi } from 'vitest';
-import { seedList } from '../../../tools/services/seeds.mjs';
+import { seedList } from '../../../../../tools/services/seeds.mjs';
 import { EmbeddedWindows } from './embedded-windows.ts';
 import { HistoryModel, HOUR, ORIGIN, RETENTION } from './history-model.suite.ts';
 import { Compactor } from './jobs/compactor.ts';

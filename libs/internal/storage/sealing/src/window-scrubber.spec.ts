@@ -10,7 +10,7 @@ import { EmbeddedStore } from '@ringwatch/metrics-store';
 import { compact, partsOf } from '@ringwatch/metrics-store/internal';
 import { readPage } from '@ringwatch/samples';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { caseCount } from '../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { SealedStore } from './sealed-store.ts';
 
 const NOW = 1_700_010_000;

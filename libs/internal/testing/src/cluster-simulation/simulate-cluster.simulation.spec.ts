@@ -1,6 +1,6 @@
 import { systemClock } from '@ringwatch/kernel/system';
 import { expect, test } from 'vitest';
-import { seedList } from '../../../../tools/services/seeds.mjs';
+import { seedList } from '../../../../../tools/services/seeds.mjs';
 import { simulateCluster } from './simulate-cluster.ts';
 
 const SEEDS = seedList('CLUSTER_SEEDS', { quick: 4, full: 16 });

@@ -1,7 +1,7 @@
 /**
  * Simulates a cluster whose brokers join, leave and move partitions. It runs the production code of
- * libs/cluster-node and the routed reader over the Raft simulation. In addition to Raft's invariants in every
- * group, it checks:
+ * libs/internal/runtime/cluster-node and the routed reader over the Raft simulation. In addition to Raft's
+ * invariants in every group, it checks:
  *
  * 1. Each control entry yields one cluster state, so each epoch has one partition map.
  * 2. A learner becomes a voter only when it is within a few entries of the commit index, and the control

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { testServer } from '../../../../tools/services/index.mjs';
+import { testServer } from '../../../../../tools/services/index.mjs';
 import { tryThreeServers } from './three-servers.ts';
 
 // If one server is available, the binary exists and more servers can be started.

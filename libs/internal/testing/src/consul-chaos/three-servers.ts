@@ -5,7 +5,7 @@
 import { randomBelow, sleep, type Random } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { systemClock } from '@ringwatch/kernel/system';
-import { startConsulServers } from '../../../../tools/services/index.mjs';
+import { startConsulServers } from '../../../../../tools/services/index.mjs';
 import { FaultyProxy } from '../consul-trial/faulty-proxy.ts';
 import { tryConsul, type TrialCounters } from '../consul-trial/try-consul.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { seedList } from '../../../../tools/services/seeds.mjs';
+import { seedList } from '../../../../../tools/services/seeds.mjs';
 import { simulateConsul } from './simulate-consul.ts';
 
 test.concurrent.each(seedList('CONSUL_SEEDS', { quick: 1, full: 4 }))(

@@ -12,7 +12,7 @@ import { parseJepsenLog } from './jepsen-log.ts';
 
 /** Names the directory that contains `jepsen-etcd`. A relative path starts at the workspace root. */
 const VARIABLE = 'LINEARIZABILITY_DIR';
-const WORKSPACE = fileURLToPath(new URL('../../../../', import.meta.url));
+const WORKSPACE = fileURLToPath(new URL('../../../../../', import.meta.url));
 /** Hundreds of times the duration of a check of a few hundred operations. */
 const BUDGET_MS = 20_000;
 

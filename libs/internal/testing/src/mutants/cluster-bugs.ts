@@ -1,16 +1,16 @@
 /** Bugs planted in cluster management: membership changes, partition moves and routed reads. */
 import type { PlantedBug } from './planted-bug.ts';
 
-const MOVE = 'libs/cluster/src/partition-move.ts';
-const MOVES = 'libs/cluster/src/group-moves.ts';
-const WORK = 'libs/cluster/src/cluster-reconciler.ts';
-const STATE = 'libs/cluster/src/control-state.ts';
-const DUTIES = 'libs/cluster/src/duties.ts';
-const DETECTOR = 'libs/cluster/src/failure-detector.ts';
-const COPIES = 'libs/cluster/src/copy-table.ts';
-const REPLICAS = 'libs/cluster-node/src/hosting/replica-reconciler.ts';
-const FAN_OUT = 'libs/query/src/port/routing/fan-out.ts';
-const LOCAL_READER = 'libs/query/src/port/local/local-reader.ts';
+const MOVE = 'libs/internal/state/cluster/src/partition-move.ts';
+const MOVES = 'libs/internal/state/cluster/src/group-moves.ts';
+const WORK = 'libs/internal/state/cluster/src/cluster-reconciler.ts';
+const STATE = 'libs/internal/state/cluster/src/control-state.ts';
+const DUTIES = 'libs/internal/state/cluster/src/duties.ts';
+const DETECTOR = 'libs/internal/state/cluster/src/failure-detector.ts';
+const COPIES = 'libs/internal/state/cluster/src/copy-table.ts';
+const REPLICAS = 'libs/internal/runtime/cluster-node/src/hosting/replica-reconciler.ts';
+const FAN_OUT = 'libs/internal/query/query/src/port/routing/fan-out.ts';
+const LOCAL_READER = 'libs/internal/query/query/src/port/local/local-reader.ts';
 const MULTI_RAFT = 'libs/raft-node/src/multi-raft.ts';
 
 export const CLUSTER_BUGS: readonly PlantedBug[] = [

@@ -1,9 +1,9 @@
 /** Bugs planted in the deletion of series. */
-import type { Edit } from '../../../../tools/services/planted-bug.mjs';
+import type { Edit } from '../../../../../tools/services/planted-bug.mjs';
 import type { PlantedBug } from './planted-bug.ts';
 
-const ENTRY_WRITER = 'libs/replica/src/flush/entry-writer.ts';
-const RESYNC = 'libs/replica/src/flush/target-resync.ts';
+const ENTRY_WRITER = 'libs/internal/storage/replica/src/flush/entry-writer.ts';
+const RESYNC = 'libs/internal/storage/replica/src/flush/target-resync.ts';
 
 function bug(id: string, title: string, why: string, edit: Edit): PlantedBug {
   return { id: `deletion-${id}`, title, why, edits: [edit] };
@@ -11,17 +11,17 @@ function bug(id: string, title: string, why: string, edit: Edit): PlantedBug {
 
 export const DELETION_BUGS: readonly PlantedBug[] = [
   bug('backfill', 'a backfill does not start the step of its host', 'The step deletes the new samples.', {
-    file: 'libs/partition/src/samples/active-series.ts',
+    file: 'libs/internal/state/partition/src/samples/active-series.ts',
     find: 'if (seriesDeletions.hasWaiting) seriesDeletions.beforeData(index, host.hostId, group);',
     replace: '',
   }),
   bug('store', 'a store is not masked until its step', 'Queries return deleted series.', {
-    file: 'libs/replica/src/deletion/masked-target.ts',
+    file: 'libs/internal/storage/replica/src/deletion/masked-target.ts',
     find: 'return Mask.of(pending(hostId), hostId, origin);',
     replace: 'return undefined;',
   }),
   bug('log', 'queries do not mask the retained log', 'They return deleted series until a trim.', {
-    file: 'libs/replica/src/read/log-tail.ts',
+    file: 'libs/internal/storage/replica/src/read/log-tail.ts',
     find: 'if (masks.concerns(retained))',
     replace: 'if (false)',
   }),
@@ -36,12 +36,12 @@ export const DELETION_BUGS: readonly PlantedBug[] = [
     replace: '',
   }),
   bug('carry', 'a copy ranks as new data', 'Carrying revives deleted series.', {
-    file: 'libs/replica/src/flush/carry.ts',
+    file: 'libs/internal/storage/replica/src/flush/carry.ts',
     find: 'asOf: Math.min(next - 1, appliedIndex)',
     replace: 'asOf: appliedIndex',
   }),
   bug('snapshot', 'a snapshot omits the deletions', 'A restarted replica returns deleted series.', {
-    file: 'libs/partition/src/snapshot.ts',
+    file: 'libs/internal/state/partition/src/snapshot.ts',
     find: '...(seriesDeletions && { seriesDeletions }),',
     replace: '',
   }),

@@ -2,7 +2,7 @@
  * A planted bug reintroduces a known mistake, from this project or another. It is a set of source edits, so
  * the product needs no test switches.
  */
-import type { Edit } from '../../../../tools/services/planted-bug.mjs';
+import type { Edit } from '../../../../../tools/services/planted-bug.mjs';
 
 export interface PlantedBug {
   /** The bug's number in its source list, or a short name. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { applyEdit } from '../../../../tools/services/planted-bug.mjs';
+import { applyEdit } from '../../../../../tools/services/planted-bug.mjs';
 import { workspaceText } from './scratch-copy.ts';
 import { SUBJECTS } from './subjects.ts';
 

@@ -1,22 +1,22 @@
 /** Bugs planted in a partition's state, replica and flushers. */
-import type { Edit } from '../../../../tools/services/planted-bug.mjs';
+import type { Edit } from '../../../../../tools/services/planted-bug.mjs';
 import type { PlantedBug } from './planted-bug.ts';
 
-const FLUSHER = 'libs/replica/src/flush/flusher.ts';
-const ENTRY_WRITER = 'libs/replica/src/flush/entry-writer.ts';
-const RESYNC = 'libs/replica/src/flush/target-resync.ts';
-const FENCE = 'libs/replica/src/flush/write-fence.ts';
-const APPLIED_LOG = 'libs/replica/src/log/applied-log.ts';
-const REPLICA = 'libs/replica/src/replica.ts';
-const TARGETS = 'libs/replica/src/flush/targets.ts';
-const CARRY = 'libs/replica/src/flush/carry.ts';
-const RESUMPTION = 'libs/replica/src/flush/resumption.ts';
-const STATE = 'libs/partition/src/partition-state.ts';
-const LOG_TAIL = 'libs/replica/src/read/log-tail.ts';
-const SCANNER = 'libs/replica/src/read/host-scanner.ts';
-const LEADER = 'libs/replica/src/leader.ts';
-const PROGRESS = 'libs/replica/src/flush/flush-progress.ts';
-const WINDOWS = 'libs/metrics-store/src/redis/redis-windows.ts';
+const FLUSHER = 'libs/internal/storage/replica/src/flush/flusher.ts';
+const ENTRY_WRITER = 'libs/internal/storage/replica/src/flush/entry-writer.ts';
+const RESYNC = 'libs/internal/storage/replica/src/flush/target-resync.ts';
+const FENCE = 'libs/internal/storage/replica/src/flush/write-fence.ts';
+const APPLIED_LOG = 'libs/internal/storage/replica/src/log/applied-log.ts';
+const REPLICA = 'libs/internal/storage/replica/src/replica.ts';
+const TARGETS = 'libs/internal/storage/replica/src/flush/targets.ts';
+const CARRY = 'libs/internal/storage/replica/src/flush/carry.ts';
+const RESUMPTION = 'libs/internal/storage/replica/src/flush/resumption.ts';
+const STATE = 'libs/internal/state/partition/src/partition-state.ts';
+const LOG_TAIL = 'libs/internal/storage/replica/src/read/log-tail.ts';
+const SCANNER = 'libs/internal/storage/replica/src/read/host-scanner.ts';
+const LEADER = 'libs/internal/storage/replica/src/leader.ts';
+const PROGRESS = 'libs/internal/storage/replica/src/flush/flush-progress.ts';
+const WINDOWS = 'libs/internal/storage/metrics-store/src/redis/redis-windows.ts';
 
 function bug(id: string, title: string, why: string, ...edits: readonly Edit[]): PlantedBug {
   return { id, title, why, edits };
@@ -77,7 +77,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     },
   ),
   bug('P7', 'a trimmed report is accepted again', 'One host and timestamp then have two contents.', {
-    file: 'libs/partition/src/timeline.ts',
+    file: 'libs/internal/state/partition/src/timeline.ts',
     find: 'this.#forgotten = Math.max(this.#forgotten, this.#numbers[position * STRIDE] as number);',
     replace: '',
   }),
@@ -101,7 +101,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'a snapshot lacks the newest trimmed timestamp of a host',
     'After a restart a replica decides differently.',
     {
-      file: 'libs/partition/src/snapshot.ts',
+      file: 'libs/internal/state/partition/src/snapshot.ts',
       find: '...(timeline.forgotten > Number.NEGATIVE_INFINITY && { forgotten: timeline.forgotten }),',
       replace: '',
     },
@@ -159,7 +159,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'a reset claims a later log position than it covers',
     'A subscriber misses the entries applied meanwhile.',
     {
-      file: 'libs/replica/src/read/feed.ts',
+      file: 'libs/internal/storage/replica/src/read/feed.ts',
       find: 'next = index + 1;',
       replace: 'next = index + 2;',
     },
@@ -284,7 +284,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'logged reports are compared using the rounding of the current routes',
     'A retry is a conflict.',
     {
-      file: 'libs/partition/src/rounding.ts',
+      file: 'libs/internal/state/partition/src/rounding.ts',
       find: 'if (recordFingerprint(block, at, columns.seed) === logged) return true;',
       replace: '',
     },
@@ -332,7 +332,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'merging extends the retention of reports',
     'Reports do not expire while others keep arriving.',
     {
-      file: 'libs/metrics-store/src/packed-reports.ts',
+      file: 'libs/internal/storage/metrics-store/src/packed-reports.ts',
       find: 'listOf(byLifetime, stored.chunk.lifetimeSeconds).push(report);',
       replace: 'listOf(byLifetime, stored.chunk.lifetimeSeconds + 60).push(report);',
     },
@@ -349,7 +349,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     },
   ),
   bug('packed-schema', 'a replacement server is not given the schemas', 'Its chunks cannot be read.', {
-    file: 'libs/metrics-store/src/redis/redis-schemas.ts',
+    file: 'libs/internal/storage/metrics-store/src/redis/redis-schemas.ts',
     find: 'if (identity !== this.#identity) this.#written = new Map();',
     replace: '',
   }),

@@ -1,8 +1,8 @@
 /** Bugs planted in the handling of imported samples. The replica simulation finds them. */
 import type { PlantedBug } from './planted-bug.ts';
 
-const SERIES = 'libs/partition/src/samples/active-series.ts';
-const TABLE = 'libs/partition/src/samples/series-table.ts';
+const SERIES = 'libs/internal/state/partition/src/samples/active-series.ts';
+const TABLE = 'libs/internal/state/partition/src/samples/series-table.ts';
 
 function bug(
   id: string,
@@ -28,7 +28,7 @@ export const SAMPLE_BUGS: readonly PlantedBug[] = [
     'samples-outdated',
     'an outdated group is not proposed again',
     'Its samples are neither stored nor refused.',
-    'libs/replica/src/log/sample-proposer.ts',
+    'libs/internal/storage/replica/src/log/sample-proposer.ts',
     'if (outdated.length === 0) return index;',
     'if (outdated.length >= 0) return index;',
   ),
@@ -36,7 +36,7 @@ export const SAMPLE_BUGS: readonly PlantedBug[] = [
     'samples-snapshot',
     'a snapshot omits the times of logged samples',
     'A restored replica does not know which samples were trimmed.',
-    'libs/partition/src/snapshot.ts',
+    'libs/internal/state/partition/src/snapshot.ts',
     '...(steps.length > 0 && { sampleSteps: steps }),',
     '',
   ),
@@ -60,7 +60,7 @@ export const SAMPLE_BUGS: readonly PlantedBug[] = [
     'samples-deleted',
     'a deletion keeps the series of its host',
     'They count against the limit of the partition.',
-    'libs/partition/src/partition-state.ts',
+    'libs/internal/state/partition/src/partition-state.ts',
     'this.series.remove(host);',
     '',
   ),
@@ -68,7 +68,7 @@ export const SAMPLE_BUGS: readonly PlantedBug[] = [
     'samples-carry',
     'samples are not carried forward',
     'The log is trimmed past samples that an unreachable cluster lacks.',
-    'libs/replica/src/flush/carry.ts',
+    'libs/internal/storage/replica/src/flush/carry.ts',
     'await this.#copySamples(run, span);',
     '',
   ),
@@ -76,7 +76,7 @@ export const SAMPLE_BUGS: readonly PlantedBug[] = [
     'samples-unflushed',
     'a scan skips the first unflushed entry',
     'Queries miss acknowledged samples until they are flushed.',
-    'libs/replica/src/read/sample-tail.ts',
+    'libs/internal/storage/replica/src/read/sample-tail.ts',
     'located.filter(({ index }) => index > flushed);',
     'located.filter(({ index }) => index > flushed).slice(1);',
   ),

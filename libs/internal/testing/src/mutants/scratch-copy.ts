@@ -13,11 +13,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
-import { applyEdit } from '../../../../tools/services/planted-bug.mjs';
-import { findLibrary } from '../../../../tools/services/projects.mjs';
+import { applyEdit } from '../../../../../tools/services/planted-bug.mjs';
+import { findLibrary } from '../../../../../tools/services/projects.mjs';
 import type { PlantedBug } from './planted-bug.ts';
 
-const root = fileURLToPath(new URL('../../../../', import.meta.url));
+const root = fileURLToPath(new URL('../../../../../', import.meta.url));
 /** The paths that are copied from each package. */
 const PARTS = ['package.json', 'src', 'conformance'];
 

@@ -20,7 +20,7 @@ export const SOAK_BUGS: readonly PlantedBug[] = [
     why: 'A late report is accepted after a restart.',
     edits: [
       {
-        file: 'libs/partition/src/snapshot.ts',
+        file: 'libs/internal/state/partition/src/snapshot.ts',
         find: '...(timeline.forgotten > Number.NEGATIVE_INFINITY && { forgotten: timeline.forgotten }),',
         replace: '',
       },

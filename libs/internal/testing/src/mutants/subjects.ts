@@ -32,11 +32,14 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     bugs: [...CORE_BUGS, ...DRIVER_BUGS].toSorted((a, b) =>
       a.id.localeCompare(b.id, 'en', { numeric: true }),
     ),
-    simulator: { file: 'libs/testing/src/raft-simulation/simulate-raft.ts', simulate: 'simulateRaft' },
+    simulator: {
+      file: 'libs/internal/testing/src/raft-simulation/simulate-raft.ts',
+      simulate: 'simulateRaft',
+    },
     scenarios: {
       program: 'libs/raft/conformance/main.ts',
       folders: [
-        fileURLToPath(new URL('../../../raft/testdata', import.meta.url)),
+        fileURLToPath(new URL('../../../../raft/testdata', import.meta.url)),
         ...(otherScenarios === '' ? [] : [otherScenarios]),
       ],
     },
@@ -46,7 +49,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     packages: withDependencies(['testing']),
     bugs: CLUSTER_BUGS,
     simulator: {
-      file: 'libs/testing/src/cluster-simulation/simulate-cluster.ts',
+      file: 'libs/internal/testing/src/cluster-simulation/simulate-cluster.ts',
       simulate: 'simulateCluster',
     },
     cleanSeeds: 10,
@@ -54,7 +57,10 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
   consul: {
     packages: ['kernel', 'hash-ring', 'consul-client', 'testing'],
     bugs: CONSUL_BUGS,
-    simulator: { file: 'libs/testing/src/consul-trial/simulate-consul.ts', simulate: 'simulateConsul' },
+    simulator: {
+      file: 'libs/internal/testing/src/consul-trial/simulate-consul.ts',
+      simulate: 'simulateConsul',
+    },
     cleanSeeds: 3,
   },
   replica: {
@@ -72,7 +78,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     ],
     bugs: [...REPLICA_BUGS, ...SAMPLE_BUGS, ...DELETION_BUGS],
     simulator: {
-      file: 'libs/testing/src/replica-simulation/simulate-replica.ts',
+      file: 'libs/internal/testing/src/replica-simulation/simulate-replica.ts',
       simulate: 'simulateReplica',
     },
     cleanSeeds: 30,
@@ -90,7 +96,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       'testing',
     ],
     bugs: SOAK_BUGS,
-    simulator: { file: 'libs/testing/src/replica-soak/soak-replica.ts', simulate: 'soakHalfDay' },
+    simulator: { file: 'libs/internal/testing/src/replica-soak/soak-replica.ts', simulate: 'soakHalfDay' },
     cleanSeeds: 5,
   },
 };

@@ -1,6 +1,6 @@
 import { systemClock } from '@ringwatch/kernel/system';
 import { expect, test } from 'vitest';
-import { seedList } from '../../../../tools/services/seeds.mjs';
+import { seedList } from '../../../../../tools/services/seeds.mjs';
 import { simulateRaft, type SimulationCounters, type SimulationResult } from './simulate-raft.ts';
 
 const SEEDS = seedList('RAFT_SEEDS', { quick: 10, full: 50 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { seedList } from '../../../../tools/services/seeds.mjs';
+import { seedList } from '../../../../../tools/services/seeds.mjs';
 import { simulateReplica } from './simulate-replica.ts';
 
 const SEEDS = seedList('REPLICA_SEEDS', { quick: 1, full: 16 });

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { seedCount } from '../../../tools/services/seeds.mjs';
+import { seedCount } from '../../../../../tools/services/seeds.mjs';
 import { ALL, expandLink, withMacros, type Link, type LinkContext } from './index.ts';
 import { unknownReferences } from './links.ts';
 import { dashboardSchema, schemaError } from './schema.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { Bench } from './bench.suite.ts';
 import { testRule } from './test-rule.suite.ts';
 

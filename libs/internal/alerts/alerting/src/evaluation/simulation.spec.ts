@@ -1,6 +1,6 @@
 import { ControlState } from '@ringwatch/cluster';
 import { afterEach, expect, test, vi } from 'vitest';
-import { seedList } from '../../../../tools/services/seeds.mjs';
+import { seedList } from '../../../../../../tools/services/seeds.mjs';
 import { DeliveryLedger } from '../delivery/delivery-ledger.ts';
 import type { AlertNotice } from '../rule.ts';
 import { SilenceIndex } from '../silences/silence-index.ts';

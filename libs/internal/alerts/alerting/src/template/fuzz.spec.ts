@@ -2,7 +2,7 @@
 import { randomBelow, type Random } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
-import { caseCount } from '../../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../../tools/services/seeds.mjs';
 import { compileTemplate, TemplateError, type TemplateData } from './template.ts';
 
 type Compile = typeof compileTemplate;

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Fault } from '@ringwatch/kernel';
 import { checkSchemaKeys, DEFAULT_LIMITS, formatSeriesKey } from '@ringwatch/metrics';
-import { caseCount } from '../../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../../tools/services/seeds.mjs';
 import { parseTextfile } from './parse-textfile.ts';
 
 type Parse = (bytes: Buffer) => Map<string, number>;

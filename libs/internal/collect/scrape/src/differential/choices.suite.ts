@@ -1,6 +1,6 @@
 import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import { seedList } from '../../../../tools/services/seeds.mjs';
+import { seedList } from '../../../../../../tools/services/seeds.mjs';
 
 export type Choose = <T>(choices: readonly T[]) => T;
 

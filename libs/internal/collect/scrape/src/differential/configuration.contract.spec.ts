@@ -4,8 +4,8 @@
 import { spawnSync } from 'node:child_process';
 import { parseYamlValues, YamlTree } from '@ringwatch/yaml-tree';
 import { expect, test } from 'vitest';
-import { ensurePrometheusPrograms } from '../../../../tools/services/index.mjs';
-import { importWithBug, type PlantedBug } from '../../../../tools/services/planted-bug.mjs';
+import { ensurePrometheusPrograms } from '../../../../../../tools/services/index.mjs';
+import { importWithBug, type PlantedBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { formatFinding, loadPrometheusConfig } from '../prometheus/prometheus-config.ts';
 import { tempFile } from '../prometheus/side-by-side.suite.ts';
 import { seededChoice, SEEDS } from './choices.suite.ts';

@@ -6,7 +6,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { importWithBug, type PlantedBug } from '../../../../tools/services/planted-bug.mjs';
+import { importWithBug, type PlantedBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { runOurs, runPrometheus, tempFile, WAIT } from '../prometheus/side-by-side.suite.ts';
 import { seededChoice, SEEDS, type Choose } from './choices.suite.ts';
 import { FRAMINGS, randomExposition } from './responses.suite.ts';

@@ -1,7 +1,7 @@
 // @module-tag consul
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { ConsulWatches } from '@ringwatch/consul-client';
-import { startConsul } from '../../../../tools/services/index.mjs';
+import { startConsul } from '../../../../../../tools/services/index.mjs';
 import { discoverConsul, type ConsulDiscoveryOptions } from './consul-discovery.ts';
 import type { Discovery } from '../target.ts';
 

@@ -1,5 +1,5 @@
 /** Objects of every role. Their addresses are only labels: the specs send all scrapes to loopback. */
-import type { Kubernetes } from '../../../../tools/services/index.mjs';
+import type { Kubernetes } from '../../../../../../tools/services/index.mjs';
 
 export const CORE = '/api/v1/namespaces/default';
 const IP = '192.0.2.1';

@@ -7,7 +7,7 @@ import { get } from 'node:https';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
-import { startKubernetes, type Kubernetes } from '../../../../tools/services/index.mjs';
+import { startKubernetes, type Kubernetes } from '../../../../../../tools/services/index.mjs';
 import { loadPrometheusConfig } from '../prometheus/prometheus-config.ts';
 import { expectAgreement, runOurs, serve, tempFile, WAIT } from '../prometheus/side-by-side.suite.ts';
 import { CORE, createObjects, createPod } from './cluster-objects.suite.ts';

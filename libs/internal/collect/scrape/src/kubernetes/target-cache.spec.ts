@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { seedList } from '../../../../tools/services/seeds.mjs';
+import { seedList } from '../../../../../../tools/services/seeds.mjs';
 import { seededChoice, type Choose } from '../differential/choices.suite.ts';
 import { JobTargets } from '../prometheus/job-targets.ts';
 import { loadPrometheusConfig } from '../prometheus/prometheus-config.ts';

@@ -2,7 +2,7 @@
 // @module-tag prometheus
 // @module-tag consul
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { startConsul, startConsulWithAcls } from '../../../../tools/services/index.mjs';
+import { startConsul, startConsulWithAcls } from '../../../../../../tools/services/index.mjs';
 import { expectAgreement, runOurs, serve, tempFile } from './side-by-side.suite.ts';
 
 vi.setConfig({ testTimeout: 120_000 });

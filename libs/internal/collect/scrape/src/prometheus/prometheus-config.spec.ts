@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { caseCount } from '../../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../../tools/services/seeds.mjs';
 import { JobTargets } from './job-targets.ts';
 import { checkAccepted, externalLabelsOf, formatFinding, loadPrometheusConfig } from './prometheus-config.ts';
 import { runOurs, serve, tempFile } from './side-by-side.suite.ts';

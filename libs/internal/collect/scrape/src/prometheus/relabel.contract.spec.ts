@@ -3,7 +3,7 @@
 import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test, vi } from 'vitest';
-import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { storedLabelsOf } from '../target.ts';
 import { loadPrometheusConfig } from './prometheus-config.ts';
 import { compileRelabel, RELABEL_ACTIONS } from './relabel.ts';

@@ -9,7 +9,7 @@ import { silentLogger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { formatSeriesKey, type Labels } from '@ringwatch/metrics';
 import { expect, onTestFinished, vi } from 'vitest';
-import { startPrometheus } from '../../../../tools/services/index.mjs';
+import { startPrometheus } from '../../../../../../tools/services/index.mjs';
 import { Scraper } from '../scraper.ts';
 import type { Scrape } from '../target-series.ts';
 import type { Discovery } from '../target.ts';

@@ -1,7 +1,7 @@
 import { Fault } from '@ringwatch/kernel';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { caseCount } from '../../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../../tools/services/seeds.mjs';
 import type { Labels } from '../labels.ts';
 import { DEFAULT_LIMITS } from '../limits.ts';
 import { packValues, sameReport, type Report } from '../report.ts';

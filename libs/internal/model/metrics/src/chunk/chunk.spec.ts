@@ -3,7 +3,7 @@ import { Fault } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { seedCount } from '../../../../tools/services/seeds.mjs';
+import { seedCount } from '../../../../../../tools/services/seeds.mjs';
 import type { Labels } from '../labels.ts';
 import { packValues, type Report } from '../report.ts';
 import { schemaOf } from '../schema.ts';

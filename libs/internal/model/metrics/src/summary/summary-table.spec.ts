@@ -1,7 +1,7 @@
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { caseCount, seedCount } from '../../../../tools/services/seeds.mjs';
+import { caseCount, seedCount } from '../../../../../../tools/services/seeds.mjs';
 import { madeUpReports } from '../fake.ts';
 import { packValues, type Report } from '../report.ts';
 import { schemaOf } from '../schema.ts';

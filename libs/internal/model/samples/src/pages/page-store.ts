@@ -7,7 +7,7 @@
  *    transaction begins, and concurrent writers never overwrite each other.
  * 4. A write appends pages. A later merge replaces them by the pages that one write would have made.
  *
- * Tested by libs/metrics-store/src/page-store.suite.ts.
+ * Tested by libs/internal/storage/metrics-store/src/page-store.suite.ts.
  */
 import { Fault } from '@ringwatch/kernel';
 import { mergeSeries, type HostSeries, type SampleSeries } from '../sample-series.ts';

@@ -71,7 +71,10 @@ test('the documented page, directory and schema are those that the code writes a
   const pages = pagesOf(EXAMPLE);
   const { schema } = pages[0]!;
   const directory = { entries: withPages([], pages), isFragmented: false, hasLoss: false };
-  const text = readFileSync(new URL('../../../../docs/internals/formats/page.md', import.meta.url), 'utf8');
+  const text = readFileSync(
+    new URL('../../../../../../docs/internals/formats/page.md', import.meta.url),
+    'utf8',
+  );
   const [page, listed, keys] = Array.from(text.matchAll(/```text\n([\da-f\n]+)```/g), ([, hex]) =>
     Buffer.from(hex!.replaceAll('\n', ''), 'hex'),
   ) as [Buffer, Buffer, Buffer];

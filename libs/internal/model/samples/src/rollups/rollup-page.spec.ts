@@ -109,7 +109,7 @@ test('the documented example is the stored format', () => {
     [0, 0, 0, 0, 1, 0],
   );
   const text = readFileSync(
-    new URL('../../../../docs/internals/formats/rollup-page.md', import.meta.url),
+    new URL('../../../../../../docs/internals/formats/rollup-page.md', import.meta.url),
     'utf8',
   );
   const hex = /```text\n([\da-f\n]+)```/.exec(text)![1]!.replaceAll('\n', '');
@@ -148,7 +148,7 @@ test.each<[string, (random: SeededRandom, previous: number) => number]>([
     return rollupsOf(offsetsMs, values);
   });
   for (const rollup of series.flat()) roundSums(rollup, name.includes('counter'));
-  const guide = readFileSync(new URL('../../../../docs/operations/sizing.md', import.meta.url), 'utf8');
+  const guide = readFileSync(new URL('../../../../../../docs/operations/sizing.md', import.meta.url), 'utf8');
   const documented = new RegExp(`${name} \\| ([\\d,]+)`).exec(guide)?.[1];
   expect(documented).toBe(Math.round(pageOf(series).bytes.length / series.length).toLocaleString('en'));
 });

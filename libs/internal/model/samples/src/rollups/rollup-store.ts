@@ -6,7 +6,7 @@
  * 2. A rollup is never replaced by a rollup of fewer samples, so the expiry of samples does not shrink it.
  * 3. A day changes by compare-and-swap, and every operation is idempotent.
  *
- * Tested by rollup-store.spec.ts, and on both stores in libs/query/src/rollups.
+ * Tested by rollup-store.spec.ts, and on both stores in libs/internal/query/query/src/rollups.
  */
 import { Fault } from '@ringwatch/kernel';
 import { isCounter } from '@ringwatch/metrics';

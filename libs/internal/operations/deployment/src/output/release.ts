@@ -41,7 +41,7 @@ export class Release {
   }
 
   readScript(name: string): string {
-    return readFileSync(join(this.root, 'libs/deployment/scripts', name), 'utf8');
+    return readFileSync(join(this.root, 'libs/internal/operations/deployment/scripts', name), 'utf8');
   }
 
   /**

@@ -3,7 +3,7 @@ import { setImmediate as nextTick } from 'node:timers/promises';
 import { sleep } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import * as addresses from './broker-addresses.ts';
 import type { HttpResponse } from './http-request.ts';
 

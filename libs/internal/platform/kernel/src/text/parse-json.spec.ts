@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import { caseCount } from '../../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../../tools/services/seeds.mjs';
 import { Fault } from '../fault.ts';
 import { DEFAULT_JSON_LIMITS, findExceededLimit } from './json-limits.ts';
 import { findSyntaxError } from './json-syntax.ts';

@@ -3,7 +3,7 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { toPlain } from '@ringwatch/metrics';
 import { formatLabels, parseSelector } from '@ringwatch/promql';
 import { describe, expect, test } from 'vitest';
-import { seedList } from '../../../../tools/services/seeds.mjs';
+import { seedList } from '../../../../../../tools/services/seeds.mjs';
 import { StoredSeries } from '../consumers/promql/select-series.ts';
 import { QueryBench, reportOf, RETENTION_SECONDS, type StoreKind } from '../query-bench.suite.ts';
 import { scanTables } from '../sources/windows/scan-tables.ts';

@@ -1,6 +1,6 @@
 import { FakeClock, settle } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
-import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { FROM_RESET, readPartitionFeed, type FeedSource } from './feed/partition-feed.ts';
 
 /** Returns the number of silent replicas, out of five, that the feed tries before it names the partition. */

@@ -2,7 +2,7 @@ import { sleep } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { ReplicaBench } from '@ringwatch/replica/fake';
 import { expect, onTestFinished, test } from 'vitest';
-import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { soleSource } from './feed-source.suite.ts';
 import { LagMonitor } from './lag-monitor.ts';
 import { FROM_RESET, readPartitionFeed, type FeedSource } from './feed/partition-feed.ts';

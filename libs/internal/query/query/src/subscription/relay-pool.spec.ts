@@ -1,7 +1,7 @@
 import { sleep } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
-import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { IDLE } from './feed-messages.ts';
 import { soleSource } from './feed-source.suite.ts';
 import { FROM_RESET, readPartitionFeed, type FeedSource } from './feed/partition-feed.ts';

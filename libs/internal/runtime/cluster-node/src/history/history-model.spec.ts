@@ -7,7 +7,7 @@ import { toPlain } from '@ringwatch/metrics';
 import { loadReport } from '@ringwatch/replica/fake';
 import type { LocalMarks } from '@ringwatch/replica/internal';
 import { expect, test } from 'vitest';
-import { seedList } from '../../../../tools/services/seeds.mjs';
+import { seedList } from '../../../../../../tools/services/seeds.mjs';
 import {
   DAY,
   HistoryBench,

@@ -9,7 +9,7 @@
  * 4. The control state must include every entry that was committed locally before the start. An older state
  *    could lack a copy that this broker holds.
  *
- * Tested by replica-reconciler.spec.ts and by the simulation in libs/testing/src/cluster-simulation.
+ * Tested by replica-reconciler.spec.ts and by the simulation in libs/internal/testing/src/cluster-simulation.
  */
 import type { ControlPort, ControlState } from '@ringwatch/cluster';
 import type { CopyState, CopyTable } from '@ringwatch/cluster/internal';

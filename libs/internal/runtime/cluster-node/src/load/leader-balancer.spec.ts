@@ -5,7 +5,7 @@ import { silentLogger } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { systemClock } from '@ringwatch/kernel/system';
 import { expect, test } from 'vitest';
-import { seedList } from '../../../../tools/services/seeds.mjs';
+import { seedList } from '../../../../../../tools/services/seeds.mjs';
 import { BALANCE_POLICY, LeaderBalancer, type BalancePolicy } from './leader-balancer.ts';
 
 const SEEDS = seedList('BALANCE_SEEDS', { quick: 2, full: 48 });

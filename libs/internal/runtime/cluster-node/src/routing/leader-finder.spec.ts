@@ -4,7 +4,7 @@ import { Fault } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { FEATURE_VERSIONS } from '@ringwatch/kernel/internal/cluster-features';
 import { afterEach, expect, test, vi } from 'vitest';
-import { caseCount } from '../../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../../tools/services/seeds.mjs';
 import { LeaderFinder, Redirect } from './leader-finder.ts';
 import { PartitionDirectory } from './partition-directory.ts';
 

@@ -5,7 +5,7 @@ import { FakeClock } from '@ringwatch/kernel/fake';
 import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
 import { Block, encodeBlock, packValues, schemaOf, type Selection } from '@ringwatch/metrics';
 import { afterEach, expect, test } from 'vitest';
-import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { LinkMonitor } from '../membership/link-monitor.ts';
 import { PeerChannels } from './peer-channels.ts';
 import { Peers } from './peers.ts';

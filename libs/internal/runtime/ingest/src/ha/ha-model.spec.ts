@@ -3,7 +3,7 @@ import { HaTable } from '@ringwatch/cluster/internal';
 import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
-import { importWithBug, type PlantedBug } from '../../../../tools/services/planted-bug.mjs';
+import { importWithBug, type PlantedBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { createCluster, type Sample } from './ha-cluster.suite.ts';
 
 type Cluster = ReturnType<typeof createCluster>;
@@ -137,7 +137,7 @@ test.for<PlantedBug>([
   ['ha-table.ts', '(current.lease?.untilMs ?? timeMs) + marginMs', 'timeMs'],
 ])('the model finds a bug in the table: %s: %s', FULL, async (bug) => {
   const planted = await importWithBug<{ HaTable: typeof HaTable }>(
-    new URL('../../../cluster/src/', import.meta.url),
+    new URL('../../../../state/cluster/src/', import.meta.url),
     bug,
     'ha-table.ts',
   );

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { caseCount } from '../../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../../tools/services/seeds.mjs';
 import { commonFields, consulTokenFields, urlsField } from './common-fields.ts';
 import { configFileFields, readConfigFile } from './config-file.ts';
 import { parseConfig } from './load-config.ts';

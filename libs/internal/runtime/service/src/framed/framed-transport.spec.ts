@@ -8,7 +8,7 @@ import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
 import { lastValueFrom, throwError, toArray } from 'rxjs';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { faultToGrpc } from '../fault-mapping.ts';
 import { encodeRequest } from './frame-bodies.ts';
 import { FrameKind, FrameSocket, HELLO, MARK } from './frame-socket.ts';

@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib';
 import { Fault } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
-import { seedList } from '../../../../tools/services/seeds.mjs';
+import { seedList } from '../../../../../../tools/services/seeds.mjs';
 import type { Bucket } from '../bucket/bucket.ts';
 import { verifyBlock, writeBlock } from '../build/jobs.ts';
 import { toLiveBlock } from '../catalogue/catalogue.ts';

@@ -1,7 +1,7 @@
 import { randomBelow, sleep } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
-import { seedList } from '../../../../tools/services/seeds.mjs';
+import { seedList } from '../../../../../../tools/services/seeds.mjs';
 import type { Bucket } from '../bucket/bucket.ts';
 import type { ByteRange } from '../format/part.ts';
 import { BlockReader } from './block-reader.ts';

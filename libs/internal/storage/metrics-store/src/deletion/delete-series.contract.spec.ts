@@ -8,7 +8,7 @@ import { reportOf } from '@ringwatch/metrics/internal';
 import type { Tombstone } from '@ringwatch/partition/internal/tombstones';
 import { RollupPage } from '@ringwatch/samples/internal';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { testServer } from '../../../../tools/services/index.mjs';
+import { testServer } from '../../../../../../tools/services/index.mjs';
 import { EmbeddedStore } from '../index.ts';
 import { allPages, pointsOf, seriesOf } from '../page-store.suite.ts';
 import { ConfiguredStore } from '../policy/configured-store.ts';

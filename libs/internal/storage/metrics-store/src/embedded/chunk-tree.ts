@@ -8,7 +8,7 @@
  * 3. A window is scanned for expired chunks only when its next chunk expires.
  * 4. lmdb has no checksums, so the serial of a chunk also carries a checksum of its window and host.
  *
- * Tested by embedded-store.spec.ts and libs/metrics-store/src/metrics-store.spec.ts.
+ * Tested by embedded-store.spec.ts and libs/internal/storage/metrics-store/src/metrics-store.spec.ts.
  */
 import { crc32 } from 'node:zlib';
 import type { Clock } from '@ringwatch/kernel';

@@ -2,7 +2,7 @@
  * Copies partitions from one closed embedded store to another, to assemble a store from those of several
  * brokers. Window summaries are not copied, because a restored cluster rebuilds them under its new id.
  *
- * Tested by libs/cluster-node/src/snapshots/snapshots.spec.ts.
+ * Tested by libs/internal/runtime/cluster-node/src/snapshots/snapshots.spec.ts.
  */
 import { Fault } from '@ringwatch/kernel';
 import type { Key, RootDatabase } from 'lmdb';

@@ -3,7 +3,7 @@
  * hides its value without any error. It may also hide its neighbours, and cannot be found again, so a table
  * with such a key is written anew.
  *
- * Tested by libs/sealing/src/window-scrubber.spec.ts.
+ * Tested by libs/internal/storage/sealing/src/window-scrubber.spec.ts.
  */
 import { DAY_MS } from '@ringwatch/samples/internal';
 import type { Database, Key } from 'lmdb';

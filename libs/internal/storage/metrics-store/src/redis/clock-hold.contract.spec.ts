@@ -5,7 +5,7 @@ import { reportOf } from '@ringwatch/metrics/internal';
 import { Keyspace } from '@ringwatch/redis-keyspace';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { testServer } from '../../../../tools/services/index.mjs';
+import { testServer } from '../../../../../../tools/services/index.mjs';
 import { RedisHistory, RedisStore } from '../index.ts';
 
 const server = testServer('redis');

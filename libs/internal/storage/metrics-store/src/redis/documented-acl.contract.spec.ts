@@ -10,13 +10,13 @@ import {
   startRedisCluster,
   startRedisSentinel,
   testServer,
-} from '../../../../tools/services/index.mjs';
+} from '../../../../../../tools/services/index.mjs';
 import { RedisHistory, RedisStore } from '../index.ts';
 import { FOR_A_MINUTE } from '../metrics-store.suite.ts';
 import { commandsOf } from './redis-commands.ts';
 
 const SOON = { timeout: 30_000 };
-const docs = readFileSync(new URL('../../../../docs/operations/redis.md', import.meta.url), 'utf8');
+const docs = readFileSync(new URL('../../../../../../docs/operations/redis.md', import.meta.url), 'utf8');
 /** The second line is for Redis Cluster. */
 const LINES = docs.match(/^ACL SETUSER ringwatch-broker .*/gm) ?? [];
 /** Without a delay, a new replica receives its first copy at once. */

@@ -4,7 +4,7 @@ import { moveHost, RedisHistory, RedisStore, type MovedHost } from '../index.ts'
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { reportOf } from '@ringwatch/metrics/internal';
-import { testServer } from '../../../../tools/services/index.mjs';
+import { testServer } from '../../../../../../tools/services/index.mjs';
 
 const redis = testServer('redis');
 const LOG = 'moved';

@@ -6,7 +6,7 @@
  * checksum. If the destination rejects any report or sample, the host stays in the source.
  * 2. A host that is deleted during the move stays deleted, because each copy carries its log position.
  *
- * Tested by libs/metrics-store/src/redis/move-host.contract.spec.ts.
+ * Tested by libs/internal/storage/metrics-store/src/redis/move-host.contract.spec.ts.
  */
 import { createHash } from 'node:crypto';
 import type { Report } from '@ringwatch/metrics';

@@ -4,7 +4,7 @@ import { chunkWindowStart, Keyspace } from '@ringwatch/redis-keyspace';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { reportOf } from '@ringwatch/metrics/internal';
-import { testServer } from '../../../../tools/services/index.mjs';
+import { testServer } from '../../../../../../tools/services/index.mjs';
 
 const server = testServer('redis');
 const url = server.available ? server.url : '';

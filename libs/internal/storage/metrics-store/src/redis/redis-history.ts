@@ -5,7 +5,7 @@
  * 1. A report is invisible as soon as it expires, although its window lives until its last report expires.
  * 2. A host's metadata records the range of its windows, so reads never scan for keys.
  *
- * Tested by libs/metrics-store/src/metrics-store.contract.spec.ts.
+ * Tested by libs/internal/storage/metrics-store/src/metrics-store.contract.spec.ts.
  */
 import { Fault, SingleFlight } from '@ringwatch/kernel';
 import { justAfter, splitChunks, type MetricSelection, type Report } from '@ringwatch/metrics';

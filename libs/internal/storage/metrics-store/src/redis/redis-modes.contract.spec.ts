@@ -9,7 +9,7 @@ import {
   type Missing,
   type ServerGroup,
   testServer,
-} from '../../../../tools/services/index.mjs';
+} from '../../../../../../tools/services/index.mjs';
 import { describeMetricsStore, FOR_A_MINUTE } from '../metrics-store.suite.ts';
 import { describePageStore, redisPageStore } from '../page-store.suite.ts';
 import { reportOf } from '@ringwatch/metrics/internal';

@@ -5,7 +5,7 @@ import { RedisClient } from '@ringwatch/redis-client';
 import { DAY_MS, dayStartMs } from '@ringwatch/samples/internal';
 import { Redis } from 'ioredis';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { testServer } from '../../../../tools/services/index.mjs';
+import { testServer } from '../../../../../../tools/services/index.mjs';
 import {
   allPages,
   describePageStore,

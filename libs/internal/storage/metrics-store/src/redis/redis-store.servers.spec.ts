@@ -2,7 +2,7 @@
 import { RedisHistory, RedisStore } from '../index.ts';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { startRedis, type Server } from '../../../../tools/services/index.mjs';
+import { startRedis, type Server } from '../../../../../../tools/services/index.mjs';
 import { describeMetricsStore } from '../metrics-store.suite.ts';
 
 const USER = 'older';

@@ -6,7 +6,7 @@
  * 2. Later writes are appended to the window. Once the window has ended it is merged, within a fraction of
  * the time spent writing.
  *
- * Tested by libs/metrics-store/src/redis/redis-history.contract.spec.ts.
+ * Tested by libs/internal/storage/metrics-store/src/redis/redis-history.contract.spec.ts.
  */
 import { LRUCache } from 'lru-cache';
 import { Fault } from '@ringwatch/kernel';

@@ -3,7 +3,7 @@ import { packValues, schemaOf } from '@ringwatch/metrics';
 import { DAY_MS } from '@ringwatch/samples/internal';
 import { Redis } from 'ioredis';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { startRedis, testServer, type Server } from '../../../../tools/services/index.mjs';
+import { startRedis, testServer, type Server } from '../../../../../../tools/services/index.mjs';
 import { redisPageStore, scrapesOf, SetClock, T } from '../page-store.suite.ts';
 import { RedisStore } from '../redis/redis-store.ts';
 import { isStoreFull, lifetimesOf } from './stored-lifetimes.ts';

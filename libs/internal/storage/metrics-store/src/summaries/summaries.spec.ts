@@ -3,7 +3,7 @@ import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { MetricSelection } from '@ringwatch/metrics';
 import { MemoryStore, Summaries, type SummaryWrite } from '../index.ts';
 import { describe, expect, test } from 'vitest';
-import { seedCount } from '../../../../tools/services/seeds.mjs';
+import { seedCount } from '../../../../../../tools/services/seeds.mjs';
 import { MemorySummaryValues } from './memory-summary-values.suite.ts';
 import { reportOf } from '@ringwatch/metrics/internal';
 import { checkSummaries } from './summaries-model.suite.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { loadReport, ReplicaBench } from '../fake.ts';
 import { RefillModel } from './refill-model.suite.ts';
 import { refillReports } from './refill-reports.ts';

@@ -7,7 +7,7 @@
  * 3. A report beyond the retention is not replaced, because the store would drop its new copy.
  * 4. A report that the log has and the store has dropped is logged again, because ingest would skip it.
  *
- * Tested by refill-reports.spec.ts and the simulation in libs/testing/src/replica-simulation.
+ * Tested by refill-reports.spec.ts and the simulation in libs/internal/testing/src/replica-simulation.
  */
 import { Fault } from '@ringwatch/kernel';
 import { encodeBlock, toPlain, type Report } from '@ringwatch/metrics';

@@ -11,7 +11,8 @@
  * 5. Samples are copied like reports, in whole groups.
  * 6. A copy is not masked. Its `asOf` precedes the series deletions of its original, so they cover it.
  *
- * Tested by carry.spec.ts, targets.spec.ts and the simulation in libs/testing/src/replica-simulation.
+ * Tested by carry.spec.ts, targets.spec.ts and the simulation in
+ * libs/internal/testing/src/replica-simulation.
  */
 import type { Selection } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';

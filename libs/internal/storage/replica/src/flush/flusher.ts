@@ -10,7 +10,7 @@
  * 4. With several targets, each receives the reports of its own hosts and all deletions. If one blocks
  *    trimming, its reports are carried forward (`Carrier`) and it resumes at the copies.
  *
- * Tested by the simulation in libs/testing/src/replica-simulation.
+ * Tested by the simulation in libs/internal/testing/src/replica-simulation.
  */
 import { assert, backoffMs, Fault, sleep, toFault } from '@ringwatch/kernel';
 import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';

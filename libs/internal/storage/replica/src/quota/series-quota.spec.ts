@@ -4,7 +4,7 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { Holdings, Shares, UNKNOWN_CLIENT } from '@ringwatch/kernel/internal/shares';
 import { HostSamples } from '@ringwatch/samples';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { seedList } from '../../../../tools/services/seeds.mjs';
+import { seedList } from '../../../../../../tools/services/seeds.mjs';
 import { MemoryTarget, ReplicaBench } from '../fake.ts';
 import { estimateHostBytes } from './host-owners.ts';
 import { estimateSeriesBytes, SeriesBudget, type SeriesUsage } from './series-budget.ts';

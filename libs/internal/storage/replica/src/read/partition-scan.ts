@@ -1,7 +1,7 @@
 /**
  * The scan of reports. The parts of a host together hold the same reports as `RecentQuery.range` returns.
  *
- * Tested by the contract suite of the read port in libs/query.
+ * Tested by the contract suite of the read port in libs/internal/query/query.
  */
 import type { StoredChunks } from '@ringwatch/metrics/internal';
 import type { HostRecord } from '@ringwatch/partition';

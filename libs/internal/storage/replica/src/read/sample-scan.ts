@@ -2,7 +2,7 @@
  * The scan of imported samples. The parts of a host together hold every acknowledged sample in the range. A
  * sample may be in several parts, and the earliest part wins.
  *
- * Tested by samples.spec.ts and the simulation in libs/testing/src/replica-simulation.
+ * Tested by samples.spec.ts and the simulation in libs/internal/testing/src/replica-simulation.
  */
 import type { HostRecord } from '@ringwatch/partition';
 import type { PageRange, SampleSeries, StoredPage, StoredPages } from '@ringwatch/samples';

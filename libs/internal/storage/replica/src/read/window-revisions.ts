@@ -2,7 +2,7 @@
  * Records when the reports or samples of each 10-minute window last changed on this replica, so that caches
  * can be validated. Revisions are neither replicated nor persisted: compare only those of one `generation`.
  *
- * Tested by the model test in libs/query/src/cache.
+ * Tested by the model test in libs/internal/query/query/src/cache.
  */
 import type { SampleBlock } from '@ringwatch/partition/internal';
 import { blockIn, type RetainedEntry } from '../log/retained-log.ts';

@@ -3,7 +3,7 @@ import type { Bucket } from '@ringwatch/history-blocks';
 import { randomBelow, silentLogger, sleep } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
-import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { OwnerChallenges } from './owner-challenges.ts';
 
 const FOREIGN_OBJECT = 'challenges/notes.txt';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { refreshRange, type LoadedRange, type RangeRequest } from './range-refresh.ts';
 
 const STEP = 15;

@@ -2,7 +2,7 @@ import { Fault } from '@ringwatch/kernel';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
-import { seedCount } from '../../../../tools/services/seeds.mjs';
+import { seedCount } from '../../../../../../tools/services/seeds.mjs';
 import { mayHoldDashboards, readDashboardFile } from '../index.ts';
 import { importJson, SAMPLE, SAMPLE_V2 } from '../samples.suite.ts';
 

@@ -2,7 +2,7 @@
 import { Fault } from '@ringwatch/kernel';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { seedCount } from '../../../../tools/services/seeds.mjs';
+import { seedCount } from '../../../../../../tools/services/seeds.mjs';
 import { appearanceOf, framesOf, keyOfTitle, readingsOf, styleFrames, transformFrames } from '../index.ts';
 import { importJson as read, SAMPLE } from '../samples.suite.ts';
 

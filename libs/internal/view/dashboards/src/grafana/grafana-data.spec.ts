@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import type { DataFrame, DataTransformerInfo } from '@grafana/data';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { caseCount } from '../../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../../tools/services/seeds.mjs';
 import type { Frame } from '../data/frame.ts';
 import { framesOf, reduceCells, secondsOf, transformFrames } from '../index.ts';
 import { importJson } from '../samples.suite.ts';

@@ -1,6 +1,6 @@
 /** No option is dropped in silence. The published dashboards in `ECOSYSTEM_DIR` extend the test. */
 import { expect, test } from 'vitest';
-import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { CORPUS_DIR, readCorpus, SAMPLE, SAMPLE_V2, importJson } from '../samples.suite.ts';
 import { convertGrafana } from './convert.ts';
 import { Option } from './option.ts';

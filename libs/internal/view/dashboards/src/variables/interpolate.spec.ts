@@ -1,8 +1,8 @@
 import { compileMatcher, parse, selectorsOf } from '@ringwatch/promql';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { caseCount } from '../../../../tools/services/seeds.mjs';
-import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
+import { caseCount } from '../../../../../../tools/services/seeds.mjs';
+import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { interpolateQuery, interpolateText, type Selection } from './interpolate.ts';
 import { withMacros } from './macros.ts';
 

@@ -2,7 +2,7 @@
 import { randomBelow, type Random } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { afterEach, expect, test, vi } from 'vitest';
-import { seedCount } from '../../../../tools/services/seeds.mjs';
+import { seedCount } from '../../../../../../tools/services/seeds.mjs';
 import type { ServerFrame } from '../frame.ts';
 import { FrameOrder } from './frame-order.ts';
 import { Link, report, update } from './link.suite.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { importWithBug } from '../../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { Link, report, update } from './link.suite.ts';
 import { COPY_BYTES_PER_SECOND, LOSSY_COPY_BYTES_PER_SECOND } from './redundancy.ts';
 

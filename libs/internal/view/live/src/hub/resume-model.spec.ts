@@ -4,7 +4,7 @@
  */
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { afterEach, expect, test, vi } from 'vitest';
-import { caseCount } from '../../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../../tools/services/seeds.mjs';
 import { LiveChannel } from '../channel.ts';
 import type { Position, ServerFrame, SubscribeFrame } from '../frame.ts';
 import { CONFLATE_FROM_BYTES } from '../limits.ts';

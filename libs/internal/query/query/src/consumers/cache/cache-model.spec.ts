@@ -1,6 +1,6 @@
 import { PartitionState } from '@ringwatch/partition';
 import { afterEach, expect, test, vi } from 'vitest';
-import { seedCount } from '../../../../../tools/services/seeds.mjs';
+import { seedCount } from '../../../../../../../tools/services/seeds.mjs';
 import type { PartitionReader } from '../../port/partition-reader.ts';
 import type { RevisionsBatch } from '../../port/revision-batch.ts';
 import { CacheModel } from './cache-model.suite.ts';

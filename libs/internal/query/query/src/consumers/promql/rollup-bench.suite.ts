@@ -13,7 +13,7 @@ import { formatLabels, type Series } from '@ringwatch/promql';
 import type { StorageTarget } from '@ringwatch/replica';
 import { SealedStore } from '@ringwatch/sealing';
 import { onTestFinished } from 'vitest';
-import { testServer } from '../../../../../tools/services/index.mjs';
+import { testServer } from '../../../../../../../tools/services/index.mjs';
 import type { PartitionReader } from '../../port/partition-reader.ts';
 import type { StepRange } from '../cache/range-plan.ts';
 import { TypedBench } from '../typed/typed-bench.suite.ts';

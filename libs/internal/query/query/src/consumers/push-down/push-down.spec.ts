@@ -4,7 +4,7 @@ import { QueryRequest } from '@ringwatch/contracts';
 import { toFault } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { describe, expect, test } from 'vitest';
-import { caseCount, seedList } from '../../../../../tools/services/seeds.mjs';
+import { caseCount, seedList } from '../../../../../../../tools/services/seeds.mjs';
 import { QueryBench, reportOf } from '../../query-bench.suite.ts';
 import { submitSamples, type Sample } from '../../sample-bench.suite.ts';
 import type { QueryThread } from '../../thread/query-thread.ts';

@@ -4,7 +4,7 @@ import { builtInRule, digestAlert, type RuleQuery, type RuleQueryResult } from '
 import { toFault } from '@ringwatch/kernel';
 import { controlEntry } from '@ringwatch/partition';
 import { expect, test } from 'vitest';
-import { seedList } from '../../../../../tools/services/seeds.mjs';
+import { seedList } from '../../../../../../../tools/services/seeds.mjs';
 import type { QueryThread } from '../../thread/query-thread.ts';
 import { PushingCluster } from '../push-down/pushing-cluster.suite.ts';
 import { DISRUPTIONS, IsolationScenario, SENDER } from './rule-isolation.suite.ts';

@@ -1,7 +1,7 @@
 import { TopHostsRequest } from '@ringwatch/contracts';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { describe, expect, test } from 'vitest';
-import { caseCount, seedList } from '../../../../../tools/services/seeds.mjs';
+import { caseCount, seedList } from '../../../../../../../tools/services/seeds.mjs';
 import { reportOf } from '../../query-bench.suite.ts';
 import { DAY, HOUR, minutely, TypedBench } from './typed-bench.suite.ts';
 

@@ -4,7 +4,7 @@ import type { ReadRequest, StreamMetricsEvent } from '@ringwatch/contracts';
 import { parseSelector } from '@ringwatch/promql';
 import type { Missing, Replica } from '@ringwatch/replica';
 import { describe, expect, test } from 'vitest';
-import { seedCount } from '../../../../../tools/services/seeds.mjs';
+import { seedCount } from '../../../../../../../tools/services/seeds.mjs';
 import { readHostPage } from '../../consumers/typed/host-listings.ts';
 import { reduceSteps } from '../../consumers/typed/step-engine.ts';
 import { HOUR, TypedBench } from '../../consumers/typed/typed-bench.suite.ts';

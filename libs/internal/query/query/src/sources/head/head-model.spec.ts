@@ -1,7 +1,7 @@
 import { PartitionState } from '@ringwatch/partition';
 import { Origin, PartitionHead } from '@ringwatch/series-index';
 import { afterEach, expect, test, vi } from 'vitest';
-import { seedCount } from '../../../../../tools/services/seeds.mjs';
+import { seedCount } from '../../../../../../../tools/services/seeds.mjs';
 import { Planner } from '../../select/planner.ts';
 import type { FeedEvent } from './feed-protocol.ts';
 import { FeedWriter } from './feed-writer.ts';

@@ -3,7 +3,7 @@ import { Fault } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { parseSelector } from '@ringwatch/promql';
 import { expect, test } from 'vitest';
-import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../../../tools/services/planted-bug.mjs';
 import { RollupBench } from '../../consumers/promql/rollup-bench.suite.ts';
 import { minutely } from '../../consumers/typed/typed-bench.suite.ts';
 import type { PartitionReader } from '../../port/partition-reader.ts';

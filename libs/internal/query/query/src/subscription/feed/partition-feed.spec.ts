@@ -7,7 +7,7 @@ import { decodeBlock, LIMITS_CEILING, SchemaTable } from '@ringwatch/metrics';
 import { loadReport, MemoryTarget, ReplicaBench } from '@ringwatch/replica/fake';
 import { HostSamples, type SampleCounts } from '@ringwatch/samples';
 import { expect, test } from 'vitest';
-import { caseCount } from '../../../../../tools/services/seeds.mjs';
+import { caseCount } from '../../../../../../../tools/services/seeds.mjs';
 import { BROKERS, FaultyCluster } from '../../port/routing/faulty-cluster.suite.ts';
 import { relayEvents, relaySamples } from '../relay-events.ts';
 import { serveSubscription, type SubscriptionSource } from '../subscription-stream.ts';

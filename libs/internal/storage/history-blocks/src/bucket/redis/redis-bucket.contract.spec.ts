@@ -12,12 +12,12 @@ import {
   startRedisSentinel,
   type Server,
   type ServerGroup,
-} from '../../../../../tools/services/index.mjs';
+} from '../../../../../../../tools/services/index.mjs';
 import type { RedisBucketAddress } from '../bucket-address.ts';
 import { bucketContract, failAfter, LARGE, openForTest, readText } from '../bucket.suite.ts';
 import { ABANDONED_MS, RedisBucket } from './redis-bucket.ts';
 
-const MANUAL = new URL('../../../../../docs/operations/redis.md', import.meta.url);
+const MANUAL = new URL('../../../../../../../docs/operations/redis.md', import.meta.url);
 const THREE_PIECES = LARGE.subarray(0, 300_000);
 const ABC = [Buffer.from('abc')];
 

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { systemClock } from '@ringwatch/kernel/system';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startSeaweedFs, type SeaweedFs } from '../../../../../tools/services/index.mjs';
+import { startSeaweedFs, type SeaweedFs } from '../../../../../../../tools/services/index.mjs';
 import type { S3Address } from '../bucket-address.ts';
 import { bucketContract, failAfter, LARGE, openForTest, readText } from '../bucket.suite.ts';
 import { S3Bucket } from './s3-bucket.ts';

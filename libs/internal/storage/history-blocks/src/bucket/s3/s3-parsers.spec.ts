@@ -2,8 +2,8 @@
 import { Fault, randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
-import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
-import { seedList } from '../../../../../tools/services/seeds.mjs';
+import { importWithBug } from '../../../../../../../tools/services/planted-bug.mjs';
+import { seedList } from '../../../../../../../tools/services/seeds.mjs';
 import { parseS3Credentials, readS3Credentials } from './s3-credentials.ts';
 import { parseListing } from './s3-xml.ts';
 

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { DroppingProxy } from '@ringwatch/kernel/internal/dropping-proxy';
 import { expect, onTestFinished, test } from 'vitest';
-import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
+import { importWithBug } from '../../../../../../../tools/services/planted-bug.mjs';
 import { LARGE, readText } from '../bucket.suite.ts';
 import { READ_DEADLINE_MS } from '../read-breaker.ts';
 import * as product from './s3-bucket.ts';
