@@ -222,9 +222,13 @@ export class PartitionHead<T extends Origin = Origin> {
   /** The number of series that were removed, or have no sample since the time that `sinceMsOf` returns. */
   countUnused(sinceMsOf: (origin: T) => number): number {
     const sinceMs = this.origins.map((origin) => (origin.isRemoved ? Infinity : sinceMsOf(origin)));
+    const times = this.#times;
     let count = 0;
-    for (let id = 0; id < this.index.size; id++)
-      if (!this.mayHaveSamples(id, sinceMs[this.index.ownerOf(id)] as number, Infinity)) count++;
+    for (let id = 0; id < this.index.size; id++) {
+      const startMs = sinceMs[this.index.ownerOf(id)] as number;
+      const isObserved = (times[id * TIMES.width + TIMES.lastMs] as number) >= startMs;
+      if (!isObserved && !this.mayHaveSamples(id, startMs, Infinity)) count++;
+    }
     return count;
   }
 

@@ -1,5 +1,5 @@
 /**
- * The memory of neighbouring slots. Row i has the i-th sample of each slot, so that a scrape writes
+ * The times of neighbouring slots. Row i has the i-th sample of each slot, so that a scrape writes
  * consecutive memory. An offset is twice the distance of a stamp from the first time of its slot.
  *
  * The series of one target have equal offsets, so a page stores one offset per row until two slots disagree.
@@ -9,12 +9,11 @@ import type { SampleList } from './sample-buffer.ts';
 
 export const PAGE_BITS = 6;
 export const PAGE_SLOTS = 1 << PAGE_BITS;
-const PAGE_CELLS = PAGE_SLOTS * CHUNK_SAMPLES;
+export const PAGE_CELLS = PAGE_SLOTS * CHUNK_SAMPLES;
 /** The size of a new page. */
-export const PAGE_BYTES = PAGE_CELLS * 8 + CHUNK_SAMPLES * 5;
+export const PAGE_BYTES = CHUNK_SAMPLES * 5;
 
 export class SlotPage {
-  readonly #values = new Float64Array(PAGE_CELLS);
   readonly #rowOffsets = new Int32Array(CHUNK_SAMPLES);
   /** The number of slots that have a sample in each row. */
   readonly #rowUsers = new Uint8Array(CHUNK_SAMPLES);
@@ -22,9 +21,8 @@ export class SlotPage {
   #cellOffsets: Int32Array | undefined;
 
   /** @returns the bytes by which the page has grown. */
-  set(slot: number, row: number, offset: number, value: number): number {
+  set(slot: number, row: number, offset: number): number {
     const cell = cellOf(slot, row);
-    this.#values[cell] = value;
     if (this.#cellOffsets !== undefined) {
       this.#cellOffsets[cell] = offset;
       return 0;
@@ -40,9 +38,8 @@ export class SlotPage {
     return this.#cellOffsets.byteLength;
   }
 
-  /** Appends the `count` samples of a slot to `list`, from the newest sample up to `neededMs` on. */
+  /** Appends the stamps of a slot with `count` samples to `list`, from the newest up to `neededMs` on. */
   list(slot: number, count: number, firstMs: number, neededMs: number, list: SampleList): void {
-    const values = this.#values;
     const column = cellOf(slot, 0);
     const isByCell = this.#cellOffsets !== undefined;
     const offsets = this.#cellOffsets ?? this.#rowOffsets;
@@ -51,12 +48,10 @@ export class SlotPage {
     let row = firstMs > neededMs ? 0 : count - 1;
     while (row > 0 && firstMs + (offsets[firstOffset + (row << shift)] as number) / 2 > neededMs) row--;
     list.reserve(count - row);
-    const { stamps, values: listed } = list;
+    const { stamps } = list;
     let { length } = list;
-    for (; row < count; row++, length++) {
+    for (; row < count; row++, length++)
       stamps[length] = firstMs + (offsets[firstOffset + (row << shift)] as number) * 0.5;
-      listed[length] = values[column + (row << PAGE_BITS)] as number;
-    }
     list.length = length;
   }
 
@@ -74,6 +69,6 @@ export class SlotPage {
   }
 }
 
-function cellOf(slot: number, row: number): number {
+export function cellOf(slot: number, row: number): number {
   return (row << PAGE_BITS) | (slot & (PAGE_SLOTS - 1));
 }

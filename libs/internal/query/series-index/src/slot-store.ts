@@ -2,6 +2,7 @@
 import { CHUNK_SAMPLES } from './chunk-store.ts';
 import type { SampleList } from './sample-buffer.ts';
 import { PAGE_BITS, PAGE_BYTES, PAGE_SLOTS, SlotPage } from './slot-page.ts';
+import { SlotValues } from './slot-values.ts';
 import { withCapacity } from './with-capacity.ts';
 
 const SERIES_BYTES = 13;
@@ -10,6 +11,7 @@ const SLOT_MS_MAX = 2 ** 30 - 1;
 
 export class SlotStore {
   readonly #pages: SlotPage[] = [];
+  readonly #values = new SlotValues();
   readonly #free: number[] = [];
   #pageBytes = 0;
   /** By series id. A series has a slot exactly while its count is positive. */
@@ -18,7 +20,7 @@ export class SlotStore {
   #firstsMs = new Float64Array(0);
 
   get bytes(): number {
-    return this.#pageBytes + this.#counts.length * SERIES_BYTES;
+    return this.#pageBytes + this.#values.bytes + this.#counts.length * SERIES_BYTES;
   }
 
   reserve(id: number): void {
@@ -46,7 +48,8 @@ export class SlotStore {
     const slot = this.#slots[id] as number;
     const page = this.#pageOf(slot);
     const offset = 2 * (stamp - (this.#firstsMs[id] as number));
-    this.#pageBytes += page.set(slot, count, offset, value);
+    this.#pageBytes += page.set(slot, count, offset);
+    this.#values.set(slot, count, value);
     this.#counts[id] = count + 1;
   }
 
@@ -55,7 +58,9 @@ export class SlotStore {
     const count = this.countOf(id);
     if (count === 0) return;
     const slot = this.#slots[id] as number;
+    const at = list.length;
     this.#pageOf(slot).list(slot, count, this.#firstsMs[id] as number, neededMs, list);
+    this.#values.copy(slot, count - (list.length - at), count, list.values, at);
   }
 
   /** The next series that needs a slot gets this one. */
@@ -63,6 +68,7 @@ export class SlotStore {
     if (this.#counts[id] === 0) return;
     const slot = this.#slots[id] as number;
     this.#pageOf(slot).release(this.countOf(id));
+    this.#values.release(slot);
     this.#free.push(slot);
     this.#counts[id] = 0;
   }
@@ -76,6 +82,7 @@ export class SlotStore {
       const first = this.#pages.length * PAGE_SLOTS;
       this.#pages.push(new SlotPage());
       this.#pageBytes += PAGE_BYTES;
+      this.#values.reserve(first + PAGE_SLOTS);
       for (let slot = first + PAGE_SLOTS - 1; slot >= first; slot--) this.#free.push(slot);
     }
     this.#slots[id] = this.#free.pop() as number;
