@@ -17,6 +17,7 @@ import {
   type Segment,
 } from './block-index.ts';
 import { encodeClock, encodeValues } from './chunks.ts';
+import { ClockDigests } from './clock-digests.ts';
 import { encodeDocument, type ByteRange } from './part.ts';
 import {
   columnOf,
@@ -47,6 +48,7 @@ export class BlockWriter {
   readonly #pages: (Omit<PageBounds, keyof ByteRange> & { readonly part: Buffer })[] = [];
   /** By the digest of their content. */
   readonly #clocks = new Map<string, ClockRef>();
+  readonly #clockDigests = new ClockDigests();
   readonly #hosts = new Map<string, HostSpan>();
   readonly #postings = new Map<string, Map<string, number[]>>();
 
@@ -101,9 +103,8 @@ export class BlockWriter {
 
   #addClock(id: SeriesId, rows: Rows): ClockRef {
     const { times } = rows;
-    const hash = createHash('sha256').update(times);
-    for (let i = 0; i < VALUE_TYPES[id.valueType].shared; i++) hash.update(columnOf(rows, i));
-    const digest = id.origin + hash.digest('base64');
+    const shared = Array.from({ length: VALUE_TYPES[id.valueType].shared }, (_, i) => columnOf(rows, i));
+    const digest = id.origin + this.#clockDigests.digestOf(id.hostId, times, shared);
     const known = this.#clocks.get(digest);
     if (known !== undefined) return known;
     const firstMs = Math.floor((times[0] as number) * msPerUnit(id.origin));
