@@ -32,7 +32,8 @@ export interface PlainReport {
 /** Encodes one value per key of the schema, in the schema's order. NaN means absent. */
 export function packValues(values: readonly number[]): Buffer {
   const packed = Buffer.allocUnsafe(values.length * 8);
-  for (let i = 0; i < values.length; i++) packed.writeDoubleLE(values[i] as number, i * 8);
+  const view = new DataView(packed.buffer, packed.byteOffset, packed.length);
+  for (let i = 0; i < values.length; i++) view.setFloat64(i * 8, values[i] as number, true);
   return packed;
 }
 

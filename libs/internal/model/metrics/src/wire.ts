@@ -88,7 +88,7 @@ function wireBytes({ hostId, labels = NO_LABELS, values }: Report): number {
 }
 
 function wireKeyBytes({ keys }: Schema): number {
-  return keys.reduce((sum, key) => sum + 4 + Buffer.byteLength(key), SCHEMA_HASH_BYTES + 8);
+  return SCHEMA_HASH_BYTES + 8 + 4 * keys.length + Buffer.byteLength(keys.join(''));
 }
 
 /**

@@ -28,14 +28,14 @@ export function releaseMemory(): void {
  * in a mostly idle process.
  */
 export function preferMemory(): void {
-  for (const flag of ['--optimize-for-size', '--no-opt', '--no-maglev', '--no-sparkplug']) {
+  for (const flag of ['--optimize-for-size', '--no-opt', '--no-maglev']) {
     setFlagsFromString(flag);
   }
 }
 
 /** Reverses {@link preferMemory}. */
 export function enableCompilers(): void {
-  for (const flag of ['--no-optimize-for-size', '--opt', '--sparkplug']) setFlagsFromString(flag);
+  for (const flag of ['--no-optimize-for-size', '--opt']) setFlagsFromString(flag);
   // Maglev is off by default in older V8 versions.
   if (Number.parseInt(process.versions.node, 10) >= 24) setFlagsFromString('--maglev');
 }

@@ -1,4 +1,5 @@
 /** The sources of extra series that are read for every report. A kernel may lack any of their files. */
+import { existsSync } from 'node:fs';
 import type { HostPaths } from '../host-paths.ts';
 import { addArcstats } from '../proc/arcstats.ts';
 import { addFileNr } from '../proc/file-nr.ts';
@@ -18,7 +19,14 @@ export function cheapSources(
 ): ReadonlyMap<string, Source> {
   const sources = new Map<string, Source>();
   const add = (name: string, path: string, parse: Parser): void => {
-    sources.set(name, (samples) => parse(ifPresent(() => readText(path)) ?? '', samples));
+    let wasAbsent = false;
+    sources.set(name, (samples) => {
+      // The error of a failed read costs more than most reads.
+      if (wasAbsent && !existsSync(path)) return;
+      const text = ifPresent(() => readText(path));
+      wasAbsent = text === undefined;
+      parse(text ?? '', samples);
+    });
   };
   for (const resource of PRESSURE_RESOURCES)
     add(`pressure/${resource}`, `${proc}/pressure/${resource}`, (text, samples) =>

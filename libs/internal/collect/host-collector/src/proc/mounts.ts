@@ -54,6 +54,23 @@ export interface Space {
 
 /** @param withServed whether to include network and FUSE file systems. */
 export function parseMounts(text: string, withServed = false): readonly Mount[] {
+  return withServed ? selectAllMounts(text) : selectLocalMounts(text);
+}
+
+const selectAllMounts = whileUnchanged((text) => selectMounts(text, true));
+const selectLocalMounts = whileUnchanged((text) => selectMounts(text, false));
+const parseInitMounts = whileUnchanged(visibleMounts);
+
+/** Reuses the last result. A container host has hundreds of mounts, which rarely change between reports. */
+function whileUnchanged<T>(parse: (text: string) => T): (text: string) => T {
+  let last: { readonly text: string; readonly result: T } | undefined;
+  return (text) => {
+    if (last?.text !== text) last = { text, result: parse(text) };
+    return last.result;
+  };
+}
+
+function selectMounts(text: string, withServed: boolean): readonly Mount[] {
   const visible = visibleMounts(text);
   const byDevice = new Map<string, Mount>();
   for (const mount of visible.values()) {
@@ -79,7 +96,7 @@ export function withoutSandbox(mounts: readonly Mount[], readInitMounts: () => s
   } catch {
     // `hidepid` hides process 1. The mounts then count as writable, which suppresses no disk alert.
   }
-  const ofInit = visibleMounts(text);
+  const ofInit = parseInitMounts(text);
   const writable = [...ofInit.values()].filter(({ isReadOnly }) => !isReadOnly);
   const writableDevices = new Set(writable.map(({ device }) => device));
   return mounts.map((mount) => {

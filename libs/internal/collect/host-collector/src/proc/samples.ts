@@ -2,7 +2,8 @@
  * The values that the `/proc` parsers collect, by series key. Parsers are pure functions of the file's text,
  * and skip any line or field whose format they do not recognize.
  */
-import { formatSeriesKey, type Labels } from '@ringwatch/metrics';
+import type { Labels } from '@ringwatch/metrics';
+import { seriesKeyOf } from './series-keys.ts';
 
 export class Samples {
   readonly values = new Map<string, number>();
@@ -10,7 +11,7 @@ export class Samples {
   /** Adds a value if it is finite. Counter names end in `_total`. */
   add(name: string, value: number, labels?: Labels): void {
     if (Number.isFinite(value))
-      this.values.set(labels === undefined ? name : formatSeriesKey(name, labels), value);
+      this.values.set(labels === undefined ? name : seriesKeyOf(name, labels), value);
   }
 }
 
@@ -18,6 +19,6 @@ export class Samples {
 export function fieldsOf(text: string): string[][] {
   return text
     .split('\n')
-    .map((line) => line.split(/[ \t\r]+/).filter((field) => field !== ''))
-    .filter((fields) => fields.length > 0);
+    .map((line) => line.match(/[^ \t\r]+/g))
+    .filter((fields) => fields !== null);
 }

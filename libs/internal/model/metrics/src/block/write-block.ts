@@ -112,8 +112,9 @@ function writeRecord(block: Buffer, at: number, report: Report, schema: number, 
 
 /** Replaces every NaN with the canonical one. NaN bit patterns vary between CPUs and languages. */
 function canonicalizeNaNs(block: Buffer, from: number, end: number): void {
+  const view = new DataView(block.buffer, block.byteOffset, block.length);
   for (let at = from; at < end; at += 8) {
-    if (!Number.isNaN(block.readDoubleLE(at))) continue;
+    if (!Number.isNaN(view.getFloat64(at, true))) continue;
     block.writeUInt32LE(0, at);
     block.writeUInt32LE(ABSENT_HIGH, at + 4);
   }
