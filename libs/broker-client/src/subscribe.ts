@@ -126,7 +126,7 @@ class Connection {
   readonly #call: ClientReadableStream<SubscribeEvent>;
   readonly #silenceMaxMs: number;
   readonly #clock: Clock;
-  readonly #schemas = new SchemaTable(SCHEMAS_MAX);
+  readonly #schemas = new SchemaTable(SCHEMAS_MAX, undefined, { sharesKeys: true });
   readonly #stop: () => void;
   /** By partition; kept for the next connection. */
   readonly #cursors: Map<number, Cursor>;
@@ -146,7 +146,12 @@ class Connection {
     this.#client =
       options.createClient?.(broker, credentials) ??
       new MonitorServiceClient(broker, credentials, CHANNEL_OPTIONS);
-    this.#call = this.#client.subscribe({ cursors: [...cursors.values()], blocks: true, samples });
+    this.#call = this.#client.subscribe({
+      cursors: [...cursors.values()],
+      blocks: true,
+      samples,
+      sharesKeys: true,
+    });
     const abort = (): void => this.#call.cancel();
     signal.addEventListener('abort', abort, { once: true });
     this.#stop = () => signal.removeEventListener('abort', abort);

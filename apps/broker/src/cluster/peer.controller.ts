@@ -31,7 +31,7 @@ const FORWARDED_KEY_BYTES_MAX = 64 * 1024 * 1024;
 @Controller()
 export class PeerController {
   /** Shared by all streams, so that a peer's new stream validates no known schema again. */
-  readonly #schemas = new SchemaTable(FORWARDED_SCHEMAS_MAX, FORWARDED_KEY_BYTES_MAX);
+  readonly #schemas = new SchemaTable(FORWARDED_SCHEMAS_MAX, FORWARDED_KEY_BYTES_MAX, { sharesKeys: true });
 
   constructor(
     @Inject(ReplicaSet) private readonly partitions: Pick<ReplicaSet, 'partitionOf' | 'replica'>,

@@ -42,3 +42,5 @@ export {
   type Rollup,
 } from './summary/rollup.ts';
 export { declaredLifetime, LIFETIME_HEADER_BYTES, withChunkLifetime } from './chunk/chunk-lifetime.ts';
+export { readSharedLabels } from './block/shared-labels.ts';
+export { KeyPool } from './key-pool.ts';

@@ -8,6 +8,7 @@
 import { createHash } from 'node:crypto';
 import { checkIntegers, Fault } from '@ringwatch/kernel';
 import { isCanonicalKey } from './canonical-keys.ts';
+import { KEY_OVERHEAD_BYTES, KeyPool } from './key-pool.ts';
 import { SCHEMA_BYTES_MAX, type Limits } from './limits.ts';
 import { preview } from './plain-text.ts';
 
@@ -102,14 +103,20 @@ export function checkKeyLength(key: string, limits: Limits): void {
 /** An LRU cache of schemas by hash, bounded by count and by the memory of their keys. */
 export class SchemaTable {
   readonly #byHash = new Map<string, Schema>();
+  readonly #pool: KeyPool | undefined;
   #keyBytes = 0;
 
-  /** @throws {Fault} `invalid_argument` if a bound is not a positive integer. */
+  /**
+   * @param sharesKeys whether a key of several schemas is held and counted once, which suits a fleet.
+   * @throws {Fault} `invalid_argument` if a bound is not a positive integer.
+   */
   constructor(
     readonly capacity = 100_000,
     readonly keyBytesMax = 32 * 1024 * 1024,
+    { sharesKeys = false }: { readonly sharesKeys?: boolean } = {},
   ) {
     checkIntegers({ capacity, keyBytesMax }, { capacity: { min: 1 }, keyBytesMax: { min: 1 } });
+    this.#pool = sharesKeys ? new KeyPool() : undefined;
   }
 
   get(hash: string): Schema | undefined {
@@ -124,20 +131,21 @@ export class SchemaTable {
   intern(schema: Schema): Schema {
     const known = this.get(schema.hash);
     if (known !== undefined) return known;
-    this.#byHash.set(schema.hash, schema);
+    const held =
+      this.#pool === undefined ? schema : { hash: schema.hash, keys: this.#pool.acquire(schema.keys) };
+    this.#byHash.set(held.hash, held);
     this.#keyBytes += keyBytesOf(schema);
     for (const oldest of this.#byHash.values()) {
-      if (this.#byHash.size <= this.capacity && this.#keyBytes <= this.keyBytesMax) break;
-      if (oldest === schema) break;
+      const keyBytes = this.#pool?.bytes ?? this.#keyBytes;
+      if (this.#byHash.size <= this.capacity && keyBytes <= this.keyBytesMax) break;
+      if (oldest === held) break;
       this.#byHash.delete(oldest.hash);
       this.#keyBytes -= keyBytesOf(oldest);
+      this.#pool?.release(oldest.keys);
     }
-    return schema;
+    return held;
   }
 }
-
-/** Estimated memory overhead of a key, in addition to its characters. */
-const KEY_OVERHEAD_BYTES = 32;
 
 /** Estimates the memory of a schema's keys, in bytes. */
 export function keyBytesOf({ keys }: Schema): number {

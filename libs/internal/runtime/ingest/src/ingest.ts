@@ -76,7 +76,7 @@ const REQUEST_SCHEMAS_MAX = 20_000;
 const SYSTEM_PREFIX_BYTES = Buffer.from(SYSTEM_HOST_PREFIX);
 
 export class Ingest {
-  readonly #schemas = new SchemaTable(REQUEST_SCHEMAS_MAX);
+  readonly #schemas = new SchemaTable(REQUEST_SCHEMAS_MAX, undefined, { sharesKeys: true });
   readonly #json: JsonReportDecoder;
   /** A clock that ignores wall clock jumps unless the senders' timestamps confirm them. */
   readonly #steady: LeaderClock;
@@ -110,15 +110,20 @@ export class Ingest {
    * @throws {Fault} if the block is malformed.
    */
   async storeBatch(batch: Batch, policy?: HostPolicy): Promise<BatchAck> {
-    const { refusals, applied, logIndex: index, ...counts } = await this.#storeMessages(batch, policy);
+    const { accepted, duplicates, late, refusals, applied, logIndex } = await this.#storeMessages(
+      batch,
+      policy,
+    );
     const { writes } = this.options.partitions;
     const isForwarded = applied.some(({ partition }) => writes.leads?.(partition) === false);
     return {
       sequence: batch.sequence,
-      ...counts,
+      accepted,
+      duplicates,
+      late,
       faults: refusals.map(toItemFault),
       applied: [...applied],
-      index,
+      index: logIndex,
       ...(isForwarded && { forwarded: true }),
     };
   }
@@ -197,7 +202,7 @@ export class Ingest {
   }
 
   /** Validates decoded reports, encodes the valid ones as a block, and stores it. */
-  async #storeReports(items: readonly (Report | Fault)[], policy?: HostPolicy): Promise<IngestResult> {
+  #storeReports(items: readonly (Report | Fault)[], policy?: HostPolicy): Promise<IngestResult> {
     const nowMs = this.options.clock.nowMs();
     const limits = this.#limits(nowMs);
     const outcomes = items.map((item, i): Fault | undefined => {
@@ -213,7 +218,7 @@ export class Ingest {
     return this.#store({ block, schemas, positions, outcomes, policy });
   }
 
-  async #storeBlock(block: Block, policy?: HostPolicy): Promise<IngestResult> {
+  #storeBlock(block: Block, policy?: HostPolicy): Promise<IngestResult> {
     const nowMs = this.options.clock.nowMs();
     const limits = this.#limits(nowMs);
     const schemas = resolveSchemas(block.schemas, this.#schemas, limits);

@@ -1127,7 +1127,14 @@ export interface SubscribeRequest {
    * Requests the matching samples of imported series instead of reports. The first event is then
    * `Idle.streams_samples`; an older broker ignores this field. A reset has no contents.
    */
-  readonly samples?: SampleFilter | undefined;
+  readonly samples?:
+    | SampleFilter
+    | undefined;
+  /**
+   * The broker sends the keys of a schema again after 16 MiB of other keys, where a key counts as its length
+   * plus 32. With this field, a key that an earlier schema has counts as 8, because the subscriber holds it once.
+   */
+  readonly sharesKeys?: boolean | undefined;
 }
 
 /** The filters of docs/reference/live-protocol.md, with the same meaning and limits. */
@@ -8114,7 +8121,7 @@ export const StreamMetricsEvent: MessageFns<StreamMetricsEvent> = {
 };
 
 function createBaseSubscribeRequest(): SubscribeRequest {
-  return { cursors: [], blocks: false, samples: undefined };
+  return { cursors: [], blocks: false, samples: undefined, sharesKeys: undefined };
 }
 
 export const SubscribeRequest: MessageFns<SubscribeRequest> = {
@@ -8127,6 +8134,9 @@ export const SubscribeRequest: MessageFns<SubscribeRequest> = {
     }
     if (message.samples !== undefined) {
       SampleFilter.encode(message.samples, writer.uint32(42).fork()).join();
+    }
+    if (message.sharesKeys !== undefined) {
+      writer.uint32(48).bool(message.sharesKeys);
     }
     return writer;
   },
@@ -8166,6 +8176,14 @@ export const SubscribeRequest: MessageFns<SubscribeRequest> = {
             }
 
             message.samples = SampleFilter.decode(reader, reader.uint32());
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.sharesKeys = reader.bool();
             continue;
           }
         }

@@ -164,7 +164,11 @@ export class Block {
    * Decodes the record at `at`. The report's values share memory with the block.
    * @param schemas the resolved schemas, with keys, in the order of the block's schema table.
    */
-  reportAt(at: number, schemas: readonly Schema[]): Report {
+  reportAt(
+    at: number,
+    schemas: readonly Schema[],
+    decodeLabels: (bytes: Buffer) => Labels = readLabels,
+  ): Report {
     const { bytes } = this;
     const labelsAt = this.labelsAt(at);
     const labelsEnd = labelsAt + this.labelBytesAt(at);
@@ -173,7 +177,7 @@ export class Block {
       hostId: this.hostIdAt(at),
       timestamp: this.timestampAt(at),
       intervalMs: this.intervalMsAt(at),
-      labels: this.hasLabelsAt(at) ? readLabels(bytes.subarray(labelsAt, labelsEnd)) : undefined,
+      labels: this.hasLabelsAt(at) ? decodeLabels(bytes.subarray(labelsAt, labelsEnd)) : undefined,
       schema: schemas[this.schemaAt(at)] as Schema,
       values: new BufferView(this.#memory, bytes.byteOffset + valuesAt, this.next(at) - valuesAt),
       late: (this.view.getUint16(at + 10, true) & FLAG_LATE) !== 0,
@@ -217,9 +221,9 @@ export function readLabels(bytes: Buffer): Labels {
   const labels: Record<string, string> = Object.create(null);
   for (let at = 0; at + LABEL_HEADER_BYTES <= bytes.length;) {
     const nameAt = at + LABEL_HEADER_BYTES;
-    const valueAt = nameAt + bytes.readUInt16LE(at);
-    at = valueAt + bytes.readUInt16LE(at + 2);
-    labels[bytes.toString('utf8', nameAt, valueAt)] = bytes.toString('utf8', valueAt, at);
+    const valueAt = Math.min(nameAt + bytes.readUInt16LE(at), bytes.length);
+    at = Math.min(valueAt + bytes.readUInt16LE(at + 2), bytes.length);
+    labels[hostIdText(bytes, nameAt, valueAt)] = hostIdText(bytes, valueAt, at);
   }
   return labels;
 }

@@ -1,6 +1,6 @@
 /**
- * Decodes host ids through a direct-mapped cache. The same ids recur constantly, so the cache saves one
- * string allocation per report, and `Map` lookups reuse the string's hash. Ids that collide are decoded each
+ * Decodes the ids and labels of hosts through a direct-mapped cache. The same texts recur constantly, so the
+ * cache saves their allocation, and `Map` lookups reuse a string's hash. Texts that collide are decoded each
  * time.
  *
  * Tested by host-id-text.spec.ts.

@@ -78,9 +78,12 @@ function summaryOfSameSchema(reports: readonly Report[], from: number, end: numb
   const areCounters = countersOf(schema);
   const stats = new Float64Array(schema.keys.length * STATS);
   const values = new Float64Array(end - from);
+  const rows = reports
+    .slice(from, end)
+    .map(({ values: row }) => new DataView(row.buffer, row.byteOffset, row.length));
   for (const [key, ofCounter] of areCounters.entries()) {
-    for (let row = from; row < end; row++)
-      values[row - from] = (reports[row] as Report).values.readDoubleLE(key * 8);
+    for (let row = 0; row < rows.length; row++)
+      values[row] = (rows[row] as DataView).getFloat64(key * 8, true);
     summariseValues(values, ofCounter, stats, key * STATS);
   }
   return { schema, reports: end - from, stats };

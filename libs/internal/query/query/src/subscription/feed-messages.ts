@@ -9,6 +9,7 @@ import {
   type Report,
   type Schema,
 } from '@ringwatch/metrics';
+import { KeyPool } from '@ringwatch/metrics/internal';
 import { blockOf, reportsOf, type RetainedEntry } from '@ringwatch/replica';
 import type { PartitionEvent } from './feed/partition-feed.ts';
 import { samplePages } from './sample-pages.ts';
@@ -52,7 +53,7 @@ export function* messagesOf(
     }
     return;
   }
-  if (kind === 'applied' && blocks && fitsMessage(event.entry)) {
+  if (kind === 'applied' && blocks && fitsMessage(event.entry, sent)) {
     // Schemas that only duplicates use are not in the block, so they must not be marked as sent.
     const named = new Set<string>();
     const knows = (hash: string): boolean => {
@@ -88,27 +89,37 @@ function contentsOf(page: readonly Report[], sent: SentSchemas, blocks: boolean)
   return contents;
 }
 
-/** Returns true if the entry fits one message together with the keys of all its schemas. */
-function fitsMessage({ entry, schemas }: RetainedEntry): boolean {
+/** Returns true if the entry fits one message together with the keys that the subscriber lacks. */
+function fitsMessage({ entry, schemas }: RetainedEntry, sent: SentSchemas): boolean {
   const recordBytes = entry.kind === 'reports' ? entry.block.bytes.length : 0;
-  return schemas.reduce((bytes, schema) => bytes + keyBytesOf(schema), recordBytes) <= PAGE_BYTES_MAX;
+  const unsent = schemas.filter(({ hash }) => !sent.hashes.has(hash));
+  return unsent.reduce((bytes, schema) => bytes + keyBytesOf(schema), recordBytes) <= PAGE_BYTES_MAX;
 }
 
-/** Bytes of schema keys that a subscriber is expected to cache: half the size of its table. */
+/** The schemas and key bytes that a subscriber is expected to cache: half the size of its table. */
+const SENT_SCHEMAS_MAX = 50_000;
 const SENT_KEY_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Tracks the schemas sent on a stream. Keys are sent once, and again after SENT_KEY_BYTES_MAX of others. */
 export class SentSchemas {
   readonly hashes = new Set<string>();
   #keyBytes = 0;
+  #pool: KeyPool | undefined;
+
+  /** @param sharesKeys as in the subscriber's `SchemaTable`. */
+  constructor(sharesKeys = false) {
+    this.#pool = sharesKeys ? new KeyPool() : undefined;
+  }
 
   add(schema: Schema): void {
     if (this.hashes.has(schema.hash)) return;
-    if (this.#keyBytes > SENT_KEY_BYTES_MAX) {
+    if (this.#keyBytes > SENT_KEY_BYTES_MAX || this.hashes.size >= SENT_SCHEMAS_MAX) {
       this.hashes.clear();
       this.#keyBytes = 0;
+      this.#pool &&= new KeyPool();
     }
     this.hashes.add(schema.hash);
-    this.#keyBytes += keyBytesOf(schema);
+    this.#pool?.acquire(schema.keys);
+    this.#keyBytes = this.#pool?.bytes ?? this.#keyBytes + keyBytesOf(schema);
   }
 }

@@ -81,7 +81,7 @@ export async function serveSubscription(
   const gone = new AbortController();
   call.once('cancelled', () => gone.abort());
   const signal = AbortSignal.any([gone.signal, draining]);
-  const sent = new SentSchemas();
+  const sent = new SentSchemas(request.sharesKeys);
   let drained = Promise.resolve();
   let lastMs = -Infinity;
   const write = async (messages: Iterator<SubscribeEvent>): Promise<void> => {
