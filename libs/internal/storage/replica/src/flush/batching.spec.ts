@@ -10,15 +10,15 @@ function newBench(): ReplicaBench {
 }
 
 /** Entries 4 to 9 have waited since time 0. */
-function newBatcher(nowMs: number) {
+function newBatcher(nowMs: number, entryBytes = 1, scope = 'local') {
   const ledger = new Ledger();
-  for (let index = 4; index <= 9; index++) ledger.append(index, 0, 1);
+  for (let index = 4; index <= 9; index++) ledger.append(index, 0, entryBytes);
   const retained = { firstIndex: 4, newestReports: 9, ledger };
   const options = {
     retained,
     clock: newBench().clock,
     state: { appliedIndex: 9 },
-    target: { gatherMs: 600_000 },
+    target: { gatherMs: 600_000, scope },
     random: { next: () => 0 },
     nowMs: () => nowMs,
   };
@@ -131,4 +131,10 @@ test('a trim that passes the target ends the wait', () => {
 test('an entry from before a long stop is due at once', () => {
   expect(newBatcher(60_000).batcher.leftMs(3)).toBeGreaterThan(540_000);
   expect(newBatcher(7_200_000).batcher.leftMs(3)).toBe(0);
+});
+
+test('a large backlog from before the start is due at once in a local store', () => {
+  expect(newBatcher(1_000, 1_000_000).batcher.leftMs(3)).toBe(0);
+  expect(newBatcher(1_000, 1_000).batcher.leftMs(3)).toBeGreaterThan(0);
+  expect(newBatcher(1_000, 1_000_000, 'shared').batcher.leftMs(3)).toBeGreaterThan(0);
 });

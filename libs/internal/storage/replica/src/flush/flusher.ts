@@ -296,7 +296,7 @@ export class TargetFlusher {
     }
     const from = this.flushed + 1;
     if (!(await this.#isSameTarget())) return;
-    const entries = await retained.read(from, target.writeBytes).catch((error: unknown) => {
+    const entries = await retained.read(from, target.writeBytes, 'flush').catch((error: unknown) => {
       const { code, detail } = toFault(error);
       throw new Fault(code, `the log cannot be read: ${detail}`, { cause: error });
     });

@@ -6,11 +6,11 @@ import { loadReport, MemoryReplicaLog } from '../fake.ts';
 import { RetainedLog } from './retained-log.ts';
 import type { Replica } from '../legacy/replica.ts';
 
-/** A log with the same report in four entries, all but the newest of which are read back. */
-async function retainedOf() {
+/** A log with the same report in four entries. By default, all but the newest are read back. */
+async function retainedOf(cacheBytes = 1) {
   const state = new PartitionState({ newHostsPerHourMax: 1, newSchemasPerHostHourMax: 1 });
   const log = new MemoryReplicaLog();
-  const retained = new RetainedLog(state, log, new EntryCache(1));
+  const retained = new RetainedLog(state, log, new EntryCache(cacheBytes));
   const apply = (index: number, data: Buffer) => retained.add(state.apply(index, data), data.length);
   log.replica = { apply } as unknown as Replica;
   for (let i = 0; i < 4; i++) await log.propose(reportsEntry(encodeBlock([loadReport('a', 1)]), 0));
@@ -31,4 +31,22 @@ test('reading an entry that is trimmed concurrently fails', async () => {
   const read = retained.read(1);
   await trim(3);
   await expect(read).rejects.toMatchObject({ code: 'out_of_range', reason: 'not_retained' });
+});
+
+test.each([
+  ['flush', false],
+  ['query', true],
+] as const)('after a %s of old entries, unflushed entries stay cached: %s', async (purpose, isCached) => {
+  const { log, retained } = await retainedOf(1_000_000);
+  const minuteMs = 60_000;
+  retained.uncacheFlushed(0, 2 * minuteMs);
+  expect(retained.isCached(4)).toBe(false);
+  expect(await retained.read(1, 1, purpose)).toHaveLength(4);
+  const index = await log.propose(reportsEntry(encodeBlock([loadReport('a', 2)]), 2 * minuteMs));
+  retained.uncacheFlushed(0, 2.5 * minuteMs);
+  expect(retained.isCached(index)).toBe(true);
+  retained.uncacheFlushed(0, 5 * minuteMs);
+  expect(retained.isCached(index)).toBe(isCached);
+  retained.uncacheFlushed(0, 13 * minuteMs);
+  expect(retained.isCached(index)).toBe(false);
 });

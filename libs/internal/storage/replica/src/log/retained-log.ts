@@ -14,6 +14,7 @@ import {
   type Schema,
   type Selection,
 } from '@ringwatch/metrics';
+import { readSharedLabels } from '@ringwatch/metrics/internal';
 import {
   DeleteStatus,
   readEntry,
@@ -33,7 +34,9 @@ const READ_BYTES = 128 * 1024;
 const READ_BACK_BYTES = 1024 * 1024;
 
 /** A subscriber usually resumes within this time. */
-const FLUSHED_CACHED_MS = 60_000;
+const RECENT_MS = 60_000;
+/** After a query of older entries, the unflushed entries stay cached for this long. */
+const QUERIED_MS = 10 * 60_000;
 
 /** An applied entry with the schemas of its block, when it carries reports. */
 export interface RetainedEntry extends AppliedEntry {
@@ -48,6 +51,10 @@ export class RetainedLog {
   readonly #cached = new Map<number, { readonly entry: RetainedEntry; readonly bytes: number }>();
   /** All entries from this index onwards are cached. */
   #cachedFrom: number;
+  /** The first entry of the last RECENT_MS. */
+  #recentFrom = 0;
+  #isQueried = false;
+  #queriedMs = -Infinity;
   /** The statuses of the retained entries that have a report with a status other than `accepted`. */
   readonly #statuses = new Map<number, Uint8Array>();
 
@@ -92,9 +99,17 @@ export class RetainedLog {
     return index >= this.#cachedFrom;
   }
 
-  /** Frees the entries up to `index` that a local store serves instead, once subscribers have had them. */
+  /**
+   * Frees the entries up to `index` that a local store serves instead, once subscribers have had them. It
+   * frees the later entries too unless queries read them: the head serves most queries, and a flush reads
+   * each entry only once.
+   */
   uncacheFlushed(index: number, nowMs: number): void {
-    this.#uncacheBefore(Math.min(index + 1, this.ledger.since(nowMs - FLUSHED_CACHED_MS) ?? Infinity));
+    if (this.#isQueried) this.#queriedMs = nowMs;
+    this.#isQueried = false;
+    this.#recentFrom = this.ledger.since(nowMs - RECENT_MS) ?? this.state.appliedIndex + 1;
+    const keepsUnflushed = nowMs - this.#queriedMs < QUERIED_MS;
+    this.#uncacheBefore(keepsUnflushed ? Math.min(index + 1, this.#recentFrom) : this.#recentFrom);
   }
 
   /** Evicts the oldest cached entry, for `EntryCache`. @returns its size in bytes, or 0 if there is none. */
@@ -112,7 +127,12 @@ export class RetainedLog {
    * Reads about `bytesMax` of entries from index `from` onwards. The result is empty only if there are none.
    * @throws {Fault} `out_of_range` if `from` has been trimmed; `unavailable`.
    */
-  async read(from: number, bytesMax = READ_BYTES): Promise<readonly RetainedEntry[]> {
+  async read(
+    from: number,
+    bytesMax = READ_BYTES,
+    purpose: 'query' | 'flush' = 'query',
+  ): Promise<readonly RetainedEntry[]> {
+    if (purpose === 'query' && from < this.#recentFrom) this.#isQueried = true;
     if (from >= this.#cachedFrom) return this.#readCached(from, bytesMax);
     // The log may start with Raft's own entries, and may have dropped those before our first entry.
     const begin = Math.max(from, this.ledger.first ?? from);
@@ -222,10 +242,12 @@ export function reportsOf({ entry, index, statuses, schemas }: RetainedEntry, ta
   const block = blockIn(entry);
   if (block === undefined) return reports;
   for (let at = block.start, i = 0; at < block.end; at = block.next(at), i++) {
-    const status = statuses[i];
+    const status = statuses[i] as number;
     if (takes?.(block.hostIdAt(at), index) === false) continue;
-    if (status === ReportStatus.accepted) reports.push(block.reportAt(at, schemas));
-    else if (status === ReportStatus.late) reports.push({ ...block.reportAt(at, schemas), late: true });
+    if (!counts(status)) continue;
+    // A chunk encodes the labels again whenever their object changes.
+    const report = block.reportAt(at, schemas, readSharedLabels);
+    reports.push(status === ReportStatus.late ? { ...report, late: true } : report);
   }
   return reports;
 }
