@@ -25,6 +25,8 @@ RUN chmod +x cli/main.js && ln -s /app/cli/main.js /usr/local/bin/ringwatch
 
 ENV NODE_ENV=production \
     MALLOC_ARENA_MAX=2 \
+    MALLOC_MMAP_THRESHOLD_=262144 \
+    MALLOC_TRIM_THRESHOLD_=4194304 \
     RINGWATCH_LISTEN=0.0.0.0 \
     RINGWATCH_HTTP_PORT=7101 \
     RINGWATCH_GRPC_PORT=7102 \

@@ -37,7 +37,12 @@ interface Compose {
 
 const SUFFIX = '.Dockerfile';
 /** Variables that Node and glibc read. */
-const RUNTIME_VARIABLES = new Set(['NODE_ENV', 'MALLOC_ARENA_MAX']);
+const RUNTIME_VARIABLES = new Set([
+  'NODE_ENV',
+  'MALLOC_ARENA_MAX',
+  'MALLOC_MMAP_THRESHOLD_',
+  'MALLOC_TRIM_THRESHOLD_',
+]);
 const dockerfiles = readdirSync(join(root, 'docker')).filter((name) => name.endsWith(SUFFIX));
 const apps = dockerfiles.map((name) => name.slice(0, -SUFFIX.length));
 const compose = parse(read('docker/compose.yaml'), { merge: true }) as Compose;

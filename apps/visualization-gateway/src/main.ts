@@ -1,8 +1,9 @@
-import { runService, startProcess } from '@ringwatch/service';
+import { preferSpeed, runService, startProcess } from '@ringwatch/service';
 import { governHeaps, readConfigFile } from '@ringwatch/service/internal';
 import { gatewayConfig } from './config.ts';
 import { openGateway } from './open-gateway.ts';
 
+preferSpeed();
 const file = await readConfigFile(gatewayConfig);
 const service = startProcess({ name: 'visualization-gateway', schema: gatewayConfig, file });
 await runService(service, () => openGateway(service));

@@ -5,8 +5,15 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { AppLog } from './app-log.ts';
 
-/** By default glibc keeps a heap per thread, which costs each idle app 3 MB. */
-const SMALL_HEAPS = { MALLOC_ARENA_MAX: '2' };
+/**
+ * By default glibc keeps a heap per thread, which costs each idle app 3 MB. It also moves ever larger buffers
+ * into its heaps, which rarely return memory.
+ */
+const SMALL_HEAPS = {
+  MALLOC_ARENA_MAX: '2',
+  MALLOC_MMAP_THRESHOLD_: '262144',
+  MALLOC_TRIM_THRESHOLD_: '4194304',
+};
 const STDOUT_FD = 1;
 const STDERR_FD = 2;
 /** The apps of a shared process log to consecutive file descriptors, so that their lines never mix. */

@@ -2,14 +2,14 @@ import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
 import { followLoad } from './heap-governor.ts';
 
-/** Each character is one second: `#` at a full core, and `.` idle. */
+/** Each character is one second: `#` at a full core, `+` at a third, and `.` idle. */
 async function changesUnder(loads: string, youngMibAt = (_second: number) => 2) {
   const clock = new FakeClock();
   const changes: string[] = [];
   let second = 0;
   const stop = followLoad(
     clock,
-    () => Number(loads[second - 1] === '#'),
+    () => ({ '#': 1, '+': 0.33 })[loads.charAt(second - 1)] ?? 0,
     (mode) => changes.push(`${second} ${mode}`),
     () => youngMibAt(second) < 16,
   );
@@ -38,4 +38,11 @@ test('the young generation stays moderate unless the load lasts', async () => {
     (second) => 2 ** Math.min(second, 5),
   );
   expect(changes).toEqual(['0 quiet', '2 growing', '4 busy', '30 growing', '41 busy', '50 quiet']);
+});
+
+test('a moderate load lets the young generation grow once it lasts', async () => {
+  expect(await changesUnder(`${'+'.repeat(20)}.${'+'.repeat(40)}`, () => 16)).toEqual([
+    '0 quiet',
+    '51 growing',
+  ]);
 });

@@ -12,8 +12,11 @@ const SAMPLE_MS = 1_000;
 const BUSY_LOAD = 0.5;
 /** The consecutive samples after which a process is busy. A periodic task or a page load is shorter. */
 const BUSY_SAMPLES = 2;
-/** The consecutive samples after which the young generation may reach V8's limit. A flush is shorter. */
-const SATURATED_SAMPLES = 30;
+/**
+ * The load and the consecutive samples after which the young generation may reach V8's limit. The requests
+ * of a large fleet are in flight together, and would outlive a small generation. A flush is shorter.
+ */
+const SUSTAINED = { load: 0.25, samples: 30 };
 /** Until then it stops growing at this size. It may double once more before the next sample. */
 const YOUNG_BYTES = 16 * 1024 * 1024;
 /** The mode that begins this many samples after the process was last busy. */
@@ -58,11 +61,15 @@ export function followLoad(
 ): () => void {
   let mode: HeapMode = 'quiet';
   let streak = 0;
+  let sustainedStreak = 0;
   let sinceBusy = Infinity;
-  const busyMode = (): HeapMode => (streak >= SATURATED_SAMPLES || isYoungSmall() ? 'growing' : 'busy');
+  const isSustained = (): boolean => sustainedStreak >= SUSTAINED.samples;
+  const busyMode = (): HeapMode => (isSustained() || isYoungSmall() ? 'growing' : 'busy');
   const sample = (): void => {
-    streak = readLoad() >= BUSY_LOAD ? streak + 1 : 0;
-    sinceBusy = streak >= BUSY_SAMPLES ? 0 : sinceBusy + 1;
+    const load = readLoad();
+    streak = load >= BUSY_LOAD ? streak + 1 : 0;
+    sustainedStreak = load >= SUSTAINED.load ? sustainedStreak + 1 : 0;
+    sinceBusy = streak >= BUSY_SAMPLES || isSustained() ? 0 : sinceBusy + 1;
     const next =
       sinceBusy === 0 ? busyMode() : (AFTER_BUSY[sinceBusy] ?? (mode === 'growing' ? busyMode() : mode));
     if (next !== mode) enter(next);
