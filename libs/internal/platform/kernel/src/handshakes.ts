@@ -1,6 +1,7 @@
 /**
- * Limits a TLS server's pending handshakes. A handshake takes only milliseconds, so the limit is low. At the
- * limit, a new connection evicts the oldest, so idle connections cannot lock out other clients.
+ * Limits a TLS server's pending handshakes. At the limit, a new connection evicts the oldest, so idle
+ * connections cannot lock out other clients. The limit must exceed the connections that arrive within one
+ * handshake, or each is evicted before it completes.
  *
  * Tested by libs/internal/platform/tls/src/mutual-tls.spec.ts.
  */
@@ -15,14 +16,16 @@ type OnFailed = (address: string, bytesRead: number) => void;
 export class Handshakes {
   /** Pending connections by remote address and port, oldest first. */
   readonly #open = new Map<string, Socket>();
+  readonly #openMax: number;
   #isClosed = false;
 
   /** Starts tracking the connections of `server`. */
-  static of(server: Server, onFailed: OnFailed = () => undefined): Handshakes {
-    return new Handshakes(server, onFailed);
+  static of(server: Server, onFailed: OnFailed = () => undefined, openMax: number = OPEN_MAX): Handshakes {
+    return new Handshakes(server, onFailed, openMax);
   }
 
-  private constructor(server: Server, onFailed: OnFailed) {
+  private constructor(server: Server, onFailed: OnFailed, openMax: number) {
+    this.#openMax = openMax;
     server.on('connection', (socket: Socket) => this.#track(socket, onFailed));
     server.prependListener(
       'secureConnection',
@@ -48,7 +51,7 @@ export class Handshakes {
     });
     const [oldest] = this.#open.values();
     if (this.#isClosed) socket.destroy();
-    else if (this.#open.size > OPEN_MAX) oldest?.destroy();
+    else if (this.#open.size > this.#openMax) oldest?.destroy();
   }
 }
 

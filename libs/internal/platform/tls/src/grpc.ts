@@ -26,6 +26,9 @@ import { PendingConnections } from './pending-connections.ts';
 
 export type { GrpcCallers, RolesOf } from './grpc-callers.ts';
 
+/** After a restart, a whole fleet connects at once. A thread completes about this many in their timeout. */
+const HANDSHAKES_MAX = 2_048;
+
 type Connector = ReturnType<ChannelCredentials['_createSecureConnector']>;
 
 /** Returns server credentials that authorize members by role, or plaintext ones without `certificates`. */
@@ -50,7 +53,7 @@ export function guardedGrpc(certificates: Certificates | undefined, callers?: Gr
         else if (hasPeerCertificate(socket)) rejectPeer(socket, certificates);
         else pending.enter(socket);
       });
-      watchHandshakes(server, certificates);
+      watchHandshakes(server, certificates, HANDSHAKES_MAX);
     },
   };
 }

@@ -1,3 +1,6 @@
+import { once } from 'node:events';
+import { connect as connectPlainly, type AddressInfo } from 'node:net';
+import { connect, createServer } from 'node:tls';
 import { promisify } from 'node:util';
 import {
   Client,
@@ -10,8 +13,9 @@ import {
 import type { GrpcCallers } from './grpc-callers.ts';
 import type { Certificates } from './index.ts';
 import { writeCertificates, type CertificateAuthority } from './authority.ts';
-import { channelCredentials, serverCredentials } from './grpc.ts';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { channelCredentials, guardedGrpc, serverCredentials } from './grpc.ts';
+import { clientOptions, serverOptions } from './mutual-tls.ts';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { closeMembers, memberOf, newAuthority } from './certified-members.ts';
 
 const bytes = (value: Buffer): Buffer => value;
@@ -131,3 +135,18 @@ test('no call fails during a CA rotation', async () => {
   // Certificates from the old CA are no longer trusted.
   expect(await call(channelCredentials(await memberOf(authority, 'agent')))).toMatch(/^14: /);
 }, 30_000);
+
+test('a handshake completes although hundreds of agents connect after it has begun', async () => {
+  const options = clientOptions(await memberOf(authority, 'agent'), { roles: ['broker'] });
+  const listener = createServer(serverOptions(broker), (socket) => socket.end('welcome'));
+  guardedGrpc(broker).onSecureServer(listener);
+  await once(listener.listen(0, '127.0.0.1'), 'listening');
+  const { port } = listener.address() as AddressInfo;
+  const sockets = Array.from({ length: 300 }, () => connectPlainly(port, '127.0.0.1'));
+  onTestFinished(() => {
+    for (const socket of sockets) socket.destroy();
+    listener.close();
+  });
+  await expect.poll(promisify(listener.getConnections.bind(listener))).toBe(sockets.length);
+  expect(String(await once(connect({ ...options, socket: sockets[0] }), 'data'))).toBe('welcome');
+});

@@ -57,7 +57,7 @@ export function guardServer(server: Server, certificates: Certificates, expected
 }
 
 /** Limits the number of pending handshakes, and counts failed handshakes as refusals. */
-export function watchHandshakes(server: Server, certificates: Certificates): void {
+export function watchHandshakes(server: Server, certificates: Certificates, openMax?: number): void {
   /** Node reports a handshake's error and its close as separate, consecutive events. */
   const reasons: string[] = [];
   server.on('tlsClientError', (error: NodeJS.ErrnoException & { readonly reason?: string }, socket) => {
@@ -67,11 +67,15 @@ export function watchHandshakes(server: Server, certificates: Certificates): voi
     else reasons.push(code === 'ECONNRESET' ? PEER_CLOSED : reason);
     if (reasons.length > REASONS_MAX) reasons.shift();
   });
-  Handshakes.of(server, (address, bytesRead) => {
-    const problem = reasons.shift() ?? PEER_CLOSED;
-    // A peer that sent nothing was only probing the port.
-    if (bytesRead > 0) certificates.refused(problem, { address });
-  });
+  Handshakes.of(
+    server,
+    (address, bytesRead) => {
+      const problem = reasons.shift() ?? PEER_CLOSED;
+      // A peer that sent nothing was only probing the port.
+      if (bytesRead > 0) certificates.refused(problem, { address });
+    },
+    openMax,
+  );
 }
 
 /** Returns client options. An unexpected server identity fails with ERR_TLS_CERT_ALTNAME_INVALID. */
