@@ -48,8 +48,6 @@ export class PushConnection {
   readonly #probe: SilenceProbe;
   /** The sizes of the unacknowledged batches, by sequence. */
   readonly #pendingBytes = new Map<number, number>();
-  /** A handshake with an overloaded broker is slow, and a new connection would only add to its load. */
-  #hasResponded = false;
   #isProbing = false;
   #writable = true;
   #ended = false;
@@ -65,9 +63,8 @@ export class PushConnection {
     this.#client = new IngestServiceClient(broker, credentials, CHANNEL_OPTIONS);
     this.#call = this.#client.push();
     this.#call.on('data', (ack: BatchAck) => {
-      this.#hasResponded = true;
       this.#pendingBytes.delete(ack.sequence);
-      this.#probe.reset();
+      this.#probe.recordResponse();
       if (!this.#ended) listener.onAck(ack);
     });
     this.#call.on('drain', () => {
@@ -88,7 +85,7 @@ export class PushConnection {
     for (const { schema } of reports) this.#sentSchemas.add(schema.hash);
     this.#writable = this.#call.write({ sequence, schemas: [], reports: [], block });
     this.#pendingBytes.set(sequence, block.length);
-    if (this.#hasResponded) this.#probe.recordRequest();
+    this.#probe.recordRequest();
   }
 
   /** Makes the next report that uses the schema `hash` carry its keys again. */
