@@ -58,3 +58,26 @@ test('brief, repeated elections do not keep a dead host from paging', async () =
   }
   expect(await bench.after(0)).toEqual(['a firing']);
 });
+
+/** Ten hosts return every 15 s for 90 s, and the host `dead` does not. @returns the alerts that fired. */
+async function returnFleet(bench: Bench) {
+  const states: string[] = [];
+  for (let length = 60; length >= 0; length -= 10) {
+    bench.hosts = ['dead', ...Array.from({ length }, (_, i) => `host${i}`)];
+    states.push(...(await bench.after(15_000)));
+  }
+  return states.filter((state) => state.endsWith('firing'));
+}
+
+test('a fleet that is still returning after a restart does not page, and its dead host then does', async () => {
+  const bench = new Bench([HOST_OFFLINE]);
+  expect(await returnFleet(bench)).toEqual([]);
+  expect(await bench.after(45_000)).toEqual(['dead firing']);
+});
+
+test('returning hosts delay no page long after the restart', async () => {
+  const bench = new Bench([HOST_OFFLINE]);
+  bench.hosts = [];
+  await bench.after(300_000);
+  expect(await returnFleet(bench)).toContain('dead firing');
+});

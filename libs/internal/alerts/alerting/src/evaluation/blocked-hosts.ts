@@ -3,14 +3,65 @@
  * alert, and its pending alert is removed. After the outage it therefore has the rule's whole `for` to
  * deliver its buffer. A firing alert continues.
  */
+import type { Clock } from '@ringwatch/kernel';
 import { mayBeReportJob } from '@ringwatch/samples/internal';
 import { retireAlerts, stateOf, type Alert, type Alerts } from '../rule-state.ts';
 
 /** Returns a test for the hosts whose partition accepts no writes, or undefined if all partitions do. */
 export type FindBlockedHosts = () => ((hostId: string) => boolean) | undefined;
 
-/** @param before the alerts before the evaluation that gave `after`. */
-export function omitBlockedHosts(
+/** The time that a fleet may take to return after an outage or a restart. */
+const RECOVERY_MS = 5 * 60_000;
+/** A fleet is still returning if this many hosts have returned since the previous evaluation. */
+const RETURNED_HOSTS_MIN = 10;
+
+/** Follows the evaluations of `HostOffline` in one leader's term. */
+export class BlockedHosts {
+  #hadBlockedHosts = false;
+  /** A monotonic time. */
+  #recoversUntilMs: number;
+  /** The alerts of the previous evaluation, including the omitted alerts. */
+  #offline: readonly string[] = [];
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly findBlockedHosts: FindBlockedHosts | undefined,
+  ) {
+    this.#recoversUntilMs = clock.monotonicMs() + RECOVERY_MS;
+  }
+
+  /** @param before the alerts before the evaluation that gave `after`. */
+  omitFrom(before: Alerts, after: Alerts, timeMs: number): Alerts {
+    const nowMs = this.clock.monotonicMs();
+    const isBlocked = this.#findLastingBlock();
+    if (isBlocked !== undefined) this.#recoversUntilMs = nowMs + RECOVERY_MS;
+    const returned = this.#countReturned(after);
+    // The other hosts wait for their handshakes, or behind the buffers of these hosts.
+    if (returned >= RETURNED_HOSTS_MIN && nowMs < this.#recoversUntilMs)
+      return omitBlockedHosts(before, after, () => true, timeMs);
+    return isBlocked === undefined ? after : omitBlockedHosts(before, after, isBlocked, timeMs);
+  }
+
+  /** An election during one evaluation must not restart the `for` of a host that is really offline. */
+  #findLastingBlock(): ReturnType<FindBlockedHosts> {
+    const isBlocked = this.findBlockedHosts?.();
+    const hasLasted = this.#hadBlockedHosts;
+    this.#hadBlockedHosts = isBlocked !== undefined;
+    return hasLasted ? isBlocked : undefined;
+  }
+
+  #countReturned(alerts: Alerts): number {
+    const isOffline = (id: string): boolean => {
+      const alert = alerts.get(id);
+      return alert !== undefined && stateOf(alert) !== 'resolved';
+    };
+    const returned = this.#offline.filter((id) => !isOffline(id));
+    this.#offline = [...alerts.keys()].filter(isOffline);
+    return returned.length;
+  }
+}
+
+function omitBlockedHosts(
   before: Alerts,
   after: Alerts,
   isBlocked: (hostId: string) => boolean,

@@ -15,7 +15,7 @@ import { HOST_OFFLINE } from '../built-in/hosts.ts';
 import { retireAlerts, stepRule, type Alert } from '../rule-state.ts';
 import type { Rule } from '../rule.ts';
 import type { AlertStore, RuleRecord } from './alert-store.ts';
-import { omitBlockedHosts, type FindBlockedHosts } from './blocked-hosts.ts';
+import { BlockedHosts, type FindBlockedHosts } from './blocked-hosts.ts';
 import { lookupOf } from './expansion.ts';
 import type { RuleQueryResult, RuleSource } from './ports.ts';
 import { truncateResult } from './truncation.ts';
@@ -26,18 +26,18 @@ export class RuleRunner {
   readonly #definitions = new WeakMap<Rule, number>();
   readonly #inherited = new Map<string, RuleRecord | undefined>();
   readonly #holdUntilMs: number;
-  /** Whether any host was blocked at the previous evaluation of `HostOffline`. */
-  #hadBlockedHosts = false;
+  readonly #blockedHosts: BlockedHosts;
 
   constructor(
     private readonly store: AlertStore,
     private readonly source: RuleSource,
     private readonly clock: Clock,
     private readonly signal: AbortSignal,
-    private readonly findBlockedHosts?: FindBlockedHosts,
+    findBlockedHosts?: FindBlockedHosts,
   ) {
     for (const key of store.keys) this.#inherited.set(key, store.read(key));
     this.#holdUntilMs = clock.monotonicMs() + TAKEOVER_HOLD_MS;
+    this.#blockedHosts = new BlockedHosts(clock, findBlockedHosts);
   }
 
   /** @throws {Fault} if the evaluation failed, or after it was applied if it could resolve nothing. */
@@ -61,8 +61,7 @@ export class RuleRunner {
       isHeld,
       isUnconfirmed,
     });
-    const isBlocked = key === HOST_OFFLINE ? this.#findLastingBlock() : undefined;
-    const alerts = isBlocked === undefined ? stepped : omitBlockedHosts(known, stepped, isBlocked, timeMs);
+    const alerts = key === HOST_OFFLINE ? this.#blockedHosts.omitFrom(known, stepped, timeMs) : stepped;
     const origin = isStale ? originOf(before) : { expression, definition };
     await this.store.write(key, origin, alerts, this.signal);
     if (truncation !== undefined) throw truncation;
@@ -76,14 +75,6 @@ export class RuleRunner {
     if (before === undefined || !this.source.isCurrent(key) || this.#inheritedOf(key) !== undefined) return;
     const alerts = retireAlerts(before.alerts, this.clock.nowMs());
     await this.store.write(key, originOf(before), alerts, this.signal);
-  }
-
-  /** An election during one evaluation must not restart the `for` of a host that is really offline. */
-  #findLastingBlock(): ReturnType<FindBlockedHosts> {
-    const isBlocked = this.findBlockedHosts?.();
-    const hasLasted = this.#hadBlockedHosts;
-    this.#hadBlockedHosts = isBlocked !== undefined;
-    return hasLasted ? isBlocked : undefined;
   }
 
   #inheritedOf(key: string): RuleRecord | undefined {
