@@ -1,11 +1,17 @@
 /** The commands that inspect and change stored data. */
 import { toFault } from '@ringwatch/kernel';
-import { EXIT, Failure, logProgress, plural } from '@ringwatch/operator-client';
+import {
+  EXIT,
+  Failure,
+  logProgress,
+  plural,
+  estimateBroker,
+  formatBrokerNeeds,
+} from '@ringwatch/operator-client';
 import { Option, type Command } from 'commander';
 import { table } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
 import { addBackupCommands } from './backup-commands.ts';
-import { estimateBroker, formatBrokerNeeds } from './broker-needs.ts';
 import { addBucketCommands } from './bucket-commands.ts';
 import { addDetachCommand } from './detach-command.ts';
 import { credentialsDirOption, loginUrl } from './redis-login.ts';

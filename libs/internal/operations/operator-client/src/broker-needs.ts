@@ -1,5 +1,5 @@
 /** Estimates the needs of a broker that holds a whole fleet. docs/operations/sizing.md explains them. */
-import { formatBytes } from '@ringwatch/operator-client';
+import { formatBytes } from './text/format-bytes.ts';
 
 const GIB = 2 ** 30;
 const DAY_SECONDS = 86_400;
