@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib';
 import { formatSeriesKey } from '@ringwatch/metrics';
 import { AGENT, EXPORTER, targetLabelsOf, valueOf, type HostModel } from '../../src/fleet/host-models.ts';
 import { repeat } from '../../src/fleet/schedule.ts';
-import { SimulatedAgents } from '../../src/fleet/simulated-agents.ts';
+import { openIngestStream, SimulatedAgents } from '../../src/fleet/simulated-agents.ts';
 import { until } from '../../src/until.ts';
 import type { FleetServer } from './servers.ts';
 import { RequestEncoder, WriteQueue, type Sample } from './write-requests.ts';
@@ -102,7 +102,10 @@ class AgentLoad implements Load {
     const { brokers, shiftMs } = server;
     const firstMs = 1_000 * Math.ceil(Date.now() / 1_000) + phaseMs;
     if (brokers.length === 0) return this.#requests.runPerHost(server, firstMs, signal);
-    const agents = new SimulatedAgents(this.#hosts, { brokers, firstMs: firstMs + shiftMs });
+    const agents = new SimulatedAgents(this.#hosts, {
+      connect: (host) => openIngestStream(host, { brokers }),
+      firstMs: firstMs + shiftMs,
+    });
     this.#agents = agents;
     await repeat(firstMs, AGENT.intervalMs, signal, () => agents.report());
     await until('the last acknowledgements', () => agents.backlog === 0);

@@ -16,20 +16,23 @@ import { freePort } from '../../../../tools/services/index.mjs';
 import { certificateFlags, certifyAll, uncertifyAll } from '../certified.ts';
 import type { Scenario } from '../chaos/scenario.ts';
 import type { Trial } from '../chaos/trial.ts';
-import { clientCredentials } from '../client-credentials.ts';
+import { clientCredentials, clientTlsOptions } from '../client-credentials.ts';
 import { anonymousMibOf, cpuSecondsOf } from '../process-usage.ts';
 import { appMain, ROOT } from '../system.ts';
 import { until } from '../until.ts';
+import { BareStream } from './bare-stream.ts';
 import { countSamples } from './count-samples.ts';
 import { AGENT } from './host-models.ts';
 import { repeat } from './schedule.ts';
-import { SimulatedAgents } from './simulated-agents.ts';
+import { openIngestStream, SimulatedAgents, type AgentStream } from './simulated-agents.ts';
 
 const HOSTS = 2_000;
 const MINUTES = 25;
 const MINUTES_BEFORE_RESTART = 14;
 /** The backlog counts as drained at this many reports per agent. */
 const DRAINED_REPORTS = 2;
+/** One of this many agents uses the client of real agents. */
+const AGENTS_PER_REAL_CLIENT = 50;
 
 export const capacity: Scenario = {
   rounds: 1,
@@ -37,7 +40,11 @@ export const capacity: Scenario = {
   unguarded: 'it always uses TLS',
   limitMs: 45 * 60_000,
   async run(trial, _rounds, flags) {
-    trial.useDefaults({ MALLOC_ARENA_MAX: '2' });
+    trial.useDefaults({
+      MALLOC_ARENA_MAX: '2',
+      MALLOC_MMAP_THRESHOLD_: '262144',
+      MALLOC_TRIM_THRESHOLD_: '4194304',
+    });
     await certifyAll();
     trial.onEnd(uncertifyAll);
     const run = new CapacityRun(
@@ -48,6 +55,13 @@ export const capacity: Scenario = {
     await run.run();
   },
 };
+
+function connectTo(broker: string): (host: number) => AgentStream {
+  const options = { brokers: [broker], credentials: clientCredentials() };
+  const tls = clientTlsOptions();
+  return (host) =>
+    host % AGENTS_PER_REAL_CLIENT === 0 ? openIngestStream(host, options) : new BareStream(broker, tls);
+}
 
 class CapacityRun {
   readonly #trial: Trial;
@@ -74,11 +88,7 @@ class CapacityRun {
     const gateway = await this.#start('visualization-gateway', gatewayFlags);
     this.#watch(gateway);
     const firstMs = 1_000 * Math.ceil(Date.now() / 1_000 + 1);
-    const agents = new SimulatedAgents(hosts, {
-      brokers: [broker.grpc],
-      credentials: clientCredentials(),
-      firstMs,
-    });
+    const agents = new SimulatedAgents(hosts, { connect: connectTo(broker.grpc), firstMs });
     trial.onEnd(() => agents.close());
     const over = new AbortController();
     trial.onEnd(() => over.abort());
@@ -158,6 +168,7 @@ class CapacityRun {
     const usage = `the broker used ${broker} cores and ${Math.round(anonymousMibOf(pid))} MiB`;
     const progress = `${agents.backlog} reports wait, and the viewer saw ${this.#viewed.size} hosts`;
     this.#trial.say(`minute ${minute}: ${usage}, and the agents ${generator} cores; ${progress}`);
+    if (this.#paged.size > 0) throw new Error(`${this.#paged.size} hosts paged as offline`);
   }
 
   /** A report is stored whole, so one of its series proves it. */

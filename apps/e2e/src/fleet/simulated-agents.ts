@@ -7,7 +7,29 @@ const BATCH_REPORTS_MAX = 100;
 /** One thread cannot complete the handshakes of all agents within their timeouts. */
 const STARTS_PER_STEP = 40;
 
-export interface AgentOptions extends Pick<IngestStreamOptions, 'brokers' | 'credentials'> {
+export interface AgentStream {
+  /** @throws if a broker refuses a report. */
+  send(reports: readonly Report[]): Promise<void>;
+  close(): void;
+}
+
+/** The client of real agents. */
+export function openIngestStream(
+  host: number,
+  options: Pick<IngestStreamOptions, 'brokers' | 'credentials'>,
+): AgentStream {
+  const stream = new IngestStream({ ...options, key: hostIdOf(host) });
+  return {
+    async send(reports) {
+      const [refusal] = (await stream.send(reports)).refusals;
+      if (refusal !== undefined) throw refusal.fault;
+    },
+    close: () => stream.close(),
+  };
+}
+
+export interface AgentOptions {
+  readonly connect: (host: number) => AgentStream;
   /** The time of step 0, in Unix milliseconds. */
   readonly firstMs: number;
 }
@@ -35,7 +57,8 @@ export class ReportSource {
   reportAt(step: number): Report {
     const host = this.#host;
     const values = Buffer.allocUnsafe(8 * this.#columns.length);
-    this.#columns.forEach((series, i) => values.writeDoubleLE(valueOf(AGENT, host, series, step), 8 * i));
+    const view = new DataView(values.buffer, values.byteOffset, values.length);
+    this.#columns.forEach((series, i) => view.setFloat64(8 * i, valueOf(AGENT, host, series, step), true));
     return {
       hostId: hostIdOf(host),
       timestamp: (this.#firstMs + step * AGENT.intervalMs) / 1_000,
@@ -51,11 +74,11 @@ export class ReportSource {
 class SimulatedAgent {
   readonly #fleet: SimulatedAgents;
   readonly #source: ReportSource;
-  readonly stream: IngestStream;
+  readonly stream: AgentStream;
   acknowledged = 0;
   #isSending = false;
 
-  constructor(fleet: SimulatedAgents, source: ReportSource, stream: IngestStream) {
+  constructor(fleet: SimulatedAgents, source: ReportSource, stream: AgentStream) {
     this.#fleet = fleet;
     this.#source = source;
     this.stream = stream;
@@ -68,8 +91,7 @@ class SimulatedAgent {
     while (this.acknowledged < this.#fleet.steps) {
       const length = Math.min(this.#fleet.steps - this.acknowledged, BATCH_REPORTS_MAX);
       const reports = Array.from({ length }, (_, i) => this.#source.reportAt(this.acknowledged + i));
-      const [refusal] = (await this.stream.send(reports)).refusals;
-      if (refusal !== undefined) throw refusal.fault;
+      await this.stream.send(reports);
       this.acknowledged += length;
     }
     this.#isSending = false;
@@ -111,10 +133,10 @@ export class SimulatedAgents {
   }
 
   #startAgents(): void {
-    const { firstMs, ...connection } = this.#options;
+    const { firstMs, connect } = this.#options;
     const started = Math.min(this.#count, this.steps * STARTS_PER_STEP);
     for (let host = this.#agents.length; host < started; host++) {
-      const stream = new IngestStream({ ...connection, key: hostIdOf(host) });
+      const stream = connect(host);
       this.#agents.push(new SimulatedAgent(this, new ReportSource(host, firstMs), stream));
     }
   }
