@@ -147,6 +147,7 @@ test('a handshake completes although hundreds of agents connect after it has beg
     for (const socket of sockets) socket.destroy();
     listener.close();
   });
-  await expect.poll(promisify(listener.getConnections.bind(listener))).toBe(sockets.length);
+  const countConnections = promisify(listener.getConnections.bind(listener));
+  await expect.poll(() => countConnections()).toBe(sockets.length);
   expect(String(await once(connect({ ...options, socket: sockets[0] }), 'data'))).toBe('welcome');
 });
