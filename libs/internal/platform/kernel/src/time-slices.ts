@@ -1,4 +1,5 @@
-import { sleep, type Clock } from './clock.ts';
+import type { Clock } from './clock.ts';
+import { runAfterConnections } from './connection-bursts.ts';
 
 /** How long a task may hold the event loop before it pauses. */
 const SLICE_MS = 5;
@@ -35,7 +36,10 @@ export class TimeSlices {
     const tookMs = pausedMs - this.#begunMs;
     if (tookMs < this.#sliceMs) return;
     const isUrgent = this.#isUrgent();
-    await sleep(this.#clock, isUrgent ? 0 : Math.min(tookMs, PAUSE_MS_MAX));
+    const pauseMs = isUrgent ? 0 : Math.min(tookMs, PAUSE_MS_MAX);
+    await new Promise<void>((resolve) => {
+      runAfterConnections(this.#clock, (resume) => void this.#clock.after(pauseMs, resume), resolve);
+    });
     this.#begunMs = this.#clock.monotonicMs();
     const earnedMs = isUrgent ? Math.min(this.#urgentMsMax, this.#begunMs - pausedMs) : 0;
     this.#sliceMs = Math.max(SLICE_MS, earnedMs);

@@ -9,6 +9,7 @@
  *    thread would serve only a few tasks per second.
  */
 import type { Clock } from '@ringwatch/kernel';
+import { runAfterConnections } from '@ringwatch/kernel/internal/connection-bursts';
 
 export interface PacerOptions {
   readonly clock: Clock;
@@ -51,7 +52,7 @@ export class Pacer {
   #deferHandOver(): void {
     if (this.#handOvers === HAND_OVERS_PER_SLICE_MAX) return;
     this.#handOvers++;
-    this.options.defer(() => {
+    runAfterConnections(this.options.clock, this.options.defer, () => {
       if (this.options.clock.monotonicMs() < (this.#sliceEndMs ?? -Infinity)) this.#takeNext()?.resume();
     });
   }
@@ -71,7 +72,7 @@ export class Pacer {
     const endMs =
       clock.monotonicMs() + Math.min(sliceMsMax, Math.max(sliceMs, otherWorkMs * SLICE_PER_OTHER_WORK));
     this.#sliceEndMs = endMs;
-    defer(() => {
+    runAfterConnections(clock, defer, () => {
       this.#sliceEndMs = undefined;
       const next = this.#takeNext();
       if (next === undefined) return;

@@ -12,6 +12,7 @@ import { Server as TlsServer } from 'node:tls';
 import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
 import { Logger } from '@nestjs/common';
 import { checkIntegers, TIMER_MAX_MS } from '@ringwatch/kernel';
+import { recordConnection } from '@ringwatch/kernel/internal/connection-bursts';
 import { ServerGrpc } from '@nestjs/microservices';
 import { formatHostPort } from '@ringwatch/kernel/internal/address';
 import { http2ServersOf, widenWindows } from '../widen-windows.ts';
@@ -132,6 +133,7 @@ export class GrpcListener extends ServerGrpc {
       });
     });
     widenWindows(server);
+    for (const one of http2ServersOf(server)) one.on('connection', recordConnection);
     for (const one of http2ServersOf(server) as readonly unknown[])
       if (one instanceof TlsServer) this.#options.onSecureServer?.(one);
     this.#server = server;
