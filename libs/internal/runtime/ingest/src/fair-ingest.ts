@@ -16,6 +16,7 @@ import type { Ingest, SampleOrigin } from './ingest.ts';
 import { toItemFault } from './item-fault.ts';
 import { senderNameOf, type Amounts, type Reporter, type ReporterLimits } from './reporter-limits.ts';
 import type { HostPolicy, WriteProtocol } from './request-writer.ts';
+import { RetrySchedule } from './retry-schedule.ts';
 import { toUnavailable, type SampleResult } from './sample-writer.ts';
 import { countValues } from './write-meter.ts';
 
@@ -39,10 +40,12 @@ const SAMPLE_BYTES = 64;
 export class FairIngest {
   readonly #options: FairIngestOptions;
   readonly #queue = new FairQueue(QUEUE_LIMITS);
+  readonly #retries: RetrySchedule;
   #heldBack = 0;
 
   constructor(options: FairIngestOptions) {
     this.#options = options;
+    this.#retries = new RetrySchedule(options.clock);
   }
 
   /** The number of reports that a client rate limit delayed or rejected. */
@@ -61,9 +64,10 @@ export class FairIngest {
       const store = (): Promise<BatchAck> => ingest.storeBatch(batch, this.#policyOf(reporter, 'grpc'));
       return hidePositions(await this.#enqueue(reporter.id, bytesOf(batch), store), reporter);
     } catch (error) {
-      const fault = toFault(error);
-      if (fault.reason === CLIENT_QUEUE_FULL) return rejectBatch(batch, count, fault);
-      throw error;
+      const { code, detail, reason } = toFault(error);
+      if (reason !== CLIENT_QUEUE_FULL) throw error;
+      const retryAfterMs = this.#retries.reserve(bytesOf(batch));
+      return rejectBatch(batch, count, new Fault(code, detail, { reason, retryAfterMs }));
     }
   }
 
