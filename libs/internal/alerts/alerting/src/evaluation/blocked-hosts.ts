@@ -12,13 +12,14 @@ export type FindBlockedHosts = () => ((hostId: string) => boolean) | undefined;
 
 /** The time that a fleet may take to return after an outage or a restart. */
 const RECOVERY_MS = 5 * 60_000;
-/** A fleet is still returning if this many hosts have returned since the previous evaluation. */
-const RETURNED_HOSTS_MIN = 10;
+/** A fleet is still returning for this long after this many hosts have returned between two evaluations. */
+const RETURNING = { ms: 60_000, hosts: 10 };
 
 /** Follows the evaluations of `HostOffline` in one leader's term. */
 export class BlockedHosts {
   #hadBlockedHosts = false;
-  /** A monotonic time. */
+  /** Monotonic times. */
+  #returnsUntilMs = -Infinity;
   #recoversUntilMs: number;
   /** The alerts of the previous evaluation, including the omitted alerts. */
   #offline: readonly string[] = [];
@@ -36,9 +37,10 @@ export class BlockedHosts {
     const isBlocked = this.#findLastingBlock();
     if (isBlocked !== undefined) this.#recoversUntilMs = nowMs + RECOVERY_MS;
     const returned = this.#countReturned(after);
+    if (returned >= RETURNING.hosts)
+      this.#returnsUntilMs = Math.min(nowMs + RETURNING.ms, this.#recoversUntilMs);
     // The other hosts wait for their handshakes, or behind the buffers of these hosts.
-    if (returned >= RETURNED_HOSTS_MIN && nowMs < this.#recoversUntilMs)
-      return omitBlockedHosts(before, after, () => true, timeMs);
+    if (nowMs < this.#returnsUntilMs) return omitBlockedHosts(before, after, () => true, timeMs);
     return isBlocked === undefined ? after : omitBlockedHosts(before, after, isBlocked, timeMs);
   }
 
