@@ -11,6 +11,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { LiveClient } from '@ringwatch/live-client';
+import { preferSpeed } from '@ringwatch/service';
 import { ChildApp } from '@ringwatch/testing';
 import { freePort } from '../../../../tools/services/index.mjs';
 import { certificateFlags, certifyAll, uncertifyAll } from '../certified.ts';
@@ -45,6 +46,8 @@ export const capacity: Scenario = {
       MALLOC_MMAP_THRESHOLD_: '262144',
       MALLOC_TRIM_THRESHOLD_: '4194304',
     });
+    // Full collections otherwise take a quarter of the agents' CPU.
+    preferSpeed();
     await certifyAll();
     trial.onEnd(uncertifyAll);
     const run = new CapacityRun(
