@@ -1,6 +1,6 @@
 /**
  * Spreads the retries of the batches that a full queue has rejected. Agents that share a token also share a
- * queue. If all of them sent their buffers again each second, rejecting the batches would use the whole thread.
+ * queue. If all of them sent their buffers again each second, the rejections would use the whole thread.
  */
 import type { Clock } from '@ringwatch/kernel';
 

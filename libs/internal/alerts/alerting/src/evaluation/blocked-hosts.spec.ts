@@ -69,7 +69,7 @@ async function returnFleet(bench: Bench) {
   return states.filter((state) => state.endsWith('firing'));
 }
 
-test('a fleet that is still returning after a restart does not page, and its dead host then does', async () => {
+test('a fleet that returns after a restart does not page, and its dead host then does', async () => {
   const bench = new Bench([HOST_OFFLINE]);
   expect(await returnFleet(bench)).toEqual([]);
   expect(await bench.after(105_000)).toEqual(['dead firing']);
