@@ -138,8 +138,9 @@ test('no call fails during a CA rotation', async () => {
 
 test('a handshake completes although hundreds of agents connect after it has begun', async () => {
   const options = clientOptions(await memberOf(authority, 'agent'), { roles: ['broker'] });
-  const listener = createServer(serverOptions(broker), (socket) => socket.end('welcome'));
-  guardedGrpc(broker).onSecureServer(listener);
+  const certificates = await memberOf(authority, 'broker');
+  const listener = createServer(serverOptions(certificates), (socket) => socket.end('welcome'));
+  guardedGrpc(certificates).onSecureServer(listener);
   await once(listener.listen(0, '127.0.0.1'), 'listening');
   const { port } = listener.address() as AddressInfo;
   const sockets = Array.from({ length: 300 }, () => connectPlainly(port, '127.0.0.1'));
