@@ -2,17 +2,17 @@ import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
 import { followLoad } from './heap-governor.ts';
 
-/** Each character is one second: `#` at a full core, `+` at a third, and `.` idle. */
+/** Each character is one second: `#` at a full core, `+` at a third, `g` with 5 collections, and `.` idle. */
 async function changesUnder(loads: string, youngMibAt = (_second: number) => 2) {
   const clock = new FakeClock();
   const changes: string[] = [];
   let second = 0;
-  const stop = followLoad(
-    clock,
-    () => ({ '#': 1, '+': 0.33 })[loads.charAt(second - 1)] ?? 0,
-    (mode) => changes.push(`${second} ${mode}`),
-    () => youngMibAt(second) < 16,
-  );
+  const meters = {
+    readLoad: () => ({ '#': 1, '+': 0.33 })[loads.charAt(second - 1)] ?? 0,
+    countCollections: () => 5 * (loads.slice(0, second).split('g').length - 1),
+    isYoungSmall: () => youngMibAt(second) < 16,
+  };
+  const stop = followLoad(clock, meters, (mode) => changes.push(`${second} ${mode}`));
   for (second = 1; second <= loads.length; second++) await clock.advance(1_000);
   stop();
   return changes;
@@ -45,4 +45,13 @@ test('a moderate load lets the young generation grow once it lasts', async () =>
     '0 quiet',
     '51 growing',
   ]);
+});
+
+test('a quiet process enlarges its young generation while collections are frequent', async () => {
+  expect(await changesUnder('gggg.ggggggg..')).toEqual(['0 quiet', '10 cramped', '13 quiet']);
+});
+
+test('frequent collections do not enlarge a moderate young generation', async () => {
+  const changes = await changesUnder('g'.repeat(20), (second) => (second < 8 ? 2 : 16));
+  expect(changes).toEqual(['0 quiet', '5 cramped', '8 quiet']);
 });

@@ -2,6 +2,7 @@
  * Sizes the heaps of a server by its load. V8 doubles a young generation whenever enough objects have
  * survived, so any steady load takes it to 128 MiB, and it returns memory only in an idle process.
  */
+import { PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import type { Clock } from '@ringwatch/kernel';
 import { alignedDelayMs } from '@ringwatch/kernel/internal/cadence';
@@ -19,6 +20,11 @@ const BUSY_SAMPLES = 2;
 const SUSTAINED = { load: 0.25, samples: 30 };
 /** Until then it stops growing at this size. It may double once more before the next sample. */
 const YOUNG_BYTES = 16 * 1024 * 1024;
+/**
+ * The collections in each of some consecutive samples after which a quiet process enlarges its young
+ * generation. A request that waits for a commit would otherwise survive into the old generation.
+ */
+const CRAMPED = { collections: 3, samples: 5 };
 /** The mode that begins this many samples after the process was last busy. */
 const AFTER_BUSY: Readonly<Record<number, HeapMode>> = { 10: 'quiet', 120: 'shrinking', 150: 'quiet' };
 
@@ -31,6 +37,7 @@ const FLAGS = {
   growing: '--no-optimize-for-size --semi-space-growth-factor=2 --heap-growing-percent=100',
   busy: '--no-optimize-for-size --semi-space-growth-factor=1 --heap-growing-percent=100',
   quiet: '--no-optimize-for-size --semi-space-growth-factor=1 --heap-growing-percent=40',
+  cramped: '--no-optimize-for-size --semi-space-growth-factor=2 --heap-growing-percent=40',
   shrinking: '--optimize-for-size',
 };
 
@@ -44,34 +51,57 @@ export type HeapMode = keyof typeof FLAGS;
 export function governHeaps(youngBytes = YOUNG_BYTES): () => void {
   // Waking helper threads for a minor collection costs more CPU than they save.
   setFlagsFromString('--no-parallel-scavenge');
-  return followLoad(
-    systemClock,
-    loadMeter(),
-    (mode) => setFlagsFromString(FLAGS[mode]),
-    () => readYoungBytes() < youngBytes,
-  );
+  let collections = 0;
+  const observer = new PerformanceObserver((list) => (collections += list.getEntries().length));
+  observer.observe({ type: 'gc' });
+  const meters: HeapMeters = {
+    readLoad: loadMeter(),
+    countCollections: () => collections,
+    isYoungSmall: () => readYoungBytes() < youngBytes,
+  };
+  const stop = followLoad(systemClock, meters, (mode) => setFlagsFromString(FLAGS[mode]));
+  return () => {
+    observer.disconnect();
+    stop();
+  };
 }
 
-/** @param readLoad returns the cores used since its previous call. */
+interface HeapMeters {
+  /** Returns the cores used since its previous call. */
+  readonly readLoad: () => number;
+  /** Returns the total number of collections in the main thread. */
+  readonly countCollections: () => number;
+  readonly isYoungSmall: () => boolean;
+}
+
 export function followLoad(
   clock: Clock,
-  readLoad: () => number,
+  { readLoad, countCollections, isYoungSmall }: HeapMeters,
   enter: (mode: HeapMode) => void,
-  isYoungSmall: () => boolean,
 ): () => void {
   let mode: HeapMode = 'quiet';
   let streak = 0;
   let sustainedStreak = 0;
+  let crampedStreak = 0;
+  let collections = 0;
   let sinceBusy = Infinity;
   const isSustained = (): boolean => sustainedStreak >= SUSTAINED.samples;
   const busyMode = (): HeapMode => (isSustained() || isYoungSmall() ? 'growing' : 'busy');
+  const nextMode = (): HeapMode => {
+    if (sinceBusy === 0) return busyMode();
+    const next = AFTER_BUSY[sinceBusy] ?? mode;
+    if (next === 'growing') return busyMode();
+    if (next !== 'quiet' && next !== 'cramped') return next;
+    return crampedStreak >= CRAMPED.samples && isYoungSmall() ? 'cramped' : 'quiet';
+  };
   const sample = (): void => {
     const load = readLoad();
     streak = load >= BUSY_LOAD ? streak + 1 : 0;
     sustainedStreak = load >= SUSTAINED.load ? sustainedStreak + 1 : 0;
     sinceBusy = streak >= BUSY_SAMPLES || isSustained() ? 0 : sinceBusy + 1;
-    const next =
-      sinceBusy === 0 ? busyMode() : (AFTER_BUSY[sinceBusy] ?? (mode === 'growing' ? busyMode() : mode));
+    crampedStreak = countCollections() - collections >= CRAMPED.collections ? crampedStreak + 1 : 0;
+    collections = countCollections();
+    const next = nextMode();
     if (next !== mode) enter(next);
     mode = next;
     stop = clock.after(alignedDelayMs(clock, SAMPLE_MS), sample);
