@@ -26,6 +26,13 @@ export function breakingChangesPage(): string {
   return [INTRODUCTION, ...sections].join('\n');
 }
 
+/** The releases that share a version, by commit. */
+const RELEASE_NAMES: Readonly<Record<string, string>> = {
+  '529322a': 'the first 0.1.0 release',
+  '3ab8ab0': 'the second 0.1.0 release',
+  '0eb16cb': 'the third 0.1.0 release',
+};
+
 function sectionOf(release: string, breaks: readonly AcceptedBreak[]): string {
   const rows = breaks.map(({ surface, scope, items, change, replacement }) => {
     if (change !== undefined) return `| ${surface} | ${change} | ${replacement} |`;
@@ -33,5 +40,5 @@ function sectionOf(release: string, breaks: readonly AcceptedBreak[]): string {
     return `| ${where} | ${items.map((item) => `\`${item}\``).join(', ')} | ${replacement} |`;
   });
   const header = ['| Where | Removed or changed | Replacement |', '|---|---|---|'];
-  return [`## Since ${release}`, '', ...header, ...rows, ''].join('\n');
+  return [`## Since ${RELEASE_NAMES[release] ?? release}`, '', ...header, ...rows, ''].join('\n');
 }

@@ -179,15 +179,9 @@ export function flagsModule({ apps }: Configuration): string {
 
 /** The reference page, Markdown. */
 export function configurationPage({ apps, settings }: Configuration): string {
-  const sections = [...apps].map(([app, fields]) => [
-    `## ${app}`,
-    '',
-    ...table(['Flag', 'Environment variable', 'Default', 'Meaning'], fields.map(fieldRow)),
-    '',
-  ]);
   return `${[
     ...INTRODUCTION,
-    ...sections.flat(),
+    ...flagSections(apps),
     ...SETTINGS_INTRODUCTION,
     ...table(
       ['Field', 'Default', 'Minimum', 'Maximum', 'Meaning'],
@@ -196,6 +190,28 @@ export function configurationPage({ apps, settings }: Configuration): string {
       ),
     ),
   ].join('\n')}\n`;
+}
+
+/** A flag that is the same in several apps has one row. */
+function flagSections(apps: Configuration['apps']): string[] {
+  const flags = new Map<string, { readonly cells: string[]; readonly owners: string[] }>();
+  for (const [app, fields] of apps) {
+    for (const cells of fields.map(fieldRow)) {
+      const flag = flags.get(cells.join()) ?? { cells, owners: [] };
+      flag.owners.push(app);
+      flags.set(cells.join(), flag);
+    }
+  }
+  const head = ['Flag', 'Environment variable', 'Default', 'Meaning'];
+  const sharedRows = [...flags.values()]
+    .filter(({ owners }) => owners.length > 1)
+    .map(({ cells, owners }) => cells.concat(owners.length === apps.size ? 'all' : owners.join(', ')));
+  const appSection = (app: string): string[] => {
+    const rows = [...flags.values()].filter(({ owners }) => owners.join() === app).map(({ cells }) => cells);
+    return [`## ${app}`, '', 'See also the [shared flags](#shared-flags).', '', ...table(head, rows), ''];
+  };
+  const sharedSection = ['## Shared flags', '', ...table([...head, 'Processes'], sharedRows), ''];
+  return [...sharedSection, ...[...apps.keys()].flatMap(appSection)];
 }
 
 function fieldRow(field: Field): string[] {
