@@ -2,6 +2,7 @@
 import { Metadata, type CallOptions, type ChannelCredentials } from '@grpc/grpc-js';
 import { ClientGrpcProxy } from '@nestjs/microservices';
 import { CHANNEL_OPTIONS, type Connect, type MonitorMethod } from '@ringwatch/broker-client';
+import { STREAM_CHANNEL_OPTIONS } from '@ringwatch/broker-client/internal';
 import { PACKAGE, packageDefinition, type MonitorServiceClient } from '@ringwatch/contracts';
 import type { Observable } from 'rxjs';
 
@@ -41,10 +42,15 @@ export function createSubscriptionClient(
   address: string,
   credentials: ChannelCredentials,
 ): MonitorServiceClient {
-  return clientGrpc(address, credentials).getClientByServiceName<MonitorServiceClient>(SERVICE);
+  const client = clientGrpc(address, credentials, STREAM_CHANNEL_OPTIONS);
+  return client.getClientByServiceName<MonitorServiceClient>(SERVICE);
 }
 
-function clientGrpc(url: string, credentials: ChannelCredentials): ClientGrpcProxy {
-  const channelOptions = { ...CHANNEL_OPTIONS };
+function clientGrpc(
+  url: string,
+  credentials: ChannelCredentials,
+  options = CHANNEL_OPTIONS,
+): ClientGrpcProxy {
+  const channelOptions = { ...options };
   return new ClientGrpcProxy({ url, package: PACKAGE, packageDefinition, credentials, channelOptions });
 }

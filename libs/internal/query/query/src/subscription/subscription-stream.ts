@@ -17,7 +17,7 @@ import {
   type FeedSource,
 } from './feed/partition-feed.ts';
 
-/** Limits on concurrent subscriptions. Each may buffer one or two unread messages. */
+/** Limits on concurrent subscriptions. Each may buffer a few MiB of unread messages. */
 const SUBSCRIPTIONS_MAX = { reports: 64, samples: 128 };
 
 /** Counts the subscriptions of one broker. */

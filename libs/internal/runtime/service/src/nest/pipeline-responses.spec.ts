@@ -9,14 +9,17 @@ import {
   type ServerInterceptor,
 } from '@grpc/grpc-js';
 import { expect, onTestFinished, test } from 'vitest';
-import { pipelineResponses, UNSENT_MAX } from './pipeline-responses.ts';
+import { pipelineResponses, UNSENT_BYTES_MAX, UNSENT_MAX } from './pipeline-responses.ts';
 
 type Arguments = Parameters<ServerInterceptor>;
 
 /** An endless handler, and a client that consumes the received messages when `read` is called. */
-function counting(requestStream: boolean): { readonly read: () => readonly number[] } {
+function counting(requestStream: boolean, messageBytes = 1): { readonly read: () => readonly number[] } {
   const unsent: { readonly message: number; readonly left: () => void }[] = [];
-  const wire: Partial<Arguments[1]> = {
+  const wire: Partial<Arguments[1]> & { stream?: object } = {
+    get stream() {
+      return { writableLength: unsent.length * messageBytes };
+    },
     sendMetadata: () => undefined,
     sendMessage: (message: number, left) => void unsent.push({ message, left }),
   };
@@ -40,9 +43,15 @@ test('responses are pipelined in order, up to the backpressure limit', () => {
     expect(read()).toEqual(Array.from({ length: UNSENT_MAX }, (_, i) => from + i));
 });
 
-test('subscription messages, which may be large, are sent one at a time', () => {
-  const { read } = counting(false);
+test('large subscription messages are sent one at a time', () => {
+  const { read } = counting(false, UNSENT_BYTES_MAX);
   expect([read(), read()]).toEqual([[0], [1]]);
+});
+
+test('small subscription messages are pipelined up to the byte limit', () => {
+  const { read } = counting(false, UNSENT_BYTES_MAX / 4);
+  expect(read()).toEqual([0, 1, 2, 3]);
+  expect(read()).toEqual([4, 5, 6, 7]);
 });
 
 test('an oversized response ends the call with its status, after the earlier responses', async () => {

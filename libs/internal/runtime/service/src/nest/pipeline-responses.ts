@@ -1,8 +1,9 @@
 /**
- * Pipelines the responses of a bidirectional stream. grpc-js sends a message only after the previous one has
- * been written, which is one per event-loop tick, so a busy process would delay acknowledgements until idle.
+ * Pipelines the responses of a stream. grpc-js sends a message only after the previous one has been written,
+ * which is one per event-loop tick, so a busy process would delay acknowledgements and live feeds until idle.
  *
- * 1. A client that does not read still applies backpressure, after {@link UNSENT_MAX} messages.
+ * 1. A client that does not read still applies backpressure, after {@link UNSENT_MAX} messages or
+ *    {@link UNSENT_BYTES_MAX}.
  * 2. A message that grpc-js refuses ends the call with that status. This must be the first interceptor.
  *
  * Tested by pipeline-responses.spec.ts.
@@ -10,28 +11,37 @@
 import { ServerInterceptingCall, type ServerInterceptor } from '@grpc/grpc-js';
 
 export const UNSENT_MAX = 64;
+export const UNSENT_BYTES_MAX = 1024 * 1024;
 
-export const pipelineResponses: ServerInterceptor = ({ requestStream, responseStream }, call) =>
-  requestStream && responseStream ? new PipelinedCall(call) : new ServerInterceptingCall(call);
+/** Private fields of the innermost call of grpc-js. */
+interface WireCall {
+  readonly wantTrailers: boolean;
+  readonly stream: { readonly writableLength: number };
+}
+
+export const pipelineResponses: ServerInterceptor = ({ responseStream }, call) =>
+  responseStream ? new PipelinedCall(call) : new ServerInterceptingCall(call);
 
 class PipelinedCall extends ServerInterceptingCall {
-  readonly #wire: object;
+  readonly #wire: WireCall;
   #unsent = 0;
 
   constructor(wire: Parameters<ServerInterceptor>[1]) {
     super(wire);
-    this.#wire = wire;
+    this.#wire = wire as unknown as WireCall;
   }
 
   override sendMessage(message: unknown, sendNext: () => void): void {
     // grpc-js does not notify interceptors that it ended the call, and another message would delay the
     // status.
-    if ('wantTrailers' in this.#wire && this.#wire.wantTrailers === true) return;
-    const isFull = ++this.#unsent >= UNSENT_MAX;
+    if (this.#wire.wantTrailers) return;
+    this.#unsent++;
+    let isFull = false;
     super.sendMessage(message, () => {
       this.#unsent--;
       if (isFull) sendNext();
     });
+    isFull = this.#unsent >= UNSENT_MAX || this.#wire.stream.writableLength >= UNSENT_BYTES_MAX;
     if (!isFull) sendNext();
   }
 }
