@@ -82,7 +82,7 @@ async function startRingwatch(name: string, folder: string, options: ServerOptio
   const redis = layout === 'redis' ? await required(startRedis()) : undefined;
   const flags = [
     ...layoutFlags,
-    ...(redis === undefined ? [] : ['--redis-url', redis.url]),
+    ...(redis === undefined ? [] : ['--redis', redis.url]),
     ...(options.scraping === undefined ? [] : ['--prometheus-config', scrapeFileIn(folder)]),
   ];
   const place = ['--data', join(folder, 'data'), '--port-base', String(await freePortBase())];
