@@ -51,6 +51,8 @@ export function enableCompilers(): void {
  *   reports in the old generation too, which makes long reads 50% slower.
  * - A function must run ten times longer before TurboFan compiles it. Maglev's code serves periodic tasks
  *   and rules well, and compiling them again costs about as much as running them.
+ * - The collections of an idle thread keep the hidden classes that have no objects. Otherwise a pause between
+ *   queries discards their optimized code, and the next ones take up to twice as long.
  */
 export function preferSpeed(): void {
   setFlagsFromString('--heap-growing-percent=100');
@@ -59,4 +61,5 @@ export function preferSpeed(): void {
   if (Number.parseInt(process.versions.node, 10) < 24) return;
   setFlagsFromString('--external-memory-accounted-in-global-limit');
   setFlagsFromString('--invocation-count-for-turbofan=30000');
+  setFlagsFromString('--no-memory-reducer-favors-memory');
 }
