@@ -4,6 +4,7 @@ import {
   credentials,
   Server,
   ServerCredentials,
+  ServerInterceptingCall,
   status,
   type ServerDuplexStream,
   type ServerInterceptor,
@@ -54,9 +55,14 @@ test('small subscription messages are pipelined up to the byte limit', () => {
   expect(read()).toEqual([4, 5, 6, 7]);
 });
 
-test('an oversized response ends the call with its status, after the earlier responses', async () => {
+const passOn: ServerInterceptor = (_method, call) => new ServerInterceptingCall(call);
+
+test.each([
+  ['alone', [pipelineResponses]],
+  ['after an interceptor', [passOn, pipelineResponses]],
+])('%s, an oversized response ends the call after the earlier responses', async (_, interceptors) => {
   const same = (bytes: Buffer): Buffer => bytes;
-  const server = new Server({ interceptors: [pipelineResponses], 'grpc.max_send_message_length': 10 });
+  const server = new Server({ interceptors, 'grpc.max_send_message_length': 10 });
   const answer = (call: ServerDuplexStream<Buffer, Buffer>): void => {
     for (const length of [1, 2, 11, 3, 4]) call.write(Buffer.alloc(length));
   };

@@ -4,7 +4,7 @@
  *
  * 1. A client that does not read still applies backpressure, after {@link UNSENT_MAX} messages or
  *    {@link UNSENT_BYTES_MAX}.
- * 2. A message that grpc-js refuses ends the call with that status. This must be the first interceptor.
+ * 2. A message that grpc-js refuses ends the call with that status.
  *
  * Tested by pipeline-responses.spec.ts.
  */
@@ -28,7 +28,7 @@ class PipelinedCall extends ServerInterceptingCall {
 
   constructor(wire: Parameters<ServerInterceptor>[1]) {
     super(wire);
-    this.#wire = wire as unknown as WireCall;
+    this.#wire = findWireCall(wire);
   }
 
   override sendMessage(message: unknown, sendNext: () => void): void {
@@ -44,4 +44,9 @@ class PipelinedCall extends ServerInterceptingCall {
     isFull = this.#unsent >= UNSENT_MAX || this.#wire.stream.writableLength >= UNSENT_BYTES_MAX;
     if (!isFull) sendNext();
   }
+}
+
+/** The interceptors of a server's credentials precede those of its options. */
+function findWireCall(call: object): WireCall {
+  return 'nextCall' in call ? findWireCall(call.nextCall as object) : (call as WireCall);
 }
