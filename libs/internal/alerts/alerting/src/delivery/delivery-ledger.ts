@@ -58,9 +58,9 @@ export class DeliveryLedger {
     );
   }
 
-  /** False once this broker has lost or won the leadership. */
+  /** False once the ledger is closed, or this broker has lost or won the leadership. */
   get isCurrent(): boolean {
-    return this.log?.leaderTerm === this.#term;
+    return this.log?.leaderTerm === this.#term && !this.#end.signal.aborted;
   }
 
   get recent(): readonly RecentMessage[] {
@@ -100,7 +100,7 @@ export class DeliveryLedger {
     if (this.#committing !== undefined && waitMs > 0) await sleep(clock, waitMs, this.#committing.signal);
     try {
       await log.catchUp();
-      return this.#term !== undefined && this.isCurrent && !this.#end.signal.aborted;
+      return this.#term !== undefined && this.isCurrent;
     } catch {
       return false;
     }
@@ -122,7 +122,7 @@ export class DeliveryLedger {
     const committing = new AbortController();
     this.#committing = committing;
     this.#progressAtMs = this.clock.monotonicMs();
-    while (this.#uncommitted.length > 0 && !signal.aborted && this.isCurrent) {
+    while (this.#uncommitted.length > 0 && this.isCurrent) {
       const change = this.#uncommitted[0] as DeliveriesChange;
       try {
         await log.commitDeliveries(change);

@@ -1,6 +1,7 @@
 import { silentLogger, sleep } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
+import { ControlModel, ControlReplica } from '../evaluation/control-model.suite.ts';
 import { Notifier } from './notifier.ts';
 import { Refusal } from './receiver.ts';
 import type { AlertNotice } from '../rule.ts';
@@ -13,7 +14,7 @@ interface Payload {
   alerts: { status: string; labels: Record<string, string> }[];
 }
 
-function setUp(queuedMax = 1_000, externalLabels = {}) {
+function setUp(queuedMax = 1_000, externalLabels = {}, hasLog = false) {
   const clock = new FakeClock();
   const behaviour: Record<string, number | 'hang'> = { alertmanager: 200, webhook: 200 };
   const bodies: Record<string, Payload[]> = { alertmanager: [], webhook: [] };
@@ -28,6 +29,9 @@ function setUp(queuedMax = 1_000, externalLabels = {}) {
     if (status !== 200) throw new Refusal(`HTTP status ${status}`, refusal);
     bodies[url]!.push(JSON.parse(body));
   };
+  const group = new ControlModel(clock);
+  const log = new ControlReplica(group);
+  const elect = () => group.elect(log);
   const notifier = new Notifier({
     receivers: (['alertmanager', 'webhook'] as const).map((kind) => ({
       kind,
@@ -40,6 +44,7 @@ function setUp(queuedMax = 1_000, externalLabels = {}) {
     externalUrl: 'https://example.com/rw/',
     queuedMax,
     externalLabels,
+    ...(hasLog && { log }),
   });
   const startsAtMs = clock.nowMs();
   const alert = (instance: string, isResolved = false, alertname = 'Down'): AlertNotice => ({
@@ -52,7 +57,7 @@ function setUp(queuedMax = 1_000, externalLabels = {}) {
   });
   const hooked = () =>
     bodies['webhook']!.map(({ alerts }) => alerts.map((one) => `${one.labels['instance']} ${one.status}`));
-  return { clock, behaviour, bodies, notifier, alert, hooked };
+  return { clock, behaviour, bodies, notifier, alert, hooked, elect };
 }
 
 test('Alertmanager gets every repetition, and a webhook only changes and a reminder', async () => {
@@ -186,4 +191,18 @@ test('a receiver gets no request during its Retry-After', async () => {
   await clock.advance(1_000);
   expect(hooked()).toHaveLength(3);
   expect(notifier.recentMessages.map(({ isDelivered }) => isDelivered)).toEqual([false, true, true, true]);
+});
+
+test('a re-elected leader sends no alert that it queued in its earlier term', async () => {
+  const { clock, behaviour, notifier, alert, hooked, elect } = setUp(1_000, {}, true);
+  elect();
+  behaviour['webhook'] = 503;
+  notifier.send([alert('old')]);
+  await clock.advance(100);
+  elect();
+  behaviour['webhook'] = 200;
+  await clock.advance(MINUTE);
+  notifier.send([alert('new')]);
+  await clock.advance(MINUTE);
+  expect(hooked()).toEqual([['new firing']]);
 });

@@ -78,7 +78,7 @@ export class Notifier {
       logger,
       queuedMax,
       externalUrl: externalUrl.replace(/\/+$/, ''),
-      ledger: () => this.#openLedger(),
+      ledger: () => this.#ledger ?? this.#openLedger(),
       findWithheld: this.#findWithheld,
     };
     this.#inhibitions = this.#indexInhibitions([]);
@@ -172,7 +172,6 @@ export class Notifier {
   clear(): void {
     for (const queue of this.#queues.values()) queue.clear();
     this.#ledger?.close();
-    this.#ledger = undefined;
   }
 
   #openQueue(receiver: Receiver): ReceiverQueue {
@@ -180,10 +179,14 @@ export class Notifier {
     return new NotifierQueue(receiver, this.#context);
   }
 
-  /** The ledger of an earlier term is outdated, even if {@link clear} was not called. */
+  /**
+   * Only {@link send} replaces a ledger, because its caller has applied the entries of earlier terms. Alerts
+   * that were queued in an earlier term are outdated, even if {@link clear} was not called.
+   */
   #openLedger(): DeliveryLedger {
-    if (this.#ledger?.isCurrent !== true)
-      this.#ledger = new DeliveryLedger(this.options.clock, this.options.log);
+    if (this.#ledger?.isCurrent) return this.#ledger;
+    if (this.#ledger !== undefined) this.clear();
+    this.#ledger = new DeliveryLedger(this.options.clock, this.options.log);
     return this.#ledger;
   }
 

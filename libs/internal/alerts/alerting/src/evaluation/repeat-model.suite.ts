@@ -16,6 +16,8 @@ export class RepeatModel {
   /** By alert and state: the time of its last delivery. */
   readonly #deliveredAtMs = new Map<string, number>();
   readonly #open = new Set<string>();
+  /** By series: the time of its last resolution. */
+  readonly #resolvedAtMs = new Map<string, number>();
 
   /** @param isPerson a message lists known alerts beside new ones, and a resolution must follow its alert. */
   constructor(
@@ -26,11 +28,10 @@ export class RepeatModel {
   /** @returns the violations. */
   receive(alerts: readonly ReceivedAlert[]): string[] {
     const repeats = alerts.filter((alert) => this.#isRepeat(alert));
-    const unknown = alerts.filter(
-      (alert) => alert.isResolved && !this.#open.has(alert.series) && !this.#deliveredAtMs.has(keyOf(alert)),
-    );
+    const unknown = alerts.filter((alert) => alert.isResolved && !this.#mayResolve(alert));
     for (const alert of alerts) {
       this.#deliveredAtMs.set(keyOf(alert), this.clock.monotonicMs());
+      if (alert.isResolved) this.#resolvedAtMs.set(alert.series, this.clock.monotonicMs());
       if (alert.isResolved) this.#open.delete(alert.series);
       else this.#open.add(alert.series);
     }
@@ -45,8 +46,17 @@ export class RepeatModel {
 
   #isRepeat(alert: ReceivedAlert): boolean {
     const atMs = this.#deliveredAtMs.get(keyOf(alert));
-    if (atMs === undefined) return false;
-    return !this.failovers.some((endMs) => endMs > atMs - 100 && endMs < atMs + IN_FLIGHT_MS_MAX);
+    return atMs !== undefined && !this.#wasInFlight(atMs);
+  }
+
+  /** A resolution that a failover repeats has the start of the series' latest period. */
+  #mayResolve(alert: ReceivedAlert): boolean {
+    if (this.#open.has(alert.series) || this.#deliveredAtMs.has(keyOf(alert))) return true;
+    return this.#wasInFlight(this.#resolvedAtMs.get(alert.series) ?? -Infinity);
+  }
+
+  #wasInFlight(atMs: number): boolean {
+    return this.failovers.some((endMs) => endMs > atMs - 100 && endMs < atMs + IN_FLIGHT_MS_MAX);
   }
 }
 
