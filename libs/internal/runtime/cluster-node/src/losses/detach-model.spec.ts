@@ -11,7 +11,13 @@ test.each(seedList('DETACH_SEEDS', { quick: 5, full: 300 }))('seed %i hides no l
 
 test.runIf(process.env['FULL_TESTS'] === 'true').each([
   ['ignores unmoved history', 'if (unmoved !== undefined) throw unmovedFault(unmoved);', '', 'silent loss'],
-  ['drops the gaps of the source', 'await inheritLosses(replica, tier, arrivals);', '', 'silent loss'],
+  ['drops the gaps of the source', '[tier, ...sources]', '[tier]', 'silent loss'],
+  [
+    'takes the destination for empty',
+    'flusher.adoptHistory(',
+    'flusher.filled(flusher.mark.lostUntil, ',
+    'silent loss',
+  ],
   [
     'takes an emptied source for a move',
     'if (!isDeepStrictEqual(identity, mark?.identity)) throw unsettledFault(tier);',

@@ -6,8 +6,8 @@
  * 2. No loss is declared unless a server was emptied while it was in use.
  * 3. After a detachment, queries need only the host's current storage cluster.
  *
- * A move's destination is not emptied until the log and its watermark have passed the change of routes. Until
- * then, brokers assume that it holds no earlier history, which docs/operations/storage.md states as a limit.
+ * A move's destination is not emptied until a detachment, or until the log and its watermark have passed the
+ * change of routes. Brokers cannot know of the move before that, as docs/operations/storage.md states.
  */
 import { Fault, randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
@@ -185,6 +185,7 @@ export class DetachModel {
     );
     this.#disturb = undefined;
     if (clusters.length === 0 || routes.since !== since) return;
+    for (const server of this.#servers.values()) server.movedSince = 0;
     await this.#heal(SETTLE_MS);
     for (const hostId of HOSTS) {
       const current = this.#currentServerOf(hostId);

@@ -53,7 +53,7 @@ export class FormerStorage {
     if (unmoved !== undefined) throw unmovedFault(unmoved);
     for (const tier of new Set(reroutings.map(({ to }) => to))) {
       const arrivals = reroutings.filter(({ to }) => to === tier);
-      await inheritLosses(replica, tier, arrivals);
+      await adoptHistory(replica, tier, arrivals);
       await dropSummaries(replica, tier, arrivals);
     }
     await writer.detachFormerRoutes(since);
@@ -98,19 +98,16 @@ async function findUnmoved(replica: PartitionReplica, all: readonly Rerouting[])
   return unmoved;
 }
 
-async function inheritLosses(
+async function adoptHistory(
   { targets }: PartitionReplica,
   tier: string,
   arrivals: readonly Rerouting[],
 ): Promise<void> {
-  for (const source of new Set(arrivals.map(({ from }) => from))) {
-    const lostUntil = targets.markOf(source)?.lostUntil;
-    if (lostUntil === undefined) continue;
-    const flusher = targets.flusherOf(tier);
-    if (flusher?.mark === undefined) throw unsettledFault(tier);
-    const ownUntil = flusher.mark.lostUntil;
-    await flusher.filled(ownUntil, Math.max(lostUntil, ownUntil ?? lostUntil));
-  }
+  const flusher = targets.flusherOf(tier);
+  if (flusher?.mark === undefined) throw unsettledFault(tier);
+  const sources = new Set(arrivals.map(({ from }) => from));
+  const gapEnds = [tier, ...sources].flatMap((name) => targets.markOf(name)?.lostUntil ?? []);
+  await flusher.adoptHistory(gapEnds.length === 0 ? undefined : Math.max(...gapEnds));
 }
 
 async function dropSummaries(

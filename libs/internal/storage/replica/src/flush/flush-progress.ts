@@ -40,6 +40,11 @@ export class FlushProgress {
     this.#flushed = index;
   }
 
+  /** A `believed` of 0 means that an empty target lacks nothing that was carried forward. */
+  markAsNonEmpty(): void {
+    this.#believed = Math.max(this.#believed, 1);
+  }
+
   /** Records that `flushed` was written to the target as its watermark, at the monotonic time `nowMs`. */
   watermarkWritten(nowMs: number): void {
     const atMs = Math.ceil(nowMs / STEP_MS) * STEP_MS;

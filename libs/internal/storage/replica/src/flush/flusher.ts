@@ -112,12 +112,21 @@ export class TargetFlusher {
 
   /**
    * Records that the target's loss up to `lostUntil` was backfilled, except for reports dated up to
-   * `stillUntil`. History that was moved into the target may also bring a gap with it.
+   * `stillUntil`.
    */
   async filled(lostUntil: number | undefined, stillUntil?: number): Promise<void> {
     if (this.#lostUntil !== lostUntil) return;
     this.#lostUntil = stillUntil;
     if (this.mark !== undefined) await this.options.remember(this.mark);
+  }
+
+  /**
+   * Records that the target holds moved history, which has bypassed the log. Emptying the target then
+   * counts as a loss. @param lostUntil the end of the gap of the target and its sources.
+   */
+  adoptHistory(lostUntil: number | undefined): Promise<void> {
+    this.#progress.markAsNonEmpty();
+    return this.filled(this.#lostUntil, lostUntil);
   }
 
   /**
