@@ -58,6 +58,13 @@ test.each([
   expect(await done(send('flood', hostsOf('e', 100)))).toMatchObject({ accepted: quota });
 });
 
+test('a deleted host needs a share of the quota to return', async () => {
+  const { bench, report, done } = await open(Infinity, WITH_RESERVE);
+  await done(report('flood', hostsOf('web', 40)));
+  await done(bench.replica.deleteHost('web-0'));
+  expect(await done(report('flood', ['web-0']))).toEqual({ accepted: 0, reason: 'new_hosts_quota' });
+});
+
 test('hosts with one imported series count towards the budget', async () => {
   const { write, done } = await open(100 * estimateHostBytes(0, 'active'));
   expect(await done(write('flood', hostsOf('pod', 500)))).toEqual({ accepted: 94, reason: 'series_budget' });

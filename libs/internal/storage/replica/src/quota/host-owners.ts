@@ -10,7 +10,10 @@ import { Holdings, Shares } from '@ringwatch/kernel/internal/shares';
 import type { HostRecord, PartitionState } from '@ringwatch/partition';
 import type { HostKind } from '@ringwatch/partition/internal';
 
-export type HostState = Pick<PartitionState, 'hosts' | 'settings' | 'newHosts' | 'appliedIndex'>;
+export type HostState = Pick<
+  PartitionState,
+  'hosts' | 'settings' | 'newHosts' | 'appliedIndex' | 'forgotten'
+>;
 
 /** Resident memory, including garbage. Flushes, summaries and the head add to a host that sends data. */
 const BYTES_PER_HOST = { active: 8_000, silent: 3_000 };
@@ -35,6 +38,7 @@ export interface HostAdmission {
 interface AdmittedHost extends HostAdmission {
   /** When the host last needed all its `columns`, on the monotonic clock. */
   usedAtMs: number;
+  readonly appliedIndex: number;
 }
 
 export class HostOwners {
@@ -75,6 +79,7 @@ export class HostOwners {
     const wanted = estimateHostBytes(columns, 'active');
     const applied = host === undefined ? 0 : measureHost(host, this.clock.nowMs());
     if (wanted <= applied) return 0;
+    this.#dropIfDeleted(hostId);
     const admitted = this.#admitted.get(hostId);
     if (admitted === undefined) return wanted - applied;
     const reserved = this.#measureAdmitted(admitted, host);
@@ -110,7 +115,8 @@ export class HostOwners {
       this.#creating[kind].add(hostId);
       this.#created[kind].add(sender, 1);
     }
-    this.#admitted.set(hostId, { ...admission, usedAtMs: this.clock.monotonicMs() });
+    const { appliedIndex } = this.state;
+    this.#admitted.set(hostId, { ...admission, appliedIndex, usedAtMs: this.clock.monotonicMs() });
     this.#holdings.add(sender, growth);
     this.#bytes += growth;
   }
@@ -148,6 +154,14 @@ export class HostOwners {
       this.#holdings.add(admitted.sender, bytes);
       if (bytes === 0) this.#drop(admitted);
     }
+  }
+
+  /** A host that returns after its deletion is a new host, and needs a new admission. */
+  #dropIfDeleted(hostId: string): void {
+    const admittedIndex = this.#admitted.get(hostId)?.appliedIndex ?? Infinity;
+    if ((this.state.forgotten.get(hostId) ?? 0) <= admittedIndex) return;
+    this.#admitted.delete(hostId);
+    for (const kind of KINDS) this.#creating[kind].delete(hostId);
   }
 
   /** Drops a host that was deleted, or whose proposal has failed. */
