@@ -62,6 +62,11 @@ function offsetsOf(text: Buffer | string) {
   return offsets;
 }
 
+/** The key of a schema starts with the host id, a separator and the schema's hash. */
+function findSchemaKeys() {
+  return offsetsOf(`web-1\0${schemaOf(['queue']).hash}`);
+}
+
 beforeAll(async () => {
   const { store, sealed, target } = await open(original);
   await sealed.maintain();
@@ -95,8 +100,10 @@ test('a flipped bit in the window or host of a key is a gap, and costs at most o
   const random = new SeededRandom(1);
   const below = (bound: number) => Math.floor(random.next() * bound);
   // The key of a window has a number, a separator, the host id and another separator.
+  const file = readFileSync(join(original, 'data.mdb'));
+  const schemaOffsets = findSchemaKeys();
   const offsets = offsetsOf('\0web-1\0').filter(
-    (at) => readFileSync(join(original, 'data.mdb'))[at + 7] !== 0,
+    (at) => file[at + 7] !== 0 && !schemaOffsets.includes(at + 1),
   );
   let losses = 0;
   for (let round = 0; round < caseCount(30); round++) {
@@ -106,6 +113,20 @@ test('a flipped bit in the window or host of a key is a gap, and costs at most o
     const lost = WHOLE.reduce((sum, count, i) => sum + Math.abs(count - counts[i]!), 0);
     expect(lost, `offset ${offset}`).toBeLessThanOrEqual(gaps.length > 0 ? 10 : 0);
     if (lost > 0) losses++;
+  }
+  expect(losses).toBeGreaterThan(0);
+});
+
+test('a flipped bit in the key of a schema causes a gap for each window that it hides', async () => {
+  let losses = 0;
+  for (const offset of findSchemaKeys()) {
+    for (const bit of [0, 2, 6]) {
+      const { read } = await openChanged(offset, bit);
+      const { counts, gaps } = await read();
+      const lost = WHOLE.reduce((sum, count, i) => sum + count - counts[i]!, 0);
+      expect(lost).toBe(10 * gaps.length);
+      losses += lost;
+    }
   }
   expect(losses).toBeGreaterThan(0);
 });

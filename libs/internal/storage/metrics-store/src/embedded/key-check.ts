@@ -118,7 +118,8 @@ export class KeyCheck {
         continue;
       }
       const [first] = keys;
-      if (first !== undefined && (first[0] !== key?.[0] || first[1] !== key?.[1])) {
+      // A directory starts a group, even if its corrupt key names the previous host.
+      if (first !== undefined && (first[0] !== key?.[0] || first[1] !== key?.[1] || key[2] === 0)) {
         yield this.#toPageGroup(keys);
         keys = [];
       }
