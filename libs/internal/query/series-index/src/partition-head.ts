@@ -182,7 +182,8 @@ export class PartitionHead<T extends Origin = Origin> {
     buffer: SampleBuffer,
     instantMs = -Infinity,
   ): Samples | undefined {
-    return this.#samples?.read(id, startMs, endMs, instantMs, buffer);
+    // An open chunk keeps samples from before the floor, which may have expired.
+    return this.#samples?.read(id, Math.max(startMs, this.floorMs), endMs, instantMs, buffer);
   }
 
   /** The time from which {@link read} returns all samples of the origin. */
