@@ -15,6 +15,8 @@ export class Consumer {
   announced: string | undefined;
   /** Every report ever delivered. */
   readonly #delivered = new Set<string>();
+  /** The hosts whose deletion was delivered. */
+  readonly #deleted = new Set<string>();
   /** The application's state: the timestamps of each host since the last snapshot, and the latest one. */
   #hosts = new Map<string, { readonly timestamps: number[]; latest: number }>();
   /** Reports up to this timestamp need no delivery: they precede a snapshot, or passed an earlier check. */
@@ -76,6 +78,7 @@ export class Consumer {
 
   #apply(event: LiveEvent): void {
     if (event.type === 'reset' || event.type === 'gap') this.announced ??= event.reason;
+    if (event.type === 'reset' && event.reason === 'log_changed') this.#allowReplayedDeletions();
     if (event.type === 'reset') this.#expectsSnapshot = true;
     else if (event.type === 'gap') this.#skipped += event.skipped;
     else if (event.type === 'deleted') for (const host of event.hosts) this.#delete(host);
@@ -91,7 +94,14 @@ export class Consumer {
       for (const { host, labels } of event.hosts) this.#labels.set(host, labels);
   }
 
+  /** Positions in different logs have no order, so a gateway cannot wait until it has passed a deletion. */
+  #allowReplayedDeletions(): void {
+    for (const key of this.#delivered)
+      if (this.#deleted.has(key.slice(0, key.indexOf('@')))) this.#delivered.delete(key);
+  }
+
   #delete(host: string): void {
+    this.#deleted.add(host);
     this.#hosts.delete(host);
     this.#labels.delete(host);
   }
