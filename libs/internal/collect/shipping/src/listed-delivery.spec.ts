@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Fault, randomBelow, silentLogger } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { decodeSampleBatch, HostSamples } from '@ringwatch/samples';
-import { BatchDecoder, groupSamples, listKeys, listSamples } from '@ringwatch/samples/internal';
+import { BatchDecoder, groupSamples, listKeys, listSamples, type KeyList } from '@ringwatch/samples/internal';
 import { expect, onTestFinished, test } from 'vitest';
 import { caseCount } from '../../../../../tools/services/seeds.mjs';
 import { importWithBug } from '../../../../../tools/services/planted-bug.mjs';
@@ -58,6 +58,12 @@ async function deliversAll({ SampleBuffer, SampleShipper }: typeof shipping, see
   let agent = start();
   const series = new Set(Array.from({ length: 200 }, (_, i) => i));
   const appended = new Set<string>();
+  // A scraper keeps its list objects, by which the sender recognises the lists that it has sent.
+  const lists = new Map<string, KeyList>();
+  const intern = (list: KeyList): KeyList => {
+    if (!lists.has(list.id)) lists.set(list.id, list);
+    return lists.get(list.id)!;
+  };
   for (let timeMs = 1; timeMs <= 40; timeMs++) {
     const samples = new HostSamples('');
     const event = randomBelow(random, 12);
@@ -74,7 +80,8 @@ async function deliversAll({ SampleBuffer, SampleShipper }: typeof shipping, see
     for (const one of series) samples.add(keyOf(one), timeMs, randomBelow(random, 100));
     if (hasEnded) samples.add(keyOf(churned), timeMs, 0, true);
     for (const line of linesOf(samples)) appended.add(line);
-    agent.buffer.append({ groups: listSamples(samples), metadata: [] });
+    const groups = listSamples(samples).map((group) => ({ ...group, list: intern(group.list) }));
+    agent.buffer.append({ groups, metadata: [] });
     agent.shipper.pump();
     await clock.advance(event === 4 ? 200_000 : 1_000);
   }

@@ -7,7 +7,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { IS_FULL } from '../../../../../../../tools/services/seeds.mjs';
 import { ask, reportOf } from '../../query-bench.suite.ts';
 import { submitSamples, type Sample } from '../../sample-bench.suite.ts';
-import { RollupBench, STORES } from '../promql/rollup-bench.suite.ts';
+import { listStores, RollupBench } from '../promql/rollup-bench.suite.ts';
 import { HOUR } from '../typed/typed-bench.suite.ts';
 import { planDeletion } from './plan-deletion.ts';
 
@@ -20,7 +20,7 @@ const SELECTORS = ['{user=~"u[01]"}', 'load{instance="r"}', '{instance="s"}'];
 const RANGE = [1.5 * HOUR, 5.25 * HOUR] as const;
 const BLOCKS = { name: 'history blocks', url: undefined, isSealed: true, opensBlocks: true };
 const TIERS = [
-  ...STORES.map((store) => ({ ...store, isSealed: false, opensBlocks: false })),
+  ...listStores().map((store) => ({ ...store, isSealed: false, opensBlocks: false })),
   { name: 'scanned history blocks', url: undefined, isSealed: true, opensBlocks: false },
 ];
 

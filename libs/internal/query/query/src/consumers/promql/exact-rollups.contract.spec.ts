@@ -6,7 +6,7 @@ import { afterEach, describe, expect, test, vi } from 'vitest';
 import { reportOf } from '../../query-bench.suite.ts';
 import { submitSamples, type Sample } from '../../sample-bench.suite.ts';
 import { RangeTotals } from './range-totals.ts';
-import { RollupBench, STORES } from './rollup-bench.suite.ts';
+import { listStores, RollupBench } from './rollup-bench.suite.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
 afterEach(() => void vi.restoreAllMocks());
@@ -132,7 +132,7 @@ class Trial {
   }
 }
 
-describe.each(STORES)('with $name', ({ url }) => {
+describe.each(listStores())('with $name', ({ url }) => {
   const seed = url === undefined ? 1 : 3;
   const tags = url === undefined ? [] : ['full'];
   test(`rollups change no result (seed ${seed})`, { tags }, async () => {

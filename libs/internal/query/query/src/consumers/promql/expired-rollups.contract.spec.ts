@@ -15,7 +15,7 @@ import { PushingCluster } from '../push-down/pushing-cluster.suite.ts';
 import { HOUR, minutely } from '../typed/typed-bench.suite.ts';
 import { evaluateStored, LOOKBACK_MS } from './evaluate-stored.ts';
 import { RESOLUTION_NOTICE } from './reduce-rollups.ts';
-import { RollupBench, STORES } from './rollup-bench.suite.ts';
+import { listStores, RollupBench } from './rollup-bench.suite.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
 afterEach(() => void vi.restoreAllMocks());
@@ -68,7 +68,7 @@ async function open(url: string | undefined, hasSampleRollups = true) {
   return { bench, origin, at, expire, hourly: { startMs: at(1), endMs: at(HOURS), stepMs: HOUR_MS } };
 }
 
-describe.each(IS_FULL ? STORES : STORES.slice(-1))('with $name', ({ url }) => {
+describe.each(IS_FULL ? listStores() : listStores().slice(-1))('with $name', ({ url }) => {
   test('whole hours keep their results across the end of the retention, and get the notice', async () => {
     const { bench, expire, hourly } = await open(url);
     const overTime = ['avg', 'sum', 'min', 'max', 'count', 'last', 'present'].flatMap((name) => [
@@ -235,24 +235,27 @@ test('samples that expired before they had rollups are a gap', async () => {
   });
 });
 
-test.each(STORES)('hours after the last rollup are a gap once they expire, with $name', async ({ url }) => {
-  const bench = await RollupBench.open(url);
-  bench.retentionSeconds = (HOURS + 4) * HOUR;
-  const originMs = bench.hourAgo(HOURS + 2) * 1_000;
-  const samples = [...samplesFrom(originMs)];
-  await submitSamples(bench, samples.slice(0, 1_000));
-  await bench.settle();
-  bench.hasSampleRollups = false;
-  await submitSamples(bench, samples.slice(1_000));
-  await bench.settle();
-  bench.retentionSeconds = HOUR;
-  const queryUntil = async (hours: number) => {
-    const range = { startMs: originMs + HOUR_MS, endMs: originMs + hours * HOUR_MS, stepMs: HOUR_MS };
-    return (await bench.query('queue', range)).result;
-  };
-  expect((await queryUntil(3)).gaps).toEqual([]);
-  expect((await queryUntil(HOURS)).gaps).toMatchObject([{ cause: 'expired' }]);
-});
+test.each(listStores())(
+  'hours after the last rollup are a gap once they expire, with $name',
+  async ({ url }) => {
+    const bench = await RollupBench.open(url);
+    bench.retentionSeconds = (HOURS + 4) * HOUR;
+    const originMs = bench.hourAgo(HOURS + 2) * 1_000;
+    const samples = [...samplesFrom(originMs)];
+    await submitSamples(bench, samples.slice(0, 1_000));
+    await bench.settle();
+    bench.hasSampleRollups = false;
+    await submitSamples(bench, samples.slice(1_000));
+    await bench.settle();
+    bench.retentionSeconds = HOUR;
+    const queryUntil = async (hours: number) => {
+      const range = { startMs: originMs + HOUR_MS, endMs: originMs + hours * HOUR_MS, stepMs: HOUR_MS };
+      return (await bench.query('queue', range)).result;
+    };
+    expect((await queryUntil(3)).gaps).toEqual([]);
+    expect((await queryUntil(HOURS)).gaps).toMatchObject([{ cause: 'expired' }]);
+  },
+);
 
 test('rollups also serve the samples that a full store has evicted', async () => {
   const { bench, at, hourly } = await open(undefined);

@@ -22,11 +22,14 @@ import { evaluateStored, LOOKBACK_MS } from './evaluate-stored.ts';
 /** The replicas are idle when no write has been in flight for this many of their maintenance ticks. */
 const IDLE_TICKS = 4;
 
-const redis = testServer('redis');
-export const STORES = [
-  { name: 'the embedded store', url: undefined },
-  ...(redis.available ? [{ name: 'Redis', url: redis.url }] : []),
-];
+/** Only a contract spec has a Redis. */
+export function listStores(): { name: string; url: string | undefined }[] {
+  const redis = testServer('redis');
+  return [
+    { name: 'the embedded store', url: undefined },
+    ...(redis.available ? [{ name: 'Redis', url: redis.url }] : []),
+  ];
+}
 
 export class RollupBench extends TypedBench {
   /** Reads as release 0eb16cb does, which ignores the request for rollups. */

@@ -7,7 +7,7 @@ import { ask } from '../../query-bench.suite.ts';
 import { submitSamples, type Sample } from '../../sample-bench.suite.ts';
 import { HOUR } from '../typed/typed-bench.suite.ts';
 import { RESOLUTION_NOTICE } from './reduce-rollups.ts';
-import { RollupBench, STORES } from './rollup-bench.suite.ts';
+import { listStores, RollupBench } from './rollup-bench.suite.ts';
 import { SUBQUERY_NOTICE } from './subquery-rollups.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
@@ -15,7 +15,7 @@ vi.setConfig({ testTimeout: 120_000 });
 const HOURS = 6;
 const MINUTE_MS = 60_000;
 const LAYOUTS = [
-  ...STORES.map((store) => ({ ...store, hasBlocks: false })),
+  ...listStores().map((store) => ({ ...store, hasBlocks: false })),
   { name: 'history blocks', url: undefined, hasBlocks: true },
 ];
 

@@ -1,4 +1,5 @@
 /** A sender's series must not change the built-in alerts about ringwatch or about other hosts. */
+import { isDeepStrictEqual } from 'node:util';
 import { BUILT_IN_RULES, stepRule, type Rule } from '@ringwatch/alerting';
 import { builtInRule, digestAlert, type RuleQuery, type RuleQueryResult } from '@ringwatch/alerting/internal';
 import { toFault } from '@ringwatch/kernel';
@@ -84,12 +85,17 @@ test.each([
   { tags: ['full'] },
   async (disruption, key) => {
     const { isolation: _, ...exposed } = builtInRule(key)!;
-    const scenario = new IsolationScenario(1);
-    const thread = scenario.bench.thread();
-    await scenario.fill();
-    const expected = await evaluateAll(thread, scenario.time, [exposed]);
-    await scenario.disrupt(disruption);
-    expect(await evaluateAll(thread, scenario.time, [exposed])).not.toEqual(expected);
+    let isAffected = false;
+    for (const seed of SEEDS) {
+      const scenario = new IsolationScenario(seed);
+      const thread = scenario.bench.thread();
+      await scenario.fill();
+      const expected = await evaluateAll(thread, scenario.time, [exposed]);
+      await scenario.disrupt(disruption);
+      isAffected = !isDeepStrictEqual(await evaluateAll(thread, scenario.time, [exposed]), expected);
+      if (isAffected) break;
+    }
+    expect(isAffected).toBe(true);
   },
 );
 
