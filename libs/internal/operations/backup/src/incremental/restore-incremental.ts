@@ -50,15 +50,19 @@ export async function restoreIncremental(
   if (!servesBlocks) throw new Failure('these brokers cannot restore an incremental backup; upgrade them');
   const target = new BlockTarget(broker, await locateReplicas(broker), isShared);
   const counts = { copied: 0, rewritten: 0, replayed: 0, present: 0, expired: 0 };
+  const folder = await createScratchFolder();
+  const scratch = new FolderBucket(folder);
   const source: RestoreSource = {
     backup: index,
     store,
     listOthers: async () =>
       (await listBackups(repository)).backups.filter((other) => other.clusterId === clusterId),
     restoreBlocks: (session, anchors, refill) =>
-      restoreBlocks(repository, blocks, { target, session, anchors, counts, refill }, log),
+      restoreBlocks(repository, blocks, { target, session, anchors, counts, refill, scratch }, log),
   };
-  const restored = await restoreParts(broker, source, options);
+  const restored = await restoreParts(broker, source, options).finally(() =>
+    rm(folder, { recursive: true, force: true }),
+  );
   const moved = (await target.hasMoved()) ? ['a partition has moved during the restore; restore again'] : [];
   return { id, blocks: counts, ...restored, lacks: [...restored.lacks, ...moved] };
 }
@@ -79,39 +83,44 @@ export async function chooseBackup(repository: Repository): Promise<string> {
   return newest.id;
 }
 
-export async function* restoreBlocks(
+/** Call it before the first write, so that its failure leaves the cluster unchanged. */
+async function createScratchFolder(): Promise<string> {
+  try {
+    return await mkdtemp(join(tmpdir(), 'ringwatch-restore-'));
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    throw new Failure(`cannot create a folder in ${tmpdir()} (${code}); set TMPDIR to a writable folder`);
+  }
+}
+
+async function* restoreBlocks(
   repository: Repository,
   blocks: readonly BackupBlock[],
-  options: Omit<BlockRestorerOptions, 'scratch' | 'nowMs'>,
+  options: Omit<BlockRestorerOptions, 'nowMs'>,
   log: (line: string) => void,
 ): Pages {
   const inventory = await repository.listData();
   const progress = throttleProgress(log);
   const bytes = blocks.reduce((sum, { bodyBytes }) => sum + bodyBytes, 0);
-  const folder = await mkdtemp(join(tmpdir(), 'ringwatch-restore-'));
-  const scratch = new FolderBucket(folder);
-  const restorer = new BlockRestorer({ ...options, scratch, nowMs: () => repository.clock.nowMs() });
+  const { scratch } = options;
+  const restorer = new BlockRestorer({ ...options, nowMs: () => repository.clock.nowMs() });
   let doneBytes = 0;
-  try {
-    for (const block of blocks.toSorted(compareForRestore)) {
-      progress(() => `${formatBar(doneBytes / bytes)} of ${formatBytes(bytes)} of blocks`);
-      const name = createBlockName(block);
-      try {
-        const stored = repository.locate(block, inventory);
-        await scratch.put(name, repository.readBlock(stored));
-        yield* restorer.restore({ ...stored, name });
-      } catch (error) {
-        if (!isCorruption(error)) throw error;
-        const range = `${new Date(block.startMs).toISOString()} to ${new Date(block.endMs).toISOString()}`;
-        options.session.gaps.add(
-          `some ${block.resolution} history from ${range} was not restored: ${error.detail}`,
-        );
-      }
-      await scratch.delete(name);
-      doneBytes += block.bodyBytes;
+  for (const block of blocks.toSorted(compareForRestore)) {
+    progress(() => `${formatBar(doneBytes / bytes)} of ${formatBytes(bytes)} of blocks`);
+    const name = createBlockName(block);
+    try {
+      const stored = repository.locate(block, inventory);
+      await scratch.put(name, repository.readBlock(stored));
+      yield* restorer.restore({ ...stored, name });
+    } catch (error) {
+      if (!isCorruption(error)) throw error;
+      const range = `${new Date(block.startMs).toISOString()} to ${new Date(block.endMs).toISOString()}`;
+      options.session.gaps.add(
+        `some ${block.resolution} history from ${range} was not restored: ${error.detail}`,
+      );
     }
-  } finally {
-    await rm(folder, { recursive: true, force: true });
+    await scratch.delete(name);
+    doneBytes += block.bodyBytes;
   }
 }
 
