@@ -37,6 +37,7 @@ const SUBJECT_METRICS: ReadonlySet<string> = new Set([
   'ringwatch_broker_missing_votes',
   'ringwatch_ha_pair_problem',
   'ringwatch_history_loss_timestamp_seconds',
+  'ringwatch_notification_config_failing',
   'ringwatch_notification_receiver_failing',
   'ringwatch_partition_leaderless',
   'ringwatch_rule_failing',
