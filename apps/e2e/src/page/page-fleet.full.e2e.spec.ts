@@ -155,7 +155,7 @@ test('the controls of a phone are folded, and unfold on request', async () => {
   await page.setViewportSize({ width: 390, height: 844 });
   await open('?find=demo', '.overview .legend li');
   expect((await page.locator('.filters').boundingBox())?.height).toBeLessThan(50);
-  expect((await page.locator('.fleet-map').boundingBox())?.y).toBeLessThan(844 * 0.3);
+  expect((await page.locator('.critical-hosts').boundingBox())?.y).toBeLessThan(844 * 0.3);
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(390);
   expect(await violations()).toEqual([]);
   await page.getByRole('button', { name: 'Options' }).click();
