@@ -93,6 +93,11 @@ function fileCounter(suite: string): Reporter {
       files.ended++;
       if (module.state() === 'failed') files.failed++;
     },
+    // Vitest prints the errors only after the last file, which may end an hour later.
+    onTestCaseResult(test) {
+      const [error] = test.result().errors ?? [];
+      if (error !== undefined) console.log(`${suite}: ${test.fullName}: ${error.message}`);
+    },
   };
 }
 

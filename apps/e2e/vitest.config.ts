@@ -10,7 +10,6 @@ const LONG = [
   'defaults.',
   'join.',
   'chaos/short.',
-  'built-in-rules.',
   'stored-data.',
   'members.',
   'failing-disk.',
@@ -30,6 +29,7 @@ const LONG = [
 const ALONE = [
   'src/timed/',
   'src/reference/',
+  'src/alerts/built-in-rules.',
   'src/chaos/agent.',
   'src/cluster/certificates.',
   'src/raft/raft.',

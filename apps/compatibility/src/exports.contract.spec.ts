@@ -11,7 +11,7 @@ import { CHECKOUT, readReleases, type Release } from './release.ts';
 
 const EARLY_RELEASES = new Set(['529322a', '3ab8ab0', '0eb16cb', '0.2.0']);
 const COMPILE_TIMEOUT_MS = 300_000;
-/** Each release was checked against all earlier ones, so `npm test` omits those before the freeze. */
+/** Each release was checked against its predecessors, so `npm test` omits the releases before the freeze. */
 const releases = readReleases().filter(({ name }) => IS_FULL || !EARLY_RELEASES.has(name));
 let breaks: Break[][];
 

@@ -162,12 +162,20 @@ describe('a healthy system', () => {
       false,
     );
     const gateway = await startApp('visualization-gateway', '--brokers', embedded.grpc);
-    const flags = ['--access', rules, '--webhook-url', embedded.http, '--process-name', 'guarded'];
+    const urlFile = join(newFolder(), 'url');
+    writeFileSync(urlFile, embedded.http);
+    const receivers = join(newFolder(), 'receivers.yml');
+    writeFileSync(
+      receivers,
+      stringify({ receivers: [{ name: 'hook', type: 'webhook', url_file: urlFile }] }),
+    );
+    const flags = ['--access', rules, '--receivers', receivers, '--process-name', 'guarded'];
     const guarded = await startApp('visualization-gateway', '--brokers', embedded.grpc, ...flags);
     const scrapeConfig = join(newFolder(), 'prometheus.yml');
     // The gauges about scraping have series only during a fault.
     const jobs = [
       { job_name: 'empty' },
+      { job_name: 'unsupported', ec2_sd_configs: [{ region: 'r' }] },
       {
         job_name: 'faulty',
         scrape_interval: '5s',
@@ -176,7 +184,14 @@ describe('a healthy system', () => {
       },
     ];
     writeFileSync(scrapeConfig, stringify({ scrape_configs: jobs, remote_read: [{ url: embedded.http }] }));
-    const scraper = await startApp('agent', '--brokers', embedded.grpc, '--prometheus-config', scrapeConfig);
+    const scraper = await startApp(
+      'agent',
+      '--brokers',
+      embedded.grpc,
+      '--prometheus-config',
+      scrapeConfig,
+      '--skip-unsupported-jobs',
+    );
     expect(promtool(['check', 'metrics'], await scrape(embedded))).toEqual({ status: 0, output: '' });
     const used = [RULE_FILE, DASHBOARD].flatMap(metricsUsedBy);
     expect(used).toEqual(expect.arrayContaining(['ringwatch_brokers_down', 'ringwatch_store_bytes']));
@@ -186,9 +201,9 @@ describe('a healthy system', () => {
       'ringwatch_rule_failing',
       'ringwatch_history_loss_timestamp_seconds',
     ];
-    // Only scheduled backups have series, as in the spec backup-overdue.
+    // Only scheduled backups have series, as in the spec backup-overdue. The machine may lack ZFS.
     const permanent = used.filter(
-      (name) => !transient.includes(name) && !name.startsWith('ringwatch_backup_'),
+      (name) => !transient.includes(name) && !/^ringwatch_backup_|zfs_arc_/.test(name),
     );
     const missing = async (): Promise<readonly string[]> => {
       const apis = [apiOf(cluster), apiOf(single), `${gateway.http}/prometheus`];

@@ -101,7 +101,7 @@ test("a message's link shows the chart and the history, beside the outcome of de
   const page = await openPage();
   const [, link = ''] = /<([^|]+)\|Chart>/.exec(system.postedTo('chat')[0]?.['text'] as string) ?? [];
   await page.goto(link.replaceAll('&amp;', '&'));
-  await page.getByRole('heading', { name: 'last_over_time(busy[1m])' }).waitFor();
+  await page.getByRole('heading').filter({ hasText: 'last_over_time(busy[1m])' }).waitFor();
   expect(await page.getByRole('region', { name: 'Past alerts' }).innerText()).toContain('ongoing');
   await page.getByText('channel_is_archived').first().waitFor();
   await page.getByRole('link', { name: 'Busy', exact: true }).first().click();

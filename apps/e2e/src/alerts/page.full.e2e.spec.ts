@@ -208,7 +208,7 @@ test('a stopped agent fires an alert on the page and at the webhook until it sta
 
 test('the System view charts the metrics that the processes report', async () => {
   await open('system');
-  await expect.poll(() => page.locator('.chart[aria-busy="false"]').count(), WAIT).toBe(18);
+  await expect.poll(() => page.locator('.chart[aria-busy="false"]').count(), WAIT).toBe(19);
   await expect.poll(() => page.locator('.chart:has(.plot-note) h3').allTextContents(), WAIT).toEqual([]);
   expect(await textOf('.query-note')()).toBe('');
   const accepted = page.getByRole('region', { name: 'Reports' }).locator('li', { hasText: 'accepted' });

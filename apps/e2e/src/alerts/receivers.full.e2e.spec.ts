@@ -66,10 +66,12 @@ async function reportAll(broker: string): Promise<boolean> {
 test('50 offline hosts give one message, none while silenced, and one when they recover', async () => {
   const system = await launch('--receivers', await writeReceivers());
   const cli = async (...words: string[]) => (await ringwatch(...words, '--gateway', system.url)).stdout;
+  const subjectOf = (state: string) =>
+    expect.stringMatching(String.raw`^\[${state}:50\] HostOffline: web-.* and 47 more$`);
   await expect.poll(() => reportAll(system.broker), WAIT).toBe(true);
-  await expect.poll(() => mailbox.subjects(), WAIT).toEqual(['[FIRING:50] HostOffline']);
+  await expect.poll(() => mailbox.subjects(), WAIT).toEqual([subjectOf('FIRING')]);
   expect(new Set(mailbox.messages[0]?.match(/Host web-\d+ is offline/g)).size).toBe(50);
-  expect(mailbox.messages[0]).toContain(`${system.url}explore?query`);
+  expect(mailbox.messages[0]).toContain(`${system.url}alerts/history?find`);
 
   expect(await cli('silence', 'add', 'instance=~web-.*', '-c', 'rack move')).toContain('matches 50 of');
   // Without the silence, the next leader would announce the alerts again.
@@ -90,9 +92,7 @@ test('50 offline hosts give one message, none while silenced, and one when they 
   await expect
     .poll(async () => (await reportAll(survivor)) && chat(), WAIT)
     .toEqual(['[FIRING:50]', '[RESOLVED:50]']);
-  await expect
-    .poll(() => mailbox.subjects(), WAIT)
-    .toEqual(['[FIRING:50] HostOffline', '[RESOLVED:50] HostOffline']);
+  await expect.poll(() => mailbox.subjects(), WAIT).toEqual([subjectOf('FIRING'), subjectOf('RESOLVED')]);
   const files = readdirSync(system.data, { recursive: true, encoding: 'utf8' }).filter((name) =>
     name.endsWith('.log'),
   );

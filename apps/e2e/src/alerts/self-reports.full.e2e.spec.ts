@@ -64,7 +64,8 @@ describe('under the launcher', () => {
       `top?expr=${metric}`,
     ]) {
       const response = await request(`/api/v1/${path}`);
-      const leak = /ringwatch-system|ringwatch_build_info|config-sync/.exec(await response.text());
+      // The agent's own series may name the program `config-sync/main.js`.
+      const leak = /ringwatch-system|ringwatch_build_info|config-sync(?!\/main)/.exec(await response.text());
       expect([path, response.status, leak]).toEqual([path, 200, null]);
     }
     const metrics = `metrics?host=${BROKER}&${range}`;

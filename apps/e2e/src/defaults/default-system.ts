@@ -29,7 +29,7 @@ export async function openContext(options: BrowserContextOptions = {}): Promise<
   return (await chromium).newContext({ viewport: VIEWPORT, ...options });
 }
 
-/** Deletes every host except the agent's, so that a suite does not see those of earlier suites. */
+/** Deletes every host except the agent's, so that a suite does not see the hosts of earlier suites. */
 export async function deleteTestHosts(): Promise<void> {
   const { url } = await sharedSystem();
   const listTestHosts = async (): Promise<string[]> => {

@@ -9,7 +9,7 @@ interface Suite {
 
 /**
  * Runs suites in sequence, on one system and in one Chromium. Select a suite with `-t NAME`.
- * @param flags those of `npm start`.
+ * @param flags are passed to `npm start`.
  */
 export function describeSuites(suites: readonly Suite[], flags: readonly string[] = []): void {
   beforeAll(() => sharedSystem(flags));

@@ -12,6 +12,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import {
   readReadmeExamples,
+  askRedis,
   startConsul,
   startRedis,
   type Missing,
@@ -149,6 +150,10 @@ describe('a library in an empty project on the oldest Node', () => {
     addresses['127.0.0.1:7102'] = /broker\s+http\S+\s+gRPC (\S+)/.exec(system.output())?.[1] ?? '';
     await sendReport(system, { hostId: 'web-1', timestamp: Date.now() / 1_000, metrics: { load1: 0.5 } });
     await readLatest({ gateway }, 'web-1');
+  });
+  // Two tests run the example that expects its report to be new.
+  beforeEach(async () => {
+    await askRedis(servers[0]!.port, 'FLUSHALL');
   });
   afterAll(() => Promise.all([stopLaunchers(), ...servers.map((server) => server.stop())]));
 

@@ -9,7 +9,7 @@ import type { Dialect, Program, Statement } from './syntax.ts';
 import { ExpansionError, OutputLimitError, type GoStruct } from './value.ts';
 
 export interface MessageTemplate {
-  /** Its data must have the same setting. */
+  /** The template's data must have the same setting. */
   readonly hasAlertmanagerFormats: boolean;
   /** Returns the text, or the reason for a failure. A text that reaches the output limit is cut. */
   expand(data: GoStruct, environment: MessageEnvironment, escaping?: Escaping): string | Error;
