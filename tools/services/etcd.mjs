@@ -1,4 +1,4 @@
-// A real etcd cluster for benchmarks that compare with it, and for Kubernetes; `npm test` starts none.
+// A real etcd cluster for the tests of Kubernetes; `npm test` starts none.
 import { ensureEtcd } from './programs.mjs';
 import { dataFolder, freePort, startProcess } from './server-process.mjs';
 

@@ -37,7 +37,6 @@ const BENCHES = [
   'ingest 10 1 transport,memory,embedded,round-trip',
   'peer-transport 50 1',
   'raft-core 20000',
-  'beside-etcd 300 1 stream',
 ];
 
 /** It runs first, whichever phases are selected. */

@@ -20,9 +20,9 @@ const RETRY_MS_MIN = 10;
  * Opens one `Push` stream to `host:port`. Retryable rejections are resent after the broker's retry delay, and
  * count once they are accepted. Any other rejection is an error.
  */
-export function connectPush(address: string, credentials = ChannelCredentials.createInsecure()): Connection {
+export function connectPush(address: string): Connection {
   const { path, responseDeserialize } = IngestServiceService.push;
-  const client = new Client(address, credentials);
+  const client = new Client(address, ChannelCredentials.createInsecure());
   const stream = client.makeBidiStreamRequest(path, (bytes: Buffer) => bytes, responseDeserialize);
   const pending: Pending[] = []; // Acknowledgements come in the order of the batches.
   const refusals = new Map<string, number>();

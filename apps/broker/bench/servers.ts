@@ -1,22 +1,14 @@
 /** The servers that ingest.ts compares, each started with an empty folder and stopped by its process id. */
 import { spawn } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import type { ChannelCredentials } from '@grpc/grpc-js';
-import { hashSecret, parseToken, formatToken, TOKEN_BYTES, type TokenRule } from '@ringwatch/access';
 import type { Cluster } from '@ringwatch/contracts';
 import { partitionOf } from '@ringwatch/hash-ring';
-import { systemClock } from '@ringwatch/kernel/system';
-import { Certificates } from '@ringwatch/tls';
-import { CertificateAuthority, writeCertificates } from '@ringwatch/tls/authority';
-import { channelCredentials, tokenCredentials } from '@ringwatch/tls/grpc';
 import * as services from '../../../tools/services/index.mjs';
 import { balanced, connectPush, connectRemoteWrite } from './connections.ts';
 import type { Connection } from './offer-load.ts';
@@ -38,8 +30,6 @@ interface Listeners {
 }
 
 interface OurServer extends TargetServer {
-  /** The gRPC `host:port`. */
-  readonly address: string;
   /** Sends SIGTERM and waits for the exit. The folder stays until `stop`. */
   shutDown(): Promise<void>;
 }
@@ -53,7 +43,6 @@ const CLUSTER_SIZE = 3;
 /** Leadership is balanced once all brokers have been up for this long. */
 const HOLD_DOWN_MS = 1_000;
 const POLL_EVERY_MS = 200;
-const UNREACHED_REPORTS_PER_SECOND = 1_000_000;
 
 export function startTransport(): Promise<TargetServer> {
   return startOurs(() => [fileURLToPath(new URL('./transport-alone.ts', import.meta.url))]);
@@ -77,66 +66,11 @@ export async function startBrokerForRemoteWrite(
   return { ...broker, url, connect: () => connectRemoteWrite(url) };
 }
 
-/** Starts a broker with mutual TLS. */
-export async function startCertifiedBroker(): Promise<TargetServer> {
-  const { folder, args } = await certified();
-  const own = Certificates.open(join(folder, 'agent'), { clock: systemClock, readsOnce: true });
-  const broker = await startBrokerWith(args, channelCredentials(own));
-  return { ...broker, stop: () => stopIn(folder, broker) };
-}
-
-/** A broker whose clients authenticate with tokens and have a rate limit. */
-export interface GuardedBroker extends OurServer {
-  /** Returns the token file and CA file of a client. */
-  readonly keysOf: (client: number) => { readonly tokenFile: string; readonly authority: string };
-}
-
-export async function startGuardedBroker(clients: number, reportsPerSecond: number): Promise<GuardedBroker> {
-  const { folder, args } = await certified();
-  const tokens = Array.from({ length: clients }, (_, client): [string, TokenRule] => {
-    const token = formatToken(randomBytes(TOKEN_BYTES));
-    const { id = '', secret = '' } = parseToken(token) ?? {};
-    writeFileSync(join(folder, `token-${client}`), token);
-    return [id, { name: `client ${client}`, role: 'sender', hash: hashSecret(secret).toString('hex') }];
-  });
-  const limits = { sender: { reportsPerSecond } };
-  const rules = { version: 1, roles: { sender: ['report'] }, limits, tokens: Object.fromEntries(tokens) };
-  const access = join(folder, 'access.json');
-  writeFileSync(access, JSON.stringify(rules));
-  const broker = await startBrokerWith([...args, '--access', access]);
-  const authority = join(folder, 'broker', 'ca.pem');
-  const keysOf = (client: number) => ({ tokenFile: join(folder, `token-${client}`), authority });
-  return { ...broker, keysOf, stop: () => stopIn(folder, broker) };
-}
-
-/** Starts a broker whose client presents a token over TLS and has a rate limit that it never reaches. */
-export async function startBrokerForToken(): Promise<TargetServer> {
-  const broker = await startGuardedBroker(1, UNREACHED_REPORTS_PER_SECOND);
-  const credentials = tokenCredentials({ ...broker.keysOf(0), clock: systemClock, readsOnce: true });
-  return { ...broker, connect: () => connectPush(broker.address, credentials) };
-}
-
-/** Certificates of a broker and of an agent, and flags for the broker. */
-async function certified(): Promise<{ readonly folder: string; readonly args: readonly string[] }> {
-  const folder = await mkdtemp(join(tmpdir(), 'ringwatch-certificates-'));
-  const authority = await CertificateAuthority.create(join(folder, 'authority'), 'bench');
-  for (const role of ['broker', 'agent'] as const) {
-    const addresses = ['127.0.0.1'];
-    await writeCertificates(join(folder, role), await authority.issue({ role, name: 'one', addresses }));
-  }
-  return { folder, args: [...FREE_PORTS, '--certificates', join(folder, 'broker')] };
-}
-
-async function stopIn(folder: string, broker: TargetServer): Promise<void> {
-  await broker.stop();
-  await rm(folder, { recursive: true });
-}
-
-function startBrokerWith(args: readonly string[], credentials?: ChannelCredentials): Promise<OurServer> {
+function startBrokerWith(args: readonly string[]): Promise<OurServer> {
   const main = fileURLToPath(new URL('main.js', BUNDLE));
   const dataDir = (folder: string) => (args.includes('--data-dir') ? [] : ['--data-dir', folder]);
   const argsIn = (folder: string) => [main, '--log-level', 'info', ...dataDir(folder), ...args];
-  return startOurs(argsIn, credentials);
+  return startOurs(argsIn);
 }
 
 /** Starts a replicated cluster. A request goes to the broker that it names, or else round-robin. */
@@ -207,10 +141,7 @@ function writtenRemotely(server: services.Server | services.Missing): TargetServ
 }
 
 /** Starts a Node program that logs its listening address. Its warnings go to stderr. */
-async function startOurs(
-  argsIn: (folder: string) => readonly string[],
-  credentials?: ChannelCredentials,
-): Promise<OurServer> {
+async function startOurs(argsIn: (folder: string) => readonly string[]): Promise<OurServer> {
   const folder = await mkdtemp(join(tmpdir(), 'ringwatch-ingest-'));
   const child = spawn(process.execPath, argsIn(folder), { stdio: ['ignore', 'pipe', 'inherit'] });
   const stop = async (): Promise<void> => {
@@ -231,11 +162,11 @@ async function startOurs(
       else if (level !== undefined && level !== 'info') console.error(line);
     });
   });
-  const connect = () => connectPush(address, credentials);
+  const connect = () => connectPush(address);
   const answering = http === undefined ? {} : { listeners: { http, grpc: address } };
   const shutDown = async (): Promise<void> => {
     child.kill();
     await once(child, 'close');
   };
-  return { address, connect, ...answering, pids: { server: child.pid as number }, stop, shutDown };
+  return { connect, ...answering, pids: { server: child.pid as number }, stop, shutDown };
 }

@@ -1,83 +1,133 @@
 /**
- * Measures the idle footprint of `npm start` with three brokers and with one, with this machine as the only
- * host: the memory of each process, the total including the launcher, and the agent's CPU share at one report
- * a second.
+ * The footprint of `ringwatch start`, with its defaults and with `--single`. The argument `agent` compares
+ * the agent with node exporter instead.
  *
- * Memory is RSS, as `ps` and `top` show it; `private` excludes shared pages. The total is printed both as a
- * plain sum and with shared pages (such as Node's code) counted once, using the largest shared size of any
- * process.
+ * 1. Each system has a new folder, this machine as its only host, and the built-in rules. All its processes
+ *    count, including the launcher. Both run on this Node, without a compile cache.
+ * 2. The start's CPU is counted until the gateway returns a sample of the agent.
+ * 3. The systems start one after another, and then idle side by side. Idle CPU is that of each system's
+ *    second minute, and memory is the mean of that minute.
  *
- * It then compares the agent with node exporter. The argument `agent` runs only that part, in a minute.
- *
- * usage: npm run bench -- memory [agent | seconds of idle time and of measurement, default 20]
+ * usage: npm run bench -- memory [agent] [--rounds N]
  */
-import { setTimeout as sleep } from 'node:timers/promises';
-import { launch } from '../src/launcher.ts';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { setTimeout as delay } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { userEnvironment, type SystemSummary } from '../src/install/installed-package.ts';
+import { request } from '../src/json-request.ts';
+import { freePortBase } from '../src/launcher.ts';
+import { anonymousMibOf, cpuSecondsOf, descendantsOf } from '../src/process-usage.ts';
+import { ROOT } from '../src/system.ts';
+import { until } from '../src/until.ts';
 import { measureFootprints } from './agent-footprint.ts';
-import { appOf, cpuMsOf, memoryOf, type Memory } from '../src/process-usage.ts';
 
-const AGENT_MB = 80;
-/** Memory targets in MB, per process and in total, by number of brokers. */
-const TARGETS: Readonly<Record<number, Readonly<Record<string, number>>>> = {
-  3: { agent: AGENT_MB, broker: 140, all: 720 },
-  1: { agent: AGENT_MB, broker: 115, all: 450 },
+const MINUTE_MS = 60_000;
+const MEMORY_SAMPLES = 12;
+const UNITS: Readonly<Record<string, string>> = {
+  memory: 'MiB of anonymous memory',
+  idle: 'millicores',
+  start: 'CPU seconds',
+  rss: 'MB',
+  cpu: '% of a core',
+  series: 'series',
 };
-const seconds = Number(process.argv[2] ?? 20);
 
-function against(target: number, value: number): object {
-  return { against: Math.round(target * 100) / 100, ratio: Math.round((value / target) * 1_000) / 1_000 };
+type Footprint = Record<'memory' | 'idle' | 'start', number>;
+
+interface Started {
+  readonly footprint: Promise<Footprint>;
+  readonly stop: () => Promise<unknown>;
 }
 
-function report(name: string, value: number, unit: string, more: object = {}): void {
-  console.log(JSON.stringify({ bench: 'memory', name, value: Math.round(value * 100) / 100, unit, ...more }));
+const { values: flags, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { rounds: { type: 'string', default: '3' } },
+});
+const scratch = mkdtempSync(join(tmpdir(), 'ringwatch-memory-bench-'));
+
+function sumOver(launcher: number, valueOf: (pid: number) => number): number {
+  return [launcher, ...descendantsOf(launcher)].reduce((sum, pid) => sum + valueOf(pid), 0);
 }
 
-if (process.argv[2] !== 'agent') for (const brokers of [3, 1]) await measure(brokers);
-await compareWithNodeExporter();
-process.exit(0);
-
-async function compareWithNodeExporter(): Promise<void> {
-  const { agent, exporter } = await measureFootprints();
-  const { version, series } = exporter;
-  report('node exporter', exporter.rss, 'MB', { version, series });
-  report('node exporter, cpu', exporter.cpu, '% of a core');
-  report('agent, all sources', agent.rss, 'MB', { ...against(AGENT_MB, agent.rss), series: agent.series });
-  report('agent, all sources, cpu', agent.cpu, '% of a core', against(exporter.cpu, agent.cpu));
-}
-
-async function measure(brokers: number): Promise<void> {
-  const targets = TARGETS[brokers] ?? {};
-  const system = await launch('--brokers', String(brokers));
-  const apps = await system.children();
-  const agent = apps.find((pid) => appOf(pid) === 'agent') as number;
-  const tell = (
-    name: string,
-    value: number,
-    unit = 'MB',
-    target = targets[name],
-    more: object = {},
-  ): void => {
-    const beside = target === undefined ? {} : against(target, value);
-    report(`${name}, brokers: ${brokers}`, value, unit, { ...beside, ...more });
-  };
-  await sleep(seconds * 1_000);
-  const all: Memory[] = [...apps, ...(await system.wrappers())].map((pid) => {
-    const memory = memoryOf(pid);
-    const name = appOf(pid);
-    tell(name, memory.rss, 'MB', targets[name], { private: Math.round(memory.rss - memory.shared) });
-    return memory;
+/** Resolves at the first query result. */
+async function startSystem(...startFlags: string[]): Promise<Started> {
+  const data = mkdtempSync(join(scratch, 'data-'));
+  const args = [
+    'start',
+    '--json',
+    '--data',
+    data,
+    '--port-base',
+    String(await freePortBase()),
+    ...startFlags,
+  ];
+  const secondMinute = delay(MINUTE_MS);
+  const child = spawn(process.execPath, [join(ROOT, 'apps/cli/bundle/main.js'), ...args], {
+    env: userEnvironment(),
+    stdio: ['ignore', 'pipe', 'inherit'],
   });
-  const unshared = sum(all.map(({ rss, shared }) => rss - shared));
-  tell('all', sum(all.map(({ rss }) => rss)));
-  tell('all, shared memory once', unshared + Math.max(...all.map(({ shared }) => shared)));
-  const usedMs = cpuMsOf(agent);
-  const fromMs = performance.now();
-  await sleep(seconds * 1_000);
-  const share = ((cpuMsOf(agent) - usedMs) / (performance.now() - fromMs)) * 100;
-  tell('agent, cpu', share, '% of a core');
-  await system.stop();
+  const pid = child.pid as number;
+  let summary: SystemSummary | undefined;
+  createInterface({ input: child.stdout }).on('line', (line) => {
+    if (line.startsWith('{')) summary = JSON.parse(line) as SystemSummary;
+  });
+  const hasResult = async (): Promise<boolean> => {
+    if (summary === undefined) return false;
+    const response = await request(`${summary.gateway.url}/prometheus/api/v1/query?query=load1`);
+    return (response as { data: { result: unknown[] } }).data.result.length > 0;
+  };
+  await until('the first query result', hasResult, { timeoutMs: MINUTE_MS, intervalMs: 100 });
+  const start = sumOver(pid, cpuSecondsOf);
+  return {
+    footprint: secondMinute.then(async () => ({ start, ...(await measureMinute(pid)) })),
+    stop: () => {
+      child.kill('SIGINT');
+      return once(child, 'close');
+    },
+  };
 }
 
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0);
+async function measureMinute(launcher: number): Promise<Omit<Footprint, 'start'>> {
+  const cpuBefore = sumOver(launcher, cpuSecondsOf);
+  const startMs = performance.now();
+  let memory = 0;
+  for (let i = 0; i < MEMORY_SAMPLES; i++) {
+    await delay(MINUTE_MS / MEMORY_SAMPLES);
+    memory += sumOver(launcher, anonymousMibOf) / MEMORY_SAMPLES;
+  }
+  const cpuMs = 1_000 * (sumOver(launcher, cpuSecondsOf) - cpuBefore);
+  return { memory, idle: (1_000 * cpuMs) / (performance.now() - startMs) };
+}
+
+function print(name: string, values: readonly number[], unit: string): void {
+  const sorted = values.map((value) => Number(value.toPrecision(3))).toSorted((a, b) => a - b);
+  const value = sorted[Math.floor(sorted.length / 2)];
+  console.log(JSON.stringify({ bench: 'memory', name, value, unit, min: sorted[0], max: sorted.at(-1) }));
+}
+
+async function measureSystems(): Promise<Record<string, Footprint>> {
+  const three = await startSystem();
+  const single = await startSystem('--single');
+  const footprints = { 'three brokers': await three.footprint, '--single': await single.footprint };
+  await Promise.all([three.stop(), single.stop()]);
+  return footprints;
+}
+
+try {
+  const measure = positionals[0] === 'agent' ? measureFootprints : measureSystems;
+  const rounds: Record<string, object>[] = [];
+  while (rounds.length < Number(flags.rounds)) rounds.push({ ...(await measure()) });
+  for (const subject of Object.keys(rounds[0] ?? {})) {
+    for (const [figure, unit] of Object.entries(UNITS)) {
+      const values = rounds.flatMap((round) => (round[subject] as Record<string, number>)[figure] ?? []);
+      if (values.length > 0) print(`${subject}, ${figure}`, values, unit);
+    }
+  }
+} finally {
+  rmSync(scratch, { recursive: true, force: true });
 }

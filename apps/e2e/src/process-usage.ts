@@ -1,4 +1,4 @@
-/** The resource usage of other processes, from `/proc` and `ss`. */
+/** The resource usage of other processes, from `/proc`. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -38,37 +38,6 @@ export function cpuMsOf(pid: number): number {
   const nsOf = (thread: string): number =>
     Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0]);
   return readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + nsOf(thread), 0) / 1e6;
-}
-
-/** The bytes that a process has written to disks. */
-export function diskBytesOf(pid: number): number {
-  return Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1]);
-}
-
-/** The bytes that a process has sent and received on its open TCP connections. */
-export function networkBytesOf(pid: number): number {
-  const own = socketsOf([pid]).join('\n');
-  return [...own.matchAll(/bytes_(?:sent|received):(\d+)/g)].reduce(
-    (sum, [, bytes]) => sum + Number(bytes),
-    0,
-  );
-}
-
-/** The bytes that the processes have sent to each other on their open TCP connections. */
-export function bytesBetween(pids: readonly number[]): number {
-  const sockets = socketsOf(pids).map((line) => {
-    const [, local, peer] = /:(\d+)\s+\S+:(\d+)/.exec(line) ?? [];
-    return { local, peer, bytes: Number(/bytes_received:(\d+)/.exec(line)?.[1] ?? 0) };
-  });
-  const ends = new Set(sockets.map(({ local, peer }) => `${local} ${peer}`));
-  const inner = sockets.filter(({ local, peer }) => ends.has(`${peer} ${local}`));
-  return inner.reduce((sum, { bytes }) => sum + bytes, 0);
-}
-
-/** One line of `ss` per socket. */
-function socketsOf(pids: readonly number[]): string[] {
-  const text = execFileSync('ss', ['-HOtinp'], { encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 });
-  return text.split('\n').filter((line) => pids.some((pid) => line.includes(`pid=${pid},`)));
 }
 
 export interface Memory {
