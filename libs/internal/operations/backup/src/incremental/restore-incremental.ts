@@ -60,11 +60,15 @@ export async function restoreIncremental(
     restoreBlocks: (session, anchors, refill) =>
       restoreBlocks(repository, blocks, { target, session, anchors, counts, refill, scratch }, log),
   };
-  const restored = await restoreParts(broker, source, options).finally(() =>
-    rm(folder, { recursive: true, force: true }),
-  );
-  const moved = (await target.hasMoved()) ? ['a partition has moved during the restore; restore again'] : [];
-  return { id, blocks: counts, ...restored, lacks: [...restored.lacks, ...moved] };
+  try {
+    const restored = await restoreParts(broker, source, options);
+    const moved = (await target.hasMoved())
+      ? ['a partition has moved during the restore; restore again']
+      : [];
+    return { id, blocks: counts, ...restored, lacks: [...restored.lacks, ...moved] };
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
 }
 
 /** After a disaster, the newest backup may be of the failing cluster, or of its empty successor. */
