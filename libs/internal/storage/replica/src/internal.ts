@@ -37,3 +37,4 @@ export { FILL_MAX } from './log/admission.ts';
 export { refillReports } from './deletion/refill-reports.ts';
 export { unsummarisedHours, windowsOf } from './flush/summary-scan.ts';
 export type { NextStore } from './flush/switching-targets.ts';
+export { recordMovedHistory } from './flush/flusher.ts';

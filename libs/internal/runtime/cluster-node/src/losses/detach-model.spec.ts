@@ -14,7 +14,7 @@ test.runIf(process.env['FULL_TESTS'] === 'true').each([
   ['drops the gaps of the source', '[tier, ...sources]', '[tier]', 'silent loss'],
   [
     'takes the destination for empty',
-    'flusher.adoptHistory(',
+    'recordMovedHistory(flusher,',
     'flusher.filled(flusher.mark.lostUntil, ',
     'silent loss',
   ],

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { Fault } from '@ringwatch/kernel';
 import { FEATURE_VERSIONS, hasFeature } from '@ringwatch/kernel/internal/cluster-features';
 import { clusterOf, type RoutePeriod } from '@ringwatch/partition';
-import { sharesKeys, type PartitionReplica } from '@ringwatch/replica/internal';
+import { recordMovedHistory, sharesKeys, type PartitionReplica } from '@ringwatch/replica/internal';
 import { hasHistory } from './stranded-history.ts';
 
 export interface FormerStorageOptions {
@@ -107,7 +107,7 @@ async function adoptHistory(
   if (flusher?.mark === undefined) throw unsettledFault(tier);
   const sources = new Set(arrivals.map(({ from }) => from));
   const gapEnds = [tier, ...sources].flatMap((name) => targets.markOf(name)?.lostUntil ?? []);
-  await flusher.adoptHistory(gapEnds.length === 0 ? undefined : Math.max(...gapEnds));
+  await recordMovedHistory(flusher, gapEnds.length === 0 ? undefined : Math.max(...gapEnds));
 }
 
 async function dropSummaries(

@@ -41,7 +41,22 @@ const OVERDUE_MS = 5_000;
 
 export type FlusherState = 'ok' | 'failing';
 
+let progressOf: (flusher: TargetFlusher) => FlushProgress;
+
+/**
+ * Records that the target holds moved history, which has bypassed the log. Emptying the target then
+ * counts as a loss. @param lostUntil the end of the gap of the target and its sources.
+ */
+export function recordMovedHistory(flusher: TargetFlusher, lostUntil: number | undefined): Promise<void> {
+  progressOf(flusher).markAsNonEmpty();
+  return flusher.filled(flusher.mark?.lostUntil, lostUntil);
+}
+
 export class TargetFlusher {
+  static {
+    progressOf = (flusher): FlushProgress => flusher.#progress;
+  }
+
   /** How often the target was found to lack trimmed entries. A backfill that began earlier is outdated. */
   losses = 0;
   #progress = new FlushProgress(0, 0);
@@ -118,15 +133,6 @@ export class TargetFlusher {
     if (this.#lostUntil !== lostUntil) return;
     this.#lostUntil = stillUntil;
     if (this.mark !== undefined) await this.options.remember(this.mark);
-  }
-
-  /**
-   * Records that the target holds moved history, which has bypassed the log. Emptying the target then
-   * counts as a loss. @param lostUntil the end of the gap of the target and its sources.
-   */
-  adoptHistory(lostUntil: number | undefined): Promise<void> {
-    this.#progress.markAsNonEmpty();
-    return this.filled(this.#lostUntil, lostUntil);
   }
 
   /**
