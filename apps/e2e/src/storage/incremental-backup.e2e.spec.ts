@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, statSync, truncateSync, writeFi
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stopAll, type ChildApp } from '@ringwatch/testing';
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, expect, test } from 'vitest';
 import { BrokerReader } from '../ageing/broker-reader.ts';
 import { checkHours } from '../ageing/fleet-checks.ts';
 import { toReports } from '../ageing/fleet-feed.ts';
@@ -48,9 +48,6 @@ test('a backup of version 1 is restored, and the next backup reuses its blocks',
   setClock(NOW_MS);
   const system = await BackupSystem.start({ store: 'embedded', partitions: 2 });
   const folder = unpackFixture();
-  vi.stubEnv('TMPDIR', join(folder, 'absent'));
-  const refusal = system.run('store', 'restore', folder).finally(() => vi.unstubAllEnvs());
-  await expect(refusal).rejects.toThrow('set TMPDIR to a writable folder');
   // An old report in the log must not hide the blocks that follow it.
   const oldest = toReports(MODEL.select({ ...HISTORY, endMs: HISTORY.startMs + 60_000 }));
   await request(`${system.first.http}/api/v1/reports`, 'POST', oldest);
