@@ -103,7 +103,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'rules disable': [['Turn off a built-in rule', 'ringwatch rules disable HostMemoryLow']],
   'rules enable': [['Turn a rule on again', 'ringwatch rules enable HostMemoryLow']],
   'silence add': [
-    ['Silence a host for a repair', "ringwatch silence add instance=web-1 --for 4h --comment 'new disk'"],
+    ['Silence a host for a repair', "ringwatch silence add __host__=web-1 --for 4h --comment 'new disk'"],
   ],
   'silence list': [['Include the silences that have ended', 'ringwatch silence list --expired']],
   'silence expire': [
