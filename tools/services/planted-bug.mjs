@@ -5,8 +5,9 @@ import { fileURLToPath } from 'node:url';
 
 /** Copies the folder `sources`, replaces `from` with `to` in `file`, and imports the copy of `entry`. */
 export async function importWithBug(sources, [file, from, to], entry = 'index.ts') {
-  // Inside the library, so that its dependencies resolve. Git ignores this folder.
-  const parent = fileURLToPath(new URL('../out-tsc', sources));
+  // Inside the library, so that its dependencies resolve. Git ignores this folder. A new folder below `src`
+  // would make the bundles stale.
+  const parent = fileURLToPath(new URL('../out-tsc', sources.href.replace(/(.*\/src\/).*/, '$1')));
   await mkdir(parent, { recursive: true });
   const folder = await mkdtemp(join(parent, 'planted-'));
   try {
