@@ -99,9 +99,10 @@ export const CATALOG = {
     remedy: 'install micromamba, or install SeaweedFS 4.18 or later',
   },
   chromium: {
-    commands: { chromium: 'usr/lib/chromium/chromium' },
+    // The headless shell has the browser's engine and network stack, but none of its costly user interface.
+    commands: { chromium: 'usr/lib/chromium/chromium-headless-shell' },
     aliases: ['chromium-browser', 'google-chrome'],
-    debian: { host: ['chromium', 'chromium-common', 'fonts-dejavu-core'] },
+    debian: { host: ['chromium-headless-shell', 'chromium-common', 'fonts-dejavu-core'] },
     files: { 'fonts.conf': FONTS },
     // Chromium keeps crash reports and certificates in the home directory, whatever its profile is.
     shell: ['export FONTCONFIG_FILE="$root/fonts.conf"', 'export HOME="$root"'],
