@@ -44,13 +44,15 @@ const CONSOLE_REPORTERS = 'groupBy' in Map ? [isPartOfRun ? 'minimal' : 'default
 const LIBRARY_SOURCE = new RegExp(
   String.raw`/${LIBRARY_FOLDER.source}/src/(?!nest/).*(?<!\.spec|\.suite)\.ts$`,
 );
+/** These modules reserve ports for their process, so they must outlast `vi.resetModules`. */
+const SERVICES_SOURCE = /\/tools\/services\/.*\.mjs$/;
 const TRANSFORM_FLAG = '--experimental-transform-types';
 /** As in a broker: TurboFan's code for a function that one spec uses rarely repays its compilation. */
 const LATE_TURBOFAN_FLAG = '--invocation-count-for-turbofan=30000';
 const NATIVE_LIBRARIES = process.allowedNodeEnvironmentFlags.has(TRANSFORM_FLAG)
   ? {
       execArgv: [TRANSFORM_FLAG, '--disable-warning=ExperimentalWarning', LATE_TURBOFAN_FLAG],
-      server: { deps: { external: [LIBRARY_SOURCE] } },
+      server: { deps: { external: [LIBRARY_SOURCE, SERVICES_SOURCE] } },
     }
   : {};
 

@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { ConfigEnv, ViteUserConfigFn } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import { IS_FULL } from '../../tools/services/seeds.mjs';
 import { vitestConfig } from '../../vitest.shared.ts';
 
 /** Specs that take over a minute, longest first. Started last, they would run on alone. */
@@ -59,12 +60,18 @@ class LongestFirst extends BaseSequencer {
   }
 }
 
-/** Specs mostly wait, so three run at a time. The specs of `ALONE` follow, one at a time. */
+/**
+ * Specs mostly wait, so three run at a time. The specs of `ALONE` follow, one at a time. In `npm test`, specs
+ * share their worker's process, which loads the libraries and Playwright once.
+ */
 const systemTests = vitestConfig({
   maxConcurrency: 2,
   testTimeout: TIMEOUT_MS,
   hookTimeout: TIMEOUT_MS,
-  setupFiles: [fileURLToPath(new URL('./src/self-reports-setup.ts', import.meta.url))],
+  isolate: IS_FULL,
+  setupFiles: ['./src/worker-setup.ts', './src/self-reports-setup.ts'].map((file) =>
+    fileURLToPath(new URL(file, import.meta.url)),
+  ),
   sequence: { sequencer: LongestFirst },
   projects: [
     {
