@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, statSync, truncateSync, writeFi
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stopAll, type ChildApp } from '@ringwatch/testing';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { BrokerReader } from '../ageing/broker-reader.ts';
 import { checkHours } from '../ageing/fleet-checks.ts';
 import { toReports } from '../ageing/fleet-feed.ts';
@@ -44,10 +44,19 @@ async function expectFixture(system: BackupSystem): Promise<void> {
   });
 }
 
+async function expectRefusalWithoutTemporaryFolder(system: BackupSystem, backup: string): Promise<void> {
+  const writable = tmpdir();
+  vi.stubEnv('TMPDIR', join(backup, 'absent'));
+  await expect(system.run('store', 'restore', backup)).rejects.toThrow('set TMPDIR to a writable folder');
+  vi.stubEnv('TMPDIR', writable);
+  expect(await system.readSetup()).toEqual({ rules: [], dashboards: [], silences: [] });
+}
+
 test('a backup of version 1 is restored, and the next backup reuses its blocks', async () => {
   setClock(NOW_MS);
   const system = await BackupSystem.start({ store: 'embedded', partitions: 2 });
   const folder = unpackFixture();
+  await expectRefusalWithoutTemporaryFolder(system, folder);
   // An old report in the log must not hide the blocks that follow it.
   const oldest = toReports(MODEL.select({ ...HISTORY, endMs: HISTORY.startMs + 60_000 }));
   await request(`${system.first.http}/api/v1/reports`, 'POST', oldest);
