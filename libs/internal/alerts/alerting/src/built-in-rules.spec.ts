@@ -1,4 +1,13 @@
-import { evaluate, MemorySource, parse, parseSelector, reachOf } from '@ringwatch/promql';
+import {
+  compileMatcher,
+  evaluate,
+  parse,
+  parseSelector,
+  reachOf,
+  type Matcher,
+  type Series,
+  type SeriesSource,
+} from '@ringwatch/promql';
 import { describe, expect, test } from 'vitest';
 import { BUILT_IN_RULES } from './built-in-rules.ts';
 import type { Rule } from './rule.ts';
@@ -297,22 +306,47 @@ const NORMAL: readonly (readonly [event: string, change: Scenario])[] = [
 
 const TREES = new Map(BUILT_IN_RULES.map(({ expression }) => [expression, parse(expression)]));
 
-function sourceOf(scenario: Scenario): MemorySource {
-  const source = new MemorySource();
-  const times = Array.from({ length: END / SAMPLE_EVERY + 1 }, (_, i) => i * SAMPLE_EVERY);
-  for (const [selector, signal] of Object.entries(scenario)) {
-    const labels = Object.fromEntries(parseSelector(selector).map(({ name, value }) => [name, value]));
-    const samples = times.flatMap((t) => {
-      const value = signal(t);
-      return value === undefined ? [] : [[t * 1_000, value] as const];
-    });
-    source.add({ job: 'ringwatch-system', instance: 'broker-1', ...labels }, samples);
-  }
-  return source;
+const TIMES = Array.from({ length: END / SAMPLE_EVERY + 1 }, (_, i) => i * SAMPLE_EVERY);
+
+function seriesOf(scenario: Scenario): Record<string, Series> {
+  const entries = Object.entries(scenario).map(([selector, signal]): [string, Series] => {
+    const own = Object.fromEntries(parseSelector(selector).map(({ name, value }) => [name, value]));
+    const pairs = Object.entries({ job: 'ringwatch-system', instance: 'broker-1', ...own });
+    const times = TIMES.filter((t) => signal(t) !== undefined);
+    const series = {
+      labels: Object.fromEntries(pairs.toSorted(([a], [b]) => (a < b ? -1 : 1))),
+      timestamps: new Float64Array(times.map((t) => t * 1_000)),
+      values: new Float64Array(times.map((t) => signal(t) as number)),
+      stale: new Uint8Array(times.length),
+    };
+    return [selector, series];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** All scenarios share the healthy series and the compiled matchers, which cost more than an evaluation. */
+const HEALTHY_SERIES = seriesOf(HEALTHY);
+const MATCHER_TESTS = new Map<string, (value: string) => boolean>();
+
+function filterBy(series: readonly Series[], matcher: Matcher): Series[] {
+  const key = `${matcher.type} ${matcher.value}`;
+  const accepts = MATCHER_TESTS.get(key) ?? compileMatcher(matcher);
+  MATCHER_TESTS.set(key, accepts);
+  return series.filter(({ labels }) => accepts(labels[matcher.name] ?? ''));
+}
+
+/** The healthy series, replaced or extended by those of `change`. */
+function sourceOf(change: Scenario): SeriesSource {
+  const all = Object.values({ ...HEALTHY_SERIES, ...seriesOf(change) });
+  return {
+    async *select({ matchers }) {
+      yield matchers.reduce(filterBy, all);
+    },
+  };
 }
 
 /** Returns the first time in seconds at which a series has been in the rule's result for `for`. */
-async function firesAt({ expression, intervalMs, forMs }: Rule, source: MemorySource): Promise<number> {
+async function firesAt({ expression, intervalMs, forMs }: Rule, source: SeriesSource): Promise<number> {
   const time = { startMs: 0, endMs: END * 1_000, stepMs: intervalMs };
   const { value } = await evaluate(TREES.get(expression) ?? parse(expression), { source, time });
   const steps = forMs / intervalMs;
@@ -324,7 +358,7 @@ async function firesAt({ expression, intervalMs, forMs }: Rule, source: MemorySo
 
 /** The time at which each rule fires, for the rules that do. */
 async function firing(change: Scenario): Promise<Record<string, number>> {
-  const source = sourceOf({ ...HEALTHY, ...change });
+  const source = sourceOf(change);
   const times = await Promise.all(
     BUILT_IN_RULES.map(async (rule) => [rule.name, await firesAt(rule, source)] as const),
   );
@@ -333,7 +367,7 @@ async function firing(change: Scenario): Promise<Record<string, number>> {
 
 /** The name and the labels of each series in the rules' results at a time. */
 async function activeAt(seconds: number, change: Scenario): Promise<object[]> {
-  const source = sourceOf({ ...HEALTHY, ...change });
+  const source = sourceOf(change);
   const time = { startMs: seconds * 1_000, endMs: seconds * 1_000, stepMs: 1_000 };
   const active: object[] = [];
   for (const { name, expression } of BUILT_IN_RULES) {

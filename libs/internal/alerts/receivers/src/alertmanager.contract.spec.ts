@@ -135,7 +135,7 @@ test.each(SEEDS)(
     const sent = [...ours.keys()].filter((key) => key.startsWith('r4 ')).length;
     expect(sent).toBeGreaterThan(input.alerts.length / 2);
     expect(sent).toBeLessThan(input.alerts.length - 10);
-    await expect.poll(readTheirs, { timeout: 60_000 }).toEqual(ours);
+    await expect.poll(readTheirs, { timeout: 60_000, interval: 500 }).toEqual(ours);
     expect(await runOurs(input, (rule) => ({ ...rule, keyOf: () => '' }))).not.toEqual(ours);
   },
 );

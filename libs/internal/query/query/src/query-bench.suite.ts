@@ -45,6 +45,30 @@ export function reportOf(
   return { hostId, timestamp, intervalMs: 10_000, labels, schema, values, late: false };
 }
 
+function windowOf(timestamp: number): number {
+  return Math.floor(timestamp / WINDOW_SECONDS) * WINDOW_SECONDS;
+}
+
+/** Finds the first two wanted windows of a host in one pass, because a scan calls it for every page. */
+function firstWindowOf({ written }: MemoryTarget, hostId: string, { start, end, wants }: ChunkRange) {
+  const from = windowOf(start);
+  let first: number | undefined;
+  let nextStart: number | undefined;
+  let reports: Report[] = [];
+  for (const report of written) {
+    if (report.timestamp < from || report.hostId !== hostId) continue;
+    const at = windowOf(report.timestamp);
+    if (at >= (nextStart ?? end) || wants?.(at, at + WINDOW_SECONDS) === false) continue;
+    if (first === undefined || at < first) {
+      nextStart = first;
+      first = at;
+      reports = [report];
+    } else if (at === first) reports.push(report);
+    else nextStart = at;
+  }
+  return { first, nextStart, reports: reports.toSorted((a, b) => a.timestamp - b.timestamp) };
+}
+
 export class QueryBench {
   readonly stores = Array.from({ length: PARTITIONS }, () => new MemoryTarget());
   readonly benches: ReplicaBench[];
@@ -229,23 +253,11 @@ export class QueryBench {
   }
 
   /** One window per page, with one chunk per schema. */
-  async #pageOf(
-    store: MemoryTarget,
-    hostId: string,
-    { start, end, wants, cache }: ChunkRange,
-  ): Promise<StoredChunks> {
+  async #pageOf(store: MemoryTarget, hostId: string, range: ChunkRange): Promise<StoredChunks> {
     this.pagesRead++;
-    const windowOf = (timestamp: number) => Math.floor(timestamp / WINDOW_SECONDS) * WINDOW_SECONDS;
-    const { reports: all } = await store.range(
-      hostId,
-      windowOf(start),
-      windowOf(end) + WINDOW_SECONDS,
-      Infinity,
-    );
-    const windows = [...new Set(all.map(({ timestamp }) => windowOf(timestamp)))].filter(
-      (at) => at < end && (wants?.(at, at + WINDOW_SECONDS) ?? true),
-    );
-    const reports = all.filter(({ timestamp }) => windowOf(timestamp) === windows[0]);
+    // This call fails while the store does.
+    await store.identity();
+    const { first, reports, nextStart } = firstWindowOf(store, hostId, range);
     const schemas = [...new Map(reports.map(({ schema }) => [schema.hash, schema])).values()];
     const chunks = schemas.map(({ hash }) =>
       this.tamper(
@@ -255,9 +267,9 @@ export class QueryBench {
         ),
       ),
     );
-    const slot = windows[0] === undefined ? undefined : cache?.(windows[0], windows[0] + WINDOW_SECONDS);
+    const slot = first === undefined ? undefined : range.cache?.(first, first + WINDOW_SECONDS);
     if (slot?.value === undefined) slot?.fill(Buffer.concat(chunks));
-    return { chunks: slot?.value ? splitChunks(slot.value) : chunks, schemas, nextStart: windows[1] };
+    return { chunks: slot?.value ? splitChunks(slot.value) : chunks, schemas, nextStart };
   }
 }
 

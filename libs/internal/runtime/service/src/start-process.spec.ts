@@ -22,7 +22,7 @@ async function run(
   onLine: (line: Line, kill: () => void) => void,
 ) {
   const child = spawn(process.execPath, ['--conditions=@ringwatch/source', EXAMPLE, ...argv], {
-    env: { PATH: process.env['PATH'], ...env },
+    env: { PATH: process.env['PATH'], NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'], ...env },
   });
   const lines: Line[] = [];
   let errors = '';
