@@ -1,6 +1,7 @@
 import { Fault } from '@ringwatch/kernel';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { caseCount } from '../../../../tools/services/seeds.mjs';
 import {
   evaluate,
   format,
@@ -150,7 +151,7 @@ describe('fuzzing', () => {
   }
 
   test('no text crashes the parser or the evaluator, and formatting keeps the meaning', async () => {
-    await expect(fuzz(parse, format, 2_000)).resolves.toBeUndefined();
+    await expect(fuzz(parse, format, caseCount(2_000))).resolves.toBeUndefined();
   });
 
   test.each<[string, typeof parse, typeof format, string]>([

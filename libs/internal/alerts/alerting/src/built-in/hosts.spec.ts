@@ -1,10 +1,13 @@
 /** The rules about machines with node exporter. They read `ALERTS`, so the tests evaluate them in steps. */
 import { evaluate, MemorySource, parse, type Labels } from '@ringwatch/promql';
 import { expect, test } from 'vitest';
+import { IS_FULL } from '../../../../../../tools/services/seeds.mjs';
 import { HOST_RESOURCES, HOSTS } from './hosts.ts';
 import { MINUTE, type Definition } from './definition.ts';
 
 const STEP_MS = 30_000;
+/** The resources change steadily, and their rules do not read `ALERTS`. */
+const RESOURCE_INTERVAL_MS = IS_FULL ? STEP_MS : 5 * MINUTE;
 const END_MS = 45 * MINUTE;
 const TARGET = { job: 'node', instance: 'db-1:9100', team: 'data' };
 const MACHINE = { ...TARGET, instance: 'db-1' };
@@ -51,7 +54,8 @@ async function firings(rules: readonly Definition[], ...senders: Sender[]): Prom
   const all = new Set<Firing>();
   let active = new Map<string, Firing>();
   const parsed = rules.map((rule) => ({ ...rule, tree: parse(rule.expression) }));
-  for (let time = 0; time <= END_MS; time += STEP_MS) {
+  const intervalMs = rules === HOST_RESOURCES ? RESOURCE_INTERVAL_MS : STEP_MS;
+  for (let time = 0; time <= END_MS; time += intervalMs) {
     const source = sourceOf(senders, time);
     for (const alert of active.values()) {
       const alertstate = all.has(alert) ? 'firing' : 'pending';

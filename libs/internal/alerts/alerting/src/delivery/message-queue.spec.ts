@@ -2,6 +2,7 @@ import { DeliveryTable, type Silence } from '@ringwatch/cluster/internal';
 import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
+import { IS_FULL } from '../../../../../../tools/services/seeds.mjs';
 import { compileBuiltInInhibitions } from '../inhibition/built-in-inhibitions.ts';
 import { LabelFilter } from '../silences/label-filter.ts';
 import { SilenceIndex } from '../silences/silence-index.ts';
@@ -138,7 +139,9 @@ test('changes of a group share a message, which is repeated after four hours', a
 test('a message has its reason and its time', async () => {
   const reasons: string[] = [];
   const agesMs = new Set<number>();
+  const repeatMinutes = IS_FULL ? 240 : 20;
   const { clock, fire, resolve, after } = setUp(true, {
+    repeatIntervalMs: repeatMinutes * MINUTE,
     send: async ({ reason, timeMs }) => {
       reasons.push(reason);
       agesMs.add(clock.nowMs() - timeMs);
@@ -148,7 +151,7 @@ test('a message has its reason and its time', async () => {
   fire('a');
   await after(6);
   fire('b');
-  await after(250);
+  await after(repeatMinutes + 10);
   resolve('a');
   await after(6);
   resolve('b');

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { importWithBug, type PlantedBug } from '../../../../../../tools/services/planted-bug.mjs';
+import { IS_FULL } from '../../../../../../tools/services/seeds.mjs';
 import { runOurs, runPrometheus, tempFile, WAIT } from '../prometheus/side-by-side.suite.ts';
 import { seededChoice, SEEDS, type Choose } from './choices.suite.ts';
 import { FRAMINGS, randomExposition } from './responses.suite.ts';
@@ -26,8 +27,8 @@ interface Difference {
   readonly actual: object;
 }
 
-const CASES_PER_KIND = 60;
-/** Both programs scrape about 300 targets of this process, each on a new connection. */
+const CASES_PER_KIND = IS_FULL ? 60 : 30;
+/** Both programs scrape up to 300 targets of this process, each on a new connection. */
 const SCRAPE_INTERVAL = '10s';
 /** A comparison blocks the event loop that serves the targets. */
 const COMPARING = { ...WAIT, interval: 2_500 };

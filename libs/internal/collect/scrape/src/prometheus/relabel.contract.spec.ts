@@ -3,13 +3,14 @@
 import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test, vi } from 'vitest';
+import { IS_FULL } from '../../../../../../tools/services/seeds.mjs';
 import { importWithBug } from '../../../../../../tools/services/planted-bug.mjs';
 import { storedLabelsOf } from '../target.ts';
 import { loadPrometheusConfig } from './prometheus-config.ts';
 import { compileRelabel, RELABEL_ACTIONS } from './relabel.ts';
 import { runPrometheus, serve, tempFile, WAIT } from './side-by-side.suite.ts';
 
-const JOBS = 400;
+const JOBS = IS_FULL ? 400 : 200;
 const NAMES = ['a', 'b', 'ab', 'c.d', '__tmp', '__meta_x'];
 const VALUES = ['', 'a', 'a', 'b:80', 'Straße İ', 'ΟΔΟΣ', 'a\nb', 'x;y', '😀'];
 const PATTERNS = [

@@ -3,6 +3,7 @@ import { crc32 } from 'node:zlib';
 import { Fault } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
+import { caseCount } from '../../../../../../tools/services/seeds.mjs';
 import { RollupPage, RollupPageWriter } from './rollup-page.ts';
 import { pageOfRecord, recordOfPage } from './rollup-records.ts';
 import { appendSamples, DAY_MS, groupByStay, HOUR_MS, roundSums, type Rollup } from './rollup.ts';
@@ -86,7 +87,7 @@ test('a changed byte is detected, and under a matching checksum causes nothing w
   const random = new SeededRandom(1);
   const { bytes: intact } = pageOf(randomSeries(random));
   const errors: unknown[] = [];
-  for (let round = 0; round < 1_500; round++) {
+  for (let round = 0; round < caseCount(1_500); round++) {
     const bytes = Buffer.from(intact);
     bytes[Math.floor(random.next() * bytes.length)]! ^= 1 + Math.floor(random.next() * 255);
     expect(() => new RollupPage(bytes)).toThrow('checksum');

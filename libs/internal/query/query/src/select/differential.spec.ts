@@ -2,6 +2,7 @@
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { evaluate, formatLabels, parse, type EvaluateOptions } from '@ringwatch/promql';
 import { expect, test } from 'vitest';
+import { IS_FULL } from '../../../../../../tools/services/seeds.mjs';
 import { StoredSeries } from '../consumers/promql/select-series.ts';
 import { QueryBench } from '../query-bench.suite.ts';
 import { memorySourceOf, submitSamples, type Sample } from '../sample-bench.suite.ts';
@@ -74,33 +75,39 @@ function nextSamples(
   return [...scraped, ...late];
 }
 
-test.each([
+const SETUPS = [
   ['local', 'local', 1],
   ['shared', 'routed', 2],
   ['local', 'routed', 3],
-] as const)('a %s store and the %s reader, seed %i', { timeout: 120_000 }, async (kind, reader, seed) => {
-  const [bench, random, sent] = [new QueryBench(kind), new SeededRandom(seed), [] as Sample[]];
-  for (const [round, waitSeconds] of [90, 5, 70, 0].entries()) {
-    // The first half has time to be flushed, and the second half is only in the log.
-    for (const seconds of [waitSeconds, 0]) {
-      const samples = nextSamples(random, sent, Math.floor(bench.now * 1_000), sent.length === 0 ? 100 : 3);
-      await submitSamples(bench, samples);
-      sent.push(...samples);
-      await bench.advance(seconds);
+] as const;
+
+test.each(SETUPS.slice(0, IS_FULL ? undefined : 2))(
+  'a %s store and the %s reader, seed %i',
+  { timeout: 120_000 },
+  async (kind, reader, seed) => {
+    const [bench, random, sent] = [new QueryBench(kind), new SeededRandom(seed), [] as Sample[]];
+    for (const [round, waitSeconds] of [90, 5, 70, 0].entries()) {
+      // The first half has time to be flushed, and the second half is only in the log.
+      for (const seconds of [waitSeconds, 0]) {
+        const samples = nextSamples(random, sent, Math.floor(bench.now * 1_000), sent.length === 0 ? 100 : 3);
+        await submitSamples(bench, samples);
+        sent.push(...samples);
+        await bench.advance(seconds);
+      }
+      const [memory, endMs] = [memorySourceOf(sent), Math.floor(bench.now * 1_000)];
+      const range = { startMs: endMs - 1_800_000, endMs, stepMs: round % 2 === 0 ? 37_001 : 450_000 };
+      const queries = [
+        ...EXPRESSIONS.map((text) => [text, range] as const),
+        ...[...EXPRESSIONS, 'load[20m]', 'load[3m:7s]'].map((text) => [text, endMs] as const),
+      ];
+      for (const [text, time] of queries) {
+        const context = bench.context(bench[reader]);
+        const found = await resultOf(text, { source: new StoredSeries(context, undefined), time });
+        const expected = await resultOf(text, { source: memory, time, usesKernels: false });
+        expect(found, `round ${round}: ${text} at ${JSON.stringify(time)}`).toEqual(expected);
+        expect(context.gaps).toEqual([]);
+      }
     }
-    const [memory, endMs] = [memorySourceOf(sent), Math.floor(bench.now * 1_000)];
-    const range = { startMs: endMs - 1_800_000, endMs, stepMs: round % 2 === 0 ? 37_001 : 450_000 };
-    const queries = [
-      ...EXPRESSIONS.map((text) => [text, range] as const),
-      ...[...EXPRESSIONS, 'load[20m]', 'load[3m:7s]'].map((text) => [text, endMs] as const),
-    ];
-    for (const [text, time] of queries) {
-      const context = bench.context(bench[reader]);
-      const found = await resultOf(text, { source: new StoredSeries(context, undefined), time });
-      const expected = await resultOf(text, { source: memory, time, usesKernels: false });
-      expect(found, `round ${round}: ${text} at ${JSON.stringify(time)}`).toEqual(expected);
-      expect(context.gaps).toEqual([]);
-    }
-  }
-  expect(bench.samplePagesRead).toBeGreaterThan(0);
-});
+    expect(bench.samplePagesRead).toBeGreaterThan(0);
+  },
+);

@@ -93,7 +93,10 @@ test('sealing changes no result, with late data, a deletion and expiry', { timeo
   const plain = await RollupBench.open(undefined);
   const sealing = await RollupBench.open(undefined);
   const end = plain.hourAgo(0);
-  const times = Array.from({ length: 450 }, (_, i) => end - 30 * HOUR + i * 240);
+  // `npm test` keeps a part of the previous day, and the hours from shortly before the end of the retention.
+  const times = Array.from({ length: 450 }, (_, i) => end - 30 * HOUR + i * 240).filter(
+    (time) => IS_FULL || time < end - 28 * HOUR || time >= end - 14 * HOUR,
+  );
   const inBoth = async (change: (bench: RollupBench) => Promise<unknown>) => {
     await Promise.all([plain, sealing].map(change));
     const now = Math.max(plain.now, sealing.now);
@@ -122,10 +125,16 @@ test('sealing changes no result, with late data, a deletion and expiry', { timeo
   sealing.runSealed = (query, signal) => runSealed({ ...query, pageBytes: 2_000 }, signal);
   // `npm test` omits the scans, which only the peers of release 0.3.0 need.
   const compared = Object.entries(threads).filter(([name]) => IS_FULL || !name.includes('scans'));
+  let stages = 0;
   const compare = async (stage: string, ranges = RANGES) => {
-    for (const request of requestsAt(end, ranges)) {
+    stages++;
+    for (const [i, request] of requestsAt(end, ranges).entries()) {
       const expected = await ask(reference, request);
-      for (const [name, thread] of compared)
+      // After the first stage of `npm test`, the threads take turns.
+      const asked = compared.filter(
+        (_, n) => IS_FULL || stages === 1 || n === (i + stages) % compared.length,
+      );
+      for (const [name, thread] of asked)
         expect(await ask(thread, request), `${stage}, ${name}: ${JSON.stringify(request)}`).toEqual(expected);
     }
     for (const seconds of [420, HOUR]) {

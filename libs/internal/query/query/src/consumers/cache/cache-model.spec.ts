@@ -1,8 +1,9 @@
 import { PartitionState } from '@ringwatch/partition';
 import { afterEach, expect, test, vi } from 'vitest';
-import { seedCount } from '../../../../../../../tools/services/seeds.mjs';
+import { IS_FULL, seedCount } from '../../../../../../../tools/services/seeds.mjs';
 import type { PartitionReader } from '../../port/partition-reader.ts';
 import type { RevisionsBatch } from '../../port/revision-batch.ts';
+import type { StoreKind } from '../../query-bench.suite.ts';
 import { CacheModel } from './cache-model.suite.ts';
 import { RangePlan } from './range-plan.ts';
 
@@ -12,7 +13,8 @@ const TIMEOUT = { timeout: 120_000 + SEEDS * 5_000 };
 
 afterEach(() => void vi.restoreAllMocks());
 
-test.each(['local', 'shared', 'raw'] as const)(
+// In `npm test`, routed-cache.spec.ts runs the model over a local store.
+test.each<StoreKind>(IS_FULL ? ['local', 'shared', 'raw'] : ['shared', 'raw'])(
   'cached results equal uncached results: %s',
   TIMEOUT,
   async (kind) => {

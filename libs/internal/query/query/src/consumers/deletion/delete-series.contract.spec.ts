@@ -13,7 +13,7 @@ import { planDeletion } from './plan-deletion.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
 
-const HOURS = 8;
+const HOURS = IS_FULL ? 8 : 6;
 const STEP = 300;
 const SELECTORS = ['{user=~"u[01]"}', 'load{instance="r"}', '{instance="s"}'];
 /** Seconds from the first sample, both inclusive. */
@@ -151,7 +151,8 @@ describe.each(READ_TIERS)('with $name', (tier) => {
     expect(await hourly(own)).toEqual(await hourly(oracle));
   });
 
-  test('a refill undoes a deletion in every read, also after the expiry', async () => {
+  const tags = tier === BLOCKS ? [] : ['full'];
+  test('a refill undoes a deletion in every read, also after the expiry', { tags }, async () => {
     const own = await open(tier);
     const oracle = await open(tier);
     const expected = await oracle.readAll();

@@ -3,6 +3,7 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import type { Report } from '@ringwatch/metrics';
 import { HOUR_MS, RollupPage, RollupStore } from '@ringwatch/samples/internal';
 import { afterEach, describe, expect, test, vi } from 'vitest';
+import { IS_FULL } from '../../../../../../../tools/services/seeds.mjs';
 import { reportOf } from '../../query-bench.suite.ts';
 import { submitSamples, type Sample } from '../../sample-bench.suite.ts';
 import { RangeTotals } from './range-totals.ts';
@@ -25,6 +26,7 @@ class Trial {
   readonly served = new Set<string>();
   readonly #random: SeededRandom;
   readonly #originMs: number;
+  #phases = 0;
 
   constructor(
     private readonly bench: RollupBench,
@@ -57,8 +59,11 @@ class Trial {
 
   async #compare(phase: string): Promise<void> {
     const { bench } = this;
-    for (const name of FUNCTIONS) {
-      for (const metric of METRICS) {
+    this.#phases++;
+    for (const [row, name] of FUNCTIONS.entries()) {
+      for (const [column, metric] of METRICS.entries()) {
+        // `npm test` compares each pair in every second phase.
+        if (!IS_FULL && (row + column + this.#phases) % 2 === 1) continue;
         const duration = this.#pick(['1h', '6h', '200m', '1d', '1d']);
         const modifier = this.#pick(['', '', ' offset 1h', ' @ end()']);
         const call = `${name}(${metric}[${duration}]${modifier})`;

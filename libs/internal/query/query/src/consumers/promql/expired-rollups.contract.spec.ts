@@ -22,6 +22,8 @@ afterEach(() => void vi.restoreAllMocks());
 
 const HOURS = 12;
 const MINUTES = HOURS * 60;
+/** For tests that read at most the first hour of the reports, whose summaries take most of the setup. */
+const FEW_REPORTS = { reportCount: IS_FULL ? MINUTES : 70 };
 
 /** Counters rise by 1 per second. The pod `old` ends with a marker after 150 minutes. */
 function* samplesFrom(originMs: number): Generator<Sample> {
@@ -37,14 +39,14 @@ function* samplesFrom(originMs: number): Generator<Sample> {
 }
 
 /** `expire` moves the end of the retention into the seventh hour. */
-async function open(url: string | undefined, hasSampleRollups = true) {
+async function open(url: string | undefined, { hasSampleRollups = true, reportCount = MINUTES } = {}) {
   const bench = await RollupBench.open(url);
   bench.hasSampleRollups = hasSampleRollups;
   bench.retentionSeconds = (HOURS + 4) * HOUR;
   const origin = bench.hourAgo(HOURS + 2);
   await submitSamples(bench, [...samplesFrom(origin * 1_000)]);
   await bench.submit(
-    ...minutely('r', origin + 30, MINUTES, (minute) => ({
+    ...minutely('r', origin + 30, reportCount, (minute) => ({
       uptime_seconds: minute,
       load1: 1 + (minute % 77),
       bytes_total: 60 * (1 + (minute % 100)),
@@ -137,7 +139,7 @@ describe.each(IS_FULL ? listStores() : listStores().slice(-1))('with $name', ({ 
   });
 
   test('listings, scopes, typed queries, the result cache and deletions cover rollups', async () => {
-    const { bench, origin, at, expire, hourly } = await open(url);
+    const { bench, origin, at, expire, hourly } = await open(url, FEW_REPORTS);
     const aggregates = () =>
       Promise.all(
         ['queue', 'jobs_total', 'dips_total'].map(async (metric) => {
@@ -227,7 +229,7 @@ test('the expired samples that an import leaves in the log are no input of a fun
 });
 
 test('samples that expired before they had rollups are a gap', async () => {
-  const { bench, expire, hourly } = await open(undefined, false);
+  const { bench, expire, hourly } = await open(undefined, { ...FEW_REPORTS, hasSampleRollups: false });
   await expire();
   expect((await bench.query('queue', hourly)).result).toMatchObject({
     infos: [],
@@ -235,7 +237,7 @@ test('samples that expired before they had rollups are a gap', async () => {
   });
 });
 
-test.each(listStores())(
+test.each(IS_FULL ? listStores() : listStores().slice(0, 1))(
   'hours after the last rollup are a gap once they expire, with $name',
   async ({ url }) => {
     const bench = await RollupBench.open(url);
@@ -258,7 +260,7 @@ test.each(listStores())(
 );
 
 test('rollups also serve the samples that a full store has evicted', async () => {
-  const { bench, at, hourly } = await open(undefined);
+  const { bench, at, hourly } = await open(undefined, FEW_REPORTS);
   const { series } = (await bench.query('queue', hourly)).result;
   const { tables, retention } = partsOf(bench.history as EmbeddedStore);
   retention.keptSince = at(4.5) / 1_000;
@@ -271,14 +273,14 @@ test('rollups also serve the samples that a full store has evicted', async () =>
 });
 
 test('a recent query reads no rollups', async () => {
-  const { bench, at } = await open(undefined);
+  const { bench, at } = await open(undefined, FEW_REPORTS);
   const pages = vi.spyOn(RollupStore.prototype, 'pages');
   expect((await bench.query('rate(jobs_total[1h]) + on () queue', at(11))).samples).toBeGreaterThan(0);
   expect(pages).not.toHaveBeenCalled();
 });
 
 test('the index serves listings beyond the retention, and knows the series of rollups', async () => {
-  const { bench, expire } = await open(undefined);
+  const { bench, expire } = await open(undefined, FEW_REPORTS);
   await expire();
   await submitSamples(bench, [[{ __name__: 'fresh', instance: 'a' }, Math.round(bench.now * 1_000), 1]]);
   const thread = bench.headThread();

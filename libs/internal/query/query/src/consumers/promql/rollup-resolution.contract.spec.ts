@@ -74,7 +74,7 @@ async function open({ url, hasBlocks }: (typeof LAYOUTS)[number]) {
   return { bench, thread, at, settle, pass, range, instant, value };
 }
 
-describe.each(IS_FULL ? LAYOUTS : LAYOUTS.slice(-2))('with $name', (layout) => {
+describe.each(IS_FULL ? LAYOUTS : LAYOUTS.slice(-1))('with $name', (layout) => {
   test('expired hours give results that are right, close or refused', async () => {
     const { bench, thread, at, settle, pass, range, instant, value } = await open(layout);
     await submitSamples(bench, [...samplesFrom(at(0))]);

@@ -2,6 +2,7 @@
 import { QueryRequest } from '@ringwatch/contracts';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
+import { IS_FULL } from '../../../../../../../tools/services/seeds.mjs';
 import { CacheModel } from '../../consumers/cache/cache-model.suite.ts';
 import { runPrometheusQuery } from '../../consumers/prometheus/prometheus-query.ts';
 import { PARTITIONS } from '../../query-bench.suite.ts';
@@ -26,7 +27,7 @@ function routedModel(seed: number) {
   return { model, unreachable };
 }
 
-test.for([0, 1, 4])(
+test.for(IS_FULL ? [0, 1, 4] : [0])(
   'cached results of routed reads equal uncached results: seed %i',
   TIMEOUT,
   async (seed) => {

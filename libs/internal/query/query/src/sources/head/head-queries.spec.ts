@@ -2,6 +2,7 @@ import { AggregateHostsRequest, type QueryRequest } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
 import { partsOf } from '@ringwatch/replica/internal/fake';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { IS_FULL } from '../../../../../../../tools/services/seeds.mjs';
 import type { ScanRequest } from '../../port/scan-batch.ts';
 import { ask, PARTITIONS, QueryBench, reportOf, type StoreKind } from '../../query-bench.suite.ts';
 import { Pacer } from '../../runtime/pacer.ts';
@@ -369,40 +370,46 @@ test('a head survives the first identity of its store, and is replaced with the 
   expect(thread.servers[0]?.head?.serial).toBe(2 * PARTITIONS);
 });
 
-describe.each(['local', 'shared'] as const)('after a clock correction, with a %s store', (kind) => {
-  async function correctClock(hasHead: boolean) {
-    const opened = open(kind, hasHead);
-    const { bench, write, warmUp } = opened;
-    const futureMs = Math.ceil(bench.now) * 1_000 + 1_000;
-    await bench.submit(reportOf('web', bench.now, { load: 9 }), reportOf('dead', bench.now, { load: 9 }));
-    await write(pods(2));
-    await warmUp();
-    for (const { clock } of bench.benches) clock.jumpWall(-365 * 86_400_000);
-    await write(pods(1));
-    await warmUp();
-    await warmUp();
-    await bench.advance(400);
-    return { ...opened, futureMs };
-  }
+describe.each<StoreKind>(IS_FULL ? ['local', 'shared'] : ['shared'])(
+  'after a clock correction, with a %s store',
+  (kind) => {
+    async function correctClock(hasHead: boolean) {
+      const opened = open(kind, hasHead);
+      const { bench, write, warmUp } = opened;
+      const futureMs = Math.ceil(bench.now) * 1_000 + 1_000;
+      await bench.submit(reportOf('web', bench.now, { load: 9 }), reportOf('dead', bench.now, { load: 9 }));
+      await write(pods(2));
+      await warmUp();
+      for (const { clock } of bench.benches) clock.jumpWall(-365 * 86_400_000);
+      await write(pods(1));
+      await warmUp();
+      await warmUp();
+      await bench.advance(400);
+      return { ...opened, futureMs };
+    }
 
-  test.for([true, false])('a host that reported only from the future is down (head: %s)', async (hasHead) => {
-    const { bench, values } = await correctClock(hasHead);
-    await bench.submit(reportOf('web', bench.now, { load: 1 }));
-    expect(await values('up{instance="dead"}')).toEqual([0]);
-    expect(await values('up{instance="web"}')).toEqual([1]);
-  });
+    test.for([true, false])(
+      'a host that reported only from the future is down (head: %s)',
+      async (hasHead) => {
+        const { bench, values } = await correctClock(hasHead);
+        await bench.submit(reportOf('web', bench.now, { load: 1 }));
+        expect(await values('up{instance="dead"}')).toEqual([0]);
+        expect(await values('up{instance="web"}')).toEqual([1]);
+      },
+    );
 
-  test('the head serves the present, and the data from the future stays readable', async () => {
-    const { bench, values, write, warmUp, scans, request, futureMs } = await correctClock(true);
-    await warmUp();
-    await bench.submit(reportOf('web', bench.now, { load: 1 }));
-    await write(pods(1));
-    expect(await values('sum(load) + sum(m)')).toEqual([2]);
-    expect(scans()).toEqual([]);
-    const { data } = await request({ expression: 'sum(load) + sum(m)', endMs: futureMs });
-    expect(data.result[0].value[1]).toBe('21');
-  });
-});
+    test('the head serves the present, and the data from the future stays readable', async () => {
+      const { bench, values, write, warmUp, scans, request, futureMs } = await correctClock(true);
+      await warmUp();
+      await bench.submit(reportOf('web', bench.now, { load: 1 }));
+      await write(pods(1));
+      expect(await values('sum(load) + sum(m)')).toEqual([2]);
+      expect(scans()).toEqual([]);
+      const { data } = await request({ expression: 'sum(load) + sum(m)', endMs: futureMs });
+      expect(data.result[0].value[1]).toBe('21');
+    });
+  },
+);
 
 test('future data that another broker accepted hides no dead host, and causes no scans', async () => {
   const { bench, values, write, warmUp, scans } = open();

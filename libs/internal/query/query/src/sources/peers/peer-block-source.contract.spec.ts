@@ -5,6 +5,7 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { parseSelector } from '@ringwatch/promql';
 import { expect, test } from 'vitest';
 import { importWithBug } from '../../../../../../../tools/services/planted-bug.mjs';
+import { IS_FULL } from '../../../../../../../tools/services/seeds.mjs';
 import { RollupBench } from '../../consumers/promql/rollup-bench.suite.ts';
 import { minutely } from '../../consumers/typed/typed-bench.suite.ts';
 import type { PartitionReader } from '../../port/partition-reader.ts';
@@ -21,7 +22,7 @@ import type { Source } from '../source.ts';
 import { PeerBlockSource } from './peer-block-source.ts';
 
 const SOURCE = 'sources/peers/peer-block-source.ts';
-const SEEDS = 60;
+const SEEDS = IS_FULL ? 60 : 30;
 const ONLY_BLOCKS = { tiers: { chunks: 0, pages: 0 } };
 const NO_SERIES = { batches: new BatchWriter().finish(), next: undefined };
 

@@ -1,9 +1,10 @@
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { evaluate, parse, type SeriesSource } from '@ringwatch/promql';
 import { expect, test } from 'vitest';
+import { IS_FULL } from '../../../../../../../tools/services/seeds.mjs';
 import { StoredSeries } from '../../consumers/promql/select-series.ts';
 import { SeriesFilter } from '../../model/series-filter.ts';
-import { QueryBench, reportOf } from '../../query-bench.suite.ts';
+import { QueryBench, reportOf, type StoreKind } from '../../query-bench.suite.ts';
 import { REPORTS_KEY } from '../batch.ts';
 import type { QueryContext } from '../query-context.ts';
 import { scanTables } from './scan-tables.ts';
@@ -41,7 +42,7 @@ async function expectSameResults(bench: QueryBench, query: string, hint: string)
   return context;
 }
 
-test.each(['raw', 'shared', 'local'] as const)(
+test.each<StoreKind>(IS_FULL ? ['raw', 'shared', 'local'] : ['raw', 'local'])(
   'the kernels equal TypeScript over a %s store',
   async (kind) => {
     const [bench, random] = [new QueryBench(kind), new SeededRandom(7)];
